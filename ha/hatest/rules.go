@@ -243,8 +243,11 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if _, ok := cond(a, key); !ok {
 		return fmt.Errorf("Q3: a status that does not stand on the last one could arrive late")
 	}
+	if !c.Reign.Quorum || c.Reign.Released || c.Reign.Holder == in.Self.Name {
+		return nil
+	}
 	st := decode[ha.MemberStatus](op)
-	if !c.Reign.Quorum || c.Reign.Released || c.Reign.Holder == in.Self.Name || st.Final != c.Reign.Term+1 {
+	if st.Final != c.Reign.Term+1 {
 		return nil
 	}
 	if o := &in.View.Obs; o.Upstream != "" || o.Streaming || !o.Running || !o.Answers || o.Role != ha.RoleStandby {

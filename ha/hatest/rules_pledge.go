@@ -20,7 +20,10 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		op, reign := put(a, "/state/reign")
-		next := decode[ha.Reign](op)
+		var next ha.Reign
+		if reign {
+			next = decode[ha.Reign](op)
+		}
 		switch {
 		case a.Kind == ha.ActAcquire && (d.Election == nil || !d.Election.Forced) && !succeeds(c, ha.Successor{Member: in.Self.Name, Claim: in.Self.Claim}):
 			return fmt.Errorf("E3: takes the grant, and is not one of %v", f.Successors)

@@ -359,8 +359,8 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 func term(m *member) ha.Term { return m.db.term }
 
 // twice checks that the same input gives the same decision.
-func (j *judge) twice(m *member, in *ha.Input, d ha.Decision) {
-	if again := ha.Decide(in); !reflect.DeepEqual(d, again) {
+func (j *judge) twice(m *member, in *ha.Input, d *ha.Decision) {
+	if again := ha.Decide(in); !reflect.DeepEqual(d, &again) {
 		j.fail("determinism: two decisions of %s for one input differ", m.name)
 	}
 }

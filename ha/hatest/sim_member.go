@@ -56,6 +56,7 @@ type member struct {
 	clock     clock
 	self      ha.Self
 	machine   ha.Machine
+	decision  ha.Decision // the last one
 	view      ha.View
 	wakes     uint64 // counts settings of the alarm
 	flights   [8]flight
@@ -196,19 +197,20 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	if o != nil {
 		in.Outcomes = append(in.Outcomes, *o)
 	}
-	d := ha.Decide(in)
+	d := &m.decision // so is this
+	*d = ha.Decide(in)
 	c.decisions++
 	if c.decisions%101 == 0 {
 		c.judge.twice(m, in, d)
 	}
 	if c.opt.Decided != nil {
-		c.opt.Decided(in, &d)
+		c.opt.Decided(in, d)
 	}
 	if c.tracing && (d.Machine.Degraded != m.machine.Degraded || d.Machine.DegradedK != m.machine.DegradedK) && d.To == ha.StatePrimary {
 		m.tell("degraded: %v, writes are confirmed by %d standbys", d.Machine.Degraded, m.confirms(&d.Machine))
 	}
 	m.machine, m.said = d.Machine, d.Pledge
-	c.judge.decided(m, in, &d)
+	c.judge.decided(m, in, d)
 	if c.tracing {
 		m.tellShadow(d.Machine.Shadow)
 	}
@@ -232,7 +234,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 		}
 		return
 	}
-	if !m.left(&d) {
+	if !m.left(d) {
 		m.setAlarm(d.Wake)
 	}
 }
