@@ -352,8 +352,8 @@ func (e *Engine) copyFile(path, dir, name string) error {
 		return err
 	}
 	_, err = io.Copy(to, from)
-	if err == nil && e.user != nil {
-		err = to.Chown(e.owner.UID, e.owner.GID)
+	if err == nil {
+		err = e.handOver(to)
 	}
 	if err == nil {
 		err = to.Sync()

@@ -205,10 +205,7 @@ func (e *Engine) writeStatus(name, status string) error {
 	if err != nil {
 		return err
 	}
-	if e.user != nil {
-		err = f.Chown(e.owner.UID, e.owner.GID)
-	}
-	return errors.Join(err, f.Close())
+	return errors.Join(e.handOver(f), f.Close())
 }
 
 // settleStatus is for data that came from a running primary with what its archiver

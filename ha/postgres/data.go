@@ -242,11 +242,23 @@ func (e *Engine) makeDir(dir string) error { return engine.MakeDir(dir, e.owner)
 func (e *Engine) write(name, text string) error { return e.writeAbs(e.path(name), text) }
 
 func (e *Engine) writeAbs(path, text string) error {
-	mode := fs.FileMode(0o600)
+	return atomicfile.Write(path, []byte(text), e.fileMode(path), e.owner)
+}
+
+// fileMode is that of a file which the engine makes.
+func (e *Engine) fileMode(path string) fs.FileMode {
 	if info, err := os.Stat(e.cfg.DataDir); err == nil && info.Mode().Perm()&0o050 == 0o050 && engine.Within(e.cfg.DataDir, path) {
-		mode = 0o640 // initdb --allow-group-access: backup programs read all files
+		return 0o640 // initdb --allow-group-access: backup programs read all files
 	}
-	return atomicfile.Write(path, []byte(text), mode, e.owner)
+	return 0o600
+}
+
+// handOver gives a file that was just made its mode, whatever the umask is, and its owner.
+func (e *Engine) handOver(f *os.File) error {
+	if err := f.Chmod(e.fileMode(f.Name())); err != nil || e.user == nil {
+		return err
+	}
+	return f.Chown(e.owner.UID, e.owner.GID)
 }
 
 // markBroken says that the data directory is about to be between two states;

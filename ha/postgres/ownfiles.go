@@ -22,8 +22,11 @@ import (
 const ownDir = "own"
 
 // ownFiles are the settings that name them, with their defaults.
-var ownFiles = [...]struct{ setting, usual string }{ // read-only
-	{"ssl_cert_file", "server.crt"}, {"ssl_key_file", "server.key"},
+var ownFiles = [...]struct { // read-only
+	setting, usual string
+	secret         bool // the server does not start when its group may read it
+}{
+	{"ssl_cert_file", "server.crt", false}, {"ssl_key_file", "server.key", true},
 }
 
 // fileSetting is what Parameters or the user's files say of a setting.
@@ -68,7 +71,7 @@ func (e *Engine) keepOwn() error {
 	}
 	for _, f := range ownFiles {
 		if path := e.ownPath(f.setting, f.usual); path != "" {
-			if err := e.carry(path, e.runPath(filepath.Join(ownDir, f.setting))); err != nil {
+			if err := e.carry(path, e.runPath(filepath.Join(ownDir, f.setting)), f.secret); err != nil {
 				return err
 			}
 		}
@@ -80,7 +83,7 @@ func (e *Engine) keepOwn() error {
 func (e *Engine) returnOwn() error {
 	for _, f := range ownFiles {
 		if path := e.ownPath(f.setting, f.usual); path != "" {
-			if err := e.carry(e.runPath(filepath.Join(ownDir, f.setting)), path); err != nil {
+			if err := e.carry(e.runPath(filepath.Join(ownDir, f.setting)), path, f.secret); err != nil {
 				return err
 			}
 		}
@@ -89,7 +92,7 @@ func (e *Engine) returnOwn() error {
 }
 
 // carry copies a file if it is there, and a link as a link.
-func (e *Engine) carry(from, to string) error {
+func (e *Engine) carry(from, to string, secret bool) error {
 	info, err := os.Lstat(from)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -116,6 +119,9 @@ func (e *Engine) carry(from, to string) error {
 	}
 	if err != nil {
 		return err
+	}
+	if secret {
+		return atomicfile.Write(to, text, 0o600, e.owner)
 	}
 	return e.writeAbs(to, string(text))
 }

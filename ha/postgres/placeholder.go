@@ -144,9 +144,7 @@ func (e *Engine) putHistory(tli uint32, text string) (made bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if e.user != nil {
-		err = f.Chown(e.owner.UID, e.owner.GID)
-	}
+	err = e.handOver(f)
 	_, werr := f.WriteString(text)
 	return true, errors.Join(err, werr, f.Close())
 }
