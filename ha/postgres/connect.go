@@ -68,6 +68,15 @@ func parseConfig(params []param) (*pgx.ConnConfig, error) {
 		{"connect_timeout", "0"}, {"target_session_attrs", "any"}, {"require_auth", ""}, {"channel_binding", "prefer"},
 		{"min_protocol_version", ""}, {"max_protocol_version", ""}, {"sslnegotiation", "postgres"}, {"sslcertmode", "allow"},
 	}
+	// Receivers and tools do without the certificates of the environment, too. Where a mode
+	// wants an authority and names none, that of the environment is the only one that is known.
+	verifies := slices.ContainsFunc(params, func(p param) bool { return p.key == "sslmode" && strings.HasPrefix(p.value, "verify-") })
+	if os.Getenv("PGSSLROOTCERT") != "" && !verifies {
+		known = append(known, param{"sslrootcert", ""})
+	}
+	if os.Getenv("PGSSLCERT") != "" || os.Getenv("PGSSLKEY") != "" {
+		known = append(known, param{"sslcert", ""}, param{"sslkey", ""})
+	}
 	if os.Getenv("PGSERVICE") != "" {
 		// pgx reads the service before it looks at anything else, and cannot be told
 		// that there is none: so it gets an empty one.

@@ -5,6 +5,7 @@ package postgres_test
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -42,6 +43,8 @@ func TestNobodyElsesFunctionsAreCalled(t *testing.T) {
 			LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN '{}'; END $$`,
 		`CREATE FUNCTION public.json_build_object(text, text, text, boolean, text, boolean, text, pg_lsn, text, pg_lsn) RETURNS json
 			LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN '{}'; END $$`,
+		`CREATE FUNCTION public.array_to_string(text[], text) RETURNS text
+			LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN pg_catalog.array_to_string($1, $2); END $$`,
 		`CREATE FUNCTION public.left(text, bigint) RETURNS text LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN ''; END $$`,
 		`CREATE FUNCTION public.pg_create_physical_replication_slot(text, boolean) RETURNS text
 			LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.caught VALUES (current_user); RETURN ''; END $$`)
@@ -169,6 +172,7 @@ func TestEnvironmentIsNotForUs(t *testing.T) {
 	for k, v := range map[string]string{
 		"PGSERVICE": "nowhere", "PGCONNECT_TIMEOUT": "soon", "PGTARGETSESSIONATTRS": "good", "PGREQUIREAUTH": "trust",
 		"PGCHANNELBINDING": "maybe", "PGMINPROTOCOLVERSION": "9", "PGOPTIONS": "-c nothing=1", "PGHOST": "nowhere", "PGDATABASE": "none",
+		"PGSSLROOTCERT": filepath.Join(base, "none.crt"), "PGSSLCERT": filepath.Join(base, "none.crt"), "PGSSLKEY": filepath.Join(base, "none.key"),
 	} {
 		t.Setenv(k, v)
 	}
