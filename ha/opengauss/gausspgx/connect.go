@@ -19,7 +19,8 @@ import (
 // target_session_attrs=primary (or read-write, standby, prefer-standby ...) find
 // the member that is wanted. For options that a connection string cannot say,
 // use pgx.ParseConfig and then Configure. A URL may begin with postgres, postgresql,
-// opengauss or gaussdb; any other is refused.
+// opengauss or gaussdb; any other is refused. So is a string of which a part of the
+// password could be taken for a host, a user, a database or a parameter.
 //
 // The connection string does not appear in errors, because what cannot be
 // parsed may hold a password anywhere.
@@ -32,7 +33,7 @@ func ParseConfig(connString string) (*pgx.ConnConfig, error) {
 	if err != nil {
 		return nil, parseError(err)
 	}
-	if err := checkKeywords(&cfg.Config); err != nil {
+	if err := checkParts(&cfg.Config); err != nil {
 		return nil, err
 	}
 	if err := Configure(&cfg.Config, Options{}); err != nil {

@@ -24,7 +24,7 @@ func ParsePoolConfig(connString string) (*pgxpool.Config, error) {
 	if err != nil {
 		return nil, parseError(err)
 	}
-	if err := checkKeywords(&cfg.ConnConfig.Config); err != nil {
+	if err := checkParts(&cfg.ConnConfig.Config); err != nil {
 		return nil, err
 	}
 	if err := Configure(&cfg.ConnConfig.Config, Options{}); err != nil {

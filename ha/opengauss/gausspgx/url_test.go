@@ -4,6 +4,7 @@
 package gausspgx_test
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -38,6 +39,34 @@ func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 		{text: "mysql://app:Word_Qx7@10.0.0.1/orders", refused: `scheme "mysql"`},
 		{text: "app:Qx7@10.0.0.1/orders?sslmode=disable", refused: "keyword"},
 		{text: "app/Qx7@//10.0.0.1:5432/orders", refused: ""},
+		{text: "app:Qx7://x@10.0.0.1/orders", refused: "want postgres"},
+		// Two odd characters in one password.
+		{text: "postgres://app:Word@Qx7/x9@10.0.0.1:5432/orders", refused: "%2F"},
+		{text: "postgres://app:Word@Qx7?a=b@10.0.0.1/orders", refused: "%3F"},
+		{text: "postgres://app:12/Qx7?a=b@10.0.0.1/orders", refused: "%2F"},
+		{text: "postgres://app:Word Qx7@10.0.0.1/orders", refused: "%20"},
+		{text: "postgres://app:Word?a=Qx7@10.0.0.1/orders", password: "Word?a=Qx7"},
+		// The password in the query.
+		{text: "postgres://10.0.0.1:5432?user=app&password=Word@Qx7", password: "Word@Qx7"},
+		{text: "postgres://?host=10.0.0.1&password=Word@Qx7/x", password: "Word@Qx7/x"},
+		{text: "postgres://[::1]/orders?password=Word@Qx7", password: "Word@Qx7", host: "::1"},
+		{text: "postgres:///orders?host=/run/a@b&password=Qx7", password: "Qx7", host: "/run/a@b"},
+		{text: "postgres://10.0.0.1/orders?password=Word&Qx7", refused: "%26"},
+		// The lists of other drivers, and slips in lists.
+		{text: "Host=10.0.0.1;Port=5432;Username=app;Password=Qx7", refused: "another driver"},
+		{text: "Server=10.0.0.1; Password=Qx7", refused: "another driver"},
+		{text: "HOST=10.0.0.1 PASSWORD=Qx7", refused: "lower case"},
+		{text: "hostaddr=10.0.0.1 password=Qx7", refused: "want host"},
+		{text: "host=10.0.0.1;user=app;password=Qx7", refused: "a host has"},
+		{text: "host=10.0.0.1,user=app,password=Qx7", refused: "a host has"},
+		{text: "host=10.0.0.1\u00a0password=Qx7", refused: "plain blanks"},
+		{text: "host=app:Qx7@10.0.0.1", refused: "a host has"},
+		{text: "host= password=Qx7", refused: "empty value"},
+		{text: "host=10.0.0.1 user= password=Qx7", refused: "empty value"},
+		{text: "DATABASE_URL=postgres://app:Qx7@10.0.0.1/orders", refused: "a URL alone"},
+		{text: "dbname=postgres://app:Qx7@10.0.0.1/orders", refused: "a URL alone"},
+		{text: "postgres://10.0.0.1/orders&password=Qx7", refused: "holds a login"},
+		{text: "host=10.0.0.1 user=me@corp password=Qx7 DateStyle=ISO app.peer=postgres://a:b@c options='-c app.password=x'", password: "Qx7"},
 	} {
 		cfg, err := gausspgx.ParseConfig(c.text)
 		pool, perr := gausspgx.ParsePoolConfig(c.text)
@@ -56,8 +85,26 @@ func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 			t.Errorf("%s: %v", c.text, err)
 			continue
 		}
-		if cfg.Host != "10.0.0.1" || cfg.Password != c.password || pool.ConnConfig.Password != c.password || len(cfg.Fallbacks) > 1 {
+		if cfg.Host != cmp.Or(c.host, "10.0.0.1") || cfg.Password != c.password || pool.ConnConfig.Password != c.password || len(cfg.Fallbacks) > 1 {
 			t.Errorf("%s: host %q, password %q, want %q", c.text, cfg.Host, cfg.Password, c.password)
+		}
+	}
+}
+
+// TestNoPasswordMakesAnotherHost: whichever three odd characters a password has, its URL
+// leads to the host that it names, or is refused.
+func TestNoPasswordMakesAnotherHost(t *testing.T) {
+	odd := []string{"", "@", "/", "?", "#", ":", "=", "&", ","}
+	for i := range len(odd) * len(odd) * len(odd) {
+		a, b, c := odd[i%len(odd)], odd[i/len(odd)%len(odd)], odd[i/len(odd)/len(odd)]
+		password := "12" + a + "Qx7" + b + "Qx7" + c + "Qx7"
+		text := "postgres://app:" + password + "@10.0.0.1/orders?sslmode=disable"
+		if cfg, err := gausspgx.ParseConfig(text); err != nil {
+			if strings.Contains(err.Error(), "Qx7") {
+				t.Errorf("%s: %v", text, err)
+			}
+		} else if cfg.Host != "10.0.0.1" || cfg.Password != password || cfg.Database != "orders" {
+			t.Errorf("%s: host %q, password %q, database %q", text, cfg.Host, cfg.Password, cfg.Database)
 		}
 	}
 }
