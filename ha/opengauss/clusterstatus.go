@@ -147,7 +147,7 @@ func (p *clusterParser) line(line string) error {
 	case strings.HasPrefix(text, "[") && strings.HasSuffix(text, "]"):
 		p.table, p.header = strings.TrimSpace(strings.Trim(text, "[]")), nil
 		return nil
-	case p.isTable() && strings.HasPrefix(text, "cluster_name |"):
+	case p.isTable() && (strings.HasPrefix(text, "cluster_name |") || strings.Contains(text, "| db_role |")):
 		return fmt.Errorf("%w: cluster status: the table of \"ptk cluster status\": ask \"gs_om -t status --detail\" or \"cm_ctl query -Cv\"", ErrFormat)
 	case p.isTable():
 		titles := titlesOf(text)
@@ -215,6 +215,9 @@ func (p *clusterParser) tableLine(line, text string) error {
 		list := map[string]*[]Manager{tableCM: &p.s.CMServers, tableETCD: &p.s.ETCD, tableResource: &p.s.Resources}[p.table]
 		*list = append(*list, m)
 		return nil
+	}
+	if n := len(p.s.Datanodes); n > 0 && strings.HasPrefix(text, "|") { // folded before the bar
+		p.group = p.s.Datanodes[n-1].Group
 	}
 	for _, part := range strings.Split(text, "|") {
 		if strings.TrimSpace(part) == "" { // the line was folded here
@@ -357,6 +360,9 @@ func (p *clusterParser) datanode(w words) (d Datanode, err error) {
 	}
 	if i := strings.IndexByte(state, '('); i > 0 && strings.HasSuffix(state, ")") {
 		d.Detail, state = state[i+1:len(state)-1], state[:i]
+	}
+	if slices.ContainsFunc(strings.Fields(state), func(s string) bool { return strings.Trim(s, "0123456789") == "" }) {
+		return d, errors.New("another datanode follows the state: want | or a line end between them")
 	}
 	d.State = DBState(strings.TrimSpace(state))
 	return d, nil

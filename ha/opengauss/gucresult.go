@@ -71,9 +71,9 @@ const (
 func ReadGuc(exit int, output string) GucResult {
 	r := GucResult{ExitCode: exit}
 	var success, failure, signaled bool
-	output = plain(output)
+	output = decoded(output)
 	for line := range strings.Lines(output) {
-		line = strings.TrimRight(line, " \t\r\n")
+		line = strings.TrimSpace(plainBesideQuotes(line))
 		// "ALL: " stands before the verdict on all nodes.
 		switch verdict := strings.TrimSpace(strings.TrimPrefix(line, "ALL: ")); {
 		case verdict == gucSuccess:
@@ -86,8 +86,17 @@ func ReadGuc(exit int, output string) GucResult {
 			r.line(line)
 		}
 	}
-	r.settle(output, success, failure, signaled)
+	r.settle(plainBlanks(output), success, failure, signaled)
 	return r
+}
+
+// plainBesideQuotes leaves a value in quotes as it is: an odd blank in it stands in the file.
+func plainBesideQuotes(line string) string {
+	from, to := strings.Index(line, "='"), strings.LastIndexByte(line, '\'')
+	if from < 0 {
+		return plainBlanks(line)
+	}
+	return plainBlanks(line[:from]) + line[from:to] + plainBlanks(line[to:])
 }
 
 func (r *GucResult) line(line string) {

@@ -19,8 +19,9 @@ type LSNQuery struct {
 
 // ParseLSNQuery reads the answer. Source: pg_ctl.cpp (do_lsn_query).
 func ParseLSNQuery(output string) (LSNQuery, error) {
-	_, answer, ok := strings.Cut(output, "LSN query result:\n")
-	line, report, ended := strings.Cut(answer, "\n")
+	_, answer, ok := strings.Cut(plain(output), "LSN query result:")
+	// Without its line end the number may be cut short: a report always follows.
+	line, report, ended := strings.Cut(strings.TrimLeft(answer, " \t\r\n"), "\n")
 	text, isMax := strings.CutPrefix(strings.TrimSpace(line), "MAX_LSN: ")
 	if !ok || !ended || !isMax {
 		return LSNQuery{}, fmt.Errorf("%w: gs_ctl query -L: no MAX_LSN", ErrFormat)
@@ -29,7 +30,7 @@ func ParseLSNQuery(output string) (LSNQuery, error) {
 	if err != nil {
 		return LSNQuery{}, fmt.Errorf("%w: gs_ctl query -L: %w", ErrFormat, err)
 	}
-	return LSNQuery{Max: lsn, Report: strings.TrimRight(report, "\n")}, nil
+	return LSNQuery{Max: lsn, Report: strings.TrimSpace(report)}, nil
 }
 
 // String writes the answer as gs_ctl prints it.

@@ -46,6 +46,12 @@ func pasted(text string) map[string]string {
 		"with a mark":           "\ufeff" + text,
 		"from PowerShell":       string(wide),
 		"from a web page":       strings.ReplaceAll(text, "  ", "\u00a0 "),
+		"indented":              each(func(s string) string { return "    " + s }),
+		"from a Chinese page":   strings.NewReplacer("  ", "\u3000", "\t", "\u3000").Replace(text),
+		"from a word processor": strings.ReplaceAll(text, " ", "\u2002"),
+		"from a chat":           each(func(s string) string { return "\u200b" + s + "\u200b" }),
+		"in colours":            each(func(s string) string { return "\x1b[32m" + s + "\x1b[0m" }),
+		"with returns only":     strings.ReplaceAll(text, "\n", "\r"),
 		"with double spacing":   strings.ReplaceAll(text, "\n", "\n\n"),
 		"without empty lines":   strings.Join(full, ""),
 	}
@@ -83,6 +89,33 @@ func TestWhiteSpaceCarriesNoMeaning(t *testing.T) {
 	for how, text := range pasted(control) {
 		if got, err := opengauss.ParseControlData(text); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("pg_controldata %s: %v\n%+v\nwant\n%+v", how, err, got, want)
+		}
+	}
+}
+
+// TestWhiteSpaceChangesNoOutcome: the same for what commands say of their work.
+func TestWhiteSpaceChangesNoOutcome(t *testing.T) {
+	for name, exit := range map[string]int{"primary.gs_guc-reload": 0, "stopped.gs_guc-check-port": 0, "stopped.gs_guc-set-unknown": 1} {
+		out := read(t, "guc/"+name+".out")
+		want := opengauss.ReadGuc(exit, out)
+		for how, text := range pasted(out) {
+			if got := opengauss.ReadGuc(exit, text); !reflect.DeepEqual(got, want) {
+				t.Errorf("%s %s:\n%+v\nwant\n%+v", name, how, got, want)
+			}
+		}
+	}
+	const odd = "'a\u00a0b'"
+	if r := opengauss.ReadGuc(0, "gs_guc check: n1: application_name="+odd+": [/d/postgresql.conf]\n"); len(r.Values) != 1 || r.Values[0].Value != odd {
+		t.Errorf("a value is not given as it is written: %+v", r.Values)
+	}
+	for how, text := range pasted(read(t, "result/start.gs_ctl-start-n1-primary.out")) {
+		if r := opengauss.ReadResult(opengauss.CommandStart, 0, text); r.Outcome != opengauss.Done {
+			t.Errorf("gs_ctl start %s: %v", how, r.Outcome)
+		}
+	}
+	for how, text := range pasted(read(t, "result/misc.gs_ctl-query-L-ahead.out")) {
+		if q, err := opengauss.ParseLSNQuery(text); err != nil || q.Max != 0x7037148 || q.Report != "It's not a valid WAL record start at F/FF000000" {
+			t.Errorf("gs_ctl query -L %s: %+v, %v", how, q, err)
 		}
 	}
 }
@@ -150,12 +183,21 @@ node             node_ip         instance        state
 	if err != nil || len(s.Datanodes) != 2 || s.Datanodes[1].Node != "b.db.example" || s.Datanodes[1].Group != 0 {
 		t.Errorf("folded: %+v, %v", s, err)
 	}
+	const first, second = "node node_ip instance state\n1 a 10.0.0.1 6001 /srv/dn P Primary Normal", "2 b 10.0.0.2 6002 /srv/dn S Standby Normal\n"
+	s, err = opengauss.ParseClusterStatus(clusterHead + first + "\n| " + second)
+	if err != nil || len(s.Datanodes) != 2 || s.Datanodes[1].Group != 0 {
+		t.Errorf("folded before the bar: %+v, %v", s, err)
+	}
+	if s, err = opengauss.ParseClusterStatus(clusterHead + first + " " + second); !errors.Is(err, opengauss.ErrFormat) {
+		t.Errorf("two lines that were joined: %+v, %v", s, err)
+	}
 }
 
 // TestRefusalsFitWhoRanTheTool: each names the command that gives the right answer.
 func TestRefusalsFitWhoRanTheTool(t *testing.T) {
 	for name, text := range map[string]string{
-		"gs_om -t status --all": "cluster_state             : Normal\nredistributing            : No\n\nnode                      : 1\nnode_name                 : node1\ninstance_state            : Primary\n",
+		"gs_om -t status --all":          "cluster_state             : Normal\nredistributing            : No\n\nnode                      : 1\nnode_name                 : node1\ninstance_state            : Primary\n",
+		"ptk without the cluster's name": clusterHead + "  id  |    ip    | port  | user | instance | db_role | state\n",
 		"ptk cluster status": clusterHead + "  cluster_name |  id  |    ip    | port  | user | nodename | db_role | state  | upstream\n" +
 			"---------------+------+----------+-------+------+----------+---------+--------+---------\n  orders       | 6001 | 10.0.0.1 | 26000 | omm  | dn_6001  | primary | Normal | -\n",
 	} {

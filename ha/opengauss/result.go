@@ -161,7 +161,7 @@ func (e *CommandError) Uncertain() bool {
 // ReadResult reads what a run of gs_ctl printed on standard output. exit is its
 // exit code, -1 when a signal ended it.
 func ReadResult(c Command, exit int, output string) Result {
-	r := Result{Command: c, ExitCode: exit, Log: ParseLog(output)}
+	r := Result{Command: c, ExitCode: exit, Log: ParseLog(plain(output))}
 	for i := len(r.Log) - 1; i >= 0; i-- {
 		text := strings.TrimSpace(r.Log[i].Text)
 		if o, ok := judge(c, text); ok {
