@@ -339,6 +339,7 @@ func TestInstFromWindows(t *testing.T) {
 	for text, want := range map[string]string{
 		"\ufeffINST_ID=0\n":               "character 1 is a byte-order mark (U+FEFF)",
 		"\ufeff# node 0\r\nINST_ID=0\r\n": "character 1 is a byte-order mark (U+FEFF)",
+		"\xff\xfeI\x00D\x00=\x000\x00":    "UTF-16",
 		"INST_ID\u00a0= 0\n":              "character 8 is a no-break blank (U+00A0)",
 	} {
 		found := dss.ParseInst("f", text).Lint(now)

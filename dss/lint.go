@@ -109,7 +109,9 @@ func (l *instLinter) setting(s Setting) {
 		}
 		// The text is left out: nobody knows whether it is a secret.
 		detail := unknownDetail(s.Name, l.target.Release)
-		if what := plaintext.Unseen(s.Name); what != "" {
+		if plaintext.IsWide(s.Name) {
+			detail += ": the file is saved as UTF-16, want UTF-8"
+		} else if what := plaintext.Unseen(s.Name); what != "" {
 			detail += ": " + what
 		}
 		add(ReasonUnknownKey, "", detail)

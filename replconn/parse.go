@@ -6,6 +6,7 @@ package replconn
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // Parse reads a value as a careful person writes it: key=value pairs separated
@@ -224,11 +225,14 @@ func (p *parser) assign(c *Channel, k, v word) int {
 	return v.end
 }
 
+// badBytes reports whole characters: nobody knows a no-break blank by its two bytes.
 func (p *parser) badBytes(key string, from, to int) {
-	for i := from; i < to; i++ {
+	for i := from; i < to; {
+		_, n := utf8.DecodeRuneInString(p.text[i:to])
 		if byteClass[p.text[i]] == byteBad {
-			p.add(ReasonBadCharacter, key, p.text[i:i+1], i)
+			p.add(ReasonBadCharacter, key, p.text[i:i+n], i)
 		}
+		i += n
 	}
 }
 

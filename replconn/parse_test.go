@@ -134,6 +134,7 @@ func TestParseReportsEveryProblemWithItsPlace(t *testing.T) {
 			{Reason: replconn.ReasonBadCharacter, Key: "remoteport", Text: "'", Offset: pad}}},
 		{"NUL and umlaut", base + " x=\x00\xfc", []p{
 			{Reason: replconn.ReasonBadCharacter, Key: "x", Text: "\x00", Offset: pad + 2}, {Reason: replconn.ReasonBadCharacter, Key: "x", Text: "\xfc", Offset: pad + 3}}},
+		{"no-break blank", base + " x=a\u00a0b", []p{{Reason: replconn.ReasonBadCharacter, Key: "x", Text: "\u00a0", Offset: pad + 3}}},
 		{"long local host", strings.Replace(base, "10.0.0.1", long[:63], 1), []p{{Reason: replconn.ReasonHostTooLong, Key: "localhost", Text: long[:63], Offset: 10}}},
 		{"long remote host", strings.Replace(base, "10.0.0.2", long, 1), []p{{Reason: replconn.ReasonHostTooLong, Key: "remotehost", Text: long, Offset: 45}}},
 		{"key in a name", strings.Replace(base, "10.0.0.1", "my-remotehost", 1), []p{{Reason: replconn.ReasonKeyInside, Key: "localhost", Text: "remotehost", Offset: 13}}},

@@ -36,7 +36,7 @@ const (
 	ReasonBadFlag                        // neither "true" nor "false"
 	ReasonBadSSLMode                     // not a mode of the lite build
 	ReasonKeyInside                      // a host or an unknown pair contains a key that readers would find there
-	ReasonBadCharacter                   // a tab, line end, quote, '\', '#' or a byte outside ASCII
+	ReasonBadCharacter                   // a tab, line end, quote, '\', '#' or a character outside ASCII
 	ReasonUwalPair                       // remoteuwalhost and remoteuwalport not together
 )
 

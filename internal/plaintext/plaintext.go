@@ -47,6 +47,12 @@ func wideOrder(raw []byte) binary.ByteOrder {
 	return nil
 }
 
+// IsWide reports whether the first line of a text shows that it is UTF-16, for readers
+// that must refuse it as a server does.
+func IsWide(line string) bool {
+	return strings.HasPrefix(line, "\xff\xfe") || strings.HasPrefix(line, "\xfe\xff") || wideOrder([]byte(line[:min(len(line), 4)])) != nil
+}
+
 // Bad finds the first character that is not UTF-8: its line and column, from 1.
 func Bad(text string) (line, column int, found bool) {
 	for i, r := range text {

@@ -93,6 +93,9 @@ func (l *linter) setting(s Setting, ln *line) {
 // puts in front of a file, and the blanks of web pages. To the server each byte from 0x80
 // on is a letter (guc-file.l).
 func unseen(line string) string {
+	if plaintext.IsWide(line) {
+		return ": the file is saved as UTF-16, want UTF-8"
+	}
 	line, _, _ = strings.Cut(line, "#")
 	if what := plaintext.Unseen(line); what != "" {
 		return ": " + what + ", which the server takes for letters"

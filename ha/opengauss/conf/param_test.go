@@ -330,3 +330,21 @@ func TestWhatCannotBeSeenIsNamed(t *testing.T) {
 		}
 	}
 }
+
+// TestWhatCannotBeSeenInOtherFiles: in rules for clients, and in a file that PowerShell has written.
+func TestWhatCannotBeSeenInOtherFiles(t *testing.T) {
+	for text, want := range map[string]string{
+		"host all\u00a0all 10.0.0.0/8 sha256\n":    "character 9 is a no-break blank (U+00A0)",
+		"\ufeff# rules\r\nlocal all all trust\r\n": "character 1 is a byte-order mark (U+FEFF)",
+		"\xff\xfe#\x00\n\x00":                      "UTF-16",
+	} {
+		if err := conf.ParseHBA("pg_hba.conf", text).Err(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+	for _, text := range []string{"\xff\xfep\x00o\x00r\x00t\x00=\x005\x00\n\x00", "\xff\xfe#\x00\n\x00", "p\x00o\x00r\x00t\x00=\x005\x00\n\x00"} {
+		if found := conf.Lint(load(t, text), release.V600); len(found) == 0 || !strings.Contains(found[0].Detail, "UTF-16") {
+			t.Errorf("%q: %v", text, found)
+		}
+	}
+}
