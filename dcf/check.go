@@ -20,7 +20,8 @@ const MinVoters = 3
 // two nodes) and then does not work as meant.
 //
 // Whether each value is in its range is not repeated here; see
-// [Config.Validate] for both.
+// [Config.Validate] for both. For a value of type error take [Problems.Err] of the
+// result: the list itself is not nil there, even when it is empty.
 func (c Config) Check() Problems {
 	k := checker{config: c}
 	if len(c.Nodes) == 0 {

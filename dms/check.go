@@ -28,7 +28,8 @@ func (r Release) maxInstances() int {
 // starts with all of these and then does not work as meant.
 //
 // Whether each value is in its range is not repeated here; see [URL.Validate]
-// for both.
+// for both. For a value of type error take [Problems.Err] of the result: the list
+// itself is not nil there, even when it is empty.
 func (u URL) Check(r Release) Problems {
 	k := checker{url: u}
 	if len(u.Instances) == 0 {

@@ -17,7 +17,8 @@ type Member struct {
 
 // LintCluster reports what is wrong with the files of all instances of a
 // cluster: the problems of each by itself ([Home.Lint]), and where they
-// contradict each other. t.Home is not used.
+// contradict each other. t.Home is not used. For a value of type error take
+// [Problems.Err] of the result: the list itself is not nil there, even when it is empty.
 func LintCluster(members []Member, t Target) Problems {
 	l := clusterLinter{target: t}
 	for _, m := range members {
