@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"iter"
 	"strings"
 	"time"
 
@@ -234,11 +235,8 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 	out := make(chan ClusterStatus, 1)
 	go func() {
 		defer close(out)
-		for u := range a.store.Watch(ctx, a.keys.State()) {
-			if u.Err != nil {
-				continue
-			}
-			c, err := a.keys.Decode(u.Snapshot)
+		for s := range a.snapshots(ctx) {
+			c, err := a.keys.Decode(s)
 			if err != nil {
 				continue // the managers complain about it
 			}
@@ -250,6 +248,28 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 		}
 	}()
 	return out
+}
+
+// snapshots are the records as they are and after each change, until ctx ends; also when the
+// store was restored from a backup, which ends its watches.
+func (a *Admin) snapshots(ctx context.Context) iter.Seq[dcs.Snapshot] {
+	return func(yield func(dcs.Snapshot) bool) {
+		watch := func() (again bool) {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			for u := range a.store.Watch(ctx, a.keys.State()) {
+				if errors.Is(u.Err, dcs.ErrWentBack) {
+					return true
+				}
+				if u.Err == nil && !yield(u.Snapshot) {
+					break
+				}
+			}
+			return false
+		}
+		for watch() {
+		}
+	}
 }
 
 // AwaitPrimary waits until the cluster has a primary that says it is writable,
@@ -370,13 +390,8 @@ func (a *Admin) await(ctx context.Context, p Plan, id string) (Answer, error) {
 
 // waitFor returns the first records for which done holds, and nil when ctx ends before.
 func (a *Admin) waitFor(ctx context.Context, done func(*Cluster) bool) (*Cluster, error) {
-	watch, cancel := context.WithCancel(ctx)
-	defer cancel()
-	for u := range a.store.Watch(watch, a.keys.State()) {
-		if u.Err != nil {
-			continue
-		}
-		c, err := a.keys.Decode(u.Snapshot)
+	for s := range a.snapshots(ctx) {
+		c, err := a.keys.Decode(s)
 		if err != nil || done(c) {
 			return c, err
 		}

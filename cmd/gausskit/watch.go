@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,6 +89,9 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 			}
 			if err := p.learn(&l, keys, u); err != nil {
 				return err
+			}
+			if errors.Is(u.Err, dcs.ErrWentBack) { // that watch has nothing more to tell
+				updates = store.Watch(ctx, keys.State())
 			}
 		}
 		if p.onScreen() {

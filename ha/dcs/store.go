@@ -134,9 +134,10 @@ type Store interface {
 	// Watch delivers the entries below prefix, first as they are and then
 	// after changes, until ctx ends; then the channel is closed. A slow
 	// receiver misses intermediate snapshots, never the last one. Revisions
-	// never go back. The watch survives lost connections and compaction. It
-	// owns one goroutine at most, which ends with ctx. A store that is closed delivers
-	// ErrClosed and then nothing more.
+	// never go back. The watch survives lost connections and compaction, but
+	// not a store that has gone back ([ErrWentBack]). It owns one goroutine at
+	// most, which ends with ctx. A store that is closed delivers ErrClosed and
+	// then nothing more.
 	Watch(ctx context.Context, prefix string) <-chan Update
 
 	// Grant makes a lease that ends ttl after the store received the
