@@ -355,38 +355,6 @@ func (e elector) lastHasAll() bool {
 	return r.Promoted || r.Loss.Kind == LossSafe && last.position() == e.top()
 }
 
-// outdated reports whether a member that lives is on a later timeline than any that the
-// records know of: the store was restored from a backup. What was acknowledged since, and by
-// whom, is in no record.
-func (c *Cluster) outdated() bool {
-	return slices.ContainsFunc(c.Members, func(m Member) bool {
-		return m.Alive() && m.Status.Data == DataPresent && c.unknownTimeline(m.Status.SystemID, m.Status.Timeline)
-	})
-}
-
-// unknownTimeline reports whether data of this cluster are on a later timeline than any that
-// the records know of. A holder whose promotion is not on record may have begun several.
-func (c *Cluster) unknownTimeline(systemID string, timeline uint32) bool {
-	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
-	return c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0 && systemID == c.Identity.SystemID && timeline > newest
-}
-
-// renumbered is the identity with which the timeline of a term is later than all that are
-// known. Terms that a restored store has forgotten have begun timelines, too, and two
-// promotions must never choose the same one: nobody could tell their WAL apart.
-func (c *Cluster) renumbered(term Term, own uint32) Identity {
-	id, newest := c.Identity, max(own, c.Reign.Timeline)
-	for i := range c.Members {
-		if s := &c.Members[i].Status; s.SystemID == id.SystemID {
-			newest = max(newest, s.Timeline)
-		}
-	}
-	if id.Timeline != 0 && c.PartnerRev == 0 && c.FollowingRev == 0 && newest >= id.Timeline+uint32(term) {
-		id.Timeline = newest + 1 - uint32(term)
-	}
-	return id
-}
-
 // allSeen reports whether each member that has data has fixed its position. Then the furthest
 // has all.
 func (e elector) allSeen() bool {

@@ -498,3 +498,28 @@ func TestTimelinesAreNumberedOnce(t *testing.T) {
 		}
 	}
 }
+
+// TestRecordsThatWentBack: only a record that is older than it was tells of a backup; one that
+// is gone, or news that was overtaken, does not.
+func TestRecordsThatWentBack(t *testing.T) {
+	known := &ha.Cluster{Revision: 20, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 18, SessionRev: 5}}}
+	for name, c := range map[string]struct {
+		records ha.Cluster
+		want    bool
+	}{
+		"the same":      {*known, false},
+		"newer":         {ha.Cluster{Revision: 30, ReignRev: 30, Members: []ha.Member{{Name: "m1", StatusRev: 25}, {Name: "m2", StatusRev: 21}}}, false},
+		"deleted":       {ha.Cluster{Revision: 21}, false},
+		"overtaken":     {ha.Cluster{Revision: 9, ReignRev: 3}, false},
+		"older reign":   {ha.Cluster{Revision: 1000, ReignRev: 3}, true},
+		"older status":  {ha.Cluster{Revision: 20, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 12, SessionRev: 5}}}, true},
+		"older session": {ha.Cluster{Revision: 25, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 22, SessionRev: 2}}}, true},
+	} {
+		if got := c.records.WentBack(known); got != c.want {
+			t.Errorf("%s: went back: %v", name, got)
+		}
+	}
+	if known.WentBack(nil) {
+		t.Error("the first records went back")
+	}
+}

@@ -206,18 +206,18 @@ func (d grantArbiter) standbysDecide() bool {
 // node over the same data directory. That run is dead: this one has its claim.
 func (d grantArbiter) ownFormerGrant() bool {
 	g, s := &d.c.Grant, d.in.Self
-	if d.knowsMore() {
-		return false
-	}
-	return d.in.View.Obs.Data == DataPresent && d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance && s.Claim != "" && g.Claim == s.Claim
+	return d.in.View.Obs.Data == DataPresent && d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance && s.Claim != "" && g.Claim == s.Claim &&
+		!d.knowsMore()
 }
 
-// knowsMore reports whether this member's data tell of a later primary than the records, which
-// are those of a backup then. Nobody goes on by himself: whoever was primary last, here or
-// elsewhere, is found by an election that has seen all.
+// knowsMore reports whether the databases tell of a later primary than the records, which name
+// this member and are those of a backup then: by a timeline, or because its data are a standby's.
+// Nobody goes on by himself: whoever was primary last, here or elsewhere, is found by an
+// election. Only a server that accepts writes is not stopped for another's timeline, which a
+// promotion by hand may have begun.
 func (d grantArbiter) knowsMore() bool {
 	o := &d.in.View.Obs
-	return d.c.unknownTimeline(o.SystemID, o.Timeline)
+	return d.c.unknownTimeline(o.SystemID, o.Timeline) || !o.Writable && (d.c.outdated() || d.c.Reign.Promoted && o.Role == RoleStandby)
 }
 
 // electionOpen reports whether an election may be held and is allowed.

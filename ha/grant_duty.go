@@ -213,6 +213,9 @@ func (d grantArbiter) dutyRebuilding() {
 	d.considerJob()
 	lead := d.leader()
 	promoted := lead != nil && lead.Alive() && d.c.Reign.Promoted && d.c.Reign.Term == d.c.Grant.Term
+	if o := &d.in.View.Obs; promoted && d.c.unknownTimeline(o.SystemID, o.Timeline) && lead.Session.Instance != d.c.Grant.Instance {
+		promoted = false // the grant is that of a backup: a rewind would cut this WAL down to a standby's
+	}
 	if d.follows() {
 		promoted = d.mayRejoinFrom(lead)
 	}

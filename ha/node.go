@@ -399,7 +399,11 @@ func (n *Node) take(in *Input, msg message) {
 
 // see takes newer records.
 func (n *Node) see(c *Cluster) {
-	if n.view.Cluster == nil || c.Revision >= n.view.Cluster.Revision {
+	switch known := n.view.Cluster; {
+	case n.wentBack: // the next run reads them
+	case c.WentBack(known):
+		n.wentBack, n.view.StoreProblem = true, dcs.ErrWentBack.Error()+": its records are older than they were"
+	case known == nil || c.Revision >= known.Revision:
 		n.view.Cluster, n.unreadable = c, ""
 		n.tellRecords(c)
 	}

@@ -340,6 +340,9 @@ type store struct {
 	ttls    map[dcs.LeaseID]time.Duration
 	sweepAt int64
 	dirty   bool
+
+	backup   *kvtree.Backup
+	restores int // what was sent before one does not arrive after it
 }
 
 // Resets returns how many machines were reset by their watchdogs.

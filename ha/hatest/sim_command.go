@@ -38,6 +38,7 @@ import (
 //	in-step <member> on|off                         looks see a receiver that is turned away as streaming
 //	slow-watch <member> <duration>
 //	store down|up
+//	back-up-store | restore-store                   its records go back to the last backup
 //	delete-grant
 //	revoke <member>                                 its lease
 //	fail <member> <action> <fate> [<n>]             the action after the next n
@@ -231,6 +232,7 @@ var verbs = map[string]verbOf{ // read-only
 			c.StoreDown()
 		}
 	}),
+	"back-up-store": plain((*Cluster).backUpStore), "restore-store": plain((*Cluster).restoreStore),
 	"big":        toggle("off", "on", func(c *Cluster, on bool) { c.writer.big = on }),
 	"writes":     toggle("off", "on", func(c *Cluster, on bool) { c.writer.paused = !on }),
 	"fail":       {3, 4, true, doFail},

@@ -62,6 +62,7 @@ type member struct {
 	flights   [8]flight
 	watching  bool
 	missed    bool
+	wentBack  bool // it has seen that the store was restored from a backup
 	slowWatch time.Duration
 	slowStore time.Duration
 	skew      time.Duration // of its wall clock
@@ -150,7 +151,7 @@ func (m *member) boot() {
 	}
 	m.up, m.alive, m.frozen = true, true, false
 	m.run++
-	m.held, m.watching, m.missed = nil, false, false
+	m.held, m.watching, m.missed, m.wentBack = nil, false, false, false
 	m.backAt, m.doubt = m.c.now, true
 	m.clock = clock{origin: m.c.now - int64(time.Millisecond), ppm: m.ppm}
 	m.machine, m.view, m.flights = ha.Machine{}, ha.View{}, [8]flight{}
@@ -234,7 +235,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 		}
 		return
 	}
-	if !m.left(d) {
+	if !m.left(d) && !m.beginsAnew() {
 		m.setAlarm(d.Wake)
 	}
 }

@@ -147,8 +147,9 @@ func (m *member) ask(a *ha.Action) {
 		c.after(there, func() { m.strike(how) })
 		return
 	}
+	restores := c.store.restores
 	c.after(there, func() {
-		if c.store.down || !c.reaches(m.i, atStore) {
+		if c.store.down || !c.reaches(m.i, atStore) || c.store.restores != restores {
 			return
 		}
 		out := c.store.serve(m, a)
@@ -224,8 +225,11 @@ func (c *Cluster) rewatch() {
 
 // see takes newer records and reports whether they are newer.
 func (m *member) see(news *ha.Cluster) bool {
-	if old := m.view.Cluster; old != nil && old.Revision >= news.Revision {
+	if old := m.view.Cluster; old != nil && old.Revision >= news.Revision || m.wentBack {
 		return false
+	}
+	if m.wentBack = news.WentBack(m.view.Cluster); m.wentBack {
+		return true
 	}
 	m.view.Cluster = news
 	return true

@@ -5,6 +5,7 @@ package kvtree
 
 import (
 	"bytes"
+	"container/heap"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,6 +45,37 @@ const maxLoaded = 1 << 16
 // New makes an empty tree at revision 0.
 func New(o Options) *Tree {
 	return &Tree{sweep: o.Sweep, leases: make(map[dcs.LeaseID]*lease)}
+}
+
+// Backup is the entries and leases of a tree at one moment.
+type Backup struct {
+	entries []*dcs.Entry
+	leases  []lease
+}
+
+// Backup returns what [Tree.Restore] goes back to.
+func (t *Tree) Backup() *Backup {
+	b := &Backup{entries: slices.Clone(t.entries)}
+	for _, l := range t.queue {
+		b.leases = append(b.leases, lease{id: l.id, ttl: l.ttl, keys: slices.Clone(l.keys)})
+	}
+	return b
+}
+
+// Restore goes back to a backup, as etcd does with --bump-revision: entries have the revisions
+// that they had, the tree has a new one, and the time of each lease begins anew. The function
+// of OnChange is not called.
+func (t *Tree) Restore(b *Backup, now time.Duration) {
+	t.revision++
+	t.entries, t.queue = slices.Clone(b.entries), nil
+	t.loaded.Clear()
+	clear(t.leases)
+	for _, l := range b.leases {
+		l.keys = slices.Clone(l.keys)
+		t.renew(&l, now)
+		t.leases[l.id] = &l
+		heap.Push(&t.queue, &l)
+	}
 }
 
 // OnChange sets the function that is called with each key that is put or

@@ -113,6 +113,14 @@ func refusalBugs() []Mutation {
 			Edits: []Edit{{"ha/election_fitness.go", "return d.unguarded() || d.in.View.Health.Lost != \"\" &&", "return d.unguarded() || d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable &&"}},
 		},
 		{
+			Name: "records of a backup are taken for news", Play: "store-is-restored-from-a-backup", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/record_restored.go", "if known == nil || c.Revision < known.Revision {", "if known == nil || c.Revision != 0 {"}},
+		},
+		{
+			Name: "grant of a backup is taken back", Play: "store-is-restored-while-its-primary-is-down", Breaks: []string{"durability"},
+			Edits: []Edit{{"ha/grant.go", " || !o.Writable && (d.c.outdated() || d.c.Reign.Promoted && o.Role == RoleStandby)", ""}},
+		},
+		{
 			Name: "server stopped that would not start again", Play: "server-that-would-not-start-again-is-not-stopped", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/frame_orders.go", "	case m.Job.Why != \"\":\n		d.reply(me, AnswerRefused, m.Job.Why)\n", ""}},
 		},

@@ -44,25 +44,7 @@ func TestStoreIsRestoredFromABackup(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			s := newSite(t, settings)
 			first := s.primary("", 2)
-			s.eventually("the table", func() bool {
-				conn, err := s.connect()
-				if err != nil {
-					return false
-				}
-				defer conn.Close(s.ctx)
-				_, err = conn.Exec(s.ctx, "CREATE TABLE IF NOT EXISTS t (row int PRIMARY KEY)")
-				return err == nil
-			})
-			s.write(1)
-			restore := s.backUp()
-			before := s.primary("", 2)
-			s.eventually("a switchover", func() bool {
-				_, err := s.admin.Switchover(s.ctx, "")
-				return err == nil
-			})
-			s.primary(before, 2)
-			s.write(2)
-
+			restore := s.backUpAndMoveOn()
 			restore()
 			s.write(3)
 			s.healed(1)
@@ -86,15 +68,77 @@ func TestStoreIsRestoredFromABackup(t *testing.T) {
 			}
 			s.write(5)
 			s.healed(1)
-			conn, err := s.connect()
-			must(t, err)
-			defer conn.Close(s.ctx)
-			var rows int
-			must(t, conn.QueryRow(s.ctx, "SELECT count(*) FROM t").Scan(&rows))
-			if rows != 5 {
-				t.Errorf("%d rows, want 5", rows)
-			}
+			s.hasRows(5)
 		})
+	}
+}
+
+// TestStoreIsRestoredUnderAHigherRevision: etcd's manual says to raise the revision in a restore,
+// and where others write to the store it rises by itself. Only the records show that they are old.
+func TestStoreIsRestoredUnderAHigherRevision(t *testing.T) {
+	s := newSite(t, "durability: {k: 1, quorum: true}")
+	s.primary("", 2)
+	restore := s.backUpAndMoveOn()
+	client, err := s.store.Client(nil)
+	must(t, err)
+	defer client.Close()
+	put := func() int64 {
+		done, err := client.Put(s.ctx, "somebody else's", "")
+		must(t, err)
+		return done.Header.Revision
+	}
+	signal := func(how syscall.Signal) {
+		for _, p := range s.members {
+			must(t, p.cmd.Process.Signal(how))
+		}
+	}
+	func() {
+		signal(syscall.SIGSTOP)
+		defer signal(syscall.SIGCONT)
+		was := put()
+		restore()
+		for put() <= was {
+		}
+	}()
+	s.write(3)
+	s.healed(1)
+	s.hasRows(3)
+}
+
+// backUpAndMoveOn writes a row, backs the store up, makes another member primary and writes a
+// second row.
+func (s *site) backUpAndMoveOn() (restore func()) {
+	s.Helper()
+	s.eventually("the table", func() bool {
+		conn, err := s.connect()
+		if err != nil {
+			return false
+		}
+		defer conn.Close(s.ctx)
+		_, err = conn.Exec(s.ctx, "CREATE TABLE IF NOT EXISTS t (row int PRIMARY KEY)")
+		return err == nil
+	})
+	s.write(1)
+	restore = s.backUp()
+	before := s.primary("", 2)
+	s.eventually("a switchover", func() bool {
+		_, err := s.admin.Switchover(s.ctx, "")
+		return err == nil
+	})
+	s.primary(before, 2)
+	s.write(2)
+	return restore
+}
+
+func (s *site) hasRows(want int) {
+	s.Helper()
+	conn, err := s.connect()
+	must(s, err)
+	defer conn.Close(s.ctx)
+	var rows int
+	must(s, conn.QueryRow(s.ctx, "SELECT count(*) FROM t").Scan(&rows))
+	if rows != want {
+		s.Errorf("%d rows, want %d", rows, want)
 	}
 }
 
