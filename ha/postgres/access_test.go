@@ -227,11 +227,11 @@ func TestMemberThatIsTurnedAwaySaysWhatToDo(t *testing.T) {
 
 // TestPasswordsWithAnyCharacters: server and libpq normalise what is not ASCII.
 func TestPasswordsWithAnyCharacters(t *testing.T) {
-	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
 	for i, password := range []postgres.Secret{"x²", "ﬁsh", "a\u00a0b", "pa\u0308ss", "pässwörd", "🐘²", "soft\u00adhyphen"} {
 		t.Run(string(password), func(t *testing.T) {
+			needPostgres(t)
 			primary, standby := newCopy(t, base, ha.MemberID("a"+string(rune('0'+i)))), newCopy(t, base, ha.MemberID("b"+string(rune('0'+i))))
 			for _, m := range []*member{primary, standby} {
 				m.cfg.Replication.Password = password

@@ -77,7 +77,6 @@ func (m *member) fill(ctx context.Context, t testing.TB, key string, n int) {
 // TestLogThatALostPrimaryHadNotArchived reaches the archive before the data follow
 // another server, are rewound or copied, also when the archive comes back later.
 func TestLogThatALostPrimaryHadNotArchived(t *testing.T) {
-	needPostgres(t)
 	for _, c := range []struct {
 		name     string
 		diverged bool // it has log that its heir lacks
@@ -87,6 +86,7 @@ func TestLogThatALostPrimaryHadNotArchived(t *testing.T) {
 	}{{name: "followed"}, {name: "rewound", diverged: true}, {name: "rewound, restore_command", diverged: true, fetch: true},
 		{name: "copied", copied: true}, {name: "followed, archive away", late: true}, {name: "copied, archive away", copied: true, late: true}} {
 		t.Run(c.name, func(t *testing.T) {
+			needPostgres(t)
 			ctx := testContext(t)
 			base := tempDir(t)
 			a, old, heir := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2")

@@ -60,12 +60,25 @@ func TestMain(m *testing.M) {
 const testPassword = postgres.Secret(`p:a\ss'wo rd`)
 
 // everyday are the tests of real servers that "make test" runs, too: what members do all
-// the time, a failover, and what people meet first.
+// the time, a failover, what people meet first, and one case of each fault from the field
+// that takes a few seconds at most.
 func everyday() []string {
 	const law = "TestEngineKeepsTheContract/"
 	return []string{
 		law + "StandbyFollowsItsUpstream", law + "PromotionBringsTheSyncSet", law + "AcknowledgedSurvivesKill", law + "RejoinLosesOnlyTheDivergedTail",
 		"TestManagerThatRestartsTakesOver", "TestOccupiedPort", "TestDataTheServerWouldRefuse", "TestServerThatDiesTellsWhy", "TestWriteProbe", "TestSecretsStaySecret",
+		// Processes and sessions.
+		"TestServerWhoseDirectoryMoved", "TestServerThatCannotBeLookedAt", "TestNobodyElsesFunctionsAreCalled", "TestSettingsOfOthersDoNotMatter",
+		"TestFullServerAnswers", "TestDatabaseThatNobodyNeeds/DROP_DATABASE_postgres_WITH_(FORCE)", "TestEnvironmentIsNotForUs", "TestPasswordsWithAnyCharacters/x²",
+		// Promotions and the archive.
+		"TestPromotionThatIsCutShortLeavesDataThatStart", "TestReadersDoNotHoldUpAPromotion/lock", "TestRestoreKeepsItsTarget",
+		"TestArchiveRestoresToAnyMoment/restore_command_false", "TestLogThatALostPrimaryHadNotArchived/followed",
+		// Members that come back.
+		"TestStandbyGetsRoomForItsLog", "TestReplayThatIsHeldUp", "TestLogThatIsGoneIsCopied", "TestSlotThatWasIdleForTooLong", "TestCopyCutShortWithATablespace",
+		"TestDirectoryThatIsAFileSystem", "TestReleaseOfTheData", "TestIdleSlotsAreBounded", "TestStandbyCanCopyLogicalSlots",
+		// Messages, defaults and files.
+		"TestReasonOfAFailedStart", "TestMissingTablespaceDirectoryIsNamed", "TestDamagedControlFile", "TestArchiveIsNotAskedAllTheTime",
+		"TestGroupReadsAllFiles", "TestKeyStaysClosedToTheGroup",
 	}
 }
 

@@ -24,9 +24,9 @@ import (
 // archive give back the database as it was at the end, at a time between two
 // failovers, and at a named point.
 func TestArchiveRestoresToAnyMoment(t *testing.T) {
-	needPostgres(t)
 	for _, fetch := range []bool{true, false} { // whether the members have a restore_command
 		t.Run(fmt.Sprintf("restore_command %v", fetch), func(t *testing.T) {
+			needPostgres(t)
 			ctx := testContext(t)
 			base := tempDir(t)
 			a, m1, m2 := newArchive(t, base), newCopy(t, base, "m1"), newCopy(t, base, "m2")

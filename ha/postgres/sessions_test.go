@@ -131,9 +131,9 @@ func TestFullServerAnswers(t *testing.T) {
 // TestDatabaseThatNobodyNeeds: the database postgres is dropped, or lets nobody in. The
 // engine goes on through another one, and is in nobody's way there.
 func TestDatabaseThatNobodyNeeds(t *testing.T) {
-	needPostgres(t)
 	for _, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
 		t.Run(how, func(t *testing.T) {
+			needPostgres(t)
 			ctx := testContext(t)
 			base := tempDir(t)
 			primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
