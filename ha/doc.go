@@ -5,9 +5,22 @@
 // availability of openGauss and PostgreSQL as a library: your program runs a [Node] beside
 // each database server, and the nodes elect the primary.
 //
+//	node, err := ha.Start(ctx, ha.Config{
+//		Cluster: "orders", Name: "m1", Address: "10.0.0.1:5432",
+//		Engine: engine, // postgres.New or opengauss.New
+//		Store:  store,  // etcd.Dial
+//		Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}},
+//	})
+//	if err != nil {
+//		return err
+//	}
+//	// A health check says yes while node.Status().TakesWrites.
+//	return node.Wait(ctx) // when ctx ends, another member takes over
+//
 // For programs that run a cluster:
 //
-//   - [Run] and [Start] run a [Node] beside a member's server, with a [Config].
+//   - [Start] runs a [Node] beside a member's server, with a [Config], and [Node.Wait]
+//     ends it in order. [Run] does both.
 //   - [Node.Status], [Events] and [Node.PrimaryContext] tell the program who is primary.
 //   - [Admin] gives orders, shows each as a [Plan] first, and lists alarms.
 //   - [Policy], [Hook], [Probe], [Watchdog] and [Fencer] influence promotions.

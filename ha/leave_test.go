@@ -125,3 +125,22 @@ func TestRunLeaves(t *testing.T) {
 		})
 	}
 }
+
+// TestWaitEndsANodeThatIsInUse: a program with a health check has the node, and need not guess
+// how long its end may take.
+func TestWaitEndsANodeThatIsInUse(t *testing.T) {
+	inLab(t, func(l *lab) {
+		node, err := ha.Start(l.Context(), l.config("m1"))
+		if err != nil {
+			l.Fatal(err)
+		}
+		ctx, stop := context.WithCancel(l.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- node.Wait(ctx) }()
+		l.eventually(time.Minute, "a primary", func() bool { return node.Status().TakesWrites })
+		stop()
+		if err := <-ended; err != nil || node.Status().TakesWrites || l.servers.Server("m1").Writable() {
+			l.Errorf("status %+v, %v", node.Status(), err)
+		}
+	})
+}

@@ -147,19 +147,25 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// Run starts a node and blocks until ctx ends; then it closes the node, giving
-// it as long as an orderly hand-over may take. With [ErrLeave] as the cause of ctx's
-// end it leaves the server running instead, where it can (see [Node.Leave]).
+// Run is [Start] and then [Node.Wait], for a program that does not need the node.
 func Run(ctx context.Context, cfg Config) error {
 	n, err := Start(ctx, cfg)
 	if err != nil {
 		return err
 	}
+	return n.Wait(ctx)
+}
+
+// Wait blocks until ctx ends; then it closes the node, giving it as long as an
+// orderly hand-over may take. With [ErrLeave] as the cause of ctx's end it leaves
+// the server running instead, where it can (see [Node.Leave]). It also returns
+// when somebody else has ended the node.
+func (n *Node) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 	case <-n.done:
 	}
-	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*cfg.Settings.WithDefaults().SwitchoverLimit)
+	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*n.cfg.Settings.WithDefaults().SwitchoverLimit)
 	defer cancel()
 	if errors.Is(context.Cause(ctx), ErrLeave) {
 		err := n.Leave(end)

@@ -49,12 +49,13 @@ func main() {
 		os.Exit(2)
 	}
 
-	store, err := etcd.Dial(etcd.Config{Endpoints: strings.Split(*endpoints, ","), Prefix: "/gausskit"})
+	logger := zap.Must(zap.NewProduction())
+	store, err := etcd.Dial(etcd.Config{Endpoints: strings.Split(*endpoints, ","), Prefix: "/gausskit", Logger: logger})
 	if err == nil {
 		if flag.NArg() > 0 {
 			err = operate(store, flag.Arg(0), flag.Arg(1))
 		} else {
-			err = manage(o, helper, store)
+			err = manage(o, helper, store, logger)
 		}
 		err = errors.Join(err, store.Close())
 	}
@@ -65,11 +66,7 @@ func main() {
 }
 
 // manage runs the member until a signal ends it.
-func manage(o options, helper guard.Command, store dcs.Store) error {
-	logger, err := zap.NewProduction()
-	if err != nil {
-		return err
-	}
+func manage(o options, helper guard.Command, store dcs.Store, logger *zap.Logger) error {
 	host, port, err := net.SplitHostPort(o.address)
 	if err != nil {
 		return err
@@ -122,13 +119,12 @@ func manage(o options, helper guard.Command, store dcs.Store) error {
 
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGUSR1)
-	leave := <-signals == syscall.SIGUSR1
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	if leave && node.Leave(ctx) == nil {
-		return nil // the server runs on, and the next start of this program takes it back
+	ctx, end := context.WithCancelCause(context.Background())
+	if <-signals == syscall.SIGUSR1 {
+		end(ha.ErrLeave) // the server runs on, and the next start of this program takes it back
 	}
-	return node.Close(ctx) // another member becomes primary first, then the server stops
+	end(nil) // otherwise another member becomes primary, and the server stops
+	return node.Wait(ctx)
 }
 
 // operate gives an operator's order: status, or switchover with or without a target.
