@@ -144,6 +144,25 @@ func TestDetachedThroughTheBackDoor(t *testing.T) {
 	must(t, primary.Write(ctx, "heard again"))
 }
 
+// TestServerBehindAnotherDoor: for some work an administrator has started a standby where
+// nobody else finds it, and left it so. As primary it would have no clients and no standbys.
+func TestServerBehindAnotherDoor(t *testing.T) {
+	ctx, a, b := newPair(t)
+	for _, options := range [][]string{{"-p", strconv.Itoa(freePort(t))}, {"-c", "listen_addresses="}} {
+		must(t, b.engine.Stop(ctx, ha.StopFast))
+		b.byHand(ctx, t, options...)
+		eventually(ctx, t, func() bool {
+			o := b.observe(ctx, t)
+			return o.Streaming && o.NeedsRestart && strings.Contains(o.Unfit, "the server was started ")
+		})
+		must(t, b.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: a.Upstream(), Term: 1}))
+		b.streams(ctx, t)
+		if o := b.observe(ctx, t); o.Unfit != "" || o.NeedsRestart || o.Problem != "" {
+			t.Errorf("%v, after the rejoin: %+v", options, o)
+		}
+	}
+}
+
 // byHand starts the server as an administrator would, without the engine.
 func (m *member) byHand(ctx context.Context, t testing.TB, options ...string) {
 	t.Helper()

@@ -80,6 +80,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 			if sorting := e.sorting.Load(); o.Problem == "" && sorting != nil {
 				o.Problem = *sorting
 			}
+			e.judgeDoor(srv, &o)
 			if srv.file.Status == statusStopping {
 				closing(&o)
 			}
@@ -113,6 +114,28 @@ func closing(o *ha.Observation) {
 		return
 	}
 	o.Answers, o.Writable = false, false
+}
+
+// judgeDoor finds a server that others do not reach where they look for it: somebody has
+// started it by hand for some work, at another port or at its socket alone. A standby is
+// started anew; promoted, it would be a primary without clients and standbys.
+func (e *Engine) judgeDoor(srv server, o *ha.Observation) {
+	var why string
+	switch {
+	case srv.file.Status != statusReady: // it writes its pid file line by line, and this one last
+		return
+	case srv.file.Port != e.cfg.Port:
+		why = fmt.Sprintf("the server was started at port %d in the place of %d", srv.file.Port, e.cfg.Port)
+	case !srv.file.Listens && e.cfg.Listen != "":
+		why = "the server was started without listen_addresses"
+	default:
+		return
+	}
+	if o.Problem = why; o.Role == ha.RoleStandby {
+		o.Unfit, o.NeedsRestart = why, true
+	} else {
+		o.Problem += ", so nobody reaches it: restart it"
+	}
 }
 
 // observation asks for everything at once. All of it exists since PostgreSQL
