@@ -70,7 +70,8 @@ type Config struct {
 	// "/c10" are apart. Empty uses the keys as they are.
 	Prefix string
 	// Logger hears what the client library has to say, each thing once a minute at
-	// most and nothing of an orderly stop; nil is silence.
+	// most and nothing of an orderly stop, and a warning of a server that is too old;
+	// nil is silence.
 	Logger *zap.Logger
 }
 

@@ -46,8 +46,11 @@ func Dial(cfg Config) (*Store, error) {
 		go late.connect(life, cfg)
 	}
 	s := newStore(life, late, len(cfg.Endpoints), cfg.Prefix)
+	var asking sync.WaitGroup
+	asking.Go(func() { s.warnOfOld(life, cfg.Logger) })
 	s.owned = closerFunc(func() error {
 		end()
+		asking.Wait()
 		<-late.done
 		if late.client == nil {
 			return nil

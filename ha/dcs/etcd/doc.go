@@ -61,7 +61,7 @@
 // Use etcd 3.4.42, 3.5.28, 3.6.9 or later. Before, linearizable reads could be stale
 // (issue 20418), renewals of revoked leases were confirmed (pull request 20615), a
 // watch could miss a deletion (19249), and leases could end early when a leader was
-// stuck (issue 15247). [Open] tells [Config].Logger of a server that is older; Debian
+// stuck (issue 15247). [Dial] and [Open] tell [Config].Logger of a server that is older; Debian
 // 12 has such a one. A lease of less than etcd's
 // shortest (1.5 times the election time-out, rounded up to seconds: 2 s by
 // default) is lengthened by the server.

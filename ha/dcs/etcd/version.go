@@ -9,6 +9,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 )
 
 // oldestGood is the first patch release of each minor one without the faults that a
@@ -27,13 +28,13 @@ func isOld(version string) bool {
 	return known && patch < good || major < 3 || major == 3 && minor < 4
 }
 
-// warnOfOld tells the logger of a server that is too old. It costs one request, and
-// nothing depends on the answer.
+// warnOfOld tells the logger of a server that is too old, when there is a connection. It
+// costs one request, and nothing depends on the answer.
 func (s *Store) warnOfOld(ctx context.Context, log *zap.Logger) {
 	if log == nil {
 		return
 	}
-	st, err := pb.NewMaintenanceClient(s.conn).Status(ctx, &pb.StatusRequest{})
+	st, err := pb.NewMaintenanceClient(s.conn).Status(ctx, &pb.StatusRequest{}, grpc.WaitForReady(true))
 	if err == nil && isOld(st.GetVersion()) {
 		log.Warn("this etcd has faults that can end leases early or give old answers: use 3.4.42, 3.5.28, 3.6.9 or later", zap.String("version", st.GetVersion()))
 	}
