@@ -140,6 +140,17 @@ func TestArchiveIsNotAskedAllTheTime(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(path, append([]byte("Restore_Command = '/bin/false'\n"), text...), 0o644))
 		},
+		"included": func(t *testing.T, m *member) {
+			dir := filepath.Join(m.cfg.DataDir, "conf.d")
+			must(t, os.Mkdir(dir, 0o755))
+			must(t, os.WriteFile(filepath.Join(dir, "10-backup.conf"), []byte("include 'archive'\n"), 0o644))
+			must(t, os.WriteFile(filepath.Join(dir, "20-off.conf.disabled"), []byte("restore_command = ''\n"), 0o644))
+			must(t, os.WriteFile(filepath.Join(dir, "archive"), []byte("restore_command = '/bin/false'\n"), 0o644))
+			path := filepath.Join(m.cfg.DataDir, "postgresql.conf")
+			text, err := os.ReadFile(path)
+			must(t, err)
+			must(t, os.WriteFile(path, append(text, "include_dir = 'conf.d'\n"...), 0o644))
+		},
 		"none": func(*testing.T, *member) {},
 	} {
 		t.Run(name, func(t *testing.T) {

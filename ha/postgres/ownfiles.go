@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
@@ -27,25 +26,6 @@ var ownFiles = [...]struct { // read-only
 	secret         bool // the server does not start when its group may read it
 }{
 	{"ssl_cert_file", "server.crt", false}, {"ssl_key_file", "server.key", true},
-}
-
-// fileSetting is what Parameters or the user's files say of a setting.
-func (e *Engine) fileSetting(name string) (value string) {
-	if v, given := e.parameters()[name]; given {
-		return v
-	}
-	for _, file := range userFiles() {
-		text, err := os.ReadFile(e.path(file))
-		if err != nil {
-			continue
-		}
-		for line := range strings.Lines(string(text)) { // one that cannot be read is the server's business
-			if n, v, err := parseConfLine(strings.TrimRight(line, "\n")); err == nil && n == name {
-				value = v
-			}
-		}
-	}
-	return value
 }
 
 // ownPath is where such a file is, and empty when that is not in the data directory.
