@@ -53,8 +53,8 @@ func buildReleased(t *testing.T) string {
 }
 
 // TestRollingUpgrade replaces the managers of a cluster one by one by today's, and
-// back. No write is lost, and none waits for longer than a planned switchover may
-// take.
+// back. No write is lost, and the primary moves as in a planned switchover: by no failover,
+// and without a wait for any lease.
 func TestRollingUpgrade(t *testing.T) {
 	longtest.Skip(t, "the first release is built, and a cluster goes over to this one and back")
 	bin, err := postgres.FindBinaries(t.Context())
@@ -70,6 +70,7 @@ func TestRollingUpgrade(t *testing.T) {
 				s.must("start "+string(m.Name()), m.Start(s.ctx))
 			}
 			s.begin()
+			s.bound = ha.Settings{}.WithDefaults().TTL
 			for _, to := range []struct{ what, program string }{{"upgrade", ""}, {"downgrade", old}} {
 				for _, m := range s.inTurn() {
 					what := to.what + " of " + string(m.Name())
@@ -78,6 +79,9 @@ func TestRollingUpgrade(t *testing.T) {
 					s.must(what, m.Start(s.ctx))
 					s.must(what, errors.Join(s.cluster.Settle(s.ctx), s.app.AwaitWrite(s.ctx)))
 					s.judge(what)
+					if failovers := s.cluster.Status.Get().Failovers; len(failovers) > 0 {
+						t.Fatalf("%s: failovers: %+v", what, failovers)
+					}
 				}
 			}
 		})
@@ -175,6 +179,6 @@ func (s *site) judge(what string) {
 		s.t.Errorf("%s: %d acknowledged rows are lost", what, len(lost))
 	}
 	if gap > s.bound {
-		s.t.Errorf("%s: writes stood still for %v; a switchover may take %v", what, gap, s.bound)
+		s.t.Errorf("%s: writes stood still for %v; at most %v", what, gap, s.bound)
 	}
 }
