@@ -79,6 +79,9 @@ func everyday() []string {
 		// Messages, defaults and files.
 		"TestReasonOfAFailedStart", "TestMissingTablespaceDirectoryIsNamed", "TestDamagedControlFile", "TestArchiveIsNotAskedAllTheTime",
 		"TestGroupReadsAllFiles", "TestKeyStaysClosedToTheGroup",
+		"TestCopyOutlivesADiskThatStalls", "TestStopDoesNotWaitForAClientThatHangs",
+		// The first hour.
+		"TestClientsGetIn", "TestAdoptedDatabaseTakesMembers", "TestDirectoryWithOtherFiles", "TestWayThatIsClosed",
 	}
 }
 
