@@ -196,6 +196,8 @@ func TestSetup(t *testing.T) {
 		Program:   member.Program{Run: []string{"/bin/sh", "-c", `echo "$PGUSER $GAUSSKIT_MEMBER $APP_SECRET" > ` + seen}},
 	}
 	t.Setenv("APP_SECRET", "not for programs")
+	t.Setenv("PGSERVICE", "nowhere") // for psql
+	t.Setenv("PGOPTIONS", "-c nothing=1")
 	e, err := member.NewEngine(&cfg, nil)
 	must(t, err)
 	defer func() { must(t, e.Close()) }()
@@ -205,6 +207,8 @@ func TestSetup(t *testing.T) {
 	must(t, e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}))
 	defer func() { must(t, e.Stop(context.WithoutCancel(ctx), ha.StopImmediate)) }()
 
+	t.Setenv("PGSERVICE", "")
+	t.Setenv("PGOPTIONS", "")
 	host, port, _ := strings.Cut(cfg.Address, ":")
 	at, err := pgx.ParseConfig("sslmode=disable host=" + host + " port=" + port)
 	must(t, err)

@@ -13,13 +13,14 @@ import (
 
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 func (s *Setup) isZero() bool { return len(s.Roles)+len(s.Databases)+len(s.Program.Run) == 0 }
 
 // setUp makes the roles and databases of a new cluster, and runs the site's program.
 func (c *Config) setUp(ctx context.Context, connString string) error {
-	server, err := pgx.ParseConfig(connString)
+	server, err := engine.ParseConfig(connString, false)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
@@ -51,6 +52,9 @@ func (e *Engine) init(ctx context.Context) error {
 		if err := emptyDir(e.cfg.DataDir); err != nil {
 			return err
 		}
+	}
+	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
+		return err
 	}
 	if err := e.makeDir(e.cfg.DataDir); err != nil {
 		return err

@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // Who may come in, and from where (auth.cpp, hba.cpp, postinit.cpp): the first user
@@ -63,14 +63,11 @@ func connString(host string, port int, user, database string) string {
 
 // loginConfig is how to log in somewhere as somebody, with Config.Password.
 func (e *Engine) loginConfig(host string, port int, user string) (*pgconn.Config, error) {
-	cfg, err := pgx.ParseConfig(connString(host, port, user, "postgres"))
+	cfg, err := engine.ParseConfig(connString(host, port, user, "postgres"), false)
 	if err != nil {
-		return nil, fmt.Errorf("opengauss: connection: %w", err)
+		return nil, fmt.Errorf("opengauss: %w", err)
 	}
-	// What the environment of this process says is not meant for us.
-	cfg.Password, cfg.ValidateConnect = string(e.cfg.Password), nil
-	cfg.RuntimeParams = sessionParams(applicationName)
-	cfg.ConnectTimeout = 0
+	cfg.Password, cfg.RuntimeParams = string(e.cfg.Password), sessionParams(applicationName)
 	if err := gausspgx.Configure(&cfg.Config, gausspgx.Options{}); err != nil {
 		return nil, err
 	}

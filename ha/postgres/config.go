@@ -221,7 +221,10 @@ func (c Config) Validate() error {
 		}
 	}
 	for _, o := range c.InitOptions {
-		if !strings.HasPrefix(o, "-") || hasOption(o, "-D", "--pgdata", "-U", "--username", "-A", "--auth", "--auth-local", "--auth-host", "-W", "--pwprompt", "--pwfile", "-X", "--waldir") {
+		switch {
+		case hasOption(o, "-X", "--waldir"):
+			v.add("InitOptions", "%q: a directory of its own for the WAL is not supported here: move pg_wal while the server is stopped, and leave a link", o)
+		case !strings.HasPrefix(o, "-") || hasOption(o, "-D", "--pgdata", "-U", "--username", "-A", "--auth", "--auth-local", "--auth-host", "-W", "--pwprompt", "--pwfile"):
 			v.add("InitOptions", "%q: want an option in one word, and none that the engine gives itself", o)
 		}
 	}

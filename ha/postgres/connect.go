@@ -5,10 +5,8 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // applicationName is what our sessions call themselves. It is no member's name.
@@ -60,42 +59,13 @@ func sessionSettings(application string, major int, super bool) map[string]strin
 	return s
 }
 
-// parseConfig reads a connection string that stands on its own: variables that
-// are set for psql are not meant for us, and a wrong one would look like a server
-// that does not answer.
+// parseConfig reads a connection string that stands on its own.
 func parseConfig(params []param) (*pgx.ConnConfig, error) {
-	known := []param{
-		{"connect_timeout", "0"}, {"target_session_attrs", "any"}, {"require_auth", ""}, {"channel_binding", "prefer"},
-		{"min_protocol_version", ""}, {"max_protocol_version", ""}, {"sslnegotiation", "postgres"}, {"sslcertmode", "allow"},
-	}
-	// Receivers and tools do without the certificates of the environment, too. Where a mode
-	// wants an authority and names none, that of the environment is the only one that is known.
 	verifies := slices.ContainsFunc(params, func(p param) bool { return p.key == "sslmode" && strings.HasPrefix(p.value, "verify-") })
-	if os.Getenv("PGSSLROOTCERT") != "" && !verifies {
-		known = append(known, param{"sslrootcert", ""})
-	}
-	if os.Getenv("PGSSLCERT") != "" || os.Getenv("PGSSLKEY") != "" {
-		known = append(known, param{"sslcert", ""}, param{"sslkey", ""})
-	}
-	if os.Getenv("PGSERVICE") != "" {
-		// pgx reads the service before it looks at anything else, and cannot be told
-		// that there is none: so it gets an empty one.
-		r, w, err := os.Pipe()
-		if err != nil {
-			return nil, fmt.Errorf("connection: %w", err)
-		}
-		defer r.Close()
-		_, err = w.WriteString("[gausskit]\n")
-		if err := errors.Join(err, w.Close()); err != nil {
-			return nil, fmt.Errorf("connection: %w", err)
-		}
-		known = append(known, param{"service", "gausskit"}, param{"servicefile", fmt.Sprintf("/dev/fd/%d", r.Fd())})
-	}
-	cfg, err := pgx.ParseConfig(formatConninfo(append(known, params...))) // the last one wins
+	cfg, err := engine.ParseConfig(formatConninfo(params), verifies)
 	if err != nil {
-		return nil, fmt.Errorf("connection: %w", err)
+		return nil, err
 	}
-	cfg.ValidateConnect = nil
 	cfg.AfterNetConnect = hearRefusal
 	return cfg, nil
 }

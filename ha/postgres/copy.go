@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
@@ -42,7 +43,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	if !mayClear(e.cfg.DataDir) {
-		return clearMount(e.cfg.DataDir) // says why not
+		return engine.ClearMount(e.cfg.DataDir) // says why not
 	}
 	spaces, err := e.takeSpaces(ctx, up)
 	if err != nil {

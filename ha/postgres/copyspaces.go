@@ -18,6 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // pg_basebackup writes tablespaces where the upstream has them, and wants each of
@@ -138,7 +139,7 @@ func (e *Engine) clearSpaces(dirs []string) error {
 				return err
 			}
 		}
-		if err := clearMount(dir); err != nil {
+		if err := engine.ClearMount(dir); err != nil {
 			return err
 		}
 	}

@@ -84,16 +84,6 @@ func mayClear(dir string) bool {
 	return err != nil || len(entries) == 0
 }
 
-// clearMount makes a directory empty by the rule of PostgreSQL's programs that is empty
-// but for a lost+found without anything in it.
-func clearMount(dir string) error {
-	err := os.Remove(filepath.Join(dir, lostFound))
-	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return fmt.Errorf("%s is the root of a file system, and PostgreSQL wants an empty directory: use one below it (%w)", dir, err)
-}
-
 // foreign says what is in a data directory that holds no database.
 func (e *Engine) foreign() error {
 	const most = 3
@@ -299,7 +289,7 @@ func emptyDir(dir string) error {
 			return err
 		}
 	}
-	return clearMount(dir)
+	return engine.ClearMount(dir)
 }
 
 // dataMajor is the release that the data are of, and with them the server on them;

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
@@ -71,7 +72,7 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := e.canRead(filepath.Dir(e.cfg.DataDir)); err != nil { // the directory itself is given to the server's user
 		return err
 	}
-	if err := clearMount(e.cfg.DataDir); err != nil {
+	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
 		return err
 	}
 	password, err := e.password(true)

@@ -3,5 +3,5 @@
 
 // Package engine has what the engines for PostgreSQL and for openGauss share: the
 // operating system's user, files and logs of a server, which server was seen,
-// synchronous names, and the probe that writes.
+// synchronous names, sessions that ignore the environment, and the probe that writes.
 package engine

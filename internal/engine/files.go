@@ -5,6 +5,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -50,6 +51,16 @@ func Entries(dir string, leaveOut func() bool) (names []string, state ha.DataSta
 		return nil, ha.DataNone, nil
 	}
 	return names, ha.DataUnknown, nil
+}
+
+// ClearMount makes a directory empty by the rule of the database's programs that is empty
+// but for a lost+found without anything in it.
+func ClearMount(dir string) error {
+	err := os.Remove(filepath.Join(dir, LostFound))
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return fmt.Errorf("%s is the root of a file system, and the database wants an empty directory: use one below it (%w)", dir, err)
 }
 
 // Within reports whether path is dir or below it.

@@ -1,0 +1,47 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// TestDirectoryThatIsAFileSystem: gs_initdb calls no directory empty that has a lost+found. One
+// without anything in it goes; what a repair of the file system has put there stays.
+func TestDirectoryThatIsAFileSystem(t *testing.T) {
+	m := newMembers(t, 1)[0]
+	rescued := m.path("lost+found/#12")
+	if err := errors.Join(m.Wipe(), os.MkdirAll(rescued, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	if err := m.engine.Init(t.Context()); err == nil || !strings.Contains(err.Error(), "use one below it") {
+		t.Errorf("beside what was rescued: %v", err)
+	}
+	if err := errors.Join(os.Remove(rescued), m.engine.Init(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if o, err := m.engine.Observe(t.Context()); err != nil || o.Data != ha.DataPresent {
+		t.Errorf("%+v, %v", o, err)
+	}
+}
+
+// TestEnvironmentIsNotForUs: what is set for gsql or psql does not make the engine deaf.
+func TestEnvironmentIsNotForUs(t *testing.T) {
+	m := newMembers(t, 1)[0]
+	if err := errors.Join(m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}), m.engine.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for name, value := range map[string]string{"PGSERVICE": "nowhere", "PGCONNECT_TIMEOUT": "soon", "PGTARGETSESSIONATTRS": "good", "PGSSLROOTCERT": m.path("none.crt")} {
+		t.Setenv(name, value)
+	}
+	m.engine = m.newEngine()
+	if o, err := m.engine.Observe(t.Context()); err != nil || !o.Writable {
+		t.Errorf("%+v, %v", o, err)
+	}
+}
