@@ -156,7 +156,6 @@ func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
 // TestQuietStoreIsNotTakenForDead: a watch on an etcd that nobody writes to gets
 // answers to its questions, and does not load everything again.
 func TestQuietStoreIsNotTakenForDead(t *testing.T) {
-	longtest.Skip(t, "it listens for many seconds")
 	s := server(t)
 	c, count := countedClient(t, s, "", "")
 	store := etcd.New(c, "c1")
