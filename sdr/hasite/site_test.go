@@ -48,8 +48,8 @@ func newLab(t testing.TB) *lab {
 	for _, c := range []*cluster{l.north, l.south} {
 		for st := range c.admin.Watch(t.Context()) {
 			silent := func(m ha.MemberReport) bool { return m.Status.Address == "" }
-			if len(st.Members) == len(c.names) && !slices.ContainsFunc(st.Members, silent) && (c == l.north || st.Source != nil) {
-				break // who comes later is not known to the other site
+			if len(st.Members) == len(c.names) && !slices.ContainsFunc(st.Members, silent) && (c == l.north || st.Source != nil) && len(st.Alarms()) == 0 {
+				break // who comes later is not known to the other site, and who is not up yet is an alarm
 			}
 		}
 	}
