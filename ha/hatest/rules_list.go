@@ -81,6 +81,7 @@ var rules = [...]Rule{ // read-only
 	{"N5", "a manager that ends during a pause does not move the primary"},
 	{"N6", "no member suspects the holder of a quorum reign whose server is being restarted in place, as long as its manager lives and asks for that time"},
 	{"N7", "no member suspects the holder of a quorum reign whose server has just turned it away, as long as its manager says that it accepts writes, and for HangLimit at most, unless its own server would turn the others away as well"},
+	{"N8", "no manager gives up a server as lost that has just answered as one that accepts writes, be it with an error"},
 
 	// Cascade standbys.
 	{"C1", "no cascade standby is in a synchronous set that comes into force"},

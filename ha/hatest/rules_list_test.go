@@ -55,6 +55,7 @@ var checkedBy = map[string]string{
 	"N5":                "checkNeedless",
 	"N6":                "checkDoubt",
 	"N7":                "checkDoubt",
+	"N8":                "checkNeedless",
 	"C1":                "checkConfirmers counts",
 	"C2":                "checkParent follows",
 	"C3":                "checkVoice",

@@ -20,7 +20,15 @@ func names(me ha.MemberID, d *ha.Decision) bool {
 	return false
 }
 
-// checkNeedless checks N1 to N5 on one decision: that no primary is given up
+// serves reports whether the server has answered as one that accepts writes, after all that
+// was done to it.
+func serves(in *ha.Input, d *ha.Decision) bool {
+	o, m := &in.View.Obs, &in.Machine
+	return in.View.ObsKnown && in.View.ObsBegan >= d.Machine.ObsAfter && m.Flights[ha.LaneEngine].ID == 0 && m.Flights[ha.LaneStop].ID == 0 &&
+		o.Running && o.Answers && o.Writable
+}
+
+// checkNeedless checks N1 to N5 and N8 on one decision: that no primary is given up
 // for what does not endanger anybody. Safety does not hang on them.
 func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, r := &d.Machine, &c.Reign
@@ -32,6 +40,8 @@ func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	case d.From == ha.StateStarting && d.Trigger == ha.TriggerWritable && !m.Loaded && in.Self.Defaults.Durability.Quorum &&
 		in.View.Obs.Answers && in.View.Obs.Sync.K > 0 && !in.View.Closing && c.FollowingRev == 0:
 		return fmt.Errorf("N4: stops a server whose standbys decide, and knows nothing against it")
+	case d.From == ha.StatePrimary && d.Trigger == ha.TriggerServerLost && !m.NeedsRejoin && serves(in, d):
+		return fmt.Errorf("N8: gives up a server that has just answered as one that accepts writes (%s)", in.View.Obs.Problem)
 	case in.View.Closing && c.PauseRev != 0 && c.RequestRev == 0 && names(in.Self.Name, d):
 		return fmt.Errorf("N5: names an heir because its node ends, and the cluster is paused")
 	case d.From != ha.StateStandby || d.To != ha.StateElecting || !r.Quorum || r.Released || r.Holder == in.Self.Name:

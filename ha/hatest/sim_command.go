@@ -34,6 +34,8 @@ import (
 //	quiet-log <member> on|off                       no log comes, and all else gets through
 //	fill-disk <member> on|off                       no room for WAL: its server answers, and refuses all writes
 //	spoil <member> on|off                           somebody has spoilt its settings: its server would not start again
+//	hide <member> on|off                            its server goes on, and cannot be looked at
+//	crowd <member> on|off                           clients take all sessions of a primary, and its manager gets none
 //	turn-away <member> on|off                       its server refuses the logins of standbys
 //	in-step <member> on|off                         looks see a receiver that is turned away as streaming
 //	slow-watch <member> <duration>
@@ -221,6 +223,8 @@ var verbs = map[string]verbOf{ // read-only
 	"quiet-log": {2, 2, true, onOff("quiet-log", (*Cluster).Quiet)},
 	"fill-disk": {2, 2, true, onOff("fill-disk", (*Cluster).FillDisk)},
 	"spoil":     {2, 2, true, onOff("spoil", (*Cluster).Spoil)},
+	"hide":      {2, 2, true, onOff("hide", (*Cluster).hide)},
+	"crowd":     {2, 2, true, onOff("crowd", (*Cluster).crowd)},
 	"turn-away": {2, 2, true, onOff("turn-away", (*Cluster).TurnAway)},
 	"in-step":   {2, 2, true, onOff("in-step", (*Cluster).InStep)},
 	"slow-disk": {2, 2, true, doSlowDisk},

@@ -54,8 +54,8 @@ func (c *Cluster) Spoil(name ha.MemberID, on bool) {
 
 var errSpoilt = errors.New("hatest: line 7: no such setting")
 
-// hindered says how an action of the engine fails because the disk is full or the settings are
-// spoilt.
+// hindered says how an action of the engine fails because the disk is full, the settings are
+// spoilt, or the server has no session for it.
 func (m *member) hindered(a *ha.Action) error {
 	db := m.db
 	switch {
@@ -63,6 +63,8 @@ func (m *member) hindered(a *ha.Action) error {
 		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, errSpoilt)
 	case m.spoilt && a.Kind == ha.ActStart && !db.running:
 		return errSpoilt
+	case (a.Kind == ha.ActSetSync || a.Kind == ha.ActCheckpoint) && m.shutOut() != nil:
+		return errCrowded
 	case !m.full:
 	case a.Kind == ha.ActInit, a.Kind == ha.ActCheckpoint && m.writable(), a.Kind == ha.ActStart && a.Mode == ha.StartPrimary && !db.running:
 		return errNoRoom

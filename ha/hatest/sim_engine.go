@@ -45,13 +45,17 @@ func (m *member) look(a *ha.Action) {
 		if !m.flying(a) {
 			return
 		}
-		m.view.ObsBegan, m.view.ObsKnown = began, how == 0
-		if how == 0 {
+		var err error
+		switch {
+		case how != 0:
+			err = errNotRunning
+		case m.hidden:
+			err = errHidden
+		default:
 			m.view.Obs = obs
-			m.finish(a, ha.Outcome{Result: ha.ResultDone})
-			return
 		}
-		m.finish(a, failed(errNotRunning))
+		m.view.ObsBegan, m.view.ObsKnown = began, err == nil
+		m.finish(a, failed(err))
 	})
 }
 
@@ -59,6 +63,9 @@ func (m *member) look(a *ha.Action) {
 func (m *member) observation() ha.Observation {
 	if m.copying {
 		return ha.Observation{Data: ha.DataBroken}
+	}
+	if presumed := m.shutOut(); presumed != nil {
+		return *presumed
 	}
 	o := m.db.observe()
 	if !o.Running && m.c.now < m.booting && m.booted == m.barrier+1 {
@@ -478,6 +485,9 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			if !m.meets(up) {
 				m.report(a, how, run, errNoUpstream)
 				return
+			}
+			if follow && c.now < m.reading {
+				m.reading = c.now + m.backlog // it begins anew
 			}
 			if !follow {
 				m.db.copyOf(up.db)

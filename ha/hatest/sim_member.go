@@ -81,6 +81,8 @@ type member struct {
 	refuses bool      // its server turns other members away
 	full    bool      // there is no room for its WAL
 	spoilt  bool      // its server would not start again
+	hidden  bool      // its server cannot be looked at
+	crowded *crowding
 	fates   []fateOf
 	guard   guard
 	journal int64 // wall time of the newest entry that was told

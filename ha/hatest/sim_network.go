@@ -188,6 +188,7 @@ func (c *Cluster) HealAll() {
 		c.GiveBack(m.name) // first: its server may have faults, too
 		c.FillDisk(m.name, false)
 		c.Spoil(m.name, false)
+		m.hidden, m.crowded = false, nil
 		m.health, m.sight, m.quiet, m.refuses, m.db.unfit = ha.Health{}, SightTrue, false, false, ""
 		m.fates, m.slowIO, m.slowNet, m.slowWatch, m.slowStore, m.skew = nil, 0, 0, 0, 0, 0
 		c.Awake(m.name)

@@ -113,6 +113,21 @@ func refusalBugs() []Mutation {
 			Edits: []Edit{{"ha/election_fitness.go", "return d.unguarded() || d.in.View.Health.Lost != \"\" &&", "return d.unguarded() || d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable &&"}},
 		},
 		{
+			Name: "server that cannot be looked at taken for stopped", Theme: every, Mode: "lease", Breaks: []string{"R1"},
+			Edits: []Edit{
+				{"ha/grant_stop.go", "	if d.fresh() && m.Stopped {\n		if o.Running {", "	m.Stopped = m.Stopped || !d.in.View.ObsKnown\n	if d.fresh() && m.Stopped {\n		if o.Running {"},
+				{"ha/grant_stop.go", "m.SessionRev != 0 && d.fresh() {", "m.SessionRev != 0 && (d.fresh() || !d.in.View.ObsKnown) {"},
+			},
+		},
+		{
+			Name: "refusal of the manager's session taken for silence", Theme: every, Breaks: []string{"N8"},
+			Edits: []Edit{{"ha/frame_learn.go", "since(&d.m.SilentSince, o.Running && !o.Answers &&", "since(&d.m.SilentSince, o.Running && (!o.Answers || o.Problem != \"\") &&"}},
+		},
+		{
+			Name: "standby that reads its WAL is started again", Play: "standby-that-reads-its-log-is-left-alone", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/grant.go", "return max(d.m.DrySince, d.m.ReadAt, d.refusedAt())", "return max(d.m.DrySince, d.refusedAt())"}},
+		},
+		{
 			Name: "records of a backup are taken for news", Play: "store-is-restored-from-a-backup", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/record_restored.go", "if known == nil || c.Revision < known.Revision {", "if known == nil || c.Revision != 0 {"}},
 		},
