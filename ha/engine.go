@@ -290,7 +290,8 @@ type Receiver struct {
 	Flushed   LSN      `json:"flushed"`
 	Applied   LSN      `json:"applied"`
 	// Silent is how long nothing has come from it although it streams; 0 also when
-	// the engine cannot tell.
+	// the engine cannot tell. An engine that repeats what a server said before, because it
+	// refuses the question, adds the time since: a primary goes by it (W3).
 	Silent time.Duration `json:"silent,omitempty"`
 }
 

@@ -5,6 +5,7 @@ package hatest
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -37,7 +38,7 @@ func (c *Cluster) crowd(name ha.MemberID, on bool) {
 		m.crowded = nil
 	case m.writable() && m.shutOut() == nil:
 		m.tell("clients take all sessions")
-		m.crowded = &crowding{served: m.db.served, last: m.observation()}
+		m.crowded = &crowding{served: m.db.served, last: m.observation(), at: c.now}
 	}
 }
 
@@ -45,6 +46,7 @@ func (c *Cluster) crowd(name ha.MemberID, on bool) {
 type crowding struct {
 	served int
 	last   ha.Observation
+	at     int64
 }
 
 // shutOut is what the engine presumes of a primary that refuses it; nil when it is let in.
@@ -53,7 +55,11 @@ func (m *member) shutOut() *ha.Observation {
 		return nil
 	}
 	o := m.crowded.last
-	o.Hears, o.Problem = false, "the server could not be asked: "+errCrowded.Error()
+	o.Problem = "the server could not be asked: " + errCrowded.Error()
+	o.Receivers = slices.Clone(o.Receivers)
+	for i := range o.Receivers {
+		o.Receivers[i].Silent += time.Duration(m.c.now - m.crowded.at)
+	}
 	return &o
 }
 

@@ -30,7 +30,7 @@ func TestWritesMoveSoon(t *testing.T) {
 		}
 		c, primary := restarted(t, o, "run 20s")
 		gaps = 0
-		for _, s := range []string{"run 20s", "writes off", "run 20s", "store down", "run 20s", "store up", "run 20s", "writes on", "run 5s"} {
+		for _, s := range []string{"run 20s", "writes off", "run 20s", "store down", "run 20s", "store up", "run 20s", "writes on", "run 5s", "crowd primary on", "run 20s", "crowd all off", "run 5s"} {
 			if err := c.Do(s); err != nil {
 				t.Fatal(err)
 			}

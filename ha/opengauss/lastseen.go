@@ -4,10 +4,11 @@
 package opengauss
 
 import (
-	"slices"
 	"sync"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/monotime"
 )
 
 // noDatabase is the SQLSTATE for a database that is not there: somebody has dropped
@@ -21,12 +22,13 @@ type lastSeen struct {
 	mu  sync.Mutex
 	pid int
 	obs ha.Observation
+	age monotime.Clock
 }
 
 func (l *lastSeen) keep(pid int, o ha.Observation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.pid, l.obs = pid, o
+	l.pid, l.obs, l.age = pid, o, monotime.Start()
 }
 
 // recall gives what the server of a process has said, false when that is nothing.
@@ -37,7 +39,10 @@ func (l *lastSeen) recall(pid int, o *ha.Observation) bool {
 		return false
 	}
 	*o = l.obs
-	o.Receivers = slices.Clone(l.obs.Receivers)
+	o.Receivers = engine.Aged(l.obs.Receivers, l.age.Since())
+	if o.Role == ha.RoleStandby && o.Group == nil && o.Storage == nil {
+		o.Recovering = true // it may have confirmed more since: this is no position for an election
+	}
 	return true
 }
 

@@ -16,9 +16,21 @@ import (
 func TestRefusalIsAnAnswer(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
-	m, ctx := c[0], t.Context()
+	// What was seen before is no news: no position of a standby, and no sign of one.
+	if o := turnAway(t, c[1], ha.RoleStandby); !o.Recovering {
+		t.Errorf("a standby's old position counts: %+v", o)
+	}
+	if o := turnAway(t, c[0], ha.RolePrimary); len(o.Receivers) != 1 || o.Receivers[0].Silent == 0 {
+		t.Errorf("a primary's standbys were heard just now: %+v", o)
+	}
+}
+
+// turnAway lets a server refuse its manager, and returns the first observation that tells of it.
+func turnAway(t *testing.T, m *member, role ha.Role) (o ha.Observation) {
+	t.Helper()
+	ctx := t.Context()
 	before, err := m.engine.Observe(ctx)
-	if err != nil || !before.Writable {
+	if err != nil || !before.Answers || before.Role != role {
 		t.Fatalf("%+v, %v", before, err)
 	}
 	conn, err := m.connect(ctx)
@@ -48,10 +60,11 @@ func TestRefusalIsAnAnswer(t *testing.T) {
 		if _, err := conn.Exec(ctx, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'"); err != nil {
 			t.Fatal(err)
 		}
-		o, err := m.engine.Observe(ctx)
-		if err != nil || !o.Answers || !o.Writable || o.Role != ha.RolePrimary {
+		o, err = m.engine.Observe(ctx)
+		if err != nil || !o.Answers || o.Writable != before.Writable || o.Role != role {
 			t.Fatalf("%+v, %v", o, err)
 		}
 		return o.Problem != ""
 	})
+	return o
 }

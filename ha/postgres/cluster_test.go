@@ -79,7 +79,7 @@ func everyday() []string {
 		// Messages, defaults and files.
 		"TestReasonOfAFailedStart", "TestMissingTablespaceDirectoryIsNamed", "TestDamagedControlFile", "TestArchiveIsNotAskedAllTheTime",
 		"TestGroupReadsAllFiles", "TestKeyStaysClosedToTheGroup",
-		"TestCopyOutlivesADiskThatStalls", "TestStopDoesNotWaitForAClientThatHangs",
+		"TestStandbysOfAPrimaryThatCannotBeAskedFallSilent", "TestCopyOutlivesADiskThatStalls", "TestStopDoesNotWaitForAClientThatHangs",
 		// The first hour.
 		"TestClientsGetIn", "TestAdoptedDatabaseTakesMembers", "TestDirectoryWithOtherFiles", "TestWayThatIsClosed",
 	}

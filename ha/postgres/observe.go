@@ -69,9 +69,10 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	var problems []string
 	lives := false
 	if srv.pid != 0 {
+		asked := e.replies.clock.Since()
 		err := e.observeServer(ctx, srv, &o)
 		if err == nil {
-			e.session.seen.Store(&seen{srv.pid, o})
+			e.session.seen.Store(&seen{srv.pid, o, asked})
 			e.checkCollations(srv)
 			e.stayOpen(srv, &o)
 			if entry := e.session.entry.Load(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && entry != nil {

@@ -7,10 +7,12 @@ import (
 	"context"
 	"errors"
 	"os"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // Only silence speaks against a server. One that has answered with an error
@@ -32,8 +34,9 @@ func silent(err error) bool {
 
 // seen is what was observed last of a server that answered in full.
 type seen struct {
-	pid int
-	o   ha.Observation
+	pid   int
+	o     ha.Observation
+	asked time.Duration // by the clock of Engine.replies
 }
 
 // presume fills in what a server is that lives and could not be asked: what it was
@@ -51,6 +54,7 @@ func (e *Engine) presume(srv server, o *ha.Observation) {
 	}
 	if last := e.session.seen.Load(); last != nil && last.pid == srv.pid && last.o.Role == ha.RolePrimary {
 		o.LSN, o.Timeline = max(o.LSN, last.o.LSN), max(o.Timeline, last.o.Timeline)
-		o.Sync, o.Receivers, o.PendingRestart = last.o.Sync, last.o.Receivers, last.o.PendingRestart
+		o.Sync, o.Hears, o.PendingRestart = last.o.Sync, last.o.Hears, last.o.PendingRestart
+		o.Receivers = engine.Aged(last.o.Receivers, e.replies.clock.Since()-last.asked)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -85,5 +86,24 @@ func TestPrimaryThatTurnsItsManagerAwayStays(t *testing.T) {
 			h.run()
 			stays("with a new manager")
 		})
+	}
+}
+
+// TestStandbysOfAPrimaryThatCannotBeAskedFallSilent: what was seen of them before is no sign that
+// they still follow it. They may have elected another, and it would call itself the one for
+// writes for ever.
+func TestStandbysOfAPrimaryThatCannotBeAskedFallSilent(t *testing.T) {
+	ctx, primary, _ := newPair(t)
+	var before ha.Observation
+	eventually(ctx, t, func() bool {
+		before = primary.observe(ctx, t)
+		return len(before.Receivers) == 1
+	})
+	seen := time.Now()
+	primary.exec(ctx, t, "ALTER ROLE postgres NOLOGIN", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'")
+	eventually(ctx, t, func() bool { return strings.Contains(primary.observe(ctx, t).Problem, "could not be asked") })
+	least := before.Receivers[0].Silent + time.Since(seen)
+	if o := primary.observe(ctx, t); !o.Writable || o.Hears != before.Hears || len(o.Receivers) != 1 || o.Receivers[0].Silent < least {
+		t.Errorf("want a standby that is silent for %v at least: %+v", least, o)
 	}
 }
