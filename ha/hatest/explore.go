@@ -4,6 +4,7 @@
 package hatest
 
 import (
+	"encoding/binary"
 	"fmt"
 	"hash/maphash"
 	"slices"
@@ -222,22 +223,42 @@ func (x Exploration) play(o Options, plan []deviation, each func(*Cluster)) *Clu
 // under way, what the records say; not when, how far the WAL is, or at which
 // revision.
 func (c *Cluster) fingerprint(seed maphash.Seed) uint64 {
-	var h maphash.Hash
-	h.SetSeed(seed)
-	put := func(v any) { maphash.WriteComparable(&h, v) }
-	r := c.Records()
-	put([...]any{r.Reign.Term, r.Reign.Holder, r.Reign.Promoted, r.Reign.Loss.Kind, r.Reign.Quorum, r.Reign.Released, r.Reign.To, r.GrantRev != 0, r.Grant.Holder})
-	put([...]any{len(r.Rules), r.RequestRev != 0, c.store.down})
-	for _, m := range c.members {
-		k := &m.machine
-		put([...]bool{m.up, m.alive, m.frozen, m.copying, m.db.running, m.db.hung, m.stream.connected, k.GrantRev != 0, k.Confirmed, k.Quorum, k.Stopped})
-		put([...]any{k.State, m.db.role, m.db.upstream.Member, k.Term, k.Promised, k.Published.Final, k.Published.Suspect, k.Published.State, m.db.sync.K})
-		for i := range k.Flights {
-			put(k.Flights[i].Kind)
-		}
-		if s := r.Member(m.name); s != nil {
-			put([...]any{s.Alive(), s.Status.Final, s.Status.Suspect, s.Status.State})
+	var room [512]byte // it is taken after each event: no values in interfaces, nothing on the heap
+	b := room[:0]
+	numbers := func(list ...uint64) {
+		for _, n := range list {
+			b = binary.AppendUvarint(b, n)
 		}
 	}
-	return h.Sum64()
+	flags := func(list ...bool) {
+		var bits byte
+		for _, is := range list {
+			if bits <<= 1; is {
+				bits++
+			}
+		}
+		b = append(b, bits)
+	}
+	name := func(m ha.MemberID) { b = append(append(b, m...), 0) }
+	r := c.Records()
+	numbers(uint64(r.Reign.Term), uint64(r.Reign.Loss.Kind), uint64(len(r.Rules)))
+	flags(r.Reign.Promoted, r.Reign.Quorum, r.Reign.Released, r.GrantRev != 0, r.RequestRev != 0, c.store.down)
+	name(r.Reign.Holder)
+	name(r.Reign.To)
+	name(r.Grant.Holder)
+	for _, m := range c.members {
+		k, s := &m.machine, r.Member(m.name)
+		flags(m.up, m.alive, m.frozen, m.copying, m.db.running, m.db.hung, m.stream.connected)
+		flags(k.GrantRev != 0, k.Confirmed, k.Quorum, k.Stopped, s != nil, s != nil && s.Alive())
+		numbers(uint64(k.State), uint64(m.db.role), uint64(k.Term), uint64(k.Promised), uint64(m.db.sync.K))
+		numbers(uint64(k.Published.Final), uint64(k.Published.Suspect), uint64(k.Published.State))
+		name(m.db.upstream.Member)
+		for i := range k.Flights {
+			b = append(b, byte(k.Flights[i].Kind))
+		}
+		if s != nil {
+			numbers(uint64(s.Status.Final), uint64(s.Status.Suspect), uint64(s.Status.State))
+		}
+	}
+	return maphash.Bytes(seed, b)
 }
