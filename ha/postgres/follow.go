@@ -86,7 +86,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		}
 		return err
 	}
-	if up.Address == "" && !deaf {
+	if up.Address == "" {
 		err := e.uncover(ctx, srv)
 		if errors.Is(err, errHidden) {
 			err = e.readAll(ctx)

@@ -41,24 +41,26 @@ type tailOnly bool
 // errHidden: the server has not read all WAL that is here, and will not.
 var errHidden = errors.New("a segment that was received in part hid WAL from the server")
 
-// uncover removes what would end a promotion of the standby that runs.
+// uncover removes what would end a promotion of the standby that runs. The files stay until
+// the server has said that it is beyond them: they are all that tells the next call, or the
+// next manager, that it may not be.
 func (e *Engine) uncover(ctx context.Context, srv server) error {
 	c, err := e.readSizes(ctx)
 	if err != nil {
 		return err
 	}
-	hidden, err := e.dropHollow(c, true)
+	files, hidden, err := e.findHollow(c, true)
 	if err != nil || hidden == 0 {
 		return err
 	}
 	var o ha.Observation
-	if err := e.observeServer(ctx, srv, &o); err != nil {
+	switch err := e.observeServer(ctx, srv, &o); {
+	case letsNobodyIn(err), err == nil && o.Role == ha.RoleStandby && o.Applied < hidden:
+		return errHidden // it has started again by itself, and never goes back to an older timeline
+	case err != nil:
 		return uncertain(err)
 	}
-	if o.Role == ha.RoleStandby && o.Applied < hidden {
-		return errHidden // it has started again by itself, and never goes back to an older timeline
-	}
-	return nil
+	return e.removeHollow(files)
 }
 
 // readAll starts a standby again that is to be primary, so that it reads all that it has.
@@ -73,12 +75,35 @@ func (e *Engine) readAll(ctx context.Context) error {
 // dropHollow removes hollow segments. It returns where the WAL ends that they hid, 0 when
 // there were none. No receiver may be at work.
 func (e *Engine) dropHollow(c control, tail tailOnly) (hidden ha.LSN, err error) {
+	files, hidden, err := e.findHollow(c, tail)
+	return hidden, errors.Join(err, e.removeHollow(files))
+}
+
+// hollow is such a segment, with the whole one that it hides and where that one's part ends.
+type hollow struct {
+	name, whole string
+	end         ha.LSN
+}
+
+func (e *Engine) removeHollow(files []hollow) error {
+	for _, f := range files {
+		e.log.Warn("removing a segment that was received in part and hides the whole one of an older timeline",
+			zap.String("file", f.name), zap.String("whole", f.whole), zap.Stringer("end", f.end))
+		if err := os.Remove(e.path(filepath.Join("pg_wal", f.name))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findHollow returns the hollow segments, and where the WAL ends that they hide.
+func (e *Engine) findHollow(c control, tail tailOnly) (files []hollow, hidden ha.LSN, err error) {
 	entries, err := os.ReadDir(e.path("pg_wal"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil // the server says what is missing
+		return nil, 0, nil // the server says what is missing
 	}
 	if err != nil {
-		return 0, err
+		return nil, 0, err
 	}
 	names := make([]string, len(entries))
 	for i, entry := range entries {
@@ -89,7 +114,7 @@ func (e *Engine) dropHollow(c control, tail tailOnly) (hidden ha.LSN, err error)
 		for _, name := range twins[1:] { // the oldest first: the others are compared with it
 			text, err := os.ReadFile(e.path(filepath.Join("pg_wal", name[:8]+".history")))
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return hidden, err
+				return files, hidden, err
 			}
 			branches, err := parseHistory(string(text))
 			if err != nil {
@@ -99,22 +124,17 @@ func (e *Engine) dropHollow(c control, tail tailOnly) (hidden ha.LSN, err error)
 			if older != "" {
 				is, err := c.isHollow(e.path(filepath.Join("pg_wal", name)), e.path(filepath.Join("pg_wal", older)), end, tail)
 				if err != nil {
-					return hidden, err
+					return files, hidden, err
 				}
 				if is {
-					e.log.Warn("removing a segment that was received in part and hides the whole one of an older timeline",
-						zap.String("file", name), zap.String("whole", older), zap.Stringer("end", end))
-					if err := os.Remove(e.path(filepath.Join("pg_wal", name))); err != nil {
-						return hidden, err
-					}
-					hidden = max(hidden, end)
+					files, hidden = append(files, hollow{name, older, end}), max(hidden, end)
 					continue
 				}
 			}
 			whole = append(whole, name)
 		}
 	}
-	return hidden, nil
+	return files, hidden, nil
 }
 
 // twinSegments finds, among the names of the files of pg_wal, the segments that are there on

@@ -44,14 +44,18 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 	if _, err := os.Stat(wal(standby, "00000001"+segment[8:])); err != nil || !strings.HasPrefix(segment, "00000002") {
 		t.Fatalf("the timeline does not begin in a segment that the standby has: %s, %v", segment, err)
 	}
-	for _, name := range []string{"00000002.history", segment} {
-		if out, err := exec.CommandContext(ctx, "cp", "-p", wal(next, name), wal(standby, name)).CombinedOutput(); err != nil {
+	for _, name := range []string{segment, "00000002.history"} {
+		aside := filepath.Join(base, name) // the server looks for them, and must not find one half made
+		if out, err := exec.CommandContext(ctx, "cp", "-p", wal(next, name), aside).CombinedOutput(); err != nil {
 			t.Fatalf("cp: %v: %s", err, out)
 		}
+		if name == segment {
+			const sent, size = 128 << 10, 1 << 20
+			must(t, os.Truncate(aside, sent))
+			must(t, os.Truncate(aside, size))
+		}
+		must(t, os.Rename(aside, wal(standby, name)))
 	}
-	const sent, size = 128 << 10, 1 << 20
-	must(t, os.Truncate(wal(standby, segment), sent))
-	must(t, os.Truncate(wal(standby, segment), size))
 	return standby, next
 }
 
