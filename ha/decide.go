@@ -41,6 +41,9 @@ func Decide(in *Input) Decision {
 		d.enter(row.To, row.Trigger)
 	}
 	d.duty()
+	if in.Self.HasWatchdog {
+		d.preparePart()
+	}
 	d.session()
 	d.look()
 	if d.set.AskPrimary || d.in.Self.CanAskRefusal {
@@ -190,7 +193,7 @@ func (d *decider) enter(s State, why Trigger) {
 	}
 	switch s {
 	case StateStarting:
-		m.FirstSeen, m.Loaded = 0, false
+		m.FirstSeen, m.BlindSince, m.Loaded = 0, 0, false
 		m.Taking, m.Adopted, m.ObserveAt = 0, 0, d.now
 	case StateShadow:
 		m.Taking = 0 // whatever was asked of the store stood on an order that is void

@@ -85,6 +85,7 @@ func randomInput(r *rand.Rand) *ha.Input {
 			*at = instant()
 		}
 	}
+	m.BlindSince = m.FirstSeen
 	if some(2) { // nothing is in the way of an action
 		m.ObsAfter, m.EngineAt, m.StoreAt, m.ConfirmAt = 0, 0, 0, in.Now
 	}

@@ -242,10 +242,16 @@ func (c *Cluster) adopted() uint32 {
 // shared is how far the member's WAL goes along with that of the newest reign:
 // what an older timeline has behind the point where they part is other WAL.
 func shared(r *Reign, m *Member) LSN {
-	if r.Promoted && m.Status.Timeline < r.Timeline {
+	if r.leftBehind(m) {
 		return min(m.Status.LSN, r.Start)
 	}
 	return m.Status.LSN
+}
+
+// leftBehind reports whether a member is on an older timeline than the last primary began. A
+// term whose holder was not promoted has that one's timeline on record.
+func (r *Reign) leftBehind(m *Member) bool {
+	return (r.Promoted || r.Parent != 0 && !r.Main && !r.Adopted) && m.Status.Timeline < r.Timeline
 }
 
 // reserveFor is how long a grant that was handed to a member waits for it.
@@ -368,9 +374,13 @@ func (e elector) allSeen() bool {
 // gave the grant back.
 func lastKnown(c *Cluster) LSN {
 	r := &c.Reign
-	last := max(r.Last, r.End, r.Start)
-	if m := c.Member(r.Holder); m != nil && r.Promoted && m.Status.Timeline >= r.Timeline {
+	last := max(r.Last, r.Start)
+	switch m := c.Member(r.Holder); {
+	case m == nil:
+	case r.Promoted && m.Status.Timeline >= r.Timeline:
 		last = max(last, m.Status.LSN)
+	case !r.Promoted && r.leftBehind(m):
+		return last // its end is that of WAL which the last primary never had, and nobody lags that
 	}
-	return last
+	return max(last, r.End)
 }

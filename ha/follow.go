@@ -28,7 +28,7 @@ func (d sourceArbiter) trigger() Trigger {
 			return TriggerShadow
 		case d.foreign():
 			return TriggerForeign
-		case d.mayWrite():
+		case d.mayWrite(), d.blindTooLong():
 			return TriggerWritable
 		case d.in.View.Closing:
 			return TriggerClosing
@@ -149,6 +149,7 @@ func (d sourceArbiter) cannotFollowMain() bool {
 
 // learn follows since when this member could be the main standby, and there is none.
 func (d sourceArbiter) learn() {
+	d.noteBlind()
 	s, next := &d.m.Source, d.c.Reign.Term+1
 	switch d.m.State {
 	case StateStandby, StateElecting, StateRebuilding:

@@ -132,6 +132,9 @@ func (d *decider) armable() bool {
 		return false
 	}
 	_, spare := d.armSpan()
+	if d.in.View.Leaving { // a device that is set too late is disarmed
+		spare -= d.partingTime() / 4
+	}
 	return d.reached(d.m.ArmAt) && spare > 0
 }
 

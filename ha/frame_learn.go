@@ -290,6 +290,7 @@ func (d *decider) learnSession() {
 	}
 	if me != nil && d.m.State == StateStarting && me.Known && me.Status.Instance != d.in.Self.Instance {
 		d.m.Returns = me.Status.State == StateStopping // its server was stopped with its node, and comes back with it
+		d.m.WasStandby = me.Status.State == StateStandby || me.Status.State == StateMainStandby || d.m.Returns
 	}
 	bound := me != nil && me.Alive() && me.Lease == d.m.Lease && me.Session.Instance == d.in.Self.Instance
 	switch {
@@ -459,6 +460,8 @@ func (d *decider) lookEvery() time.Duration {
 func (d *decider) inTransition() bool {
 	o := &d.in.View.Obs
 	switch d.m.State {
+	case StateStarting:
+		return d.m.BlindSince != 0
 	case StateElecting, StatePromoting:
 		return true
 	case StateStandby:

@@ -343,6 +343,8 @@ type Machine struct {
 	Doubt       Term         `json:"doubt,omitempty"`      // reign that the election is held against
 	Promised    Term         `json:"promised,omitempty"`   // newest term that the record may promise the position for
 	FirstSeen   Instant      `json:"firstSeen,omitempty"`
+	BlindSince  Instant      `json:"blindSince,omitempty"` // a new run cannot look at a server that may be writable
+	WasStandby  bool         `json:"wasStandby,omitempty"` // by the last word of an earlier run of this node
 
 	Cascade CascadeMemory `json:"cascade,omitzero"` // of a cascade standby: its parent
 

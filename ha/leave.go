@@ -174,6 +174,8 @@ func (d *decider) leaving() Leaving {
 			return LeaveNot // it is about to be set to all of the time that there is
 		case m.Quorum, len(d.c.Members) == 1:
 			return LeaveNow
+		case d.in.Self.HasWatchdog && (!m.Parting || m.ArmTries < partingTries):
+			return LeaveNot
 		}
 		return LeaveUnguarded
 	}
@@ -183,6 +185,33 @@ func (d *decider) leaving() Leaving {
 // partingSpan is what the device is set to before the node leaves a primary: nearly all
 // of the lease, so that the next run of the program comes in time.
 func (d *decider) partingSpan() time.Duration {
-	whole := d.m.LeaseTTL - d.m.LeaseMargin/4
-	return whole - min(d.set.StoreLimit, whole/8)
+	return d.m.LeaseTTL - d.m.LeaseMargin/4 - d.partingTime()
+}
+
+// partingTime is the rest: how long after a renewal was sent the device has to be set.
+func (d *decider) partingTime() time.Duration {
+	return min(d.set.StoreLimit, (d.m.LeaseTTL-d.m.LeaseMargin/4)/8)
+}
+
+// partingTries is how often the device is asked before a wish to leave is refused. Who is
+// refused closes the node, as a rule, and that costs a change of primary.
+const partingTries = 3
+
+// preparePart makes ready what setting the device for a node that leaves needs: a young
+// renewal, and no pause after failures of before.
+func (d *decider) preparePart() {
+	m := &d.m
+	switch {
+	case m.State != StatePrimary || !d.watched() || !d.idle(LaneGuard):
+	case !d.in.View.Leaving:
+		m.Parting = m.Parting && m.Guard == GuardArmed
+	case !m.Parting || !m.armed():
+		if !m.Parting {
+			m.ArmTries = 0
+		}
+		if m.ArmTries < partingTries {
+			m.ArmAt = min(m.ArmAt, d.now)
+			m.RenewAt = min(m.RenewAt, max(m.RenewSent, m.LeaseSent).Add(d.partingTime()/2))
+		}
+	}
 }

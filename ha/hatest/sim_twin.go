@@ -199,7 +199,8 @@ func (t *twin) comeHome(bound time.Duration) {
 		c.judge.fail("recovery: an order has no end: %s", c.unsettled())
 		return
 	}
-	if t.split || !begins(t.log, c.volume.log) && !begins(c.volume.log, t.log) {
+	ahead := !begins(t.log, c.volume.log)
+	if left := !c.follows() && !t.writes; t.split || ahead && (left || !begins(c.volume.log, t.log)) {
 		t.writes, t.log, t.split = false, slices.Clone(c.volume.log), false // its storage is copied anew
 	}
 	if !c.follows() && mix(c.opt.Seed)%3 == 0 {

@@ -191,8 +191,8 @@ func roleBugs() []Mutation { // long: a table
 			// Where two servers may be writable for a moment (without a watchdog), it stays
 			// writable beside the next primary, and the cluster is never whole again.
 			Name: "server that runs writable left alone by a new manager", Theme: lease, Breaks: []string{"R1", "recovery"},
-			Edits: []Edit{{"ha/grant.go",
-				"	case d.mayWrite() && d.hasNoRight():\n",
+			Edits: []Edit{{"ha/grant_start.go",
+				"	case d.mayWrite() && d.hasNoRight(), d.blindTooLong():\n",
 				"	case false:\n"}},
 		},
 		{

@@ -19,6 +19,14 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_take.go", "	if d.c.RequestRev != 0 { // what was asked for needs", "	if d.c.RequestRev < 0 { // what was asked for needs"}},
 		},
 		{
+			Name: "server that a new manager cannot look at left writable", Play: "R1-new-manager-stops-a-primary-that-it-cannot-see", Breaks: []string{"R1"},
+			Edits: []Edit{{"ha/grant_start.go", "d.lasts(d.m.BlindSince, d.set.Margin)", "d.lasts(d.m.BlindSince, 1000*d.set.Margin)"}},
+		},
+		{
+			Name: "end of a holder that was never promoted counts for the lag", First: 7600067570, Theme: int(hatest.ThemeOf(7600067570)), Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/election.go", "	case !r.Promoted && r.leftBehind(m):", "	case !r.Promoted && r.Term == 0 && r.leftBehind(m):"}},
+		},
+		{
 			Name: "primary by force never comes back", Play: "primary-by-force-comes-back", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go", "len(able) == 0 && !e.again &&", "len(able) < 0 &&"}},
 		},
@@ -61,7 +69,7 @@ func leaveBugs() []Mutation {
 		},
 		{
 			Name: "watchdog left with a second lease's time", Play: "W1-manager-leaves-its-primary-with-all-the-time-there-is", Breaks: []string{"W1", "R1"},
-			Edits: []Edit{{"ha/leave.go", "	return whole - min(d.set.StoreLimit, whole/8)", "	return 2 * whole"}, {"ha/frame_guard.go", "	return span, d.m.FireBy().Add(-span).Sub(d.now)", "	return span, d.set.StoreLimit"}},
+			Edits: []Edit{{"ha/leave.go", "	return d.m.LeaseTTL - d.m.LeaseMargin/4 - d.partingTime()", "	return 2 * d.m.LeaseTTL"}, {"ha/frame_guard.go", "	return span, d.m.FireBy().Add(-span).Sub(d.now)", "	return span, d.set.StoreLimit"}},
 		},
 	}
 }

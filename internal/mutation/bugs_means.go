@@ -133,7 +133,7 @@ func refusalBugs() []Mutation {
 		},
 		{
 			Name: "grant of a backup is taken back", Play: "store-is-restored-while-its-primary-is-down", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/grant.go", " || !o.Writable && (d.c.outdated() || d.c.Reign.Promoted && o.Role == RoleStandby)", ""}},
+			Edits: []Edit{{"ha/grant_start.go", " || !o.Writable && (d.c.outdated() || d.c.Reign.Promoted && o.Role == RoleStandby)", ""}},
 		},
 		{
 			Name: "server stopped that would not start again", Play: "server-that-would-not-start-again-is-not-stopped", Breaks: []string{"recovery"},

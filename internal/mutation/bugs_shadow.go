@@ -31,7 +31,7 @@ func shadowBugs() []Mutation {
 		},
 		{
 			Name: "take-over stops a server that has no grant yet", Theme: theme, Breaks: []string{"S1", "S2"},
-			Edits: []Edit{{"ha/grant.go", "	case d.adopting():\n		return d.inAdopting()\n", "	case d.adopting() && !d.mayWrite():\n		return d.inAdopting()\n	case d.adopting() && !d.grantMine():\n		return TriggerWritable\n"}},
+			Edits: []Edit{{"ha/grant_start.go", "	case d.adopting():\n		return d.inAdopting()\n", "	case d.adopting() && !d.mayWrite():\n		return d.inAdopting()\n	case d.adopting() && !d.grantMine():\n		return TriggerWritable\n"}},
 		},
 		{
 			Name: "take-over restarts the primary", Theme: theme, Breaks: []string{"R3", "S4"},

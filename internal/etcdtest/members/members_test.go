@@ -113,7 +113,10 @@ func newSite(t *testing.T, settings string) *site {
 		s.start(name)
 	}
 	t.Cleanup(func() {
-		for name := range s.members {
+		for name, p := range s.members {
+			if p.cmd == nil && t.Failed() {
+				t.Logf("%s, which had ended:\n%s", name, p.said.String())
+			}
 			s.end(name, syscall.SIGTERM)
 		}
 	})
