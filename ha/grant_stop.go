@@ -69,10 +69,11 @@ func (d grantArbiter) dutyDemoting() {
 }
 
 // vetoedOnly reports whether a hook has said no before anything was done to the
-// server: it is a standby still, and has accepted no write in this term.
+// server: it is a standby still, and has accepted no write in this term. One that has
+// not let go of its upstream in time is stopped, for the reason in mustDetach.
 func (d grantArbiter) vetoedOnly() bool {
 	o := &d.in.View.Obs
-	return d.untouched() && d.fresh() && o.Data == DataPresent && !d.mayWrite() && o.Role == RoleStandby
+	return d.untouched() && d.fresh() && o.Data == DataPresent && !d.mayWrite() && o.Role == RoleStandby && (o.Upstream == "" || !o.Running)
 }
 
 func (d grantArbiter) untouched() bool {
