@@ -244,6 +244,8 @@ func (d sourceArbiter) lacks(q *Request) string {
 		return fmt.Sprintf("the WAL ends at %s and has to reach %s", o.LSN, need)
 	case far.Timeline == o.Timeline && far.LSN > o.LSN:
 		return fmt.Sprintf("%s has WAL up to %s, and here it ends at %s", far.Address, far.LSN, o.LSN)
+	case d.c.Following.forked(q.UpTo, o.Timeline):
+		return fmt.Sprintf("the WAL of %s ended at %s, before this cluster's own at %s: it has diverged", d.c.Following.Cluster, q.UpTo, need)
 	case q.UpTo != 0 && need.Behind(o.LSN) > logPage:
 		return fmt.Sprintf("the WAL here goes on after %s, where that of %s ended: it has diverged", need, d.c.Following.Cluster)
 	}
@@ -308,7 +310,8 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 	next.Timeline, next.Adopted, next.Last = o.Timeline, true, o.LSN
 	next.Actor, next.Why = q.By, q.Why
 	next.Behind = o.LSN.Behind(max(need, d.m.Source.Told.LSN, d.m.Source.Far.LSN))
-	if next.Loss = (Loss{Kind: LossUnknown, Bytes: next.Behind}); q.UpTo != 0 && next.Behind == 0 && !d.c.Following.gaveUp(o.Timeline) {
+	lost := d.c.Following.gaveUp(o.Timeline) || d.c.Following.forked(q.UpTo, o.Timeline)
+	if next.Loss = (Loss{Kind: LossUnknown, Bytes: next.Behind}); q.UpTo != 0 && next.Behind == 0 && !lost {
 		next.Loss = Loss{Kind: LossSafe}
 	}
 	id := d.c.Identity

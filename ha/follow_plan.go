@@ -129,7 +129,7 @@ func (p *Plan) planPromoteCluster(c *Cluster) {
 	timeline := c.Member(r.Main).Status.Timeline
 	need, gaveUp := max(o.UpTo, r.needs(timeline)), r.gaveUp(timeline)
 	missing := r.Has.Behind(max(need, r.Status.LSN))
-	if p.Loss = (Loss{Kind: LossUnknown, Bytes: missing}); o.UpTo != 0 && (missing == 0 || !o.Force) && !gaveUp {
+	if p.Loss = (Loss{Kind: LossUnknown, Bytes: missing}); o.UpTo != 0 && (missing == 0 || !o.Force) && !gaveUp && !r.forked(o.UpTo, timeline) {
 		p.Loss = Loss{Kind: LossSafe}
 	}
 	if need > r.Has && !o.Force {

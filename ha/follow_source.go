@@ -97,6 +97,13 @@ func (f *Following) needs(timeline uint32) LSN {
 	return f.End
 }
 
+// forked reports whether the other cluster's WAL, which ended at upTo, cannot have gone on from
+// this cluster's own, which is still here: what was written there then is missing, however far
+// the WAL here goes.
+func (f *Following) forked(upTo LSN, timeline uint32) bool {
+	return upTo != 0 && upTo < f.needs(timeline)
+}
+
 // gaveUp reports whether WAL on a timeline lacks what this cluster acknowledged before it was
 // superseded: that of the other cluster does, whose promotion nobody here had a part in.
 func (f *Following) gaveUp(timeline uint32) bool {

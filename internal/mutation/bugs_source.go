@@ -34,6 +34,10 @@ func sourceBugs() []Mutation {
 			},
 		},
 		{
+			Name: "source that ended before this cluster's own log taken for a part of it", First: 7800003591, Theme: int(hatest.ThemeOf(7800003591)), Breaks: []string{"F3"},
+			Edits: []Edit{{main, "	case d.c.Following.forked(q.UpTo, o.Timeline):\n", "	case d.c.Following.forked(0, o.Timeline):\n"}},
+		},
+		{
 			Name: "logs compared by their lengths alone", Play: "F3-shorter-log-of-a-source-that-failed-over", Breaks: []string{"F3"},
 			Edits: []Edit{
 				{main, "	case far.Timeline > o.Timeline:\n", "	case far.Timeline > o.Timeline && far.Address == \"\":\n"},
