@@ -19,6 +19,13 @@ func (m *Machine) FireBy() Instant { return m.rightEnds().Add(-m.LeaseMargin / 4
 // disarmed, and has not said that it is, may be either.
 func (m *Machine) armed() bool { return m.Guard == GuardArmed && !m.GuardDoubt }
 
+// MayDisarm reports whether a node that has ended is to disarm its watchdog: this run has had
+// to do with the device, or has stopped the server. Otherwise an earlier run may have armed it,
+// and it is all that stops a server which this one has not judged (W1).
+func (m *Machine) MayDisarm() bool {
+	return m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0 || m.Stopped
+}
+
 // guardSpan is the time that the device is set to: about half of what a renewal
 // gives, so that it can be fed until shortly before it must have fired. Devices
 // count in seconds, so where half is less than one, a whole one will do if a

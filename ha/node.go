@@ -233,6 +233,7 @@ func (n *Node) run() {
 	var err error
 	if how == endForced && mayBeWritable(&n.decision.Machine, &n.view) {
 		err = n.emergencyStop()
+		n.decision.Machine.Stopped = err == nil
 	}
 	switch {
 	case how == endLeft:

@@ -118,10 +118,10 @@ func (n *Node) askWatchdog(ctx context.Context, a Action, began Instant, out *Ou
 	return n.cfg.Watchdog.Disarm(ctx)
 }
 
-// leaveWatchdog is called when the node has ended and its server is known not
-// to be writable: a device that stays armed would reset a healthy machine.
+// leaveWatchdog is called when the node has ended, and leaves no primary: a device that
+// stays armed would reset a healthy machine.
 func (n *Node) leaveWatchdog() error {
-	if !n.self.HasWatchdog {
+	if !n.self.HasWatchdog || !n.decision.Machine.MayDisarm() {
 		return nil
 	}
 	return n.disarm(context.Background())

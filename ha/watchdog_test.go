@@ -159,6 +159,25 @@ func TestWatchdogOrder(t *testing.T) {
 	})
 }
 
+// TestWatchdogOfAnUnjudgedServerStays: a node that has only looked does not know for whom the
+// device was armed, whether it is closed or leaves.
+func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
+	for name, end := range map[string]func(*ha.Node, context.Context) error{"close": (*ha.Node).Close, "leave": (*ha.Node).Leave} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(l *lab) {
+				dogs, give := kennel(l, ha.WatchdogAutomatic)
+				l.shadowed(give)
+				if err := end(l.nodes["m1"], l.Context()); err != nil {
+					t.Error(err)
+				}
+				if got := dogs["m1"].said(); got != "" {
+					t.Errorf("the device was told: %s", got)
+				}
+			})
+		})
+	}
+}
+
 // TestWatchdogWithoutStore: the node stops its server before the device fires,
 // and disarms it.
 func TestWatchdogWithoutStore(t *testing.T) {

@@ -214,6 +214,9 @@ func (m *member) left(d *ha.Decision) bool {
 	case ha.LeaveNow:
 		m.tell("manager leaves")
 		m.c.left++
+		if d.To != ha.StatePrimary {
+			m.leaveDevice()
+		}
 		m.endManager()
 		if m.c.healed {
 			m.boot()

@@ -233,7 +233,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	m.guard.renewed(m)
 	if d.To == ha.StateStopped {
 		m.tell("manager ended")
-		m.device.fires = 0 // the last that a node does
+		m.leaveDevice()
 		m.alive = false
 		m.run++
 		if m.c.healed {

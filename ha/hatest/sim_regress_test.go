@@ -51,6 +51,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{7600098871, hatest.ThemeOf(7600098871), "a cluster was promoted by force behind a site that was stopped, and nobody copied that one anew"},
 		{7700062571, hatest.ThemeOf(7700062571), "a cascade standby was vetoed as its lease ran out, and went on streaming from one that had turned to it"},
 		{7800003591, hatest.ThemeOf(7800003591), "the other cluster was promoted without this one's log and ended before it, and that counted as having all of its rows"},
+		{7900075039, hatest.ThemeOf(7900075039), "a manager ended before it had judged its server, and disarmed the watchdog that the run before had armed"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},

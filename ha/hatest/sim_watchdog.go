@@ -97,6 +97,13 @@ func (d *device) fed(m *member) {
 	})
 }
 
+// leaveDevice is the last that a node does.
+func (m *member) leaveDevice() {
+	if m.machine.MayDisarm() {
+		m.device.fires = 0
+	}
+}
+
 // watched checks what a watchdog is for (W1, W2).
 func (j *judge) watched() {
 	for _, m := range j.c.members {

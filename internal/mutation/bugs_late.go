@@ -27,6 +27,10 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/election.go", "	case !r.Promoted && r.leftBehind(m):", "	case !r.Promoted && r.Term == 0 && r.leftBehind(m):"}},
 		},
 		{
+			Name: "watchdog disarmed by a manager that has not judged its server", First: 7900075039, Theme: int(hatest.ThemeOf(7900075039)), Breaks: []string{"W2", "R1"},
+			Edits: []Edit{{"ha/frame_guard.go", "	return m.Guard != GuardUnknown || m.GuardDoubt ||", "	return m.Guard <= GuardArmed || m.GuardDoubt ||"}},
+		},
+		{
 			Name: "primary by force never comes back", Play: "primary-by-force-comes-back", Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go", "len(able) == 0 && !e.again &&", "len(able) < 0 &&"}},
 		},
