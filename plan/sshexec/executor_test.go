@@ -73,11 +73,15 @@ func TestPlan(t *testing.T) {
 	dir := t.TempDir()
 	p := plan.Plan{Name: "meet"}
 	for i, host := range []string{s1.address, "omm@" + s2.address} {
-		// Each waits for what the other one makes.
+		// Each waits for what the other one makes. It looks for its own, too: a step whose checks
+		// hold before it has begun is left out.
 		mine, other := filepath.Join(dir, string(rune('a'+i))), filepath.Join(dir, string(rune('b'-i)))
 		p.Steps = append(p.Steps, plan.Step{Name: host, Host: host, Together: i > 0,
-			Do:    []plan.Op{plan.File{Path: mine, Perm: 0o600}},
-			After: []plan.Check{{What: "the other one is there", Look: plan.Exists{Path: other}, Within: time.Minute}}})
+			Do: []plan.Op{plan.File{Path: mine, Perm: 0o600}},
+			After: []plan.Check{
+				{What: "its own is there", Look: plan.Exists{Path: mine}},
+				{What: "the other one is there", Look: plan.Exists{Path: other}, Within: time.Minute},
+			}})
 	}
 	r := plan.Runner{Plan: p, Exec: open(t, c1), Store: new(plan.MemoryStore), Parallel: 2, Poll: 10 * time.Millisecond}
 	if err := r.Run(t.Context()); err != nil {
