@@ -181,7 +181,7 @@ func (w *fake) missing() (n int) {
 	return len(w.acked)
 }
 
-// few: the race detector makes these tests ten times slower, and finds in a few commands what
+// few: the race detector makes these tests much slower, and finds in a few commands what
 // it would find in all. "make check" runs them without it, too.
 func few() bool { return testing.Short() || raceEnabled }
 
