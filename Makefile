@@ -26,9 +26,8 @@ help: ## list the targets
 test: ## the fast and representative part, at most 6 minutes: all packages, a few real servers; what it leaves to "make check" is listed
 	@$(GO) run ./internal/cmd/testall -short -vet=off -shuffle=on -timeout 10m
 
-check: lint compat ## everything, about 50 minutes on two cores: lint, compat, all tests of all modules with the race detector, planted bugs and torture among them
+check: lint compat ## everything, about an hour on two cores: lint, compat, all tests of all modules with the race detector, planted bugs and torture among them
 	@$(RACE) -shuffle=on -timeout 30m
-	@$(GO) test -timeout 30m -run 'TestKilled|TestTakenBack' ./sdr/omsite
 
 compat: ## programs written for the first release compile: what public packages export is compared with it; .ci/compat.txt lists what was corrected
 	@.ci/compat

@@ -181,10 +181,6 @@ func (w *fake) missing() (n int) {
 	return len(w.acked)
 }
 
-// few: the race detector makes these tests much slower, and finds in a few commands what
-// it would find in all. "make check" runs them without it, too.
-func few() bool { return testing.Short() || raceEnabled }
-
 // TestKilled ends the process at each command of each task, before the command is carried
 // out and after it, and lets another process go on: everything ends as if nothing had been.
 func TestKilled(t *testing.T) {
@@ -235,7 +231,7 @@ func TestKilled(t *testing.T) {
 			if n := whole.missing(); n > x.loss {
 				t.Fatalf("%d rows are lost", n)
 			}
-			if few() {
+			if testing.Short() {
 				x.every *= 5
 			}
 			for at := 1; at <= commands; at += x.every {
@@ -309,7 +305,7 @@ func TestTakenBack(t *testing.T) {
 			was, whole := x.from.ends(), x.from.copy(t)
 			whole.run(x.do)
 			back, on, through := 0, 0, 0
-			if few() {
+			if testing.Short() {
 				x.every = x.every*2 + 1 // commands come in pairs, one for each node
 			}
 			for at := 1 - x.every; at <= whole.count; at += x.every {

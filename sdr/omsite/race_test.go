@@ -1,9 +1,0 @@
-// Copyright 2026 The gausskit Authors
-// SPDX-License-Identifier: Apache-2.0
-
-//go:build race
-
-package omsite
-
-// raceEnabled: the race detector is on.
-const raceEnabled = true
