@@ -275,12 +275,8 @@ func (j *judge) unguarded(m *member) bool {
 	}
 	set := j.c.set
 	patience := set.Margin + 2*set.StopLimit + 2*set.StoreLimit + time.Second
-	return !m.alive || m.frozen || m.inTheDark() || j.c.now-max(m.backAt, m.toldAt) < int64(patience)
+	return !m.alive || m.frozen || j.c.now-m.backAt < int64(patience)
 }
-
-// inTheDark reports whether the manager is configured to look only, and has not heard from the
-// store since it began: nothing tells it that the cluster was taken over.
-func (m *member) inTheDark() bool { return m.self.Shadow && m.view.Cluster == nil }
 
 // rightful checks that a server that accepts writes has the grant and a lease
 // that has not ended.

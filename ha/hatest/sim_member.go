@@ -67,7 +67,6 @@ type member struct {
 	slowStore time.Duration
 	skew      time.Duration // of its wall clock
 	backAt    int64         // when it was started, or went on
-	toldAt    int64         // when it learned that it is not to look only any more
 	blindAt   int64         // when its manager could last not read the store of a standby cluster
 	readAt    int64         // when the store last told it that it holds the grant
 	readTerm  ha.Term       // of that grant
@@ -214,9 +213,6 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 		m.tell("degraded: %v, writes are confirmed by %d standbys", d.Machine.Degraded, m.confirms(&d.Machine))
 	}
 	m.machine, m.said = d.Machine, d.Pledge
-	if d.From == ha.StateShadow && d.To != ha.StateShadow {
-		m.toldAt = c.now
-	}
 	c.judge.decided(m, in, d)
 	if c.tracing {
 		m.tellShadow(d.Machine.Shadow)

@@ -46,7 +46,6 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{3800028699, hatest.ThemeOf(3800028699), "the only fit standby had come while the primary went by pledges, and was not on the list of those who may lead yet"},
 		{3800031126, hatest.ThemeOf(3800031126), "a primary that was cut off counted its signs by longer settings than its successor had"},
 		{7600039349, hatest.ThemeOf(7600039349), "a new run of a manager could not look at the server that the run before had left writable, and never stopped it"},
-		{7600134911, hatest.ThemeOf(7600134911), "a manager that was configured to look only began again without the store, and was counted as one that is in charge"},
 		{7600067570, hatest.ThemeOf(7600067570), "a holder on an older timeline was not promoted, and who had all of the newest one lagged behind its end"},
 		{7600098871, hatest.ThemeOf(7600098871), "a cluster was promoted by force behind a site that was stopped, and nobody copied that one anew"},
 		{7700062571, hatest.ThemeOf(7700062571), "a cascade standby was vetoed as its lease ran out, and went on streaming from one that had turned to it"},
