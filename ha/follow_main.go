@@ -245,7 +245,7 @@ func (d sourceArbiter) lacks(q *Request) string {
 	case far.Timeline == o.Timeline && far.LSN > o.LSN:
 		return fmt.Sprintf("%s has WAL up to %s, and here it ends at %s", far.Address, far.LSN, o.LSN)
 	case d.c.Following.forked(q.UpTo, o.Timeline):
-		return fmt.Sprintf("the WAL of %s ended at %s, before this cluster's own at %s: it has diverged", d.c.Following.Cluster, q.UpTo, need)
+		return fmt.Sprintf("the WAL of %s ended at %s, before this cluster's own at %s: it has diverged; follow its primary first, or give its rows up by force", d.c.Following.Cluster, q.UpTo, need)
 	case q.UpTo != 0 && need.Behind(o.LSN) > logPage:
 		return fmt.Sprintf("the WAL here goes on after %s, where that of %s ended: it has diverged", need, d.c.Following.Cluster)
 	}

@@ -285,6 +285,8 @@ type PromoteClusterSpec struct {
 	// UpTo is where the source's WAL ended: Answer.End of the order that it follow
 	// this cluster. The order waits until all of it is here, at most
 	// Settings.SwitchoverLimit, and the verdict on the loss is safe. 0 for not known.
+	// One before the end of this cluster's own WAL shows that the two have diverged, and
+	// needs Force.
 	UpTo LSN
 	// Force promotes whatever the source does, and whatever is missing.
 	Force  bool
