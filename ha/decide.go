@@ -194,7 +194,7 @@ func (d *decider) enter(s State, why Trigger) {
 	switch s {
 	case StateStarting:
 		m.FirstSeen, m.BlindSince, m.Loaded = 0, 0, false
-		m.Taking, m.Adopted, m.ObserveAt = 0, 0, d.now
+		m.Taking, m.Adopted, m.NoteWhy, m.ObserveAt = 0, 0, "", d.now
 	case StateShadow:
 		m.Taking = 0 // whatever was asked of the store stood on an order that is void
 	case StateStandby:
@@ -268,5 +268,5 @@ func (d *decider) keys() Keys { return KeysOf(d.in.Self.Cluster) }
 
 // commit orders a transaction on the store lane.
 func (d *decider) commit(k ActionKind, txn dcs.Txn) {
-	d.order(Action{Kind: k, Txn: txn, Limit: d.set.StoreLimit})
+	d.order(Action{Kind: k, Txn: txn, Limit: d.set.StoreLimit, Note: d.noteBefore(k)})
 }

@@ -184,7 +184,7 @@ func (e elector) top() position {
 // its fitness, and what only an election knows.
 func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	s, r := &m.Status, &e.c.Reign
-	ask := fitness{force: e.force, named: e.to == m.Name, last: e.again && r.lastPrimary() == m.Name}
+	ask := fitness{force: e.force, named: e.to == m.Name, last: e.again && e.c.ledLast(m.Name)}
 	switch reason := ask.judge(e.c, m); {
 	case reason != ReasonEligible:
 		return reason

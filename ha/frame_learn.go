@@ -92,6 +92,9 @@ func (d *decider) absorbStore(o *Outcome) {
 		d.m.StoreAt = d.storeAgain(o.Fault)
 		if o.Kind == ActAcquire && o.Result != ResultUncertain && d.m.State == StateStarting && d.adopting() {
 			d.m.Taking = 0 // it certainly did not happen
+			if o.Fault == FaultNote {
+				d.m.NoteWhy = o.Detail
+			}
 		}
 		if o.Kind == ActSyncRules && o.Result == ResultUncertain {
 			d.m.RulesDoubt = true

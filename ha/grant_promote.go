@@ -155,9 +155,9 @@ func (d grantArbiter) dutyPromoting() {
 		return
 	}
 	switch {
-	case !o.Running && m.Resumed && o.Role == RolePrimary:
+	case !o.Running && (m.Resumed || d.begun()) && o.Role == RolePrimary:
 		d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: m.Term, Sync: sync, Limit: d.set.PromoteLimit})
-	case !o.Running && m.Tries >= promotionTries:
+	case !o.Running && m.Tries >= promotionTries, o.Answers && d.begun():
 		m.PromoFail, m.Problem = true, "its server has ended in each promotion: look at its log"
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
@@ -171,6 +171,12 @@ func (d grantArbiter) dutyPromoting() {
 		m.Tries++
 		d.order(Action{Kind: ActPromote, Term: m.Term, Timeline: d.timeline(), Sync: sync, Limit: longLimit})
 	}
+}
+
+// begun reports whether a promotion has begun the timeline of this term. A second one would begin
+// that of a later term, or one that passes for newer than a partner's.
+func (d grantArbiter) begun() bool {
+	return d.m.Tries > 0 && d.timeline() != 0 && d.in.View.Obs.Timeline >= d.timeline()
 }
 
 // promotionTries is how often a server may end while it becomes primary. Once, it may have

@@ -73,7 +73,7 @@ func (d grantArbiter) mayWriteUnseen() bool {
 	case v.ObsKnown || v.ObsBegan == 0:
 		return false
 	case v.Cluster == nil:
-		return !d.in.Self.Defaults.Durability.Quorum
+		return !d.in.Self.expectsQuorum(nil)
 	case r.Holder == d.in.Self.Name && !r.Released && !d.follows():
 		return !r.Quorum
 	}
@@ -98,12 +98,12 @@ func (d grantArbiter) hasNoRight() bool {
 }
 
 // standbysDecide reports whether a server that this node found writable may go on
-// while nothing can be learned from the store: this node was configured for quorum
-// mode, and commits wait for standbys. So the server went on without its former
+// while nothing can be learned from the store: all that this node knows speaks of
+// quorum mode, and commits wait for standbys. So the server went on without its former
 // node, too, and can acknowledge nothing once they have turned away from it.
 func (d grantArbiter) standbysDecide() bool {
 	o := &d.in.View.Obs
-	return d.in.Self.Defaults.Durability.Quorum && d.in.Self.Defaults.Arbitration == ArbitrationGrant && o.Answers && o.Writable && o.Sync.K > 0 && !d.in.View.Closing
+	return d.in.Self.expectsQuorum(d.in.View.Cluster) && d.in.Self.Defaults.Arbitration == ArbitrationGrant && o.Answers && o.Writable && o.Sync.K > 0 && !d.in.View.Closing
 }
 
 // ownFormerGrant reports whether the grant is held by an earlier run of this

@@ -65,6 +65,8 @@ type Self struct {
 
 	CanAskRefusal bool `json:"canAskRefusal,omitempty"` // engine is a RefusalAsker
 	CanCheck      bool `json:"canCheck,omitempty"`      // engine is a RestartChecker
+
+	Note Note `json:"note,omitzero"` // of the run before
 }
 
 // View is everything a decision may look at besides the node's own memory.
@@ -121,9 +123,10 @@ const (
 	FaultNeedsRejoin       // the data cannot follow as it is
 	FaultVeto              // the user's hook said no
 	FaultOther
+	FaultNote // the engine has not kept Action.Note
 )
 
-var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other"} // read-only
+var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note"} // read-only
 
 // String gives the fault in lower case.
 func (f Fault) String() string { return nameOf(f, faultNames[:]) }
@@ -187,6 +190,8 @@ type Action struct {
 	Ask []PledgeRequest `json:"ask,omitempty"` // one for each member that is asked
 
 	Refusal bool `json:"refusal,omitempty"` // of a question to the primary's server: whether it turns this member away
+
+	Note *Note `json:"note,omitempty"` // of a transaction: is kept for the next run first, or else nothing is sent
 }
 
 // Flight is an action that was ordered and has not ended.
@@ -269,6 +274,7 @@ type Machine struct {
 	// synchronous set has not been set since.
 	Shadow  *Shadow `json:"shadow,omitempty"`
 	Adopted Instant `json:"adopted,omitempty"`
+	NoteWhy string  `json:"noteWhy,omitempty"` // why the note that a take-over needs was not kept
 
 	// Degraded mode, see Durability.Degrade.
 	LackSince    Instant `json:"lackSince,omitempty"`    // too few standbys keep up since

@@ -5,7 +5,6 @@ package ha
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
@@ -47,6 +46,7 @@ type Node struct {
 	reign   reign
 	journal journal
 	counter counter
+	notes   notebook
 
 	// Owned by the loop.
 	view       View
@@ -102,40 +102,9 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 		n.log = zap.NewNop()
 	}
 	n.log = n.log.With(zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
-	n.self = Self{
-		Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Instance: rand.Text(), Tags: cfg.Tags,
-		HasHook: cfg.Hook != nil, KeepServer: cfg.KeepServer, Shadow: cfg.Shadow, Defaults: cfg.Settings,
-	}
-	if c, ok := cfg.Engine.(Claimer); ok {
-		claim, err := c.Claim(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("ha: start %s of %s: %w", cfg.Name, cfg.Cluster, err)
-		}
-		n.self.Claim = claim
-		n.clock = monotime.Start() // E2: what an earlier run has pledged it had pledged by now
-	}
-	if cfg.Fencer != nil {
-		n.self.Fence = cfg.Fencer.Level()
-	}
-	n.self.HasWatchdog = cfg.Watchdog != nil && cfg.WatchdogMode != WatchdogOff
-	n.self.NeedsWatchdog = n.self.HasWatchdog && cfg.WatchdogMode == WatchdogRequired
-	_, n.self.CanInit = cfg.Engine.(Initialiser)
-	n.self.CanInit = n.self.CanInit && !cfg.NoInit
-	_, n.self.CanSetSync = cfg.Engine.(SyncSetter)
-	_, n.self.CanCheckpoint = cfg.Engine.(Checkpointer)
-	_, n.self.CanAsk = cfg.Engine.(PeerAsker)
-	_, n.self.CanAskRefusal = cfg.Engine.(RefusalAsker)
-	_, n.self.CanCheck = cfg.Engine.(RestartChecker)
-	_, n.self.CanElect = cfg.Engine.(GroupMember)
-	_, n.self.CanShare = cfg.Engine.(StorageMember)
-	_, n.self.CanFollow = cfg.Engine.(StorageFollower)
-	_, n.self.CanSeek = cfg.Engine.(SourceFinder)
-	if t, ok := cfg.Engine.(ServerTaker); ok {
-		n.self.CanTake = t.TakesOver()
-	}
-	n.self.Source = cfg.Source
-	if cfg.Pledges != nil {
-		n.self.Peer = cfg.ManagerAddress
+	n.self = selfOf(&cfg)
+	if err := n.takeData(ctx); err != nil {
+		return nil, fmt.Errorf("ha: start %s of %s: %w", cfg.Name, cfg.Cluster, err)
 	}
 	n.probes = newProber(cfg.Probes)
 	n.view.Health = n.probes.health()

@@ -47,6 +47,11 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 }
 
 func (n *Node) askStore(ctx context.Context, a Action, known *Cluster, store dcs.Store, msg *message) error {
+	if a.Note != nil {
+		if err := n.notes.keep(ctx, *a.Note); err != nil {
+			return err
+		}
+	}
 	var err error
 	switch a.Kind {
 	case ActLease:
@@ -174,6 +179,9 @@ func judge(o *Outcome, err error) {
 	switch {
 	case errors.Is(err, errVeto):
 		o.Result, o.Fault = ResultRefused, FaultVeto
+	case errors.Is(err, errNote):
+		o.Fault = FaultNote
+		return // nothing was sent, whatever has become of the note
 	case errors.Is(err, dcs.ErrConflict):
 		o.Fault = FaultConflict
 	case errors.Is(err, dcs.ErrLeaseNotFound):

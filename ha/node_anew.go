@@ -45,7 +45,7 @@ func (n *Node) beginAnew() {
 		<-n.inbox
 	}
 	old := n.decision.Machine
-	n.self.Instance = rand.Text()
+	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
 	n.view, n.input, n.decision = View{Health: n.probes.health()}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
 	n.wentBack, n.unreadable, n.until, n.journal = false, "", 0, journal{}

@@ -111,6 +111,17 @@ func (r *Reign) lastPrimary() MemberID {
 	return r.predecessor()
 }
 
+// ledLast reports whether a member is known to have been primary last. That no promotion is on
+// record does not say that there was none: a holder may have lost the store a moment after.
+func (c *Cluster) ledLast(name MemberID) bool {
+	r := &c.Reign
+	if r.lastPrimary() != name {
+		return false
+	}
+	h := c.Member(r.Holder)
+	return r.Holder == name || h == nil || (r.Released || h.Alive()) && h.Status.Timeline <= r.Timeline
+}
+
 // predecessor is who was primary last when the term began: the holder of the term before,
 // unless the record names another. One of the first release never does.
 func (r *Reign) predecessor() MemberID { return cmp.Or(r.Predecessor, r.Former) }

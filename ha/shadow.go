@@ -226,7 +226,7 @@ func shadowTxn(k Keys, name MemberID, txn dcs.Txn) bool {
 func shadowed(self *Self, c *Cluster) bool {
 	switch {
 	case c == nil:
-		return self.Shadow
+		return self.Shadow && !self.Note.TakenOver
 	case c.TakeOverRev != 0:
 		return c.Reign.Term == 0 && c.TakeOver.Primary != self.Name
 	case c.IdentityRev != 0: // somebody manages the cluster

@@ -82,6 +82,8 @@ func (d grantArbiter) notNow() string {
 		return "the engine of the primary does not support synchronous replication"
 	case d.in.Self.NeedsWatchdog && d.m.GuardWhy != "":
 		return d.m.GuardWhy
+	case d.m.NoteWhy != "":
+		return d.m.NoteWhy
 	}
 	for i := range d.c.Members {
 		m := &d.c.Members[i]

@@ -236,7 +236,7 @@ func TestTakeOver(t *testing.T) {
 					l.Errorf("%+v", s)
 				}
 				for _, call := range touched.list() {
-					if strings.HasPrefix(call, "m1 ") && call != "m1 set sync" || strings.Contains(call, "stop") || strings.Contains(call, "rejoin") {
+					if strings.HasPrefix(call, "m1 ") && call != "m1 set sync" && call != "m1 keep note" || strings.Contains(call, "stop") || strings.Contains(call, "rejoin") {
 						l.Errorf("%s", call)
 					}
 				}

@@ -104,9 +104,10 @@ func (d storageArbiter) astray() bool {
 
 // followsByOther reports whether somebody else has made this the storage of a standby cluster. A
 // server of a primary cluster would end that. After a main standby of these managers has
-// ceased, the storage says so until the first server of the primary cluster has started.
+// ceased, the storage says so until the first server of the primary cluster has started, and
+// again when one of a frozen host comes up late: an order to promote the cluster goes on.
 func (d storageArbiter) followsByOther() bool {
-	return !d.follows() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()
+	return !d.follows() && !d.c.Reign.Main && !d.c.promoting() && d.in.View.Obs.Storage.follows()
 }
 
 func (a *Attachment) follows() bool { return a != nil && a.Follows }

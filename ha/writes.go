@@ -36,7 +36,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	switch {
 	case m.State == StateLeading, m.State == StateMinority:
 		return never // its group, or its storage, lets only one lead
-	case m.State == StateStarting && !m.Loaded && self.Defaults.Durability.Quorum && v.Obs.Writable && !m.othersWrite(now, self, c):
+	case m.State == StateStarting && !m.Loaded && self.expectsQuorum(v.Cluster) && v.Obs.Writable && !m.othersWrite(now, self, c):
 		// By a new run of the node, see standbysDecide. Whether an earlier primary has to be
 		// waited for is on record, which is there in a moment unless the store is away.
 		if c.Reign.Hush != 0 || v.Cluster == nil && now < Instant(set.StoreLimit) {

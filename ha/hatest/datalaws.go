@@ -160,3 +160,32 @@ func servedStays(l *lab) {
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopFast))
 	}
 }
+
+// noteStays: the next manager of a member reads what the last one has kept, whatever became of
+// the data meanwhile, and no copy of the data carries it to another member.
+func noteStays(l *lab) {
+	primary, standby := l.pair()
+	if _, ok := primary.Engine().(ha.NoteKeeper); !ok {
+		l.Skip("the engine keeps no notes")
+	}
+	keep := func(m EngineMember, text string) {
+		l.must("keep a note", m.Engine().(ha.NoteKeeper).KeepNote(l.ctx, text))
+	}
+	reads := func(when string, m EngineMember, want string) {
+		got, err := m.Twin().(ha.NoteKeeper).KeptNote(l.ctx)
+		if l.must("read the note "+when, err); got != want {
+			l.Errorf("note %s: %q, want %q", when, got, want)
+		}
+	}
+	reads("before the first", standby, "")
+	keep(primary, "of the primary")
+	keep(standby, "a longer one, which is replaced")
+	keep(standby, "of the standby")
+	l.must("copy", standby.Engine().Rejoin(l.ctx, ha.RejoinSpec{Upstream: primary.Upstream(), Term: 1, Copy: true}))
+	reads("after a copy", standby, "of the standby")
+	for range 2 {
+		keep(standby, "")
+	}
+	reads("that was removed", standby, "")
+	reads("of another member", primary, "of the primary")
+}

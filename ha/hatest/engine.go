@@ -89,6 +89,7 @@ func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
 		{"EndedContextIsUncertain", endedContextIsUncertain},
 		{"ObserveOfAFrozenServerReturns", observeOfAFrozenServerReturns},
 		{"ClaimExcludesASecondOne", claimExcludes},
+		{"NoteStaysWithItsMember", noteStays},
 		{"NotifyTellsOfAnEnd", notifyTells},
 		{"InitKeepsItsHandsOffData", initKeepsOff},
 		{"CopyTakesTheWholeOfTheUpstream", copyTakesAll},

@@ -28,6 +28,15 @@ func serves(in *ha.Input, d *ha.Decision) bool {
 		o.Running && o.Answers && o.Writable
 }
 
+// knowsOfLease reports whether records, or without them the run before, have told a node that a
+// lease decides who is primary, and not standbys.
+func knowsOfLease(in *ha.Input) bool {
+	if c := in.View.Cluster; c != nil && c.Reign.Term != 0 {
+		return !c.Reign.Quorum
+	}
+	return in.Self.Note.ByLease
+}
+
 // checkNeedless checks N1 to N5 and N8 on one decision: that no primary is given up
 // for what does not endanger anybody. Safety does not hang on them.
 func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
@@ -37,7 +46,7 @@ func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return fmt.Errorf("N1: stops for its lease, and relies on its standbys")
 	case d.Trigger == ha.TriggerGrantLost && m.GrantRev > c.Revision:
 		return fmt.Errorf("N2: gives up the grant of revision %d for records of revision %d", m.GrantRev, c.Revision)
-	case d.From == ha.StateStarting && d.Trigger == ha.TriggerWritable && !m.Loaded && in.Self.Defaults.Durability.Quorum &&
+	case d.From == ha.StateStarting && d.Trigger == ha.TriggerWritable && !m.Loaded && in.Self.Defaults.Durability.Quorum && !knowsOfLease(in) &&
 		in.View.Obs.Answers && in.View.Obs.Sync.K > 0 && !in.View.Closing && c.FollowingRev == 0:
 		return fmt.Errorf("N4: stops a server whose standbys decide, and knows nothing against it")
 	case d.From == ha.StatePrimary && d.Trigger == ha.TriggerServerLost && !m.NeedsRejoin && serves(in, d):

@@ -12,14 +12,14 @@ import (
 
 // checkShadow checks S1 to S3 on one decision.
 func checkShadow(in *ha.Input, d *ha.Decision) error {
-	c := in.View.Cluster
+	c, told := in.View.Cluster, false // by the run before, that it is in charge
 	if c == nil {
-		c = &ha.Cluster{}
+		c, told = &ha.Cluster{}, in.Self.Note.TakenOver
 	}
 	ordered := c.TakeOverRev != 0 && c.Reign.Term == 0
 	begins := ordered && c.TakeOver.Primary == in.Self.Name
 	looks := d.To == ha.StateShadow || d.From == ha.StateShadow && d.To != ha.StateStarting ||
-		in.Self.Shadow && d.From == ha.StateStarting && (c.TakeOverRev == 0 || ordered && !begins)
+		in.Self.Shadow && !told && d.From == ha.StateStarting && (c.TakeOverRev == 0 || ordered && !begins)
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		switch {

@@ -244,6 +244,21 @@ func (v *Server) Release() error {
 	return nil
 }
 
+// KeepNote implements ha.NoteKeeper.
+func (v *Server) KeepNote(ctx context.Context, text string) error {
+	return v.do(ctx, "keep note", func() error {
+		v.note = text
+		return nil
+	})
+}
+
+// KeptNote implements ha.NoteKeeper.
+func (v *Server) KeptNote(ctx context.Context) (string, error) {
+	v.set.mu.Lock()
+	defer v.set.mu.Unlock()
+	return v.note, ctx.Err()
+}
+
 // Notify implements ha.Notifier.
 func (v *Server) Notify(ctx context.Context) <-chan struct{} {
 	poke := make(chan struct{}, 1)

@@ -60,6 +60,7 @@ type serverState struct {
 	clean    bool
 	unserved bool // made by Init, and never started but as a standby of nobody
 	claimed  bool
+	note     string
 	timeline uint32
 	log      []serverRow
 	upstream ha.Upstream
@@ -298,6 +299,7 @@ var _ interface {
 	ha.SyncSetter
 	ha.Checkpointer
 	ha.Claimer
+	ha.NoteKeeper
 	ha.Notifier
 } = (*Server)(nil)
 

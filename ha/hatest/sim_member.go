@@ -66,6 +66,7 @@ type member struct {
 	slowWatch time.Duration
 	slowStore time.Duration
 	skew      time.Duration // of its wall clock
+	note      ha.Note       // beside its data
 	backAt    int64         // when it was started, or went on
 	blindAt   int64         // when its manager could last not read the store of a standby cluster
 	readAt    int64         // when the store last told it that it holds the grant
@@ -162,7 +163,7 @@ func (m *member) boot() {
 		Tags: m.c.opt.Tags[m.name], CanInit: true, CanSetSync: true, CanCheckpoint: true, CanAsk: true, CanElect: m.c.opt.Group, CanShare: m.c.opt.Storage,
 		HasHook: m.c.opt.hooked(), HasWatchdog: m.c.opt.Device || m.c.opt.DeviceRequired, NeedsWatchdog: m.c.opt.DeviceRequired, Defaults: m.c.opt.Settings,
 		Shadow: m.c.opt.Shadow, CanSeek: m.c.opt.Source, Source: m.c.other.source(), CanFollow: m.c.opt.Source && m.c.opt.Storage, CanTake: m.c.opt.Untaken || mix(m.c.opt.Seed^0x7a4e)%2 == 0,
-		CanAskRefusal: m.asksRefusal(), CanCheck: m.c.opt.Seed%4 != 3,
+		CanAskRefusal: m.asksRefusal(), CanCheck: m.c.opt.Seed%4 != 3, Note: m.note,
 	}
 	if m.self.CanFollow {
 		m.self.Source = m.c.twin.source()
@@ -293,6 +294,9 @@ func (m *member) start(a *ha.Action) {
 	}})
 	switch lane {
 	case ha.LaneStore, ha.LaneRenew:
+		if a.Note != nil {
+			m.note = *a.Note
+		}
 		m.ask(a)
 	case ha.LaneObserve:
 		m.look(a)

@@ -93,7 +93,7 @@
 // (configuration sync). The lines that are a member's own stay then; the engine
 // writes their names in the letters that the server looks for, and writes again
 // what else it has told a standby. Beside the data directory, in RunDir, are the
-// claim, the log of the start, the Unix socket and marks of work in progress.
+// claim, the note, the log of the start, the Unix socket and marks of work in progress.
 //
 // A member that is made by a copy gets the settings of its upstream, but for those
 // that belong to a member (conf.IsMemberOwn; TLS is among them): a build leaves

@@ -47,6 +47,7 @@ type Engine struct {
 
 	ops      *postmaster.Gate
 	claim    postmaster.Claim
+	note     engine.Note
 	child    postmaster.Child
 	server   engine.Seen
 	seen     lastSeen
@@ -71,6 +72,7 @@ var (
 	_ ha.Initialiser  = (*Engine)(nil)
 	_ ha.SyncSetter   = (*Engine)(nil)
 	_ ha.Checkpointer = (*Engine)(nil)
+	_ ha.NoteKeeper   = (*Engine)(nil)
 	_ ha.Claimer      = (*Engine)(nil)
 	_ ha.Notifier     = (*Engine)(nil)
 	_ ha.PeerAsker    = (*Engine)(nil)

@@ -345,6 +345,14 @@ func (e *SharedEngine) Claim(ctx context.Context) (string, error) { return e.db.
 // Release frees the lock of Claim.
 func (e *SharedEngine) Release() error { return e.db.Release() }
 
+// KeepNote implements ha.NoteKeeper.
+func (e *SharedEngine) KeepNote(ctx context.Context, text string) error {
+	return e.db.KeepNote(ctx, text)
+}
+
+// KeptNote implements ha.NoteKeeper.
+func (e *SharedEngine) KeptNote(ctx context.Context) (string, error) { return e.db.KeptNote(ctx) }
+
 // Notify pokes the channel when the database's server ends or appears. It ends
 // soon after its dssserver.
 func (e *SharedEngine) Notify(ctx context.Context) <-chan struct{} { return e.db.Notify(ctx) }

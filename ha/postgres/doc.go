@@ -68,8 +68,8 @@
 // Config.Access. Settings of ours in postgresql.auto.conf are removed: ALTER SYSTEM does
 // not change them for long. Certificate and key (ssl_cert_file, ssl_key_file) that lie in the
 // data directory stay the member's own when its data are rewound or copied. Beside the
-// data directory, in RunDir: the claim, the password file, the log, the socket, the
-// copy that a Rejoin is making, and in unarchived what the archive has not taken
+// data directory, in RunDir: the claim, the note, the password file, the log, the socket,
+// the copy that a Rejoin is making, and in unarchived what the archive has not taken
 // yet. No password is on a command line, in the environment, in a log or in
 // a world-readable file.
 //

@@ -24,6 +24,17 @@ func (e *Engine) Claim(ctx context.Context) (string, error) {
 // Release frees the lock of Claim. Without a claim it does nothing.
 func (e *Engine) Release() error { return e.failed("release", e.claim.Release()) }
 
+// KeepNote implements ha.NoteKeeper, with the file "note" in the run directory.
+func (e *Engine) KeepNote(ctx context.Context, text string) error {
+	return e.failed("keep note", e.note.Keep(ctx, e.workers.Go, e.runPath(engine.NoteName), text, e.owner))
+}
+
+// KeptNote implements ha.NoteKeeper.
+func (e *Engine) KeptNote(ctx context.Context) (string, error) {
+	text, err := engine.ReadNote(ctx, e.runPath(engine.NoteName))
+	return text, e.failed("read note", err)
+}
+
 // Notify pokes the channel when the postmaster ends or appears, from the moment
 // that it returns. The end is seen at once where the kernel has pidfds (Linux
 // 5.3) and within 50 ms elsewhere; a server that somebody else starts within

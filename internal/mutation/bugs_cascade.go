@@ -53,7 +53,7 @@ func cascadeBugs() []Mutation {
 		},
 		{
 			Name: "cascade standby promoted again because a rule names it as a former primary", Play: "C4-primary-by-force-hands-on-to-others", Breaks: []string{"C4"},
-			Edits: []Edit{{"ha/election.go", "last: e.again && r.lastPrimary() == m.Name}", "last: e.again && r.lastPrimary() == m.Name || m.Status.Tags.Cascade && e.c.countsOn(m.Name)}"}},
+			Edits: []Edit{{"ha/election.go", "last: e.again && e.c.ledLast(m.Name)}", "last: e.again && e.c.ledLast(m.Name) || m.Status.Tags.Cascade && e.c.countsOn(m.Name)}"}},
 		},
 		{
 			Name: "cascade standby taken for the last primary after failed promotions", Play: "C4-failed-promotions-make-no-last-primary", Breaks: []string{"C4"},

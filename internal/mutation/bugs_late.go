@@ -23,6 +23,30 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_start.go", "d.lasts(d.m.BlindSince, d.set.Margin)", "d.lasts(d.m.BlindSince, 1000*d.set.Margin)"}},
 		},
 		{
+			Name: "take-over forgotten by the next run of a manager", Play: "R1-manager-that-took-over-remembers-it", Breaks: []string{"R1"},
+			Edits: []Edit{{"ha/note.go", "&Note{TakenOver: s.Shadow, ", "&Note{"}},
+		},
+		{
+			Name: "change to lease mode forgotten by the next run of a manager", Play: "W3-change-to-lease-mode-is-remembered", Breaks: []string{"W3"},
+			Edits: []Edit{{"ha/note.go", " && !d.nextSettings().Durability.Quorum}", " && d.nextSettings().TTL == 0}"}},
+		},
+		{
+			Name: "configured quorum mode counts for more than the records", First: 8000024163, Theme: int(hatest.ThemeOf(8000024163)), Breaks: []string{"W3"},
+			Edits: []Edit{{"ha/note.go", "		return s.Defaults.Durability.Quorum && c.Reign.Quorum", "		return s.Defaults.Durability.Quorum"}},
+		},
+		{
+			Name: "promotion that is not on record taken for none", Play: "C4-promotion-that-is-not-on-record-may-have-happened", Breaks: []string{"C4"},
+			Edits: []Edit{{"ha/record.go", "	return r.Holder == name || h == nil ||", "	return r.Holder != \"\" || h == nil ||"}},
+		},
+		{
+			Name: "second promotion in one term", First: 8100005191, Theme: int(hatest.ThemeOf(8100005191)), Breaks: []string{"F6"},
+			Edits: []Edit{{"ha/grant_promote.go", "	return d.m.Tries > 0 && d.timeline()", "	return d.m.Tries < 0 && d.timeline()"}},
+		},
+		{
+			Name: "late start of a frozen host taken for another tool's", First: 8000004567, Theme: int(hatest.ThemeOf(8000004567)), Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/storage_turn.go", " && !d.c.Reign.Main && !d.c.promoting() &&", " && !d.c.Reign.Main &&"}},
+		},
+		{
 			Name: "end of a holder that was never promoted counts for the lag", First: 7600067570, Theme: int(hatest.ThemeOf(7600067570)), Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go", "	case !r.Promoted && r.leftBehind(m):", "	case !r.Promoted && r.Term == 0 && r.leftBehind(m):"}},
 		},

@@ -1,0 +1,59 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+
+	"github.com/gausskit/gausskit/internal/monotime"
+)
+
+// selfOf tells decisions what a configuration and its engine can do.
+func selfOf(cfg *Config) Self {
+	s := Self{
+		Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Instance: rand.Text(), Tags: cfg.Tags,
+		HasHook: cfg.Hook != nil, KeepServer: cfg.KeepServer, Shadow: cfg.Shadow, Defaults: cfg.Settings, Source: cfg.Source,
+	}
+	if cfg.Fencer != nil {
+		s.Fence = cfg.Fencer.Level()
+	}
+	s.HasWatchdog = cfg.Watchdog != nil && cfg.WatchdogMode != WatchdogOff
+	s.NeedsWatchdog = s.HasWatchdog && cfg.WatchdogMode == WatchdogRequired
+	_, s.CanInit = cfg.Engine.(Initialiser)
+	s.CanInit = s.CanInit && !cfg.NoInit
+	_, s.CanSetSync = cfg.Engine.(SyncSetter)
+	_, s.CanCheckpoint = cfg.Engine.(Checkpointer)
+	_, s.CanAsk = cfg.Engine.(PeerAsker)
+	_, s.CanAskRefusal = cfg.Engine.(RefusalAsker)
+	_, s.CanCheck = cfg.Engine.(RestartChecker)
+	_, s.CanElect = cfg.Engine.(GroupMember)
+	_, s.CanShare = cfg.Engine.(StorageMember)
+	_, s.CanFollow = cfg.Engine.(StorageFollower)
+	_, s.CanSeek = cfg.Engine.(SourceFinder)
+	if t, ok := cfg.Engine.(ServerTaker); ok {
+		s.CanTake = t.TakesOver()
+	}
+	if cfg.Pledges != nil {
+		s.Peer = cfg.ManagerAddress
+	}
+	return s
+}
+
+// takeData makes the data directory this run's, and reads what the run before has left there.
+func (n *Node) takeData(ctx context.Context) (err error) {
+	c, claims := n.cfg.Engine.(Claimer)
+	if claims {
+		if n.self.Claim, err = c.Claim(ctx); err != nil {
+			return err
+		}
+		n.clock = monotime.Start() // E2: what an earlier run has pledged it had pledged by now
+	}
+	if err = n.notes.open(ctx, n.cfg.Engine, n.cfg.Cluster); err != nil && claims {
+		err = errors.Join(err, c.Release())
+	}
+	n.self.Note = n.notes.read()
+	return err
+}

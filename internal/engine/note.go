@@ -1,0 +1,55 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+// NoteName is the file in a run directory that holds the text of an ha.NoteKeeper.
+const NoteName = "note"
+
+// Note keeps such a text.
+type Note struct{ writing sync.Mutex }
+
+// Keep replaces the file at path, or removes it for an empty text. A disk that does not answer
+// holds up what start runs, not the caller, and no later text can overtake that one.
+func (n *Note) Keep(ctx context.Context, start func(func()), path, text string, owner atomicfile.Owner) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if !n.writing.TryLock() {
+		return errors.New("the disk has not taken the note before yet")
+	}
+	_, err := Outlast(ctx, start, func() (none struct{}, err error) {
+		defer n.writing.Unlock()
+		if text == "" {
+			return none, atomicfile.Remove(path)
+		}
+		if err := MakeDir(filepath.Dir(path), owner); err != nil {
+			return none, err
+		}
+		return none, atomicfile.Write(path, []byte(text), 0o600, owner)
+	})
+	return err
+}
+
+// ReadNote is the text at path; empty when there is none.
+func ReadNote(ctx context.Context, path string) (string, error) {
+	if err := ctx.Err(); err != nil {
+		return "", err
+	}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return string(text), err
+}
