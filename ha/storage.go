@@ -197,7 +197,7 @@ func (d storageArbiter) outside() bool {
 	if d.fresh() && (!o.Running || o.Storage.fenced()) {
 		return true
 	}
-	if d.astray() || d.halts() {
+	if d.astray() && !d.overturned() || d.halts() {
 		return true
 	}
 	if d.place() == nil && d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.flying(ActResources) {
@@ -275,6 +275,8 @@ func (d storageArbiter) dutySharing() {
 	switch {
 	case d.rules():
 		d.recordRuling()
+	case d.overturned():
+		d.recordOverturn()
 	case d.grantMine() && !d.chosen():
 		d.dropGrant()
 	}

@@ -102,12 +102,29 @@ func (d storageArbiter) astray() bool {
 	return d.fresh() && o.Running && o.Answers && (d.follows() && o.Writable || !d.follows() && o.Role == RoleMainStandby)
 }
 
+// overturned reports whether a reform has made this member the main standby, whose server is known
+// to be one of a primary cluster, and that is not on record yet. Another tool stops all servers
+// first, so it is the doing of one of these managers' own that has come up late.
+func (d storageArbiter) overturned() bool {
+	r := &d.c.Reign
+	return d.astray() && !d.follows() && d.grantMine() && d.leaseSure() && !r.Main && (d.m.Storage.Begun || r.Promoted)
+}
+
+// recordOverturn ends the term as a main standby's, so that all servers may be started again.
+func (d storageArbiter) recordOverturn() {
+	if !d.storeReady() {
+		return
+	}
+	k, r := d.keys(), d.c.Reign
+	r.Main, r.Released = true, true
+	d.commit(ActRelease, dcs.Txn{If: d.grantConds(), Then: []dcs.Op{{Key: k.reign(), Value: encode(r)}, {Key: k.grant(), Delete: true}}})
+}
+
 // followsByOther reports whether somebody else has made this the storage of a standby cluster. A
 // server of a primary cluster would end that. After a main standby of these managers has
-// ceased, the storage says so until the first server of the primary cluster has started, and
-// again when one of a frozen host comes up late: an order to promote the cluster goes on.
+// ceased, the storage says so until the first server of the primary cluster has started.
 func (d storageArbiter) followsByOther() bool {
-	return !d.follows() && !d.c.Reign.Main && !d.c.promoting() && d.in.View.Obs.Storage.follows()
+	return !d.follows() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()
 }
 
 func (a *Attachment) follows() bool { return a != nil && a.Follows }

@@ -30,8 +30,7 @@ func checkStorage(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			if err = checkPlace(in, d, c); err == nil && a.Following != (c.FollowingRev != 0) {
 				err = fmt.Errorf("F8: %s is started as one of the wrong kind of cluster", in.Self.Name)
 			}
-			ours := c.Reign.Main || c.RequestRev != 0 && c.Request.Kind == ha.RequestPromote && c.Request.Agreed // these managers have let it follow
-			if s := in.View.Obs.Storage; err == nil && !a.Following && s != nil && s.Follows && !ours {
+			if s := in.View.Obs.Storage; err == nil && !a.Following && s != nil && s.Follows && !c.Reign.Main {
 				err = fmt.Errorf("F8: %s is started as one of a primary cluster, on a storage that another tool lets follow one", in.Self.Name)
 			}
 		case ha.ActResources, ha.ActReign:

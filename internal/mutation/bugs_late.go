@@ -43,8 +43,8 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_promote.go", "	return d.m.Tries > 0 && d.timeline()", "	return d.m.Tries < 0 && d.timeline()"}},
 		},
 		{
-			Name: "late start of a frozen host taken for another tool's", First: 8000004567, Theme: int(hatest.ThemeOf(8000004567)), Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/storage_turn.go", " && !d.c.Reign.Main && !d.c.promoting() &&", " && !d.c.Reign.Main &&"}},
+			Name: "primary that a late start has made the main standby says nothing", Play: "F8-server-that-comes-up-late-does-not-end-the-writes", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/storage_turn.go", "!r.Main && (d.m.Storage.Begun || r.Promoted)", "r.Main && (d.m.Storage.Begun || r.Promoted)"}},
 		},
 		{
 			Name: "end of a holder that was never promoted counts for the lag", First: 7600067570, Theme: int(hatest.ThemeOf(7600067570)), Breaks: []string{"recovery"},
