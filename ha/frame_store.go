@@ -209,10 +209,20 @@ func (d *decider) notStreaming() bool {
 // into effect, unless turning away was ordered after it and has succeeded.
 func (d *decider) turnedAway() bool {
 	o := &d.in.View.Obs
+	if d.leftInACircle() {
+		return false
+	}
 	if !needsPromises(d.c) || d.c.Reign.Holder == d.in.Self.Name {
 		return true
 	}
 	return d.m.Detached && o.Running && o.Role == RoleStandby && o.Upstream == "" && !o.Streaming
+}
+
+// leftInACircle reports whether an earlier run of this node took the grant and ended before the
+// promotion, and the server still streams: perhaps from one of those that have turned to it (C2).
+func (d *decider) leftInACircle() bool {
+	r, o := &d.c.Reign, &d.in.View.Obs
+	return r.Holder == d.in.Self.Name && r.Instance != d.in.Self.Instance && !r.Promoted && !r.Main && o.Streaming && o.Upstream != "" && d.m.Fails < 3
 }
 
 // publish writes the status: at once when something else than a position

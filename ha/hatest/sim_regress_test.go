@@ -58,6 +58,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8000187974, hatest.ThemeOf(8000187974), "a cascade standby could not see that its server was stopped, and was counted as one that could be fed"},
 		{8100005191, hatest.ThemeOf(8100005191), "a second promotion in one term began a timeline above that of the partner, which had been promoted in the cluster's place"},
 		{8200006727, hatest.ThemeOf(8200006727), "the other cluster was seized with the longer WAL of a former primary, and its loss was counted as the members'"},
+		{8200030174, hatest.ThemeOf(8200030174), "a holder whose manager was killed before the promotion streamed from one that had turned to it, until the next term"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
