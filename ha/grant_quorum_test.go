@@ -12,6 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/longtest"
 )
 
 // inQuorum makes of random input one of a cluster in quorum mode.
@@ -110,6 +111,7 @@ func standsOn(a *ha.Action, m *ha.Member) bool {
 // TestQuorumDecisions checks the steps of the safety argument on random
 // inputs of clusters in quorum mode.
 func TestQuorumDecisions(t *testing.T) {
+	longtest.Skip(t, "200,000 decisions")
 	r := rand.New(rand.NewPCG(5, 6))
 	seen := map[string]int{}
 	for i := range 200_000 {

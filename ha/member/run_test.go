@@ -25,6 +25,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
 	"github.com/gausskit/gausskit/internal/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/longtest"
 )
 
 const limit = 4 * time.Minute // for whatever a busy machine needs long for
@@ -101,6 +102,7 @@ func read(at, path string) string {
 // TestStoreIsAway: the member starts, answers, takes a new configuration and ends while
 // etcd is away.
 func TestStoreIsAway(t *testing.T) {
+	longtest.Skip(t, "it waits for a store that is away")
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
 	cfg.Partner = &member.Partner{Cluster: "south", Store: &member.Store{Endpoints: cfg.Store.Endpoints}, RPO: ha.Duration(30 * time.Second)}

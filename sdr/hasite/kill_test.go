@@ -165,6 +165,7 @@ func TestKilledOverClusters(t *testing.T) {
 		l.has(l.there(), w.end())
 	})
 	t.Run("failover and return", func(t *testing.T) {
+		longtest.Skip(t, "two tasks, and leases that run out")
 		t.Parallel()
 		l := newLab(t)
 		l.run(sdr.Start(l.north, l.south))

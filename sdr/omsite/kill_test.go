@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gausskit/gausskit/internal/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
@@ -225,6 +226,7 @@ func TestKilled(t *testing.T) {
 	}
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
+			longtest.Skip(t, "the task is run anew for each moment", "TestKilled/start", "TestKilled/switchover", "TestKilled/failover", "TestKilled/stop")
 			whole := x.from.copy(t)
 			whole.run(x.do)
 			want, commands := whole.ends(), whole.count
@@ -302,6 +304,7 @@ func TestTakenBack(t *testing.T) {
 	}
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
+			longtest.Skip(t, "the task is run anew for each moment", "TestTakenBack/switchover", "TestTakenBack/failover")
 			was, whole := x.from.ends(), x.from.copy(t)
 			whole.run(x.do)
 			back, on, through := 0, 0, 0

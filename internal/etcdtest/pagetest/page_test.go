@@ -28,6 +28,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi/page"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
+	"github.com/gausskit/gausskit/internal/longtest"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
@@ -207,6 +208,7 @@ func TestSwitchoverByAClick(t *testing.T) {
 
 // TestTroubleIsSeen: a member that is gone, and a pause with a text that looks like HTML.
 func TestTroubleIsSeen(t *testing.T) {
+	longtest.Skip(t, "a browser and a cluster of its own")
 	c := newCluster(t)
 	b := open(t, serve(t, c))
 	b.shows("h1", "accepts writes")
@@ -242,6 +244,7 @@ func TestTroubleIsSeen(t *testing.T) {
 // TestTwoSites: a member that looks at both sites shows them, with what a failover would lose
 // and the targets, also on a phone and in the dark.
 func TestTwoSites(t *testing.T) {
+	longtest.Skip(t, "a browser and two clusters of its own")
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	servers := hatest.NewServers()

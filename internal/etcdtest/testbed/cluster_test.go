@@ -189,6 +189,7 @@ func (s *scene) judge() {
 // TestMembersCrashAndComeBack with whatever servers there are: both kinds of
 // members keep the contract.
 func TestMembersCrashAndComeBack(t *testing.T) {
+	longtest.Skip(t, "real servers crash, and leases run out")
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)
 		p := s.primary()
