@@ -47,6 +47,10 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/storage_turn.go", "!r.Main && (d.m.Storage.Begun || r.Promoted)", "r.Main && (d.m.Storage.Begun || r.Promoted)"}},
 		},
 		{
+			Name: "server that a new manager cannot look at left writable in a standby cluster", Play: "F1-new-manager-stops-a-primary-that-it-cannot-see", Breaks: []string{"F1"},
+			Edits: []Edit{{"ha/follow.go", "		case d.mayWrite(), d.blindTooLong():", "		case d.mayWrite():"}},
+		},
+		{
 			Name: "end of a holder that was never promoted counts for the lag", First: 7600067570, Theme: int(hatest.ThemeOf(7600067570)), Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go", "	case !r.Promoted && r.leftBehind(m):", "	case !r.Promoted && r.Term == 0 && r.leftBehind(m):"}},
 		},
