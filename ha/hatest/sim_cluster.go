@@ -43,6 +43,8 @@ type Options struct {
 	Late int
 	// NoClaim models an engine that cannot lock its data directory.
 	NoClaim bool
+	// NoNote models an engine that is no ha.NoteKeeper.
+	NoNote bool
 	// NoWatchdog leaves out the watchdog that stops a server whose manager is
 	// dead or frozen. Without it two servers can be writable then, as package
 	// ha documents; the simulation shows the hole and does not call it an error.

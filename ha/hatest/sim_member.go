@@ -294,7 +294,7 @@ func (m *member) start(a *ha.Action) {
 	}})
 	switch lane {
 	case ha.LaneStore, ha.LaneRenew:
-		if a.Note != nil {
+		if a.Note != nil && !m.c.opt.NoNote {
 			m.note = *a.Note
 		}
 		m.ask(a)

@@ -55,7 +55,7 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/election.go", "	case !r.Promoted && r.leftBehind(m):", "	case !r.Promoted && r.Term == 0 && r.leftBehind(m):"}},
 		},
 		{
-			Name: "watchdog disarmed by a manager that has not judged its server", First: 7900075039, Theme: int(hatest.ThemeOf(7900075039)), Breaks: []string{"W2", "R1"},
+			Name: "watchdog disarmed by a manager that has not judged its server", Play: "W2-manager-that-has-only-looked-leaves-the-watchdog-armed", Breaks: []string{"W2", "R1"},
 			Edits: []Edit{{"ha/frame_guard.go", "	return m.Guard != GuardUnknown || m.GuardDoubt ||", "	return m.Guard <= GuardArmed || m.GuardDoubt ||"}},
 		},
 		{
