@@ -59,6 +59,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8100005191, hatest.ThemeOf(8100005191), "a second promotion in one term began a timeline above that of the partner, which had been promoted in the cluster's place"},
 		{8200006727, hatest.ThemeOf(8200006727), "the other cluster was seized with the longer WAL of a former primary, and its loss was counted as the members'"},
 		{8200030174, hatest.ThemeOf(8200030174), "a holder whose manager was killed before the promotion streamed from one that had turned to it, until the next term"},
+		{8200251487, hatest.ThemeOf(8200251487), "a manager was killed as it asked for the first term, and its next run could not learn that the order was withdrawn"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
