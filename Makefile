@@ -23,7 +23,7 @@ ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-test: ## the fast and representative part, at most 6 minutes once it is compiled: all packages, a few real servers; what it leaves to "make check" is listed
+test: ## the fast and representative part, at most 6 minutes: all packages, a few real servers; what it leaves to "make check" is listed
 	@$(GO) run ./internal/cmd/testall -short -vet=off -shuffle=on -timeout 10m
 
 check: lint compat ## everything, about an hour on two cores: lint, compat, all tests of all modules with the race detector, planted bugs and torture among them

@@ -290,8 +290,6 @@ func (c *Cluster) watchFeeding() {
 		switch p := c.member(c.Primary()); {
 		case p == nil || m == p || m.spoilt || c.set.CascadeWaits || !m.undisturbed() || !m.hasFood(p):
 			m.hungry = 0
-		case m.hidden && !m.db.running: // who cannot see that it is stopped may not start it
-			m.hungry = 0
 		case m.stream.connected && (m.stream.up == p || m.stream.up.stream.up == p):
 			m.hungry = max(0, m.hungry-every)
 		default:

@@ -297,8 +297,6 @@ func (j *judge) touched(m *member, a *ha.Action) {
 	switch {
 	case j.looking() && a.Kind == ha.ActStop && m.machine.Taking != 0:
 		// R1: it has asked for the first term, has no answer, and its lease may be over
-	case j.looking() && a.Kind == ha.ActStop && m.self.Note.TakenOver && m.view.Cluster == nil:
-		// R1: the same for the run after one that has asked, as long as it has seen no records
 	case j.looking():
 		j.fail("S1: %s orders %q while another manager is in charge", m.name, a.Kind)
 	case m.machine.Adopted != 0 && m.writable() && (a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):

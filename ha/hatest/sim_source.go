@@ -187,9 +187,6 @@ func (o *other) promote(i int, on uint32) {
 		o.shed = true // its second server did not have them: the loss is its own
 	}
 	o.lead, o.follows = i, false
-	if o.split && !o.hasLogTo(c.Records().Following.End) {
-		o.shed = true // so is that of who seizes it with a WAL that is as long, and has parted before
-	}
 	s.tell("of the other cluster: promoted on timeline %d at %s", c.lastTL, s.db.end())
 }
 
