@@ -116,7 +116,9 @@
 // With [Config].Shadow nodes run beside another manager, such as Patroni or CM, and only
 // watch, until [Admin.TakeOver]. Of their engines they call nothing but Observe, and
 // what is about files beside the data ([Claimer], [NoteKeeper]); in the store they write
-// nothing but their own session, status and journal. The journal, in [ClusterStatus].Shadow and [Events].Shadowed, says
+// nothing but their own session, status and journal.
+//
+// The journal, in [ClusterStatus].Shadow and [Events].Shadowed, says
 // what they would have done and when, with a verdict on each member, and what the other
 // manager did instead, and how much later. It does not claim that a promotion would have
 // succeeded.

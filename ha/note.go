@@ -95,7 +95,7 @@ func (b *notebook) open(ctx context.Context, e Engine, cluster string) error {
 	}
 	var kept keptNote
 	if err := json.Unmarshal([]byte(text), &kept); err != nil {
-		return fmt.Errorf("the note of the manager before is damaged (remove it, and start while the store answers): %w", err)
+		return fmt.Errorf("the note of the manager before is damaged (remove it, the file \"note\" in the run directory, and start while the store answers): %w", err)
 	}
 	if b.mu.sure = kept.Cluster == cluster; b.mu.sure {
 		b.mu.note = kept.Note

@@ -25,6 +25,9 @@ import (
 //     the store, or enough of its standbys, still knew it as primary. Who was elected in
 //     its place waits for as long.
 //
+// After a failover by force, a former primary that is cut off from the store goes on beside its
+// successor for as long as enough standbys stream from it.
+//
 // It is pure. [LocalStatus].TakesWrites and [Node.PrimaryContext] go by it.
 func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	c := v.Cluster
