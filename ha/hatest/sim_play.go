@@ -90,8 +90,9 @@ func PlayedRule(script string) (broken, err error) {
 // there, too.
 func brief(line string) (string, bool) {
 	_, what, _ := strings.Cut(line, "  ")
+	verdict := strings.Contains(what, "--- BROKEN: ") || strings.Contains(what, "--- "+notSettled) // may quote an order
 	for _, boring := range []string{" orders ", ": done", ": uncertain", ": failed", "manager started", "manager ended", "--- order"} {
-		if strings.Contains(what, boring) {
+		if !verdict && strings.Contains(what, boring) {
 			return "", false
 		}
 	}
