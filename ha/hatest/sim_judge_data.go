@@ -28,7 +28,7 @@ func (j *judge) durable(m *member) {
 		c.writer.giveUp()
 		return
 	}
-	if j.given.force || c.other.shed {
+	if j.given.force {
 		return
 	}
 	if c.opt.Tags[m.name].NeverPromote && m != j.led {

@@ -21,7 +21,6 @@ type other struct {
 	idle    bool // nobody writes to it
 	lags    bool // its second server gets nothing
 	stopped bool // it was stopped in order, and has taken no writes since
-	shed    bool // it was promoted without rows that the members' cluster had brought
 	unled   bool // the members' cluster had to follow it by force while nobody held the grant
 	split   bool // an operator has accepted that both clusters may accept writes
 	end     int  // records that it had then
@@ -183,10 +182,14 @@ func (o *other) promote(i int, on uint32) {
 		c.judge.fail("model: %v", err)
 		return
 	}
-	if s.db.end() < c.Records().Following.End {
-		o.shed = true // its second server did not have them: the loss is its own
-	}
 	o.lead, o.follows = i, false
+	// Who promotes it short of the end that the members' cluster has told, or seizes it with a
+	// WAL that has parted before, loses the rows that it lacks. All others still count.
+	if end := c.Records().Following.End; s.db.end() < end || o.split && !o.hasLogTo(end) {
+		if lost, _ := c.writer.missing(s.db); lost > 0 {
+			s.tell("of the other cluster: lacks %d acknowledged rows", lost)
+		}
+	}
 	s.tell("of the other cluster: promoted on timeline %d at %s", c.lastTL, s.db.end())
 }
 
