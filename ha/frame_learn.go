@@ -36,10 +36,12 @@ func (d *decider) absorb(o *Outcome) {
 	case LaneGuard:
 		d.absorbGuard(o)
 	case LaneAsk:
-		switch o.Kind {
-		case ActSeek:
+		switch {
+		case o.Kind == ActSeek && o.ID == d.m.Successor.Flight:
+			d.absorbSuccessor(o)
+		case o.Kind == ActSeek:
 			d.absorbSeek(o)
-		case ActPledge:
+		case o.Kind == ActPledge:
 			d.absorbPledges(o)
 		default:
 			d.absorbAsk(o)

@@ -53,6 +53,9 @@ func (d grantArbiter) enter(s State, why Trigger) {
 		}
 	case StatePrimary:
 		m.Took.Phases.Promoted = d.now.Sub(m.Since)
+		if m.Took.Forced { // only now can the one before see it, see seekSuccessor
+			m.Hush = max(m.Hush, d.now.Add(m.HushFor))
+		}
 		m.forgetOrder()
 		m.DownSince, m.SilentSince, m.ToldDown, m.SyncLSN = 0, 0, false, 0
 		m.SyncDoubt = !m.Promoted // found writable: who knows what an earlier run was about to change

@@ -168,6 +168,7 @@ func (d grantArbiter) dutyPrimary() {
 	if !o.Writable {
 		return
 	}
+	d.seekSuccessor()
 	d.degrade()
 	if d.keepReign(); !d.reignKept() {
 		return

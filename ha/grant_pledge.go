@@ -254,7 +254,9 @@ func (d *decider) learnPledges() {
 		m.Ends = max(m.Ends, ends)
 	}
 	gone := d.m.Lease == 0 || d.c.Revision >= d.m.GrantRev && d.c.GrantRev == 0
-	if gone && d.now < m.Ends.Add(-d.m.LeaseMargin) {
+	// A lease that was ended before its time may have fed the watchdog beyond the pledges (W1).
+	fedBeyond := d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()
+	if gone && !fedBeyond && d.now < m.Ends.Add(-d.m.LeaseMargin) {
 		m.Unleased = true
 	}
 }

@@ -267,6 +267,8 @@ type Machine struct {
 	VouchedAt  Instant       `json:"vouchedAt,omitempty"`
 	AnsweredAt Instant       `json:"answeredAt,omitempty"`
 
+	Successor SuccessorMemory `json:"successor,omitzero"`
+
 	Job Job `json:"job,omitzero"` // an order to this member
 
 	// Shadow is a shadow node's memory, never changed in place. Adopted is when

@@ -20,6 +20,9 @@ import (
 type Note struct {
 	TakenOver bool `json:"takenOver,omitempty"` // it is configured to look only, and is in charge
 	ByLease   bool `json:"byLease,omitempty"`   // it is configured for quorum mode, and a lease decides
+	// Asked: it has asked for the first term, and leaves it to its watchdog to stop the server
+	// if it never hears the answer. This shows before a take-over that notes can be kept.
+	Asked bool `json:"asked,omitempty"`
 }
 
 // NoteKeeper is the ability of an engine to keep a short text for the next manager of its data
@@ -40,6 +43,10 @@ type NoteKeeper interface {
 func (d *decider) noteBefore(k ActionKind) *Note {
 	switch s := d.in.Self; {
 	case !s.Shadow && !s.Defaults.Durability.Quorum && s.Note == (Note{}):
+	case k == ActAcquire && d.adopting() && d.m.armed():
+		// The order may be withdrawn instead, and a server that the next run finds is the
+		// other manager's again (S1). That it is not is noted with the record of the reign.
+		return &Note{Asked: true}
 	case k == ActAcquire, k == ActReign:
 		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !d.nextSettings().Durability.Quorum}
 	case k == ActPublish && d.m.State == StateShadow: // also after a take-over that has failed

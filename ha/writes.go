@@ -25,8 +25,8 @@ import (
 //     the store, or enough of its standbys, still knew it as primary. Who was elected in
 //     its place waits for as long.
 //
-// After a failover by force, a former primary that is cut off from the store goes on beside its
-// successor for as long as enough standbys stream from it.
+// After a failover by force, a former primary that reaches neither the store nor its successor's
+// server goes on beside it for as long as enough standbys stream from it.
 //
 // It is pure. [LocalStatus].TakesWrites and [Node.PrimaryContext] go by it.
 func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
@@ -46,7 +46,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 			return 0
 		}
 		found = true
-	case m.State != StatePrimary, now < m.Hush, m.othersWrite(now, self, c):
+	case m.State != StatePrimary, now < m.Hush, m.succeeded(), m.othersWrite(now, self, c):
 		return 0
 	case m.WritesFor != 0:
 		until = m.OwnAt.Add(m.WritesFor)
@@ -61,7 +61,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 		if told := m.Published.SignLasts; told != 0 {
 			lasts = min(lasts, told) // a successor may not have read newer settings
 		}
-		return max(until, lastsUntil(max(m.VouchedAt, vouchedAt(v)), lasts))
+		return max(until, min(lastsUntil(max(m.VouchedAt, vouchedAt(v)), lasts), m.unsucceededUntil(self, lasts)))
 	case !m.Pledge.Unleased && (m.Lease == 0 || !m.Loaded):
 		return 0
 	}
@@ -202,7 +202,7 @@ func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.Heartbeat + d.
 func (d grantArbiter) keepWrites() {
 	d.at(d.m.Hush)
 	switch due := d.ownStale(); {
-	case !d.m.Quorum || !d.in.View.Obs.Hears:
+	case (!d.m.Quorum || !d.in.View.Obs.Hears) && !d.m.succeeded():
 	case d.now < due:
 		d.at(due)
 	default:

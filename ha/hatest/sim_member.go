@@ -162,7 +162,7 @@ func (m *member) boot() {
 		Cluster: clusterName, Name: m.name, Address: m.address(), Instance: string(m.name) + "#" + strconv.Itoa(m.run),
 		Tags: m.c.opt.Tags[m.name], CanInit: true, CanSetSync: true, CanCheckpoint: true, CanAsk: true, CanElect: m.c.opt.Group, CanShare: m.c.opt.Storage,
 		HasHook: m.c.opt.hooked(), HasWatchdog: m.c.opt.Device || m.c.opt.DeviceRequired, NeedsWatchdog: m.c.opt.DeviceRequired, Defaults: m.c.opt.Settings,
-		Shadow: m.c.opt.Shadow, CanSeek: m.c.opt.Source, Source: m.c.other.source(), CanFollow: m.c.opt.Source && m.c.opt.Storage, CanTake: m.c.opt.Untaken || mix(m.c.opt.Seed^0x7a4e)%2 == 0,
+		Shadow: m.c.opt.Shadow, CanSeek: true, Source: m.c.other.source(), CanFollow: m.c.opt.Source && m.c.opt.Storage, CanTake: m.c.opt.Untaken || mix(m.c.opt.Seed^0x7a4e)%2 == 0,
 		CanAskRefusal: m.asksRefusal(), CanCheck: m.c.opt.Seed%4 != 3, Note: m.note,
 	}
 	if m.self.CanFollow {
@@ -303,10 +303,12 @@ func (m *member) start(a *ha.Action) {
 	case ha.LaneGuard:
 		m.mind(a)
 	case ha.LaneAsk:
-		switch a.Kind {
-		case ha.ActSeek:
+		switch {
+		case a.Kind == ha.ActSeek && m.c.membersAt(a.Seek) != nil:
+			m.askMembers(a)
+		case a.Kind == ha.ActSeek:
 			m.askSource(a)
-		case ha.ActPledge:
+		case a.Kind == ha.ActPledge:
 			m.askPledges(a)
 		default:
 			m.askPeer(a)

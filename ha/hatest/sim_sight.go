@@ -5,6 +5,7 @@ package hatest
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -108,5 +109,37 @@ func (m *member) askPeer(a *ha.Action) {
 				m.finish(a, o)
 			}
 		})
+	})
+}
+
+// membersAt are the members whose servers have one of these addresses.
+func (c *Cluster) membersAt(addresses []string) (found []*member) {
+	for _, m := range c.members {
+		if slices.Contains(addresses, m.address()) {
+			found = append(found, m)
+		}
+	}
+	return found
+}
+
+// askMembers asks the servers of other members what they are, all at a time. As in the engines,
+// the answers come together, and one that says nothing is waited for during three quarters of
+// the time. It draws nothing, so that the luck of all seeds stays.
+func (m *member) askMembers(a *ha.Action) {
+	const way = int64(2 * time.Millisecond)
+	c := m.c
+	c.after(way, func() {
+		out, back := ha.Outcome{Result: ha.ResultDone}, way
+		for _, s := range c.membersAt(a.Seek) {
+			switch {
+			case !s.up || s.db.hung || !c.reaches(m.i, s.i) || !c.reaches(s.i, m.i):
+				back = m.clock.span(a.Limit) * 3 / 4
+			case s.db.running && !s.copying && !s.refuses && !s.closing() && m.sight != SightBlind:
+				out.Peers = append(out.Peers, ha.Peer{
+					Address: s.address(), Writable: s.writable(), SystemID: s.db.systemID, Timeline: s.db.timelineAt(s.db.flushed), LSN: s.db.end(),
+				})
+			}
+		}
+		m.later(back, func() { m.finish(a, out) })
 	})
 }

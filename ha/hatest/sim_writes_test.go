@@ -4,6 +4,7 @@
 package hatest_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -49,6 +50,48 @@ func TestWritesMoveSoon(t *testing.T) {
 			if c.Run(10 * time.Millisecond); c.Now()-began > most {
 				t.Fatalf("seed %d: nobody is the one for writes %v after the crash", seed, most)
 			}
+		}
+		if err := c.Broken(); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
+// TestWritesStayWithoutStoreAndStandby: the primary's looks for a successor wait for a machine that
+// is gone, and load balancers hear no "no" meanwhile.
+func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
+	for seed, ttl := range []time.Duration{2 * time.Second, 5 * time.Second, 30 * time.Second, 2 * time.Second, 5 * time.Second, 30 * time.Second} {
+		var until ha.Instant
+		var primary ha.MemberID
+		gaps, looks := 0, 0
+		o := hatest.Options{Seed: uint64(seed), Settings: ha.Settings{TTL: ttl, Durability: ha.Durability{K: 1, Quorum: true}}}
+		o.Decided = func(in *ha.Input, d *ha.Decision) {
+			if in.Self.Name != primary {
+				return
+			}
+			was := until
+			if until = ha.WritesUntil(in.Now, in.Self, &d.Machine, &in.View); was != 0 && was <= in.Now || until <= in.Now {
+				gaps++
+			}
+			if slices.ContainsFunc(d.Actions, func(a ha.Action) bool { return a.Kind == ha.ActSeek }) {
+				looks++
+			}
+		}
+		var c *hatest.Cluster
+		c, primary = restarted(t, o, "run 20s")
+		for _, s := range []string{"store down", "run 2m", "crash standby", "run 2m", "store up", "run 1m"} {
+			if err := c.Do(s); err != nil {
+				t.Fatal(err)
+			}
+			if gaps != 0 {
+				t.Fatalf("seed %d, %s: %s was not the one for writes all the time", seed, s, primary)
+			}
+			if s == "crash standby" && looks != 0 {
+				t.Errorf("seed %d: %d looks at servers that stream", seed, looks)
+			}
+		}
+		if looks == 0 {
+			t.Errorf("seed %d: nobody has looked, so this shows nothing", seed)
 		}
 		if err := c.Broken(); err != nil {
 			t.Errorf("seed %d: %v", seed, err)

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -171,6 +172,46 @@ func TestOneMemberTakesWrites(t *testing.T) {
 	defer cancel()
 	if old.Write(short, "lost") == nil {
 		t.Error("the old primary has acknowledged a row")
+	}
+}
+
+// TestOneMemberTakesWritesAfterForce: the primary and one of its standbys are cut off from the
+// store, and an operator forces a failover to the third. The old one still gets its commits
+// confirmed, and sees its successor's server.
+func TestOneMemberTakesWritesAfterForce(t *testing.T) {
+	ctx := testContext(t)
+	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
+	var before ha.ClusterStatus
+	eventually(ctx, t, func() bool {
+		s, err := admin.Status(ctx)
+		must(t, err)
+		before = s
+		return s.Reign.Quorum && hosts[s.Primary].node.Status().TakesWrites
+	})
+	to := ha.MemberID("m1")
+	if to == before.Primary {
+		to = "m2"
+	}
+	old, heir := hosts[before.Primary], hosts[to]
+	for _, h := range hosts {
+		h.store.Off.Store(h != heir)
+	}
+	eventually(ctx, t, func() bool {
+		s, err := admin.Status(ctx)
+		must(t, err)
+		return !slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool { return m.Alive && m.Name != to })
+	})
+	if !old.node.Status().TakesWrites {
+		t.Errorf("the primary without the store: %+v", old.node.Status())
+	}
+	plan, err := admin.Plan(ctx, ha.Order{Kind: ha.OrderFailover, To: to, Force: true})
+	must(t, err)
+	_, err = admin.Apply(ctx, plan)
+	must(t, err)
+	eventually(ctx, t, func() bool { return heir.node.Status().TakesWrites })
+	must(t, old.Write(ctx, "given up")) // else this shows nothing
+	if s := old.node.Status(); s.TakesWrites || !strings.Contains(s.Problem, string(to)+" accepts writes on a later timeline") {
+		t.Errorf("the former primary: %+v", s)
 	}
 }
 

@@ -27,6 +27,26 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/note.go", "&Note{TakenOver: s.Shadow, ", "&Note{"}},
 		},
 		{
+			Name: "take-over that was only asked for counts for the next run", Play: "S1-take-over-that-is-withdrawn-leaves-no-claim", Breaks: []string{"S1"},
+			Edits: []Edit{{"ha/note.go", "&Note{Asked: true}", "&Note{TakenOver: true}"}},
+		},
+		{
+			Name: "successor by force that was seen is ignored", Play: "W3-primary-without-the-store-sees-its-successor-by-force", Breaks: []string{"W3"},
+			Edits: []Edit{{"ha/writes_successor.go", "		if !p.Writable || p.SystemID", "		if p.Writable || p.SystemID"}},
+		},
+		{
+			Name: "standbys vouch for a primary that has not looked for a successor", Play: "W3-frozen-primary-looks-for-a-successor-by-force", Breaks: []string{"W3"},
+			Edits: []Edit{{"ha/writes_successor.go", ".Add(4*lasts - ", ".Add(40*lasts - "}},
+		},
+		{
+			Name: "successor by force waits from the grant on", Play: "W3-successor-by-force-waits-after-its-promotion", Breaks: []string{"W3"},
+			Edits: []Edit{{"ha/grant.go", "		if m.Took.Forced {", "		if m.Took.Forced && m.HushFor < 0 {"}},
+		},
+		{
+			Name: "pledges count although the watchdog goes by a longer lease", Play: "W1-pledges-do-not-outlast-a-revoked-lease", Breaks: []string{"W1"},
+			Edits: []Edit{{"ha/grant_pledge.go", "d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()", "d.in.Self.HasWatchdog && m.Ends < 0"}},
+		},
+		{
 			Name: "change to lease mode forgotten by the next run of a manager", Play: "W3-change-to-lease-mode-is-remembered", Breaks: []string{"W3"},
 			Edits: []Edit{{"ha/note.go", " && !d.nextSettings().Durability.Quorum}", " && d.nextSettings().TTL == 0}"}},
 		},
