@@ -1,0 +1,114 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hatest
+
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// What a manager sees of its own server.
+
+// look observes the server: what it is at one moment of the time that the
+// question takes.
+func (m *member) look(a *ha.Action) {
+	c := m.c
+	took := c.span(m.i, drawObserve, time.Millisecond, 15*time.Millisecond)
+	if m.db.hung {
+		took += int64(200 * time.Millisecond)
+	}
+	how := m.fate(a.Kind)
+	if how == FateLost || how == FateUnanswered || how == FateLate {
+		took = m.clock.span(a.Limit) + 1
+	}
+	began := m.clock.local(c.now)
+	var obs ha.Observation
+	m.later(took/2, func() { obs = m.observation() })
+	m.later(took, func() {
+		if !m.flying(a) {
+			return
+		}
+		var err error
+		switch {
+		case how != 0:
+			err = errNotRunning
+		case m.hidden:
+			err = errHidden
+		default:
+			m.view.Obs = obs
+		}
+		m.view.ObsBegan, m.view.ObsKnown = began, err == nil
+		m.finish(a, failed(err))
+	})
+}
+
+// observation adds to what the database knows who receives from it.
+func (m *member) observation() ha.Observation {
+	if m.copying {
+		return ha.Observation{Data: ha.DataBroken}
+	}
+	if presumed := m.shutOut(); presumed != nil {
+		return *presumed
+	}
+	o := m.db.observe()
+	if !o.Running && m.c.now < m.booting && m.booted == m.barrier+1 {
+		o.Running, o.Recovering, o.Clean = true, true, false
+	}
+	if m.closing() {
+		o.Answers, o.Writable, o.Recovering, o.Problem = false, false, true, "the database system is shutting down"
+	}
+	if left := m.unapplied(); o.Answers && !o.Writable {
+		o.Applied -= min(o.Applied, ha.LSN(left/int64(time.Millisecond)))
+	}
+	if o.Answers && !o.Writable {
+		if o.Recovering = m.c.now < m.reading; o.Recovering {
+			o.LSN = min(o.LSN, m.db.lsn(m.db.control))
+			o.Timeline, o.Applied = m.db.timelineAt(min(m.db.control, m.db.flushed)), o.LSN
+		}
+		if o.Streaming = m.stream.connected; o.Streaming {
+			o.Silent, o.Watched, o.Alarm = m.silent(), m.watches(), m.alarm()
+			if o.Silent >= o.Alarm {
+				o.Alarm = 0
+			}
+		} else if m.watches() && m.parted != 0 {
+			o.Silent = time.Duration(m.c.now - m.parted)
+		}
+		// Its receiver connects, and is turned away a moment later.
+		o.Streaming = o.Streaming || m.c.now < m.flicker && m.stream.trying
+	}
+	if m.c.opt.Storage {
+		m.observeStorage(&o)
+		return o
+	}
+	if m.c.opt.Group {
+		m.observeGroup(&o)
+		return o
+	}
+	if o.Answers {
+		o.Hears = m.hears()
+		for _, s := range m.c.members {
+			if s.stream.connected && s.stream.up == m {
+				at := m.db.lsn(s.stream.acked)
+				o.Receivers = append(o.Receivers, ha.Receiver{
+					Member: s.called(), Streaming: true, Sync: m.db.sync.Has(s.called()), Flushed: at, Applied: at, Silent: s.unheard(),
+				})
+			} else if o.Hears && s.ended.seems(m) {
+				at := m.db.lsn(min(s.ended.acked, m.db.flushed))
+				o.Receivers = append(o.Receivers, ha.Receiver{
+					Member: s.called(), Streaming: true, Sync: m.db.sync.Has(s.called()), Flushed: at, Applied: at, Silent: time.Duration(m.c.now - s.ended.heard),
+				})
+			}
+		}
+	}
+	return o
+}
+
+// unapplied is how long the received WAL still takes to apply.
+func (m *member) unapplied() int64 {
+	if m.applied != 0 {
+		return max(m.applied-m.c.now, 0)
+	}
+	return m.backlog
+}
