@@ -254,6 +254,7 @@ func (d *decider) learn() {
 
 // learnRecords follows what only the records give a meaning.
 func (d *decider) learnRecords() {
+	d.notePromotion()
 	d.noteHeard()
 	d.noteVouched()
 	d.noteLag()
@@ -292,6 +293,9 @@ func (d *decider) learnSession() {
 		if me.Status.Final == 0 && me.Status.Instance == d.in.Self.Instance {
 			d.m.Promised = 0
 		}
+	}
+	if (me == nil || me.StatusRev == 0) && d.m.PublishedRev != 0 && d.c.Revision > d.m.PublishedRev {
+		d.m.Published = MemberStatus{} // it was removed while it was away, and has to say again who it is
 	}
 	if me != nil && d.m.State == StateStarting && me.Known && me.Status.Instance != d.in.Self.Instance {
 		d.m.Returns = me.Status.State == StateStopping // its server was stopped with its node, and comes back with it

@@ -132,6 +132,24 @@ func (d *decider) suspect() bool {
 	return (d.alarmed() || d.reached(last.Add(limit))) && d.in.View.ObsBegan.Sub(last) >= limit
 }
 
+// notePromotion gives a standby time to connect when a long promotion has ended. The holder's
+// server may have been down for most of it, and nobody was to hear from it yet: that silence is
+// no reason to outvote it, or to rejoin.
+func (d *decider) notePromotion() {
+	m, r := &d.m, &d.c.Reign
+	ended := r.Promoted && m.Awaited == r.Term
+	if m.Awaited = 0; !r.Promoted {
+		m.Awaited = r.Term
+	}
+	if !ended || m.State != StateStandby || d.set.Arbitration != ArbitrationGrant || m.DrySince == 0 {
+		return
+	}
+	m.DrySince = max(m.DrySince, d.now.Add(-d.set.RejoinAfter/2))
+	if heard := d.now.Add(-d.set.SuspectAfter / 2); m.Heard < heard && needsPromises(d.c) {
+		m.Heard, m.Back, m.ObserveAt = heard, d.now, d.now // as when a primary's server is back
+	}
+}
+
 // noteHeard notes the last sign of life of the upstream.
 //
 // When a stream was watched its end was told at once, so there was one until a moment ago,

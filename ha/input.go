@@ -333,6 +333,7 @@ type Machine struct {
 	DryLSN      LSN          `json:"dryLsn,omitempty"`     // end of a standby's WAL
 	StillSince  Instant      `json:"stillSince,omitempty"` // the look that found it there first
 	Heard       Instant      `json:"heard,omitempty"`      // last sign of life of the upstream
+	Awaited     Term         `json:"awaited,omitempty"`    // reign whose holder was seen not to be promoted yet
 	Watched     bool         `json:"watched,omitempty"`    // the stream is, see Observation.Watched
 	Asked       Term         `json:"asked,omitempty"`      // reign whose holder's server was asked last
 	AskAt       Instant      `json:"askAt,omitempty"`      // not before

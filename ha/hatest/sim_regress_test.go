@@ -61,6 +61,8 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8200251487, hatest.ThemeOf(8200251487), "a manager was killed as it asked for the first term, the order was withdrawn, and its next run stopped the other manager's primary"},
 		{8200256516, hatest.ThemeOf(8200256516), "a primary without the store kept a standby, and called itself the one for writes beside its successor by force"},
 		{8300020219, hatest.ThemeOf(8300020219), "a primary whose new lease was revoked went by older pledges, and its watchdog by the lease"},
+		{8300081141, hatest.ThemeOf(8300081141), "standbys turned away from a primary for the silence during its promotion"},
+		{8300082299, hatest.ThemeOf(8300082299), "a manager whose member was removed while it was cut off never wrote its status again"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},

@@ -246,3 +246,28 @@ func TestOrderedRestartWaitsForTheCheckpoint(t *testing.T) {
 		}
 	}
 }
+
+// TestRemovedMemberThatComesBackIsKnown: its manager was only cut off, and nothing has been
+// written, so that it has nothing new to tell.
+func TestRemovedMemberThatComesBackIsKnown(t *testing.T) {
+	c, primary := restarted(t, hatest.Options{Seed: 1}, "writes off", "run 10s")
+	away := ha.MemberID("m1")
+	if away == primary {
+		away = "m2"
+	}
+	for _, step := range []struct {
+		command string
+		known   bool
+	}{{"cut-off", true}, {"remove", false}, {"heal", true}} {
+		if step.command != "heal" {
+			step.command += " " + string(away)
+		}
+		if err := c.Do(step.command); err != nil {
+			t.Fatal(err)
+		}
+		c.Run(15 * time.Second)
+		if m := c.Records().Member(away); (m != nil && m.Known) != step.known {
+			t.Fatalf("after %q: %+v", step.command, m)
+		}
+	}
+}

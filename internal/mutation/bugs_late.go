@@ -43,6 +43,18 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/grant.go", "		if m.Took.Forced {", "		if m.Took.Forced && m.HushFor < 0 {"}},
 		},
 		{
+			Name: "status that was removed is not written again", First: 8300082299, Theme: int(hatest.ThemeOf(8300082299)), Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/frame_learn.go", "d.m.PublishedRev != 0 && d.c.Revision > d.m.PublishedRev {", "d.m.PublishedRev < 0 && d.c.Revision > d.m.PublishedRev {"}},
+		},
+		{
+			Name: "silence during a promotion counts against the new primary", First: 8300081141, Theme: int(hatest.ThemeOf(8300081141)), Breaks: []string{"C6"},
+			Edits: []Edit{{"ha/grant_quorum.go", "	ended := r.Promoted && m.Awaited == r.Term", "	ended := r.Promoted && m.Awaited > r.Term"}},
+		},
+		{
+			Name: "holder that was never promoted goes on streaming in a circle", First: 8200030174, Theme: int(hatest.ThemeOf(8200030174)), Breaks: []string{"C2"},
+			Edits: []Edit{{"ha/frame_store.go", "o.Upstream != \"\" && d.m.Fails < 3", "o.Upstream != \"\" && d.m.Fails < 0"}},
+		},
+		{
 			Name: "pledges count although the watchdog goes by a longer lease", Play: "W1-pledges-do-not-outlast-a-revoked-lease", Breaks: []string{"W1"},
 			Edits: []Edit{{"ha/grant_pledge.go", "d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()", "d.in.Self.HasWatchdog && m.Ends < 0"}},
 		},
