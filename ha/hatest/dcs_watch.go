@@ -5,6 +5,7 @@ package hatest
 
 import (
 	"context"
+	"runtime"
 	"strconv"
 	"sync"
 	"time"
@@ -118,6 +119,9 @@ func checkSlowReceiver(t storeTest) {
 			return holds("k0", value(last-1))(s) && holds("k1", value(last-1))(s)
 		}
 		quick.until("both last values, quickly", both)
+		for range 20 { // on a busy machine the other watch has not run yet, and its receiver would be in time
+			runtime.Gosched()
+		}
 		slow.until("both last values, slowly", both)
 	}
 }
