@@ -209,7 +209,7 @@ func (d *decider) notStreaming() bool {
 // into effect, unless turning away was ordered after it and has succeeded.
 func (d *decider) turnedAway() bool {
 	o := &d.in.View.Obs
-	if d.leftInACircle() {
+	if d.leftInACircle() || d.feedsItself() {
 		return false
 	}
 	if !needsPromises(d.c) || d.c.Reign.Holder == d.in.Self.Name {
@@ -223,6 +223,26 @@ func (d *decider) turnedAway() bool {
 func (d *decider) leftInACircle() bool {
 	r, o := &d.c.Reign, &d.in.View.Obs
 	return r.Holder == d.in.Self.Name && r.Instance != d.in.Self.Instance && !r.Promoted && !r.Main && o.Streaming && o.Upstream != "" && d.m.Fails < 3
+}
+
+// feedsItself reports whether the records show that the server follows one that gets its WAL
+// from this one. Later terms that promoted nobody leave it so, and the reign no longer tells (C2).
+func (d *decider) feedsItself() bool {
+	o := &d.in.View.Obs
+	if !o.Answers || d.m.Fails >= 3 {
+		return false
+	}
+	up := o.Upstream
+	for range d.c.Members {
+		m := d.c.Member(up)
+		if m == nil || !m.Alive() || !m.Status.Running {
+			return false
+		}
+		if up = m.Status.Upstream; up == d.in.Self.Name {
+			return true
+		}
+	}
+	return false
 }
 
 // publish writes the status: at once when something else than a position

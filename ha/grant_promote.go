@@ -109,11 +109,17 @@ func (d grantArbiter) cause() string {
 // nobody prepared.
 const causeFailover = "failover"
 
+// heldUpInACircle reports whether a promotion waits for its watchdog, or for the end of a pledge,
+// while the upstream has turned to this member. Should it never come, the circle would stay (C2).
+func (d grantArbiter) heldUpInACircle() bool {
+	return (!d.guarded() || d.pledged()) && d.fresh() && d.feedsItself()
+}
+
 // dutyPromoting asks the hook, fences, puts the synchronous set on record, confirms the grant (R3), waits
 // for the watchdog where one is needed, and promotes.
 func (d grantArbiter) dutyPromoting() {
 	m, o := &d.m, &d.in.View.Obs
-	if m.PromoFail && d.mustDetach() {
+	if m.PromoFail && d.mustDetach() || d.heldUpInACircle() {
 		if d.engineReady() {
 			d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
 		}

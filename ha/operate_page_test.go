@@ -96,7 +96,7 @@ func alarmTexts(t *testing.T) []string {
 			return true
 		})
 	}
-	maker := regexp.MustCompile(`^([aA]larms?|problem|(group|source)Problem)$`)
+	maker := regexp.MustCompile(`^([aA]larms?|problem|(group|source|successor)Problem)$`)
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue

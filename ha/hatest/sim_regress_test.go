@@ -63,6 +63,9 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8300020219, hatest.ThemeOf(8300020219), "a primary whose new lease was revoked went by older pledges, and its watchdog by the lease"},
 		{8300081141, hatest.ThemeOf(8300081141), "standbys turned away from a primary for the silence during its promotion"},
 		{8300082299, hatest.ThemeOf(8300082299), "a manager whose member was removed while it was cut off never wrote its status again"},
+		{8400069448, hatest.ThemeFailSafe, "the model took a pledge for ended when a shorter one was given after it"},
+		{8400074839, hatest.ThemeCascade, "two holders in a row were never promoted, and the first one streamed in a circle"},
+		{8400093428, hatest.ThemeFailSafe, "a holder that waited for its watchdog streamed in a circle until it had lost the grant"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
@@ -97,7 +100,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{3006857, hatest.ThemeDCF, "a leader that had hung learned late that a majority had its row"},
 	} {
 		o := hatest.RandomOptions(test.seed, 0)
-		if test.theme == hatest.ThemeOf(test.seed) || test.theme == hatest.ThemeShadow || test.theme == hatest.ThemeSource || test.theme == hatest.ThemeDCF || test.theme == hatest.ThemeTail || test.theme == hatest.ThemeCascade {
+		if test.theme == hatest.ThemeOf(test.seed) || test.theme >= hatest.ThemeCascade || test.theme == hatest.ThemeTail {
 			o = hatest.ThemedOptions(test.seed, 0, test.theme)
 		}
 		if r := hatest.Explain(hatest.RunSchedule(o, hatest.RandomSchedule(test.seed, o, test.theme))); r.Broken != nil {

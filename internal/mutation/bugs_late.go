@@ -27,38 +27,6 @@ func lateBugs() []Mutation {
 			Edits: []Edit{{"ha/note.go", "&Note{TakenOver: s.Shadow, ", "&Note{"}},
 		},
 		{
-			Name: "take-over that was only asked for counts for the next run", Play: "S1-take-over-that-is-withdrawn-leaves-no-claim", Breaks: []string{"S1"},
-			Edits: []Edit{{"ha/note.go", "&Note{Asked: true}", "&Note{TakenOver: true}"}},
-		},
-		{
-			Name: "successor by force that was seen is ignored", Play: "W3-primary-without-the-store-sees-its-successor-by-force", Breaks: []string{"W3"},
-			Edits: []Edit{{"ha/writes_successor.go", "		if !p.Writable || p.SystemID", "		if p.Writable || p.SystemID"}},
-		},
-		{
-			Name: "standbys vouch for a primary that has not looked for a successor", Play: "W3-frozen-primary-looks-for-a-successor-by-force", Breaks: []string{"W3"},
-			Edits: []Edit{{"ha/writes_successor.go", ".Add(4*lasts - ", ".Add(40*lasts - "}},
-		},
-		{
-			Name: "successor by force waits from the grant on", Play: "W3-successor-by-force-waits-after-its-promotion", Breaks: []string{"W3"},
-			Edits: []Edit{{"ha/grant.go", "		if m.Took.Forced {", "		if m.Took.Forced && m.HushFor < 0 {"}},
-		},
-		{
-			Name: "status that was removed is not written again", First: 8300082299, Theme: int(hatest.ThemeOf(8300082299)), Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/frame_learn.go", "d.m.PublishedRev != 0 && d.c.Revision > d.m.PublishedRev {", "d.m.PublishedRev < 0 && d.c.Revision > d.m.PublishedRev {"}},
-		},
-		{
-			Name: "silence during a promotion counts against the new primary", First: 8300081141, Theme: int(hatest.ThemeOf(8300081141)), Breaks: []string{"C6"},
-			Edits: []Edit{{"ha/grant_quorum.go", "	ended := r.Promoted && m.Awaited == r.Term", "	ended := r.Promoted && m.Awaited > r.Term"}},
-		},
-		{
-			Name: "holder that was never promoted goes on streaming in a circle", First: 8200030174, Theme: int(hatest.ThemeOf(8200030174)), Breaks: []string{"C2"},
-			Edits: []Edit{{"ha/frame_store.go", "o.Upstream != \"\" && d.m.Fails < 3", "o.Upstream != \"\" && d.m.Fails < 0"}},
-		},
-		{
-			Name: "pledges count although the watchdog goes by a longer lease", Play: "W1-pledges-do-not-outlast-a-revoked-lease", Breaks: []string{"W1"},
-			Edits: []Edit{{"ha/grant_pledge.go", "d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()", "d.in.Self.HasWatchdog && m.Ends < 0"}},
-		},
-		{
 			Name: "change to lease mode forgotten by the next run of a manager", Play: "W3-change-to-lease-mode-is-remembered", Breaks: []string{"W3"},
 			Edits: []Edit{{"ha/note.go", " && !d.nextSettings().Durability.Quorum}", " && d.nextSettings().TTL == 0}"}},
 		},

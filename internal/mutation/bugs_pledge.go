@@ -42,7 +42,7 @@ func pledgeBugs() []Mutation {
 				{"ha/grant_pledge.go", "	m.Ends = 0 //", "	//"}},
 		},
 		{
-			Name: "pledges to earlier successors still count", Theme: theme, Breaks: []string{"R1"}, First: 4200000815,
+			Name: "pledges to earlier successors still count", Play: "E1-pledges-count-for-the-list-that-gave-them", Breaks: []string{"E1"},
 			Edits: []Edit{{"ha/grant_pledge.go", "	m.Ends = 0 //", "	//"}},
 		},
 		{
