@@ -41,7 +41,7 @@ func (d grantArbiter) enter(s State, why Trigger) {
 	case StatePromoting:
 		m.Confirmed, m.Hooked, m.Promoted, m.PromoFail, m.ReignRev = false, HookNone, false, false, 0
 		m.Start, m.Cascade = d.in.View.Obs.LSN, CascadeMemory{}
-		m.Touched, m.Tries = false, 0
+		m.Touched, m.Tries = m.State == StateStarting, 0 // the run before may have told the server to be promoted
 		m.Applied, m.AppliedAt = 0, 0
 		m.Problem, m.Quorum, m.Loose, m.Failure, m.ArmAt = "", false, false, FailureNone, 0
 		m.Fences, m.FenceWhy = 0, ""

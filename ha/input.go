@@ -229,7 +229,7 @@ type Machine struct {
 	Hooked     HookPhase    `json:"hooked,omitempty"`    // the hook has agreed to this
 	Promoted   bool         `json:"promoted,omitempty"`  // the engine's promotion is done
 	PromoFail  bool         `json:"promoFail,omitempty"`
-	Touched    bool         `json:"touched,omitempty"`    // the server was started or promoted in this reign
+	Touched    bool         `json:"touched,omitempty"`    // the server may have been started or promoted under this grant
 	Tries      int          `json:"tries,omitempty"`      // promotions that were ordered in this reign
 	Veto       string       `json:"veto,omitempty"`       // what the hook said against the last promotion
 	Vetoes     int          `json:"vetoes,omitempty"`     // how often in a row

@@ -66,6 +66,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8400069448, hatest.ThemeFailSafe, "the model took a pledge for ended when a shorter one was given after it"},
 		{8400074839, hatest.ThemeCascade, "two holders in a row were never promoted, and the first one streamed in a circle"},
 		{8400093428, hatest.ThemeFailSafe, "a holder that waited for its watchdog streamed in a circle until it had lost the grant"},
+		{8400202535, hatest.ThemeSource, "a server was left running after a veto, and the run before had told it to be promoted"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},

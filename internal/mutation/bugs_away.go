@@ -45,6 +45,10 @@ func awayBugs() []Mutation {
 			Edits: []Edit{{"ha/grant_promote.go", "(!d.guarded() || d.pledged()) && d.fresh()", "(!d.guarded() && d.pledged()) && d.fresh()"}},
 		},
 		{
+			Name: "veto leaves a server running that the run before has told to be promoted", First: 8400202535, Theme: int(hatest.ThemeSource), Breaks: []string{"R4"},
+			Edits: []Edit{{"ha/grant.go", "m.Touched, m.Tries = m.State == StateStarting, 0", "m.Touched, m.Tries = false, 0"}},
+		},
+		{
 			Name: "circle that a later term has left is kept", First: 8400074839, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/frame_store.go", "d.leftInACircle() || d.feedsItself() {", "d.leftInACircle() {"}},
 		},
