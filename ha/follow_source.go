@@ -123,7 +123,8 @@ type Peer struct {
 
 // SourceFinder is an ability of engines: to look at the servers of another
 // cluster. It returns one Peer for each that has answered, none when none has,
-// and an error only when it could not ask. Members of standby clusters need it.
+// and an error only when it could not ask. Members of standby clusters need it. A primary
+// of quorum mode that has lost the store looks at the other members by it, see [WritesUntil].
 type SourceFinder interface {
 	FindSource(ctx context.Context, addresses []string) ([]Peer, error)
 }

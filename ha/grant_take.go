@@ -16,7 +16,7 @@ import (
 func (d *decider) nextReign(cause string) Reign {
 	r, s := &d.c.Reign, d.in.Self
 	next := Reign{Term: r.Term + 1, Holder: s.Name, Instance: s.Instance, Former: r.Holder, Cause: cause, Wall: d.in.View.Wall}
-	if last := r.lastPrimary(); last != r.Holder {
+	if last := d.c.lastPrimary(); last != r.Holder {
 		next.Predecessor = last
 	}
 	next.FailSafe, next.Barrier = r.FailSafe, r.Barrier // E3: the former primary may go by it still

@@ -111,11 +111,21 @@ func (r *Reign) lastPrimary() MemberID {
 	return r.predecessor()
 }
 
+// lastPrimary also knows of a promotion that is not on record, where the holder has told that
+// its server is on the timeline of its term: no other can have begun that one.
+func (c *Cluster) lastPrimary() MemberID {
+	r := &c.Reign
+	if h := c.Member(r.Holder); h != nil && c.Identity.Timeline != 0 && h.Status.Timeline == c.Identity.Timeline+uint32(r.Term) {
+		return r.Holder
+	}
+	return r.lastPrimary()
+}
+
 // ledLast reports whether a member is known to have been primary last. That no promotion is on
 // record does not say that there was none: a holder may have lost the store a moment after.
 func (c *Cluster) ledLast(name MemberID) bool {
 	r := &c.Reign
-	if r.lastPrimary() != name {
+	if c.lastPrimary() != name {
 		return false
 	}
 	h := c.Member(r.Holder)

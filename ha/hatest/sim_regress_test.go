@@ -67,6 +67,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8400074839, hatest.ThemeCascade, "two holders in a row were never promoted, and the first one streamed in a circle"},
 		{8400093428, hatest.ThemeFailSafe, "a holder that waited for its watchdog streamed in a circle until it had lost the grant"},
 		{8400202535, hatest.ThemeSource, "a server was left running after a veto, and the run before had told it to be promoted"},
+		{8500086782, hatest.ThemeOf(8500086782), "a cascade standby was promoted by force, that never came on record, and nobody could lead"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},

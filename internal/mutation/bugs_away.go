@@ -49,6 +49,10 @@ func awayBugs() []Mutation {
 			Edits: []Edit{{"ha/grant.go", "m.Touched, m.Tries = m.State == StateStarting, 0", "m.Touched, m.Tries = false, 0"}},
 		},
 		{
+			Name: "timeline of a holder says nothing of its promotion", First: 8500086782, Theme: int(hatest.ThemeOf(8500086782)), Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/record.go", "h != nil && c.Identity.Timeline != 0 &&", "h != nil && c.Identity.Timeline == 0 &&"}},
+		},
+		{
 			Name: "circle that a later term has left is kept", First: 8400074839, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/frame_store.go", "d.leftInACircle() || d.feedsItself() {", "d.leftInACircle() {"}},
 		},
