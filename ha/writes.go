@@ -50,6 +50,9 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 		return 0
 	case m.WritesFor != 0:
 		until = m.OwnAt.Add(m.WritesFor)
+	case m.Quorum && !(m.Published.Writable && m.Publishing.Writable):
+		// Its lease counts only while a successor waits for it, see othersWrite.
+		until = m.OwnAt.Add(signLasts(&set))
 	case m.Pledge.Unleased, m.Lease != 0 && m.Loaded: // a new lease says nothing of the grant until the records were read under it
 		until = m.Deadline()
 	}

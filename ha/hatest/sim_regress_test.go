@@ -68,6 +68,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8400093428, hatest.ThemeFailSafe, "a holder that waited for its watchdog streamed in a circle until it had lost the grant"},
 		{8400202535, hatest.ThemeSource, "a server was left running after a veto, and the run before had told it to be promoted"},
 		{8500086782, hatest.ThemeOf(8500086782), "a cascade standby was promoted by force, that never came on record, and nobody could lead"},
+		{8600022481, hatest.ThemeOf(8600022481), "a primary whose server was down went by its lease, and its successor did not wait for one that tells of no writes"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},

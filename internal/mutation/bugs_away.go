@@ -53,6 +53,10 @@ func awayBugs() []Mutation {
 			Edits: []Edit{{"ha/record.go", "h != nil && c.Identity.Timeline != 0 &&", "h != nil && c.Identity.Timeline == 0 &&"}},
 		},
 		{
+			Name: "lease counts for a primary that nobody waits for", First: 8600022481, Theme: int(hatest.ThemeOf(8600022481)), Breaks: []string{"W3"},
+			Edits: []Edit{{"ha/writes.go", "	case m.Quorum && !(m.Published.Writable &&", "	case m.Quorum && m.Hush < 0 && !(m.Published.Writable &&"}},
+		},
+		{
 			Name: "circle that a later term has left is kept", First: 8400074839, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/frame_store.go", "d.leftInACircle() || d.feedsItself() {", "d.leftInACircle() {"}},
 		},
