@@ -95,11 +95,27 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 	if len(p.Order.Without) > 0 {
 		p.Risk = fmt.Sprintf("make sure that the servers of %v do not accept writes: the managers cannot see that", p.Order.Without)
 	}
+	if lead.Shadow.Sync.K > 0 && p.takesOverAsynchronous(c, lead) {
+		p.risk("replication becomes asynchronous: a failover may then lose writes, also those that standbys have confirmed; set Durability.K to keep it synchronous")
+	}
 	if lead.Status.Tags.NeverPromote {
 		p.risk("%s is tagged never to be promoted, but stays primary", lead.Name)
 	}
 	if n := lead.Shadow.Strangers; n > 0 {
 		p.risk("%d standbys of %s have no manager: they are left as they are", n, lead.Name)
+	}
+}
+
+// takesOverAsynchronous reports whether the settings from the take-over on ask no standby to
+// confirm. Of those in the configuration of the primary's manager only its intent tells.
+func (p *Plan) takesOverAsynchronous(c *Cluster, lead *Member) bool {
+	switch w := &lead.Shadow.Would; {
+	case p.Order.Settings != nil:
+		return p.Order.Settings.Durability.K == 0
+	case c.SettingsRev != 0:
+		return c.Settings.Durability.K == 0
+	default:
+		return w.Kind == WouldSync && w.Set == SyncSet{}.String()
 	}
 }
 

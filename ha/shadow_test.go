@@ -255,6 +255,32 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
+// TestTakeOverNamesTheEndOfSynchronousReplication: the zero Settings are asynchronous, whatever
+// the other manager has set up.
+func TestTakeOverNamesTheEndOfSynchronousReplication(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.shadowed()
+		warns := func(set *ha.Settings) bool {
+			plan, err := l.admin.Plan(l.Context(), ha.TakeOverSpec{Manager: "cm", Settings: set}.Order())
+			if err != nil || plan.Refused != "" {
+				l.Fatalf("%+v, %v", plan, err)
+			}
+			return strings.Contains(plan.Risk, "becomes asynchronous")
+		}
+		if warns(&ha.Settings{}) {
+			l.Error("a risk, and it is asynchronous already")
+		}
+		if err := l.servers.Server("m1").SetSync(l.Context(), ha.SyncSet{K: 1, Members: []ha.MemberID{"m2", "m3"}}); err != nil {
+			l.Fatal(err)
+		}
+		l.pass(10 * time.Second)
+		ordered, configured, kept := warns(&ha.Settings{}), warns(nil), warns(&ha.Settings{Durability: ha.Durability{K: 1}})
+		if !ordered || !configured || kept {
+			l.Errorf("risks: by the order's settings %v, by the configuration's %v, with K of 1 %v", ordered, configured, kept)
+		}
+	})
+}
+
 // TestTakeOverIsRefused: all that is in the way is typed, and nothing changes.
 func TestTakeOverIsRefused(t *testing.T) {
 	bad := ha.Settings{TTL: time.Millisecond}

@@ -36,7 +36,7 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "promotion that is not on record taken for none", Play: "C4-promotion-that-is-not-on-record-may-have-happened", Breaks: []string{"C4"},
-			Edits: []Edit{{"ha/record.go", "	return r.Holder == name || h == nil ||", "	return r.Holder != \"\" || h == nil ||"}},
+			Edits: []Edit{{"ha/record.go", "	return r.Holder == name || h == nil ||", "	return r.Holder != \"\" || h == nil ||"}, {"ha/record.go", "	if c.lastPrimary() != name {", "	if r.lastPrimary() != name {"}},
 		},
 		{
 			Name: "second promotion in one term", First: 8100005191, Theme: int(hatest.ThemeOf(8100005191)), Breaks: []string{"F6"},
