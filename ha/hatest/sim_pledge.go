@@ -108,12 +108,10 @@ type bond struct {
 	to    ha.MemberID
 }
 
-// pledged notes a pledge: it binds from the answer on, and a shorter one does not take it back.
+// pledged notes a pledge: it binds from the answer on.
 func (j *judge) pledged(m *member, q *ha.PledgeRequest) {
-	next := bond{until: j.c.now + m.clock.span(time.Duration(q.For)), to: q.Holder}
-	j.bonds[m.i] = append(slices.DeleteFunc(j.bonds[m.i], func(b bond) bool {
-		return b.until <= j.c.now || b.to == next.to && b.until <= next.until
-	}), next)
+	j.bonds[m.i] = append(slices.DeleteFunc(j.bonds[m.i], func(b bond) bool { return b.until <= j.c.now || b.to == q.Holder }),
+		bond{until: j.c.now + m.clock.span(time.Duration(q.For)), to: q.Holder})
 }
 
 // bound reports whether somebody may still go by a member's pledge.

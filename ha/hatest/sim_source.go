@@ -183,9 +183,9 @@ func (o *other) promote(i int, on uint32) {
 		return
 	}
 	o.lead, o.follows = i, false
-	// Who promotes it short of the end that the members' cluster has told, or seizes it with a
-	// WAL that has parted before, loses the rows that it lacks. All others still count.
-	if end := c.Records().Following.End; s.db.end() < end || o.split && !o.hasLogTo(end) {
+	// Who promotes it short of the end that the members' cluster has told loses the rows that it
+	// lacks. All others still count.
+	if s.db.end() < c.Records().Following.End {
 		if lost, _ := c.writer.missing(s.db); lost > 0 {
 			s.tell("of the other cluster: lacks %d acknowledged rows", lost)
 		}
