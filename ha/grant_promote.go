@@ -208,11 +208,14 @@ func (d grantArbiter) former() MemberID {
 // it to the engine. Servers choose the next number that they have not heard of;
 // two that were promoted apart would choose the same, and nobody could tell
 // their WAL apart any more. A term is given once (R2), so this one is unique.
-func (d grantArbiter) timeline() uint32 {
-	if d.c.Identity.Timeline == 0 {
+func (d grantArbiter) timeline() uint32 { return d.c.timelineOf(d.m.Term) }
+
+// timelineOf is the timeline that the promotion of a term begins; 0 where servers choose their own.
+func (c *Cluster) timelineOf(term Term) uint32 {
+	if c.Identity.Timeline == 0 {
 		return 0
 	}
-	return d.c.Identity.Timeline + uint32(d.m.Term)
+	return c.Identity.Timeline + uint32(term)
 }
 
 // confirmed reports whether the grant was read from the store as this

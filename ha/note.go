@@ -20,8 +20,9 @@ import (
 type Note struct {
 	TakenOver bool `json:"takenOver,omitempty"` // it is configured to look only, and is in charge
 	ByLease   bool `json:"byLease,omitempty"`   // it is configured for quorum mode, and a lease decides
-	// Asked: it has asked for the first term, and leaves it to its watchdog to stop the server
-	// if it never hears the answer. This shows before a take-over that notes can be kept.
+	// Asked stands in the place of TakenOver while a node with an armed watchdog asks for the first
+	// term. The next run does not act on it: it is written so that a take-over is refused when no
+	// note can be kept.
 	Asked bool `json:"asked,omitempty"`
 }
 
@@ -45,7 +46,7 @@ func (d *decider) noteBefore(k ActionKind) *Note {
 	case !s.Shadow && !s.Defaults.Durability.Quorum && s.Note == (Note{}):
 	case k == ActAcquire && d.adopting() && d.m.armed():
 		// The order may be withdrawn instead, and a server that the next run finds is the
-		// other manager's again (S1). That it is not is noted with the record of the reign.
+		// other manager's again (S1). The watchdog keeps R1 until the reign is put on record.
 		return &Note{Asked: true}
 	case k == ActAcquire, k == ActReign:
 		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !d.nextSettings().Durability.Quorum}

@@ -115,7 +115,7 @@ func (r *Reign) lastPrimary() MemberID {
 // its server is on the timeline of its term: no other can have begun that one.
 func (c *Cluster) lastPrimary() MemberID {
 	r := &c.Reign
-	if h := c.Member(r.Holder); h != nil && c.Identity.Timeline != 0 && h.Status.Timeline == c.Identity.Timeline+uint32(r.Term) {
+	if h, own := c.Member(r.Holder), c.timelineOf(r.Term); h != nil && own != 0 && h.Status.Timeline == own {
 		return r.Holder
 	}
 	return r.lastPrimary()

@@ -50,7 +50,7 @@ func awayBugs() []Mutation {
 		},
 		{
 			Name: "timeline of a holder says nothing of its promotion", First: 8500086782, Theme: int(hatest.ThemeOf(8500086782)), Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/record.go", "h != nil && c.Identity.Timeline != 0 &&", "h != nil && c.Identity.Timeline == 0 &&"}},
+			Edits: []Edit{{"ha/record.go", "h != nil && own != 0 &&", "h != nil && own == 0 &&"}},
 		},
 		{
 			Name: "lease counts for a primary that nobody waits for", First: 8600022481, Theme: int(hatest.ThemeOf(8600022481)), Breaks: []string{"W3"},
