@@ -239,7 +239,11 @@ func (d *decider) session() {
 			// It is of no use any more.
 		case m.Lease == 0 && d.now >= m.RenewAt, outdated:
 			m.AskedTTL, m.AskedMargin = d.set.TTL, d.set.Margin
-			d.order(Action{Kind: ActLease, TTL: d.set.TTL, Limit: d.set.StoreLimit})
+			if m.State == StatePrimary && m.Pledge.Unleased {
+				// Its pledges, its deadline and its watchdog go by the times that it has (E1, W1).
+				m.AskedTTL, m.AskedMargin = m.LeaseTTL, m.LeaseMargin
+			}
+			d.order(Action{Kind: ActLease, TTL: m.AskedTTL, Limit: d.set.StoreLimit})
 		case m.Lease == 0:
 			d.at(m.RenewAt)
 		case d.in.View.Closing && m.Stopped && m.State == StateDemoting, m.State == StateStopping && (m.Stopped || d.in.Self.KeepServer):

@@ -200,6 +200,8 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonStrayed
 	case confirming(e.c.Rules) && m.position().compare(top) < 0:
 		return ReasonBehindSeen
+	case m.position().compare(confirmedEnd(e.c.Rules)) < 0:
+		return ReasonBehindSeen
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // it has all, however late it was before
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime):
 		return ReasonLag

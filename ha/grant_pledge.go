@@ -321,13 +321,12 @@ func goesByPledges(now Instant, m *Machine, v *View) bool {
 	return v.Cluster.Reign.FailSafe != nil && now < m.Pledge.Until && (v.Cluster.GrantRev == 0 || v.StoreProblem != "")
 }
 
-// absorbPledges notes who has pledged: from the moment at which it was asked. A longer pledge
-// of before binds on when leases have become shorter.
+// absorbPledges notes who has pledged: from the moment at which it was asked.
 func (d *decider) absorbPledges(o *Outcome) {
 	m := &d.m.Pledge
 	got := make([]Pledge, 0, len(m.Got)+len(o.Pledged))
 	for _, p := range m.Got {
-		if !slices.Contains(o.Pledged, p.Successor) || p.Asked.Add(p.For) > o.Began.Add(m.AskedFor) {
+		if !slices.Contains(o.Pledged, p.Successor) {
 			got = append(got, p)
 		}
 	}

@@ -72,6 +72,8 @@ func (d grantArbiter) mayWriteUnseen() bool {
 	switch v, r := &d.in.View, &d.c.Reign; {
 	case v.ObsKnown || v.ObsBegan == 0:
 		return false
+	case !d.m.Loaded && d.standbysDecide(): // by the last look; the records may be older than its term
+		return false
 	case v.Cluster == nil:
 		return !d.in.Self.expectsQuorum(nil)
 	case r.Holder == d.in.Self.Name && !r.Released && !d.follows():

@@ -83,10 +83,11 @@ func (d grantArbiter) untouched() bool {
 
 // mustDetach reports whether a member whose promotion was vetoed still has to let go of
 // its upstream, before it gives the grant back: others have turned to it already,
-// perhaps also the one that it receives WAL from.
+// perhaps also the one that it receives WAL from. That it has no upstream now is not
+// enough: an order to follow that got no answer, also one of an earlier run, may still arrive.
 func (d grantArbiter) mustDetach() bool {
 	m, o := &d.m, &d.in.View.Obs
-	return m.Veto != "" && !m.Touched && m.Fails < 3 && o.Running && o.Role == RoleStandby && (!d.fresh() || o.Upstream != "")
+	return m.Veto != "" && !m.Touched && m.Fails < 3 && o.Running && o.Role == RoleStandby && (!d.fresh() || o.Upstream != "" || !m.Detached)
 }
 
 // endsAlone reports whether a node that ends has nobody to give its grant to: the

@@ -3,7 +3,11 @@
 
 package ha
 
-import "github.com/gausskit/gausskit/ha/dcs"
+import (
+	"slices"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
 
 // The synchronous set of a primary and the rules that are on record for it: what is in force
 // was on record before (Q7). quorum.go says which set it should be.
@@ -59,9 +63,8 @@ func (d grantArbiter) keepSync() {
 func (d grantArbiter) dropRules() {
 	o := &d.in.View.Obs
 	if o.Sync.K == 0 {
-		lone := SyncRule{Primary: d.in.Self.Name}
-		if d.set.Durability.K == 0 && len(d.c.Rules) > 0 && !(len(d.c.Rules) == 1 && d.c.Rules[0].equal(lone)) {
-			d.commitRules([]SyncRule{lone})
+		if d.set.Durability.K == 0 {
+			d.endRules()
 		}
 		return
 	}
@@ -75,6 +78,48 @@ func (d grantArbiter) dropRules() {
 	if covered(o.Sync, o.Receivers, d.m.SyncLSN) {
 		d.commitRules([]SyncRule{ruleOf(d.in.Self.Name, o.Sync)})
 	}
+}
+
+// endRules leaves one rule on record where the settings want no confirmations. It says how far a
+// member has to be that is to have what standbys had confirmed before.
+func (d grantArbiter) endRules() {
+	o, rules := &d.in.View.Obs, d.c.Rules
+	lone, end := SyncRule{Primary: d.in.Self.Name}, confirmedEnd(rules)
+	switch {
+	case len(rules) == 0, len(rules) == 1 && rules[0].equal(lone):
+		d.m.SyncLSN = 0
+		return
+	case confirming(rules):
+		if d.m.SyncLSN == 0 {
+			d.m.SyncLSN = o.LSN
+		}
+		if d.rulesServeBetter() {
+			return
+		}
+		end = position{o.Timeline, d.m.SyncLSN}
+	}
+	lone.Timeline, lone.LSN = end.timeline, end.lsn
+	d.commitRules([]SyncRule{lone})
+}
+
+// rulesServeBetter reports whether the rules let a standby be elected that a position in their
+// place would not: none has come so far yet. They do not stay for that when a member waits for
+// them to go, to have its data replaced.
+func (d grantArbiter) rulesServeBetter() bool {
+	o, others := &d.in.View.Obs, false
+	for i := range d.c.Members {
+		m := &d.c.Members[i]
+		if m.Name == d.in.Self.Name {
+			continue
+		}
+		// Applied, not flushed: of a record that it has in part nothing counts in an election.
+		there := slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == m.Name && r.Applied >= d.m.SyncLSN })
+		if m.Status.Reinit || there && m.couldLead(d.c) {
+			return false
+		}
+		others = others || !m.Status.Tags.NeverPromote && !m.Status.Tags.Cascade
+	}
+	return others
 }
 
 // commitRules puts synchronous rules on record, as long as the grant is held,

@@ -96,7 +96,7 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 		p.Risk = fmt.Sprintf("make sure that the servers of %v do not accept writes: the managers cannot see that", p.Order.Without)
 	}
 	if lead.Shadow.Sync.K > 0 && p.takesOverAsynchronous(c, lead) {
-		p.risk("replication becomes asynchronous: a failover may then lose writes, also those that standbys have confirmed; set Durability.K to keep it synchronous")
+		p.risk("replication becomes asynchronous: a failover may lose writes from then on; set Durability.K to keep it synchronous")
 	}
 	if lead.Status.Tags.NeverPromote {
 		p.risk("%s is tagged never to be promoted, but stays primary", lead.Name)

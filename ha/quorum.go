@@ -46,6 +46,16 @@ func confirming(rules []SyncRule) bool {
 	return slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K > 0 })
 }
 
+// confirmedEnd is where the writes end that standbys had confirmed under rules which are not on
+// record any more; zero when there are none.
+func confirmedEnd(rules []SyncRule) position {
+	var end position
+	for i := range rules {
+		end = later(end, position{rules[i].Timeline, rules[i].LSN})
+	}
+	return end
+}
+
 // unknownPrimary is a primary whom nobody can name any more. The rule has no name then, so
 // that no member's end bounds what was acknowledged.
 const unknownPrimary MemberID = "?"

@@ -158,6 +158,11 @@ type SyncRule struct {
 	Primary MemberID   `json:"primary"`
 	K       int        `json:"k"`
 	Members []MemberID `json:"members"`
+	// Timeline and LSN are set, with K of 0, where the settings have ended synchronous
+	// replication: all that standbys had confirmed lies before, so only a member that has come
+	// so far is elected.
+	Timeline uint32 `json:"timeline,omitempty"`
+	LSN      LSN    `json:"lsn,omitempty"`
 }
 
 // Pause stops all automatic changes of roles, with a reason.

@@ -56,7 +56,7 @@ func doSync(c *Cluster, args []string) error {
 	if c.Configure(c.set) == "" {
 		c.writer.nothing = false
 		if k == 0 {
-			c.writer.promiseNothing()
+			c.writer.waiveCopies()
 		}
 	}
 	return nil

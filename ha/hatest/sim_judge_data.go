@@ -81,7 +81,7 @@ func (j *judge) thrownAway(m *member) {
 		}
 	}
 	for row := range j.c.writer.rows {
-		if r := &j.c.writer.rows[row]; r.acked && !r.lost && r.k > 0 && copies[row] < 2 {
+		if r := &j.c.writer.rows[row]; r.acked && !r.lost && r.k > 0 && !r.waived && copies[row] < 2 {
 			j.fail("reinit: row %d, which standbys had confirmed, is on %d members but %s", row, copies[row], m.name)
 			return
 		}

@@ -23,9 +23,10 @@ type writer struct {
 }
 
 type rowState struct {
-	acked bool
-	lost  bool
-	k     int8 // how many standbys vouched for it
+	acked  bool
+	lost   bool
+	k      int8 // how many standbys vouched for it
+	waived bool // the settings ask for no copies of it any more
 }
 
 func (w *writer) init(c *Cluster) {
@@ -88,21 +89,19 @@ func (w *writer) acknowledged(m *member, row int32) {
 		return
 	}
 	w.rows[row].acked, w.rows[row].k = true, int8(m.db.sync.K)
-	if w.nothing {
-		w.rows[row].k = 0 // the server has not got the news yet
-	}
+	w.rows[row].waived = w.nothing // also when the server has not got the news yet
 	if w.c.judge.excuses(m) || w.c.judge.givenUp(m) {
 		w.rows[row].lost = true // in the hole that has no watchdog nobody promises anything
 	}
 	w.acked++
 }
 
-// promiseNothing is called when replication becomes asynchronous: from then on
-// rows that standbys had confirmed can be lost like all others.
-func (w *writer) promiseNothing() {
+// waiveCopies is called when replication becomes asynchronous: from then on the copies of rows
+// that standbys had confirmed may be thrown away by order. A new primary still has those rows.
+func (w *writer) waiveCopies() {
 	w.nothing = true
 	for i := range w.rows {
-		w.rows[i].k = 0
+		w.rows[i].waived = true
 	}
 }
 

@@ -215,6 +215,37 @@ func TestOneMemberTakesWritesAfterForce(t *testing.T) {
 	}
 }
 
+// TestConfirmedRowsOutliveSynchronousReplication: K is set to 0 while a standby lacks a row that
+// the other one has confirmed. It is far within MaxLag, and is not promoted.
+func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
+	ctx := testContext(t)
+	hosts, admin := newHosts(ctx, t, func(*ha.Config) {})
+	s, err := admin.Status(ctx)
+	must(t, err)
+	rule := s.Rules[0]
+	old, behind, whole := hosts[rule.Primary], hosts[rule.Members[0]], hosts[rule.Members[1]]
+	defer behind.stallReceiver(ctx, t)()
+	must(t, old.Write(ctx, "confirmed"))
+	must(t, admin.SetConfig(ctx, func(s *ha.Settings) { s.Durability.K = 0 }))
+	eventually(ctx, t, func() bool {
+		s, err := admin.Status(ctx)
+		must(t, err)
+		return len(s.Rules) == 1 && s.Rules[0].K == 0
+	})
+	whole.store.Off.Store(true)
+	old.cutOff()
+	eventually(ctx, t, func() bool {
+		s := behind.node.Status()
+		if s.State == ha.StatePromoting || s.State == ha.StatePrimary {
+			t.Fatal("the member that lacks the row is promoted")
+		}
+		return strings.Contains(s.Problem, ha.HoldNoCandidate.String())
+	})
+	whole.store.Off.Store(false)
+	eventually(ctx, t, func() bool { return whole.node.Status().TakesWrites })
+	whole.has(ctx, t, "confirmed")
+}
+
 // TestVetoLeavesStandbysAlone: the fencing service that a hook asks is away when the primary
 // is lost. The standbys go on, the status says why there is no primary, and there is one as
 // soon as the service is back.

@@ -62,3 +62,25 @@ func awayBugs() []Mutation {
 		},
 	}
 }
+
+// earlierBugs forget what was confirmed, pledged, ordered or seen earlier.
+func earlierBugs() []Mutation {
+	return []Mutation{
+		{
+			Name: "what standbys had confirmed is forgotten with their rules", Play: "durability-confirmed-rows-outlive-synchronous-replication", Breaks: []string{"durability"},
+			Edits: []Edit{{"ha/grant_sync.go", "end = position{o.Timeline, d.m.SyncLSN}", "end = position{o.Timeline, 0}"}},
+		},
+		{
+			Name: "new manager forgets its last look at a primary whose standbys decide", First: 8700165417, Theme: int(hatest.ThemeOf(8700165417)), Breaks: []string{"N4"},
+			Edits: []Edit{{"ha/grant_start.go", "	case !d.m.Loaded && d.standbysDecide(): // by", "	case !d.m.Loaded && d.standbysDecide() && d.now < 0: // by"}},
+		},
+		{
+			Name: "primary on pledges takes the times of changed settings", First: 8800064059, Theme: int(hatest.ThemeOf(8800064059)), Breaks: []string{"W1"},
+			Edits: []Edit{{"ha/decide.go", "m.AskedTTL, m.AskedMargin = m.LeaseTTL, m.LeaseMargin", "m.AskedTTL, m.AskedMargin = d.set.TTL, d.set.Margin"}},
+		},
+		{
+			Name: "vetoed member leaves an order to follow under way", First: 8800024281, Theme: int(hatest.ThemeOf(8800024281)), Breaks: []string{"C2"},
+			Edits: []Edit{{"ha/grant_stop.go", " || !m.Detached)", ")"}},
+		},
+	}
+}
