@@ -32,7 +32,7 @@ const (
 	ActDetach                 // let the standby follow nobody
 	ActRejoin                 // make the data a standby of the primary
 	ActSetSync                // change the synchronous set in force
-	ActCheckpoint             // shorten the stop that comes next
+	ActCheckpoint             // shorten the stop that comes next, or give an idle group something to confirm
 	ActHook                   // ask the user's hook
 	ActPause                  // automation pauses itself
 	ActExpire                 // end a pause or a downtime whose time has passed

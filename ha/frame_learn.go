@@ -474,7 +474,7 @@ func (d *decider) inTransition() bool {
 	case StateElecting, StatePromoting:
 		return true
 	case StateStandby:
-		return d.leader() != nil && !o.Streaming
+		return d.leader() != nil && !o.Streaming || d.owesIndex()
 	case StateMinority, StateHeld, StateJoining:
 		return true
 	case StateMainStandby:

@@ -255,7 +255,7 @@ func (d *decider) publish() {
 	moved := st
 	moved.LSN, moved.Applied, moved.Group.Index = d.m.Published.LSN, d.m.Published.Applied, d.m.Published.Group.Index
 	moved.Source.LSN, moved.Source.LagTime = d.m.Published.Source.LSN, d.m.Published.Source.LagTime
-	if next := d.m.PublishedAt.Add(d.set.Heartbeat); moved == d.m.Published && d.now < next && d.m.State != StateElecting {
+	if next := d.m.PublishedAt.Add(d.set.Heartbeat); moved == d.m.Published && d.now < next && d.m.State != StateElecting && !d.owesIndex() {
 		d.at(next)
 		return
 	}

@@ -296,6 +296,8 @@ type GroupMemory struct {
 	ChangeAt    Instant `json:"changeAt,omitempty"`
 	ChangeFrom  uint64  `json:"changeFrom,omitempty"`  // end of the WAL when the order was seen, and then at ChangeReady
 	ChangeReady Instant `json:"changeReady,omitempty"` // who leaves is stopped since
+	ChangeIdle  uint64  `json:"changeIdle,omitempty"`  // end of the WAL then
+	ChangeWrote bool    `json:"changeWrote,omitempty"` // it stayed there, and a checkpoint was ordered
 	ChangeIndex uint64  `json:"changeIndex,omitempty"`
 	ChangeMine  bool    `json:"changeMine,omitempty"`
 	ChangeSure  bool    `json:"changeSure,omitempty"` // a majority is left, as this run knows since its last try

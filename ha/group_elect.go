@@ -452,7 +452,7 @@ func (d groupArbiter) status() GroupStatus {
 	}
 	st.Role, st.Leader, st.Majority, st.Mode, st.Held, st.Exact = GroupUnknown, 0, false, RunNormal, "", false
 	st.Rebuilt, st.Fencer, st.Saw = d.m.Group.Rebuilt, d.in.Self.Fence, ""
-	if d.fresh() && o.Answers && d.in.View.ObsBegan >= d.m.Group.SawAt {
+	if d.fresh() && o.Answers && d.in.View.ObsBegan >= d.m.Group.SawAt && !d.answersLater() {
 		st.Saw = d.m.Group.Saw
 	}
 	if g := o.Group; g != nil {

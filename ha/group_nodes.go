@@ -88,6 +88,8 @@ func (d groupArbiter) leadRegroup() {
 	case r.Change.Kind != NodeRole:
 		d.change()
 		return
+	case !r.Asked:
+		d.noteReady()
 	}
 	if d.now >= late {
 		d.tooLate()
@@ -131,7 +133,9 @@ func (d groupArbiter) change() {
 // carryOut asks the group, when the votes that are left can do without the one that changes.
 func (d groupArbiter) carryOut(r Regroup) {
 	m := &d.m.Group
-	d.noteReady(&r.Change)
+	if r.Change.Kind != NodeRole {
+		d.noteReady()
+	}
 	switch {
 	case !d.bears(&r.Change):
 		if end := m.ChangeReady.Add(d.set.HangLimit); d.now < end {
@@ -212,18 +216,42 @@ func (d groupArbiter) noteFrom(ch *GroupChange) {
 	}
 }
 
-// noteReady notes where the WAL was when all was ready for the change.
-func (d groupArbiter) noteReady(ch *GroupChange) {
-	m := &d.m.Group
-	if ch.Kind == NodeRole {
-		return
-	}
+// noteReady notes, on the leader, how far the votes that are left must have the WAL: up to
+// something that was written after all was ready for the change. In a group that is idle a
+// member that takes no WAL has all of it, so a checkpoint is written there.
+func (d groupArbiter) noteReady() {
+	m, index := &d.m.Group, d.in.View.Obs.Group.Index
 	if m.ChangeReady == 0 {
-		m.ChangeReady, m.ChangeFrom = d.now, 0
+		m.ChangeReady, m.ChangeFrom, m.ChangeIdle, m.ChangeWrote = d.now, 0, 0, false
 	}
-	if m.ChangeFrom == 0 && d.in.View.ObsBegan >= m.ChangeReady {
-		m.ChangeFrom = d.in.View.Obs.Group.Index
+	switch {
+	case m.ChangeFrom != 0 || !d.fresh() || d.in.View.ObsBegan < m.ChangeReady:
+	case m.ChangeWrote || !d.in.Self.CanCheckpoint || m.ChangeIdle != 0 && index > m.ChangeIdle:
+		m.ChangeFrom = index
+	case m.ChangeIdle == 0:
+		m.ChangeReady, m.ChangeIdle = d.now+1, index // the next look tells whether clients write
+	default:
+		m.ChangeWrote = true
+		d.order(Action{Kind: ActCheckpoint, Limit: d.set.HangLimit / 2})
 	}
+}
+
+// answersLater reports whether the leader keeps its answer about a member's role back until
+// noteReady has its end: that member takes from the answer how far the others must be.
+func (d groupArbiter) answersLater() bool {
+	m, r := &d.m.Group, &d.c.Regroup
+	return d.m.State == StateLeading && r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question() && (m.ChangeID != r.ID || m.ChangeFrom == 0)
+}
+
+// owesIndex reports whether a member whose role is to change may wait to hear that this one has
+// the WAL up to the leader's answer.
+func (d *decider) owesIndex() bool {
+	r := &d.c.Regroup
+	if r.ID == "" || r.Change.Kind != NodeRole {
+		return false
+	}
+	lead, q := d.c.Member(d.c.Grant.Holder), r.question()
+	return lead != nil && q != "" && lead.Status.Group.Saw == q && d.m.Published.Group.Index < lead.Status.Group.Index
 }
 
 // bears reports whether the votes that are left have what was written since all was

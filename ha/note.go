@@ -20,9 +20,8 @@ import (
 type Note struct {
 	TakenOver bool `json:"takenOver,omitempty"` // it is configured to look only, and is in charge
 	ByLease   bool `json:"byLease,omitempty"`   // it is configured for quorum mode, and a lease decides
-	// Asked stands in the place of TakenOver while a node with an armed watchdog asks for the first
-	// term. The next run does not act on it: it is written so that a take-over is refused when no
-	// note can be kept.
+	// Asked stands in the place of TakenOver while a node asks for the first term. The next run does
+	// not act on it: it is written so that a take-over is refused when no note can be kept.
 	Asked bool `json:"asked,omitempty"`
 }
 
@@ -44,9 +43,10 @@ type NoteKeeper interface {
 func (d *decider) noteBefore(k ActionKind) *Note {
 	switch s := d.in.Self; {
 	case !s.Shadow && !s.Defaults.Durability.Quorum && s.Note == (Note{}):
-	case k == ActAcquire && d.adopting() && d.m.armed():
+	case k == ActAcquire && d.adopting() && (s.Shadow || d.m.armed()):
 		// The order may be withdrawn instead, and a server that the next run finds is the
-		// other manager's again (S1). The watchdog keeps R1 until the reign is put on record.
+		// other manager's again (S1). Until the reign is put on record the watchdog keeps R1,
+		// or the reign names no other successor.
 		return &Note{Asked: true}
 	case k == ActAcquire, k == ActReign:
 		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !d.nextSettings().Durability.Quorum}

@@ -129,6 +129,11 @@ func (d grantArbiter) adopt() {
 	next := d.nextReign("take over")
 	next.Promoted, next.Adopted, next.Timeline, next.Start, next.Last = true, true, o.Timeline, start, o.LSN
 	next.Former, next.Fenced, next.Actor, next.Why = s.Name, FenceStopped, t.By, strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
+	if s.Shadow && !d.m.armed() {
+		// Should this run end now, the next one does not know whether the term has begun, and
+		// leaves the server alone (S1). So nobody else may be elected until the note says it (E3).
+		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.m.LeaseTTL)})
+	}
 	txn := d.grantTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},
 		dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.settings(), Modified: d.c.SettingsRev})
 	txn.Then = append(txn.Then,

@@ -231,7 +231,7 @@ var duties = [numStates]uint64{ // read-only
 	StateStopping:   housekeeping | 1<<ActStop | 1<<ActRevoke | 1<<ActResources,
 	StateStopped:    0,
 	StateShadow:     shadowing,
-	StateLeading:    housekeeping | caretaking | 1<<ActSeek | 1<<ActReign | 1<<ActMinority | 1<<ActAnswer | 1<<ActDue | 1<<ActNodes | 1<<ActRegroup | sharing,
+	StateLeading:    housekeeping | caretaking | 1<<ActSeek | 1<<ActReign | 1<<ActMinority | 1<<ActAnswer | 1<<ActDue | 1<<ActNodes | 1<<ActRegroup | 1<<ActCheckpoint | sharing,
 	StateMinority:   housekeeping | caretaking | 1<<ActReign | 1<<ActRelease | 1<<ActMinority | 1<<ActRunMode | 1<<ActStart | 1<<ActStop | 1<<ActAnswer,
 	StateHeld:       housekeeping | caretaking | 1<<ActStop | 1<<ActRelease | 1<<ActMinority | 1<<ActNodes | 1<<ActAnswer,
 	StateJoining:    housekeeping | caretaking | 1<<ActSeek | 1<<ActStop | 1<<ActStart | 1<<ActAnswer | sharing,

@@ -156,7 +156,7 @@ func TestDuties(t *testing.T) {
 		{ha.ActStart, "standby electing promoting primary minority joining main"},
 		{ha.ActStop, "standby primary demoting rebuilding stopping minority held joining"}, // a survivor that leads in an old term
 		{ha.ActFollow, "standby main"}, {ha.ActDetach, "electing promoting main"}, {ha.ActRejoin, "rebuilding main"},
-		{ha.ActCheckpoint, "primary"}, {ha.ActHook, "standby promoting primary"},
+		{ha.ActCheckpoint, "primary leading"}, {ha.ActHook, "standby promoting primary"},
 		{ha.ActAsk, "standby"}, {ha.ActPause, "standby electing"}, {ha.ActDue, "primary leading"}, {ha.ActExpire, "standby electing primary rebuilding leading minority held joining main"},
 		{ha.ActSeek, "starting electing primary leading joining main"}, {ha.ActPledge, "primary"}, {ha.ActCheck, "standby primary"},
 	} {

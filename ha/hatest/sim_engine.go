@@ -198,6 +198,7 @@ func (m *member) perform(a *ha.Action) error {
 			return errNotRunning
 		}
 		db.control = db.flushed
+		m.writeCheckpoint()
 		return nil
 	case ha.ActInit:
 		if db.data != ha.DataNone {

@@ -125,6 +125,15 @@ func (m *member) regroup(ch *ha.GroupChange) error {
 	return nil
 }
 
+// writeCheckpoint lets a group's leader write the record of a checkpoint.
+func (m *member) writeCheckpoint() {
+	if m.c.opt.Group && m.group.role == ha.GroupLeader {
+		m.db.flushed = m.db.write(0, ownRecord, uint32(m.group.term))
+		m.advance()
+		m.groupPump()
+	}
+}
+
 // Starve lets a member take no log of the server that leads now, as if that had
 // removed what comes next. A copy ends it, and so does log of another leader, of whom
 // it takes some. Nothing is done when the one that leads now would be left without a

@@ -175,8 +175,6 @@ func TestPlayedRule(t *testing.T) {
 		"# --- BROKEN: R1: no\ncluster members=3 seed=2\nsettle 20s\n\t 1.0  --- not settled after 20s\n": "",
 		"cluster members=3 seed=2 never=m2,m3\nsettle 20s\ncrash m1\nsettle 30s\n":                        "recovery: not settled after 30s",
 		"cluster members=3 seed=2 never=m2\nsettle 20s\ncrash m1\nrun 20s\nrestart m1\nsettle 30s\n":      "",
-		// The limit that docs/migrate.md names. The text of the rule quotes an order.
-		"cluster members=3 seed=13 shadow nowatchdog\nrun 3s\nfail m1 acquire kill-before\ntake-over\nrun 10s\ncut-off m1\nrestart m1\nrun 5s\n": `S1: m1 orders "stop" while another manager is in charge`,
 	} {
 		broken, err := hatest.PlayedRule(script)
 		if err != nil || (broken == nil) != (want == "") || broken != nil && !strings.HasSuffix(broken.Error(), want) {

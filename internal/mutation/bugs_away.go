@@ -79,6 +79,18 @@ func earlierBugs() []Mutation {
 			Edits: []Edit{{"ha/decide.go", "m.AskedTTL, m.AskedMargin = m.LeaseTTL, m.LeaseMargin", "m.AskedTTL, m.AskedMargin = d.set.TTL, d.set.Margin"}},
 		},
 		{
+			Name: "first term without a watchdog lets others be elected", Play: "R1-first-term-without-a-watchdog-has-no-other-successor", Breaks: []string{"R1"},
+			Edits: []Edit{{"ha/shadow_takeover.go", "	if s.Shadow && !d.m.armed() {", "	if s.Shadow && d.m.armed() {"}},
+		},
+		{
+			Name: "take-over without a watchdog counts for the next run once it is asked for", Play: "S1-take-over-without-a-watchdog-is-withdrawn", Breaks: []string{"S1"},
+			Edits: []Edit{{"ha/note.go", "(s.Shadow || d.m.armed())", "(s.Shadow && d.m.armed())"}},
+		},
+		{
+			Name: "idle group is changed on what all have had for long", Play: "G7-idle-group-shows-who-takes-no-log", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/group_nodes.go", "case m.ChangeWrote || !d.in.Self.CanCheckpoint ||", "case m.ChangeWrote || d.in.Self.CanCheckpoint ||"}},
+		},
+		{
 			Name: "vetoed member leaves an order to follow under way", First: 8800024281, Theme: int(hatest.ThemeOf(8800024281)), Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/grant_stop.go", " || !m.Detached)", ")"}},
 		},
