@@ -79,8 +79,9 @@ func (c *Cluster) confirmable() {
 	g := generator{o: c.opt}
 	if k := c.Records().Settings.Durability.K; k > 0 && k > g.confirmers(k) {
 		d := &c.set.Durability
-		d.K = g.confirmers(k)
-		d.Spread = d.Spread && d.K > 0
+		if d.K = g.confirmers(k); d.K == 0 {
+			*d = ha.Durability{} // all the rest needs confirmations, and would be refused
+		}
 		c.Configure(c.set)
 	}
 }

@@ -13,6 +13,8 @@ import (
 )
 
 // TestSeedsThatBrokeARule runs those of many thousands that did, once.
+//
+// long: a table of seeds.
 func TestSeedsThatBrokeARule(t *testing.T) {
 	for _, test := range []struct {
 		seed  uint64
@@ -74,6 +76,7 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8800064059, hatest.ThemeOf(8800064059), "a primary on pledges got a lease with a longer margin, and its watchdog was set by the shorter one"},
 		{8800202063, hatest.ThemeOf(8800202063), "a member left an idle group of three, and one of the others took no log"},
 		{8700167071, hatest.ThemeOf(8700167071), "a manager without a watchdog was killed as it asked for the first term, and its next run stopped the other manager's primary"},
+		{8810022891, hatest.ThemeFailSafe, "the simulated operator asked for quorum mode without confirmations, and was refused"},
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
