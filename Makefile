@@ -18,7 +18,7 @@ RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/cmd/testall -race
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help test check compat lint packages race mutants fuzz sim holes explore torture calm failbench bench clibbench cover asan
+.PHONY: help test check newest compat lint packages race mutants fuzz sim holes explore torture calm failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -28,6 +28,10 @@ test: ## the fast and representative part, at most 6 minutes: all packages, a fe
 
 check: lint compat ## everything, about an hour on two cores: lint, compat, all tests of all modules with the race detector, planted bugs and torture among them
 	@$(RACE) -shuffle=on -timeout 30m
+
+newest: ## the test that older servers skip, with PostgreSQL 18 or later in the directory PGBIN
+	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN has no postgres of release 18 or later" >&2; exit 1; }
+	PATH="$(PGBIN):$$PATH" $(GO) test -count=1 -v -run '^TestSlotThatWasIdleForTooLong$$' ./ha/postgres
 
 compat: ## programs written for the first release compile: what public packages export is compared with it; .ci/compat.txt lists what was corrected
 	@.ci/compat
