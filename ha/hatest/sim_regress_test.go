@@ -12,15 +12,15 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestSeedsThatBrokeARule runs those of many thousands that did, once.
-//
-// long: a table of seeds.
-func TestSeedsThatBrokeARule(t *testing.T) {
-	for _, test := range []struct {
-		seed  uint64
-		theme hatest.Theme // that the seed had when it broke the rule
-		what  string
-	}{
+// brokenSeed is one of many thousands that broke a rule, once.
+type brokenSeed struct {
+	seed  uint64
+	theme hatest.Theme // that the seed had when it broke the rule
+	what  string
+}
+
+func brokenSeeds() []brokenSeed {
+	return []brokenSeed{
 		{1302267024, hatest.ThemeOf(1302267024), "the last primary had been made one by force, against its tag, and the promotion after it failed: nobody could lead"},
 		{1302263324, hatest.ThemeOf(1302263324), "a cascade standby that had been primary by force took over again, because a rule still named it"},
 		{1302274258, hatest.ThemeOf(1302274258), "a member on which no rule counted was copied anew, and the one on which they did was being copied, too"},
@@ -77,6 +77,11 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{8800202063, hatest.ThemeOf(8800202063), "a member left an idle group of three, and one of the others took no log"},
 		{8700167071, hatest.ThemeOf(8700167071), "a manager without a watchdog was killed as it asked for the first term, and its next run stopped the other manager's primary"},
 		{8810022891, hatest.ThemeFailSafe, "the simulated operator asked for quorum mode without confirmations, and was refused"},
+	}
+}
+
+func moreBrokenSeeds() []brokenSeed {
+	return []brokenSeed{
 		{104414, hatest.ThemeCut, "a founder that froze kept a database of its own"},
 		{122575, hatest.ThemeOps, "a founder whose lease was revoked kept a database of its own"},
 		{134422, hatest.ThemeCut, "a switchover on record, and the heir had not got the end of the log"},
@@ -109,7 +114,12 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 		{9101164, hatest.ThemeDCF, "an order was called off, and a member ran that was still to be copied for the one before"},
 		{9200765, hatest.ThemeDCF, "a member gave up its vote on an agreement from before it crashed"},
 		{3006857, hatest.ThemeDCF, "a leader that had hung learned late that a majority had its row"},
-	} {
+	}
+}
+
+// TestSeedsThatBrokeARule runs them again.
+func TestSeedsThatBrokeARule(t *testing.T) {
+	for _, test := range append(brokenSeeds(), moreBrokenSeeds()...) {
 		o := hatest.RandomOptions(test.seed, 0)
 		if test.theme == hatest.ThemeOf(test.seed) || test.theme >= hatest.ThemeCascade || test.theme == hatest.ThemeTail {
 			o = hatest.ThemedOptions(test.seed, 0, test.theme)
