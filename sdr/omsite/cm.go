@@ -4,11 +4,13 @@
 package omsite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path"
 	"strings"
+	"sync/atomic"
 
 	"github.com/gausskit/gausskit/plan"
 )
@@ -32,24 +34,85 @@ func cmCommands(as roles) string {
 		" for cmserver and agent_backup_open=" + backupMode(as) + " for cmagent, -N all -I all"
 }
 
-// cm runs cm_ctl on the first node that can be reached. Its exit status says nothing.
+// cm runs cm_ctl and gives what it prints. Its exit status says little.
 func (s *Site) cm(ctx context.Context, args ...string) (string, error) {
+	r, err := s.runCM(ctx, args...)
+	return string(r.Stdout) + string(r.Stderr), err
+}
+
+// runCM runs cm_ctl on the first node that can be reached.
+func (s *Site) runCM(ctx context.Context, args ...string) (plan.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.patience())
 	defer cancel()
 	var errs []error
 	for _, n := range s.nodes() {
 		r, err := s.run(ctx, n, nil, append([]string{"cm_ctl"}, args...)...)
 		if err == nil {
-			return string(r.Stdout) + string(r.Stderr), nil
+			return r, nil
 		}
 		errs = append(errs, err)
 	}
-	return "", errors.Join(errs...)
+	return plan.Result{}, errors.Join(errs...)
 }
 
+// isManaged says whether a cm_server answers. A cm_ctl that did not get as far as asking is no
+// answer.
 func (s *Site) isManaged(ctx context.Context) (bool, error) {
 	text, err := s.cm(ctx, "query")
-	return strings.Contains(text, "cluster_state"), err
+	switch {
+	case err != nil:
+		return false, err
+	case strings.Contains(text, "cluster_state"):
+		return true, nil
+	case strings.Contains(text, "can't connect to cm_server"):
+		return false, nil
+	}
+	return false, fmt.Errorf("%s: cm_ctl query: %s", s.c.Name, cmp.Or(lastLine(text), "no output"))
+}
+
+// stopFile is what "cm_ctl stop" leaves in $GAUSSHOME/bin. As long as a node has it, CM starts
+// nothing there.
+const stopFile = "cluster_manual_start"
+
+// hasStopFiles reports whether all nodes that answer have it.
+func (s *Site) hasStopFiles(ctx context.Context) (bool, error) {
+	var lacks atomic.Bool
+	err := s.onSeen(ctx, func(ctx context.Context, n *Node) error {
+		_, ok, err := s.read(ctx, n, path.Join(s.bin(n), stopFile))
+		if err == nil && !ok {
+			lacks.Store(true)
+		}
+		return err
+	})
+	return err == nil && !lacks.Load(), err
+}
+
+// stopCM stops CM and its servers; up is what isManaged has said. That no cm_server answers is
+// not enough: without a majority none does, and the agents go on starting servers.
+func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
+	if !up {
+		// It is not told twice: it would wait for servers that gs_ctl has started since.
+		if stopped, err := s.hasStopFiles(ctx); err != nil || stopped {
+			return err
+		}
+	}
+	r, err := s.runCM(ctx, "stop", "-m", how[:1], "-t", "1800")
+	if err != nil {
+		return err
+	}
+	if up, err = s.isManaged(ctx); err != nil {
+		return err
+	}
+	stopped := !up
+	if stopped && r.Exit != 0 {
+		if stopped, err = s.hasStopFiles(ctx); err != nil {
+			return err
+		}
+	}
+	if !stopped {
+		return fmt.Errorf("%s: cm_ctl stop has not stopped CM: %s", s.c.Name, cmp.Or(lastLine(string(r.Stderr), string(r.Stdout)), "no output"))
+	}
+	return nil
 }
 
 // findCM asks CM, where there is one.
@@ -97,12 +160,9 @@ func (s *Site) halt(ctx context.Context, next roles) error {
 		if err := s.tellStore(ctx, backupMode(next)); err != nil {
 			return err
 		}
-		if _, err := s.cm(ctx, "stop", "-m", "i", "-t", "1800"); err != nil {
-			return err
-		}
-		if up, err = s.isManaged(ctx); err != nil || up {
-			return errors.Join(err, fmt.Errorf("%s: cm_ctl stop has not stopped CM", s.c.Name))
-		}
+	}
+	if err := s.stopCM(ctx, stopAtOnce, up); err != nil {
+		return err
 	}
 	if err := s.onEach(ctx, s.stopNow); err != nil { // what gs_ctl has started
 		return err

@@ -32,8 +32,10 @@
 // # Clusters of CM
 //
 // With [Config.HasCM], servers are stopped and started by cm_ctl, in the order in which gs_sdr
-// does it, and backup_open and agent_backup_open say what they are. This was tried on a stand-in
-// of CM, not on a real one: go through a switchover on a test system first.
+// does it, and backup_open and agent_backup_open say what they are. A CM without a majority
+// answers as little as a stopped one, so it is told to stop unless all nodes that answer have
+// $GAUSSHOME/bin/cluster_manual_start. This was tried on a stand-in of CM, not on a real one: go
+// through a switchover on a test system first.
 //
 // # Clusters on shared storage
 //

@@ -45,7 +45,7 @@ func newDual(t *testing.T, storage gssdr.Storage, hasCM bool) *fake {
 	w := newFake(t)
 	w.array = &fakeArray{storage: storage}
 	if hasCM {
-		w.cm = map[string]*fakeCM{"north": {true, "0", "0", "0"}, "south": {true, "0", "0", "0"}}
+		w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
 	}
 	for i, name := range slices.Sorted(maps.Keys(w.hosts)) {
 		h := w.hosts[name]
@@ -268,9 +268,7 @@ func (h *fakeHost) quit(w *fake, inOrder bool) {
 func (h *fakeHost) dualCtl(w *fake, args []string) plan.Result {
 	switch args[0] {
 	case "stop":
-		if cm := w.cm[h.site]; cm != nil && cm.runs {
-			w.t.Error("gs_ctl stops a server that CM starts again")
-		}
+		h.mayStop(w)
 		h.quit(w, slices.Contains(args, stopInOrder))
 	case "failover":
 		if h.role == roleMain {
@@ -315,7 +313,7 @@ func (m *fakeCM) dual(w *fake, site string, args []string) plan.Result {
 	case "query":
 		return m.ctl(w, site, args)
 	case "stop":
-		m.runs = false
+		m.turn(w, site, false)
 		for _, h := range w.at(site) {
 			h.quit(w, args[2] == "f")
 			h.dss.serves = false
@@ -334,7 +332,7 @@ func (m *fakeCM) dual(w *fake, site string, args []string) plan.Result {
 	case "list":
 		return out("\n[conf of node(1)]\nlog_dir = 'log'\n%s = %s\n", doubleMode, *at[args[2]])
 	case "start":
-		m.runs = true
+		m.turn(w, site, true)
 		for _, h := range w.at(site) {
 			if h.dss.alone {
 				w.t.Errorf("CM starts %s while its dssserver maintains the volumes", h.node.Name)

@@ -172,16 +172,10 @@ func (s *Site) quitCM(ctx context.Context, how string) error {
 		return nil
 	}
 	up, err := s.isManaged(ctx)
-	if err != nil || !up {
+	if err != nil {
 		return err
 	}
-	if _, err := s.cm(ctx, "stop", "-m", how[:1], "-t", "1800"); err != nil {
-		return err
-	}
-	if up, err = s.isManaged(ctx); err == nil && up {
-		err = fmt.Errorf("%s: cm_ctl stop has not stopped CM", s.c.Name)
-	}
-	return err
+	return s.stopCM(ctx, how, up)
 }
 
 // setMode says what the cluster is from its next start on. A running CM and running dssservers

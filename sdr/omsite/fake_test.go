@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/plan"
 )
@@ -25,8 +26,9 @@ import (
 type fake struct {
 	t     *testing.T
 	hosts map[string]*fakeHost
-	now   int // seconds
-	count int // commands
+	now   int           // seconds
+	poll  time.Duration // between two looks at what is waited for
+	count int           // commands
 	// stop ends the process that gives the commands: at a command, before it is carried out
 	// or after.
 	stop   func(count int, args []string) (before, after bool)

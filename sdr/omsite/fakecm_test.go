@@ -15,7 +15,27 @@ import (
 // started. Its exit status is always 0.
 type fakeCM struct {
 	runs                 bool
+	headless             bool // its agents run, and no cm_server has a majority
 	store, server, agent string
+}
+
+func newCM() *fakeCM { return &fakeCM{runs: true, store: "0", server: "0", agent: "0"} }
+
+// turn starts or stops CM's programs, which a file on each node does.
+func (m *fakeCM) turn(w *fake, site string, on bool) {
+	m.runs, m.headless = on, m.headless && on
+	for _, h := range w.at(site) {
+		if delete(h.files, "/app/bin/cluster_manual_start"); !on {
+			h.files["/app/bin/cluster_manual_start"] = "0\n2\n3\n"
+		}
+	}
+}
+
+// mayStop complains of a stop that CM would undo.
+func (h *fakeHost) mayStop(w *fake) {
+	if cm := w.cm[h.site]; cm != nil && cm.runs {
+		w.t.Errorf("gs_ctl stops %s, which CM starts again", h.node.Name)
+	}
 }
 
 func (m *fakeCM) guc(args []string) plan.Result {
@@ -33,23 +53,23 @@ func (m *fakeCM) ctl(w *fake, site string, args []string) plan.Result {
 	}
 	switch args[0] {
 	case "query":
-		if m.runs {
+		if m.runs && !m.headless {
 			return out("cluster_state   : Normal\n")
 		}
 		return out("cm_ctl: can't connect to cm_server.\nMaybe cm_server is not running, or timeout expired. Please try again.\n")
 	case "ddb":
-		if !m.runs {
+		if !m.runs || m.headless {
 			return out("cm_ctl: can't connect to cm_server.\n")
 		}
 		m.store = args[3]
 		return out("exec ddb --put command success.\n")
 	case "stop":
-		m.runs = false
+		m.turn(w, site, false)
 		for _, h := range all {
 			h.runs = false
 		}
 	case "start":
-		m.runs = true
+		m.turn(w, site, true)
 		m.elect(w, all)
 	}
 	return plan.Result{}

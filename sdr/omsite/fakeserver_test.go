@@ -126,9 +126,7 @@ func (h *fakeHost) gsCtl(w *fake, args []string) plan.Result {
 		}
 		return out("gs_ctl: server is running (PID: 1)\n")
 	case "stop":
-		if cm := w.cm[h.site]; cm != nil && cm.runs {
-			w.t.Error("gs_ctl stops a server that CM starts again")
-		}
+		h.mayStop(w)
 		h.runs = false
 	case "start":
 		_, h.maintained = h.files[h.node.Dir+"/"+maintenanceFile]

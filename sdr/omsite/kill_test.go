@@ -7,11 +7,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gausskit/gausskit/internal/longtest"
@@ -22,7 +24,7 @@ import (
 
 // newFake makes two clusters of two: each has a primary and a standby.
 func newFake(t *testing.T) *fake {
-	w := &fake{t: t, hosts: map[string]*fakeHost{}}
+	w := &fake{t: t, hosts: map[string]*fakeHost{}, poll: time.Millisecond}
 	for i, name := range []string{"n1", "n2", "s1", "s2"} {
 		const port = 26000
 		n := &Node{Name: name, Host: name, Address: fmt.Sprintf("10.0.0.%d", i+1), Dir: "/data"}
@@ -41,7 +43,7 @@ func newFake(t *testing.T) *fake {
 
 // copy gives the same world to another run.
 func (w *fake) copy(t *testing.T) *fake {
-	c := &fake{t: t, hosts: map[string]*fakeHost{}, now: w.now, clients: w.clients, single: w.single, acked: slices.Clone(w.acked)}
+	c := &fake{t: t, hosts: map[string]*fakeHost{}, now: w.now, poll: w.poll, clients: w.clients, single: w.single, acked: slices.Clone(w.acked)}
 	for name, h := range w.hosts {
 		twin := *h
 		twin.files, twin.ages, twin.wal, twin.slots, twin.upstream = maps.Clone(h.files), maps.Clone(h.ages), slices.Clone(h.wal), slices.Clone(h.slots), nil
@@ -65,7 +67,7 @@ func (w *fake) copy(t *testing.T) *fake {
 // sites gives both clusters as another process sees them.
 func (w *fake) sites() (north, south *Site) {
 	make := func(name string) *Site {
-		c := Config{Name: name, Partner: map[string]string{"north": "south", "south": "north"}[name], HasCM: w.cm != nil, Port: 26000, Exec: w, Patience: 20 * time.Second, Poll: time.Millisecond, Env: []string{"GAUSSHOME=/app", "PGHOST=/run"},
+		c := Config{Name: name, Partner: map[string]string{"north": "south", "south": "north"}[name], HasCM: w.cm != nil, Port: 26000, Exec: w, Patience: 20 * time.Second, Poll: w.poll, Env: []string{"GAUSSHOME=/app", "PGHOST=/run"},
 			Login: func(context.Context) (gssdr.Login, error) { return gssdr.NewLogin("dr_user", fakePassword) }}
 		if w.array != nil {
 			c.Storage, c.Env = w.array.storage, append(c.Env, "DSS_HOME=/dss")
@@ -100,7 +102,7 @@ func (w *fake) runner(do task) *plan.Runner {
 		w.t.Fatal(err)
 	}
 	r := task.Runner()
-	r.Poll, r.Confirm = time.Millisecond, w.confirm
+	r.Poll, r.Confirm = w.poll, w.confirm
 	return r
 }
 
@@ -182,6 +184,18 @@ func (w *fake) missing() (n int) {
 	return len(w.acked)
 }
 
+var everyCommand = flag.Bool("every-command", false, "TestKilled and TestTakenBack try each command of a task, not one of so many")
+
+// simulate runs a test with a copy of a world on a simulated clock. A number then means the same
+// command on a slow machine, too: the renewal of a lock is a command.
+func (w *fake) simulate(t *testing.T, test func(*testing.T, *fake)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := w.copy(t)
+		c.poll = 100 * time.Millisecond
+		test(t, c)
+	})
+}
+
 // TestKilled ends the process at each command of each task, before the command is carried
 // out and after it, and lets another process go on: everything ends as if nothing had been.
 func TestKilled(t *testing.T) {
@@ -191,7 +205,7 @@ func TestKilled(t *testing.T) {
 	related.run(start)
 	related.clients, related.single = true, true
 	managed := begin.copy(t)
-	managed.cm = map[string]*fakeCM{"north": {true, "0", "0", "0"}, "south": {true, "0", "0", "0"}}
+	managed.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
 	managedPair := managed.copy(t)
 	managedPair.run(start)
 	managedPair.clients, managedPair.single = true, true
@@ -227,49 +241,54 @@ func TestKilled(t *testing.T) {
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
 			longtest.Skip(t, "the task is run anew for each moment", "TestKilled/start", "TestKilled/switchover", "TestKilled/failover", "TestKilled/stop")
-			whole := x.from.copy(t)
-			whole.run(x.do)
-			want, commands := whole.ends(), whole.count
-			if n := whole.missing(); n > x.loss {
-				t.Fatalf("%d rows are lost", n)
-			}
-			if testing.Short() {
-				x.every *= 5
-			}
-			for at := 1; at <= commands; at += x.every {
-				for _, after := range []bool{false, true} {
-					w := x.from.copy(t)
-					killed := ""
-					w.stop = func(count int, args []string) (bool, bool) {
-						if count == at {
-							killed = strings.Join(args, " ")
+			x.from.simulate(t, func(t *testing.T, from *fake) {
+				whole := from.copy(t)
+				whole.run(x.do)
+				want, commands := whole.ends(), whole.count
+				if n := whole.missing(); n > x.loss {
+					t.Fatalf("%d rows are lost", n)
+				}
+				if testing.Short() {
+					x.every *= 5
+				}
+				if *everyCommand {
+					x.every = 1
+				}
+				for at := 1; at <= commands; at += x.every {
+					for _, after := range []bool{false, true} {
+						w := from.copy(t)
+						killed := ""
+						w.stop = func(count int, args []string) (bool, bool) {
+							if count == at {
+								killed = strings.Join(args, " ")
+							}
+							return count == at && !after, count == at && after
 						}
-						return count == at && !after, count == at && after
-					}
-					ctx, cancel := context.WithCancelCause(t.Context())
-					w.cancel = cancel
-					err := w.runner(x.do).Run(ctx)
-					cancel(nil)
-					w.dead, w.stop, w.now = false, nil, w.now+staleAfter+1
-					n, _ := w.sites()
-					if p, err := n.Progress().Load(t.Context()); err == nil && p.Ended {
-						continue // only the lock was left
-					}
-					if killed != "" && err == nil {
-						t.Fatalf("killed at command %d (%s), and it says that all is done", at, killed)
-					}
-					if err := w.runner(x.do).Run(t.Context()); err != nil {
-						t.Fatalf("killed at command %d (after: %t, %s): %v", at, after, killed, err)
-					}
-					if got := w.ends(); got != want {
-						t.Fatalf("killed at command %d (after: %t, %s):\n%s", at, after, killed, differ(got, want))
-					}
-					if n := w.missing(); n > x.loss {
-						t.Fatalf("killed at command %d (after: %t, %s): %d rows are lost", at, after, killed, n)
+						ctx, cancel := context.WithCancelCause(t.Context())
+						w.cancel = cancel
+						err := w.runner(x.do).Run(ctx)
+						cancel(nil)
+						w.dead, w.stop, w.now = false, nil, w.now+staleAfter+1
+						n, _ := w.sites()
+						if p, err := n.Progress().Load(t.Context()); err == nil && p.Ended {
+							continue // only the lock was left
+						}
+						if killed != "" && err == nil {
+							t.Fatalf("killed at command %d (%s), and it says that all is done", at, killed)
+						}
+						if err := w.runner(x.do).Run(t.Context()); err != nil {
+							t.Fatalf("killed at command %d (after: %t, %s): %v", at, after, killed, err)
+						}
+						if got := w.ends(); got != want {
+							t.Fatalf("killed at command %d (after: %t, %s):\n%s", at, after, killed, differ(got, want))
+						}
+						if n := w.missing(); n > x.loss {
+							t.Fatalf("killed at command %d (after: %t, %s): %d rows are lost", at, after, killed, n)
+						}
 					}
 				}
-			}
-			t.Logf("killed at %d of %d commands", (commands+x.every-1)/x.every, commands)
+				t.Logf("killed at %d of %d commands", (commands+x.every-1)/x.every, commands)
+			})
 		})
 	}
 }
@@ -284,7 +303,7 @@ func TestTakenBack(t *testing.T) {
 	related.run(start)
 	related.clients, related.single = true, true
 	managed := begin.copy(t)
-	managed.cm = map[string]*fakeCM{"north": {true, "0", "0", "0"}, "south": {true, "0", "0", "0"}}
+	managed.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
 	managed.run(start)
 	managed.clients, managed.single = true, true
 	type failing struct {
@@ -305,62 +324,67 @@ func TestTakenBack(t *testing.T) {
 	for _, x := range all {
 		t.Run(x.name, func(t *testing.T) {
 			longtest.Skip(t, "the task is run anew for each moment", "TestTakenBack/switchover", "TestTakenBack/failover")
-			was, whole := x.from.ends(), x.from.copy(t)
-			whole.run(x.do)
-			back, on, through := 0, 0, 0
-			if testing.Short() {
-				x.every = x.every*2 + 1 // commands come in pairs, one for each node
-			}
-			for at := 1 - x.every; at <= whole.count; at += x.every {
-				w := x.from.copy(t)
-				failed := ""
-				w.fail = func(args []string) bool {
-					// The first time it is the stop of a server, which is always taken back.
-					if w.count != at && (at > 0 || !slices.Contains(args, "stop")) {
-						return false
+			x.from.simulate(t, func(t *testing.T, from *fake) {
+				was, whole := from.ends(), from.copy(t)
+				whole.run(x.do)
+				back, on, through := 0, 0, 0
+				if testing.Short() {
+					x.every = x.every*2 + 1 // commands come in pairs, one for each node
+				}
+				if *everyCommand {
+					x.every = 1
+				}
+				for at := 1 - x.every; at <= whole.count; at += x.every {
+					w := from.copy(t)
+					failed := ""
+					w.fail = func(args []string) bool {
+						// The first time it is the stop of a server, which is always taken back.
+						if w.count != at && (at > 0 || !slices.Contains(args, "stop")) {
+							return false
+						}
+						failed = strings.Join(args, " ")
+						return true
 					}
-					failed = strings.Join(args, " ")
-					return true
-				}
-				r := w.runner(x.do)
-				if err := r.Run(t.Context()); err == nil {
-					through++ // it was asked again
-					continue
-				}
-				n, _ := w.sites()
-				if p, err := n.Progress().Load(t.Context()); err == nil && p.Ended {
-					through++ // only the lock was left
-					continue
-				}
-				err := r.Undo(t.Context())
-				if errors.Is(err, sdr.ErrTaken) || errors.Is(err, plan.ErrNoWayBack) {
-					if err := w.runner(x.do).Run(t.Context()); err != nil {
-						t.Fatalf("command %d failed (%s), going on: %v", at, failed, err)
+					r := w.runner(x.do)
+					if err := r.Run(t.Context()); err == nil {
+						through++ // it was asked again
+						continue
 					}
-					if got := w.ends(); got != whole.ends() {
-						t.Fatalf("command %d failed (%s), going on:\n%s", at, failed, differ(got, whole.ends()))
+					n, _ := w.sites()
+					if p, err := n.Progress().Load(t.Context()); err == nil && p.Ended {
+						through++ // only the lock was left
+						continue
 					}
-					on++
-					continue
+					err := r.Undo(t.Context())
+					if errors.Is(err, sdr.ErrTaken) || errors.Is(err, plan.ErrNoWayBack) {
+						if err := w.runner(x.do).Run(t.Context()); err != nil {
+							t.Fatalf("command %d failed (%s), going on: %v", at, failed, err)
+						}
+						if got := w.ends(); got != whole.ends() {
+							t.Fatalf("command %d failed (%s), going on:\n%s", at, failed, differ(got, whole.ends()))
+						}
+						on++
+						continue
+					}
+					if errors.Is(err, errCopied) {
+						continue
+					}
+					if err != nil {
+						t.Fatalf("command %d failed (%s), taking back: %v", at, failed, err)
+					}
+					if got := w.ends(); got != was {
+						t.Fatalf("command %d failed (%s), taken back:\n%s", at, failed, differ(got, was))
+					}
+					if n := w.missing(); n > 0 {
+						t.Fatalf("command %d failed (%s), taken back: %d rows are lost", at, failed, n)
+					}
+					back++
 				}
-				if errors.Is(err, errCopied) {
-					continue
+				t.Logf("taken back %d times, gone on %d times, ended all the same %d times", back, on, through)
+				if back == 0 {
+					t.Error("nothing was taken back")
 				}
-				if err != nil {
-					t.Fatalf("command %d failed (%s), taking back: %v", at, failed, err)
-				}
-				if got := w.ends(); got != was {
-					t.Fatalf("command %d failed (%s), taken back:\n%s", at, failed, differ(got, was))
-				}
-				if n := w.missing(); n > 0 {
-					t.Fatalf("command %d failed (%s), taken back: %d rows are lost", at, failed, n)
-				}
-				back++
-			}
-			t.Logf("taken back %d times, gone on %d times, ended all the same %d times", back, on, through)
-			if back == 0 {
-				t.Error("nothing was taken back")
-			}
+			})
 		})
 	}
 }
@@ -371,7 +395,7 @@ func TestClusterOfCM(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
 	north, south := w.sites()
-	w.cm = map[string]*fakeCM{"north": {true, "0", "0", "0"}, "south": {true, "0", "0", "0"}}
+	w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
 	north.c.Patience, south.c.Patience = time.Millisecond, time.Millisecond
 	task, err := sdr.Start(north, south)
 	if err != nil {
@@ -389,7 +413,7 @@ func TestClusterOfCM(t *testing.T) {
 func TestRelationOfGsSdr(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
-	w.cm = map[string]*fakeCM{"north": {true, "0", "0", "0"}, "south": {true, "0", "0", "0"}}
+	w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
 	w.run(start)
 	const record = `{"remoteClusterConf": {"port": 26000, "shards": [[{"ip": "10.0.0.3", "dataIp": "10.0.0.3"}, {"ip": "10.0.0.4", "dataIp": "10.0.0.4"}]]}, ` +
 		`"localClusterConf": {"port": 26000, "shards": [[{"ip": "10.0.0.1", "dataIp": "10.0.0.1"}, {"ip": "10.0.0.2", "dataIp": "10.0.0.2"}]]}}`
