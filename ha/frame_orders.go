@@ -4,6 +4,7 @@
 package ha
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -239,6 +240,9 @@ func (d *decider) needsCheckpoint(q *MemberOrder) bool {
 // absorbCheckpoint notes the end of a checkpoint: one that failed is not tried again.
 func (d *decider) absorbCheckpoint(o *Outcome) {
 	d.m.HandReady = true
+	if g := &d.m.Group; g.ChangeWrote && o.Result != ResultDone {
+		g.ChangeUnwritten = cmp.Or(o.Detail, o.Result.String())
+	}
 	if j := &d.m.Job; j.ID != "" && o.Result == ResultUncertain {
 		j.SmoothAt = d.now.Add(d.set.Heartbeat / 4)
 	} else if j.ID != "" {

@@ -290,20 +290,21 @@ type GroupMemory struct {
 	// A change of the group's nodes: its ID, since when it is known, the next try,
 	// the entry that a majority has to have; whether this run has put on record
 	// that the group is asked, whether it may have happened, and why it did not.
-	ChangeID    string  `json:"changeId,omitempty"`
-	ChangeSince Instant `json:"changeSince,omitempty"`
-	ChangeAsked Instant `json:"changeAsked,omitempty"` // the nodes are asked since
-	ChangeAt    Instant `json:"changeAt,omitempty"`
-	ChangeFrom  uint64  `json:"changeFrom,omitempty"`  // end of the WAL when the order was seen, and then at ChangeReady
-	ChangeReady Instant `json:"changeReady,omitempty"` // who leaves is stopped since
-	ChangeIdle  uint64  `json:"changeIdle,omitempty"`  // end of the WAL then
-	ChangeWrote bool    `json:"changeWrote,omitempty"` // it stayed there, and a checkpoint was ordered
-	ChangeIndex uint64  `json:"changeIndex,omitempty"`
-	ChangeMine  bool    `json:"changeMine,omitempty"`
-	ChangeSure  bool    `json:"changeSure,omitempty"` // a majority is left, as this run knows since its last try
-	ChangeDoubt bool    `json:"changeDoubt,omitempty"`
-	ChangeNo    string  `json:"changeNo,omitempty"`
-	StayAt      Instant `json:"stayAt,omitempty"` // when a member that was to leave stays
+	ChangeID        string  `json:"changeId,omitempty"`
+	ChangeSince     Instant `json:"changeSince,omitempty"`
+	ChangeAsked     Instant `json:"changeAsked,omitempty"` // the nodes are asked since
+	ChangeAt        Instant `json:"changeAt,omitempty"`
+	ChangeFrom      uint64  `json:"changeFrom,omitempty"`      // end of the WAL when the order was seen, and then at ChangeReady
+	ChangeReady     Instant `json:"changeReady,omitempty"`     // who leaves is stopped since
+	ChangeIdle      uint64  `json:"changeIdle,omitempty"`      // end of the WAL then
+	ChangeWrote     bool    `json:"changeWrote,omitempty"`     // it stayed there, and a checkpoint was ordered
+	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why that has failed
+	ChangeIndex     uint64  `json:"changeIndex,omitempty"`
+	ChangeMine      bool    `json:"changeMine,omitempty"`
+	ChangeSure      bool    `json:"changeSure,omitempty"` // a majority is left, as this run knows since its last try
+	ChangeDoubt     bool    `json:"changeDoubt,omitempty"`
+	ChangeNo        string  `json:"changeNo,omitempty"`
+	StayAt          Instant `json:"stayAt,omitempty"` // when a member that was to leave stays
 }
 
 // ChangeKind is the kind of a [GroupChange].

@@ -88,8 +88,8 @@ func (d groupArbiter) leadRegroup() {
 	case r.Change.Kind != NodeRole:
 		d.change()
 		return
-	case !r.Asked:
-		d.noteReady()
+	case !r.Asked && !d.noteReady():
+		return
 	}
 	if d.now >= late {
 		d.tooLate()
@@ -133,8 +133,8 @@ func (d groupArbiter) change() {
 // carryOut asks the group, when the votes that are left can do without the one that changes.
 func (d groupArbiter) carryOut(r Regroup) {
 	m := &d.m.Group
-	if r.Change.Kind != NodeRole {
-		d.noteReady()
+	if r.Change.Kind != NodeRole && !d.noteReady() {
+		return
 	}
 	switch {
 	case !d.bears(&r.Change):
@@ -168,14 +168,21 @@ func (d groupArbiter) agree(r Regroup) {
 	switch {
 	case len(why) > 0 && d.now < wait:
 		d.at(wait) // not all have answered yet
-	case len(why) > 0 && r.Asked:
-		d.endRegroup(AnswerUncertain, "the group was asked for the change but does not show it; it is not asked again: "+why[0].Why)
 	case len(why) > 0:
-		d.endRegroup(AnswerRefused, why[0].Why)
+		d.refuseChange(why[0].Why)
 	default:
 		m.ChangeSure = true
 		r.Agreed, r.Again = true, false
 		d.commitRegroup(&r, nil)
+	}
+}
+
+// refuseChange ends the order at hand without asking the group, or without asking it again.
+func (d groupArbiter) refuseChange(why string) {
+	if d.c.Regroup.Asked {
+		d.endRegroup(AnswerUncertain, "the group was asked for the change but does not show it; it is not asked again: "+why)
+	} else {
+		d.endRegroup(AnswerRefused, why)
 	}
 }
 
@@ -218,14 +225,18 @@ func (d groupArbiter) noteFrom(ch *GroupChange) {
 
 // noteReady notes, on the leader, how far the votes that are left must have the WAL: up to
 // something that was written after all was ready for the change. In a group that is idle a
-// member that takes no WAL has all of it, so a checkpoint is written there.
-func (d groupArbiter) noteReady() {
+// member that takes no WAL has all of it, so a checkpoint is written there. Where that fails
+// it ends the order, and reports false.
+func (d groupArbiter) noteReady() bool {
 	m, index := &d.m.Group, d.in.View.Obs.Group.Index
 	if m.ChangeReady == 0 {
-		m.ChangeReady, m.ChangeFrom, m.ChangeIdle, m.ChangeWrote = d.now, 0, 0, false
+		m.ChangeReady, m.ChangeFrom, m.ChangeIdle, m.ChangeWrote, m.ChangeUnwritten = d.now, 0, 0, false, ""
 	}
 	switch {
 	case m.ChangeFrom != 0 || !d.fresh() || d.in.View.ObsBegan < m.ChangeReady:
+	case m.ChangeUnwritten != "" && index <= m.ChangeIdle:
+		d.refuseChange("no client writes and the leader's checkpoint has failed, so it is not known who takes WAL; order it again, or while clients write: " + m.ChangeUnwritten)
+		return false
 	case m.ChangeWrote || !d.in.Self.CanCheckpoint || m.ChangeIdle != 0 && index > m.ChangeIdle:
 		m.ChangeFrom = index
 	case m.ChangeIdle == 0:
@@ -234,6 +245,7 @@ func (d groupArbiter) noteReady() {
 		m.ChangeWrote = true
 		d.order(Action{Kind: ActCheckpoint, Limit: d.set.HangLimit / 2})
 	}
+	return true
 }
 
 // answersLater reports whether the leader keeps its answer about a member's role back until

@@ -66,6 +66,9 @@ func (g *generator) groupNodes() {
 		return
 	}
 	at := d.between(2*time.Second, 5*time.Second)
+	if c := aside(g.o.Seed, 0xc4ec); c.oneIn(4) { // the checkpoint by which an idle group is changed
+		g.add(at, "fail all checkpoint %s", Fate(1+c.below(int(numFates)-1)))
+	}
 	for range 1 + d.below(5) {
 		m := d.pick("standby", "standby", d.member(g.o.Members))
 		switch d.below(7) {

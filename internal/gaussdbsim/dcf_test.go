@@ -119,6 +119,16 @@ func TestDCFMajority(t *testing.T) {
 	}
 }
 
+// TestDCFCheckpoint: a checkpoint of an idle group gives the others something to confirm.
+func TestDCFCheckpoint(t *testing.T) {
+	t.Parallel()
+	first := leader(group(t, 3))
+	first.exec("create table t(id int primary key, v text)")
+	before := first.query().Paxos.Write
+	first.exec("checkpoint")
+	first.eventually("a majority has more log", func() bool { return first.query().Paxos.Commit > before })
+}
+
 func TestDCFMinority(t *testing.T) {
 	t.Parallel()
 	nodes := group(t, 3)

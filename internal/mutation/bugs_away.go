@@ -91,6 +91,10 @@ func earlierBugs() []Mutation {
 			Edits: []Edit{{"ha/group_nodes.go", "case m.ChangeWrote || !d.in.Self.CanCheckpoint ||", "case m.ChangeWrote || d.in.Self.CanCheckpoint ||"}},
 		},
 		{
+			Name: "idle group is changed although its checkpoint has failed", Play: "G7-idle-group-is-not-changed-without-a-checkpoint", Breaks: []string{"recovery"},
+			Edits: []Edit{{"ha/group_nodes.go", `case m.ChangeUnwritten != "" && index <= m.ChangeIdle:`, `case m.ChangeUnwritten != "" && index < m.ChangeIdle:`}},
+		},
+		{
 			Name: "vetoed member leaves an order to follow under way", First: 8800024281, Theme: int(hatest.ThemeOf(8800024281)), Breaks: []string{"C2"},
 			Edits: []Edit{{"ha/grant_stop.go", " || !m.Detached)", ")"}},
 		},

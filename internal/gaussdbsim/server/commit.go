@@ -150,6 +150,27 @@ func (s *Server) appendChanges(payload []byte) (uint64, error) {
 	return r.End, nil
 }
 
+// checkpoint writes a record on the leader of a group, also when nothing has changed: by it a
+// manager finds out who takes the log.
+func (s *Server) checkpoint() error {
+	s.mu.Lock()
+	if s.dcf == nil || s.writableLocked("CHECKPOINT") != nil {
+		s.mu.Unlock()
+		return nil
+	}
+	r, err := s.log.Append(s.mu.term, kindCheckpoint, nil)
+	if err == nil {
+		s.replayAt.Store(r.End)
+	}
+	s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	err = s.log.Flush(r.End)
+	s.must(err)
+	return err
+}
+
 // see lets readers see what is in the log up to a position.
 func (s *Server) see(at uint64) {
 	s.mu.Lock()

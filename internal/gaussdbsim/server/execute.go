@@ -196,6 +196,9 @@ func (c *session) dispatch(ctx context.Context, st sql.Stmt, params []any, types
 	case sql.Empty:
 		return &sql.Result{}, nil
 	case sql.Nothing:
+		if st.Tag == "CHECKPOINT" {
+			return &sql.Result{Tag: st.Tag}, c.s.checkpoint()
+		}
 		return &sql.Result{Tag: st.Tag}, nil
 	case sql.Begin, sql.Commit, sql.Rollback, sql.Savepoint, sql.Release:
 		return c.control(ctx, st)
