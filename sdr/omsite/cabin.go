@@ -60,15 +60,15 @@ func (s *Site) tellTool(ctx context.Context, old, new record) error {
 	})
 }
 
-// isTold reports whether no node that answers has another word than that of the record.
+// isTold reports whether each node that answers has the word of the record. It is written last.
 func (s *Site) isTold(ctx context.Context, r record) bool {
 	if r.Partner == "" {
 		return true
 	}
 	other := make([]bool, len(s.c.Nodes))
 	s.each(func(i int, n *Node) {
-		text, ok, err := s.read(ctx, n, path.Join(s.cabin(n), s.tool().Names().Status))
-		other[i] = err == nil && ok && string(text) != string(word(r))
+		text, _, err := s.read(ctx, n, path.Join(s.cabin(n), s.tool().Names().Status))
+		other[i] = err == nil && string(text) != string(word(r))
 	})
 	return !slices.Contains(other, true)
 }

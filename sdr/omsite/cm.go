@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -40,19 +41,9 @@ func (s *Site) cm(ctx context.Context, args ...string) (string, error) {
 	return string(r.Stdout) + string(r.Stderr), err
 }
 
-// runCM runs cm_ctl on the first node that can be reached.
 func (s *Site) runCM(ctx context.Context, args ...string) (plan.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.patience())
-	defer cancel()
-	var errs []error
-	for _, n := range s.nodes() {
-		r, err := s.run(ctx, n, nil, append([]string{"cm_ctl"}, args...)...)
-		if err == nil {
-			return r, nil
-		}
-		errs = append(errs, err)
-	}
-	return plan.Result{}, errors.Join(errs...)
+	_, r, err := s.runAny(ctx, s.patience(), append([]string{"cm_ctl"}, args...)...)
+	return r, err
 }
 
 // isManaged says whether a cm_server answers. A cm_ctl that did not get as far as asking is no
@@ -133,7 +124,7 @@ func (s *Site) isOurs() plan.Check {
 
 // tellStore writes backup_open, and notes what CM has read or will read.
 func (s *Site) tellStore(ctx context.Context, value string) error {
-	name, err := s.must(ctx, s.nodes()[0], nil, "id", "-un")
+	name, err := s.mustAny(ctx, "id", "-un")
 	if err != nil {
 		return err
 	}
@@ -152,6 +143,33 @@ func (s *Site) halt(ctx context.Context, next roles) error {
 	if !s.c.HasCM {
 		return s.onEach(ctx, s.stopNow)
 	}
+	if err := s.stopManaged(ctx, next, s.onEach); err != nil {
+		return err
+	}
+	return s.tellFiles(ctx, next)
+}
+
+// haltSeen is halt with CM for a site that may have lost machines. gs_guc then writes the files
+// that it reaches, and fails.
+func (s *Site) haltSeen(ctx context.Context, next roles) error {
+	if err := s.stopManaged(ctx, next, s.onSeen); err != nil {
+		return err
+	}
+	if err := s.tellFiles(ctx, next); err != nil && !s.lacksANode(ctx) {
+		return err
+	}
+	return nil
+}
+
+func (s *Site) lacksANode(ctx context.Context) bool {
+	return slices.ContainsFunc(s.nodes(), func(n *Node) bool {
+		_, gone := s.isDown(ctx, n)
+		return gone != nil
+	})
+}
+
+// stopManaged stops CM and the servers, and tells CM's store before, where that can be done.
+func (s *Site) stopManaged(ctx context.Context, next roles, on onNodes) error {
 	up, err := s.isManaged(ctx)
 	if err != nil {
 		return err
@@ -164,18 +182,22 @@ func (s *Site) halt(ctx context.Context, next roles) error {
 	if err := s.stopCM(ctx, stopAtOnce, up); err != nil {
 		return err
 	}
-	if err := s.onEach(ctx, s.stopNow); err != nil { // what gs_ctl has started
-		return err
-	}
+	return on(ctx, s.stopNow) // what gs_ctl has started
+}
+
+// tellFiles writes backup_open and agent_backup_open on all nodes.
+func (s *Site) tellFiles(ctx context.Context, next roles) error {
+	var errs []error
 	for _, x := range [][2]string{{"cmserver", "backup_open"}, {"cmagent", "agent_backup_open"}} {
 		kind, name := x[0], x[1]
-		text, err := s.must(ctx, s.nodes()[0], nil, "gs_guc", "set", "-Z", kind, "-N", "all", "-I", "all", "-c", name+"="+backupMode(next))
-		if err != nil {
-			return err
+		text, err := s.mustAny(ctx, "gs_guc", "set", "-Z", kind, "-N", "all", "-I", "all", "-c", name+"="+backupMode(next))
+		if err == nil && strings.Contains(text, "Failure to perform") {
+			err = fmt.Errorf("%s: gs_guc set -Z %s: %s", s.c.Name, kind, lastLine(text))
 		}
-		if strings.Contains(text, "Failure to perform") {
-			return fmt.Errorf("%s: gs_guc set -Z %s: %s", s.c.Name, kind, lastLine(text))
-		}
+		errs = append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return err
 	}
 	return s.note(ctx, func(r *record) error { r.Mode = backupMode(next); return nil })
 }
@@ -186,13 +208,33 @@ func (s *Site) startsAs(as roles) []plan.Check {
 	if !s.c.HasCM {
 		return nil
 	}
+	return []plan.Check{check("CM has backup_open="+backupMode(as), func(ctx context.Context) (string, error) { return s.hasBackupMode(ctx, as) })}
+}
+
+// startsAsSeen proves haltSeen. With a node that cannot be told, all that can be known is that CM
+// is stopped on the others.
+func (s *Site) startsAsSeen(as roles) []plan.Check {
+	if !s.c.HasCM {
+		return nil
+	}
 	return []plan.Check{check("CM has backup_open="+backupMode(as), func(ctx context.Context) (string, error) {
-		r, err := s.load(ctx)
-		if err == nil && r.Mode != backupMode(as) {
-			return "it has not", nil
+		why, err := s.hasBackupMode(ctx, as)
+		if err != nil || why == "" || !s.lacksANode(ctx) {
+			return why, err
 		}
-		return "", err
+		if stopped, err := s.hasStopFiles(ctx); err != nil || !stopped {
+			return "it is not stopped", err
+		}
+		return "", nil
 	})}
+}
+
+func (s *Site) hasBackupMode(ctx context.Context, as roles) (string, error) {
+	r, err := s.load(ctx)
+	if err == nil && r.Mode != backupMode(as) {
+		return "it has not", nil
+	}
+	return "", err
 }
 
 // rise has CM start the cluster. Where its store could not be told before, it is told now, and

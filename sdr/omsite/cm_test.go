@@ -4,6 +4,8 @@
 package omsite
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,6 +80,75 @@ func TestCMWithoutAMajority(t *testing.T) {
 			t.Error("CM still runs on the old primary site")
 		}
 	})
+}
+
+// TestFailoverOfCMWithADeadMachine: what is left of the old primary site is fenced, whichever
+// machine is lost.
+func TestFailoverOfCMWithADeadMachine(t *testing.T) {
+	t.Parallel()
+	onManaged(t, func(t *testing.T, begin *fake) {
+		for _, x := range []struct {
+			dead, left string
+			headless   bool
+		}{{"n1", "n2", false}, {"n1", "n2", true}, {"n2", "n1", false}, {"n2", "n1", true}} {
+			w := begin.copy(t)
+			dead := w.hosts[x.dead]
+			w.gone, dead.runs, dead.role, dead.dss.serves, w.cm["north"].headless = x.dead, false, "", false, x.headless
+			w.run(failover)
+			if cm := w.cm["north"]; cm.runs || cm.agent != "2" || cm.server != "2" || w.hosts[x.left].runs {
+				t.Errorf("%+v: not fenced: CM is %+v, and the server runs: %t", x, *cm, w.hosts[x.left].runs)
+			}
+			if role := w.hosts["s1"].role; role != rolePrimary {
+				t.Errorf("%+v: s1 is %s", x, role)
+			}
+		}
+	})
+}
+
+// TestKilledBetweenTwoFiles: where one step writes two things, the second is not forgotten for the
+// first.
+func TestKilledBetweenTwoFiles(t *testing.T) {
+	t.Parallel()
+	for _, x := range []struct {
+		name, after string // the end of a command
+		tasks       []task
+	}{
+		{"the tool's files on one node only", "/.ddr_cluster_stat ", []task{start}},
+		{"channels are gone, lines of pg_hba.conf are not", "-c cross_cluster_replconninfo2", []task{start, stop}},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			newDual(t, gssdr.Dorado, true).simulate(t, func(t *testing.T, begin *fake) {
+				do := x.tasks[len(x.tasks)-1]
+				for _, before := range x.tasks[:len(x.tasks)-1] {
+					begin.run(before)
+				}
+				whole := begin.copy(t)
+				var moments []int
+				whole.stop = func(count int, args []string) (bool, bool) {
+					if strings.HasSuffix(strings.Join(args, " "), x.after) {
+						moments = append(moments, count)
+					}
+					return false, false
+				}
+				if whole.run(do); len(moments) == 0 {
+					t.Fatal("no such command")
+				}
+				for _, at := range moments {
+					w := begin.copy(t)
+					w.stop = func(count int, _ []string) (bool, bool) { return false, count == at }
+					ctx, cancel := context.WithCancelCause(t.Context())
+					w.cancel = cancel
+					if err := w.runner(do).Run(ctx); !errors.Is(err, errKilled) {
+						t.Fatalf("command %d: %v", at, err)
+					}
+					w.dead, w.stop, w.now = false, nil, w.now+staleAfter+1
+					if w.run(do); w.ends() != whole.ends() {
+						t.Errorf("killed after command %d:\n%s", at, differ(w.ends(), whole.ends()))
+					}
+				}
+			})
+		})
+	}
 }
 
 // TestCMThatCannotBeStopped: nobody is promoted while CM may start the old primary again.

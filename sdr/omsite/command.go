@@ -49,6 +49,30 @@ func (s *Site) must(ctx context.Context, n *Node, stdin []byte, args ...string) 
 	return string(r.Stdout), err
 }
 
+// runAny runs a program on the first node that can be reached.
+func (s *Site) runAny(ctx context.Context, limit time.Duration, args ...string) (*Node, plan.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var errs []error
+	for _, n := range s.nodes() {
+		r, err := s.run(ctx, n, nil, args...)
+		if err == nil {
+			return n, r, nil
+		}
+		errs = append(errs, err)
+	}
+	return nil, plan.Result{}, errors.Join(errs...)
+}
+
+// mustAny is runAny for a program that has to end with 0.
+func (s *Site) mustAny(ctx context.Context, args ...string) (string, error) {
+	n, r, err := s.runAny(ctx, toolTime, args...)
+	if err == nil && r.Exit != 0 {
+		err = exitError(n, args[0], r)
+	}
+	return string(r.Stdout), err
+}
+
 func exitError(n *Node, program string, r plan.Result) error {
 	return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(program), Exit: r.Exit, Line: lastLine(string(r.Stderr), string(r.Stdout))})
 }

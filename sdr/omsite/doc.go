@@ -55,7 +55,8 @@
 // # Not promised
 //
 // Without CM nothing but its roles keeps somebody from starting a server of a site that has
-// yielded as a primary: see that no service of the machine does. What openGauss itself does
-// not guard, such as the first line for replication in pg_hba.conf, is set and proven, and
-// not watched afterwards.
+// yielded as a primary: see that no service of the machine does. A machine that is away during a
+// failover is not told of it: start nothing on the old site but by [sdr.Return]. What openGauss
+// itself does not guard, such as the first line for replication in pg_hba.conf, is set and proven,
+// and not watched afterwards.
 package omsite

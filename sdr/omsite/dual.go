@@ -170,6 +170,31 @@ func (s *Site) dismissMain(ctx context.Context, n *Node) error {
 	})
 }
 
+// admitsMain says so when dismissMain has still to be done.
+func (s *Site) admitsMain(ctx context.Context, n *Node) (string, error) {
+	if r, err := s.load(ctx); err != nil || len(r.Peers) == 0 {
+		return "", err
+	}
+	p, _, err := s.pair(ctx)
+	if err != nil {
+		return "", err
+	}
+	name, err := s.must(ctx, n, nil, "id", "-un")
+	if err != nil {
+		return "", err
+	}
+	text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
+	if err != nil {
+		return "", err
+	}
+	h := conf.ParseHBA(hbaFile, string(text))
+	had := len(h.Rules())
+	if p.Withdraw(h, strings.TrimSpace(name)); len(h.Rules()) < had {
+		return hbaFile + " lets the other site in", nil
+	}
+	return "", nil
+}
+
 // openForBuild lets gs_ctl of the other site read this one while it is copied.
 func (s *Site) openForBuild(other sdr.Site) plan.Step {
 	open := func(p gssdr.Relation, h *conf.HBA, _, osUser string) error {

@@ -285,10 +285,10 @@ func (s *Site) dualDissolve() []plan.Step {
 			After: []plan.Check{check("none has a channel to the other site", func(ctx context.Context) (string, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 					left, err := s.channelsAcross(ctx, n)
-					if err == nil && len(left) > 0 {
-						return "it has one", nil
+					if err != nil || len(left) > 0 {
+						return "it has one", err
 					}
-					return "", err
+					return s.admitsMain(ctx, n)
 				})
 			})},
 		},

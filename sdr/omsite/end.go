@@ -23,7 +23,7 @@ func (s *Site) fence() []plan.Step {
 				return err
 			}
 			if s.c.HasCM {
-				return s.halt(ctx, asStandby)
+				return s.haltSeen(ctx, asStandby)
 			}
 			for _, v := range s.servers(ctx) {
 				if v.err != nil || v.down {
@@ -34,7 +34,7 @@ func (s *Site) fence() []plan.Step {
 				}
 			}
 			return nil
-		})}, After: append(s.startsAs(asStandby), check("none that answers accepts writes", func(ctx context.Context) (string, error) {
+		})}, After: append(s.startsAsSeen(asStandby), check("none that answers accepts writes", func(ctx context.Context) (string, error) {
 			for _, v := range s.servers(ctx) {
 				if v.err == nil && !v.down {
 					return v.String(), nil

@@ -136,7 +136,7 @@ func (h *fakeHost) do(w *fake, c plan.Command) plan.Result {
 		return out("omm\n")
 	case "gs_guc":
 		if i := slices.Index(c.Args, "-N"); i > 0 {
-			return w.cm[h.site].guc(c.Args)
+			return w.cm[h.site].guc(w, h.site, c.Args)
 		}
 		return h.gsGuc(c.Args[1:])
 	default:

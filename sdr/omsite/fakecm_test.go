@@ -38,9 +38,12 @@ func (h *fakeHost) mayStop(w *fake) {
 	}
 }
 
-func (m *fakeCM) guc(args []string) plan.Result {
+func (m *fakeCM) guc(w *fake, site string, args []string) plan.Result {
 	name, value, _ := strings.Cut(args[len(args)-1], "=")
 	*map[string]*string{"backup_open": &m.server, "agent_backup_open": &m.agent}[name] = value
+	if lost := w.hosts[w.gone]; lost != nil && lost.site == site {
+		return plan.Result{Exit: 1, Stdout: []byte("Failure to perform gs_guc!\n")}
+	}
 	return out("Success to perform gs_guc!\n")
 }
 
