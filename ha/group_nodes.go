@@ -88,8 +88,11 @@ func (d groupArbiter) leadRegroup() {
 	case r.Change.Kind != NodeRole:
 		d.change()
 		return
-	case !r.Asked && !d.noteReady():
-		return
+	case !r.Asked:
+		if d.noteReady(); d.lacksProof() {
+			d.refuseChange(noProof + m.ChangeUnwritten)
+			return
+		}
 	}
 	if d.now >= late {
 		d.tooLate()
@@ -133,10 +136,12 @@ func (d groupArbiter) change() {
 // carryOut asks the group, when the votes that are left can do without the one that changes.
 func (d groupArbiter) carryOut(r Regroup) {
 	m := &d.m.Group
-	if r.Change.Kind != NodeRole && !d.noteReady() {
-		return
+	if r.Change.Kind != NodeRole {
+		d.noteReady()
 	}
 	switch {
+	case r.Change.Kind != NodeRole && d.lacksProof():
+		d.refuseChange(noProof + m.ChangeUnwritten)
 	case !d.bears(&r.Change):
 		if end := m.ChangeReady.Add(d.set.HangLimit); d.now < end {
 			d.at(end)
@@ -225,18 +230,14 @@ func (d groupArbiter) noteFrom(ch *GroupChange) {
 
 // noteReady notes, on the leader, how far the votes that are left must have the WAL: up to
 // something that was written after all was ready for the change. In a group that is idle a
-// member that takes no WAL has all of it, so a checkpoint is written there. Where that fails
-// it ends the order, and reports false.
-func (d groupArbiter) noteReady() bool {
+// member that takes no WAL has all of it, so a checkpoint is written there.
+func (d groupArbiter) noteReady() {
 	m, index := &d.m.Group, d.in.View.Obs.Group.Index
 	if m.ChangeReady == 0 {
 		m.ChangeReady, m.ChangeFrom, m.ChangeIdle, m.ChangeWrote, m.ChangeUnwritten = d.now, 0, 0, false, ""
 	}
 	switch {
-	case m.ChangeFrom != 0 || !d.fresh() || d.in.View.ObsBegan < m.ChangeReady:
-	case m.ChangeUnwritten != "" && index <= m.ChangeIdle:
-		d.refuseChange("no client writes and the leader's checkpoint has failed, so it is not known who takes WAL; order it again, or while clients write: " + m.ChangeUnwritten)
-		return false
+	case m.ChangeFrom != 0 || !d.fresh() || d.in.View.ObsBegan < m.ChangeReady || d.lacksProof():
 	case m.ChangeWrote || !d.in.Self.CanCheckpoint || m.ChangeIdle != 0 && index > m.ChangeIdle:
 		m.ChangeFrom = index
 	case m.ChangeIdle == 0:
@@ -245,8 +246,15 @@ func (d groupArbiter) noteReady() bool {
 		m.ChangeWrote = true
 		d.order(Action{Kind: ActCheckpoint, Limit: d.set.HangLimit / 2})
 	}
-	return true
 }
+
+// lacksProof reports whether that checkpoint has failed, and no client has written either.
+func (d groupArbiter) lacksProof() bool {
+	m := &d.m.Group
+	return m.ChangeUnwritten != "" && m.ChangeFrom == 0 && d.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle
+}
+
+const noProof = "no client writes and the leader's checkpoint has failed, so it is not known who takes WAL; order it again, or while clients write: "
 
 // answersLater reports whether the leader keeps its answer about a member's role back until
 // noteReady has its end: that member takes from the answer how far the others must be.

@@ -92,7 +92,7 @@ func earlierBugs() []Mutation {
 		},
 		{
 			Name: "idle group is changed although its checkpoint has failed", Play: "G7-idle-group-is-not-changed-without-a-checkpoint", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/group_nodes.go", `case m.ChangeUnwritten != "" && index <= m.ChangeIdle:`, `case m.ChangeUnwritten != "" && index < m.ChangeIdle:`}},
+			Edits: []Edit{{"ha/group_nodes.go", "Group.Index <= m.ChangeIdle", "Group.Index < m.ChangeIdle"}},
 		},
 		{
 			Name: "vetoed member leaves an order to follow under way", First: 8800024281, Theme: int(hatest.ThemeOf(8800024281)), Breaks: []string{"C2"},
