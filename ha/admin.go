@@ -131,6 +131,9 @@ type ClusterStatus struct {
 	// Partner is the cluster that could take the place of this one; nil for none on
 	// record, and in a standby cluster.
 	Partner *PartnerReport `json:"partner,omitempty"`
+	// Warnings come from the reader of the records and not from a member, for example
+	// that the store is full. They are listed among the alarms.
+	Warnings Warnings `json:"warnings,omitzero"`
 }
 
 // Degradation is how far a cluster's durability is below what its settings ask.

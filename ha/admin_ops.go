@@ -6,7 +6,6 @@ package ha
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -72,82 +71,6 @@ func (a *Admin) EndDowntime(ctx context.Context, m MemberID) error {
 func (a *Admin) Remove(ctx context.Context, m MemberID, force bool) error {
 	_, err := a.do(ctx, Order{Kind: OrderRemove, Member: m, Force: force})
 	return err
-}
-
-// Alarms lists what an operator should look at, one short text each, none for a
-// cluster that is well. What a member in downtime suffers from is not listed.
-func (s ClusterStatus) Alarms() []string {
-	var out []string
-	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	switch {
-	case s.Term == 0 && s.Shadow != nil && s.Shadow.Split != "":
-		add("split brain: %s and %s both accept writes; stop one of them at once", s.Shadow.Primary, s.Shadow.Split)
-	case s.Term == 0 && s.Shadow != nil && s.Shadow.Primary != "":
-	case s.Source != nil:
-	case s.NeedsApproval:
-		add("the failover from %s waits for approval: approve it (Admin.Approve), or bring %s back", s.Reign.Holder, s.Reign.Holder)
-	case s.Term == 0 && len(s.Members) == 0:
-		add("the store has no cluster %q", s.Cluster)
-	case s.Missing != nil:
-		add("there is no primary: %s", s.Missing)
-	case s.Primary == "":
-		add("there is no primary")
-	case !s.Writable:
-		add("%s is primary but does not accept writes", s.Primary)
-	}
-	if s.ByPledges {
-		add("%s goes on without its lease, as long as all members agree: bring the store back, and leave their managers running", s.Primary)
-	}
-	if s.NotFailSafe != "" {
-		add("fail-safe mode is not possible: %s", s.NotFailSafe)
-	}
-	out = append(out, s.Group.alarms()...)
-	if s.Source != nil {
-		out = append(out, s.Source.alarms()...)
-	}
-	if s.Partner != nil {
-		out = append(out, s.Partner.alarms()...)
-	}
-	if p := s.Pause; p != nil && p.Automatic {
-		add("automation has paused itself: %s", p.Reason)
-	}
-	for i := range s.Members {
-		m := &s.Members[i]
-		switch {
-		case m.Downtime != nil:
-		case !m.Alive:
-			add("%s: its manager is not running", m.Name)
-		case m.Status.Problem != "":
-			add("%s: %s", m.Name, m.Status.Problem)
-		case !m.Status.Running && s.Missing != nil:
-		case !m.Status.Running:
-			add("%s: its server is not running", m.Name)
-		case m.Name != s.Primary && s.Writable && !m.Status.Streaming && m.Status.Tags.Cascade:
-			add("%s: this cascade standby does not stream from any member: %s", m.Name, m.Status.ParentWhy)
-		case m.Status.State == StateShadow && m.Status.Role != RolePrimary && !m.Status.Streaming,
-			m.Name != s.Primary && s.Writable && !m.Status.Streaming:
-			add("%s: %s", m.Name, ReasonNotStreaming)
-		}
-	}
-	if why := s.heirless(); len(out) == 0 && why != "" {
-		add("no member could take over from %s: %s", s.Primary, why)
-	}
-	return out
-}
-
-// heirless says why no member could take over from the primary, "" when one could.
-func (s *ClusterStatus) heirless() string {
-	var why []string
-	for i := range s.Members {
-		switch m := &s.Members[i]; {
-		case m.Name == s.Primary:
-		case m.Against == 0:
-			return ""
-		default:
-			why = append(why, fmt.Sprintf("%s: %s", m.Name, m.Against))
-		}
-	}
-	return strings.Join(why, "; ")
 }
 
 // RunModeSpec says who is to decide in a DCF group: its majority, or one survivor.
@@ -250,20 +173,4 @@ func groupReport(c *Cluster) *GroupReport {
 		out.Change = &r
 	}
 	return out
-}
-
-func (g *GroupReport) alarms() []string {
-	switch {
-	case g == nil:
-		return nil
-	case g.Minority == nil && !g.Majority:
-		return []string{"the group has lost its majority and accepts no writes: start the missing members, or let one decide alone (Admin.SetRunMode)"}
-	case g.Minority == nil:
-		return nil
-	case g.Minority.Founding && g.Minority.Step != MinorityDone:
-		return []string{fmt.Sprintf("the group is being set up: only %s has the data until it has been copied to a majority", g.Minority.Survivor)}
-	case g.Minority.Step == MinorityDone:
-		return []string{"some members are kept stopped until their data has been copied from the leader"}
-	}
-	return []string{fmt.Sprintf("%s decides alone, or is about to (%s), on the order of %s", g.Minority.Survivor, g.Minority.Step, g.Minority.By)}
 }

@@ -44,6 +44,7 @@ func Decide(in *Input) Decision {
 	if in.Self.HasWatchdog {
 		d.preparePart()
 	}
+	d.mergeWarnings()
 	d.session()
 	d.look()
 	if d.set.AskPrimary || d.in.Self.CanAskRefusal {

@@ -349,7 +349,7 @@ func TestRecordsHoldPlainData(t *testing.T) {
 	var walk func(path string, typ reflect.Type)
 	seen := map[reflect.Type]bool{}
 	walk = func(path string, typ reflect.Type) {
-		if seen[typ] {
+		if seen[typ] || typ == reflect.TypeFor[ha.Warnings]() { // FuzzWarnings checks its JSON form
 			return
 		}
 		seen[typ] = true

@@ -272,6 +272,9 @@ type Observation struct {
 	KeepsRoom  bool     `json:"keepsRoom,omitempty"`
 
 	Problem string `json:"problem,omitempty"` // what could not be learned, and why
+	// Warnings are conditions of the server that need an operator but do not make the
+	// member unfit. A warning is cleared when an observation no longer has it.
+	Warnings Warnings `json:"warnings,omitzero"`
 
 	// Group is what the server says of the group that elects its leader by
 	// itself; nil when it does not answer, or is in none.

@@ -205,23 +205,6 @@ func sourceReport(c *Cluster) *SourceReport {
 	return out
 }
 
-func (r *SourceReport) alarms() []string {
-	switch {
-	case r.Rival.Address != "":
-		return []string{fmt.Sprintf("superseded: %s at %s was promoted in the place of this cluster, which accepts no writes and keeps its data: let it follow %s (Admin.FollowCluster with Force), or give that one up (Admin.PromoteCluster with Force)",
-			r.Cluster, r.Rival.Address, r.Cluster)}
-	case r.held():
-		return []string{"this cluster accepts no writes, and follows nobody: order it to follow a cluster, or promote it"}
-	case r.Main == "":
-		return []string{"standby cluster of " + r.Cluster + ": there is no main standby"}
-	case r.Status.Lost != 0:
-		return []string{fmt.Sprintf("standby cluster: no primary of %s answers since %s", r.Cluster, clockText(r.Status.Lost))}
-	case !r.Streams:
-		return []string{fmt.Sprintf("standby cluster: %s does not stream from %s", r.Main, r.Cluster)}
-	}
-	return nil
-}
-
 // memberRole is what a member's server is in its cluster. In a standby cluster,
 // in openGauss's words, the one that streams from the other cluster is the main
 // standby and those that stream from it are cascade standbys.

@@ -124,6 +124,7 @@ func (d *decider) status() MemberStatus {
 	st := MemberStatus{
 		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.m.State, Problem: d.m.Problem,
 		Guarded: d.m.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writesFor(), SignLasts: d.tellsSigns(),
+		Warnings: d.m.Warnings.Active,
 	}
 	if d.set.Arbitration == ArbitrationDCF {
 		st.Group = d.group().status()
@@ -255,6 +256,9 @@ func (d *decider) publish() {
 	moved := st
 	moved.LSN, moved.Applied, moved.Group.Index = d.m.Published.LSN, d.m.Published.Applied, d.m.Published.Group.Index
 	moved.Source.LSN, moved.Source.LagTime = d.m.Published.Source.LSN, d.m.Published.Source.LagTime
+	if st.Warnings.sameCodes(d.m.Published.Warnings) {
+		moved.Warnings = d.m.Published.Warnings // a new text can wait for the heartbeat
+	}
 	if next := d.m.PublishedAt.Add(d.set.Heartbeat); moved == d.m.Published && d.now < next && d.m.State != StateElecting && !d.owesIndex() {
 		d.at(next)
 		return

@@ -80,6 +80,8 @@ type View struct {
 
 	Health Health `json:"health,omitzero"` // what the probes say
 
+	Warnings Warnings `json:"warnings,omitzero"` // raised by the program with [Node.Warn]
+
 	Closing bool `json:"closing,omitempty"` // the program asked the node to end
 	Leaving bool `json:"leaving,omitempty"` // and to leave its server as it is, see [Decision].Leaving
 	// Wall is Unix nanoseconds, for records that people read. It decides only
@@ -378,6 +380,8 @@ type Machine struct {
 	Source  SourceMemory  `json:"source,omitzero"`  // of another cluster
 	Links   LinkMemory    `json:"links,omitzero"`
 	Pledge  PledgeMemory  `json:"pledge,omitzero"` // given, and got
+
+	Warnings WarningMemory `json:"warnings,omitzero"`
 
 	Flights [numLanes]Flight `json:"flights"`
 }

@@ -36,6 +36,7 @@ type Node struct {
 	done    chan struct{} // closed when the loop has ended and all is cleaned up
 	leaves  chan *leaver  // calls of Leave
 	pledges chan *pledgeCall
+	warned  chan struct{} // Warn has changed mu.warnings
 	once    sync.Once
 	forced  sync.Once
 
@@ -59,6 +60,8 @@ type Node struct {
 	unreadable string // why the newest records cannot be read; empty when they can
 	wentBack   bool   // the store was restored from a backup
 
+	loggedWarnings Warnings
+
 	mu struct {
 		sync.Mutex
 		status   LocalStatus
@@ -67,6 +70,7 @@ type Node struct {
 		cluster  *Cluster      // the newest records, never changed
 		until    Instant       // status.TakesWrites is over then
 		watchers map[chan LocalStatus]struct{}
+		warnings Warnings // raised by Warn
 		endErr   error
 	}
 }
@@ -96,6 +100,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	n := &Node{
 		cfg: cfg, keys: KeysOf(cfg.Cluster), clock: monotime.Start(),
 		inbox: make(chan message, 8), closing: make(chan struct{}), force: make(chan struct{}), done: make(chan struct{}), leaves: make(chan *leaver), pledges: make(chan *pledgeCall),
+		warned: make(chan struct{}, 1),
 	}
 	n.log = cfg.Logger
 	if n.log == nil {
@@ -314,6 +319,8 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 			in.Poked = ok
 		case <-n.probes.news:
 			n.view.Health = n.probes.health()
+		case <-n.warned:
+			n.view.Warnings = n.programWarnings()
 		case <-closing:
 			closing, force = nil, n.force
 			n.view.Closing = true

@@ -46,7 +46,7 @@ func (n *Node) beginAnew() {
 	}
 	old := n.decision.Machine
 	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
-	n.view, n.input, n.decision = View{Health: n.probes.health()}, Input{}, Decision{}
+	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings()}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
 	n.wentBack, n.unreadable, n.until, n.journal = false, "", 0, journal{}
 	n.reign.set(false)

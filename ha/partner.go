@@ -45,18 +45,6 @@ func partnerReport(c *Cluster) *PartnerReport {
 	return out
 }
 
-func (r *PartnerReport) alarms() []string {
-	switch s := &r.Status; {
-	case r.Newer:
-		return []string{fmt.Sprintf("%s at %s was promoted in the place of this cluster, and both accept writes: end the pause, and this one stops", r.Cluster, s.Address)}
-	case s.Writable:
-		return []string{fmt.Sprintf("%s at %s accepts writes, too: stop it, or let it follow this cluster", r.Cluster, s.Address)}
-	case s.Lost != 0:
-		return []string{fmt.Sprintf("no server of %s answers since %s: nobody here would see that it was promoted", r.Cluster, clockText(s.Lost))}
-	}
-	return nil
-}
-
 // ownTimelines is the newest timeline that a member of this cluster may have begun, or
 // may be about to begin. A server on a later one was promoted by an order to another
 // cluster, which leaves that many out; see clusterGap.

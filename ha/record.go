@@ -316,6 +316,8 @@ type MemberStatus struct {
 	// partner.
 	Source  SourceStatus `json:"source,omitzero"`
 	Problem string       `json:"problem,omitempty"`
+	// Warnings are the member's active warnings. They do not affect elections.
+	Warnings Warnings `json:"warnings,omitzero"`
 }
 
 // Member is a member as the store shows it.

@@ -80,6 +80,8 @@ type LocalStatus struct {
 	Phases TermPhases `json:"phases,omitzero"`
 	// Answers says that the server has answered the last question.
 	Answers bool `json:"answers,omitempty"`
+	// Warnings are the member's active warnings.
+	Warnings Warnings `json:"warnings,omitzero"`
 }
 
 // Status returns the newest local status.
@@ -184,6 +186,8 @@ func (n *Node) publishStatus(now Instant) {
 	s.StoreSince = n.storeSince
 	n.tellStore(now, n.view.StoreProblem)
 	n.tellProblem(now, s.Problem)
+	s.Warnings = n.decision.Machine.Warnings.Active
+	n.logWarnings(s.Warnings)
 	until := n.until
 	if !s.Writable {
 		set := n.settings()

@@ -21,6 +21,8 @@ type Status struct {
 	ha.ClusterStatus
 	// Alarms are what needs an operator, as [ha.ClusterStatus.Alarms] words it.
 	Alarms []string `json:"alarms"`
+	// ActiveAlarms are the same alarms in the same order, with code, severity and start time.
+	ActiveAlarms []ha.Alarm `json:"activeAlarms"`
 	// Remedies say what to do about each alarm, in its place; empty for the ones of which the
 	// manual has nothing.
 	Remedies []string `json:"remedies"`
@@ -37,7 +39,7 @@ type SettingsAnswer struct {
 }
 
 func statusOfCluster(s ha.ClusterStatus, stale string) Status {
-	out := Status{ClusterStatus: s, Alarms: s.Alarms(), Stale: stale}
+	out := Status{ClusterStatus: s, Alarms: s.Alarms(), ActiveAlarms: append([]ha.Alarm{}, s.ActiveAlarms()...), Stale: stale}
 	if out.Alarms == nil {
 		out.Alarms = []string{}
 	}

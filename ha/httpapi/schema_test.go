@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 // object is one of JSON's.
@@ -44,6 +46,8 @@ func (s *schemas) schema(t reflect.Type) object {
 		return object{"type": "string", "format": "date-time"}
 	case t == duration:
 		return object{"type": "integer", "description": "nanoseconds"}
+	case t == reflect.TypeFor[ha.Warnings]():
+		return s.schema(reflect.TypeFor[[]ha.Warning]())
 	case t.Implements(textual):
 		return s.text(t)
 	}

@@ -74,6 +74,10 @@ func families() []family {
 
 		ofCluster(gauge("term", "Newest term of the cluster that the member knows. It grows with each change of primary.", func(s *sample) float64 { return float64(s.cluster.Term) })),
 		ofCluster(gauge("alarms", "Things in the cluster that need an operator, as this member knows it.", func(s *sample) float64 { return float64(len(s.cluster.Alarms())) })),
+		ofCluster(family{
+			name: "alarm", help: "Active alarms of the cluster, by code, severity and subject. The subject is the member that an alarm is about, or empty.",
+			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, tell: collectAlarms,
+		}),
 		ofCluster(gauge("members", "Members of the cluster.", func(s *sample) float64 { return float64(len(s.cluster.Members)) })),
 		ofCluster(gauge("members_alive", "Members of the cluster whose managers live.", func(s *sample) float64 { alive, _ := countMembers(s); return alive })),
 		ofCluster(gauge("successors", "Members that could take over from the primary now.", func(s *sample) float64 { _, fit := countMembers(s); return fit })),
@@ -116,6 +120,17 @@ func number(is bool) float64 {
 		return 1
 	}
 	return 0
+}
+
+// collectAlarms adds one series for each code and subject.
+func collectAlarms(s *sample, add adder) {
+	seen := map[[2]string]bool{}
+	for _, a := range s.cluster.ActiveAlarms() {
+		if key := [2]string{string(a.Code), string(a.Member)}; !seen[key] {
+			seen[key] = true
+			add(1, string(a.Code), a.Severity.String(), string(a.Member))
+		}
+	}
 }
 
 func tellRole(s *sample, add adder) {

@@ -1,0 +1,174 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+)
+
+// Warning is a condition that needs an operator's attention but does not affect
+// elections: a member with warnings can still be promoted. Each warning of a running
+// member is listed as an [Alarm].
+type Warning struct {
+	Code AlarmCode `json:"code"`
+	Text string    `json:"text"`
+	// Since is when the condition began. If it is zero, the manager fills in when it
+	// first saw the warning.
+	Since time.Time `json:"since,omitzero"`
+}
+
+// Limits that keep a member's status record small.
+const (
+	maxWarnings    = 32  // per set
+	maxWarningCode = 64  // bytes
+	maxWarningText = 600 // bytes
+)
+
+// Warnings is an immutable set of warnings with at most one for each code. The zero
+// value is empty, sets can be compared with ==, and the JSON form is an array.
+//
+// There are three sources: an engine sets [Observation].Warnings, a program calls
+// [Node.Warn], and the manager raises its own.
+type Warnings struct {
+	lines string // "code\tsince\ttext\n" for each warning, sorted by code
+}
+
+// With returns the set with the warning of this code added or its text replaced. An empty
+// text removes the warning. The text is reduced to one line of at most 600 bytes
+// (maxWarningText), and a set holds at most 32 warnings (maxWarnings): the most severe.
+func (w Warnings) With(code AlarmCode, text string) Warnings {
+	return w.Put(Warning{Code: code, Text: text})
+}
+
+// Put is like [Warnings.With] for a caller that knows when the condition began.
+func (w Warnings) Put(warning Warning) Warnings {
+	if w.lines == "" && warning.Text == "" {
+		return w
+	}
+	return warningsOf(append(w.List(), warning))
+}
+
+// Get returns the warning with this code.
+func (w Warnings) Get(code AlarmCode) (Warning, bool) {
+	for _, warning := range w.List() {
+		if warning.Code == code {
+			return warning, true
+		}
+	}
+	return Warning{}, false
+}
+
+// List returns the warnings sorted by code.
+func (w Warnings) List() []Warning {
+	var list []Warning
+	for line := range strings.Lines(w.lines) {
+		code, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		since, text, _ := strings.Cut(rest, "\t")
+		warning := Warning{Code: AlarmCode(code), Text: text}
+		if millis, err := strconv.ParseInt(since, 10, 64); err == nil {
+			warning.Since = time.UnixMilli(millis).UTC()
+		}
+		list = append(list, warning)
+	}
+	return list
+}
+
+// IsZero reports whether the set is empty.
+func (w Warnings) IsZero() bool { return w.lines == "" }
+
+// MarshalJSON writes the set as an array of [Warning].
+func (w Warnings) MarshalJSON() ([]byte, error) {
+	return json.Marshal(append([]Warning{}, w.List()...))
+}
+
+// UnmarshalJSON reads an array of [Warning].
+func (w *Warnings) UnmarshalJSON(text []byte) error {
+	var list []Warning
+	if err := json.Unmarshal(text, &list); err != nil {
+		return fmt.Errorf("ha: read warnings: %w", err)
+	}
+	*w = warningsOf(list)
+	return nil
+}
+
+// warningsOf builds a set. Of several warnings with one code the last one counts.
+func warningsOf(list []Warning) Warnings {
+	var kept []Warning
+	for _, w := range list {
+		w.Code, w.Text = AlarmCode(oneLine(string(w.Code), maxWarningCode)), oneLine(w.Text, maxWarningText)
+		kept = slices.DeleteFunc(kept, func(old Warning) bool { return old.Code == w.Code })
+		if w.Code != "" && w.Text != "" {
+			kept = append(kept, w)
+		}
+		if len(kept) > maxWarnings {
+			slices.SortStableFunc(kept, func(a, b Warning) int { return a.Code.compare(b.Code) })
+			kept = kept[:maxWarnings]
+		}
+	}
+	slices.SortFunc(kept, func(a, b Warning) int { return cmp.Compare(a.Code, b.Code) })
+	var b strings.Builder
+	for _, w := range kept {
+		since := ""
+		if !w.Since.IsZero() {
+			since = strconv.FormatInt(w.Since.UnixMilli(), 10)
+		}
+		b.WriteString(string(w.Code) + "\t" + since + "\t" + w.Text + "\n")
+	}
+	return Warnings{lines: b.String()}
+}
+
+// oneLine replaces each run of spaces and control characters by one space, and shortens
+// the result to limit bytes.
+func oneLine(text string, limit int) string {
+	const ellipsis = "..."
+	blank := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
+	text = strings.Join(strings.FieldsFunc(strings.ToValidUTF8(text, "?"), blank), " ")
+	if len(text) > limit {
+		text = strings.ToValidUTF8(text[:limit-len(ellipsis)], "") + ellipsis
+	}
+	return text
+}
+
+// sameCodes reports whether both sets have the same codes, whatever their texts.
+func (w Warnings) sameCodes(other Warnings) bool {
+	return w == other || slices.EqualFunc(w.List(), other.List(), func(a, b Warning) bool { return a.Code == b.Code })
+}
+
+// WarningMemory is the part of a [Machine] that tracks warnings.
+type WarningMemory struct {
+	Own    Warnings `json:"own,omitzero"`    // raised by decisions
+	Active Warnings `json:"active,omitzero"` // from all sources, each with its start time
+}
+
+// warn raises a warning, or clears it if text is empty. The warning stays until it is cleared.
+func (d *decider) warn(code AlarmCode, text string) {
+	d.m.Warnings.Own = d.m.Warnings.Own.With(code, text)
+}
+
+// mergeWarnings combines the warnings of the engine, the program and the decisions.
+func (d *decider) mergeWarnings() {
+	m, v := &d.m.Warnings, &d.in.View
+	all := Warnings{lines: v.Obs.Warnings.lines + v.Warnings.lines + m.Own.lines}
+	if all.IsZero() {
+		m.Active = Warnings{}
+		return
+	}
+	list := all.List()
+	for i := range list {
+		w := &list[i]
+		if old, ok := m.Active.Get(w.Code); ok {
+			w.Since = old.Since
+		} else if w.Since.IsZero() {
+			w.Since = time.Unix(0, v.Wall)
+		}
+	}
+	m.Active = warningsOf(list)
+}
