@@ -90,11 +90,20 @@ func (p *program) complain(cmd *cobra.Command, err error) {
 	case exitUsage:
 		fmt.Fprintf(p.errOut, "%s --help tells more.\n", cmd.CommandPath())
 	case exitStore:
-		fmt.Fprintf(p.errOut, "Look whether etcd runs at %s, and whether --etcd or the file names the right one.\n", plain(strings.Join(p.etcd.Endpoints, ", ")))
+		fmt.Fprintln(p.errOut, p.storeAdvice(err))
 		fmt.Fprintln(p.errOut, "What a member knows is at its HTTP address, also without etcd: http://MEMBER:8008")
 	case exitUncertain:
 		fmt.Fprintln(p.errOut, "gausskit status shows what is under way, gausskit history what has come of it.")
 	}
+}
+
+// storeAdvice says what to check after an error of the store.
+func (p *program) storeAdvice(err error) string {
+	if errors.Is(err, dcs.ErrDenied) {
+		keys := strings.TrimSuffix(p.etcd.Prefix, "/") + "/" + p.etcd.Scope
+		return fmt.Sprintf("Check store.user, store.password and store.tls. The etcd user needs access to the keys under %s, and gausskit list to the whole prefix (docs/etcd.md).", plain(keys))
+	}
+	return fmt.Sprintf("Look whether etcd runs at %s, and whether --etcd or the file names the right one.", plain(strings.Join(p.etcd.Endpoints, ", ")))
 }
 
 // explainRefusal says what was thought of each member, unless one reason was enough.

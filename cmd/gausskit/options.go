@@ -85,6 +85,9 @@ func (p *program) find(cmd *cobra.Command) error {
 		p.etcd.Endpoints = strings.Split(o.etcd, ",")
 	}
 	p.etcd.Prefix = cmp.Or(o.prefix, p.etcd.Prefix, member.DefaultPrefix)
+	if o.cluster != "" {
+		p.etcd.Scope = o.cluster + "/" // the etcd user may have access to this cluster only
+	}
 	return nil
 }
 

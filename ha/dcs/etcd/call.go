@@ -59,7 +59,7 @@ func (s *Store) do(ctx context.Context, op string, again repeatable, attempt fun
 
 // attempts is how often a request is tried: each member of etcd gets a chance
 // to be the one without a leader, or about to stop.
-func (s *Store) attempts() int { return 1 + s.endpoints }
+func (s *Store) attempts() int { return 1 + len(s.endpoints) }
 
 // join returns a context that ends with ctx or with the store.
 func (s *Store) join(ctx context.Context) (context.Context, func()) {
@@ -91,7 +91,7 @@ func (s *Store) unary(ctx context.Context, op string, again repeatable, call fun
 			}
 			// gRPC fills in the peer when the request gets a stream on a
 			// connection. Without one it was never sent.
-			v.mayHave = v.mayHave || to.Addr != nil && classify(err) == lost
+			v.mayHave = v.mayHave || (to.Addr != nil && classify(err) == lost)
 			if oldToken(err) {
 				tokens++
 			}
@@ -109,10 +109,10 @@ func (s *Store) unary(ctx context.Context, op string, again repeatable, call fun
 // have expired, the second may be older than a change of users or roles.
 const maxTokens = 3
 
-// oldToken reports whether the client library will authenticate and try again.
+// oldToken reports whether etcd has rejected a request that a new token may get through.
 func oldToken(err error) bool {
 	is := rpctypes.Error(err)
-	return errors.Is(is, rpctypes.ErrInvalidAuthToken) || errors.Is(is, rpctypes.ErrAuthOldRevision)
+	return errors.Is(is, rpctypes.ErrInvalidAuthToken) || errors.Is(is, rpctypes.ErrAuthOldRevision) || errors.Is(is, rpctypes.ErrUserEmpty)
 }
 
 // newPauses returns the pauses between attempts: short at first, two seconds at

@@ -4,6 +4,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -22,6 +23,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
 )
 
 // DefaultDialTimeout is used when [Config].DialTimeout is zero.
@@ -59,9 +61,15 @@ type Config struct {
 	// who we are. With https endpoints, nil uses the system's authorities.
 	// Its ServerName, when set, is expected of all servers.
 	TLS *tls.Config
+	// ReloadTLS, if set together with TLS, is called for each new connection, so that renewed
+	// certificates and authorities take effect. When it fails, the last good value is used.
+	ReloadTLS func() (*tls.Config, error) `json:"-"`
 	// User and Password authenticate against etcd; both or neither.
 	User     string
 	Password Secret
+	// ReloadPassword, if set, is called for each login, so that a changed password takes
+	// effect. When it fails, the last good value is used.
+	ReloadPassword func() (Secret, error) `json:"-"`
 	// DialTimeout bounds Open and each attempt to connect; zero means
 	// DefaultDialTimeout.
 	DialTimeout time.Duration
@@ -69,6 +77,9 @@ type Config struct {
 	// etcd. A slash is added unless it ends with one, so that "/c1" and
 	// "/c10" are apart. Empty uses the keys as they are.
 	Prefix string
+	// Scope is the part of the keys below Prefix that [Open] checks access to, such as
+	// "orders/" for a user that may use only that cluster. Empty checks below Prefix itself.
+	Scope string
 	// Logger hears what the client library has to say, each thing once a minute at
 	// most and nothing of an orderly stop, and a warning of a server that is too old;
 	// nil is silence.
@@ -150,33 +161,13 @@ func checkEndpoint(endpoint string) (string, error) {
 // node watches its server only from ha.Start on, and one that comes back after a
 // crash while etcd is away would stop here.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
-	if err := cfg.Validate(); err != nil {
+	s, err := cfg.connect()
+	if err != nil {
 		return nil, err
 	}
-	if cfg.DialTimeout == 0 {
-		cfg.DialTimeout = DefaultDialTimeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, cfg.DialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(cfg.DialTimeout, DefaultDialTimeout))
 	defer cancel()
-
-	// The client lives longer than ctx, but must not outlast it before it is
-	// made: with user and password, making it asks the server.
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	stop := context.AfterFunc(ctx, end)
-	client, err := clientv3.New(cfg.client(life))
-	if err == nil && !stop() {
-		err = errors.Join(ctx.Err(), client.Close())
-	}
-	if err != nil {
-		end()
-		return nil, fmt.Errorf("etcd: open %s: %w", strings.Join(cfg.Endpoints, ", "), (&verdict{err: err}).explain(ctx, "open"))
-	}
-	s := New(client, cfg.Prefix)
-	s.owned = closerFunc(func() error {
-		defer end()
-		return client.Close()
-	})
-	if err := s.check(ctx); err != nil {
+	if err := s.check(ctx, cfg.Scope); err != nil {
 		return nil, fmt.Errorf("etcd: open %s: %w", strings.Join(cfg.Endpoints, ", "), errors.Join(err, s.Close()))
 	}
 	s.warnOfOld(ctx, cfg.Logger)
@@ -186,10 +177,10 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 // check reads until an answer comes, or one that no patience will change. It
 // does not wait for a connection inside gRPC, which would hide why there is
 // none.
-func (s *Store) check(ctx context.Context) error {
+func (s *Store) check(ctx context.Context, scope string) error {
 	var last error
 	for pauses := newPauses(); ; {
-		_, err := s.kv.Range(clientv3.WithRequireLeader(ctx), s.rangeOf("open/"))
+		_, err := s.kv.Range(clientv3.WithRequireLeader(ctx), s.rangeOf(scope+"open/"))
 		if err == nil {
 			return nil
 		}
@@ -205,7 +196,7 @@ func (s *Store) check(ctx context.Context) error {
 // client translates the configuration. The pauses between attempts to connect
 // are short: gRPC's default grows to two minutes, which would be added to the
 // length of every outage.
-func (c Config) client(life context.Context) clientv3.Config {
+func (c Config) client(life context.Context, secure func() *tls.Config) clientv3.Config {
 	logger := c.Logger
 	if logger == nil {
 		logger = zap.NewNop()
@@ -218,12 +209,13 @@ func (c Config) client(life context.Context) clientv3.Config {
 		// Otherwise gRPC puts each endpoint's host in its place.
 		options = append(options, grpc.WithAuthority(c.TLS.ServerName))
 	}
+	if c.TLS != nil && c.ReloadTLS != nil {
+		options = append(options, grpc.WithTransportCredentials(&reloadingTLS{credentials.NewTLS(c.TLS), secure}))
+	}
 	return clientv3.Config{
 		Context:     life,
 		Endpoints:   c.Endpoints,
 		TLS:         c.TLS,
-		Username:    c.User,
-		Password:    string(c.Password),
 		DialTimeout: c.DialTimeout,
 		Logger:      quieted(life, logger),
 		// Ten seconds is the shortest that gRPC allows. The time-out is also
@@ -232,6 +224,7 @@ func (c Config) client(life context.Context) clientv3.Config {
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 2 * time.Second,
 		MaxCallRecvMsgSize:   math.MaxInt32,
+		MaxUnaryRetries:      1, // Store.do and loginConn decide what is repeated
 		DialOptions:          options,
 	}
 }

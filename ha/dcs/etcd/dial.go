@@ -4,17 +4,16 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"crypto/tls"
 	"fmt"
-	"slices"
+	"net"
 	"strings"
 	"sync"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/credentials"
 
 	"github.com/gausskit/gausskit/ha/dcs"
 )
@@ -26,128 +25,74 @@ import (
 // and with dcs.ErrDenied when etcd refuses the user. The store owns the connection:
 // Close ends it.
 func Dial(cfg Config) (*Store, error) {
-	if err := cfg.Validate(); err != nil {
+	s, err := cfg.connect()
+	if err != nil {
 		return nil, err
 	}
-	if cfg.DialTimeout == 0 {
-		cfg.DialTimeout = DefaultDialTimeout
+	s.workers.Go(func() { s.warnOfOld(s.life, cfg.Logger) })
+	return s, nil
+}
+
+// connect creates a store that owns its connection. It sends no request.
+func (c Config) connect() (*Store, error) {
+	if err := c.Validate(); err != nil {
+		return nil, err
 	}
+	c.DialTimeout = cmp.Or(c.DialTimeout, DefaultDialTimeout)
+	secure := latest(c.TLS, c.ReloadTLS)
 	life, end := context.WithCancel(context.Background())
-	late := &lateConn{ready: make(chan struct{}), done: make(chan struct{}), tried: make(chan struct{})}
-	if cfg.User == "" { // making the client asks nothing
-		client, err := clientv3.New(cfg.client(life))
-		if err != nil {
-			end()
-			return nil, &configError{fmt.Errorf("etcd: dial %s: %w", strings.Join(cfg.Endpoints, ", "), err)}
-		}
-		late.take(client)
-		close(late.done)
-	} else {
-		go late.connect(life, cfg)
+	client, err := clientv3.New(c.client(life, secure))
+	if err != nil {
+		end()
+		return nil, &configError{fmt.Errorf("etcd: dial %s: %w", strings.Join(c.Endpoints, ", "), err)}
 	}
-	s := newStore(life, late, len(cfg.Endpoints), cfg.Prefix)
-	var asking sync.WaitGroup
-	asking.Go(func() { s.warnOfOld(life, cfg.Logger) })
+	login := newLoginConn(life, client.ActiveConnection(), c.User, latest(c.Password, c.ReloadPassword))
+	conn := login.conn
+	if c.User != "" {
+		conn = login
+	}
+	s := newStore(life, conn, client.Endpoints(), c.Prefix)
+	s.tls = secure
 	s.owned = closerFunc(func() error {
 		end()
-		asking.Wait()
-		<-late.done
-		if late.client == nil {
-			return nil
-		}
-		return late.client.Close()
+		login.wait()
+		return client.Close()
 	})
 	return s, nil
 }
 
-// lateConn is a connection that may not be there yet. With user and password the
-// client library asks etcd for a token before it gives a client.
-type lateConn struct {
-	ready chan struct{} // closed when client is set
-	done  chan struct{} // closed when nobody tries any more
-
-	client *clientv3.Client
-
-	mu    sync.Mutex
-	err   error         // of the last try
-	tried chan struct{} // closed after the next one
-}
-
-var _ grpc.ClientConnInterface = (*lateConn)(nil)
-
-func (l *lateConn) take(client *clientv3.Client) {
-	l.client = client
-	close(l.ready)
-}
-
-// connect tries until it succeeds or life ends.
-func (l *lateConn) connect(life context.Context, cfg Config) {
-	defer close(l.done)
-	for pauses := newPauses(); life.Err() == nil; pause(life, pauses) {
-		client, err := clientv3.New(cfg.client(life))
+// latest returns a function that gives the newest value that reload has returned without
+// an error, or else first. reload may be nil.
+func latest[T any](first T, reload func() (T, error)) func() T {
+	var mu sync.Mutex
+	return func() T {
+		if reload == nil {
+			return first
+		}
+		next, err := reload()
+		mu.Lock()
+		defer mu.Unlock()
 		if err == nil {
-			l.take(client)
-			return
+			first = next
 		}
-		l.mu.Lock()
-		l.err = err
-		close(l.tried)
-		l.tried = make(chan struct{})
-		l.mu.Unlock()
+		return first
 	}
 }
 
-// why says why there is no connection, until the channel is closed.
-func (l *lateConn) why() (changed <-chan struct{}, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch {
-	case l.err == nil:
-		return l.tried, status.Error(codes.Unavailable, "not connected yet")
-	case errors.Is(l.err, context.DeadlineExceeded) || code(l.err) == codes.DeadlineExceeded:
-		return l.tried, status.Error(codes.Unavailable, "no connection in time") // that of the try, not of the caller
-	}
-	return l.tried, l.err
+// reloadingTLS gets the TLS configuration again for each connection.
+type reloadingTLS struct {
+	credentials.TransportCredentials
+	config func() *tls.Config
 }
 
-// Invoke waits for the connection where the caller is ready to, unless etcd has said
-// something that waiting does not change.
-func (l *lateConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
-	waits := slices.ContainsFunc(opts, func(o grpc.CallOption) bool {
-		failFast, ok := o.(grpc.FailFastCallOption)
-		return ok && !failFast.FailFast
-	})
-	for l.isAway() {
-		changed, err := l.why()
-		if !waits || classify(err) != lost {
-			return err
-		}
-		select {
-		case <-l.ready:
-		case <-changed:
-		case <-ctx.Done():
-			return status.FromContextError(ctx.Err()).Err()
-		}
-	}
-	return l.client.ActiveConnection().Invoke(ctx, method, args, reply, opts...)
+// ClientHandshake is described at credentials.TransportCredentials.
+func (r *reloadingTLS) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return credentials.NewTLS(r.config()).ClientHandshake(ctx, authority, conn)
 }
 
-// NewStream does not wait.
-func (l *lateConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-	if l.isAway() {
-		_, err := l.why()
-		return nil, err
-	}
-	return l.client.ActiveConnection().NewStream(ctx, desc, method, opts...)
-}
-
-func (l *lateConn) isAway() bool {
-	select {
-	case <-l.ready:
-		return false
-	default:
-		return true
-	}
+// Clone is described at credentials.TransportCredentials.
+func (r *reloadingTLS) Clone() credentials.TransportCredentials {
+	return &reloadingTLS{r.TransportCredentials.Clone(), r.config}
 }
 
 // configError is a mistake in a Config.

@@ -36,8 +36,9 @@
 // A request may be carried out although no answer came. [dcs.Uncertain] is true
 // exactly then: the request was handed to a connection, and its answer was lost
 // or does not exclude that it happened. It is false for a request that found no
-// connection, and for answers with which etcd refuses (no leader, no space, too
-// many requests). etcd's client sends a transaction again when a server says
+// connection, and for answers with which etcd refuses (no leader, too many
+// requests). "No space" is uncertain: etcd may apply the write that crosses its
+// quota and still report that error. etcd's client sends a transaction again when a server says
 // that a deadline has passed; here it is never sent again, since the second one
 // could report a conflict with the first.
 //
@@ -49,6 +50,10 @@
 // watch is one stream, on which it sends one small message when it has heard
 // nothing for three seconds. A member that is idle, with one lease of five
 // seconds, makes 0.93 requests a second.
+//
+// With [Dial] and [Open], a store runs one login at a time, with a timeout of its
+// own and growing pauses after failures; requests wait for it. With [New], the
+// client's own logins apply.
 //
 // # Not promised
 //

@@ -38,12 +38,14 @@ const (
 var classes = map[string]class{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCLeaseNotFound): leaseGone,
 
+	// The write that crosses the quota may be applied and still get this error.
+	rpctypes.ErrorDesc(rpctypes.ErrGRPCNoSpace): lost,
+
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNoLeader):               refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNotLeader):              refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNotCapable):             refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNotSupportedForLearner): refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCRequestTooManyRequests): refused,
-	rpctypes.ErrorDesc(rpctypes.ErrGRPCNoSpace):                refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCCorrupt):                refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCCompacted):              refused, // of a watch or a read; load again
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCFutureRev):              refused,

@@ -34,7 +34,7 @@ func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 // renew asks once. A stream that was idle may have broken unnoticed: then the
 // next one is tried, and when there is none left, a new one.
 func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *verdict) error {
-	for {
+	for tokens := 0; ; {
 		r := s.renewals.take()
 		used := r != nil
 		if !used {
@@ -56,7 +56,11 @@ func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *verdict) error {
 			return nil
 		}
 		v.mayHave = v.mayHave || classify(err) == lost
-		if !used || ctx.Err() != nil {
+		if oldToken(err) {
+			tokens++
+		}
+		newToken := oldToken(err) && tokens < maxTokens
+		if (!used && !newToken) || ctx.Err() != nil {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ package etcd
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -23,7 +24,8 @@ import (
 // Store is a dcs.Store in etcd. Make it with [Open] or [New].
 type Store struct {
 	conn      grpc.ClientConnInterface
-	endpoints int // members of etcd
+	endpoints []string           // members of etcd
+	tls       func() *tls.Config // nil for a shared client
 	prefix    string
 
 	kv     pb.KVClient
@@ -37,6 +39,8 @@ type Store struct {
 	closeErr  error
 
 	renewals renewals
+	space    spaceCache
+	workers  sync.WaitGroup
 }
 
 var _ dcs.Store = (*Store)(nil)
@@ -47,10 +51,10 @@ var _ dcs.Store = (*Store)(nil)
 // grpc.WithConnectParams should keep the pauses between attempts to connect at 1 s
 // at most, as [Dial] and [Open] do: gRPC's default grows to two minutes.
 func New(client *clientv3.Client, prefix string) *Store {
-	return newStore(client.Ctx(), client.ActiveConnection(), len(client.Endpoints()), prefix)
+	return newStore(client.Ctx(), client.ActiveConnection(), client.Endpoints(), prefix)
 }
 
-func newStore(life context.Context, conn grpc.ClientConnInterface, endpoints int, prefix string) *Store {
+func newStore(life context.Context, conn grpc.ClientConnInterface, endpoints []string, prefix string) *Store {
 	if prefix != "" && !strings.HasSuffix(prefix, "/") {
 		prefix += "/"
 	}
@@ -61,6 +65,7 @@ func newStore(life context.Context, conn grpc.ClientConnInterface, endpoints int
 		kv:        pb.NewKVClient(conn),
 		leases:    pb.NewLeaseClient(conn),
 		watch:     pb.NewWatchClient(conn),
+		space:     spaceCache{turn: make(chan struct{}, 1), sizes: map[uint64]memberSize{}},
 	}
 	s.life, s.end = context.WithCancel(life)
 	return s
@@ -72,6 +77,7 @@ func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
 		s.end()
 		s.renewals.close()
+		s.workers.Wait()
 		if s.owned != nil {
 			if err := s.owned.Close(); err != nil && !errors.Is(err, context.Canceled) {
 				s.closeErr = fmt.Errorf("etcd: close: %w", err)

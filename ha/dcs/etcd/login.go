@@ -1,0 +1,214 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package etcd
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cenkalti/backoff/v4"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+)
+
+const (
+	loginTimeout    = 30 * time.Second
+	maxLoginBackoff = 10 * time.Second
+	// reconnectBackoff follows a login that did not reach a server, and so cost nothing.
+	reconnectBackoff = 100 * time.Millisecond
+	// suspectAfter is how long requests may time out before the token is replaced. An etcd
+	// that was restored does not reject a token from its future: it blocks the request.
+	suspectAfter = 5 * time.Second
+)
+
+// loginConn adds an auth token to each request on a connection.
+//
+// The client library logs in once per rejected request and once per stream, within the
+// timeout of that request. A login costs etcd a password hash, which it completes even
+// after the client has given up, so those retries can keep a restarted etcd overloaded.
+// Here one login runs at a time, with its own timeout and backoff, and requests wait for it.
+type loginConn struct {
+	conn     grpc.ClientConnInterface
+	user     string
+	password func() Secret
+	life     context.Context
+	logins   sync.WaitGroup
+
+	mu        sync.Mutex
+	token     *string       // nil when a login is needed; empty when etcd needs no token
+	confirmed time.Time     // when a request last succeeded, or a login ended
+	running   chan struct{} // closed when the current login ends; nil if none is running
+	err       error         // of the last login
+	notBefore time.Time     // of the next login
+	backoff   *backoff.ExponentialBackOff
+}
+
+var _ grpc.ClientConnInterface = (*loginConn)(nil)
+
+func newLoginConn(life context.Context, conn grpc.ClientConnInterface, user string, password func() Secret) *loginConn {
+	l := &loginConn{conn: conn, user: user, password: password, life: life, backoff: newPauses()}
+	l.backoff.InitialInterval, l.backoff.MaxInterval = 250*time.Millisecond, maxLoginBackoff
+	l.backoff.Reset()
+	return l
+}
+
+// Invoke repeats a request whose token was rejected: etcd has not executed it.
+func (l *loginConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+	for tries := 1; ; tries++ {
+		token, err := l.await(ctx, opts)
+		if err != nil {
+			return err
+		}
+		err = l.conn.Invoke(withToken(ctx, *token), method, args, reply, opts...)
+		l.record(token, err)
+		if !oldToken(err) || tries == maxTokens || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// NewStream opens a stream with the current token.
+func (l *loginConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	token, err := l.await(ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	stream, err := l.conn.NewStream(withToken(ctx, *token), desc, method, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return &loginStream{stream, l, token}, nil
+}
+
+// loginStream reports a rejected token to its connection.
+type loginStream struct {
+	grpc.ClientStream
+	conn  *loginConn
+	token *string
+}
+
+// RecvMsg is described at grpc.ClientStream.
+func (s *loginStream) RecvMsg(m any) error {
+	err := s.ClientStream.RecvMsg(m)
+	if oldToken(err) {
+		s.conn.record(s.token, err)
+	}
+	return err
+}
+
+func withToken(ctx context.Context, token string) context.Context {
+	if token == "" {
+		return ctx
+	}
+	return metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC, token)
+}
+
+// record takes note of the result of a request that used token.
+func (l *loginConn) record(token *string, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	timedOut := code(err) == codes.DeadlineExceeded || code(err) == codes.Canceled
+	switch {
+	case token != l.token: // already replaced
+	case err == nil:
+		l.confirmed = time.Now()
+	case oldToken(err):
+		l.token = nil
+	case timedOut && time.Since(l.confirmed) > suspectAfter:
+		l.start()
+	}
+}
+
+// await returns a token. After a failed login it waits for the next one only if the caller
+// waits for connections and the failure was not a rejection by etcd.
+func (l *loginConn) await(ctx context.Context, opts []grpc.CallOption) (*string, error) {
+	patient := slices.ContainsFunc(opts, func(o grpc.CallOption) bool {
+		failFast, ok := o.(grpc.FailFastCallOption)
+		return ok && !failFast.FailFast
+	})
+	for {
+		l.mu.Lock()
+		if l.token == nil {
+			l.start()
+		}
+		token, running, failed, next := l.token, l.running, l.err, time.Until(l.notBefore)
+		l.mu.Unlock()
+		var retry <-chan time.Time
+		switch {
+		case token != nil:
+			return token, nil
+		case running != nil:
+		case l.life.Err() != nil:
+			return nil, status.FromContextError(l.life.Err()).Err()
+		case patient && code(failed) == codes.Unavailable:
+			retry = time.After(next)
+		default:
+			return nil, failed
+		}
+		select {
+		case <-running:
+		case <-retry:
+		case <-ctx.Done():
+			text := "waiting for the login to etcd"
+			if failed != nil {
+				text += ": " + rpctypes.ErrorDesc(failed)
+			}
+			return nil, status.Error(code(ctx.Err()), text)
+		}
+	}
+}
+
+// start begins a login unless one is running or the backoff forbids it. l.mu is held.
+func (l *loginConn) start() {
+	if l.running != nil || time.Now().Before(l.notBefore) || l.life.Err() != nil {
+		return
+	}
+	l.running = make(chan struct{})
+	l.logins.Go(l.login)
+}
+
+func (l *loginConn) login() {
+	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(l.life), loginTimeout)
+	defer cancel()
+	var server peer.Peer
+	resp, err := pb.NewAuthClient(l.conn).Authenticate(ctx, &pb.AuthenticateRequest{Name: l.user, Password: string(l.password())}, grpc.Peer(&server))
+	switch {
+	case errors.Is(rpctypes.Error(err), rpctypes.ErrAuthNotEnabled):
+		err = nil
+	case code(err) == codes.DeadlineExceeded: // the login's timeout, not a caller's
+		err = status.Errorf(codes.Unavailable, "login as %s timed out", l.user)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.running)
+	l.running, l.err, l.confirmed = nil, err, time.Now()
+	switch {
+	case err == nil:
+		l.token = new(resp.GetToken())
+		l.backoff.Reset()
+	case server.Addr == nil || errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader):
+		l.notBefore = time.Now().Add(reconnectBackoff)
+	default:
+		l.notBefore = time.Now().Add(l.backoff.NextBackOff())
+	}
+}
+
+// wait returns when no login is running. l.life has ended.
+func (l *loginConn) wait() {
+	l.mu.Lock()
+	running := l.running != nil // no login starts after this point
+	l.mu.Unlock()
+	if running {
+		l.logins.Wait()
+	}
+}
