@@ -1,0 +1,47 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func expect(t *testing.T, got []string, err error, want ...string) {
+	t.Helper()
+	slices.Sort(got)
+	slices.Sort(want)
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v\nwant %q", got, err, want)
+	}
+}
+
+func TestFiles(t *testing.T) {
+	source := []byte("package p\ntype Config struct {\nDir string `json:\"dataDir,omitempty\"`\nHook func() `json:\"-\"`\n}\ntype hidden struct{ A int `json:\"a\"` }\n")
+	tree := fstest.MapFS{
+		"ha/member/config.go":     {Data: source},
+		"ha/internal/x/config.go": {Data: source},
+		"docs/http.md":            {Data: []byte("gausskit_prose\n| `gausskit_role` | Role |\n")},
+		"ha/httpapi/openapi.json": {Data: []byte(`{"paths": {"/replica": {"get": {"parameters": [{"$ref": "#/components/parameters/l"}, {"name": "mode"}]}}},
+			"components": {"parameters": {"l": {"name": "lag"}}}}`)},
+	}
+	got, err := jsonNames(tree)
+	expect(t, got, err, "json ha/member.Config.Dir dataDir")
+	got, err = metrics(tree)
+	expect(t, got, err, "metric gausskit_role")
+	got, err = routes(tree)
+	expect(t, got, err, "route GET /replica", "route GET /replica lag", "route GET /replica mode")
+}
+
+func TestCommands(t *testing.T) {
+	help := map[string]string{
+		"":     "Title\n\nUsage:\n  gausskit [command]\n\nLook:\n  list   List members\n\nFlags:\n  -c, --config string   a file\n",
+		"list": "Usage:\n  gausskit list\n\nAliases:\n  list, ls\n\nExamples:\n  gausskit list\n\nFlags:\n      --all   all clusters\n",
+	}
+	got, err := commands(func(args []string) (string, error) { return help[strings.Join(args, " ")], nil }, nil)
+	expect(t, got, err, "command gausskit", "flag gausskit --config VALUE", "flag gausskit -c is --config",
+		"command gausskit list", "alias gausskit list list", "alias gausskit list ls", "flag gausskit list --all")
+}
