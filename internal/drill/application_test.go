@@ -1,0 +1,206 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+)
+
+// application writes to every host that lets it, without asking which one is the primary.
+// A second writable server therefore shows up as lost rows.
+type application struct {
+	c      *cluster
+	nextID atomic.Int64
+	gate   sync.RWMutex // held exclusively while tables are compared
+
+	mu    sync.Mutex
+	acks  []ack
+	since time.Time // of the newest acknowledgement, or of the end of a pause; zero while paused
+}
+
+type ack struct {
+	id   int64
+	host *host
+	at   time.Time
+}
+
+func newApplication(c *cluster) *application {
+	var conn *pgx.Conn
+	c.await("a writable server", func() (err error) {
+		for _, h := range c.members() {
+			if conn, err = connect(c.Context(), h, "read-write"); err == nil {
+				break
+			}
+		}
+		return err
+	})
+	defer conn.Close(c.Context())
+	for _, statement := range c.engine.schema {
+		_, err := conn.Exec(c.Context(), statement)
+		c.must(err)
+	}
+	return &application{c: c, since: time.Now()}
+}
+
+func connect(ctx context.Context, h *host, attrs string) (*pgx.Conn, error) {
+	return gausspgx.Connect(ctx, fmt.Sprintf("host=%s user=dba password=%s dbname=orders sslmode=disable connect_timeout=3 "+
+		"default_query_exec_mode=exec target_session_attrs=%s", h.Addr, password, attrs))
+}
+
+// write inserts 20 rows a second on one host. It reconnects every two seconds, so that a
+// server that serves only its existing sessions counts as blocked.
+func (a *application) write(ctx context.Context, h *host) {
+	retry, pace := time.NewTicker(time.Second), time.NewTicker(50*time.Millisecond)
+	for next(ctx, retry) {
+		conn, err := connect(ctx, h, "read-write")
+		if err != nil {
+			continue
+		}
+		for i := 0; i < 40 && err == nil && next(ctx, pace); i++ {
+			err = a.insert(ctx, conn, h)
+		}
+		_ = conn.Close(ctx) // the host may be gone
+	}
+}
+
+func next(ctx context.Context, ticker *time.Ticker) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-ticker.C:
+		return true
+	}
+}
+
+func (a *application) insert(ctx context.Context, conn *pgx.Conn, h *host) error {
+	a.gate.RLock()
+	defer a.gate.RUnlock()
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	id := a.nextID.Add(1)
+	if _, err := conn.Exec(ctx, fmt.Sprintf("INSERT INTO acked VALUES (%d)", id)); err != nil {
+		return err
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.since = time.Now()
+	a.acks = append(a.acks, ack{id, h, a.since})
+	return nil
+}
+
+// churn changes the large, unlogged and tablespace tables. Failures are expected during faults.
+func (a *application) churn(ctx context.Context) {
+	statements := a.c.engine.churn
+	for i, tick := 0, time.NewTicker(time.Second); len(statements) > 0 && next(ctx, tick); i++ {
+		a.gate.RLock()
+		if h := a.lastHost(); h != nil {
+			_ = execute(ctx, h, statements[i%len(statements)])
+		}
+		a.gate.RUnlock()
+	}
+}
+
+func execute(ctx context.Context, h *host, statement string) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	conn, err := connect(ctx, h, "any")
+	if err != nil {
+		return err
+	}
+	_, err = conn.Exec(ctx, statement)
+	return errors.Join(err, conn.Close(ctx))
+}
+
+// pause stops all writes until resume is called.
+func (a *application) pause() (resume func()) {
+	set := func(since time.Time) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.since = since
+	}
+	a.gate.Lock()
+	set(time.Time{})
+	return func() {
+		set(time.Now())
+		a.gate.Unlock()
+	}
+}
+
+// blockedFor returns how long the application has tried to write without success.
+func (a *application) blockedFor() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.since.IsZero() {
+		return 0
+	}
+	return time.Since(a.since)
+}
+
+// acksFrom returns the acknowledgements after the first n.
+func (a *application) acksFrom(n int) []ack {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.acks[n:])
+}
+
+func (a *application) acknowledged() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.acks)
+}
+
+func (a *application) lastHost() *host {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.acks) == 0 {
+		return nil
+	}
+	return a.acks[len(a.acks)-1].host
+}
+
+// scan calls visit with the text of each row's columns, in the order of the column id.
+func scan(ctx context.Context, h *host, table string, visit func(columns [][]byte)) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	conn, err := connect(ctx, h, "any")
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	columns := "id, md5(body)"
+	if table == "acked" {
+		columns = "id"
+	}
+	rows, err := conn.Query(ctx, "SELECT "+columns+" FROM "+table+" ORDER BY id")
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		visit(rows.RawValues())
+	}
+	return rows.Err()
+}
+
+func checksum(ctx context.Context, h *host, table string) (string, error) {
+	hash, count := sha256.New(), 0
+	err := scan(ctx, h, table, func(columns [][]byte) {
+		fmt.Fprintf(hash, "%q\n", columns)
+		count++
+	})
+	return fmt.Sprintf("%d rows, %.8x", count, hash.Sum(nil)), err
+}

@@ -1,0 +1,17 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package drill tests gausskit as a black box, against what operators and machines do to a
+// cluster. It uses only the gausskit command, member files, an etcd process and database
+// servers, each on a host of its own (a network namespace), so it can test any build.
+//
+// The drill draws scenarios at random while an application writes. Throughout, it checks that:
+//
+//  1. every acknowledged row is on the primary, and after each scenario every table has the
+//     same checksum on all members;
+//  2. "gausskit status --check" fails and names the cause when writes have been blocked for ten
+//     seconds, and passes when the cluster is healthy;
+//  3. a healthy primary is neither replaced nor restarted, and the WAL on disk stays bounded.
+//
+// "make drill" runs it; see docs/testing.md#the-drill.
+package drill

@@ -1,0 +1,260 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	blockedAfter = 10 * time.Second
+	exitAlarm    = 7 // of "status --check"
+	exitNoStore  = 6
+)
+
+// watchStatus checks that status fails and names the cause whenever writes have been blocked
+// for ten seconds.
+func (c *cluster) watchStatus(ctx context.Context) {
+	effect := regexp.MustCompile(`(?i)blocked|no primary|(not|no|cannot) accept|the store has no cluster`)
+	reported := ""
+	for tick := time.NewTicker(2 * time.Second); next(ctx, tick); {
+		before := c.app.acknowledged()
+		blocked := c.app.blockedFor()
+		if blocked < blockedAfter {
+			continue
+		}
+		cause := c.cause.Load()
+		out, code := c.gausskit("status", "--check")
+		alarms := alarmsOf(out)
+		if alarms != reported {
+			c.logf("writes blocked for %.0fs; status exits with %d: %s", blocked.Seconds(), code, alarms)
+			reported = alarms
+		}
+		explained := code == exitAlarm && effect.MatchString(alarms)
+		if cause != nil && cause == c.cause.Load() {
+			explained = explained && regexp.MustCompile(*cause).MatchString(alarms)
+		}
+		if !explained && code != exitNoStore && !c.writesResume(ctx, before) {
+			c.Errorf("writes have been blocked for %v, but status --check exits with %d and does not name the cause:\n%s", blocked, code, out)
+			return
+		}
+		c.blockedChecks.Add(1)
+	}
+}
+
+// writesResume reports whether a write succeeds within the time that the application needs to
+// notice a recovered server: one connection timeout and one retry.
+func (c *cluster) writesResume(ctx context.Context, acknowledged int) bool {
+	grace, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for tick := time.NewTicker(100 * time.Millisecond); next(grace, tick); {
+		if c.app.acknowledged() > acknowledged {
+			return true
+		}
+	}
+	return ctx.Err() != nil
+}
+
+// alarmsOf returns the alarms in the output of status as one line.
+func alarmsOf(status string) string {
+	_, alarms, _ := strings.Cut("\n"+status, "\n!")
+	return strings.Join(strings.Fields(alarms), " ")
+}
+
+// observe lets the application run under the current fault: until 100 more rows are
+// acknowledged, or until writes are blocked and status has been checked. If writes are blocked,
+// the alarms must match the pattern cause.
+func (c *cluster) observe(cause string) {
+	c.Helper()
+	c.cause.Store(&cause)
+	defer c.cause.Store(nil)
+	rows, checks := c.app.acknowledged(), c.blockedChecks.Load()
+	c.await("writes, or a check of the status", func() error {
+		if c.app.acknowledged() < rows+100 && c.blockedChecks.Load() == checks {
+			return errors.New("neither happened")
+		}
+		return nil
+	})
+}
+
+// awaitWrites waits until the cluster acknowledges writes although the fault persists.
+func (c *cluster) awaitWrites() {
+	c.Helper()
+	rows := c.app.acknowledged()
+	c.await("writes", func() error {
+		if c.app.acknowledged() < rows+20 {
+			return fmt.Errorf("blocked for %v", c.app.blockedFor())
+		}
+		return nil
+	})
+}
+
+// awaitAlarm waits until "status --check" fails with an alarm that matches the pattern.
+func (c *cluster) awaitAlarm(pattern string) {
+	c.Helper()
+	c.await("an alarm that matches "+pattern, func() error {
+		out, code := c.gausskit("status", "--check")
+		if code != exitAlarm || !regexp.MustCompile(pattern).MatchString(alarmsOf(out)) {
+			return fmt.Errorf("exit code %d", code)
+		}
+		c.logf("alarm: %s", alarmsOf(out))
+		return nil
+	})
+}
+
+// awaitHealthy waits until all members replicate and "status --check" passes.
+func (c *cluster) awaitHealthy() {
+	c.Helper()
+	c.await("a healthy cluster", func() error {
+		out, code := c.gausskit("status", "--check", "-o", "json")
+		if code != 0 {
+			return fmt.Errorf("status --check exits with %d", code)
+		}
+		var status struct {
+			Members []struct{ Status struct{ Streaming bool } }
+		}
+		c.must(json.Unmarshal([]byte(out), &status))
+		streaming := 0
+		for _, m := range status.Members {
+			if m.Status.Streaming {
+				streaming++
+			}
+		}
+		if want := len(c.members()); len(status.Members) != want || streaming != want-1 {
+			return fmt.Errorf("status --check passes with %d members of which %d stream; the cluster has %d", len(status.Members), streaming, want)
+		}
+		return nil
+	})
+}
+
+// primaryIdentity is the primary's server at the start of a scenario.
+type primaryIdentity struct {
+	host      *host
+	pid, acks int
+}
+
+// primaryStays declares that the scenario leaves the primary healthy.
+func (c *cluster) primaryStays() {
+	h := c.primary()
+	c.unchanged = &primaryIdentity{h, c.serverPID(h), c.app.acknowledged()}
+}
+
+// primaryStaysInQuorumMode is for faults of the store, which stop a primary in lease mode.
+func (c *cluster) primaryStaysInQuorumMode() {
+	if c.inQuorumMode() {
+		c.primaryStays()
+	}
+}
+
+// inQuorumMode reports the current mode: a single member runs without synchronous replication.
+func (c *cluster) inQuorumMode() bool { return quorumMode() && len(c.members()) > 1 }
+
+// verify waits for the cluster to recover and checks the promises.
+func (c *cluster) verify() {
+	c.Helper()
+	c.awaitWrites()
+	c.checkRows() // before waiting for health, so that a loss is reported as a loss
+	c.awaitHealthy()
+	c.awaitWrites()
+	c.checkPrimaryStayed()
+	c.checkWAL()
+	c.checkData()
+}
+
+// checkData pauses the application and compares all members.
+func (c *cluster) checkData() {
+	c.Helper()
+	defer c.app.pause()()
+	c.checkRows()
+	c.checkTables()
+}
+
+func (c *cluster) checkRows() {
+	c.Helper()
+	var acks []ack
+	present := map[string]bool{}
+	c.await("the rows of the primary", func() error {
+		acks = c.app.acksFrom(0)
+		clear(present)
+		return scan(c.Context(), acks[len(acks)-1].host, "acked", func(columns [][]byte) { present[string(columns[0])] = true })
+	})
+	total := len(acks)
+	if lost := slices.DeleteFunc(acks, func(a ack) bool { return present[strconv.FormatInt(a.id, 10)] }); len(lost) > 0 {
+		c.Fatalf("%d of %d acknowledged rows are missing on the primary %s; the first was acknowledged by %s at %s",
+			len(lost), total, c.primary().name, lost[0].host.name, lost[0].at.Format("15:04:05.000"))
+	}
+}
+
+func (c *cluster) checkTables() {
+	c.Helper()
+	primary := c.primary()
+	for _, table := range c.engine.tables {
+		c.await("equal checksums of table "+table, func() error {
+			want, err := checksum(c.Context(), primary, table)
+			for _, h := range c.members() {
+				if h == primary || err != nil {
+					continue
+				}
+				var got string
+				if got, err = checksum(c.Context(), h, table); err == nil && got != want {
+					err = fmt.Errorf("%s has %s, the primary %s has %s", h.name, got, primary.name, want)
+				}
+			}
+			return err
+		})
+	}
+	if !c.engine.simulated {
+		c.await("the unlogged table", func() error { return execute(c.Context(), primary, "SELECT count(*) FROM scratch") })
+	}
+}
+
+func (c *cluster) checkPrimaryStayed() {
+	c.Helper()
+	was := c.unchanged
+	if c.unchanged = nil; was == nil {
+		return
+	}
+	for _, a := range c.app.acksFrom(was.acks) {
+		if a.host != was.host {
+			c.Fatalf("the healthy primary %s was replaced by %s at %s", was.host.name, a.host.name, a.at.Format("15:04:05.000"))
+		}
+	}
+	if c.serverPID(was.host) != was.pid {
+		c.Fatalf("the server of the healthy primary %s was restarted", was.host.name)
+	}
+}
+
+func (c *cluster) checkWAL() {
+	c.Helper()
+	for _, h := range c.members() {
+		c.await("bounded WAL on "+h.name, func() error {
+			entries, err := os.ReadDir(filepath.Join(h.dataDir(), c.engine.walDir))
+			var size int64
+			for _, entry := range entries {
+				if info, err := entry.Info(); err == nil { // segments are renamed all the time
+					size += info.Size()
+				}
+			}
+			if err != nil || size <= c.engine.maxWAL {
+				return err
+			}
+			for _, statement := range c.engine.recycle {
+				err = errors.Join(err, execute(c.Context(), c.primary(), statement))
+			}
+			return errors.Join(fmt.Errorf("%d MiB, at most %d allowed", size>>20, c.engine.maxWAL>>20), err, execute(c.Context(), h, "CHECKPOINT"))
+		})
+	}
+}

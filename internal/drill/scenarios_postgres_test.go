@@ -1,0 +1,135 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+)
+
+// archiveScript is an archive_command as PostgreSQL's manual asks for: it never overwrites a
+// file, and succeeds if the same content is archived already.
+const archiveScript = `#!/bin/sh
+to=%s/$2
+[ -e "$to" ] || { cp "$1" "$to.$$" && mv "$to.$$" "$to"; }
+cmp -s "$1" "$to"
+`
+
+func (c *cluster) createArchive() {
+	c.createDir(c.path("archive"))
+	c.write(c.path("archive.sh"), fmt.Sprintf(archiveScript, c.path("archive")), 0o755)
+}
+
+func breakArchive(c *cluster) {
+	c.primaryStays()
+	c.logf("make the archive read-only")
+	c.must(os.Chmod(c.path("archive"), 0o555))
+	c.awaitAlarm(`(?i)archiv`)
+	c.must(os.Chmod(c.path("archive"), 0o755))
+}
+
+// onSpare returns a command that runs one of PostgreSQL's programs on the spare host.
+func (c *cluster) onSpare(program string, args ...string) *exec.Cmd {
+	prefix := []string{"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", filepath.Join(c.engine.programs, program)}
+	cmd := c.onHost(c.spare, append(prefix, args...)...)
+	cmd.Env = append(os.Environ(), "PGPASSWORD="+password)
+	return cmd
+}
+
+// startCopy takes a base backup of the primary, including its configuration, and starts it on
+// the spare host with a signal file and additional server options.
+func (c *cluster) startCopy(signalFile string, options ...string) {
+	c.spare.Plug(c.T)
+	c.formatDisk(c.spare)
+	data := c.spare.dataDir()
+	c.run(c.onSpare("pg_basebackup", "-h", c.primary().Addr, "-U", "dba", "-D", data, "--checkpoint=fast", "--no-sync"))
+	c.write(filepath.Join(data, signalFile), "", 0o644)
+	args := []string{"-D", data, "--listen_addresses=" + c.spare.Addr, "--unix_socket_directories=" + c.spare.disk(),
+		"--synchronous_standby_names=", "--primary_slot_name=", "--logging_collector=off"}
+	c.start(c.onSpare("postgres", append(args, options...)...), "spare.log")
+}
+
+// foreignStandby starts an unmanaged standby under a member's name, then cuts the primary off
+// from everything but that standby and the application.
+func foreignStandby(c *cluster) {
+	primary := c.primary()
+	name := c.others(primary)[0].name
+	c.logf("start a foreign standby named %s", name)
+	c.startCopy("standby.signal", fmt.Sprintf("--primary_conninfo=host=%s user=dba application_name=%s", primary.Addr, name))
+	c.await("the foreign standby", func() error { return execute(c.Context(), c.spare, "SELECT 1") })
+	c.observe("")
+	reconnect := c.isolate(primary)
+	c.survive(primary)
+	c.observe("")
+	reconnect()
+	c.powerOff(c.spare)
+}
+
+// restoreIntoArchive tests a backup on the spare host without switching archiving off, which
+// puts a foreign timeline into the cluster's archive. Then one or all members restart.
+func restoreIntoArchive(c *cluster) {
+	histories := func() []string {
+		names, err := filepath.Glob(c.path("archive/*.history"))
+		c.must(err)
+		return names
+	}
+	before := histories()
+	c.logf("restore a backup that archives into the same directory")
+	c.startCopy("recovery.signal", "--recovery_target=immediate", "--recovery_target_action=promote", "--recovery_target_timeline=current")
+	var foreign []string
+	c.await("the history file of the restored copy", func() error {
+		if foreign = slices.DeleteFunc(histories(), func(name string) bool { return slices.Contains(before, name) }); len(foreign) == 0 {
+			return errors.New("not archived yet")
+		}
+		return nil
+	})
+	c.observe("")
+	c.powerOff(c.spare)
+	c.must(execute(c.Context(), c.primary(), "CHECKPOINT"))
+	c.logf("the archive now has %s", filepath.Base(foreign[0]))
+	if c.rand.IntN(2) == 0 {
+		blackout(c, func() {})
+	} else {
+		loseHost(c)
+	}
+	c.awaitWrites()
+	c.checkData()
+
+	// The operator removes the files of the foreign timeline, as the alarm advises.
+	files, err := filepath.Glob(foreign[0][:len(foreign[0])-len(".history")] + "*")
+	c.must(err)
+	for _, file := range files {
+		c.must(os.Remove(file))
+	}
+}
+
+// overwriteServerFiles replaces a configuration file with a template, as a configuration tool
+// does, and reloads the server.
+func overwriteServerFiles(c *cluster) {
+	h := c.victim()
+	c.primaryStays()
+	templates := [][2]string{
+		{"postgresql.conf", "listen_addresses = '*'\nwork_mem = 8MB\n"},
+		{"postgresql.auto.conf", "synchronous_standby_names = ''\nsynchronous_commit = local\n"},
+		{"pg_hba.conf", "local all all peer\nhost all all samenet scram-sha-256\n"},
+	}
+	for _, i := range c.rand.Perm(len(templates))[:1+c.rand.IntN(len(templates))] {
+		c.logf("overwrite %s of %s", templates[i][0], h.name)
+		c.write(filepath.Join(h.dataDir(), templates[i][0]), templates[i][1], 0o600)
+	}
+	c.must(syscall.Kill(c.serverPID(h), syscall.SIGHUP))
+	c.observe("")
+	c.verify()
+	// If synchronous replication were still off, this would lose rows.
+	if len(c.members()) > 1 {
+		cutOffPrimary(c)
+	}
+}

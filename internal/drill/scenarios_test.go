@@ -1,0 +1,264 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"syscall"
+)
+
+// victim draws a member, the primary half of the time. A fault of a standby must not affect the primary.
+func (c *cluster) victim() *host {
+	standbys := c.others(c.primary())
+	if c.rand.IntN(2) == 0 || len(standbys) == 0 {
+		return c.primary()
+	}
+	c.primaryStays()
+	return standbys[0]
+}
+
+// survive observes a cluster without one member. With three or more, writes must resume.
+func (c *cluster) survive(lost *host) {
+	c.observe(lost.name + "|standby")
+	if len(c.members()) > 2 {
+		c.awaitWrites()
+	}
+}
+
+func killServer(c *cluster) {
+	h := c.victim()
+	c.logf("kill the server of %s", h.name)
+	c.must(syscall.Kill(c.serverPID(h), syscall.SIGKILL))
+	c.observe(h.name + "|standby")
+}
+
+// freezePostmaster leaves the sessions running, so only new connections hang.
+func freezePostmaster(c *cluster) {
+	h := c.victim()
+	c.logf("freeze the postmaster of %s", h.name)
+	c.must(syscall.Kill(c.serverPID(h), syscall.SIGSTOP))
+	c.observe(h.name + "|standby")
+}
+
+func loseHost(c *cluster) {
+	h := c.victim()
+	c.powerOff(h)
+	c.survive(h)
+	c.boot(h)
+}
+
+func loseStandbys(c *cluster) {
+	c.primaryStays()
+	standbys := c.others(c.primary())
+	for _, h := range standbys {
+		c.powerOff(h)
+	}
+	c.observe("standby")
+	for _, h := range standbys {
+		c.boot(h)
+	}
+}
+
+// isolate drops a host's packets to the other members and the store. The application and the
+// spare host can still reach it.
+func (c *cluster) isolate(h *host) (reconnect func()) {
+	addresses := []string{c.store.host.Addr}
+	for _, other := range c.others(h) {
+		addresses = append(addresses, other.Addr)
+	}
+	route := func(verb string) {
+		c.logf("%s blackhole routes on %s", verb, h.name)
+		for _, address := range addresses {
+			c.run(h.Command(c.Context(), "ip", "route", verb, "blackhole", address))
+		}
+	}
+	route("add")
+	return func() { route("delete") }
+}
+
+func cutOffPrimary(c *cluster) {
+	h := c.primary()
+	defer c.isolate(h)()
+	c.survive(h)
+}
+
+func replaceDisk(c *cluster) {
+	h := c.victim()
+	c.powerOff(h)
+	c.formatDisk(h)
+	if c.rand.IntN(2) == 0 {
+		c.survive(h)
+	}
+	c.boot(h)
+}
+
+// blackout cuts the power of all hosts and boots them one by one in random order. With three
+// members or more, one standby loses power early and often boots first, with stale data.
+func blackout(c *cluster, damageStore func()) {
+	order := c.others(nil)
+	if len(order) > 2 {
+		stale := c.others(c.primary())[0]
+		c.powerOff(stale)
+		c.survive(stale)
+		if c.rand.IntN(2) == 0 {
+			c.request("switchover") // the stale member misses a change of primary, too
+			c.awaitWrites()
+		}
+		if c.rand.IntN(3) > 0 {
+			order = slices.Insert(slices.DeleteFunc(order, func(h *host) bool { return h == stale }), 0, stale)
+		}
+	}
+	c.store.kill()
+	for _, h := range order {
+		c.powerOff(h)
+	}
+	damageStore()
+	storeAfter := c.rand.IntN(2)
+	for i, h := range order {
+		if i == storeAfter {
+			c.store.start()
+		}
+		c.boot(h)
+		c.observe("")
+	}
+	if storeAfter >= len(order) {
+		c.store.start()
+	}
+}
+
+func wipeStore(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	c.store.kill()
+	c.store.erase()
+	c.store.start()
+	c.observe("")
+}
+
+func restoreStore(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	c.store.kill()
+	c.store.restore()
+	c.store.start()
+	c.observe("")
+}
+
+func fillStore(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	c.store.fill()
+	c.awaitAlarm(`(?i)etcd.*(full|quota)`)
+	c.observe("etcd")
+	c.store.reclaim()
+}
+
+// replaceStore moves the members to an empty etcd one at a time, so that two stores are in use.
+func replaceStore(c *cluster) {
+	paused := c.rand.IntN(2) == 0
+	if paused {
+		c.request("pause", "--reason", "move to another etcd")
+	}
+	c.primaryStaysInQuorumMode()
+	old := store{c: c, process: c.store.process, exited: c.store.exited}
+	oldDir := c.store.dir()
+	c.store.create()
+	for _, h := range c.others(nil) {
+		c.restartManager(h)
+		c.observe("")
+	}
+	old.kill()
+	c.must(os.RemoveAll(oldDir))
+	if paused {
+		out, code := c.gausskit("resume", "--yes") // refused if the pause was not carried over
+		c.logf("gausskit resume exits with %d: %s", code, out)
+	}
+}
+
+// overwriteMemberFile reloads a manager with files that an editor or a configuration tool can leave.
+func overwriteMemberFile(c *cluster) {
+	c.primaryStays()
+	h := c.others(nil)[0]
+	good, err := os.ReadFile(h.file())
+	c.must(err)
+	for _, text := range []string{"", string(good[:len(good)/2]), "server: &a {<<: *a}\n", "{{ template }}\n"} {
+		c.logf("reload %s with the file %.30q", h.name, text)
+		c.write(h.file(), text, 0o600)
+		c.must(h.manager.Process.Signal(syscall.SIGHUP))
+		c.awaitWrites()
+	}
+	c.observe("")
+	select {
+	case <-h.exited:
+		c.Fatalf("the manager of %s exited after a reload: %v", h.name, h.manager.ProcessState)
+	default:
+	}
+	c.configure(h)
+	c.must(h.manager.Process.Signal(syscall.SIGHUP))
+}
+
+func switchover(c *cluster) { c.request("switchover", c.others(c.primary())[0].name) }
+
+func reinit(c *cluster) {
+	c.primaryStays()
+	c.request("reinit", c.others(c.primary())[0].name)
+}
+
+// updatePeers applies a change of membership to openGauss members, whose files list their peers.
+func (c *cluster) updatePeers(except *host) {
+	if c.engine.name != "opengauss" {
+		return
+	}
+	for _, h := range c.others(except) {
+		c.restartManager(h)
+		c.observe("")
+	}
+}
+
+func (c *cluster) setSynchronous(k int) {
+	c.request("edit-config", "--set", fmt.Sprint("durability.k=", k), "--set", fmt.Sprint("durability.quorum=", k > 0 && quorumMode()))
+}
+
+func addMember(c *cluster) {
+	c.primaryStaysInQuorumMode()
+	h := c.hosts[slices.IndexFunc(c.hosts, func(h *host) bool { return !h.member })]
+	h.member = true
+	c.updatePeers(h)
+	c.formatDisk(h)
+	c.configure(h)
+	c.boot(h)
+	if len(c.members()) == 2 {
+		c.awaitHealthy()
+		c.setSynchronous(1)
+	}
+}
+
+// removeMember forgets to lower durability.k before the last standby goes, and does so when
+// status reports the blocked writes.
+func removeMember(c *cluster) {
+	c.primaryStays()
+	h := c.others(c.primary())[0]
+	c.stopManager(h, syscall.SIGTERM)
+	c.powerOff(h)
+	if len(c.members()) == 2 {
+		c.observe("standby")
+		c.setSynchronous(0)
+	}
+	c.request("remove", h.name)
+	h.member = false
+	c.updatePeers(nil)
+}
+
+func shrink(c *cluster) {
+	for size := 1 + c.rand.IntN(2); len(c.members()) > size; c.verify() {
+		removeMember(c)
+	}
+}
+
+func grow(c *cluster) {
+	for ; len(c.members()) < 3; c.verify() {
+		addMember(c)
+	}
+}
