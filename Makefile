@@ -18,7 +18,7 @@ RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/cmd/testall -race
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help test check newest compat lint packages race mutants fuzz sim holes explore torture calm failbench bench clibbench cover asan
+.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -26,18 +26,26 @@ help: ## list the targets
 test: ## the fast and representative part, at most 6 minutes: all packages, a few real servers; what it leaves to "make check" is listed
 	@$(GO) run ./internal/cmd/testall -short -vet=off -shuffle=on -timeout 10m
 
-check: lint compat ## everything, about an hour on two cores: lint, compat, all tests of all modules with the race detector, planted bugs and torture among them
+ci: lint compat test shortrace ## what .ci/run checks: lint, compat, test and shortrace
+
+shortrace: ## the tests of "make test" with the race detector
+	@$(RACE) -short -vet=off -shuffle=on -timeout 15m
+
+check: lint cross compat $(if $(PGBIN),newest) ## everything, more than an hour on two cores: lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
 	@$(RACE) -shuffle=on -timeout 30m
 
 newest: ## the test that older servers skip, with PostgreSQL 18 or later in the directory PGBIN
 	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN has no postgres of release 18 or later" >&2; exit 1; }
 	PATH="$(PGBIN):$$PATH" $(GO) test -count=1 -v -run '^TestSlotThatWasIdleForTooLong$$' ./ha/postgres
 
-compat: ## programs written for the first release compile: what public packages export is compared with it; .ci/compat.txt lists what was corrected
+compat: ## compare exported names, commands, flags, JSON names, configuration keys, routes and metrics with each release; .ci/compat.txt lists the exceptions
 	@.ci/compat
 
-lint: ## gofmt, vet, staticcheck, tidy, builds without cgo and for arm64, the rules in layout_test.go
+lint: ## gofmt, vet, staticcheck, tidy, the rules in layout_test.go
 	@.ci/lint $(MODULES)
+
+cross: ## build all modules without cgo, for this machine and for arm64
+	@set -e; for m in $(MODULES); do (cd $$m && CGO_ENABLED=0 $(GO) build ./... && CGO_ENABLED=0 GOOS=linux GOARCH=arm64 $(GO) build ./...); done
 
 packages: ## a Debian and an RPM package of the command gausskit in dist/, as VERSION, for GOARCH
 	@packaging/build $(VERSION)
@@ -62,6 +70,9 @@ explore: ## every deviation from how three members get over a fault, and every p
 
 torture: ## faults on three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); SEED=n draws the same faults again
 	@set -ex; for mode in $(MODE); do $(GO) run -C internal/etcdtest ./torture -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+
+drill: ## operator mistakes and machine faults against the command, on real servers of ENGINE, for DURATION in each MODE; SEED=n draws the same scenarios; needs root
+	@set -ex; for mode in $(MODE); do $(GO) test -count=1 -v -timeout 0 ./internal/drill -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
 calm: ## pauses of 1.5 s of everything and a fifth of all packets lost, for DURATION in each MODE: three real servers of ENGINE, balanced profile, and nobody may be elected
 	@set -ex; for mode in $(MODE); do $(GO) run -C internal/etcdtest ./torture -engine $(ENGINE) -calm -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
