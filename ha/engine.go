@@ -150,6 +150,14 @@ type (
 	ServerTaker interface {
 		TakesOver() bool
 	}
+
+	// NameQualifier is an engine whose standbys can use qualified names: names that no
+	// other replication client has by accident, so that none counts as a synchronous
+	// standby. A standby uses one only if its own engine and the primary's both support
+	// it; see Upstream.Qualified and SyncSet.Qualified. The answer must not change.
+	NameQualifier interface {
+		QualifiesNames() bool
+	}
 )
 
 var (
@@ -239,6 +247,19 @@ type Observation struct {
 	// NeedsRestart says that a standby receives WAL and applies none until it is
 	// started again, which a Rejoin does.
 	NeedsRestart bool `json:"needsRestart,omitempty"`
+	// Closed says that the server answers on open sessions but has admitted no new one for
+	// several seconds, for another reason than too many clients. After Settings.HangLimit
+	// the manager treats it as hung.
+	Closed bool `json:"closed,omitempty"`
+	// NeedsSetUp says that the engine has not configured this running primary yet, or
+	// cannot read its synchronous set. The manager then calls SetSync, even with K of 0.
+	NeedsSetUp bool `json:"needsSetUp,omitempty"`
+	// Unconfirmed says that the primary may have acknowledged commits that Sync has not
+	// confirmed. While it is set the manager obeys its lease, and a failover is not
+	// recorded as safe. Warnings has the reason.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// Qualified says that a standby uses its qualified name; see [NameQualifier].
+	Qualified bool `json:"qualified,omitempty"`
 
 	Upstream  MemberID `json:"upstream,omitempty"` // whom it is configured to follow
 	Address   string   `json:"address,omitempty"`  // address of that upstream, as configured
@@ -305,6 +326,9 @@ type Receiver struct {
 type SyncSet struct {
 	K       int        `json:"k"`
 	Members []MemberID `json:"members,omitempty"`
+	// Qualified are the Members that count only under their qualified names, sorted; see
+	// [NameQualifier]. The others count only under their plain names.
+	Qualified []MemberID `json:"qualified,omitempty"`
 }
 
 // Equal reports whether both sets demand the same.
@@ -347,6 +371,8 @@ type Upstream struct {
 	// promoted in the place of its partner. Without it such a server is left as it is. Only
 	// a [ServerTaker] is told, also with an Upstream that is nobody otherwise.
 	TakeOver bool `json:"takeOver,omitempty"`
+	// Qualified asks the standby to use its qualified name; see [NameQualifier].
+	Qualified bool `json:"qualified,omitempty"`
 }
 
 // StartMode says as what a server is started.

@@ -332,7 +332,7 @@ func (d *decider) learnServer() {
 		}
 	}
 	since(&d.m.DownSince, (!o.Running || d.recovering()) && !d.c.Paused())
-	since(&d.m.SilentSince, o.Running && !o.Answers && !d.recovering() && !d.c.Paused())
+	since(&d.m.SilentSince, (o.Closed || (o.Running && !o.Answers && !d.recovering())) && !d.c.Paused())
 	switch {
 	case d.m.State != StateStandby:
 		d.m.DryLSN, d.m.StillSince = 0, 0

@@ -126,6 +126,7 @@ func (d *decider) status() MemberStatus {
 		Guarded: d.m.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writesFor(), SignLasts: d.tellsSigns(),
 		Warnings: d.m.Warnings.Active,
 	}
+	st.QualifiedNames = s.CanQualify && d.m.State != StateShadow
 	if d.set.Arbitration == ArbitrationDCF {
 		st.Group = d.group().status()
 	}

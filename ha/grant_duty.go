@@ -21,6 +21,7 @@ func (d *decider) upstream(m *Member) Upstream {
 		return Upstream{}
 	}
 	up := Upstream{Member: m.Name, Address: m.Status.Address, TakeOver: d.takesOver()}
+	up.Qualified = d.in.Self.CanQualify && m.Status.QualifiedNames
 	if d.c.Reign.Quorum {
 		up.Patience = d.set.SuspectAfter
 	}
@@ -83,6 +84,10 @@ func (d grantArbiter) dutyStandby() {
 	if d.in.View.Closing || o.Data != DataPresent || d.m.SessionRev == 0 || !d.engineReady() {
 		return
 	}
+	if d.hungStandby() {
+		d.stopStandby()
+		return
+	}
 	if o.Running && o.Role == RoleStandby && o.Upstream != "" {
 		d.m.EndLSN = 0 // it is a standby like all others
 	}
@@ -113,7 +118,7 @@ func (d grantArbiter) dutyStandby() {
 		return
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
-	case o.Answers && up.Address != "" && (o.Upstream != up.Member || o.Address != up.Address || missed):
+	case o.Answers && up.Address != "" && (o.Upstream != up.Member || o.Address != up.Address || o.Qualified != up.Qualified || missed):
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
 	}
 }

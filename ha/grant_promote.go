@@ -19,6 +19,10 @@ func (d grantArbiter) dutyElecting() {
 	if d.in.View.ObsBegan < d.m.FreeSince && d.m.ObserveAt > d.now {
 		d.m.ObserveAt = d.now
 	}
+	if d.hungStandby() || d.stalledStandby() {
+		d.stopStandby()
+		return
+	}
 	if o.Data == DataPresent && !o.Running && !d.inDowntime() && (!o.Clean || !d.turnedAway() || d.m.GaveRev != 0 && !d.choosing()) && d.engineReady() {
 		// The end of WAL that was torn off is known only after recovery, and while
 		// nobody can be elected this server can at least be read from.

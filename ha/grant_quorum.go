@@ -253,6 +253,9 @@ func (d grantArbiter) quorumNext() bool {
 // any more: then the standbys know all that was acknowledged.
 func (d *decider) recorded() bool {
 	o, me := &d.in.View.Obs, d.in.Self.Name
+	if o.Unconfirmed {
+		return false
+	}
 	return !d.m.SyncDoubt && o.Sync.K > 0 && hasRule(d.c.Rules, ruleOf(me, o.Sync)) && !hasRule(d.c.Rules, SyncRule{Primary: me})
 }
 

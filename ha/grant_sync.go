@@ -17,7 +17,7 @@ import (
 func (d grantArbiter) syncInForce() SyncSet {
 	for i := len(d.c.Rules) - 1; i >= 0; i-- {
 		if r := &d.c.Rules[i]; r.Primary == d.in.Self.Name && (r.K > 0 || !d.c.Reign.Quorum) {
-			return SyncSet{K: r.K, Members: r.Members}
+			return d.c.qualify(r.Primary, SyncSet{K: r.K, Members: r.Members})
 		}
 	}
 	return SyncSet{}
@@ -34,13 +34,13 @@ func (d grantArbiter) keepSync() {
 	if d.m.SyncDoubt && k == 0 && o.Sync.K == 0 && len(d.c.Rules) == 0 && d.m.Adopted == 0 {
 		d.m.SyncDoubt = false // nobody counts on anything
 	}
-	if !d.m.SyncDoubt && syncIs(o.Sync, d.c, d.in.Self.Name, k) {
+	if !d.m.SyncDoubt && syncIs(o.Sync, d.c, d.in.Self.Name, k) && d.syncConfigured() {
 		d.dropRules()
 		return
 	}
 	m.SyncLSN = 0
 	want, loose := wantedSync(d.c, d.in.Self.Name, k), MemberID("")
-	if o.Sync.K == 0 {
+	if o.Sync.K == 0 || d.bypassed() {
 		loose = d.in.Self.Name // this WAL has a part that the new set does not vouch for yet
 	}
 	wide := widened(d.c.Rules, d.in.Self.Name, want, loose)
@@ -66,6 +66,10 @@ func (d grantArbiter) dropRules() {
 		if d.set.Durability.K == 0 {
 			d.endRules()
 		}
+		return
+	}
+	if o.Unconfirmed {
+		d.recordUnconfirmed()
 		return
 	}
 	if len(d.c.Rules) == 1 && d.c.Rules[0].equal(ruleOf(d.in.Self.Name, o.Sync)) {

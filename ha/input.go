@@ -65,6 +65,7 @@ type Self struct {
 
 	CanAskRefusal bool `json:"canAskRefusal,omitempty"` // engine is a RefusalAsker
 	CanCheck      bool `json:"canCheck,omitempty"`      // engine is a RestartChecker
+	CanQualify    bool `json:"canQualify,omitempty"`    // engine is a NameQualifier, and says so
 
 	Note Note `json:"note,omitzero"` // of the run before
 }

@@ -36,6 +36,9 @@ func selfOf(cfg *Config) Self {
 	if t, ok := cfg.Engine.(ServerTaker); ok {
 		s.CanTake = t.TakesOver()
 	}
+	if q, ok := cfg.Engine.(NameQualifier); ok {
+		s.CanQualify = q.QualifiesNames()
+	}
 	if cfg.Pledges != nil {
 		s.Peer = cfg.ManagerAddress
 	}

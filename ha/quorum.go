@@ -160,7 +160,7 @@ func wantedSync(c *Cluster, me MemberID, k int) SyncSet {
 			names = append(names, c.Members[i].Name)
 		}
 	}
-	return SyncSet{K: k, Members: names}
+	return c.qualify(me, SyncSet{K: k, Members: names})
 }
 
 // ruleOf is the rule that a set in force under a primary makes.

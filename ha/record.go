@@ -312,6 +312,9 @@ type MemberStatus struct {
 	Group GroupStatus `json:"group,omitzero"`
 	// Untaken is [Observation].Untaken.
 	Untaken bool `json:"untaken,omitempty"`
+	// QualifiedNames says that the member supports qualified standby names, such as
+	// m2@gausskit, both as a standby and as a primary.
+	QualifiedNames bool `json:"qualifiedNames,omitempty"`
 	// Source is, of a main standby, the cluster that it follows, and of a primary its
 	// partner.
 	Source  SourceStatus `json:"source,omitzero"`

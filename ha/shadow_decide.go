@@ -120,6 +120,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	c := overlay(d.c, d.set)
 	self := *d.in.Self
 	self.Shadow, self.HasHook, self.HasWatchdog, self.NeedsWatchdog, self.CanInit, self.CanAsk, self.CanAskRefusal = false, false, false, false, false, false, false
+	self.CanQualify = false
 	in := Input{Now: d.now, Self: &self, View: d.in.View, Policy: d.in.Policy, Poked: d.in.Poked}
 	in.View.Cluster, in.View.Closing = c, false
 

@@ -114,6 +114,7 @@ func inheritedRules(p MemberID, r *ShadowRecord) []SyncRule {
 // what it calls itself. The record says what could not be translated.
 func translated(o *Observation, c *Cluster) (Observation, ShadowRecord) {
 	out := *o
+	out.NeedsSetUp = false // true of every server that another manager runs
 	rec := ShadowRecord{Alias: o.Alias}
 	if out.Upstream == "" && out.Address != "" {
 		for i := range c.Members {

@@ -154,7 +154,7 @@ func TestDuties(t *testing.T) {
 		{ha.ActSyncRules, "promoting primary"}, {ha.ActSetSync, "primary"},
 		{ha.ActAnswer, "starting standby electing primary rebuilding fenced leading minority held joining main"},
 		{ha.ActStart, "standby electing promoting primary minority joining main"},
-		{ha.ActStop, "standby primary demoting rebuilding stopping minority held joining"}, // a survivor that leads in an old term
+		{ha.ActStop, "standby electing primary demoting rebuilding stopping minority held joining"}, // a survivor that leads in an old term
 		{ha.ActFollow, "standby main"}, {ha.ActDetach, "electing promoting main"}, {ha.ActRejoin, "rebuilding main"},
 		{ha.ActCheckpoint, "primary leading"}, {ha.ActHook, "standby promoting primary"},
 		{ha.ActAsk, "standby"}, {ha.ActPause, "standby electing"}, {ha.ActDue, "primary leading"}, {ha.ActExpire, "standby electing primary rebuilding leading minority held joining main"},

@@ -1,0 +1,74 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import "slices"
+
+// Assumption A7 of docs/safety.md says that a primary acknowledges only what its
+// synchronous set has flushed. This file keeps other replication clients out of the set,
+// and keeps the records true when the engine reports that the assumption does not hold.
+
+// qualify returns the set with the members marked that use their qualified names with this
+// primary. Both sides decide from the same two status records, so managers of different
+// releases agree during a rolling upgrade.
+func (c *Cluster) qualify(primary MemberID, set SyncSet) SyncSet {
+	set.Qualified = nil
+	for _, name := range set.Members {
+		if c.qualifies(primary) && c.qualifies(name) {
+			set.Qualified = append(set.Qualified, name)
+		}
+	}
+	return set
+}
+
+func (c *Cluster) qualifies(name MemberID) bool {
+	m := c.Member(name)
+	return m != nil && m.Status.QualifiedNames
+}
+
+// syncConfigured reports whether the engine has configured the primary, and its set lists
+// each member under the name that the member uses.
+func (d *decider) syncConfigured() bool {
+	o, supported := &d.in.View.Obs, d.c.qualifies(d.in.Self.Name)
+	for _, name := range o.Sync.Members {
+		if slices.Contains(o.Sync.Qualified, name) != (supported && d.c.qualifies(name)) {
+			return false
+		}
+	}
+	return !o.NeedsSetUp
+}
+
+// bypassed reports whether the primary may have acknowledged commits under no recorded
+// rule. A take-over records the set that it finds by itself.
+func (d *decider) bypassed() bool {
+	o := &d.in.View.Obs
+	return o.Unconfirmed || (d.m.Adopted == 0 && !hasRule(d.c.Rules, ruleOf(d.in.Self.Name, o.Sync)))
+}
+
+// recordUnconfirmed keeps a rule with K of 0 next to the rule of the set in force, and
+// drops older rules as dropRules does. The rule with K of 0 goes first, because a restart
+// in place uses the last one.
+func (d grantArbiter) recordUnconfirmed() {
+	o, alone := &d.in.View.Obs, SyncRule{Primary: d.in.Self.Name}
+	want := []SyncRule{alone, ruleOf(d.in.Self.Name, o.Sync)}
+	switch {
+	case !hasRule(d.c.Rules, alone):
+		d.commitRules(append([]SyncRule{alone}, d.c.Rules...))
+	case slices.EqualFunc(d.c.Rules, want, SyncRule.equal):
+		d.m.SyncLSN = 0
+	case d.m.SyncLSN == 0:
+		d.m.SyncLSN = o.LSN
+	case covered(o.Sync, o.Receivers, d.m.SyncLSN):
+		d.commitRules(want)
+	}
+}
+
+// Alarms about the assumptions of synchronous replication, and about a hung server.
+const (
+	AlarmUnconfirmedCommits AlarmCode = "unconfirmed-commits"
+	AlarmSyncRestored       AlarmCode = "sync-restored"
+	AlarmForeignStandby     AlarmCode = "foreign-standby"
+	AlarmUnsafeSetting      AlarmCode = "unsafe-setting"
+	AlarmNoNewConnections   AlarmCode = "no-new-connections"
+)

@@ -1,0 +1,34 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+// Standbys that only a restart can fix. Their server is stopped here, and the duty of the
+// current state starts it again. No primary is needed for that, unlike for a rejoin.
+
+// hungStandby reports whether the standby has admitted no new session for HangLimit.
+func (d *decider) hungStandby() bool {
+	return d.in.View.Obs.Closed && d.mayStopStandby() && d.lasts(d.m.SilentSince, d.set.HangLimit)
+}
+
+// stalledStandby reports whether the standby applies no WAL until it is restarted.
+func (d *decider) stalledStandby() bool {
+	return d.in.View.Obs.NeedsRestart && d.mayStopStandby()
+}
+
+func (d *decider) mayStopStandby() bool {
+	o := &d.in.View.Obs
+	return d.fresh() && o.Running && o.Role == RoleStandby && !d.handsOff()
+}
+
+// stopStandby orders the stop. A server that admits no session also handles no signal
+// but the last one.
+func (d *decider) stopStandby() {
+	if d.m.Stopped {
+		d.m.stopAnew()
+	}
+	if d.in.View.Obs.Closed {
+		d.m.StopMode = StopKill
+	}
+	d.stop(false)
+}
