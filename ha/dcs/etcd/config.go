@@ -73,6 +73,8 @@ type Config struct {
 	// DialTimeout bounds Open and each attempt to connect; zero means
 	// DefaultDialTimeout.
 	DialTimeout time.Duration
+	// Dialer opens the connections to the endpoints; nil uses TCP.
+	Dialer func(ctx context.Context, address string) (net.Conn, error) `json:"-"`
 	// Prefix goes before every key, so that several stores can share one
 	// etcd. A slash is added unless it ends with one, so that "/c1" and
 	// "/c10" are apart. Empty uses the keys as they are.
@@ -211,6 +213,9 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 	}
 	if c.TLS != nil && c.ReloadTLS != nil {
 		options = append(options, grpc.WithTransportCredentials(&reloadingTLS{credentials.NewTLS(c.TLS), secure}))
+	}
+	if c.Dialer != nil {
+		options = append(options, grpc.WithContextDialer(c.Dialer))
 	}
 	return clientv3.Config{
 		Context:     life,
