@@ -182,7 +182,8 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 	if err != nil {
 		return ClusterStatus{}, err
 	}
-	return StatusOf(a.cluster, c), nil
+	space, _ := spaceOf(ctx, a.store)
+	return StatusOf(a.cluster, c).withWarnings(spaceWarnings(space)), nil
 }
 
 // StatusOf is what the records of a cluster say, for people and programs. It is pure.
@@ -250,7 +251,7 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 			out <- StatusOf(a.cluster, c)
 		}
 	}()
-	return out
+	return a.withStoreWarnings(ctx, out)
 }
 
 // snapshots are the records as they are and after each change, until ctx ends; also when the
@@ -343,7 +344,7 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 		return a.awaitNormal(ctx, c.Minority.ID)
 	}
 	by := Issue{ID: rand.Text(), Actor: a.actor, Wall: time.Now().UnixNano()}
-	if _, err := a.store.Commit(ctx, p.Txn(a.keys, c, by)); err != nil {
+	if _, err := a.commit(ctx, p.Txn(a.keys, c, by)); err != nil {
 		if errors.Is(err, dcs.ErrConflict) {
 			return Answer{}, fmt.Errorf("ha: apply %s to %s: %w", p.Order.Kind, a.cluster, ErrPlanStale)
 		}

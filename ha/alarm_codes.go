@@ -24,6 +24,12 @@ const (
 	AlarmAutoPaused     AlarmCode = "auto-paused"
 )
 
+// Alarms about the store.
+const (
+	AlarmStoreFull       AlarmCode = "store-full"
+	AlarmStoreNearlyFull AlarmCode = "store-nearly-full"
+)
+
 // Alarms about one member.
 const (
 	AlarmManagerDown   AlarmCode = "manager-down"
@@ -62,6 +68,7 @@ type alarmKind struct {
 var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmWritesBlocked, severity: SeverityCritical},
 	{code: AlarmSplitBrain, severity: SeverityCritical},
+	{code: AlarmStoreFull, severity: SeverityCritical, shared: true},
 	{code: AlarmNoCluster, severity: SeverityCritical},
 	{code: AlarmApprovalNeeded, severity: SeverityCritical},
 	{code: AlarmDataMissing, severity: SeverityCritical},
@@ -75,6 +82,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmMinorityMode, severity: SeverityWarning},
 	{code: AlarmNoMainStandby, severity: SeverityWarning},
 	{code: AlarmSourceUnreachable, severity: SeverityWarning},
+	{code: AlarmStoreNearlyFull, severity: SeverityWarning, shared: true},
 	{code: AlarmAutoPaused, severity: SeverityWarning},
 	{code: AlarmManagerDown, severity: SeverityWarning},
 	{code: AlarmMemberProblem, severity: SeverityWarning},

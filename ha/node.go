@@ -71,6 +71,8 @@ type Node struct {
 		until    Instant       // status.TakesWrites is over then
 		watchers map[chan LocalStatus]struct{}
 		warnings Warnings // raised by Warn
+		space    dcs.Space
+		ofStore  Warnings // about space
 		endErr   error
 	}
 }
@@ -196,6 +198,8 @@ func (n *Node) run() {
 		poke = p.Notify(ctx)
 	}
 	n.probes.start(ctx)
+	var spaceWatch sync.WaitGroup // not in n.workers, which each run waits for
+	spaceWatch.Go(func() { n.watchSpace(ctx) })
 	how := endAnew
 	for how == endAnew {
 		how = n.oneRun(ctx, poke)
@@ -204,6 +208,7 @@ func (n *Node) run() {
 	n.reign.end()
 	n.workers.Wait()
 	n.probes.wait()
+	spaceWatch.Wait()
 	var err error
 	if how == endForced && mayBeWritable(&n.decision.Machine, &n.view) {
 		err = n.emergencyStop()

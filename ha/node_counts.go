@@ -122,12 +122,12 @@ func (n *Node) Counts() Counts {
 // nobody, so it is as old as the store's last word; see LocalStatus.StoreProblem.
 func (n *Node) Cluster() (ClusterStatus, bool) {
 	n.mu.Lock()
-	c, by := n.mu.cluster, n.mu.status
+	c, by, ofStore := n.mu.cluster, n.mu.status, n.mu.ofStore
 	n.mu.Unlock()
 	if c == nil {
 		return ClusterStatus{Cluster: n.cfg.Cluster}, false
 	}
-	s := StatusOf(n.cfg.Cluster, c)
+	s := StatusOf(n.cfg.Cluster, c).withWarnings(ofStore)
 	s.Members = withWarnings(s.Members, n.cfg.Name, by.Warnings) // current even while the store rejects writes
 	if by.ByPledges {
 		s.ByPledges, s.Primary, s.Writable = true, by.Primary, true

@@ -37,8 +37,11 @@ func (n *Node) programWarnings() Warnings {
 
 // logWarnings logs the warnings that were raised or cleared since its last call.
 func (n *Node) logWarnings(active Warnings) {
-	logged := n.loggedWarnings
+	n.logWarningChanges(n.loggedWarnings, active)
 	n.loggedWarnings = active
+}
+
+func (n *Node) logWarningChanges(logged, active Warnings) {
 	if logged.sameCodes(active) {
 		return
 	}

@@ -49,6 +49,7 @@ type live struct {
 	problem error             // why there is no newer one
 	since   time.Time         // of the problem
 	events  []event
+	store   ha.Warnings // about the store itself
 }
 
 // event is a change that watch has seen.
@@ -75,6 +76,8 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 	}
 	keys := ha.KeysOf(p.options.cluster)
 	updates := store.Watch(ctx, keys.State())
+	warnings := ha.NewAdmin(store, p.options.cluster, "").WatchStore(ctx)
+	var last *dcs.Update
 	for {
 		select {
 		case <-ctx.Done():
@@ -83,10 +86,21 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 			if !p.onScreen() {
 				continue
 			}
+		case w, ok := <-warnings:
+			if !ok {
+				warnings = nil
+				continue
+			}
+			if l.store = w; last != nil {
+				if err := p.learn(&l, keys, *last); err != nil {
+					return err
+				}
+			}
 		case u, ok := <-updates:
 			if !ok {
 				return nil
 			}
+			last = &u
 			if err := p.learn(&l, keys, u); err != nil {
 				return err
 			}
@@ -122,6 +136,7 @@ func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 		}
 		l.problem = nil
 		next := ha.StatusOf(p.options.cluster, c)
+		next.Warnings = l.store
 		for _, text := range append(changes(l.status, &next), alarmChanges(l.status, &next)...) {
 			l.events = append(l.events, event{now, text})
 		}

@@ -30,6 +30,13 @@ func families() []family {
 	flag := func(name, help string, is func(*sample) bool) family {
 		return gauge(name, help, func(s *sample) float64 { return number(is(s)) })
 	}
+	ifKnown := func(name, help string, value func(*sample) int64) family {
+		return family{name: name, help: help, kind: prometheus.GaugeValue, tell: func(s *sample, add adder) {
+			if v := value(s); v != 0 {
+				add(float64(v))
+			}
+		}}
+	}
 	several := func(kind prometheus.ValueType, name, help, label string, tell func(*sample, adder)) family {
 		return family{name: name, help: help, kind: kind, labels: []string{label}, tell: tell}
 	}
@@ -55,6 +62,8 @@ func families() []family {
 		flag("downtime", "Whether somebody works on the member.", func(s *sample) bool { return s.local.Downtime }),
 		flag("problem", "Whether the manager has a problem, which its status and log name.", func(s *sample) bool { return s.local.Problem != "" }),
 		flag("store_up", "Whether the coordination store can be used.", func(s *sample) bool { return s.local.StoreProblem == "" }),
+		ifKnown("store_size_bytes", "Size of the largest database among the etcd members. Absent when unknown.", func(s *sample) int64 { return s.storeSize }),
+		ifKnown("store_quota_bytes", "Database size at which etcd rejects writes. Absent when unknown.", func(s *sample) int64 { return s.storeQuota }),
 		flag("manager_hangs", "Whether the manager has decided nothing for twice the TTL.", func(s *sample) bool { return s.hangs }),
 		gauge("last_decision_age_seconds", "How long ago the manager has decided last.", func(s *sample) float64 { return s.ago.Seconds() }),
 

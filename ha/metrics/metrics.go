@@ -56,6 +56,8 @@ func (c *collector) Describe(out chan<- *prometheus.Desc) {
 // Collect asks the node, once for all metrics.
 func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s := sample{local: c.node.Status(), counts: c.node.Counts()}
+	space := c.node.StoreSpace()
+	s.storeSize, s.storeQuota = space.Size, space.Quota
 	s.ago, s.hangs = c.node.Pulse()
 	s.cluster, s.known = c.node.Cluster()
 	for i := range c.all {
@@ -78,6 +80,8 @@ type sample struct {
 	known   bool // cluster is
 	ago     time.Duration
 	hangs   bool
+
+	storeSize, storeQuota int64 // 0 if unknown
 }
 
 // storeRequests sorts requests as Prometheus wants it: each bucket has those below, too.

@@ -22,6 +22,15 @@ import (
 // program, users have that of their distribution. Debian 12 has 3.4.
 func TestInstalledServerKeepsTheContract(t *testing.T) {
 	longtest.Skip(t, "each law once more, on an installed etcd")
+	clients := installed(t)
+	var n atomic.Int32
+	hatest.TestDCS(t, func(t testing.TB) dcs.Store {
+		return open(t, etcd.Config{Endpoints: []string{clients}, Prefix: fmt.Sprintf("contract/%d", n.Add(1))})
+	})
+}
+
+// installed starts the etcd in $PATH for one test and returns its client URL.
+func installed(t *testing.T, flags ...string) string {
 	program, err := exec.LookPath("etcd")
 	if err != nil {
 		t.Skip("no program etcd in $PATH")
@@ -34,6 +43,7 @@ func TestInstalledServerKeepsTheContract(t *testing.T) {
 	cmd := exec.Command(program, "--name=e0", "--data-dir="+t.TempDir(), "--heartbeat-interval=20", "--election-timeout=200",
 		"--listen-client-urls="+clients, "--advertise-client-urls="+clients,
 		"--listen-peer-urls="+peers, "--initial-advertise-peer-urls="+peers, "--initial-cluster=e0="+peers)
+	cmd.Args = append(cmd.Args, flags...)
 	var log strings.Builder
 	cmd.Stdout, cmd.Stderr = &log, &log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -46,8 +56,5 @@ func TestInstalledServerKeepsTheContract(t *testing.T) {
 			t.Logf("%v\n%s", err, log.String())
 		}
 	})
-	var n atomic.Int32
-	hatest.TestDCS(t, func(t testing.TB) dcs.Store {
-		return open(t, etcd.Config{Endpoints: []string{clients}, Prefix: fmt.Sprintf("contract/%d", n.Add(1))})
-	})
+	return clients
 }

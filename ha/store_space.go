@@ -1,0 +1,172 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// A full store still renews leases and serves reads, but accepts no record that could
+// report the condition. So each reader asks the store itself.
+
+const (
+	spaceInterval = 5 * time.Second
+	spaceTimeout  = 2 * time.Second
+)
+
+// spaceWarnings returns the warnings about a store's use of its quota.
+func spaceWarnings(s dcs.Space) (w Warnings) {
+	usage := ""
+	if s.Quota > 0 {
+		usage = fmt.Sprintf(" (%d%% of its %.0f MiB quota)", 100*s.Size/s.Quota, float64(s.Quota)/float64(MiB))
+	}
+	switch {
+	case s.Full:
+		return w.With(AlarmStoreFull, "etcd is full"+usage+" and rejects writes: no failover or switchover is possible, and member status is out of date; "+
+			"run etcdctl compact, etcdctl defrag and etcdctl alarm disarm")
+	case s.NearlyFull():
+		return w.With(AlarmStoreNearlyFull, "etcd is nearly full"+usage+": once it is full, no failover is possible; run etcdctl compact and etcdctl defrag")
+	}
+	return w
+}
+
+// spaceOf asks a store for its use of its quota. It returns false if that is unknown.
+func spaceOf(ctx context.Context, store dcs.Store) (dcs.Space, bool) {
+	reporter, ok := store.(dcs.SpaceReporter)
+	if !ok {
+		return dcs.Space{}, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, spaceTimeout)
+	defer cancel()
+	space, err := reporter.Space(ctx)
+	return space, err == nil
+}
+
+// pollSpace calls report with each result until ctx ends. For a store without a quota it
+// returns immediately.
+func pollSpace(ctx context.Context, store dcs.Store, report func(dcs.Space)) {
+	if _, ok := store.(dcs.SpaceReporter); !ok {
+		return
+	}
+	for ctx.Err() == nil {
+		if space, ok := spaceOf(ctx, store); ok {
+			report(space)
+		}
+		select {
+		case <-time.After(spaceInterval):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// WatchStore delivers the warnings about the store itself, such as [AlarmStoreFull], each
+// time they change. It is for programs that call [StatusOf] and fill in
+// [ClusterStatus].Warnings; [Admin.Status] and [Admin.Watch] include them. The channel is
+// closed when ctx ends, or immediately if the store has no quota.
+func (a *Admin) WatchStore(ctx context.Context) <-chan Warnings {
+	out := make(chan Warnings)
+	go func() {
+		defer close(out)
+		var last Warnings
+		pollSpace(ctx, a.store, func(space dcs.Space) {
+			if next := spaceWarnings(space); next != last {
+				select {
+				case out <- next:
+					last = next
+				case <-ctx.Done():
+				}
+			}
+		})
+	}()
+	return out
+}
+
+// withStoreWarnings adds the warnings about the store to each status, and repeats the last
+// status when they change.
+func (a *Admin) withStoreWarnings(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
+	if _, ok := a.store.(dcs.SpaceReporter); !ok {
+		return statuses
+	}
+	out := make(chan ClusterStatus, 1)
+	go func() {
+		defer close(out)
+		var last *ClusterStatus
+		var warnings Warnings
+		for store := a.WatchStore(ctx); statuses != nil || store != nil; {
+			select {
+			case s, ok := <-statuses:
+				if !ok {
+					statuses = nil
+					continue
+				}
+				last = &s
+			case w, ok := <-store:
+				if !ok {
+					store = nil
+					continue
+				}
+				warnings = w
+			}
+			if last != nil {
+				select {
+				case <-out:
+				default:
+				}
+				out <- last.withWarnings(warnings)
+			}
+		}
+	}()
+	return out
+}
+
+// withWarnings returns the status with further warnings, whose codes it does not have yet.
+func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
+	s.Warnings.lines += more.lines
+	return s
+}
+
+// commit writes the transaction of a request. It does not send one that a full store would
+// reject, because the outcome of a rejected write is uncertain.
+func (a *Admin) commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
+	if slices.ContainsFunc(txn.Then, func(op dcs.Op) bool { return !op.Delete }) {
+		if space, _ := spaceOf(ctx, a.store); space.Full {
+			full, _ := spaceWarnings(space).Get(AlarmStoreFull)
+			return 0, &dcs.UnavailableError{Op: "commit", Cause: errors.New(full.Text)}
+		}
+	}
+	return a.store.Commit(ctx, txn)
+}
+
+// StoreSpace returns the store's use of its quota as of the node's last check. It is zero
+// before the first check, and for a store without a quota.
+func (n *Node) StoreSpace() dcs.Space {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.mu.space
+}
+
+// watchSpace keeps StoreSpace current and logs the alarms about it, until ctx ends.
+func (n *Node) watchSpace(ctx context.Context) {
+	var logged Warnings
+	pollSpace(ctx, n.cfg.Store, func(space dcs.Space) {
+		active := spaceWarnings(space)
+		n.mu.Lock()
+		n.mu.space, n.mu.ofStore = space, active
+		n.mu.Unlock()
+		if !active.sameCodes(logged) {
+			for _, w := range active.List() {
+				w.Since = time.Now()
+				active = active.Put(w)
+			}
+			n.logWarningChanges(logged, active)
+			logged = active
+		}
+	})
+}
