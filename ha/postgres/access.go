@@ -184,10 +184,7 @@ func (e *Engine) welcomeEvery(srv server, every time.Duration) {
 		const most = time.Minute
 		ctx, cancel := context.WithTimeout(ctx, most)
 		defer cancel()
-		err := e.letIn(srv)
-		if err == nil {
-			err = e.makeRole(ctx, first)
-		}
+		err := e.makeRole(ctx, first)
 		if err != nil {
 			e.log.Warn("cannot check the replication role of the members", zap.String("role", e.cfg.Replication.User), zap.Error(err))
 		}
@@ -195,25 +192,8 @@ func (e *Engine) welcomeEvery(srv server, every time.Duration) {
 	})
 }
 
-// letIn puts the rules for members and manager back where somebody has exchanged
-// pg_hba.conf.
-func (e *Engine) letIn(srv server) error {
-	missing := false
-	err := e.editFile("pg_hba.conf", func(t string) string {
-		whole := withBlock(t, e.hbaLines())
-		missing = whole != t
-		return whole
-	})
-	if err != nil || !missing {
-		return err
-	}
-	e.log.Warn("pg_hba.conf had lost the rules for the members")
-	return postmaster.Signal(srv.pid, sigReload)
-}
-
-// stayOpen looks at rules and role again while the server is primary. Somebody may exchange
-// the file, lock the role, take a right away or let it expire, which shows when a standby has to come back: without one,
-// writes wait.
+// stayOpen checks the members' role again while the server is primary. A role that is
+// locked, expired or lacks a right keeps out every standby that reconnects.
 func (e *Engine) stayOpen(srv server, o *ha.Observation) {
 	const rarely, missing = time.Minute, 5 * time.Second
 	if !o.Writable || !e.welcomed.serves(srv.pid) {
@@ -231,6 +211,7 @@ func (e *Engine) stayOpen(srv server, o *ha.Observation) {
 // serving does what a server that has become primary owes the other members.
 func (e *Engine) serving() {
 	if srv, err := e.running(); err == nil {
+		e.applied(srv)
 		e.welcome(srv)
 	}
 	if !e.caps().keepSize {

@@ -6,7 +6,6 @@ package postgres
 import (
 	"bytes"
 	"os"
-	"strconv"
 	"syscall"
 
 	"go.uber.org/zap"
@@ -28,7 +27,7 @@ func (e *Engine) endArchiver() {
 		return
 	}
 	for _, pid := range pids {
-		title, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
+		title, err := processTitle(pid)
 		if err != nil || !bytes.HasPrefix(title, []byte("postgres:")) || !bytes.Contains(title, []byte("archiver")) {
 			continue
 		}

@@ -110,7 +110,9 @@ func (e *Engine) includesOf(path, why string) (lines []confLine) {
 }
 
 // userFiles are the files of settings that are not ours.
-func userFiles() []string { return []string{"postgresql.conf", autoFile} }
+func userFiles() []string { return []string{mainFile, autoFile} }
+
+const mainFile = "postgresql.conf"
 
 // leaveOut makes comments of lines in files of the data directory. Others are for a person:
 // the error names them. Ours has Config.Parameters, which must be right before a server is
@@ -147,7 +149,7 @@ func (e *Engine) leaveOut(lines []confLine, runs bool) (mended bool, err error) 
 // autoFile is what ALTER SYSTEM writes. It is read last, and wins over ours.
 const autoFile = "postgresql.auto.conf"
 
-// clearAuto takes the settings that the engine manages out of it.
+// clearAuto takes the settings that the engine manages out of it, except for those of pinSync.
 func (e *Engine) clearAuto(d duty) error {
 	if _, err := os.Stat(e.path(autoFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -158,7 +160,8 @@ func (e *Engine) clearAuto(d duty) error {
 		return err
 	}
 	ours := func(name string) bool {
-		return managedSetting(name) && !(restoring != "" && d.Upstream.Address == "" && slices.Contains(targetNames[:], name))
+		target := restoring != "" && d.Upstream.Address == "" && slices.Contains(targetNames[:], name)
+		return managedSetting(name) && name != syncNames && !target
 	}
 	return e.editFile(autoFile, func(t string) string {
 		t, gone := withoutSettings(t, ours)

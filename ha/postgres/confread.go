@@ -15,10 +15,18 @@ const deepestInclude = 10
 
 // fileSetting is what Parameters or the user's files say of a setting, with those that they
 // include. A file or a line that cannot be read is the server's business.
-func (e *Engine) fileSetting(name string) (value string) {
+func (e *Engine) fileSetting(name string) string { return e.settingIn(name, userFiles()...) }
+
+// settingIn is fileSetting for some of the files.
+func (e *Engine) settingIn(name string, files ...string) string {
 	if v, given := e.parameters()[name]; given {
 		return v
 	}
+	return e.readSetting(name, files...)
+}
+
+// readSetting is settingIn without Parameters.
+func (e *Engine) readSetting(name string, files ...string) (value string) {
 	var read func(path string, above []string)
 	read = func(path string, above []string) {
 		// Our own file has Parameters as they were at the last start.
@@ -39,7 +47,7 @@ func (e *Engine) fileSetting(name string) (value string) {
 			}
 		}
 	}
-	for _, file := range userFiles() {
+	for _, file := range files {
 		read(e.path(file), nil)
 	}
 	return value

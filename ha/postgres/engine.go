@@ -30,9 +30,15 @@ const pollEvery = 5 * time.Millisecond
 // methods may be called from any goroutine.
 type Engine struct {
 	welcomed  welcomed
-	syncSure  atomic.Int64           // postmaster whose backends are known to wait for synchronous standbys
-	collated  atomic.Int64           // postmaster whose databases were asked how they sort text
-	sorting   atomic.Pointer[string] // what is wrong with that, see checkCollations
+	syncSure  atomic.Int64                 // postmaster whose backends are known to wait for synchronous standbys
+	collated  atomic.Int64                 // postmaster whose databases were asked how they sort text
+	sorting   atomic.Pointer[string]       // what is wrong with that, see checkCollations
+	written   atomic.Pointer[string]       // synchronous_standby_names as last written
+	inForce   atomic.Pointer[appliedNames] // nil while it changes, and on a standby
+	login     atomic.Pointer[loginFacts]
+	admission engine.Admission
+	gap       syncGap
+	files     fileKeeper
 	cfg       Config
 	params    atomic.Pointer[map[string]string] // see parameters
 	access    atomic.Pointer[[]string]          // Config.Access, or what SetAccess has put in its place

@@ -78,6 +78,11 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	if err != nil {
 		return err
 	}
+	if up.Address != "" && (old.Upstream.Address == "" || old.Upstream.Address == up.Address) {
+		if err := e.keepsStream(ctx, srv, up); err != nil {
+			return err
+		}
+	}
 	e.slots.stop()
 	e.slots.stay(up.Address)
 	if err := e.repoint(ctx, srv, up, deaf); err != nil {
@@ -102,6 +107,28 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	}
 	e.leaveSlot(old.Upstream, up)
 	return nil
+}
+
+// keepsStream returns an error if the standby streams now and the upstream would refuse
+// its next connection: it may use another manager's role, or a login from long ago.
+func (e *Engine) keepsStream(ctx context.Context, srv server, up ha.Upstream) error {
+	streams := false
+	if e.session.streaming.Load() {
+		_ = e.onSession(ctx, srv, func(conn *pgx.Conn) error { // no answer shows no stream
+			return conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')").Scan(&streams)
+		})
+	}
+	if !streams {
+		return nil
+	}
+	conn, err := e.replicate(ctx, up, 0)
+	switch {
+	case err == nil:
+		return conn.Close(ctx)
+	case hasCode(err, codeTooMany): // the standby frees a place when it disconnects
+		return nil
+	}
+	return fmt.Errorf("keeping the current replication connection, because a new one would fail: %w", err)
 }
 
 // attached waits for a moment until the server streams from an upstream. One that
@@ -153,7 +180,7 @@ func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf b
 	if deaf { // nobody can be asked; the signal is all there is
 		return postmaster.Signal(srv.pid, sigReload)
 	}
-	info, err := e.receiverInfo(up)
+	info, err := e.receiverInfo(d)
 	if err != nil {
 		return err
 	}

@@ -82,6 +82,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 				o.Problem = *sorting
 			}
 			e.judgeDoor(srv, &o)
+			e.checkAdmission(srv, &o)
 			if srv.file.Status == statusStopping {
 				closing(&o)
 			}
@@ -169,9 +170,13 @@ SELECT r.standby,
     current_setting('max_prepared_transactions'), current_setting('max_locks_per_transaction')], ' '),
   coalesce((SELECT json_agg(json_build_object('member', s.application_name, 'streaming', w.state = 'streaming',
       'sync', w.sync_state IN ('sync', 'quorum'), 'flushed', w.flush_lsn, 'applied', w.replay_lsn,
+      'logical', s.datid IS NOT NULL, 'user', s.usesysid::bigint, 'address', host(s.client_addr),
       'connection', s.pid, 'reply', CASE WHEN to_jsonb(w) ? 'reply_time' THEN coalesce(to_jsonb(w) ->> 'reply_time', 'none') END))
     FROM pg_stat_get_activity(NULL) s JOIN pg_stat_get_wal_senders() w ON w.pid = s.pid
-    WHERE w.flush_lsn IS NOT NULL OR w.state = 'streaming')::text, '[]')
+    WHERE w.flush_lsn IS NOT NULL OR w.state = 'streaming')::text, '[]'),
+  coalesce((SELECT json_object_agg(slot_name, coalesce(active_pid, 0)) FROM pg_get_replication_slots())::text, '{}'),
+  pg_conf_load_time()::text,
+  NOT current_setting('fsync')::bool
 FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w ON true,
   (SELECT coalesce(bool_or(pending_restart AND source <> 'command line' AND NOT room), false) AS pending,
       coalesce(bool_or((pending_restart OR source = 'command line') AND room), false) AS room
@@ -200,7 +205,11 @@ type answer struct {
 	delay             string // recovery_min_apply_delay
 	room              string // values of roomSettings
 	receivers         string
-	detour            error // why the usual way in was closed
+	slots             map[string]int // the sender that holds each slot, or 0
+	loaded            string         // time of the last reload
+	noFsync           bool
+	inForce           *appliedNames // before the question
+	detour            error         // why the usual way in was closed
 }
 
 func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observation) error {
@@ -221,19 +230,18 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	if err != nil {
 		return err
 	}
-	if !a.standby {
-		o.Hears = e.replies.note(a.began, receivers)
-	}
-	for i := range receivers {
-		o.Receivers = append(o.Receivers, receivers[i].Receiver)
-	}
+	defer e.warnOfSettings(&a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
 		if o.Sync, err = parseSync(a.sync); err != nil {
 			o.Problem = err.Error()
 		}
+		receivers = e.judgeSync(srv, &a, receivers, o)
+		o.Hears = e.replies.note(a.began, receivers)
+		o.Receivers = receiversOf(receivers)
 		return nil
 	}
+	o.Receivers = receiversOf(validMembers(receivers))
 	o.Role, o.Recovering = ha.RoleStandby, a.recovering
 	e.judgeReplay(ctx, a, o)
 	if o.Applied, err = ha.ParseLSN(a.applied); err != nil {
@@ -248,7 +256,8 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		}
 	}
 	if a.conninfo != "" {
-		o.Upstream, o.Address, o.Streaming = ha.MemberID(a.upstream), a.address, a.streaming
+		o.Upstream, _ = splitName(a.upstream)
+		o.Address, o.Streaming, o.Qualified = a.address, a.streaming, e.usesQualifiedName(a.conninfo, a.cluster)
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
 			e.watchStream(srv, &a, o)
@@ -280,9 +289,14 @@ func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alia
 func (e *Engine) askServer(ctx context.Context, srv server) (answer, error) {
 	ask := func(ctx context.Context, conn *pgx.Conn) (a answer, err error) {
 		a.detour, a.asked, a.began = e.session.way.why, time.Now(), e.replies.clock.Since()
+		a.inForce = e.inForce.Load()
+		var slots string
 		err = conn.QueryRow(ctx, observation).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
 			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.patience, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.roomChanges,
-			&a.paused, &a.delay, &a.room, &a.receivers)
+			&a.paused, &a.delay, &a.room, &a.receivers, &slots, &a.loaded, &a.noFsync)
+		if err == nil {
+			err = json.Unmarshal([]byte(slots), &a.slots)
+		}
 		return a, err
 	}
 	a, err := inquire(ctx, e, srv, ask)
@@ -297,13 +311,20 @@ type receiver struct {
 	ha.Receiver
 	connection int    // the server's process for it
 	reply      string // when it last replied, by its own clock
+	name       string // its application_name
+	address    string
+	user       uint32 // OID of its role
+	logical    bool
+	storesOnly bool // it reports no replay position, like pg_receivewal
 }
 
-// parseReceivers reads what the query found. Receivers that are no members,
-// such as a backup under way, are left out.
+// parseReceivers reads what the query found. The names need not be those of members.
 func parseReceivers(text string) ([]receiver, error) {
 	var rows []struct {
-		Member     ha.MemberID
+		Member     string
+		Address    string
+		User       uint32
+		Logical    bool
 		Streaming  bool
 		Sync       bool
 		Flushed    *ha.LSN
@@ -316,10 +337,11 @@ func parseReceivers(text string) ([]receiver, error) {
 	}
 	var receivers []receiver
 	for _, r := range rows {
-		if r.Member.Validate() != nil {
-			continue
+		member, _ := splitName(r.Member)
+		rec := receiver{
+			Receiver: ha.Receiver{Member: member, Streaming: r.Streaming, Sync: r.Sync}, connection: r.Connection,
+			name: r.Member, address: r.Address, user: r.User, logical: r.Logical, storesOnly: r.Flushed != nil && r.Applied == nil,
 		}
-		rec := receiver{Receiver: ha.Receiver{Member: r.Member, Streaming: r.Streaming, Sync: r.Sync}, connection: r.Connection}
 		if r.Flushed != nil {
 			rec.Flushed = *r.Flushed
 		}

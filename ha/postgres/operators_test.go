@@ -146,21 +146,14 @@ func TestAlterSystemOnAStandby(t *testing.T) {
 }
 
 // TestAlterSystemOnAPrimary: somebody lets writes go on without standbys, and the rule is
-// that they wait. The first order names who is against it, the next one counts, and so
-// does a start.
+// that they wait. The engine restores the set by itself, and so does a start.
 func TestAlterSystemOnAPrimary(t *testing.T) {
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
 	must(t, m.engine.SetSync(ctx, set))
 	m.exec(ctx, t, "ALTER SYSTEM SET synchronous_standby_names = ''", "SELECT pg_reload_conf()")
-	eventually(ctx, t, func() bool { return m.observe(ctx, t).Sync.K == 0 })
-	if err := m.engine.SetSync(ctx, set); err == nil || !strings.Contains(err.Error(), "postgresql.auto.conf") {
-		t.Errorf("set sync against ALTER SYSTEM: %v", err)
-	}
-	must(t, m.engine.SetSync(ctx, set))
-	if o := m.observe(ctx, t); !o.Sync.Equal(set) {
-		t.Errorf("the set is %v, want %v", o.Sync, set)
-	}
+	eventually(ctx, t, func() bool { return m.observe(ctx, t).Unconfirmed })
+	eventually(ctx, t, func() bool { return m.observe(ctx, t).Sync.Equal(set) })
 	m.exec(ctx, t, "ALTER SYSTEM SET synchronous_standby_names = 'mine'")
 	must(t, m.engine.Stop(ctx, ha.StopImmediate))
 	m.start(ctx, t) // without it

@@ -109,6 +109,9 @@ func (e *Engine) writeParameters(next map[string]string) error {
 	if d.Upstream.Patience, err = e.readPatience(); err != nil {
 		return err
 	}
+	if names := e.inForce.Load(); names != nil {
+		d.Sync = names.value // the files may have been overwritten
+	}
 	old := e.params.Swap(&next)
 	if err := e.writeDuty(d); err != nil {
 		e.params.Store(old)

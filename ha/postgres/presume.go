@@ -47,6 +47,8 @@ func (e *Engine) presume(srv server, o *ha.Observation) {
 		return
 	}
 	o.Answers, o.Writable = true, true
+	e.keepFiles(srv, "") // pg_hba.conf may be the reason
+	e.checkAdmission(srv, o)
 	if d, err := e.readDuty(); err == nil {
 		if set, err := parseSync(d.Sync); err == nil {
 			o.Sync = set
@@ -55,6 +57,12 @@ func (e *Engine) presume(srv server, o *ha.Observation) {
 	if last := e.session.seen.Load(); last != nil && last.pid == srv.pid && last.o.Role == ha.RolePrimary {
 		o.LSN, o.Timeline = max(o.LSN, last.o.LSN), max(o.Timeline, last.o.Timeline)
 		o.Sync, o.Hears, o.PendingRestart = last.o.Sync, last.o.Hears, last.o.PendingRestart
+		o.Unconfirmed = last.o.Unconfirmed
+		for _, code := range []ha.AlarmCode{ha.AlarmUnconfirmedCommits, ha.AlarmUnsafeSetting} {
+			if warning, ok := last.o.Warnings.Get(code); ok {
+				o.Warnings = o.Warnings.Put(warning)
+			}
+		}
 		o.Receivers = engine.Aged(last.o.Receivers, e.replies.clock.Since()-last.asked)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"syscall"
 
 	"go.uber.org/zap"
@@ -165,7 +164,7 @@ func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
 		return 0, false, err
 	}
 	for _, pid := range pids {
-		title, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline")
+		title, err := processTitle(pid)
 		if err == nil && bytes.HasPrefix(title, []byte("postgres:")) && bytes.Contains(title, []byte("walreceiver")) {
 			return pid, bytes.Contains(title, []byte("walreceiver idle")), nil
 		}

@@ -222,6 +222,7 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 				began = time.Now()
 			}
 			return false, uncertain(err)
+		case name == syncNames && filepath.Base(file) == autoFile && e.autoSetting(name) == want: // see pinSync
 		case got != want && filepath.Base(file) != managedFile && time.Since(began) > settled:
 			err := fmt.Errorf("setting %s is %q from %s, not %q", name, got, file, want)
 			if filepath.Base(file) == autoFile { // somebody knows now; the next try succeeds

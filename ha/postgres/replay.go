@@ -128,7 +128,7 @@ func replayMark(data string) string {
 	}
 	for _, pid := range pids {
 		proc := "/proc/" + strconv.Itoa(pid)
-		title, err := os.ReadFile(proc + "/cmdline")
+		title, err := processTitle(pid)
 		if err != nil || !bytes.Contains(title, []byte("startup")) {
 			continue
 		}

@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -55,6 +56,8 @@ type duty struct {
 	Sync string
 	// Hurry ends a delay of the replay.
 	Hurry bool
+	// Stopped says that the server reads the duty at its next start.
+	Stopped bool
 }
 
 // settings returns what stands in the managed file. Parameters of the user win
@@ -102,11 +105,13 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 		"synchronous_standby_names": d.Sync,
 		"primary_conninfo":          "",
 		"primary_slot_name":         "",
-		upstreamSetting:             string(d.Upstream.Member),
-		addressSetting:              d.Upstream.Address,
+		// Qualified like the standby's own name. An older manager does not know this upstream,
+		// so after a downgrade it makes the server follow again, under the plain name.
+		upstreamSetting: qualifiedName(d.Upstream.Member, d.Upstream.Qualified),
+		addressSetting:  d.Upstream.Address,
 	})
 	if d.Upstream.Address != "" {
-		info, err := e.receiverInfo(d.Upstream)
+		info, err := e.receiverInfo(d)
 		if err != nil {
 			return nil, err
 		}
@@ -159,8 +164,8 @@ func kernelFrom(release string, major, minor int) bool {
 const senderTimeout, memberPatience = "wal_sender_timeout", "5s"
 
 // receiverInfo is the value of primary_conninfo for an upstream.
-func (e *Engine) receiverInfo(up ha.Upstream) (string, error) {
-	info, err := e.conninfo(up, e.knownAs(up))
+func (e *Engine) receiverInfo(d duty) (string, error) {
+	info, err := e.conninfo(d.Upstream, e.receiverName(d))
 	if _, given := e.parameters()[senderTimeout]; err == nil && !given {
 		info += " " + formatConninfo([]param{{"options", formatOptions(map[string]string{senderTimeout: memberPatience})}})
 	}
@@ -182,39 +187,48 @@ func (e *Engine) conninfo(up ha.Upstream, application string) (string, error) {
 		{"passfile", e.cfg.Replication.PassFile}, {"application_name", application},
 		{"connect_timeout", "2"}, // the smallest that libpq takes seriously
 	}
+	params = slices.DeleteFunc(params, func(p param) bool { return p.value == "" })
 	for _, k := range slices.Sorted(maps.Keys(e.cfg.Replication.Params)) {
 		params = append(params, param{k, e.cfg.Replication.Params[k]})
 	}
 	return formatConninfo(params), nil
 }
 
-// writeDuty writes the managed file.
-func (e *Engine) writeDuty(d duty) error {
+// managedText is the content of the managed file.
+func (e *Engine) managedText(d duty) (string, error) {
 	s, err := e.settings(d)
 	if err != nil {
-		return err
+		return "", err
 	}
 	text, err := formatConf(s)
+	return "# Written by the manager of member " + string(e.cfg.Member) + "; changes are lost.\n" + text, err
+}
+
+// writeDuty writes the managed file, and its copy of the synchronous set.
+func (e *Engine) writeDuty(d duty) error {
+	text, err := e.managedText(d)
 	if err != nil {
 		return err
 	}
-	text = "# Written by the manager of member " + string(e.cfg.Member) + "; changes are lost.\n" + text
-	return e.write(managedFile, text)
+	e.wrote(d.Sync)
+	if err := e.write(managedFile, text); err != nil {
+		return err
+	}
+	return e.pinSync(d.Sync)
 }
 
 // putDuty is writeDuty for a server that may have been set up by another
 // program and runs: then all our files are written, and nothing but what a
 // reload changes comes into force before its next start.
 func (e *Engine) putDuty(d duty) error {
-	const main = "postgresql.conf"
-	text, err := os.ReadFile(e.path(main))
+	text, err := os.ReadFile(e.path(mainFile))
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
 	if withInclude(string(text)) == string(text) {
 		// Config.Access may have changed since the last manager. Roles wait for nothing.
-		if err := e.editFile("pg_hba.conf", func(t string) string { return withBlock(t, e.hbaLines()) }); err != nil {
-			e.log.Warn("cannot write pg_hba.conf", zap.Error(err))
+		if err := e.editFiles(); err != nil {
+			e.log.Warn("cannot write the access rules", zap.Error(err))
 		}
 		return e.writeDuty(d)
 	}
@@ -235,9 +249,10 @@ func (e *Engine) readDuty() (duty, error) {
 	if err != nil {
 		return duty{}, fmt.Errorf("%s: %w", e.path(managedFile), err)
 	}
+	upstream, qualified := splitName(s[upstreamSetting])
 	return duty{
-		Upstream: ha.Upstream{Member: ha.MemberID(s[upstreamSetting]), Address: s[addressSetting], As: s[asSetting]},
-		Sync:     s["synchronous_standby_names"],
+		Upstream: ha.Upstream{Member: upstream, Address: s[addressSetting], As: s[asSetting], Qualified: qualified},
+		Sync:     cmp.Or(s[syncNames], e.autoSetting(syncNames)),
 	}, nil
 }
 
@@ -270,20 +285,33 @@ func (e *Engine) writeFiles(d duty) error {
 	if err := e.writeDuty(d); err != nil {
 		return err
 	}
-	edits := []struct {
-		file string
-		edit func(string) string
-	}{
-		{"postgresql.conf", withInclude},
+	if err := e.editFiles(); err != nil {
+		return err
+	}
+	return e.clearAuto(d)
+}
+
+// fileEdit adds the engine's part to a file of the user.
+type fileEdit struct {
+	file string
+	edit func(string) string
+}
+
+func (e *Engine) fileEdits() []fileEdit {
+	return []fileEdit{
+		{mainFile, withInclude},
 		{"pg_hba.conf", func(t string) string { return withBlock(t, e.hbaLines()) }},
 		{"pg_ident.conf", func(t string) string { return withBlock(t, e.identLines()) }},
 	}
-	for _, ed := range edits {
+}
+
+func (e *Engine) editFiles() error {
+	for _, ed := range e.fileEdits() {
 		if err := e.editFile(ed.file, ed.edit); err != nil {
 			return err
 		}
 	}
-	return e.clearAuto(d)
+	return nil
 }
 
 // editFile rewrites a file of the data directory when edit changes its text.

@@ -250,6 +250,7 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 	if err := e.aboutToLaunch(ctx, d, mode); err != nil {
 		return err
 	}
+	d.Stopped = true
 	if err := e.writeFiles(d); err != nil {
 		return err
 	}
@@ -265,7 +266,7 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 	}
 	defer log.Close()
 	pid, err := command.Cmd{
-		Path: filepath.Join(e.bin().Dir, "postgres"), Args: slices.Concat([]string{"-D", e.cfg.DataDir}, e.enoughRoom(ctx, mode), args),
+		Path: filepath.Join(e.bin().Dir, "postgres"), Args: slices.Concat([]string{"-D", e.cfg.DataDir}, e.nameArgs(mode), e.enoughRoom(ctx, mode), args),
 		Dir: e.cfg.DataDir, Env: environment(), User: e.user,
 	}.Detach(log)
 	if err != nil {

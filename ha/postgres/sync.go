@@ -6,7 +6,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -14,7 +13,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/engine"
 )
 
 const sigReload = syscall.SIGHUP
@@ -60,10 +58,10 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		e.log.Info("setting the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
 	if set.K > 0 && before.K > 0 && before.K != set.K {
-		list := append([]string{`"` + guardName + `"`}, engine.QuoteNames(set.Members)...)
+		list := append([]string{`"` + guardName + `"`}, listedNames(set)...)
 		between := fmt.Sprintf("FIRST %d (%s)", set.K, strings.Join(list, ","))
-		if err := e.applySync(ctx, srv, between, func(m ha.MemberID) int {
-			if i := slices.Index(set.Members, m); i >= 0 {
+		if err := e.applySync(ctx, srv, between, func(name string) int {
+			if i := placeIn(set, name); i >= 0 {
 				return i + 2 // after the guard, which is first
 			}
 			return 0
@@ -71,8 +69,8 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 			return err
 		}
 	}
-	if err := e.applySync(ctx, srv, names, func(m ha.MemberID) int {
-		if set.K > 0 && set.Has(m) {
+	if err := e.applySync(ctx, srv, names, func(name string) int {
+		if placeIn(set, name) >= 0 {
 			return 1
 		}
 		return 0
@@ -86,6 +84,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 			return uncertain(err)
 		}
 	}
+	e.applied(srv)
 	e.welcome(srv)
 	e.syncSure.Store(int64(srv.pid))
 	if set.K == 0 {
@@ -96,7 +95,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 
 // applySync writes a value and waits until all senders that could release a
 // commit show the priority that it gives them.
-func (e *Engine) applySync(ctx context.Context, srv server, names string, priority func(ha.MemberID) int) error {
+func (e *Engine) applySync(ctx context.Context, srv server, names string, priority func(name string) int) error {
 	if err := e.putDuty(duty{Sync: names}); err != nil {
 		return err
 	}
@@ -117,7 +116,7 @@ func (e *Engine) applySync(ctx context.Context, srv server, names string, priori
 				if err := rows.Scan(&name, &got); err != nil {
 					return false, uncertain(err)
 				}
-				if got != priority(ha.MemberID(name)) {
+				if got != priority(name) {
 					return false, nil
 				}
 			}

@@ -34,7 +34,7 @@ func formatSync(s ha.SyncSet) (string, error) {
 			return "", fmt.Errorf("synchronous set: member %w", err)
 		}
 	}
-	names := engine.QuoteNames(s.Members)
+	names := listedNames(s)
 	if s.K > len(names) {
 		names = append(names, `"`+guardName+`"`) // an empty list would mean that nobody is waited for
 	}
@@ -46,10 +46,12 @@ func formatSync(s ha.SyncSet) (string, error) {
 // least what ANY promises, so both become the same set. "*" has no equal here
 // and is an error, as is a name that is no member's.
 func parseSync(value string) (ha.SyncSet, error) {
-	var members []ha.MemberID
+	var members, qualified []ha.MemberID
 	k, err := engine.SyncGrammar{AnyCase: true, Doubled: true}.Parse(value, func(name string) error {
-		// The server compares names without regard to case.
-		m := ha.MemberID(strings.ToLower(name))
+		m, isQualified := splitName(name)
+		if isQualified {
+			qualified = append(qualified, m)
+		}
 		if err := m.Validate(); err != nil && name != guardName {
 			return err
 		}
@@ -64,5 +66,6 @@ func parseSync(value string) (ha.SyncSet, error) {
 	if rest := slices.DeleteFunc(slices.Clone(members), func(m ha.MemberID) bool { return m == guardName }); k > len(rest) {
 		members = rest // more than there are: the guard says nothing more
 	}
-	return ha.SyncSet{K: k, Members: members}, nil
+	slices.Sort(qualified)
+	return ha.SyncSet{K: k, Members: members, Qualified: slices.Compact(qualified)}, nil
 }

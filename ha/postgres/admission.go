@@ -1,0 +1,96 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// admissionName is the application name of the sessions that test logins.
+const admissionName = "gausskit:login"
+
+// loginFacts is what only a new session can tell, or what takes locks that an observation
+// must not wait for.
+type loginFacts struct {
+	server    int    // postmaster
+	role      uint32 // OID of the members' role; 0 if it does not exist
+	commit    string // synchronous_commit that a client gets
+	source    string // where that value comes from
+	overrides string // roles and databases with a synchronous_commit that does not wait
+}
+
+const loginQuery = `
+SELECT coalesce((SELECT oid FROM pg_roles WHERE rolname = $1), 0), setting, source,
+  (SELECT coalesce(string_agg(concat_ws(' in ', 'role ' || quote_ident(r.rolname), 'database ' || quote_ident(d.datname),
+      CASE WHEN s.setrole = 0 AND s.setdatabase = 0 THEN 'all roles' END), ', ' ORDER BY r.rolname, d.datname), '')
+    FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) c
+      LEFT JOIN pg_roles r ON r.oid = s.setrole LEFT JOIN pg_database d ON d.oid = s.setdatabase
+    WHERE lower(split_part(c, '=', 1)) = 'synchronous_commit' AND lower(split_part(c, '=', 2)) <> ALL ($2))
+FROM pg_settings WHERE name = 'synchronous_commit'`
+
+// checkAdmission marks a server that answers the engine's open session but admits no new one.
+func (e *Engine) checkAdmission(srv server, o *ha.Observation) {
+	engine.MarkClosed(o, e.admission.Check(time.Now(), srv.pid, e.run, func(ctx context.Context, second bool) error {
+		return e.tryLogin(ctx, srv, second)
+	}))
+}
+
+// tryLogin opens a session as a client would. The second login uses another database,
+// because a lock in one database blocks only the logins to it.
+func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
+	database := usualDatabase
+	if second {
+		database = lastDatabase
+	}
+	conn, err := e.loginTo(ctx, database)
+	if hasCode(err, codeNoDatabase, codeNotInState) && !second {
+		conn, err = e.loginTo(ctx, lastDatabase)
+	}
+	if transient(err) {
+		// The Unix socket may have been deleted while clients still connect over TCP.
+		remote, err := e.replicate(ctx, e.Upstream(), 0)
+		if err == nil {
+			return remote.Close(ctx)
+		}
+		if transient(err) {
+			return fmt.Errorf("%w: %w", engine.ErrUnreachable, err)
+		}
+		return err
+	}
+	if err != nil {
+		return err
+	}
+	defer hangUp(conn)
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	f := loginFacts{server: srv.pid}
+	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, waitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) == nil {
+		e.login.Store(&f)
+	}
+	return nil
+}
+
+func (e *Engine) loginTo(ctx context.Context, database string) (*pgx.Conn, error) {
+	cfg, err := e.localConfig(door{database: database}, admissionName)
+	if err != nil {
+		return nil, err
+	}
+	delete(cfg.RuntimeParams, syncCommit) // to see what clients get
+	return connectOnce(ctx, cfg)
+}
+
+// loginFactsOf returns what the last login to this server found; zero before the first.
+func (e *Engine) loginFactsOf(srv server) loginFacts {
+	if f := e.login.Load(); f != nil && f.server == srv.pid {
+		return *f
+	}
+	return loginFacts{}
+}

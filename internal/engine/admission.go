@@ -1,0 +1,119 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+const (
+	admissionInterval = 3 * time.Second // from the end of one login to the next
+	secondOpinion     = time.Second     // how long the first login fails before the second starts
+	admissionPatience = 5 * time.Second // how long both fail before the server counts as closed
+)
+
+// Admission checks that a server admits new sessions. The engines observe over a session
+// that stays open, and that keeps answering when the postmaster hangs.
+//
+// A login has no timeout and is not repeated while it is pending. So a slow server passes
+// as soon as one login completes, and a hung one is not flooded. The zero value is ready
+// for use.
+type Admission struct {
+	mu     sync.Mutex
+	server int
+	logins *[2]login
+}
+
+type login struct {
+	pending bool
+	ended   time.Time
+	failing time.Time // start of the first attempt since the last success
+	err     error
+}
+
+func (l *login) failsFor(now time.Time, d time.Duration) bool {
+	return !l.failing.IsZero() && now.Sub(l.failing) >= d
+}
+
+// Check starts the logins that are due, through run, and returns why the server with this
+// process ID admits no session; nil if it does. It never blocks. try logs in once. It is
+// called with second set only while the first login fails, and should then use another
+// database if there is one.
+func (a *Admission) Check(now time.Time, server int, run func(func(context.Context)), try func(ctx context.Context, second bool) error) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.logins == nil || a.server != server {
+		a.server, a.logins = server, &[2]login{{ended: now}}
+	}
+	logins := a.logins
+	first, second := &logins[0], &logins[1]
+	for i := range logins {
+		l := &logins[i]
+		if l == second && !first.failsFor(now, secondOpinion) {
+			l.failing = time.Time{}
+			break
+		}
+		if l.pending || now.Sub(l.ended) < admissionInterval {
+			continue
+		}
+		if l.pending = true; l.failing.IsZero() {
+			l.failing = now
+		}
+		run(func(ctx context.Context) {
+			began := time.Now()
+			err := try(ctx, l == second)
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			l.pending, l.ended, l.err = false, now.Add(time.Since(began)), err
+			if !keepsAllOut(err) {
+				l.failing, l.err = time.Time{}, nil
+			}
+		})
+	}
+	if !second.failsFor(now, admissionPatience) {
+		return nil
+	}
+	return cmp.Or(first.err, errors.New("a login gets no answer"))
+}
+
+// ErrUnreachable is for the try function of [Admission.Check]: the server takes
+// connections at none of its addresses.
+var ErrUnreachable = errors.New("cannot connect to the server")
+
+// keepsAllOut reports whether a failed login shows that no client could log in. A full
+// server, a refused role and an error in the manager's own process do not.
+func keepsAllOut(err error) bool {
+	const tooManyClients = "53300"
+	var answer *pgconn.PgError
+	if !errors.As(err, &answer) {
+		return errors.Is(err, ErrUnreachable)
+	}
+	for _, class := range []string{"53", "58", "XX"} { // resources, system errors, internal errors
+		if strings.HasPrefix(answer.Code, class) {
+			return answer.Code != tooManyClients
+		}
+	}
+	return false
+}
+
+// MarkClosed enters an error of [Admission.Check] into an observation.
+func MarkClosed(o *ha.Observation, why error) {
+	if why == nil {
+		return
+	}
+	text := "the server admits no new connections: " + why.Error()
+	o.Closed, o.Warnings = true, o.Warnings.With(ha.AlarmNoNewConnections, text)
+	if !o.Writable {
+		o.Unfit = text
+	}
+}
