@@ -75,15 +75,15 @@ func alarmsOf(status string) string {
 }
 
 // observe lets the application run under the current fault: until 100 more rows are
-// acknowledged, or until writes are blocked and status has been checked. If writes are blocked,
-// the alarms must match the pattern cause.
+// acknowledged, or until writes are blocked and status has been checked a few times. If writes
+// are blocked, the alarms must match the pattern cause.
 func (c *cluster) observe(cause string) {
 	c.Helper()
 	c.cause.Store(&cause)
 	defer c.cause.Store(nil)
-	rows, checks := c.app.acknowledged(), c.blockedChecks.Load()
+	rows, checks := c.app.acknowledged()+100, c.blockedChecks.Load()+1+c.rand.Int64N(4)
 	c.await("writes, or a check of the status", func() error {
-		if c.app.acknowledged() < rows+100 && c.blockedChecks.Load() == checks {
+		if c.app.acknowledged() < rows && c.blockedChecks.Load() < checks {
 			return errors.New("neither happened")
 		}
 		return nil
