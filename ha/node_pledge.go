@@ -107,3 +107,7 @@ func (n *Node) askPledge(ctx context.Context, q PledgeRequest) (why string) {
 	}
 	return ""
 }
+
+// Claim returns the identifier of this member's data directory, which a [PledgeRequest] must
+// name. It is empty if the engine is not a [Claimer].
+func (n *Node) Claim() string { return n.self.Claim }

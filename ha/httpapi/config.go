@@ -71,6 +71,9 @@ type Client struct {
 	// Member clients are the managers of the cluster's other members, and nobody else. They
 	// ask for pledges (see [AskMembers] and ha.Settings.FailSafe), and may do nothing else.
 	Member bool
+	// PledgeKey is the secret that a Member client signs with; see [Members.SignedWith]. The
+	// default is Token. Set it if an older release has sent Token without TLS.
+	PledgeKey Secret
 }
 
 // Secret is text that prints as stars.

@@ -34,3 +34,11 @@ func LimitTexts() []string {
 		fmt.Sprintf("%d KiB of header, %d KiB of body", maxHeaderBytes>>10, maxBody>>10),
 	}
 }
+
+// PledgeChallenge is the answer that starts a signed pledge.
+type PledgeChallenge = pledgeChallenge
+
+// SignedRequest returns the Authorization header of a signed pledge request.
+func SignedRequest(key Secret, claim, challenge, body string) string {
+	return signedScheme + " " + challenge + " nonce " + newSigner(key, claim).request(challenge, "nonce", []byte(body))
+}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,8 @@ type Handler struct {
 
 	busy, listeners seats
 	survey          survey
+	challenges      *challenges
+	unsignedWarning sync.Once
 }
 
 // endpoint answers a request below /api/ that was admitted.
@@ -44,21 +47,22 @@ type route struct {
 	serve   endpoint
 	orders  bool // it needs a client that may give orders
 	waits   bool // for something that others do
+	changes bool // something, so the query may have params only
+	params  []string
 }
 
 func (h *Handler) routes() []route {
 	const cluster = "/api/v1/clusters/{cluster}"
 	return []route{
 		{pattern: "GET /api/v1/member", serve: h.getMember},
-		{pattern: "POST " + pledgePath, serve: h.postPledge},
 		{pattern: "GET /api/v1/clusters", serve: h.getClusters},
 		{pattern: "GET /api/v1/sites", serve: h.getSites},
 		{pattern: "GET " + cluster, serve: h.getStatus},
 		{pattern: "GET " + cluster + "/history", serve: h.getHistory},
 		{pattern: "GET " + cluster + "/settings", serve: h.getSettings},
-		{pattern: "PATCH " + cluster + "/settings", serve: h.patchSettings, orders: true},
+		{pattern: "PATCH " + cluster + "/settings", serve: h.patchSettings, orders: true, changes: true, params: []string{paramDryRun, paramReason}},
 		{pattern: "POST " + cluster + "/plans", serve: h.postPlan},
-		{pattern: "POST " + cluster + "/orders", serve: h.postOrder, orders: true},
+		{pattern: "POST " + cluster + "/orders", serve: h.postOrder, orders: true, changes: true, params: []string{paramDryRun}},
 		{pattern: "GET " + cluster + "/orders/{id}", serve: h.getOrder, waits: true},
 	}
 }
@@ -76,7 +80,7 @@ func New(cfg Config) (*Handler, error) {
 		cfg: cfg, log: cfg.Logger, mux: http.NewServeMux(), cross: http.NewCrossOriginProtection(), rates: rates{second: requestRate, once: requestBurst, left: map[string]allowance{}},
 		denials: rates{second: denialRate, once: denialBurst, left: map[string]allowance{}},
 		busy:    seats{each: maxBusy, taken: map[string]int{}}, listeners: seats{each: maxListeners, taken: map[string]int{}},
-		survey: survey{store: cfg.Store, known: map[string]Summary{}},
+		survey: survey{store: cfg.Store, known: map[string]Summary{}}, challenges: newChallenges(),
 	}
 	if cfg.Node != nil {
 		h.own = cfg.Node.Admin()
@@ -97,6 +101,8 @@ func New(cfg Config) (*Handler, error) {
 		h.handle(r.pattern, h.serveAPI(r))
 	}
 	h.handle("GET /api/v1/clusters/{cluster}/events", h.serveEvents)
+	h.handle("GET "+pledgePath, h.serveChallenge)
+	h.handle("POST "+pledgePath, h.servePledge)
 	h.handle("GET /api/v1/openapi.json", serveOpenAPI)
 	h.handle("/", h.serveUnknown)
 	return h, nil
@@ -130,7 +136,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	rc := http.NewResponseController(w)
 	_ = rc.SetWriteDeadline(time.Now().Add(h.cfg.OrderWait + answerLimit)) // not every server has them
-	h.mux.ServeHTTP(w, r)
+	h.mux.ServeHTTP(w, canonicalCheck(r))
 	_ = rc.SetWriteDeadline(time.Time{}) // the connection may go on with somebody else's answers
 }
 
@@ -138,6 +144,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) serveAPI(of route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		c, err := h.admit(r, of.orders)
+		if err == nil && of.changes {
+			err = checkQuery(r, of.params...)
+		}
 		if err != nil {
 			writeError(w, err)
 			return

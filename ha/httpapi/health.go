@@ -5,9 +5,11 @@ package httpapi
 
 import (
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -69,8 +71,12 @@ const streaming = "streaming"
 
 // readLimits reads the parameters of a check. What it does not know is an error: who
 // sends it expects something of it.
-func readLimits(query url.Values) (limits, error) {
+func readLimits(rawQuery string) (limits, error) {
 	l := limits{tags: map[string]string{}}
+	query, err := url.ParseQuery(rawQuery)
+	if err != nil {
+		return l, fmt.Errorf("cannot parse the query: %w", err)
+	}
 	for name, values := range query {
 		value := values[0]
 		if len(values) > 1 {
@@ -80,9 +86,9 @@ func readLimits(query url.Values) (limits, error) {
 		case isTag:
 			l.tags[tag] = value
 		case name == "lag":
-			lag, err := ha.ParseBytes(strings.TrimSpace(value))
-			if err != nil {
-				return l, fmt.Errorf("lag=%s: want a number of bytes, or one with kB, MB or GB", value)
+			lag, ok := parseLag(value)
+			if !ok {
+				return l, fmt.Errorf("lag=%s: want a number of bytes, or one with kB, MB, GB or TB", value)
 			}
 			l.lag, l.hasLag = lag, true
 		case name == "mode" && (value == "apply" || value == "write"):
@@ -98,6 +104,41 @@ func readLimits(query url.Values) (limits, error) {
 		}
 	}
 	return l, nil
+}
+
+// parseLag reads a size as Patroni does: the number may have a fraction, and the unit may be TB.
+func parseLag(text string) (ha.Bytes, bool) {
+	text = strings.TrimSpace(text)
+	if lag, err := ha.ParseBytes(text); err == nil {
+		return lag, true
+	}
+	number := strings.TrimRight(text, "BGKMTik")
+	unit, err := ha.ParseBytes("1" + text[len(number):])
+	if suffix := text[len(number):]; suffix == "TB" || suffix == "TiB" {
+		unit, err = 1024*ha.GiB, nil
+	}
+	n, nerr := strconv.ParseFloat(strings.TrimSpace(number), 64)
+	lag := math.Round(n * float64(unit))
+	if inRange := lag >= 0 && lag < math.MaxInt64; err != nil || nerr != nil || !inRange {
+		return 0, false
+	}
+	return ha.Bytes(lag), true
+}
+
+// canonicalCheck returns a health check with a trailing slash, or for the path "*", as one
+// for the path that is registered. It returns other requests as they are.
+func canonicalCheck(r *http.Request) *http.Request {
+	path, slash := strings.CutSuffix(r.URL.Path, "/")
+	if path == "*" {
+		path = "/"
+	} else if !slash {
+		return r
+	} else if _, isCheck := checkPaths()[path]; !isCheck {
+		return r
+	}
+	r = r.Clone(r.Context())
+	r.URL.Path, r.URL.RawPath, r.RequestURI = path, "", path
+	return r
 }
 
 // member is what a node says of itself, and how long ago it has said so.
@@ -230,7 +271,7 @@ func (h *Handler) serveCheck(c check) http.HandlerFunc {
 			}
 			return
 		}
-		l, err := readLimits(r.URL.Query())
+		l, err := readLimits(r.URL.RawQuery)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return

@@ -31,6 +31,8 @@ func TestHealthChecks(t *testing.T) {
 			{"/replica?replication_state=streaming", no, yes}, {"/replica?replication_state=in+archive+recovery", no, no},
 			{"/replica?tag_site=a", no, yes}, {"/replica?tag_site=b", no, no}, {"/replica?tag_zone=a", no, no},
 			{"/primary?tag_site=b", yes, no}, {"/replica?lagg=10MB", bad, bad},
+			{"/replica?lag=1TB", no, yes}, {"/replica?lag=1.5GB", no, yes}, {"/replica?lag=-1.5GB", bad, bad}, {"/replica?lag=1e30", bad, bad}, {"/replica?lag=NaN", bad, bad},
+			{"/primary/", yes, no}, {"/replica/?lag=10MB", no, yes}, {"/replica?lag=1MB;mode=write", bad, bad}, {"*", yes, no},
 			{"/readiness?lag=1kB&mode=write", yes, yes}, {"/readiness?mode=fast", bad, bad},
 		} {
 			for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodOptions} {

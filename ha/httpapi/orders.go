@@ -49,8 +49,17 @@ func readBody(w http.ResponseWriter, r *http.Request, into any) error {
 
 // readJSON reads one JSON value. Unless it is strict, names that it does not know are left out.
 func readJSON(w http.ResponseWriter, r *http.Request, into any, strict bool) error {
+	body, err := readBytes(w, r)
+	if err != nil {
+		return err
+	}
+	return decodeJSON(body, into, strict)
+}
+
+// readBytes reads a body that is declared as JSON.
+func readBytes(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if !isJSON(r) {
-		return problem(CodeMediaType, "send Content-Type: application/json", "the body is not called JSON")
+		return nil, problem(CodeMediaType, "send Content-Type: application/json", "the body is not called JSON")
 	}
 	rc := http.NewResponseController(w)
 	_ = rc.SetReadDeadline(time.Now().Add(bodyLimit)) // not every server has them
@@ -58,11 +67,15 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any, strict bool) err
 	_ = rc.SetReadDeadline(time.Time{})
 	var large *http.MaxBytesError
 	if errors.As(err, &large) {
-		return problem(CodeTooLarge, "send less", "the body is longer than %d bytes", maxBody)
+		return nil, problem(CodeTooLarge, "send less", "the body is longer than %d bytes", maxBody)
 	}
 	if err != nil {
-		return problem(CodeInvalid, "send the body again", "the body has not arrived: %v", err)
+		return nil, problem(CodeInvalid, "send the body again", "the body has not arrived: %v", err)
 	}
+	return body, nil
+}
+
+func decodeJSON(body []byte, into any, strict bool) error {
 	dec := json.NewDecoder(strings.NewReader(string(body)))
 	if strict {
 		dec.DisallowUnknownFields()
@@ -72,6 +85,9 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any, strict bool) err
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
 		return problem(CodeInvalid, "send one JSON object", "something follows the JSON object in the body")
+	}
+	if err := checkNames(body); err != nil {
+		return problem(CodeInvalid, "compare the body with /api/v1/openapi.json", "the body cannot be read: %.200v", err)
 	}
 	return nil
 }
@@ -109,13 +125,24 @@ func (h *Handler) postOrder(w http.ResponseWriter, r *http.Request, c caller) (a
 	if err != nil {
 		return nil, err
 	}
-	return h.carryOut(r, c, admin, func(ctx context.Context, admin *ha.Admin) (ha.Plan, error) {
+	plan := func(ctx context.Context, admin *ha.Admin) (ha.Plan, error) {
 		p, err := admin.Plan(ctx, req.Order)
 		if err == nil && req.State != "" && req.State != p.State {
 			err = problem(CodeStale, "plan the order again", "the cluster has changed since the plan was made")
 		}
 		return p, err
-	}, req.State == "")
+	}
+	if isDryRun(r) {
+		return dryRun(r, admin.As(c.name), plan)
+	}
+	return h.carryOut(r, c, admin, plan, req.State == "")
+}
+
+// dryRun returns the plan of a request, and changes nothing.
+func dryRun(r *http.Request, admin *ha.Admin, plan func(context.Context, *ha.Admin) (ha.Plan, error)) (any, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
+	defer cancel()
+	return plan(ctx, admin)
 }
 
 // carryOut plans and applies, and leaves an entry in the log of who wanted what, and what
@@ -197,28 +224,17 @@ func (h *Handler) patchSettings(w http.ResponseWriter, r *http.Request, c caller
 	if err := readBody(w, r, &patch); err != nil {
 		return nil, err
 	}
-	dry := false
-	query := r.URL.Query()
-	switch query.Get("dryRun") {
-	case "", "false":
-	case "true":
-		dry = true
-	default:
-		return nil, problem(CodeInvalid, "say true or false", "dryRun=%s", query.Get("dryRun"))
-	}
 	admin, err := h.existing(r.Context(), r.PathValue("cluster"))
 	if err != nil {
 		return nil, err
 	}
 	plan := func(ctx context.Context, admin *ha.Admin) (ha.Plan, error) {
-		return planPatch(ctx, admin, patch, query.Get("reason"))
+		return planPatch(ctx, admin, patch, r.URL.Query().Get(paramReason))
 	}
-	if !dry {
-		return h.carryOut(r, c, admin, plan, true)
+	if isDryRun(r) {
+		return dryRun(r, admin, plan)
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
-	defer cancel()
-	return plan(ctx, admin)
+	return h.carryOut(r, c, admin, plan, true)
 }
 
 // planPatch plans a change of the settings that are in force when the plan is made: one
@@ -263,22 +279,19 @@ func merge(s ha.Settings, patch map[string]any) (ha.Settings, error) {
 	return next, nil
 }
 
-// mergePatch is the algorithm of RFC 7396 for objects.
+// mergePatch is the algorithm of RFC 7396 for objects, except that a null stays in the
+// result: the settings read it as left out, and reject it under an unknown name.
 func mergePatch(target, patch map[string]any, depth int) map[string]any {
 	if target == nil {
 		target = map[string]any{}
 	}
 	for name, value := range patch {
 		inner, isObject := value.(map[string]any)
-		switch {
-		case value == nil:
-			delete(target, name)
-		case isObject && depth > 0:
+		if isObject && depth > 0 {
 			old, _ := target[name].(map[string]any)
-			target[name] = mergePatch(old, inner, depth-1)
-		default:
-			target[name] = value
+			value = mergePatch(old, inner, depth-1)
 		}
+		target[name] = value
 	}
 	return target
 }

@@ -4,23 +4,97 @@
 package httpapi
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"crypto/tls"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"go.uber.org/zap"
 )
 
 // pledgePath is where managers ask each other.
 const pledgePath = "/api/v1/member/pledge"
 
-// postPledge answers another member's manager.
+// signingKey is the secret that a client signs pledge requests with, or empty.
+func (c *Client) signingKey() Secret {
+	if !c.Member {
+		return ""
+	}
+	return cmp.Or(c.PledgeKey, c.Token)
+}
+
+// serveChallenge starts a signed pledge. It is open to all, like a health check.
+func (h *Handler) serveChallenge(w http.ResponseWriter, _ *http.Request) {
+	if h.cfg.Node == nil || !slices.ContainsFunc(h.cfg.Clients, func(c Client) bool { return c.signingKey() != "" }) {
+		writeError(w, problem(CodeNotFound, "ask the handler of a member", "this handler accepts no signed pledge requests"))
+		return
+	}
+	writeJSON(w, http.StatusOK, pledgeChallenge{h.challenges.issue()})
+}
+
+// servePledge answers a signed request, or one that is authenticated like any other.
+func (h *Handler) servePledge(w http.ResponseWriter, r *http.Request) {
+	if !strings.HasPrefix(r.Header.Get("Authorization"), signedScheme+" ") {
+		h.serveAPI(route{serve: h.postPledge, changes: true})(w, r)
+		return
+	}
+	if err := h.serveSignedPledge(w, r); err != nil {
+		if h.denials.take("", time.Now()) {
+			h.log.Warn("rejected a fail-safe request", zap.String("from", r.RemoteAddr), zap.Error(err))
+		}
+		writeError(w, err)
+	}
+}
+
+func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) error {
+	if err := checkQuery(r); err != nil {
+		return err
+	}
+	words := strings.Fields(r.Header.Get("Authorization"))
+	if len(words) != 4 || h.cfg.Node == nil {
+		return problem(CodeUnauthorized, "send the challenge, a nonce and the signature to a member's handler", "cannot verify the signed request")
+	}
+	challenge, nonce, signature := words[1], words[2], words[3]
+	body, err := readBytes(w, r)
+	if err != nil {
+		return err
+	}
+	claim := h.cfg.Node.Claim()
+	client := slices.IndexFunc(h.cfg.Clients, func(c Client) bool {
+		return c.signingKey() != "" && sameMAC(signature, newSigner(c.signingKey(), claim).request(challenge, nonce, body))
+	})
+	if client < 0 {
+		return problem(CodeUnauthorized, "give all members the same replication password",
+			"invalid signature: the members have different secrets, or the request is for another data directory")
+	}
+	if !h.challenges.redeem(challenge) {
+		return problem(CodeUnauthorized, "get a new challenge", "the challenge has expired or was already used")
+	}
+	var q ha.PledgeRequest
+	if err := decodeJSON(body, &q, false); err != nil { // a newer release may ask more
+		return err
+	}
+	q.Claim = claim // the signature proves that the sender means this one
+	a, err := h.pledge(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	answer, err := json.Marshal(a)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set(signatureHeader, newSigner(h.cfg.Clients[client].signingKey(), claim).answer(signature, answer))
+	_, _ = w.Write(answer) // a client that has gone needs no answer
+	return nil
+}
+
+// postPledge answers a manager that is known by its certificate, or that runs an older
+// release and sends its token.
 func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 	if !c.isMember {
 		return nil, problem(CodeForbidden, "this is for the managers of the other members", "client %s is no member", c.name)
@@ -32,65 +106,20 @@ func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (
 	if err := readJSON(w, r, &q, false); err != nil { // a newer release may ask more
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
+	if r.TLS == nil {
+		h.unsignedWarning.Do(func() {
+			h.log.Warn("a manager sent an unsigned fail-safe request without TLS and cannot verify the answer; upgrade it", zap.String("from", r.RemoteAddr))
+		})
+	}
+	return h.pledge(r.Context(), q)
+}
+
+func (h *Handler) pledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
+	ctx, cancel := context.WithTimeout(ctx, storeLimit)
 	defer cancel()
 	a, err := h.cfg.Node.Pledge(ctx, q)
 	if err != nil {
-		return nil, problem(CodeUnavailable, "ask again", "%v", err)
+		return a, problem(CodeUnavailable, "ask again", "%v", err)
 	}
 	return a, nil
-}
-
-// Members asks the managers of other members over their handlers: it is the
-// [ha.Config].Pledges of a node. The address of a manager is the URL of its handler,
-// "https://10.0.0.2:8008", without a path. Each handler needs a client with Member that has
-// the same token, or the name in the certificate that TLS has.
-type Members struct {
-	token  Secret
-	client *http.Client
-}
-
-// AskMembers returns what asks with a token, which may be empty, and over TLS as secure says;
-// nil is the system's authorities and no certificate.
-func AskMembers(token Secret, secure *tls.Config) *Members {
-	return &Members{token: token, client: &http.Client{
-		// A connection that has been idle for long may be dead, and there is no time to find out.
-		Transport:     &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true, TLSHandshakeTimeout: 5 * time.Second},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // the token is for nobody else
-	}}
-}
-
-var _ ha.PledgeAsker = (*Members)(nil)
-
-// AskPledge asks the manager at q.Address.
-func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (a ha.PledgeAnswer, err error) {
-	body, err := json.Marshal(q)
-	if err != nil {
-		return a, err
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, q.Address+pledgePath, bytes.NewReader(body))
-	if err != nil {
-		return a, err
-	}
-	r.Header.Set("Content-Type", "application/json")
-	if m.token != "" {
-		r.Header.Set("Authorization", "Bearer "+string(m.token))
-	}
-	w, err := m.client.Do(r)
-	if err != nil {
-		return a, err
-	}
-	defer w.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(w.Body, maxBody))
-	if err != nil {
-		return a, err
-	}
-	if w.StatusCode != http.StatusOK {
-		var said Error
-		if json.Unmarshal(text, &said) != nil || said.Message == "" {
-			return a, fmt.Errorf("%s answers with %s", q.Address, w.Status)
-		}
-		return a, errors.New(said.Message)
-	}
-	return a, json.Unmarshal(text, &a)
 }

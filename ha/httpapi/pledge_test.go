@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
@@ -18,46 +17,63 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// TestMembersAskEachOther over a real connection: who is known gets the manager's answer,
-// nobody else gets one, and a token does not follow a redirect.
-func TestMembersAskEachOther(t *testing.T) {
+// memberHandler is the handler of a member m1 that runs in real time.
+func memberHandler(t *testing.T) *httpapi.Handler {
 	server := hatest.NewServers().Server("m1")
 	node, err := ha.Start(t.Context(), ha.Config{Cluster: "orders", Name: "m1", Address: server.Address(), Engine: server, Store: memory.New()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() {
+	t.Cleanup(func() {
 		ended, cancel := context.WithCancel(context.Background())
 		cancel()
 		if err := node.Close(ended); err != nil && !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
-	}()
+	})
 	api, err := httpapi.New(httpapi.Config{Node: node, OpenRead: true, Clients: []httpapi.Client{{Name: "members", Token: memberToken, Member: true}, {Name: "anna", Token: operatorToken}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer api.Close()
-	http1 := httptest.NewServer(api)
+	t.Cleanup(api.Close)
+	return api
+}
+
+// TestMembersAskEachOther over a real connection: who is known gets the manager's answer,
+// nobody else gets one, and a token does not follow a redirect.
+func TestMembersAskEachOther(t *testing.T) {
+	http1 := httptest.NewServer(memberHandler(t))
 	defer http1.Close()
 	elsewhere := httptest.NewServer(http.RedirectHandler(http1.URL+"/api/v1/member/pledge", http.StatusTemporaryRedirect))
 	defer elsewhere.Close()
 	broken := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer broken.Close()
 
-	q := ha.PledgeRequest{Cluster: "orders", Member: "m1", Claim: "another", Address: http1.URL, Holder: "m2", Term: 1, For: ha.Duration(time.Second)}
+	q := pledgeRequest(http1.URL)
+	q.Claim = "another"
 	a, err := httpapi.AskMembers(memberToken, nil).AskPledge(t.Context(), q)
-	if err != nil || a.Pledged || !strings.Contains(a.Why, "another data directory") {
+	if err == nil || a.Pledged || !strings.Contains(err.Error(), "another data directory") {
 		t.Errorf("a member is answered %+v, %v", a, err)
+	}
+	q = pledgeRequest(http1.URL)
+	for token, want := range map[string]int{"": http.StatusForbidden, operatorToken: http.StatusForbidden, memberToken: http.StatusOK} {
+		r, answer := httptest.NewRequest(http.MethodPost, q.Address+"/api/v1/member/pledge", strings.NewReader("{}")), httptest.NewRecorder()
+		r.Header.Set("Content-Type", "application/json")
+		if token != "" { // reading is open to all, and this is not
+			r.Header.Set("Authorization", "Bearer "+token)
+		}
+		if http1.Config.Handler.ServeHTTP(answer, r); answer.Code != want {
+			t.Errorf("an unsigned request with the token %q: %d, want %d", token, answer.Code, want)
+		}
 	}
 	for _, c := range []struct {
 		token httpapi.Secret
 		at    string
 		want  string
 	}{
-		{"", http1.URL, "no member"}, // reading is open to all, and this is not
-		{operatorToken, http1.URL, "client anna is no member"},
-		{"a-token-of-nobody", http1.URL, "nobody has this token"},
+		{"", http1.URL, "without a token or TLS"},
+		{operatorToken, http1.URL, "invalid signature"},
+		{"a-token-of-nobody", http1.URL, "invalid signature"},
 		{memberToken, elsewhere.URL, "307"},
 		{memberToken, broken.URL, "EOF"},
 	} {

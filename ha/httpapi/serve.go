@@ -41,6 +41,7 @@ func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config)
 	server := &http.Server{
 		Handler: h, ReadHeaderTimeout: headerLimit, IdleTimeout: idleLimit, MaxHeaderBytes: maxHeaderBytes,
 		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: errorLog, TLSConfig: secure,
+		DisableGeneralOptionsHandler: true, // it answers "OPTIONS *" with 200 on any member
 	}
 	failed := make(chan error, 1)
 	go func() {

@@ -1,0 +1,160 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// Members asks the managers of other members over their handlers: it is the
+// [ha.Config].Pledges of a node. The address of a manager is the URL of its handler,
+// "https://10.0.0.2:8008", without a path. Each handler needs a client with Member that has
+// the same token, or the name in the certificate that TLS has.
+//
+// Requests and answers are signed with the token, which is not sent. A handler that cannot
+// sign, such as one of an older release, is asked only over TLS with a verified
+// certificate; otherwise AskPledge fails.
+type Members struct {
+	token, key Secret
+	secure     *tls.Config
+}
+
+// AskMembers returns what asks with a token, which may be empty, and over TLS as secure says;
+// nil is the system's authorities and no certificate.
+func AskMembers(token Secret, secure *tls.Config) *Members {
+	return &Members{token: token, key: token, secure: secure}
+}
+
+// SignedWith returns a copy that signs with key instead of the token; see [Client].PledgeKey.
+func (m *Members) SignedWith(key Secret) *Members {
+	return &Members{token: m.token, key: key, secure: m.secure}
+}
+
+var _ ha.PledgeAsker = (*Members)(nil)
+
+// AskPledge asks the manager at q.Address.
+func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
+	// An idle connection may be dead, and there is no time to find out: each call has its own.
+	transport := &http.Transport{TLSClientConfig: m.secure, TLSHandshakeTimeout: 5 * time.Second}
+	defer transport.CloseIdleConnections()
+	call := pledgeCall{transport, q.Address}
+	if m.key != "" {
+		var c pledgeChallenge
+		_, text, err := call.send(ctx, http.MethodGet, "", nil)
+		var rejected *rejection
+		switch {
+		case err == nil && json.Unmarshal(text, &c) == nil && c.Challenge != "":
+			return call.askSigned(ctx, newSigner(m.key, q.Claim), c.Challenge, q)
+		case err != nil && !(errors.As(err, &rejected) && rejected.unsupported()):
+			return ha.PledgeAnswer{}, err
+		}
+	}
+	switch {
+	case m.verifies(q.Address):
+		return call.askUnsigned(ctx, m.token, q)
+	case m.key == "":
+		return ha.PledgeAnswer{}, fmt.Errorf("cannot authenticate the manager at %s without a token or TLS", q.Address)
+	}
+	return ha.PledgeAnswer{}, fmt.Errorf("the manager at %s does not sign its answers: upgrade it, or use TLS", q.Address)
+}
+
+// verifies reports whether TLS proves who answers at an address.
+func (m *Members) verifies(address string) bool {
+	s := m.secure
+	unverified := s != nil && s.InsecureSkipVerify && s.VerifyConnection == nil && s.VerifyPeerCertificate == nil
+	return strings.HasPrefix(address, "https://") && !unverified
+}
+
+// pledgeCall is the connection of one AskPledge. It follows no redirects.
+type pledgeCall struct {
+	transport http.RoundTripper
+	address   string
+}
+
+func (c pledgeCall) askSigned(ctx context.Context, s signer, challenge string, q ha.PledgeRequest) (a ha.PledgeAnswer, err error) {
+	q.Claim = "" // part of the key
+	body, err := json.Marshal(q)
+	if err != nil {
+		return a, err
+	}
+	nonce := rand.Text()
+	signature := s.request(challenge, nonce, body)
+	header, text, err := c.send(ctx, http.MethodPost, strings.Join([]string{signedScheme, challenge, nonce, signature}, " "), body)
+	if err != nil {
+		return a, err
+	}
+	if !sameMAC(header.Get(signatureHeader), s.answer(signature, text)) {
+		return a, fmt.Errorf("the answer from %s has no valid signature", c.address)
+	}
+	err = json.Unmarshal(text, &a)
+	return a, err
+}
+
+func (c pledgeCall) askUnsigned(ctx context.Context, token Secret, q ha.PledgeRequest) (a ha.PledgeAnswer, err error) {
+	body, err := json.Marshal(q)
+	if err != nil {
+		return a, err
+	}
+	authorization := ""
+	if token != "" {
+		authorization = "Bearer " + string(token)
+	}
+	_, text, err := c.send(ctx, http.MethodPost, authorization, body)
+	if err == nil {
+		err = json.Unmarshal(text, &a)
+	}
+	return a, err
+}
+
+// send returns the header and body of an answer with status 200.
+func (c pledgeCall) send(ctx context.Context, method, authorization string, body []byte) (http.Header, []byte, error) {
+	r, err := http.NewRequestWithContext(ctx, method, c.address+pledgePath, bytes.NewReader(body))
+	if err != nil {
+		return nil, nil, err
+	}
+	r.Header.Set("Content-Type", "application/json")
+	if authorization != "" {
+		r.Header.Set("Authorization", authorization)
+	}
+	w, err := c.transport.RoundTrip(r)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot reach the manager at %s: %w", c.address, err)
+	}
+	defer w.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(w.Body, maxBody))
+	if err != nil || w.StatusCode == http.StatusOK {
+		return w.Header, text, err
+	}
+	var said Error
+	if json.Unmarshal(text, &said) != nil || said.Message == "" {
+		said.Message = fmt.Sprintf("%s answers with %s", c.address, w.Status)
+	}
+	return nil, nil, &rejection{w.StatusCode, said.Message}
+}
+
+// rejection is an answer with a status other than 200.
+type rejection struct {
+	status  int
+	message string
+}
+
+// Error returns the handler's message.
+func (r *rejection) Error() string { return r.message }
+
+// unsupported reports whether the handler, or a proxy in front of it, does not offer the route.
+func (r *rejection) unsupported() bool {
+	return r.status >= http.StatusBadRequest && r.status <= http.StatusMethodNotAllowed
+}
