@@ -47,12 +47,13 @@ func (c Config) connect() (*Store, error) {
 		return nil, &configError{fmt.Errorf("etcd: dial %s: %w", strings.Join(c.Endpoints, ", "), err)}
 	}
 	login := newLoginConn(life, client.ActiveConnection(), c.User, latest(c.Password, c.ReloadPassword))
+	login.log = c.Logger
 	conn := login.conn
 	if c.User != "" {
 		conn = login
 	}
 	s := newStore(life, conn, client.Endpoints(), c.Prefix)
-	s.tls = secure
+	s.tls, s.dial = secure, c.Dialer
 	s.owned = closerFunc(func() error {
 		end()
 		login.wait()

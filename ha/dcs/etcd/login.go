@@ -14,6 +14,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -42,6 +43,7 @@ type loginConn struct {
 	user     string
 	password func() Secret
 	life     context.Context
+	log      *zap.Logger // may be nil
 	logins   sync.WaitGroup
 
 	mu        sync.Mutex
@@ -184,7 +186,9 @@ func (l *loginConn) login() {
 	resp, err := pb.NewAuthClient(l.conn).Authenticate(ctx, &pb.AuthenticateRequest{Name: l.user, Password: string(l.password())}, grpc.Peer(&server))
 	switch {
 	case errors.Is(rpctypes.Error(err), rpctypes.ErrAuthNotEnabled):
-		err = nil
+		if err = nil; l.log != nil {
+			l.log.Warn("the etcd user and password have no effect: authentication is not enabled in etcd", zap.String("user", l.user))
+		}
 	case code(err) == codes.DeadlineExceeded: // the login's timeout, not a caller's
 		err = status.Errorf(codes.Unavailable, "login as %s timed out", l.user)
 	}

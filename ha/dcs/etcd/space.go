@@ -11,6 +11,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
 	"strconv"
@@ -132,8 +133,12 @@ func (s *Store) quotaMetric(ctx context.Context) int64 {
 	if s.tls != nil {
 		secure = s.tls()
 	}
+	transport := &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}
+	if s.dial != nil {
+		transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return s.dial(ctx, address) }
+	}
 	client := &http.Client{
-		Transport:     &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true},
+		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	var requests sync.WaitGroup

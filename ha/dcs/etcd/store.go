@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"strings"
 	"sync"
 	"time"
@@ -24,8 +25,9 @@ import (
 // Store is a dcs.Store in etcd. Make it with [Open] or [New].
 type Store struct {
 	conn      grpc.ClientConnInterface
-	endpoints []string           // members of etcd
-	tls       func() *tls.Config // nil for a shared client
+	endpoints []string                                        // members of etcd
+	tls       func() *tls.Config                              // nil for a shared client
+	dial      func(context.Context, string) (net.Conn, error) // nil for TCP
 	prefix    string
 
 	kv     pb.KVClient
