@@ -15,6 +15,9 @@
 //     coordination store. [github.com/gausskit/gausskit/ha/dcs/etcd] is one for
 //     clusters, [github.com/gausskit/gausskit/ha/dcs/memory] one for tests and
 //     single programs.
+//   - [github.com/gausskit/gausskit/ha/dcs/embedded] runs etcd inside the members.
+//     [github.com/gausskit/gausskit/ha/dcs/embedded/control] connects to that store and
+//     administers it without linking etcd's server.
 //   - [github.com/gausskit/gausskit/ha/postgres] is the engine for PostgreSQL
 //     servers, 12 and later, [github.com/gausskit/gausskit/ha/opengauss] the one
 //     for openGauss, with what its server and tools say as typed values.

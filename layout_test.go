@@ -56,6 +56,8 @@ func arrows() []layout.Arrow {
 		{Package: "ha/dcs/memory", May: []string{"ha/dcs", internal}},
 		{Package: "ha/dcs/etcd", May: []string{"ha/dcs", internal, zap, backoff, "go.etcd.io/etcd/client/v3/...",
 			"go.etcd.io/etcd/api/v3/...", "google.golang.org/grpc/..."}},
+		{Package: "ha/dcs/embedded", May: []string{"ha/dcs/embedded/control", internal, zap, "go.etcd.io/etcd/..."}},
+		{Package: "ha/dcs/embedded/control", May: []string{"ha/dcs", "ha/dcs/etcd", zap}},
 		{Package: "ha/wal"},
 		{Package: "ha", May: []string{"ha/dcs", "ha/wal", internal, zap, backoff, xsync}},
 		{Package: "ha/watchdog"},
@@ -71,7 +73,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/opengauss/gausspgx", May: []string{pgx}},
 		{Package: "ha/opengauss/release", May: leaves},
 		{Package: "ha/opengauss/conf", May: []string{"ha/wal", "replconn", "dcf", "ha/opengauss/release", internal}},
-		{Package: "ha/member", May: []string{"ha", "ha/dcs", "ha/dcs/etcd", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/postgres", "ha/opengauss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,
+		{Package: "ha/member", May: []string{"ha", "ha/dcs", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/postgres", "ha/opengauss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,
 			"github.com/coreos/go-systemd/v22/daemon"}},
 		{Package: "ha/hatest", May: []string{"ha", "ha/dcs", "ha/dcs/memory", internal, zap}},
 	}
@@ -270,7 +272,18 @@ func TestValuesCompileAlone(t *testing.T) {
 // here adds it for each user of that package.
 func TestLinkedModules(t *testing.T) {
 	const zap, multierr = "go.uber.org/zap", "go.uber.org/multierr"
+	// etcd's client, without its server: only ha/dcs/embedded may link that.
+	etcdClient := []string{"github.com/cenkalti/backoff/v4", "github.com/coreos/go-semver", "github.com/coreos/go-systemd/v22", "github.com/golang/protobuf",
+		"github.com/grpc-ecosystem/grpc-gateway/v2", "go.etcd.io/etcd/api/v3", "go.etcd.io/etcd/client/pkg/v3", "go.etcd.io/etcd/client/v3", multierr, zap,
+		"golang.org/x/net", "golang.org/x/sys", "golang.org/x/text", "google.golang.org/genproto/googleapis/api", "google.golang.org/genproto/googleapis/rpc",
+		"google.golang.org/grpc", "google.golang.org/protobuf"}
 	modules := map[string][]string{
+		"ha/dcs/etcd":             etcdClient,
+		"ha/dcs/embedded/control": etcdClient,
+		"ha/member": slices.Concat(etcdClient, []string{"github.com/beorn7/perks", "github.com/cespare/xxhash/v2", "github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile",
+			"github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "github.com/munnerz/goautoneg", "github.com/prometheus/client_golang", "github.com/prometheus/client_model",
+			"github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
+
 		"replconn":              nil,
 		"ha":                    {multierr, zap},
 		"ha/httpapi":            {multierr, zap},

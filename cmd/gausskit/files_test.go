@@ -44,7 +44,7 @@ func TestLintFindsWhatIsWrong(t *testing.T) {
 	l.run("lint", "--release", "5.0.0", "--value", "dcf_config=[{}]").wants(t, exitFound, "stream_id: required key is missing")
 	l.run("lint", "--release", "11").wants(t, exitUsage)
 	l.run("lint", filepath.Join(dir, "gone")).wants(t, exitError, "no such file")
-	l.run("lint", write(t, filepath.Join(dir, "member.yaml"), "cluster: orders\n")).wants(t, exitFound, "store.endpoints")
+	l.run("lint", write(t, filepath.Join(dir, "member.yaml"), "cluster: orders\n")).wants(t, exitFound, "dataDir")
 
 	var found []finding
 	got := l.run("lint", m3, "-o", "json")

@@ -15,15 +15,17 @@ import (
 	"syscall"
 
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/guard"
+	"github.com/gausskit/gausskit/ha/member"
 	"github.com/gausskit/gausskit/plan"
 )
 
 func main() {
-	helper := guard.Helper() // first of all: in the guard's process it does not return
+	helpers := member.Helpers{Guard: guard.Helper(), Store: embedded.Helper()} // first of all: they do not return in their own processes
 	p := &program{
-		helper: helper, in: os.Stdin, out: os.Stdout, errOut: os.Stderr, env: os.Getenv, screen: screenOf(os.Stdin, os.Stdout),
+		helpers: helpers, in: os.Stdin, out: os.Stdout, errOut: os.Stderr, env: os.Getenv, screen: screenOf(os.Stdin, os.Stdout),
 		open: openEtcd,
 	}
 	os.Exit(p.run(context.Background(), os.Args[1:]))
@@ -45,7 +47,7 @@ func openEtcd(ctx context.Context, cfg etcd.Config) (store, error) {
 
 // program is what the commands need of the world around them.
 type program struct {
-	helper  guard.Command // for the command member: how its guard is started
+	helpers member.Helpers // for the command member: how its child processes are started
 	in      io.Reader
 	out     io.Writer
 	errOut  io.Writer
@@ -56,6 +58,8 @@ type program struct {
 	options options
 	etcd    etcd.Config   // see find
 	lines   *bufio.Reader // what a person types, from in
+
+	embedded *member.Config // the member file, if it describes an embedded store; see find
 }
 
 // run carries out a command line and returns the exit code.

@@ -35,7 +35,7 @@ func (p *program) memberCommand() *cobra.Command {
 			if check {
 				err = p.checkMember(path)
 			} else {
-				err = member.RunFile(cmd.Context(), path, p.helper)
+				err = member.RunFileWith(cmd.Context(), path, p.helpers)
 			}
 			if errors.Is(err, member.ErrConfig) {
 				return &codedError{exitUsage, err}

@@ -38,14 +38,14 @@ func (p *program) removeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove MEMBER",
 		Short: "Forget a member that never returns",
-		Long:  "Forget a member that never returns. To forget the whole cluster: gausskit forget.",
+		Long:  "Forget a member that never returns, and remove its vote in the embedded store. To forget the whole cluster: gausskit forget.",
 		Args:  count(1, 1, "one member"),
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "also one that the synchronous set counts on, or the last primary: its writes may be lost")
-	return p.gives(cmd, readLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.alsoRemovesVote(p.gives(cmd, readLimit, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderRemove, Member: m, Force: force, Reason: reason}, err
-	})
+	}))
 }
 
 func (p *program) downtimeCommand() *cobra.Command {

@@ -80,9 +80,12 @@ func (p *program) find(cmd *cobra.Command) error {
 			return usage(err)
 		}
 		o.cluster = cmp.Or(o.cluster, file.Cluster)
+		if file.UsesEmbeddedStore() && o.etcd == "" {
+			p.embedded = &file
+		}
 	}
 	if o.etcd != "" {
-		p.etcd.Endpoints = strings.Split(o.etcd, ",")
+		p.etcd.Endpoints, p.etcd.Dialer = strings.Split(o.etcd, ","), nil
 	}
 	p.etcd.Prefix = cmp.Or(o.prefix, p.etcd.Prefix, member.DefaultPrefix)
 	if o.cluster != "" {

@@ -41,12 +41,13 @@ func (p *program) root() *cobra.Command {
 		{"look", "Look:", []*cobra.Command{p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand()}},
 		{"primary", "Who is primary:", []*cobra.Command{p.switchoverCommand(), p.cancelCommand(), p.failoverCommand(), p.approveCommand()}},
 		{"cluster", "The cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.editConfigCommand(), p.forgetCommand()}},
+		{"store", "The embedded store:", []*cobra.Command{p.storeCommand()}},
 		{"sites", "Two sites:", []*cobra.Command{p.sdrCommand()}},
 		{"member", "One member:", []*cobra.Command{p.restartCommand(), p.reinitCommand(), p.downtimeCommand(), p.removeCommand()}},
 		{"special", "Special clusters:", []*cobra.Command{
 			p.runModeCommand(), p.groupCommand(), p.takeOverCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
 		}},
-		{"host", "On a member's host:", []*cobra.Command{p.memberCommand(), p.lintCommand(), p.volumeCommand()}},
+		{"host", "On a member's host:", []*cobra.Command{p.demoCommand(), p.memberCommand(), p.lintCommand(), p.volumeCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})
 		for _, c := range group.commands {

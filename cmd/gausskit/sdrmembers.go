@@ -47,7 +47,7 @@ func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFl
 		f.name = cmp.Or(f.name, file.Cluster)
 	}
 	if f.etcd != "" {
-		there.Endpoints = strings.Split(f.etcd, ",")
+		there.Endpoints, there.Dialer = strings.Split(f.etcd, ","), nil
 	}
 	store, away, err := p.openSite(ctx, p.etcd)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
@@ -29,9 +30,13 @@ type Config struct {
 	DataDir string `json:"dataDir" yaml:"dataDir"`
 	// Engine is the kind of database. Default postgresql.
 	Engine EngineKind `json:"engine,omitzero" yaml:"engine,omitempty"`
+	// Witness runs a member without a database, which only votes in the embedded store. It
+	// needs no address, dataDir or replication. Default false.
+	Witness bool `json:"witness,omitempty" yaml:"witness,omitempty"`
 
-	// Store is where the members agree: an etcd.
-	Store Store `json:"store" yaml:"store"`
+	// Store is the etcd that holds the cluster's state: embedded in the members, or external.
+	// Default: an embedded store of this member alone, on loopback.
+	Store Store `json:"store,omitzero" yaml:"store,omitempty"`
 	// Replication is how the members' servers connect to each other.
 	Replication Replication `json:"replication,omitzero" yaml:"replication,omitempty"`
 	// Server is how the database server is run.
@@ -66,6 +71,9 @@ type Config struct {
 	// Guard starts the program again as a guard; [guard.Helper] gives it, at the beginning
 	// of main. Without it there is no guard.
 	Guard guard.Command `json:"-" yaml:"-"`
+	// StoreLauncher starts the node of the embedded store; embedded.Helper returns it. Without
+	// it only an external etcd can be used, and the program does not link etcd's server.
+	StoreLauncher control.Launcher `json:"-" yaml:"-"`
 	// OpenGauss changes what the engine of openGauss is made of, before it is: there is more
 	// than a file can say, such as the release that a vendor's own build counts as. Nil
 	// changes nothing.
@@ -99,9 +107,11 @@ func plainStyle(n *yaml.Node) {
 
 // Store says how to reach etcd.
 type Store struct {
-	// Endpoints are the client addresses of all etcd servers: host:port, or a URL with http
-	// or https. Required.
-	Endpoints []string `json:"endpoints" yaml:"endpoints"`
+	// Endpoints are the client addresses of all servers of an external etcd: host:port, or a
+	// URL with http or https. Set either endpoints or embedded.
+	Endpoints []string `json:"endpoints,omitempty" yaml:"endpoints,omitempty"`
+	// Embedded runs the store inside the members; see docs/embedded-store.md.
+	Embedded *Embedded `json:"embedded,omitempty" yaml:"embedded,omitempty"`
 	// Prefix goes before every key, so that several stores can share one etcd. Default
 	// /gausskit.
 	Prefix string `json:"prefix,omitempty" yaml:"prefix,omitempty"`
@@ -111,6 +121,25 @@ type Store struct {
 	Password Secret `json:"password,omitzero" yaml:"password,omitempty"`
 	// TLS is how members and etcd know each other, with https addresses.
 	TLS TLS `json:"tls,omitzero" yaml:"tls,omitempty"`
+}
+
+// Embedded configures the store that the members run themselves.
+type Embedded struct {
+	// Peers are all members and witnesses, as NAME=HOST or NAME=HOST:PORT. Each uses three
+	// consecutive ports, from 7379 unless PORT is given. Default: this member on 127.0.0.1.
+	Peers []string `json:"peers,omitempty" yaml:"peers,omitempty"`
+	// Secret is the shared secret from which the store's certificates are derived, unless tls
+	// is set: 16 characters or more. Default: the value of replication.password.
+	Secret Secret `json:"secret,omitzero" yaml:"secret,omitempty"`
+	// Dir is the directory for this member's copy of the store, outside dataDir. Default:
+	// dataDir and ".store".
+	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
+	// Listen is the IP address to bind, for a host behind NAT. Default: its address in peers, or
+	// all addresses if that is a DNS name.
+	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
+	// ElectionTimeout is how long a node waits for the store's leader before it starts an
+	// election: 100ms to 10s, the same on all members. Default 400ms.
+	ElectionTimeout ha.Duration `json:"electionTimeout,omitempty" yaml:"electionTimeout,omitempty"`
 }
 
 // Partner says how the cluster at the other site is seen, and what is wanted of the two.

@@ -40,7 +40,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	defer cancel()
 	defer context.AfterFunc(m.life, cancel)()
 	now := *m.Config()
-	next.Guard, next.OpenGauss = now.Guard, now.OpenGauss
+	next.Guard, next.OpenGauss, next.StoreLauncher = now.Guard, now.OpenGauss, now.StoreLauncher
 	var done Reloaded
 	var errs []error
 	// A reload also opens the log anew, whose file may have been moved away.

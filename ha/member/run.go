@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
@@ -28,6 +29,8 @@ type Member struct {
 	node   *ha.Node
 	teller *teller
 	cfg    atomic.Pointer[Config]
+
+	storeNode control.Process // nil with an external etcd
 
 	life    context.Context // of what runs beside the node
 	end     context.CancelFunc
@@ -48,12 +51,15 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	if cfg.Witness {
+		return nil, cfg.origin.problem("witness", "a witness has no node and no engine: use Run instead of Start")
+	}
 	m := &Member{}
 	m.cfg.Store(&cfg)
 	m.life, m.end = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, m.clean())
+			err = errors.Join(err, m.stopStoreNode(ctx), m.clean())
 		}
 	}()
 	if m.log, err = NewLogger(cfg.Log); err != nil {
@@ -76,6 +82,9 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	m.dog = dog
+	if m.storeNode, err = cfg.launchStore(ctx, m.log.Logger); err != nil {
+		return nil, err
+	}
 	found, oerr := m.engine.Observe(ctx)
 
 	node := NodeConfig(&cfg, engine, store, m.log.Logger)
@@ -86,6 +95,9 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	node.Hook = hook(m.Config) // which a reload changes
 	if m.node, err = ha.Start(ctx, node); err != nil {
 		return nil, err
+	}
+	if m.storeNode != nil {
+		m.workers.Go(m.attendStore)
 	}
 	m.partner = newSites(&cfg)
 	m.workers.Go(func() { m.partner.watch(m.life, &cfg, m.log.Logger) })
@@ -146,7 +158,14 @@ func (m *Member) Close(ctx context.Context) error {
 	if terr := m.teller.wait(ctx); terr != nil {
 		m.log.Warn("not all was told", zap.Error(terr))
 	}
-	return errors.Join(err, m.clean())
+	return errors.Join(err, m.stopStoreNode(ctx), m.clean())
+}
+
+func (m *Member) stopStoreNode(ctx context.Context) error {
+	if m.storeNode == nil {
+		return nil
+	}
+	return m.storeNode.Stop(ctx)
 }
 
 // clean gives up what the member has opened.
@@ -157,6 +176,9 @@ func (m *Member) clean() error {
 	m.reloads.Unlock()
 	m.workers.Wait()
 	m.door.close()
+	if m.storeNode != nil {
+		m.storeNode.Detach()
+	}
 	var errs []error
 	if m.engine != nil {
 		errs = append(errs, m.engine.Close())
@@ -177,6 +199,9 @@ func (m *Member) clean() error {
 // [Config].StopLimit and a few seconds. With [ha.ErrLeave] as the cause of ctx's end it
 // leaves the server running, for the next manager; where that cannot be, it hands over.
 func Run(ctx context.Context, cfg Config) error {
+	if cfg.Witness {
+		return runWitness(ctx, cfg, "", nil)
+	}
 	m, err := Start(ctx, cfg)
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/guard"
 )
 
@@ -26,6 +27,17 @@ import (
 //
 // It tells systemd when it has started. helper comes from [guard.Helper].
 func RunFile(ctx context.Context, path string, helper guard.Command) error {
+	return RunFileWith(ctx, path, Helpers{Guard: helper})
+}
+
+// Helpers start the program again as the child processes of a member. Each is optional.
+type Helpers struct {
+	Guard guard.Command    // from [guard.Helper]
+	Store control.Launcher // from embedded.Helper
+}
+
+// RunFileWith is [RunFile] for a program that also offers the embedded store.
+func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1, syscall.SIGHUP)
 	defer signal.Stop(signals)
@@ -33,7 +45,10 @@ func RunFile(ctx context.Context, path string, helper guard.Command) error {
 	if err != nil {
 		return err
 	}
-	cfg.Guard = helper
+	cfg.Guard, cfg.StoreLauncher = helpers.Guard, helpers.Store
+	if cfg.Witness {
+		return runWitness(ctx, cfg, path, signals)
+	}
 	m, err := Start(ctx, cfg)
 	if err != nil {
 		return err

@@ -36,6 +36,9 @@ func (c *Config) storeConfig() (etcd.Config, error) { return c.etcdConfig(&c.Sto
 
 // etcdConfig says how a store is reached that stands under a key of the configuration.
 func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
+	if s.Embedded != nil || (s == &c.Store && c.hasNoStore()) {
+		return c.embeddedClient(s, key)
+	}
 	cfg := etcd.Config{Endpoints: s.Endpoints, User: s.User, Prefix: cmp.Or(s.Prefix, DefaultPrefix)}
 	password, err := s.Password.Read()
 	if err != nil {

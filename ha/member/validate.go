@@ -29,7 +29,7 @@ func (c *Config) Validate() error { return joined(c.problems()) }
 // Warnings are what is no mistake, and should not be: secrets that stand in the file
 // itself, or in one that everybody on this machine can read.
 func (c *Config) Warnings() []*Problem {
-	var list []*Problem
+	list := c.embeddedWarnings()
 	for key, s := range c.secrets() {
 		if s.clear != "" && c.origin != nil {
 			list = append(list, c.origin.problem(key, "the secret itself stands in the file: write {file: PATH} or {env: NAME}"))
@@ -47,6 +47,12 @@ func (c *Config) secrets() map[string]Secret {
 	all := map[string]Secret{"store.password": c.Store.Password, "replication.password": c.Replication.Password}
 	if c.Partner != nil && c.Partner.Store != nil {
 		all["partner.store.password"] = c.Partner.Store.Password
+		if e := c.Partner.Store.Embedded; e != nil {
+			all["partner.store.embedded.secret"] = e.Secret
+		}
+	}
+	if e := c.Store.Embedded; e != nil {
+		all["store.embedded.secret"] = e.Secret
 	}
 	for i, r := range c.HTTP.Clients {
 		all[fmt.Sprintf("http.clients[%d].token", i)] = r.Token
@@ -73,16 +79,27 @@ func (k *checker) add(wrong bool, key, format string, args ...any) {
 
 func (c *Config) problems() []*Problem {
 	k := &checker{c: c}
-	k.add(c.Cluster == "", "cluster", missing)
-	k.add(c.Name == "", "name", missing)
-	k.add(c.DataDir == "", "dataDir", missing)
-	k.add(c.Address == "", "address", missing)
-	k.add(len(c.Store.Endpoints) == 0, "store.endpoints", missing)
-	k.add(c.Replication.Password.IsZero(), "replication.password", missing)
 	for key, s := range c.secrets() {
 		k.add(s.File != "" && s.Env != "", key, "want a file or a variable, not both")
 		k.add(s.File != "" && !filepath.IsAbs(s.File), key, "%q: want an absolute path", s.File)
 	}
+	if c.Witness {
+		k.witness()
+	} else {
+		k.databaseMember()
+	}
+	slices.SortStableFunc(k.list, inOrder)
+	return k.list
+}
+
+func (k *checker) databaseMember() {
+	c := k.c
+	k.add(c.Cluster == "", "cluster", missing)
+	k.add(c.Name == "", "name", missing)
+	k.add(c.DataDir == "", "dataDir", missing)
+	k.add(c.Address == "", "address", missing)
+	k.add(len(c.Store.Endpoints) == 0 && !c.UsesEmbeddedStore(), "store.endpoints", missing)
+	k.add(c.Replication.Password.IsZero(), "replication.password", missing)
 	k.store(&c.Store, "store")
 	k.partner()
 	k.node()
@@ -90,8 +107,6 @@ func (c *Config) problems() []*Problem {
 	k.setup()
 	k.programs()
 	k.rest()
-	slices.SortStableFunc(k.list, inOrder)
-	return k.list
 }
 
 // inOrder sorts problems as the file has them.
@@ -100,6 +115,7 @@ func inOrder(a, b *Problem) int {
 }
 
 func (k *checker) store(s *Store, key string) {
+	k.embedded(s, key)
 	cfg := etcd.Config{Endpoints: s.Endpoints, User: s.User, Prefix: s.Prefix}
 	if !s.Password.IsZero() {
 		cfg.Password = masked
@@ -125,7 +141,7 @@ func (k *checker) partner() {
 	k.add(p.RPO < 0, "partner.rpo", "%v: is negative", p.RPO)
 	k.add(p.RTO < 0, "partner.rto", "%v: is negative", p.RTO)
 	if p.Store != nil {
-		k.add(len(p.Store.Endpoints) == 0, "partner.store.endpoints", missing)
+		k.add(len(p.Store.Endpoints) == 0 && p.Store.Embedded == nil, "partner.store.endpoints", missing)
 		k.store(p.Store, "partner.store")
 	}
 }

@@ -3,6 +3,7 @@ name: m1
 address: 10.0.0.11:5432
 dataDir: /var/lib/gausskit/m1
 engine: postgresql
+witness: false
 
 store:
   endpoints: [https://10.0.0.1:2379, https://10.0.0.2:2379, https://10.0.0.3:2379]
@@ -14,6 +15,13 @@ store:
     cert: /etc/gausskit/m1.pem
     key: /etc/gausskit/m1.key
     serverName: etcd.example.com
+  # Or, instead of endpoints, user and password:
+  # embedded:
+  #   peers: [m1=10.0.0.11, m2=10.0.0.12, m3=10.0.0.13]
+  #   secret: {file: /etc/gausskit/store-secret}    # unless tls is set
+  #   dir: /var/lib/gausskit/m1.store
+  #   listen: 10.0.0.11
+  #   electionTimeout: 400ms
 
 replication:
   user: gausskit

@@ -1,0 +1,278 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded"
+	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/freeport"
+)
+
+const demoMembers = 3
+
+const noDatabase = `the demo needs a database server, and none is installed. Install PostgreSQL 12 or later:
+  Debian, Ubuntu: apt install postgresql
+  Fedora, RHEL, openEuler: dnf install postgresql-server
+or set GAUSSHOME to an installation of openGauss`
+
+func (p *program) demoCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "demo",
+		Short: "Run a cluster of three members in a temporary directory, until Ctrl-C",
+		Long: "Run three members with the embedded store in a temporary directory, on loopback. They use openGauss if GAUSSHOME is\n" +
+			"set, and PostgreSQL otherwise. A manager that exits is restarted, as systemd would do. Ctrl-C stops the cluster\n" +
+			"and deletes the directory.",
+		Args: noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+			defer stop()
+			d, err := newDemo(ctx, p.env("GAUSSHOME"))
+			if err != nil {
+				return err
+			}
+			return errors.Join(p.runDemo(ctx, d), d.remove())
+		},
+	}
+}
+
+// demo is a cluster in a temporary directory.
+type demo struct {
+	program, dir    string
+	engine          member.EngineKind
+	programs        string // the database's installation
+	password, token string // of the role demo, and of the page
+	// The ports of each member:
+	database, store, http []int
+}
+
+func newDemo(ctx context.Context, gaussHome string) (_ *demo, err error) {
+	// openGauss requires three kinds of characters in a password.
+	d := &demo{engine: member.OpenGauss, programs: gaussHome, password: "Demo_1" + rand.Text()[:10], token: rand.Text()}
+	if gaussHome == "" {
+		bin, err := postgres.FindBinaries(ctx)
+		if errors.Is(err, postgres.ErrNoPostgres) {
+			return nil, errors.New(noDatabase)
+		} else if err != nil {
+			return nil, err
+		}
+		d.engine, d.programs = member.PostgreSQL, bin.Dir
+	}
+	var errs [4]error
+	d.program, errs[0] = os.Executable()
+	d.database, errs[1] = freeport.Take(demoMembers, 1, 4, 5) // openGauss also uses these offsets
+	d.store, errs[2] = freeport.Take(demoMembers, 1, 2)
+	d.http, errs[3] = freeport.Take(demoMembers)
+	if err := errors.Join(errs[:]...); err != nil {
+		return nil, err
+	}
+	if d.dir, err = os.MkdirTemp("", "gausskit-demo-"); err != nil {
+		return nil, err
+	}
+	if err := d.writeFiles(); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(d.dir))
+	}
+	return d, nil
+}
+
+func (d *demo) path(i int, suffix string) string {
+	return filepath.Join(d.dir, fmt.Sprintf("m%d%s", i+1, suffix))
+}
+
+const demoFile = `cluster: demo
+name: m%d
+address: 127.0.0.1:%d
+dataDir: %q
+engine: %s
+store: {embedded: {peers: [%s]}}
+replication: {password: {file: %q}, peers: [%s]}
+server: {programs: %q, access: [host demo demo 127.0.0.1/32 %s]}
+settings: {durability: {k: 1, quorum: true}, failoverLimit: -1}
+setup:
+  roles: [{name: demo, password: {file: %q}}]
+  databases: [{name: demo, owner: demo}]
+http: {listen: "127.0.0.1:%d", openRead: true, clients: [{name: demo, token: {file: %q}}]}
+`
+
+func (d *demo) writeFiles() error {
+	errs := []error{os.Chmod(d.dir, 0o755)} // under root the servers run as another user
+	write := func(path, text string) string {
+		errs = append(errs, os.WriteFile(path, []byte(text), 0o600))
+		return path
+	}
+	replication := write(filepath.Join(d.dir, "replication-password"), "Demo_1"+rand.Text()[:20])
+	password, token := write(filepath.Join(d.dir, "password"), d.password), write(filepath.Join(d.dir, "token"), d.token)
+	for i := range demoMembers {
+		var nodes, servers []string
+		method := "scram-sha-256"
+		for j := range demoMembers {
+			nodes = append(nodes, fmt.Sprintf(`"m%d=127.0.0.1:%d"`, j+1, d.store[j]))
+			if d.engine == member.OpenGauss && j != i {
+				method, servers = "sha256", append(servers, fmt.Sprintf(`{name: m%d, address: "127.0.0.1:%d"}`, j+1, d.database[j]))
+			}
+		}
+		write(d.path(i, ".yaml"), fmt.Sprintf(demoFile, i+1, d.database[i], d.path(i, ""), d.engine, strings.Join(nodes, ", "),
+			replication, strings.Join(servers, ", "), d.programs, method, password, d.http[i], token))
+	}
+	return errors.Join(errs...)
+}
+
+func (p *program) runDemo(interrupt context.Context, d *demo) error {
+	fmt.Fprintf(p.out, "Starting three members with %s in %s ...\n", d.engine, plain(d.dir))
+	ctx, fail := context.WithCancelCause(interrupt)
+	var managers sync.WaitGroup
+	defer managers.Wait()
+	defer fail(nil)
+	for i := range demoMembers {
+		managers.Go(func() { fail(d.supervise(ctx, i)) })
+	}
+	cfg, err := member.Load(d.path(0, ".yaml"))
+	if err != nil {
+		return err
+	}
+	store, err := member.OpenStore(&cfg, nil)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	const startTimeout = 5 * time.Minute
+	timeout := time.AfterFunc(startTimeout, func() {
+		fail(fmt.Errorf("the cluster did not start within %v; the log of m1 ends with:\n%s", startTimeout, d.logTail(0)))
+	})
+	defer timeout.Stop()
+	primary := ha.MemberID("")
+	for s := range ha.NewAdmin(store, cfg.Cluster, "demo").Watch(ctx) {
+		ready := len(s.Members) == demoMembers && len(s.Alarms()) == 0
+		switch {
+		case !s.Writable || s.Primary == primary:
+		case primary != "":
+			primary = s.Primary
+			fmt.Fprintf(p.out, "%s  %s is primary now (term %d)\n", time.Now().Format(time.TimeOnly), primary, s.Term)
+		case ready:
+			primary = s.Primary
+			timeout.Stop()
+			fmt.Fprint(p.out, d.instructions(primary))
+		}
+	}
+	if interrupt.Err() == nil {
+		return context.Cause(ctx)
+	}
+	fmt.Fprintln(p.out, "\nStopping the cluster and deleting its directory ...")
+	return nil
+}
+
+const demoInstructions = `
+The cluster is running, and %[1]s is primary.
+
+  Connection string  %[2]s
+  Page               http://127.0.0.1:%[3]d/  (token for its actions: %[4]s)
+  Member files, logs %[5]s
+
+Try these in another terminal, after: export GAUSSKIT_CONFIG=%[6]s
+
+  1. Write a row     %[7]s -c 'create table t as select now()'
+  2. Watch           %[8]s watch
+  3. Crash %[1]s        kill -9 $(head -1 %[9]s)
+  4. Switch over     %[8]s switchover
+  5. Look back       %[8]s history
+
+Ctrl-C stops the cluster and deletes the directory.
+`
+
+func (d *demo) instructions(primary ha.MemberID) string {
+	var hosts []string
+	for _, port := range d.database {
+		hosts = append(hosts, "127.0.0.1:"+strconv.Itoa(port))
+	}
+	url := fmt.Sprintf("postgresql://demo:%s@%s/demo?target_session_attrs=read-write", d.password, strings.Join(hosts, ","))
+	client := shellWord(filepath.Join(d.programs, "psql")) + " " + shellWord(url)
+	if d.engine == member.OpenGauss {
+		client = shellWord(filepath.Join(d.programs, "bin", "gsql")) + " -d " + shellWord(url)
+	}
+	return fmt.Sprintf(demoInstructions, primary, url, d.http[0], d.token, d.dir, shellWord(d.path(0, ".yaml")), client, shellWord(d.program),
+		shellWord(filepath.Join(d.dir, string(primary), "postmaster.pid")))
+}
+
+// shellWord quotes a word for the shell if it needs that.
+func shellWord(text string) string {
+	if strings.Trim(strings.ToLower(text), "abcdefghijklmnopqrstuvwxyz0123456789/._-") == "" {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// supervise runs a manager until ctx ends, and restarts it unless it exits with an error.
+func (d *demo) supervise(ctx context.Context, i int) error {
+	log, err := os.OpenFile(d.path(i, ".log"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	for ctx.Err() == nil {
+		cmd := exec.CommandContext(ctx, d.program, "member", "-c", d.path(i, ".yaml"))
+		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
+		// The second signal skips the hand-over, for which no member would be left.
+		cmd.Cancel = func() error {
+			return errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Process.Signal(os.Interrupt))
+		}
+		cmd.WaitDelay = 20 * time.Second
+		err := cmd.Run()
+		killed := cmd.ProcessState != nil && !cmd.ProcessState.Exited()
+		if err != nil && !killed && ctx.Err() == nil {
+			return fmt.Errorf("member m%d failed (%w); its log ends with:\n%s", i+1, err, d.logTail(i))
+		}
+		select {
+		case <-time.After(3 * time.Second):
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+func (d *demo) logTail(i int) string {
+	text, _ := os.ReadFile(d.path(i, ".log")) // only for a message
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	return strings.Join(lines[max(0, len(lines)-5):], "\n")
+}
+
+// remove kills what has outlived its manager, and deletes the directory.
+func (d *demo) remove() error {
+	for i := range demoMembers {
+		if pid, _ := embedded.ProcessID(d.path(i, ".store")); pid != 0 {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
+		}
+		text, _ := os.ReadFile(d.path(i, "/postmaster.pid")) // a stopped server has none
+		first, _, _ := strings.Cut(string(text), "\n")
+		pid, err := strconv.Atoi(first)
+		// The file may be stale. A server's working directory is its data directory.
+		cwd, cwdErr := os.Stat("/proc/" + first + "/cwd")
+		data, dataErr := os.Stat(d.path(i, ""))
+		if errors.Join(err, cwdErr, dataErr) == nil && os.SameFile(cwd, data) {
+			_ = syscall.Kill(pid, syscall.SIGQUIT) // it may have exited
+		}
+	}
+	err := os.RemoveAll(d.dir)
+	for try := 0; err != nil && try < 20; try++ { // an exiting server still creates files
+		time.Sleep(100 * time.Millisecond)
+		err = os.RemoveAll(d.dir)
+	}
+	return err
+}

@@ -1,0 +1,316 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+// storeCommand groups the commands for the embedded store. They talk to the nodes' control
+// ports, so they work without a majority.
+func (p *program) storeCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "store",
+		Short: "Inspect, back up and recover the embedded store",
+		Args:  noArguments,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(p.storeStatusCommand(), p.storeSnapshotCommand(), p.storeRecoverCommand())
+	return cmd
+}
+
+// withNodes runs f with a client of the embedded store that the member file describes.
+func (p *program) withNodes(cmd *cobra.Command, f func(context.Context, *control.Client, *control.Report) error) error {
+	if err := p.find(cmd); err != nil {
+		return err
+	}
+	if p.embedded == nil {
+		return usage(errors.New("this command is for the embedded store: give -c with the file of a member that uses it; for an external etcd, use etcdctl"))
+	}
+	cfg, err := p.embedded.EmbeddedConfig()
+	if err != nil {
+		return usage(err)
+	}
+	client, err := control.NewClient(cfg)
+	if err != nil {
+		return usage(err)
+	}
+	defer client.Close()
+	report := client.Inspect(cmd.Context())
+	if err = f(cmd.Context(), client, &report); errors.Is(err, control.ErrRefused) {
+		return &codedError{exitRefused, err}
+	}
+	return err
+}
+
+func refusedf(format string, args ...any) error {
+	return &codedError{exitRefused, fmt.Errorf(format, args...)}
+}
+
+func (p *program) storeStatusCommand() *cobra.Command {
+	check := false
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show the nodes of the embedded store, their roles and their sizes",
+		Args:  noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return p.withNodes(cmd, func(_ context.Context, _ *control.Client, r *control.Report) error {
+				if p.options.output != outputJSON {
+					p.writeStore(r)
+				} else if err := p.writeJSON(r); err != nil {
+					return err
+				}
+				if check && len(r.Problems) > 0 {
+					return &codedError{exitFound, errors.New("the store is not healthy")}
+				}
+				return nil
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&check, "check", false, "exit with code 7 unless all nodes of the store are healthy")
+	return cmd
+}
+
+func (p *program) writeStore(r *control.Report) {
+	fmt.Fprintf(p.out, "store of %s: ", p.paint(bold, p.embedded.Cluster))
+	if r.Leader == "" {
+		fmt.Fprintln(p.out, p.paint(red, "no leader"))
+	} else {
+		fmt.Fprintf(p.out, "%d of %d voters healthy, %d more can fail\n", r.Healthy, r.Voters, max(0, r.Healthy-r.Voters/2-1))
+	}
+	t := table{head: []string{"NODE", "ADDRESS", "ROLE", "ID", "REVISION", "SIZE", "SNAPSHOT", "PROBLEM"}, spare: []string{"SNAPSHOT", "ID", "SIZE"}}
+	for _, n := range r.Nodes {
+		role, id, revision, size, snapshot := cell{string(n.Role), green}, n.ID, "", "", ""
+		if !n.Healthy {
+			role.style = red
+		}
+		if m := r.Member(n.Name); m != nil {
+			id = cmp.Or(id, m.ID)
+		} else if len(r.Members) > 0 && n.Role == control.RoleUnreachable {
+			role, n.Problem = cell{"not a member", faint}, ""
+		}
+		if n.Revision > 0 {
+			revision, size = strconv.FormatInt(n.Revision, 10), ha.Bytes(n.Size).String()
+		}
+		if !n.LastSnapshot.IsZero() {
+			snapshot = n.LastSnapshot.Local().Format("Jan 2 15:04")
+		}
+		t.add(cell{text: n.Name}, cell{text: n.ClientAddress()}, role, cell{text: id}, cell{text: revision}, cell{text: size}, cell{text: snapshot}, cell{text: n.Problem})
+	}
+	t.write(p, p.out)
+	for _, problem := range r.Problems {
+		p.wrapped(p.out, "! ", plain(problem), yellow)
+	}
+}
+
+func (p *program) storeSnapshotCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:     "snapshot FILE",
+		Short:   "Save a snapshot of the embedded store to a new file",
+		Long:    "Save a snapshot of the embedded store to a new file, in etcd's format. It is taken from the leader or, if there is\nnone, from the node with the newest data.",
+		Example: "  gausskit store snapshot /backup/orders-store.db",
+		Args:    count(1, 1, "one file"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return p.withNodes(cmd, func(ctx context.Context, client *control.Client, r *control.Report) error {
+				if _, err := os.Lstat(args[0]); err == nil {
+					return refusedf("%s already exists", args[0])
+				}
+				from := r.Newest()
+				if from == nil {
+					return &codedError{exitStore, errors.New("no reachable node has the store's data")}
+				}
+				ctx, cancel := context.WithTimeout(ctx, time.Minute)
+				defer cancel()
+				data, err := client.Snapshot(ctx, from.Peer)
+				if err != nil {
+					return err
+				}
+				if err := atomicfile.Write(args[0], data, 0o600, atomicfile.Owner{}); err != nil {
+					return err
+				}
+				if r.Leader == "" {
+					fmt.Fprintln(p.errOut, "warning: the store has no leader, so the snapshot may lack the latest changes")
+				}
+				if p.options.output == outputJSON {
+					return p.writeJSON(map[string]any{"file": args[0], "size": len(data), "node": from.Name})
+				}
+				_, err = fmt.Fprintf(p.out, "saved %v from %s to %s\n", ha.Bytes(len(data)), from.Name, plain(args[0]))
+				return err
+			})
+		},
+	}
+}
+
+// storePlan is what a change of the store would do.
+type storePlan struct {
+	Title string   `json:"title"`
+	Steps []string `json:"steps"`
+	Risk  string   `json:"risk,omitempty"`
+}
+
+// agree shows a plan and reports whether to carry it out.
+func (p *program) agree(plan storePlan, f orderFlags) (bool, error) {
+	if f.dryRun && p.options.output == outputJSON {
+		return false, p.writeJSON(plan)
+	}
+	w := p.errOut
+	if f.dryRun {
+		w = p.out
+	}
+	fmt.Fprintln(w, plain(plan.Title))
+	for i, step := range plan.Steps {
+		p.wrapped(w, fmt.Sprintf("%3d. ", i+1), plain(step), plainStyle)
+	}
+	if plan.Risk != "" {
+		p.wrapped(w, "Risk: ", plain(plan.Risk), red)
+	}
+	if f.dryRun || f.yes {
+		return !f.dryRun, nil
+	}
+	err := p.confirm("Go ahead?")
+	return err == nil, err
+}
+
+func (p *program) storeRecoverCommand() *cobra.Command {
+	var f orderFlags
+	on, from := "", ""
+	cmd := &cobra.Command{
+		Use:   "recover",
+		Short: "Rebuild the embedded store on one node after its majority is lost for good",
+		Long: "Rebuild the embedded store on one node after its majority is lost for good. That node's member must be running.\n" +
+			"All other nodes rejoin with new IDs. The command refuses while the store has a majority.",
+		Example: "  gausskit store recover --dry-run\n  gausskit store recover --on m1 --from /backup/orders-store.db",
+		Args:    noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return p.withNodes(cmd, func(ctx context.Context, client *control.Client, r *control.Report) error {
+				snapshot, err := readSnapshot(from)
+				if err != nil {
+					return usage(err)
+				}
+				target, err := recoveryTarget(r, strings.ToLower(on), string(p.embedded.Name), from != "")
+				if err != nil {
+					return err
+				}
+				if ok, err := p.agree(recoveryPlan(p.embedded.Cluster, r, target, from), f); !ok {
+					return err
+				}
+				return p.recoverStore(ctx, client, target, snapshot, f.limit)
+			})
+		},
+	}
+	cmd.Flags().StringVar(&on, "on", "", "`member` whose node becomes the only voter (default: the one with the newest data)")
+	cmd.Flags().StringVar(&from, "from", "", "snapshot `file` to use instead of that node's data")
+	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for a confirmation")
+	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and its risk, and change nothing")
+	cmd.Flags().DurationVar(&f.limit, "timeout", time.Minute, "how long to wait for the new store; 0 waits forever")
+	return cmd
+}
+
+// readSnapshot returns nil for no file.
+func readSnapshot(path string) ([]byte, error) {
+	if path == "" {
+		return nil, nil
+	}
+	if info, err := os.Stat(path); err != nil {
+		return nil, err
+	} else if !info.Mode().IsRegular() || info.Size() > control.MaxSnapshot {
+		return nil, fmt.Errorf("%s: a snapshot is a regular file of at most %v", path, ha.Bytes(control.MaxSnapshot))
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := control.VerifySnapshot(data); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return data, nil
+}
+
+func recoveryTarget(r *control.Report, named, local string, hasSnapshot bool) (*control.Node, error) {
+	if r.Leader != "" {
+		return nil, refusedf("the store has a majority, and %s leads it; to drop a lost member, run gausskit remove MEMBER", r.Leader)
+	}
+	if newest := r.Newest(); newest != nil {
+		named = cmp.Or(named, newest.Name)
+	}
+	switch target := r.Node(cmp.Or(named, local)); {
+	case target == nil:
+		return nil, usage(errors.New("--on must name a node of the store; gausskit store status lists them"))
+	case target.Role == control.RoleUnreachable:
+		return nil, refusedf("store node %s is unreachable (%s): start its member first", target.Name, target.Problem)
+	case !target.HasData && !hasSnapshot:
+		return nil, refusedf("store node %s has no data: give --from with a snapshot, or start all peers to create an empty store", target.Name)
+	default:
+		return target, nil
+	}
+}
+
+func recoveryPlan(cluster string, r *control.Report, target *control.Node, snapshot string) storePlan {
+	source := "its own data"
+	if snapshot != "" {
+		source = "the snapshot " + snapshot
+	} else if target.Revision > 0 {
+		source += fmt.Sprintf(" (revision %d)", target.Revision)
+	}
+	plan := storePlan{
+		Title: fmt.Sprintf("recover the store of %s on %s", cluster, target.Name),
+		Steps: []string{fmt.Sprintf("%s becomes the only voter of a new store, created from %s", target.Name, source)},
+		Risk:  "Changes of the store that this data lacks are lost. The databases are not touched.",
+	}
+	var unreachable []string
+	for _, n := range r.Nodes {
+		if n.Role == control.RoleUnreachable {
+			unreachable = append(unreachable, n.Name)
+			plan.Steps = append(plan.Steps, n.Name+" has no vote any more; if it returns, it sets its store data aside and joins with a new ID")
+		} else if n.Name != target.Name {
+			plan.Steps = append(plan.Steps, n.Name+" sets its store data aside and joins with a new ID")
+		}
+		if n.Revision > target.Revision && snapshot == "" {
+			plan.Risk += fmt.Sprintf(" %s has newer data (revision %d).", n.Name, n.Revision)
+		}
+	}
+	if len(unreachable) > 0 {
+		plan.Risk += fmt.Sprintf(" Make sure that these hosts are down: %s. If they are only cut off from this one, they keep the old store, and each side can have a primary.",
+			strings.Join(unreachable, ", "))
+	}
+	return plan
+}
+
+func (p *program) recoverStore(ctx context.Context, client *control.Client, target *control.Node, snapshot []byte, timeout time.Duration) error {
+	if timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	if err := client.Recover(ctx, target.Peer, snapshot); err != nil {
+		return err
+	}
+	for {
+		if n := client.Status(ctx, target.Peer); n.Epoch > target.Epoch && n.Serves() {
+			if p.options.output == outputJSON {
+				return p.writeJSON(n)
+			}
+			_, err := fmt.Fprintf(p.out, "recovered the store on %s; gausskit status shows whether the cluster needs a failover\n", target.Name)
+			return err
+		}
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-ctx.Done():
+			return &codedError{exitUncertain, fmt.Errorf("the new store on %s is not running yet: check that its manager runs, and see gausskit store status", target.Name)}
+		}
+	}
+}

@@ -1,0 +1,233 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package control
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// The paths of the control port.
+const (
+	PathStatus     = "/v1/status"
+	PathJoin       = "/v1/join"
+	PathRemove     = "/v1/remove"
+	PathHandOver   = "/v1/hand-over"
+	PathDefragment = "/v1/defragment"
+	PathSnapshot   = "/v1/snapshot"
+	PathRecover    = "/v1/recover"
+)
+
+// MaxSnapshot is the size limit of a snapshot in bytes, far above the store's quota.
+const MaxSnapshot = 1 << 30
+
+const (
+	statusTimeout = 2 * time.Second
+	maxReply      = 1 << 20
+)
+
+// ErrRefused is matched by the error of a request that a node rejected. Nothing was changed.
+var ErrRefused = errors.New("refused")
+
+// Client talks to the control ports of a store's nodes. It is safe for concurrent use.
+type Client struct {
+	cfg  Config
+	tls  *tls.Config
+	http *http.Client
+
+	mu    sync.Mutex
+	local Node // the last status of this host's node that had data
+}
+
+// NewClient reads or derives the credentials. It does not connect.
+func NewClient(cfg Config) (*Client, error) {
+	if err := ValidatePeers(cfg.Peers); err != nil {
+		return nil, err
+	}
+	config, err := cfg.TLS()
+	if err != nil {
+		return nil, err
+	}
+	transport := &http.Transport{TLSClientConfig: config, TLSHandshakeTimeout: 2 * statusTimeout, IdleConnTimeout: 30 * time.Second}
+	return &Client{cfg: cfg, tls: config, http: &http.Client{Transport: transport}}, nil
+}
+
+// Close closes idle connections. The client remains usable.
+func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// Status asks one node. A node that does not answer has [RoleUnreachable].
+func (c *Client) Status(ctx context.Context, p Peer) Node {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	var n Node
+	err := c.call(ctx, http.MethodGet, p, PathStatus, nil, &n)
+	if err == nil && (n.Name != p.Name || n.Cluster != c.cfg.Cluster) {
+		err = fmt.Errorf("%s is node %s of cluster %s", p.ClientAddress(), n.Name, n.Cluster)
+	}
+	if err != nil {
+		return Node{Peer: p, Role: RoleUnreachable, Problem: explain(err)}
+	}
+	n.Peer = p // the address that works from here
+	if n.Name == c.cfg.Name && n.HasData {
+		c.mu.Lock()
+		c.local = n
+		c.mu.Unlock()
+	}
+	return n
+}
+
+// NoAnswer is the [Node].Problem of a node that accepts no connection in time or does not reply.
+const NoAnswer = "no answer"
+
+// explain shortens a connection error and names its usual cause.
+func explain(err error) string {
+	if request := (*url.Error)(nil); errors.As(err, &request) {
+		err = request.Err
+	}
+	switch text := err.Error(); {
+	case errors.Is(err, context.DeadlineExceeded):
+		return NoAnswer
+	case strings.Contains(text, "unknown authority"), strings.Contains(text, "unknown certificate authority"):
+		return "certificate rejected: the node has another secret, certificate authority or cluster name"
+	default:
+		return text
+	}
+}
+
+// Inspect asks the configured peers, the given ones, and all members that these name.
+func (c *Client) Inspect(ctx context.Context, more ...Peer) Report {
+	var nodes []Node
+	for next := slices.Concat(c.cfg.Peers, more); len(next) > 0 && len(nodes) < 2*MaxPeers; {
+		asked := len(nodes)
+		for _, p := range next {
+			if !slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == p.Name }) {
+				nodes = append(nodes, Node{Peer: p})
+			}
+		}
+		var requests sync.WaitGroup
+		for i := asked; i < len(nodes); i++ {
+			requests.Go(func() { nodes[i] = c.Status(ctx, nodes[i].Peer) })
+		}
+		requests.Wait()
+		next = nil
+		for _, n := range nodes[asked:] {
+			for _, m := range n.Members {
+				next = append(next, m.Peer)
+			}
+		}
+	}
+	slices.SortFunc(nodes, func(a, b Node) int { return strings.Compare(a.Name, b.Name) })
+	return Assess(nodes)
+}
+
+// Join asks the leader to add a node as a learner with a new ID, after removing any
+// member of the same name or address. It returns the leader's status afterwards.
+func (c *Client) Join(ctx context.Context, leader, node Peer) (Node, error) {
+	var after Node
+	err := c.post(ctx, leader, PathJoin, node, &after)
+	return after, err
+}
+
+// Remove asks the leader to remove a member. The leader refuses while that node is running.
+func (c *Client) Remove(ctx context.Context, leader Peer, name string) error {
+	return c.post(ctx, leader, PathRemove, name, nil)
+}
+
+// HandOver asks the leader to pass the leadership to another voter.
+func (c *Client) HandOver(ctx context.Context, leader Peer) error {
+	return c.post(ctx, leader, PathHandOver, nil, nil)
+}
+
+// Defragment asks a node to release the free pages of its database file.
+func (c *Client) Defragment(ctx context.Context, node Peer) error {
+	return c.post(ctx, node, PathDefragment, nil, nil)
+}
+
+// Snapshot returns a node's copy of the store, in the format of `etcdctl snapshot save`.
+// It needs no majority.
+func (c *Client) Snapshot(ctx context.Context, node Peer) ([]byte, error) {
+	body, err := c.open(ctx, http.MethodGet, node, PathSnapshot, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	snapshot, err := io.ReadAll(io.LimitReader(body, MaxSnapshot))
+	if err == nil {
+		err = VerifySnapshot(snapshot)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read a snapshot from store node %s: %w", node.Name, err)
+	}
+	return snapshot, nil
+}
+
+// VerifySnapshot checks the checksum at the end of a snapshot.
+func VerifySnapshot(snapshot []byte) error {
+	if end := len(snapshot) - sha256.Size; end <= 0 || sha256.Sum256(snapshot[:end]) != [sha256.Size]byte(snapshot[end:]) {
+		return errors.New("not a complete etcd snapshot: the checksum does not match")
+	}
+	return nil
+}
+
+// Recover makes a node the only voter of a new store, which holds the snapshot or, if that
+// is nil, the node's own data. The node restarts, and the others join it. It refuses while
+// it can see a leader. Voters that are only cut off from it carry on as a second store.
+func (c *Client) Recover(ctx context.Context, node Peer, snapshot []byte) error {
+	return c.call(ctx, http.MethodPost, node, PathRecover, snapshot, nil)
+}
+
+func (c *Client) post(ctx context.Context, p Peer, path string, request, reply any) error {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return err
+	}
+	return c.call(ctx, http.MethodPost, p, path, body, reply)
+}
+
+func (c *Client) call(ctx context.Context, method string, p Peer, path string, request []byte, reply any) error {
+	body, err := c.open(ctx, method, p, path, request)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	text, err := io.ReadAll(io.LimitReader(body, maxReply))
+	if err != nil || reply == nil {
+		return err
+	}
+	return json.Unmarshal(text, reply)
+}
+
+func (c *Client) open(ctx context.Context, method string, p Peer, path string, request []byte) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "https://"+p.ControlAddress()+path, bytes.NewReader(request))
+	if err != nil {
+		return nil, err
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return nil, &dcs.UnavailableError{Op: strings.TrimPrefix(path, "/v1/"), MayHave: method != http.MethodGet, Cause: err}
+	}
+	if resp.StatusCode == http.StatusOK {
+		return resp.Body, nil
+	}
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxReply)) // the status is reported either way
+	if resp.StatusCode == http.StatusConflict {
+		return nil, fmt.Errorf("store node %s %w: %s", p.Name, ErrRefused, bytes.TrimSpace(text))
+	}
+	return nil, fmt.Errorf("store node %s: %s: %s", p.Name, resp.Status, bytes.TrimSpace(text))
+}

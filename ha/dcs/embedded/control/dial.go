@@ -1,0 +1,143 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package control
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs/etcd"
+)
+
+const (
+	// checkInterval is how often the node behind a connection is checked.
+	checkInterval = 500 * time.Millisecond
+	// headStart is how long the other nodes' answers wait for that of this host's node.
+	headStart = 300 * time.Millisecond
+)
+
+// StoreConfig returns the settings for [etcd.Dial] and [etcd.Open]. The connection goes to
+// one healthy voter, that of this host if possible, and moves when the voter fails. etcd's
+// client would rotate through all nodes instead, and lose a timeout on each dead one.
+func (c *Client) StoreConfig() etcd.Config {
+	first, ok := c.cfg.Self()
+	if !ok {
+		first = c.cfg.Peers[0]
+	}
+	return etcd.Config{Endpoints: []string{first.ClientAddress()}, Dialer: c.dial}
+}
+
+// dial does the TLS handshake itself, because only it knows which host to verify.
+func (c *Client) dial(ctx context.Context, _ string) (net.Conn, error) {
+	node, err := c.choose(ctx)
+	if err != nil {
+		return nil, err
+	}
+	config := c.tls.Clone()
+	config.NextProtos = []string{"h2"}
+	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", node.ClientAddress())
+	if err != nil {
+		return nil, err
+	}
+	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	monitored := &monitoredConn{Conn: conn, end: end}
+	monitored.monitor.Go(func() {
+		if c.awaitBetter(life, node) {
+			_ = conn.Close() // gRPC notices and dials again
+		}
+	})
+	return monitored, nil
+}
+
+// choose returns a node that serves clients, without waiting for nodes that are down.
+func (c *Client) choose(ctx context.Context) (Peer, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	defer cancel()
+	answers := make(chan Node, len(c.cfg.Peers))
+	for _, p := range c.cfg.Peers {
+		requests.Go(func() { answers <- c.Status(ctx, p) })
+	}
+	var nodes []Node
+	_, awaitLocal := c.cfg.Self()
+	for timeout := time.After(headStart); len(nodes) < len(c.cfg.Peers); {
+		select {
+		case n := <-answers:
+			if n.Name == c.cfg.Name {
+				awaitLocal, nodes = false, slices.Insert(nodes, 0, n)
+			} else {
+				nodes = append(nodes, n)
+			}
+		case <-timeout:
+			awaitLocal = false
+		}
+		if i := slices.IndexFunc(nodes, c.usable); i >= 0 && !awaitLocal {
+			return nodes[i].Peer, nil
+		}
+	}
+	var reasons []string
+	for _, n := range nodes {
+		if n.Problem != "" {
+			reasons = append(reasons, fmt.Sprintf("%s: %s", n.Name, n.Problem))
+		}
+	}
+	slices.Sort(reasons)
+	return Peer{}, errors.New("no store node is ready: " + strings.Join(reasons, "; "))
+}
+
+// usable excludes the nodes of another store, such as the remains of a recovered one.
+func (c *Client) usable(n Node) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ours := !c.local.HasData || n.StoreID == c.local.StoreID || n.Epoch > c.local.Epoch
+	return n.Serves() && ours
+}
+
+// awaitBetter returns true when the connection should move to another node, and false
+// when ctx ends.
+func (c *Client) awaitBetter(ctx context.Context, current Peer) bool {
+	self, hasLocal := c.cfg.Self()
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(checkInterval):
+		}
+		check, cancel := context.WithTimeout(ctx, 2*checkInterval)
+		stay := c.usable(c.Status(check, current))
+		if stay && hasLocal && current != self {
+			stay = !c.usable(c.Status(check, self))
+		}
+		cancel()
+		if stay {
+			continue
+		}
+		if next, err := c.choose(ctx); err == nil && next != current {
+			return true
+		}
+	}
+}
+
+// monitoredConn owns the goroutine that checks its node.
+type monitoredConn struct {
+	net.Conn
+	end     context.CancelFunc
+	monitor sync.WaitGroup
+}
+
+// Close closes the connection and waits for the monitor.
+func (m *monitoredConn) Close() error {
+	m.end()
+	err := m.Conn.Close()
+	m.monitor.Wait()
+	return err
+}

@@ -1,0 +1,162 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package control
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Role is what a node does in the store.
+type Role string
+
+// The roles.
+const (
+	RoleUnreachable Role = "unreachable" // it did not answer
+	RoleWaiting     Role = "waiting"     // etcd is not running on it; Problem says why
+	RoleLearner     Role = "learner"     // it replicates the store and has no vote
+	RoleFollower    Role = "follower"
+	RoleLeader      Role = "leader"
+)
+
+// Member is an entry of the store's membership. IDs are never reused.
+type Member struct {
+	Peer
+	ID      string `json:"id"` // hexadecimal, as etcdctl prints it
+	Learner bool   `json:"learner,omitempty"`
+	// Generation is the highest [Node].Generation that was seen under this ID.
+	Generation uint64 `json:"generation,omitempty"`
+}
+
+// Node is what a node reports about itself.
+type Node struct {
+	Peer
+	Cluster string `json:"cluster,omitempty"`
+	Peers   []Peer `json:"peers,omitempty"` // as configured on the node
+	Role    Role   `json:"role"`
+	// Healthy means that the node completed a linearizable read within the last seconds.
+	Healthy bool `json:"healthy"`
+	// Problem says why the node is not healthy.
+	Problem string `json:"problem,omitempty"`
+	// Warnings are the [Report].Problems as this node last saw them.
+	Warnings []string `json:"warnings,omitempty"`
+
+	HasData bool   `json:"hasData"`
+	StoreID string `json:"storeID,omitempty"` // etcd's cluster ID
+	ID      string `json:"id,omitempty"`
+	// Epoch is 0 until the store is recovered, and rises with each recovery. Nodes of an
+	// earlier epoch discard their data and join the later one.
+	Epoch int64 `json:"epoch,omitempty"`
+	// Generation is a counter in the node's directory that rises while the node runs. A
+	// lower value than the other nodes have seen reveals a restored directory.
+	Generation uint64   `json:"generation,omitempty"`
+	Members    []Member `json:"members,omitempty"`
+
+	Leaving  bool `json:"leaving,omitempty"`  // it was asked to stop, and waits until the majority can spare it
+	Stopping bool `json:"stopping,omitempty"` // it is about to stop; others must not count on its vote
+
+	Revision     int64     `json:"revision,omitempty"`
+	Size         int64     `json:"size,omitempty"`      // of the database file, in bytes
+	SizeInUse    int64     `json:"sizeInUse,omitempty"` // without free pages
+	Quota        int64     `json:"quota,omitempty"`
+	LastSnapshot time.Time `json:"lastSnapshot,omitzero"`
+}
+
+// Serves reports whether the node can answer etcd clients.
+func (n *Node) Serves() bool { return n.Healthy && (n.Role == RoleLeader || n.Role == RoleFollower) }
+
+// Report is the state of a whole store.
+type Report struct {
+	Nodes   []Node   `json:"nodes"`
+	Members []Member `json:"members"`          // according to the leader, or else the node with the newest data
+	Leader  string   `json:"leader,omitempty"` // empty while the store has no majority
+	Voters  int      `json:"voters"`
+	Healthy int      `json:"healthy"` // voters that serve clients
+	// Problems are sentences for an operator; there are none when all is well.
+	Problems []string `json:"problems,omitempty"`
+}
+
+// Node returns the node of a name, or nil.
+func (r *Report) Node(name string) *Node {
+	if i := slices.IndexFunc(r.Nodes, func(n Node) bool { return n.Name == name }); i >= 0 {
+		return &r.Nodes[i]
+	}
+	return nil
+}
+
+// Member returns the member of a name, or nil.
+func (r *Report) Member(name string) *Member {
+	if i := slices.IndexFunc(r.Members, func(m Member) bool { return m.Name == name }); i >= 0 {
+		return &r.Members[i]
+	}
+	return nil
+}
+
+// Newest returns the node whose view of the store counts: within the latest epoch the
+// leader, or else the node with the highest revision. It is nil if no node has data.
+func (r *Report) Newest() *Node {
+	var best *Node
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.HasData && (best == nil || n.newerThan(best)) {
+			best = n
+		}
+	}
+	return best
+}
+
+func (n *Node) leads() bool { return n.Healthy && n.Role == RoleLeader }
+
+func (n *Node) newerThan(o *Node) bool {
+	if n.Epoch != o.Epoch {
+		return n.Epoch > o.Epoch
+	}
+	if n.leads() != o.leads() {
+		return n.leads()
+	}
+	return n.Revision > o.Revision
+}
+
+// Assess summarizes what the nodes report.
+func Assess(nodes []Node) Report {
+	r := Report{Nodes: nodes}
+	add := func(format string, args ...any) { r.Problems = append(r.Problems, fmt.Sprintf(format, args...)) }
+	newest := r.Newest()
+	if newest == nil {
+		add("no reachable node has the store's data")
+		return r
+	}
+	r.Members = newest.Members
+	if newest.leads() {
+		r.Leader = newest.Name
+	}
+	for _, m := range r.Members {
+		n := r.Node(m.Name)
+		works := n != nil && n.Healthy && n.ID == m.ID
+		if !m.Learner {
+			r.Voters++
+		}
+		if !m.Learner && works {
+			r.Healthy++
+		}
+		if !works && (n == nil || n.Role == RoleUnreachable) {
+			add("store node %s is unreachable: start its member, or run gausskit remove %[1]s if it is gone for good", m.Name)
+		} else if !works && r.Leader != "" {
+			add("store node %s is not healthy: %s", m.Name, n.Problem)
+		}
+	}
+	for _, n := range nodes {
+		if n.HasData && n.Epoch == newest.Epoch && n.StoreID != newest.StoreID {
+			add("%s and %s belong to different stores: stop the member that was started by mistake and delete its store directory", n.Name, newest.Name)
+		}
+		if n.Quota > 0 && n.Size > n.Quota/5*4 {
+			add("store node %s uses %d of %d MiB", n.Name, n.Size>>20, n.Quota>>20)
+		}
+	}
+	if r.Leader == "" {
+		r.Problems = slices.Insert(r.Problems, 0, fmt.Sprintf(
+			"the store has no leader and needs %d of its %d voters: start the missing members, or run gausskit store recover if they are gone for good", r.Voters/2+1, r.Voters))
+	}
+	return r
+}

@@ -1,0 +1,189 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+)
+
+// maxFailures is the number of failed starts after which a node's data counts as damaged.
+const maxFailures = 3
+
+// step is what a node does next.
+type step uint8
+
+const (
+	stepWait   step = iota
+	stepRun         // start etcd with the existing data
+	stepCreate      // create a new store
+	stepJoin        // get a new ID from the leader, and copy the store
+)
+
+// nextStep decides how a node takes part in the store, given what all nodes report. The
+// text is the reason for waiting or joining.
+func nextStep(self control.Node, failures int, r *control.Report) (step, string) {
+	if !self.HasData {
+		return stepWithoutData(self, r)
+	}
+	newest, hasLeader := r.Newest(), r.Leader != "" && r.Leader != self.Name
+	if newest == nil {
+		return stepRun, ""
+	}
+	sameStore := newest.StoreID == self.StoreID || self.StoreID == ""
+	obsolete := ""
+	switch member := r.Member(self.Name); {
+	case newest.Epoch > self.Epoch:
+		obsolete = "the store was recovered on " + newest.Name
+	case wasRestored(self, r.Nodes):
+		obsolete = "the store directory was restored from an older copy"
+	case !hasLeader || !sameStore:
+	case failures >= maxFailures:
+		obsolete = "the store directory is damaged"
+	case member == nil || member.ID != self.ID:
+		obsolete = "this node was removed from the store"
+	}
+	if obsolete == "" {
+		return stepRun, ""
+	}
+	if !hasLeader {
+		return stepWait, obsolete + "; waiting for the other nodes to elect a leader"
+	}
+	return stepJoin, obsolete
+}
+
+// wasRestored reports whether another node has seen a later state of this node's directory.
+// Such a node has forgotten votes and log entries that the others rely on.
+func wasRestored(self control.Node, nodes []control.Node) bool {
+	later := func(m control.Member) bool { return m.ID == self.ID && m.Generation > self.Generation }
+	return slices.ContainsFunc(nodes, func(n control.Node) bool { return n.Name != self.Name && slices.ContainsFunc(n.Members, later) })
+}
+
+// stepWithoutData creates a store only on proof that no peer has one.
+func stepWithoutData(self control.Node, r *control.Report) (step, string) {
+	if newest := r.Newest(); newest != nil {
+		for _, n := range r.Nodes {
+			if n.HasData && n.Epoch == newest.Epoch && n.StoreID != newest.StoreID {
+				return stepWait, fmt.Sprintf("cannot join: %s and %s belong to different stores", n.Name, newest.Name)
+			}
+		}
+		if r.Leader == "" {
+			return stepWait, "waiting to join: the store has no leader"
+		}
+		return stepJoin, "this node has no data"
+	}
+	var missing []string
+	for _, n := range r.Nodes {
+		switch {
+		case n.Name == self.Name:
+		case n.Role == control.RoleUnreachable:
+			missing = append(missing, fmt.Sprintf("%s (%s)", n.Name, n.Problem))
+		case !samePeers(n.Peers, self.Peers):
+			return stepWait, fmt.Sprintf("cannot create the store: %s lists other peers than %s", n.Name, self.Name)
+		}
+	}
+	if len(missing) > 0 {
+		return stepWait, "a new store is created only when all peers answer; waiting for " + strings.Join(missing, ", ")
+	}
+	if first := slices.MinFunc(self.Peers, byName); first.Name != self.Name {
+		return stepWait, "waiting for " + first.Name + " to create the store"
+	}
+	return stepCreate, ""
+}
+
+func byName(a, b control.Peer) int { return strings.Compare(a.Name, b.Name) }
+
+func samePeers(a, b []control.Peer) bool {
+	return slices.Equal(slices.SortedFunc(slices.Values(a), byName), slices.SortedFunc(slices.Values(b), byName))
+}
+
+// mayStop reports whether a node can stop without taking the majority from nodes that
+// still need it. A node that restarts comes back at once, so it does not wait in a store
+// that can never spare a voter.
+func mayStop(self control.Node, restart bool, r *control.Report) bool {
+	if self.Role == control.RoleWaiting || self.Role == control.RoleLearner {
+		return true
+	}
+	voters, running, remaining, needed := 1, 1, 0, false
+	for _, m := range self.Members {
+		if m.ID == self.ID {
+			continue
+		}
+		if !m.Learner {
+			voters++
+		}
+		n := r.Node(m.Name)
+		if n == nil || n.ID != m.ID || n.Role == control.RoleWaiting {
+			continue
+		}
+		needed = needed || !n.Leaving
+		if !m.Learner {
+			running++
+		}
+		if !m.Learner && n.Serves() && !n.Stopping {
+			remaining++
+		}
+	}
+	majority := voters/2 + 1
+	if remaining >= majority || running < majority {
+		return true
+	}
+	if restart {
+		return voters < 3
+	}
+	return !needed
+}
+
+// successor returns the voter that should take over the leadership, or nil.
+func successor(self string, r *control.Report) *control.Node {
+	var best *control.Node
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		m := r.Member(n.Name)
+		if n.Name == self || m == nil || m.ID != n.ID {
+			continue
+		}
+		if n.Serves() && !n.Leaving && (best == nil || n.Revision > best.Revision) {
+			best = n
+		}
+	}
+	return best
+}
+
+// promotable returns a learner that has caught up and has room to vote, or nil.
+func promotable(r *control.Report) *control.Member {
+	if r.Voters >= control.MaxVoters {
+		return nil
+	}
+	for i, m := range r.Members {
+		n := r.Node(m.Name)
+		if !m.Learner || n == nil || n.ID != m.ID {
+			continue
+		}
+		if n.Healthy && !n.Leaving {
+			return &r.Members[i]
+		}
+	}
+	return nil
+}
+
+// minReclaim is the least number of free bytes that is worth a defragmentation.
+const minReclaim = 16 << 20
+
+// fragmented returns a node to defragment, or nil. A node does not answer meanwhile, so
+// all voters must be healthy.
+func fragmented(r *control.Report) *control.Node {
+	if r.Healthy < r.Voters {
+		return nil
+	}
+	for i, n := range r.Nodes {
+		if n.Healthy && n.Size-n.SizeInUse > max(minReclaim, n.SizeInUse) {
+			return &r.Nodes[i]
+		}
+	}
+	return nil
+}

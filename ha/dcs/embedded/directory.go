@@ -1,0 +1,163 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+// directory is the directory of a node.
+type directory string
+
+func (d directory) path(names ...string) string {
+	return filepath.Join(append([]string{string(d)}, names...)...)
+}
+
+func (d directory) data() string      { return d.path("etcd") }
+func (d directory) previous() string  { return d.path("etcd.old") } // the data that was last set aside
+func (d directory) recovered() string { return d.path("etcd.new") } // replaces the data at the next start
+func (d directory) snapshots() string { return d.path("snapshots") }
+func (d directory) log() string       { return d.path("store.log") }
+func (d directory) lock() string      { return d.path("lock") }
+
+// identityFile is inside etcd's data directory, so that both are renamed together.
+const identityFile = "identity.json"
+
+// identity is what a node stores beside etcd's data.
+type identity struct {
+	Cluster    string           `json:"cluster"`
+	Name       string           `json:"name"`
+	StoreID    string           `json:"storeID,omitempty"`
+	ID         string           `json:"id,omitempty"`
+	Epoch      int64            `json:"epoch,omitempty"`
+	Generation uint64           `json:"generation,omitempty"`
+	Members    []control.Member `json:"members,omitempty"`
+	// Tentative is set until a new node has been healthy once. No other node has relied
+	// on it by then, so its data can be discarded.
+	Tentative bool `json:"tentative,omitempty"`
+	// Failures counts the starts since the node last ran stably or stopped on request.
+	Failures int `json:"failures,omitempty"`
+}
+
+// readIdentity also reports whether there is data to start from. Data with an unreadable
+// identity or without its log is returned as damaged.
+func (d directory) readIdentity() (id identity, hasData bool) {
+	hasLog := wal.Exist(datadir.ToWALDir(d.data()))
+	text, err := os.ReadFile(filepath.Join(d.data(), identityFile))
+	if err != nil || json.Unmarshal(text, &id) != nil {
+		return identity{Failures: maxFailures}, hasLog
+	}
+	return id, hasLog && !id.Tentative
+}
+
+func writeIdentity(dataDir string, id identity) error {
+	text, err := json.Marshal(id)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(filepath.Join(dataDir, identityFile), text, 0o600, atomicfile.Owner{})
+}
+
+// setAside moves the data out of the way. Tentative data is deleted instead, so that a
+// failed join cannot overwrite the real data that was set aside before it.
+func (d directory) setAside() error {
+	if _, err := os.Stat(d.data()); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if id, _ := d.readIdentity(); id.Tentative {
+		return os.RemoveAll(d.data())
+	}
+	if err := os.RemoveAll(d.previous()); err != nil {
+		return err
+	}
+	return d.rename(d.data(), d.previous())
+}
+
+func (d directory) rename(from, to string) error {
+	if err := os.Rename(from, to); err != nil {
+		return err
+	}
+	return atomicfile.SyncDir(string(d))
+}
+
+// installRecovered completes a recovery that the previous process prepared.
+func (d directory) installRecovered() error {
+	if _, err := os.Stat(d.recovered()); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := d.setAside(); err != nil {
+		return err
+	}
+	return d.rename(d.recovered(), d.data())
+}
+
+// acquire locks the directory for the life of the process, and records what the process
+// was started with. A POSIX lock is used because the kernel names its holder.
+func (d directory) acquire(fingerprint string) (*os.File, error) {
+	f, err := os.OpenFile(d.lock(), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK}); err != nil {
+		return nil, errors.Join(fmt.Errorf("another store node uses %s: %w", d, err), f.Close())
+	}
+	if _, err := f.WriteAt([]byte(fingerprint), 0); err != nil { // of constant length
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// holder returns the process that has locked the directory, or 0, and its fingerprint. The
+// holder itself must not call it: closing the file would release the lock.
+func (d directory) holder() (pid int, fingerprint string, err error) {
+	f, err := os.Open(d.lock())
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, "", nil
+	} else if err != nil {
+		return 0, "", err
+	}
+	defer f.Close()
+	lock := syscall.Flock_t{Type: syscall.F_WRLCK}
+	if err := syscall.FcntlFlock(f.Fd(), syscall.F_GETLK, &lock); err != nil || lock.Type == syscall.F_UNLCK {
+		return 0, "", err
+	}
+	if lock.Pid <= 0 {
+		return 0, "", fmt.Errorf("%s is locked by a process in another container or on another host", d)
+	}
+	text, err := io.ReadAll(io.LimitReader(f, 1<<10))
+	return int(lock.Pid), string(text), err
+}
+
+// ProcessID returns the ID of the process that runs the node in dir, or 0 if there is none.
+func ProcessID(dir string) (int, error) {
+	pid, _, err := directory(dir).holder()
+	return pid, err
+}
+
+// writeCredentials stores derived credentials, because etcd reads them only from files.
+func (d directory) writeCredentials(creds control.Credentials) (control.Certificates, error) {
+	files := control.Certificates{CA: d.path("ca.pem"), Cert: d.path("cert.pem"), Key: d.path("key.pem")}
+	for path, text := range map[string][]byte{files.CA: creds.CA, files.Cert: creds.Cert, files.Key: creds.Key} {
+		if old, err := os.ReadFile(path); err == nil && string(old) == string(text) {
+			continue
+		}
+		if err := atomicfile.Write(path, text, 0o600, atomicfile.Owner{}); err != nil {
+			return files, err
+		}
+	}
+	return files, nil
+}

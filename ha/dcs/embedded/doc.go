@@ -1,0 +1,33 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package embedded runs etcd's server inside the members of a cluster, so that they need
+// no separate etcd. Each host runs one node, as a child process of the same program: a
+// panic in etcd cannot take down the manager, and the node outlives a manager's restart.
+//
+//	func main() {
+//		guardHelper, storeHelper := guard.Helper(), embedded.Helper() // first of all
+//		err := member.RunFileWith(ctx, path, member.Helpers{Guard: guardHelper, Store: storeHelper})
+//	}
+//
+// Without package member, call [Command.Launch] and connect with a [control.Client].
+//
+// # Guarantees
+//
+//   - A store is created only when every configured peer answers that it has no data and
+//     lists the same peers. The peer with the lowest name creates it.
+//   - Every other node joins as a learner with a new ID, and is promoted when it has caught
+//     up, up to [control.MaxVoters] voters.
+//   - A node whose directory is empty, damaged, or older than the other nodes remember
+//     rejoins with a new ID. Its old data is set aside only after the leader accepted it.
+//   - A node does not stop on request while the majority depends on it.
+//   - All three ports require a client certificate.
+//
+// The nodes compact and defragment the store and write periodic snapshots.
+//
+// # Limits
+//
+// A restored directory is detected only if another node is reachable when the node starts,
+// and if the copy is at least half a minute old. Every holder of the secret, or of a
+// certificate of the authority, has full access. Nodes run on Linux.
+package embedded

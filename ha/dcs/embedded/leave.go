@@ -1,0 +1,80 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"os"
+
+	"go.etcd.io/etcd/client/pkg/v3/types"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+)
+
+// request records a supervisor's signal.
+func (n *node) request(s os.Signal) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.wish = s; s == signalStay {
+		n.wish = nil
+	}
+}
+
+func (n *node) setStopping(stopping bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stopping = stopping
+}
+
+// leaveWhenAsked ends the node once it was asked to and the majority can spare it.
+func (n *node) leaveWhenAsked(ctx context.Context) {
+	for ; ctx.Err() == nil; pause(ctx, retryInterval/2+rand.N(retryInterval)) {
+		n.mu.Lock()
+		wish, s := n.wish, n.server
+		n.mu.Unlock()
+		if wish == nil {
+			continue
+		}
+		if s == nil {
+			n.exit()
+			return
+		}
+		if report := n.inspect(ctx); !mayStop(n.status(), wish == signalRestart, &report) {
+			pause(ctx, 2*retryInterval)
+			continue
+		}
+		// Announce first and check again: of two nodes that stop at the same time, at
+		// least one then sees the other. The random pause breaks the tie.
+		n.setStopping(true)
+		report := n.inspect(ctx)
+		if !mayStop(n.status(), wish == signalRestart, &report) {
+			n.setStopping(false)
+			continue
+		}
+		if report.Leader == n.self.Name {
+			_ = n.handOver(ctx, s, &report) // without a successor the others hold an election
+		}
+		n.exit()
+	}
+}
+
+// handOver passes the leadership to another healthy voter.
+func (n *node) handOver(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
+	to := successor(n.self.Name, r)
+	if to == nil {
+		return refusal{errors.New("no other voter is healthy")}
+	}
+	id, err := types.IDFromString(to.ID)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, healthyFor)
+	defer cancel()
+	n.log.Info("handing over the store's leadership", zap.String("to", to.Name))
+	return s.MoveLeader(ctx, uint64(s.MemberID()), uint64(id))
+}

@@ -1,0 +1,193 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/client/pkg/v3/types"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+)
+
+const (
+	healthInterval  = time.Second
+	inspectInterval = 5 * time.Second
+	saveInterval    = 10 * time.Second
+	// keptRevisions is the history that a compaction keeps, for watches that reconnect.
+	keptRevisions = 1000
+	// maxLog is the size at which the log is rotated.
+	maxLog = 8 << 20
+)
+
+// checkHealth proves with linearizable reads that this node reaches a majority and applies
+// its log. Knowing a leader is not enough: a node with a hung disk knows one too.
+func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
+	select {
+	case <-s.ReadyNotify():
+	case <-ctx.Done():
+	}
+	for ctx.Err() == nil {
+		began := time.Now()
+		read, cancel := context.WithTimeout(ctx, healthyFor)
+		_, err := s.Range(read, &pb.RangeRequest{Key: []byte{0}, CountOnly: true})
+		cancel()
+		if err == nil && n.identity().Tentative {
+			err = n.save(func(id *identity) { id.Tentative, id.Failures, id.Members = false, 0, membersOf(s, nil) })
+		}
+		if err != nil {
+			pause(ctx, retryInterval)
+			continue
+		}
+		n.mu.Lock()
+		n.lastRead = began
+		n.mu.Unlock()
+		pause(ctx, healthInterval)
+	}
+}
+
+// maintain does the periodic work of a running node until ctx ends.
+func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
+	var inspected time.Time
+	saved := time.Now()
+	for ; ctx.Err() == nil; pause(ctx, 2*retryInterval) {
+		self := n.status()
+		var errs []error
+		if self.Healthy && self.Role == control.RoleLeader {
+			errs = append(errs, compact(ctx, s))
+		}
+		if !self.Healthy || awaitsPromotion(&self) || time.Since(inspected) >= inspectInterval {
+			inspected = time.Now()
+			report := n.inspect(ctx)
+			if next, reason := nextStep(n.status(), 0, &report); next != stepRun && self.HasData {
+				n.log.Warn("restarting to rejoin the store", zap.String("reason", reason))
+				n.exit()
+				return
+			}
+			n.mu.Lock()
+			n.warnings = report.Problems
+			n.mu.Unlock()
+			if time.Since(saved) >= saveInterval {
+				saved = time.Now()
+				errs = append(errs, n.checkpoint(&report), n.snapshotIfDue(s), rotateLog(n.dir.log()))
+			}
+			errs = append(errs, n.updateAddress(ctx, s))
+			if report.Leader == n.self.Name {
+				errs = append(errs, n.lead(ctx, s, &report))
+			}
+		}
+		if err := errors.Join(errs...); err != nil && ctx.Err() == nil {
+			n.log.Warn("maintenance failed", zap.Error(err))
+			if errors.Is(err, os.ErrNotExist) { // the data directory was deleted
+				n.exit()
+			}
+		}
+	}
+}
+
+func awaitsPromotion(self *control.Node) bool {
+	voters := 0
+	for _, m := range self.Members {
+		if !m.Learner {
+			voters++
+		}
+	}
+	return self.Role == control.RoleLeader && voters < min(len(self.Members), control.MaxVoters)
+}
+
+// checkpoint raises this node's generation and stores those of the others.
+func (n *node) checkpoint(r *control.Report) error {
+	self := n.status()
+	members := slices.Clone(self.Members)
+	for i, m := range members {
+		if other := r.Node(m.Name); other != nil && other.ID == m.ID {
+			members[i].Generation = max(m.Generation, other.Generation)
+		}
+	}
+	return n.save(func(id *identity) { id.Generation, id.Members, id.Failures = id.Generation+1, members, 0 })
+}
+
+// updateAddress publishes an address that changed in the configuration.
+func (n *node) updateAddress(ctx context.Context, s *etcdserver.EtcdServer) error {
+	stored, urls := s.Cluster().Member(s.MemberID()), []string{raftURL(n.self)}
+	if stored == nil || slices.Equal(stored.PeerURLs, urls) || s.Lead() == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	n.log.Info("publishing this node's new address", zap.Stringer("peer", n.self))
+	_, err := s.UpdateMember(ctx, membership.Member{ID: stored.ID, RaftAttributes: membership.RaftAttributes{PeerURLs: urls, IsLearner: stored.IsLearner}})
+	return err
+}
+
+// lead does the leader's share. Only the leader requests defragmentations, and it waits for
+// each, so they never overlap.
+func (n *node) lead(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if m := promotable(r); m != nil {
+		id, err := types.IDFromString(m.ID)
+		if err != nil {
+			return err
+		}
+		n.changes.Lock()
+		defer n.changes.Unlock()
+		if _, err = s.PromoteMember(ctx, uint64(id)); err == nil {
+			n.log.Info("promoted a learner to voter", zap.String("member", m.Name))
+		}
+		return err
+	}
+	if node := fragmented(r); node != nil {
+		n.log.Info("defragmenting", zap.String("member", node.Name), zap.Int64("size", node.Size), zap.Int64("inUse", node.SizeInUse))
+		return n.client.Defragment(ctx, node.Peer)
+	}
+	if slices.ContainsFunc(r.Nodes, func(n control.Node) bool { return n.Size > quota/2 }) {
+		return nil
+	}
+	for _, alarm := range s.Alarms() {
+		if alarm.GetAlarm() == pb.AlarmType_NOSPACE {
+			n.log.Info("the store is below its quota again")
+			_, err := s.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: alarm.GetMemberID(), Alarm: alarm.GetAlarm()})
+			return err
+		}
+	}
+	return nil
+}
+
+// compact drops old revisions. It goes by their number and size rather than by time, so
+// the store's size does not depend on the rate of writes.
+func compact(ctx context.Context, s *etcdserver.EtcdServer) error {
+	kept := int64(keptRevisions)
+	if s.Backend().SizeInUse() > quota/4 {
+		kept = 0
+	}
+	current, first := s.KV().Rev(), s.KV().FirstRev()
+	if current-first <= 2*kept {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	_, err := s.Compact(ctx, &pb.CompactionRequest{Revision: current - kept})
+	return err
+}
+
+// rotateLog copies and truncates, because the file is the process's standard error.
+func rotateLog(path string) error {
+	if info, err := os.Stat(path); err != nil || info.Size() < maxLog {
+		return nil
+	}
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = os.WriteFile(path+".1", text, 0o600)
+	}
+	return errors.Join(err, os.Truncate(path, 0))
+}

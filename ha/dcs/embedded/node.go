@@ -1,0 +1,346 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+)
+
+const (
+	retryInterval  = 250 * time.Millisecond
+	requestTimeout = 10 * time.Second
+	// healthyFor is how long a successful read counts as proof of health.
+	healthyFor = 3 * time.Second
+	// quota limits the database file. A cluster's records take less than 1 MiB.
+	quota = 256 << 20
+)
+
+// node is a store node inside its own process.
+type node struct {
+	cfg    control.Config
+	self   control.Peer
+	dir    directory
+	log    *zap.Logger
+	client *control.Client
+	exit   context.CancelFunc // ends run
+
+	changes    sync.Mutex   // serializes membership changes, starts and recoveries
+	admitted   control.Peer // the node that joined last; guarded by changes
+	admittedAt time.Time
+
+	saving sync.Mutex // serializes writes of the identity
+
+	mu           sync.Mutex
+	id           identity // as stored on disk
+	hasData      bool
+	server       *etcdserver.EtcdServer // nil until etcd runs
+	problem      string
+	warnings     []string
+	lastRead     time.Time
+	lastSnapshot time.Time
+	wish         os.Signal // signalLeave, signalRestart or nil
+	stopping     bool
+}
+
+func newNode(cfg control.Config, log *zap.Logger) (*node, error) {
+	client, err := control.NewClient(cfg)
+	if err != nil {
+		return nil, err
+	}
+	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, client: client, problem: "starting"}
+	n.self, _ = cfg.Self()
+	if err := n.dir.installRecovered(); err != nil {
+		return nil, fmt.Errorf("cannot install the recovered store: %w", err)
+	}
+	n.id, n.hasData = n.dir.readIdentity()
+	if n.hasData && n.id.Name != "" && (n.id.Name != cfg.Name || n.id.Cluster != cfg.Cluster) {
+		return nil, fmt.Errorf("%s belongs to member %s of cluster %s; delete it if it was copied from another host", n.dir, n.id.Name, n.id.Cluster)
+	}
+	if !n.hasData {
+		n.id = identity{Members: n.id.Members}
+	}
+	n.id.Cluster, n.id.Name = cfg.Cluster, cfg.Name
+	return n, nil
+}
+
+// run runs the node until ctx ends or the node has to exit. The supervisor starts the next
+// process: etcd cannot be restarted reliably within one.
+func (n *node) run(ctx context.Context) error {
+	ctx, n.exit = context.WithCancel(ctx)
+	var workers sync.WaitGroup
+	defer workers.Wait()
+	defer n.exit()
+	defer n.client.Close()
+	listener, err := n.listen()
+	if err != nil {
+		return err
+	}
+	workers.Go(func() { n.serve(ctx, listener) })
+	workers.Go(func() { n.leaveWhenAsked(ctx) })
+
+	e, err := n.start(ctx)
+	if e == nil {
+		return err
+	}
+	s := e.Server
+	workers.Go(func() { n.checkHealth(ctx, s) })
+	workers.Go(func() { n.maintain(ctx, s) })
+	select {
+	case err = <-e.Err():
+	case <-s.StopNotify():
+		err = errors.New("etcd stopped, most likely because this node was removed from the store")
+	case <-ctx.Done():
+		n.log.Info("stopping")
+		n.setStopping(true)
+		_ = n.save(func(id *identity) { id.Failures = 0 }) // best effort: the directory may be gone
+		// Not e.Close, which waits seconds for the clients' watches to end.
+		s.Stop()
+	}
+	return err
+}
+
+// listen opens the control port, and checks that etcd's ports are free before a join
+// changes the membership.
+func (n *node) listen() (net.Listener, error) {
+	local := n.local()
+	for _, address := range []string{local.ClientAddress(), local.RaftAddress()} {
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			return nil, err
+		}
+		_ = l.Close() // nothing was accepted
+	}
+	return net.Listen("tcp", local.ControlAddress())
+}
+
+func (n *node) local() control.Peer { return control.Peer{Host: n.cfg.ListenHost(), Port: n.self.Port} }
+
+// start waits until the node may start etcd, and starts it. It returns nil when ctx ends.
+func (n *node) start(ctx context.Context) (*embed.Etcd, error) {
+	began := time.Now()
+	for ; ctx.Err() == nil; pause(ctx, retryInterval) {
+		report := n.inspect(ctx)
+		failures := n.identity().Failures
+		next, reason := nextStep(n.status(), failures, &report)
+		if next == stepRun && failures >= maxFailures && time.Since(began) < requestTimeout {
+			// The pause keeps the control port open for a recovery.
+			next, reason = stepWait, "etcd failed repeatedly; see "+n.dir.log()
+		}
+		if next == stepWait {
+			n.setProblem(reason)
+			continue
+		}
+		var leader control.Node
+		if next == stepJoin {
+			n.log.Info("joining the store with a new ID", zap.String("reason", reason), zap.String("leader", report.Leader))
+			request, cancel := context.WithTimeout(ctx, requestTimeout)
+			var err error
+			leader, err = n.client.Join(request, report.Node(report.Leader).Peer, n.self)
+			cancel()
+			if err != nil {
+				n.setProblem("cannot join: " + err.Error())
+				pause(ctx, time.Second)
+				continue
+			}
+		}
+		return n.startEtcd(ctx, next, &leader)
+	}
+	return nil, nil
+}
+
+func (n *node) startEtcd(ctx context.Context, how step, leader *control.Node) (*embed.Etcd, error) {
+	n.changes.Lock()
+	defer n.changes.Unlock()
+	if ctx.Err() != nil {
+		return nil, nil
+	}
+	cfg, id := n.etcdConfig(), n.identity()
+	if how != stepRun {
+		id = identity{Cluster: id.Cluster, Name: id.Name, Epoch: leader.Epoch, Members: leader.Members, Tentative: true}
+		if err := errors.Join(n.dir.setAside(), os.MkdirAll(n.dir.data(), 0o700)); err != nil {
+			return nil, err
+		}
+	}
+	if how == stepJoin {
+		var members []string
+		for _, m := range leader.Members {
+			members = append(members, m.Name+"="+raftURL(m.Peer))
+			if m.Name == n.self.Name {
+				id.ID = m.ID
+			}
+		}
+		cfg.ClusterState, cfg.InitialCluster = embed.ClusterStateFlagExisting, strings.Join(members, ",")
+	}
+	id.Failures++
+	id.Generation++
+	if err := n.save(func(stored *identity) { *stored = id }); err != nil {
+		return nil, err
+	}
+	e, err := embed.StartEtcd(cfg)
+	if err != nil {
+		return nil, fmt.Errorf("cannot start etcd: %w", err)
+	}
+	s := e.Server
+	// A joining etcd takes its ID from the first peer that answers, which may lag behind.
+	if how == stepJoin && s.MemberID().String() != id.ID {
+		s.HardStop()
+		return nil, fmt.Errorf("a peer still listed this node as %s instead of %s", s.MemberID(), id.ID)
+	}
+	if err := n.save(func(id *identity) { id.ID, id.StoreID = s.MemberID().String(), s.Cluster().ID().String() }); err != nil {
+		s.HardStop()
+		return nil, err
+	}
+	n.log.Info("started etcd", zap.Stringer("id", s.MemberID()), zap.Stringer("store", s.Cluster().ID()), zap.Bool("created", how == stepCreate))
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.server, n.problem = s, "no contact with a leader"
+	return e, nil
+}
+
+func raftURL(p control.Peer) string { return "https://" + p.RaftAddress() }
+
+// etcdConfig configures the only member of a new store. etcd ignores the initial cluster
+// when it finds data.
+func (n *node) etcdConfig() *embed.Config {
+	at := func(address string) []url.URL { return []url.URL{{Scheme: "https", Host: address}} }
+	cfg := embed.NewConfig()
+	cfg.Name, cfg.Dir = n.self.Name, n.dir.data()
+	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = at(n.local().ClientAddress()), at(n.self.ClientAddress())
+	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = at(n.local().RaftAddress()), at(n.self.RaftAddress())
+	// The random token makes the IDs of the store and of its first member unique.
+	cfg.InitialCluster, cfg.InitialClusterToken = n.self.Name+"="+raftURL(n.self), rand.Text()
+
+	files := n.cfg.Certificates
+	cfg.ClientTLSInfo = transport.TLSInfo{
+		CertFile: files.Cert, KeyFile: files.Key, TrustedCAFile: files.CA, ServerName: files.ServerName, ClientCertAuth: true,
+		SkipClientSANVerify: true, // a host with several addresses, or behind NAT, connects from another one
+	}
+	cfg.PeerTLSInfo = cfg.ClientTLSInfo
+
+	const heartbeats = 5 // per election timeout; the fewest that etcd accepts
+	cfg.TickMs = uint(cmp.Or(n.cfg.ElectionTimeout, control.DefaultElectionTimeout).Milliseconds() / heartbeats)
+	cfg.ElectionMs = heartbeats * cfg.TickMs
+	// The leader adds only learners and removes only stopped nodes, neither of which can
+	// break a majority. etcd's own check would delay each change by five seconds.
+	cfg.StrictReconfigCheck, cfg.MaxLearners = false, control.MaxPeers
+	cfg.QuotaBackendBytes = quota
+	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries, cfg.MaxWalFiles, cfg.MaxSnapFiles = 1000, 500, 2, 2
+	cfg.EnableGRPCGateway = false
+	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)))
+	return cfg
+}
+
+func (n *node) identity() identity {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.id
+}
+
+// save changes the identity. Other nodes see the change only after it is on disk.
+func (n *node) save(change func(*identity)) error {
+	n.saving.Lock()
+	defer n.saving.Unlock()
+	id := n.identity()
+	change(&id)
+	if err := writeIdentity(n.dir.data(), id); err != nil {
+		return err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.id, n.hasData = id, !id.Tentative
+	return nil
+}
+
+func (n *node) setProblem(text string) {
+	n.mu.Lock()
+	changed := n.problem != text
+	n.problem = text
+	n.mu.Unlock()
+	if changed {
+		n.log.Info(text)
+	}
+}
+
+// inspect asks all nodes, including members that the configuration does not list.
+func (n *node) inspect(ctx context.Context) control.Report {
+	var known []control.Peer
+	for _, m := range n.status().Members {
+		known = append(known, m.Peer)
+	}
+	return n.client.Inspect(ctx, known...)
+}
+
+func (n *node) status() control.Node {
+	n.mu.Lock()
+	st := control.Node{
+		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.cfg.Peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
+		HasData: n.hasData, StoreID: n.id.StoreID, ID: n.id.ID, Epoch: n.id.Epoch, Generation: n.id.Generation, Members: n.id.Members,
+		Leaving: n.wish == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
+	}
+	s, lastRead := n.server, n.lastRead
+	n.mu.Unlock()
+	if s == nil {
+		return st
+	}
+	st.Role = control.RoleFollower
+	if members := membersOf(s, st.Members); len(members) > 0 {
+		st.Members = members
+	}
+	// A new node applies its own membership only when it has caught up.
+	if i := slices.IndexFunc(st.Members, func(m control.Member) bool { return m.ID == st.ID }); i < 0 || st.Members[i].Learner {
+		st.Role = control.RoleLearner
+	} else if s.Leader() == s.MemberID() {
+		st.Role = control.RoleLeader
+	}
+	if st.Healthy = time.Since(lastRead) < healthyFor && s.Lead() != 0; st.Healthy {
+		st.Problem = ""
+	}
+	backend := s.Backend()
+	st.Revision, st.Size, st.SizeInUse, st.Quota = s.KV().Rev(), backend.Size(), backend.SizeInUse(), quota
+	return st
+}
+
+// membersOf returns etcd's membership, with the generations in known.
+func membersOf(s *etcdserver.EtcdServer, known []control.Member) []control.Member {
+	var members []control.Member
+	for _, m := range s.Cluster().Members() {
+		member := control.Member{Peer: control.Peer{Name: m.Name}, ID: m.ID.String(), Learner: m.IsLearner}
+		if u, err := url.Parse(slices.Concat(m.PeerURLs, []string{""})[0]); err == nil {
+			port, _ := strconv.Atoi(u.Port()) // etcd has validated the URL
+			member.Host, member.Port = u.Hostname(), port-1
+		}
+		if i := slices.IndexFunc(known, func(k control.Member) bool { return k.ID == member.ID }); i >= 0 {
+			member.Generation = known[i].Generation
+		}
+		members = append(members, member)
+	}
+	slices.SortFunc(members, func(a, b control.Member) int { return byName(a.Peer, b.Peer) })
+	return members
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}

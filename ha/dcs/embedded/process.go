@@ -1,0 +1,136 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime"
+	"runtime/debug"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+)
+
+// variable in the environment makes this program a store node. It holds a [launch] as JSON.
+const variable = "GAUSSKIT_STORE_NODE"
+
+// failurePrefix begins the last line of a node that exits with an error.
+const failurePrefix = "store node failed: "
+
+// The signals of a node. Unlike the control port, they work after the credentials changed.
+const (
+	signalStopNow = syscall.SIGTERM
+	signalLeave   = syscall.SIGUSR1 // stop when the majority can spare this node
+	signalRestart = syscall.SIGUSR2 // the same, for a node that is started again at once
+	signalStay    = syscall.SIGHUP  // cancels both
+)
+
+// launch is what a supervisor passes to its node. It contains no secret.
+type launch struct {
+	Config      control.Config
+	Fingerprint string
+}
+
+// Command starts this program again as a store node. [Helper] returns it.
+type Command struct{ path string }
+
+var _ control.Launcher = Command{}
+
+// Helper returns the command that starts this program as a store node. In such a process
+// it does not return: it runs the node and exits. Call it at the beginning of main.
+func Helper() Command {
+	// exits: this is the main function of a node
+	text := os.Getenv(variable)
+	if text == "" {
+		// Not os.Executable: an upgrade may have replaced the file.
+		return Command{path: "/proc/self/exe"}
+	}
+	if err := runProcess(text); err != nil {
+		fmt.Fprintln(os.Stderr, failurePrefix+err.Error())
+		os.Exit(1)
+	}
+	os.Exit(0)
+	return Command{}
+}
+
+func runProcess(text string) error {
+	var l launch
+	if err := json.Unmarshal([]byte(text), &l); err != nil {
+		return fmt.Errorf("invalid %s: %w", variable, err)
+	}
+	// The handlers must exist before the lock tells supervisors where to send signals.
+	ctx, stop := signal.NotifyContext(context.Background(), signalStopNow, os.Interrupt)
+	defer stop()
+	requests := make(chan os.Signal, 8)
+	signal.Notify(requests, signalLeave, signalRestart, signalStay)
+	dir := directory(l.Config.Dir)
+	lock, err := dir.acquire(l.Fingerprint)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+
+	// The store holds kilobytes, and shares its host with a database.
+	wal.SegmentSizeBytes = 8 << 20
+	runtime.GOMAXPROCS(min(2, runtime.GOMAXPROCS(0)))
+	debug.SetGCPercent(50)
+
+	n, err := newNode(l.Config, newLogger())
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() { // ends with the process
+		for tick := time.Tick(time.Second); ; {
+			select {
+			case s := <-requests:
+				n.request(s)
+			case <-tick:
+				if !isLinked(lock) {
+					cancel(errDeleted)
+				}
+			}
+		}
+	}()
+	err = n.run(ctx)
+	if errors.Is(context.Cause(ctx), errDeleted) {
+		return errDeleted
+	}
+	return err
+}
+
+var errDeleted = errors.New("the store directory was deleted")
+
+// isLinked reports whether an open file still has its name.
+func isLinked(f *os.File) bool {
+	open, err := f.Stat()
+	if err != nil {
+		return true
+	}
+	named, err := os.Stat(f.Name())
+	if err != nil {
+		return !errors.Is(err, os.ErrNotExist)
+	}
+	return os.SameFile(open, named)
+}
+
+// newLogger writes to standard error, which is the log file. etcd repeats its warnings with
+// every heartbeat while a peer is down, so repeated messages are dropped.
+func newLogger() *zap.Logger {
+	format := zap.NewProductionEncoderConfig()
+	format.EncodeTime, format.EncodeDuration = zapcore.ISO8601TimeEncoder, zapcore.StringDurationEncoder
+	core := zapcore.NewCore(zapcore.NewConsoleEncoder(format), zapcore.Lock(os.Stderr), zap.InfoLevel)
+	return zap.New(zapcore.NewSamplerWithOptions(core, time.Minute, 5, 0))
+}

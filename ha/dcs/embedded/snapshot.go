@@ -1,0 +1,150 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/etcdutl/v3/snapshot"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+const (
+	snapshotInterval = time.Hour
+	keptSnapshots    = 24
+	snapshotName     = "20060102T150405Z.db" // a time layout
+	// revisionBump lifts a recovered store above every revision that a client has seen.
+	revisionBump = 1_000_000_000
+)
+
+// snapshot returns this node's data followed by its checksum, as etcdctl saves it.
+func (n *node) snapshot(s *etcdserver.EtcdServer) ([]byte, error) {
+	var data bytes.Buffer
+	if s != nil {
+		from := s.Backend().Snapshot()
+		_, err := from.WriteTo(&data)
+		if err = errors.Join(err, from.Close()); err != nil {
+			return nil, err
+		}
+	} else if !n.status().HasData {
+		return nil, refusal{errors.New("it has no data")}
+	} else if file, err := os.ReadFile(datadir.ToBackendFileName(n.dir.data())); err != nil {
+		return nil, err
+	} else {
+		data.Write(file)
+	}
+	sum := sha256.Sum256(data.Bytes())
+	return append(data.Bytes(), sum[:]...), nil
+}
+
+// snapshotIfDue writes the periodic snapshot and deletes the oldest ones.
+func (n *node) snapshotIfDue(s *etcdserver.EtcdServer) error {
+	self := n.status()
+	if !self.Healthy || time.Since(self.LastSnapshot).Abs() < snapshotInterval {
+		return nil
+	}
+	if err := os.MkdirAll(n.dir.snapshots(), 0o700); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(n.dir.snapshots())
+	if err != nil {
+		return err
+	}
+	var last time.Time
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { // files of other names are the operator's
+		taken, err := time.Parse(snapshotName, e.Name())
+		if err == nil && taken.Before(time.Now()) {
+			last = taken
+		}
+		return err != nil
+	})
+	if time.Since(last) >= snapshotInterval {
+		data, err := n.snapshot(s)
+		if err != nil {
+			return err
+		}
+		last = time.Now().UTC()
+		if err := atomicfile.Write(filepath.Join(n.dir.snapshots(), last.Format(snapshotName)), data, 0o600, atomicfile.Owner{}); err != nil {
+			return err
+		}
+		for _, old := range entries[:max(0, len(entries)+1-keptSnapshots)] {
+			if err := os.Remove(filepath.Join(n.dir.snapshots(), old.Name())); err != nil {
+				return err
+			}
+		}
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lastSnapshot = last
+	return nil
+}
+
+// recoverStore prepares a new store with this node as its only voter, and ends the process.
+// The existing data is untouched until the new store is complete on disk.
+func (n *node) recoverStore(ctx context.Context, data []byte) error {
+	report := n.inspect(ctx)
+	if report.Leader != "" {
+		return refusal{fmt.Errorf("the store has a majority, and %s leads it", report.Leader)}
+	}
+	n.changes.Lock()
+	defer n.changes.Unlock()
+	var err error
+	if len(data) == 0 {
+		if data, err = n.snapshot(n.running()); err != nil {
+			return err
+		}
+	}
+	if err := control.VerifySnapshot(data); err != nil {
+		return refusal{err}
+	}
+	work := n.dir.path("recovery")
+	if err := errors.Join(os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	source, target := filepath.Join(work, "snapshot.db"), filepath.Join(work, "etcd")
+	if err := os.WriteFile(source, data, 0o600); err != nil {
+		return err
+	}
+	restorer := snapshot.NewV3(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)))
+	if _, err := restorer.Status(source); err != nil {
+		return refusal{fmt.Errorf("the data is damaged: %s", strings.TrimSpace(err.Error()))}
+	}
+	err = restorer.Restore(snapshot.RestoreConfig{
+		SnapshotPath: source, OutputDataDir: target, Name: n.self.Name, PeerURLs: []string{raftURL(n.self)},
+		InitialCluster: n.self.Name + "=" + raftURL(n.self), InitialClusterToken: rand.Text(), RevisionBump: revisionBump, MarkCompacted: true,
+	})
+	if err != nil {
+		return fmt.Errorf("cannot restore the snapshot: %w", err)
+	}
+	// The clock orders this recovery after earlier ones that only unreachable nodes know.
+	epoch := time.Now().Unix()
+	for _, other := range report.Nodes {
+		epoch = max(epoch, other.Epoch+1)
+	}
+	if err := writeIdentity(target, identity{Cluster: n.cfg.Cluster, Name: n.self.Name, Epoch: epoch}); err != nil {
+		return err
+	}
+	if err := n.dir.rename(target, n.dir.recovered()); err != nil {
+		return err
+	}
+	n.log.Warn("recovered the store with this node as its only voter; restarting", zap.Int64("epoch", epoch))
+	n.exit()
+	return nil
+}

@@ -1,0 +1,367 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+)
+
+const (
+	superviseInterval = 500 * time.Millisecond
+	pollInterval      = 20 * time.Millisecond // while Launch or Stop waits
+	// hungAfter is how long a node may leave its control port unanswered before it is killed.
+	hungAfter = time.Minute
+	// settleTime delays moving the store's leader off a new primary's host, because the move
+	// holds up writes to the store and the promotion needs several.
+	settleTime = 3 * time.Second
+	// leaveTimeout is how long Stop waits for a node that the majority may depend on.
+	leaveTimeout = 6 * time.Second
+)
+
+// supervisor keeps the node of a directory running.
+type supervisor struct {
+	path   string
+	cfg    control.Config
+	self   control.Peer
+	dir    directory
+	creds  control.Credentials
+	client *control.Client
+	log    *zap.Logger
+	// access and settings are hashes. A node with other access cannot be reached and is
+	// replaced at once; one with other settings, when the majority can spare it.
+	access, settings string
+
+	stop    context.CancelFunc
+	running sync.WaitGroup
+
+	// Owned by the goroutine that supervises:
+	child     int   // a process that was started here and not yet reaped
+	logOffset int64 // where its output begins
+	started   time.Time
+	known     int // the process whose fingerprint was checked
+	answered  time.Time
+	lastError string
+
+	mu           sync.Mutex
+	status       control.Node
+	primarySince time.Time // zero on other hosts
+}
+
+// Launch starts the node of cfg.Name, or takes over the one that runs in cfg.Dir. A running
+// node with another configuration or program is restarted when the majority can spare it.
+//
+// A node without data that cannot start, for example because a port is in use, is an error.
+// A node with data is retried in the background, so that its manager can look after the database.
+func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger) (control.Process, error) {
+	s, err := c.newSupervisor(cfg, cmp.Or(log, zap.NewNop()))
+	if err != nil {
+		return nil, fmt.Errorf("cannot start the store node: %w", err)
+	}
+	wait, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	for ; wait.Err() == nil && s.Status().Role == control.RoleUnreachable; pause(wait, pollInterval) {
+		if err := s.check(wait); err != nil {
+			if _, hasData := s.dir.readIdentity(); !hasData {
+				return nil, fmt.Errorf("cannot start the store node: %w", err)
+			}
+			s.report(err)
+			break
+		}
+		if s.child == 0 && s.known != 0 { // it was running already, and must not delay the manager
+			break
+		}
+	}
+	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	s.stop = stop
+	s.running.Go(func() {
+		for ; life.Err() == nil; pause(life, superviseInterval) {
+			s.report(s.check(life))
+		}
+	})
+	return s, nil
+}
+
+func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor, error) {
+	self, listed := cfg.Self()
+	_, listenErr := netip.ParseAddr(cfg.ListenHost())
+	switch timeout := cmp.Or(cfg.ElectionTimeout, control.DefaultElectionTimeout); {
+	case c.path == "":
+		return nil, errors.New("the command must come from embedded.Helper")
+	case !listed:
+		return nil, fmt.Errorf("%q is not among the peers", cfg.Name)
+	case !filepath.IsAbs(cfg.Dir):
+		return nil, fmt.Errorf("directory %q: want an absolute path", cfg.Dir)
+	case listenErr != nil:
+		return nil, fmt.Errorf("listen address %q: want an IP address", cfg.Listen)
+	case timeout < control.MinElectionTimeout || timeout > control.MaxElectionTimeout:
+		return nil, fmt.Errorf("election timeout %v: want %v to %v", timeout, control.MinElectionTimeout, control.MaxElectionTimeout)
+	}
+	s := &supervisor{path: c.path, cfg: cfg, self: self, dir: directory(cfg.Dir), log: log, status: control.Node{Peer: self, Role: control.RoleUnreachable}}
+	var err error
+	if s.client, err = control.NewClient(cfg); err != nil {
+		return nil, err
+	}
+	if s.creds, err = cfg.Credentials(); err != nil {
+		return nil, err
+	}
+	if err := verifyCertificate(s.creds, cmp.Or(cfg.Certificates.ServerName, self.Host)); err != nil {
+		return nil, fmt.Errorf("the other nodes would reject %s: %w", cfg.Certificates.Cert, err)
+	}
+	program, err := os.Stat(c.path)
+	if err != nil {
+		return nil, err
+	}
+	hash := func(values ...any) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, values...))) }
+	s.access = hash(cfg.Cluster, self, cfg.ListenHost(), cfg.Certificates, s.creds.CA)
+	s.settings = hash(cfg.Peers, cfg.ElectionTimeout, program.Size(), program.ModTime().UnixNano())
+	return s, nil
+}
+
+// verifyCertificate finds the mistakes that would otherwise only show as failed handshakes.
+// An expired certificate passes: the manager must start, and the file can be renewed while it runs.
+func verifyCertificate(creds control.Credentials, host string) error {
+	pair, err := tls.X509KeyPair(creds.Cert, creds.Key)
+	if err != nil {
+		return err
+	}
+	options := x509.VerifyOptions{DNSName: host, Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+	options.Roots.AppendCertsFromPEM(creds.CA)
+	options.Intermediates.AppendCertsFromPEM(creds.Cert)
+	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
+		options.KeyUsages = []x509.ExtKeyUsage{usage}
+		_, err := pair.Leaf.Verify(options)
+		var invalid x509.CertificateInvalidError
+		if errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage {
+			return errors.New("it must allow both serverAuth and clientAuth")
+		} else if err != nil && invalid.Reason != x509.Expired {
+			return err
+		}
+	}
+	return nil
+}
+
+// check starts the node if necessary, and asks for its status.
+func (s *supervisor) check(ctx context.Context) error {
+	failure := s.reap()
+	pid, fingerprint, err := s.dir.holder()
+	if pid == 0 {
+		problem := cmp.Or(failure, err, errors.New("its process is not running"))
+		s.update(control.Node{Peer: s.self, Role: control.RoleUnreachable, Problem: problem.Error()})
+		if failure != nil || err != nil || s.child != 0 || time.Since(s.started) < time.Second {
+			return cmp.Or(failure, err)
+		}
+		return s.spawn()
+	}
+	if pid != s.known {
+		s.known, s.answered = pid, time.Now()
+		if pid != s.child {
+			s.adopt(pid, fingerprint)
+		}
+	}
+	status := s.client.Status(ctx, s.self)
+	if ctx.Err() != nil {
+		return nil
+	}
+	s.update(status)
+	if status.Problem != control.NoAnswer {
+		s.answered = time.Now()
+	} else if time.Since(s.answered) > hungAfter {
+		return errors.Join(fmt.Errorf("it did not answer for %v and was killed", hungAfter), syscall.Kill(pid, syscall.SIGKILL))
+	}
+	s.avoidPrimary(ctx, &status)
+	return nil
+}
+
+// adopt takes over a node that an earlier manager left running.
+func (s *supervisor) adopt(pid int, fingerprint string) {
+	signal, action := signalStay, "took over the running store node"
+	if !strings.HasPrefix(fingerprint, s.access) {
+		signal, action = signalStopNow, "restarting the store node, because its address or credentials changed"
+	} else if fingerprint != s.access+s.settings {
+		signal, action = signalRestart, "the store node restarts with the new program or settings as soon as the majority can spare it"
+	}
+	s.log.Info(action, zap.Int("pid", pid))
+	_ = syscall.Kill(pid, signal) // it may have exited, which the next check finds
+}
+
+func (s *supervisor) spawn() error {
+	s.started = time.Now()
+	if err := os.MkdirAll(string(s.dir), 0o700); err != nil {
+		return err
+	}
+	cfg := s.cfg
+	if cfg.Certificates == (control.Certificates{}) {
+		var err error
+		if cfg.Certificates, err = s.dir.writeCredentials(s.creds); err != nil {
+			return err
+		}
+	}
+	text, err := json.Marshal(launch{cfg, s.access + s.settings})
+	if err != nil {
+		return err
+	}
+	_ = rotateLog(s.dir.log()) // for a node that never runs long enough to do it
+	output, err := os.OpenFile(s.dir.log(), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer output.Close()
+	if info, err := output.Stat(); err == nil {
+		s.logOffset = info.Size()
+	}
+	// The manager's environment may hold secrets, and is not passed on.
+	cmd := &exec.Cmd{
+		Path: s.path, Args: []string{"gausskit-store", cfg.Name}, Env: []string{variable + "=" + string(text)},
+		Stdout: output, Stderr: output, SysProcAttr: &syscall.SysProcAttr{Setsid: true},
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	s.child = cmd.Process.Pid
+	return cmd.Process.Release() // reap polls, because no goroutine may wait for it after Detach
+}
+
+// reap collects a child that has exited, and returns why it failed.
+func (s *supervisor) reap() error {
+	if s.child == 0 {
+		return nil
+	}
+	var state syscall.WaitStatus
+	if pid, err := syscall.Wait4(s.child, &state, syscall.WNOHANG, nil); pid == 0 || errors.Is(err, syscall.EINTR) {
+		return nil
+	}
+	s.child = 0
+	if state.Signaled() {
+		return fmt.Errorf("its process was terminated by a signal: %v", state.Signal())
+	}
+	if state.ExitStatus() == 0 {
+		return nil
+	}
+	output, _ := os.ReadFile(s.dir.log()) // only for the message
+	for line := range strings.Lines(string(output[min(s.logOffset, int64(len(output))):])) {
+		for _, marker := range []string{failurePrefix, "panic: ", "\tfatal\t"} {
+			if _, cause, ok := strings.Cut(line, marker); ok {
+				return fmt.Errorf("%.300s", strings.TrimSpace(cause))
+			}
+		}
+	}
+	return fmt.Errorf("its process exited with status %d; see %s", state.ExitStatus(), s.dir.log())
+}
+
+// report logs an error, unless it is a repetition.
+func (s *supervisor) report(err error) {
+	if err != nil && err.Error() != s.lastError {
+		s.lastError = err.Error()
+		s.log.Error("the store node failed and will be restarted", zap.Error(err))
+	} else if s.Status().Healthy {
+		s.lastError = ""
+	}
+}
+
+// update stores a status and logs what changed.
+func (s *supervisor) update(now control.Node) {
+	s.mu.Lock()
+	before := s.status
+	s.status = now
+	s.mu.Unlock()
+	switch {
+	case now.Role == control.RoleUnreachable:
+	case now.Healthy && (!before.Healthy || before.Role != now.Role):
+		s.log.Info("the store node is healthy", zap.String("role", string(now.Role)), zap.String("id", now.ID))
+	case !now.Healthy && now.Problem != before.Problem:
+		s.log.Warn("the store node is not ready", zap.String("reason", now.Problem))
+	}
+}
+
+// avoidPrimary moves the store's leader off the primary's host.
+func (s *supervisor) avoidPrimary(ctx context.Context, status *control.Node) {
+	// With two voters the loss of either stops the store, wherever its leader is.
+	if status.Role != control.RoleLeader || len(status.Members) < 3 {
+		return
+	}
+	s.mu.Lock()
+	due := !s.primarySince.IsZero() && time.Since(s.primarySince) >= settleTime
+	if due {
+		s.primarySince = time.Now() // spaces out the attempts
+	}
+	s.mu.Unlock()
+	if !due {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if err := s.client.HandOver(ctx, s.self); err != nil {
+		s.log.Debug("cannot move the store's leader off the primary's host", zap.Error(err))
+	}
+}
+
+// Status is described at [control.Process].
+func (s *supervisor) Status() control.Node {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.status
+}
+
+// SetPrimary is described at [control.Process].
+func (s *supervisor) SetPrimary(primary bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !primary {
+		s.primarySince = time.Time{}
+	} else if s.primarySince.IsZero() {
+		s.primarySince = time.Now()
+	}
+}
+
+// Detach is described at [control.Process].
+func (s *supervisor) Detach() {
+	s.stop()
+	s.running.Wait()
+	s.client.Close()
+}
+
+// Stop is described at [control.Process].
+func (s *supervisor) Stop(ctx context.Context) error {
+	s.Detach()
+	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+	defer cancel()
+	for asked := 0; ; pause(ctx, pollInterval) {
+		_ = s.reap() // a failure does not matter any more
+		pid, _, err := s.dir.holder()
+		if err != nil || (pid == 0 && s.child == 0) {
+			return err
+		}
+		if pid != 0 && pid != asked {
+			asked = pid
+			_ = syscall.Kill(pid, signalLeave) // it may have exited
+		}
+		if ctx.Err() == nil {
+			continue
+		}
+		if asked == 0 { // it has not got as far as its lock
+			return syscall.Kill(s.child, syscall.SIGKILL)
+		}
+		s.log.Warn("the store node keeps running, because the majority depends on it; it exits when another voter is back or all members have stopped", zap.Int("pid", asked))
+		return nil
+	}
+}

@@ -1,0 +1,235 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/ha/dcs/etcd"
+)
+
+// hasNoStore reports whether the configuration does not mention a store. The member then
+// runs a store of its own on loopback. An empty store section is a mistake instead.
+func (c *Config) hasNoStore() bool {
+	if c.origin != nil {
+		if _, mentioned := c.origin.at["store"]; mentioned {
+			return false
+		}
+	}
+	s := &c.Store
+	return s.Endpoints == nil && s.Embedded == nil && s.Prefix+s.User == "" && s.TLS == (TLS{})
+}
+
+// UsesEmbeddedStore reports whether the members run the store themselves.
+func (c *Config) UsesEmbeddedStore() bool { return c.Store.Embedded != nil || c.hasNoStore() }
+
+// EmbeddedConfig describes the embedded store and this member's node in it. It reads the
+// secret, and fails if the cluster uses an external etcd.
+func (c *Config) EmbeddedConfig() (control.Config, error) {
+	if !c.UsesEmbeddedStore() {
+		return control.Config{}, c.origin.problem("store", "the cluster uses an external etcd, not the embedded store")
+	}
+	cfg, err := c.embeddedPeers(&c.Store, "store")
+	cfg.Cluster, cfg.Name, cfg.Dir = c.Cluster, string(c.Name), c.storeDir()
+	if e := c.Store.Embedded; e != nil {
+		cfg.Listen, cfg.ElectionTimeout = e.Listen, time.Duration(e.ElectionTimeout)
+	}
+	return cfg, err
+}
+
+// embeddedPeers returns the part of a store's description that a client needs.
+func (c *Config) embeddedPeers(s *Store, key string) (control.Config, error) {
+	e := cmp.Or(s.Embedded, &Embedded{})
+	cfg := control.Config{Certificates: control.Certificates(s.TLS)}
+	for i, text := range e.Peers {
+		p, err := control.ParsePeer(text)
+		if err != nil {
+			return cfg, c.origin.problem(fmt.Sprintf("%s.embedded.peers[%d]", key, i), "%v", err)
+		}
+		cfg.Peers = append(cfg.Peers, p)
+	}
+	if s.Embedded == nil && c.Replication.Password.IsZero() {
+		return cfg, c.origin.problem("store.endpoints", missing) // not the file of a member
+	}
+	if len(cfg.Peers) == 0 {
+		cfg.Peers = []control.Peer{{Name: string(c.Name), Host: "127.0.0.1", Port: control.DefaultPort}}
+	}
+	if s.TLS != (TLS{}) {
+		return cfg, nil
+	}
+	secret, secretKey := c.storeSecret(s, key)
+	text, err := secret.Read()
+	if err != nil {
+		return cfg, c.origin.problem(secretKey, "%v", err)
+	}
+	cfg.Secret = etcd.Secret(text)
+	return cfg, nil
+}
+
+// storeSecret returns the secret of an embedded store, and the key that holds it.
+func (c *Config) storeSecret(s *Store, key string) (Secret, string) {
+	if s.Embedded != nil && !s.Embedded.Secret.IsZero() {
+		return s.Embedded.Secret, key + ".embedded.secret"
+	}
+	return c.Replication.Password, "replication.password"
+}
+
+func (c *Config) storeDir() string {
+	if e := c.Store.Embedded; e != nil && e.Dir != "" {
+		return filepath.Clean(e.Dir)
+	}
+	return filepath.Clean(c.DataDir) + ".store"
+}
+
+// embeddedClient returns how to connect to this cluster's embedded store, or its partner's.
+func (c *Config) embeddedClient(s *Store, key string) (etcd.Config, error) {
+	cfg, err := c.embeddedPeers(s, key)
+	if err != nil {
+		return etcd.Config{}, err
+	}
+	if s == &c.Store {
+		cfg.Cluster, cfg.Name = c.Cluster, string(c.Name)
+	} else {
+		cfg.Cluster = c.Partner.Cluster
+	}
+	client, err := control.NewClient(cfg)
+	if _, secretKey := c.storeSecret(s, key); err != nil && s.TLS != (TLS{}) {
+		return etcd.Config{}, c.origin.problem(key+".tls", "%v", err)
+	} else if err != nil && secretKey == "replication.password" {
+		return etcd.Config{}, c.origin.problem(key+".embedded.secret", "not set, and replication.password cannot serve instead: %v", err)
+	} else if err != nil {
+		return etcd.Config{}, c.origin.problem(secretKey, "%v", err)
+	}
+	out := client.StoreConfig()
+	out.Prefix = cmp.Or(s.Prefix, DefaultPrefix)
+	return out, nil
+}
+
+// embedded checks the description of an embedded store.
+func (k *checker) embedded(s *Store, key string) {
+	e := s.Embedded
+	if e == nil {
+		return
+	}
+	k.add(len(s.Endpoints) > 0, key+".endpoints", "cannot be combined with %s.embedded", key)
+	k.add(s.User != "" || !s.Password.IsZero(), key+".user", "the embedded store has no users: it authenticates by certificate")
+	hasTLS := s.TLS != (TLS{})
+	k.add(hasTLS && (s.TLS.CA == "" || s.TLS.Cert == ""), key+".tls", "the embedded store needs all of ca, cert and key")
+	k.add(hasTLS && !e.Secret.IsZero(), key+".embedded.secret", "cannot be combined with %s.tls", key)
+	own := s == &k.c.Store
+	secret, _ := k.c.storeSecret(s, key)
+	key += ".embedded"
+	k.add(!hasTLS && secret.IsZero(), key+".secret", missing)
+
+	var peers []control.Peer
+	for i, text := range e.Peers {
+		p, err := control.ParsePeer(text)
+		k.add(err != nil, fmt.Sprintf("%s.peers[%d]", key, i), "%v", err)
+		if err == nil {
+			peers = append(peers, p)
+		}
+	}
+	if len(peers) > 0 && len(peers) == len(e.Peers) {
+		for _, text := range lines(control.ValidatePeers(peers)) {
+			k.add(true, key+".peers", "%s", text)
+		}
+		listed := slices.ContainsFunc(peers, func(p control.Peer) bool { return p.Name == string(k.c.Name) })
+		k.add(own && k.c.Name != "" && !listed, key+".peers", "must include this member, %s", k.c.Name)
+	}
+	if !own {
+		k.add(len(e.Peers) == 0, key+".peers", missing)
+		k.add(e.Dir+e.Listen != "" || e.ElectionTimeout != 0, key, "only peers and secret apply to another cluster's store")
+		return
+	}
+	_, err := netip.ParseAddr(e.Listen)
+	k.add(e.Listen != "" && err != nil, key+".listen", "%q: want an IP address without a port", e.Listen)
+	timeout := cmp.Or(time.Duration(e.ElectionTimeout), control.DefaultElectionTimeout)
+	k.add(timeout < control.MinElectionTimeout || timeout > control.MaxElectionTimeout, key+".electionTimeout",
+		"%v: want %v to %v", timeout, control.MinElectionTimeout, control.MaxElectionTimeout)
+	k.add(e.Dir != "" && !filepath.IsAbs(e.Dir), key+".dir", "%q: want an absolute path", e.Dir)
+	inside := strings.HasPrefix(k.c.storeDir()+"/", filepath.Clean(k.c.DataDir)+"/")
+	k.add(inside && !k.c.Witness, key+".dir", "must be outside dataDir, which a new copy of the database replaces")
+}
+
+// embeddedWarnings returns what is legal and probably not intended.
+func (c *Config) embeddedWarnings() []*Problem {
+	var list []*Problem
+	if e := c.Store.Embedded; e != nil && len(e.Peers) == 2 {
+		list = append(list, c.origin.problem("store.embedded.peers", "with two peers the store stops when either host fails: add a third member or a witness"))
+	}
+	if c.Witness && (c.Address != "" || c.HTTP.Listen != "" || c.Tags != (ha.Tags{})) {
+		list = append(list, c.origin.problem("witness", "a witness runs no database and no HTTP server: only cluster, name, store and log have an effect"))
+	}
+	return list
+}
+
+// launchStore starts this member's store node. It returns nil with an external etcd.
+func (c *Config) launchStore(ctx context.Context, log *zap.Logger) (control.Process, error) {
+	if !c.UsesEmbeddedStore() {
+		return nil, nil
+	}
+	if c.StoreLauncher == nil {
+		return nil, c.origin.problem("store.endpoints", "missing: this program was built without the embedded store")
+	}
+	if c.hasNoStore() && isEmpty(c.storeDir()) && !isEmpty(c.DataDir) {
+		// The file may have lost its store section. A store of its own would let this
+		// member become primary beside the real one.
+		return nil, c.origin.problem("store", "missing, and %s already holds a database. If it belongs to a cluster, name that cluster's store; "+
+			"if this is the only member, write store: {embedded: {}}", c.DataDir)
+	}
+	if _, err := c.storeConfig(); err != nil { // reports bad credentials under their key
+		return nil, err
+	}
+	cfg, err := c.EmbeddedConfig()
+	if err != nil {
+		return nil, err
+	}
+	return c.StoreLauncher.Launch(ctx, cfg, log)
+}
+
+func isEmpty(dir string) bool {
+	entries, err := os.ReadDir(dir)
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == "lost+found" })
+	return len(entries) == 0 && (err == nil || errors.Is(err, os.ErrNotExist))
+}
+
+// attendStore tells the store node where the primary is, and raises the store's problems as
+// an alarm.
+func (m *Member) attendStore() {
+	// A node that joins or restarts is unhealthy for a few seconds, which is no alarm.
+	const grace = 10 * time.Second
+	var since time.Time
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-m.life.Done():
+			return
+		}
+		m.storeNode.SetPrimary(roleOf(m.node.Status().State) == "primary")
+		text := strings.Join(m.storeNode.Status().Warnings, "; ")
+		if text == "" {
+			since = time.Now()
+		} else if since.IsZero() {
+			since, text = time.Now(), ""
+		} else if time.Since(since) < grace {
+			text = ""
+		}
+		m.node.Warn("store-degraded", text)
+	}
+}

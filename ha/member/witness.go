@@ -1,0 +1,84 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/coreos/go-systemd/v22/daemon"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// witness checks the configuration of a member without a database.
+func (k *checker) witness() {
+	c := k.c
+	for key, name := range map[string]ha.MemberID{"cluster": ha.MemberID(c.Cluster), "name": c.Name} {
+		err := name.Validate()
+		k.add(name == "", key, missing)
+		k.add(name != "" && err != nil, key, "%v", err)
+	}
+	e := c.Store.Embedded
+	k.add(e == nil || len(e.Peers) < 2, "store.embedded.peers", "a witness needs the peers of the embedded store, including itself")
+	k.add(e != nil && e.Dir == "" && !filepath.IsAbs(c.DataDir), "store.embedded.dir", missing)
+	k.store(&c.Store, "store")
+	k.rest()
+}
+
+// runWitness runs a member that consists of a store node, until ctx ends or a signal asks
+// for it. path is the file that SIGHUP reads again.
+func runWitness(ctx context.Context, cfg Config, path string, signals <-chan os.Signal) (err error) {
+	if err := cfg.Validate(); err != nil {
+		return err
+	}
+	log, err := NewLogger(cfg.Log)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, log.Close()) }()
+	for _, w := range cfg.Warnings() {
+		log.Warn("configuration", zap.Error(w))
+	}
+	node, err := cfg.launchStore(ctx, log.Logger)
+	if err != nil {
+		return err
+	}
+	log.Info("running as a witness", zap.String("cluster", cfg.Cluster), zap.String("member", string(cfg.Name)))
+	if signals != nil {
+		notify(log.Logger, daemon.SdNotifyReady)
+	}
+	for {
+		var s os.Signal
+		select {
+		case s = <-signals:
+		case <-ctx.Done():
+		}
+		if s == syscall.SIGHUP {
+			reloadWitness(log, path)
+			continue
+		}
+		if s == syscall.SIGUSR1 || errors.Is(context.Cause(ctx), ha.ErrLeave) {
+			node.Detach()
+			return nil
+		}
+		return node.Stop(context.WithoutCancel(ctx))
+	}
+}
+
+func reloadWitness(log *Logger, path string) {
+	next, err := Load(path)
+	if err == nil {
+		err = log.Set(next.Log)
+	}
+	if err != nil {
+		logProblems(log.Logger, zap.ErrorLevel, "cannot reload the configuration; keeping the old one", err)
+		return
+	}
+	log.Info("reloaded the log settings; other changes need a restart")
+}
