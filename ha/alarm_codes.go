@@ -30,6 +30,13 @@ const (
 	AlarmStoreNearlyFull AlarmCode = "store-nearly-full"
 )
 
+// Alarms about a store that has lost its records.
+const (
+	AlarmStoreRecovery    AlarmCode = "store-recovery"
+	AlarmDatabaseReplaced AlarmCode = "database-replaced"
+	AlarmRecordsNotSaved  AlarmCode = "records-not-saved"
+)
+
 // Alarms about one member.
 const (
 	AlarmManagerDown   AlarmCode = "manager-down"
@@ -71,6 +78,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmStoreFull, severity: SeverityCritical, shared: true},
 	{code: AlarmNoCluster, severity: SeverityCritical},
 	{code: AlarmApprovalNeeded, severity: SeverityCritical},
+	{code: AlarmDatabaseReplaced, severity: SeverityCritical},
+	{code: AlarmStoreRecovery, severity: SeverityCritical, shared: true},
 	{code: AlarmDataMissing, severity: SeverityCritical},
 	{code: AlarmNoPrimary, severity: SeverityCritical},
 	{code: AlarmMajorityLost, severity: SeverityCritical},
@@ -89,6 +98,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmServerDown, severity: SeverityWarning},
 	{code: AlarmNotStreaming, severity: SeverityWarning},
 	{code: AlarmNoCandidate, severity: SeverityWarning},
+	{code: AlarmRecordsNotSaved, severity: SeverityWarning},
 	{code: AlarmNoFailSafe, severity: SeverityWarning},
 	{code: AlarmPartnerUnreachable, severity: SeverityWarning},
 

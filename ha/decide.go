@@ -34,13 +34,16 @@ func Decide(in *Input) Decision {
 		d.absorb(&in.Outcomes[i])
 	}
 	d.learn()
+	d.learnRecovery()
 
 	from := d.m.State
-	row := Transition(from, d.trigger())
+	row := Transition(from, d.afterRecovery(d.trigger()))
 	if row.Kind == RowAllowed {
 		d.enter(row.To, row.Trigger)
 	}
-	d.duty()
+	if !d.recoverStore() {
+		d.duty()
+	}
 	if in.Self.HasWatchdog {
 		d.preparePart()
 	}
@@ -64,9 +67,11 @@ func Decide(in *Input) Decision {
 	if in.Pledge != nil {
 		pledge = d.answerPledge(in.Pledge)
 	}
+	save := in.Self.CanSave && d.savesNow()
 	return Decision{
 		Machine: d.m, From: from, Trigger: row.Trigger, To: d.m.State, Why: row.Why,
 		Actions: d.actions, Wake: d.wake, Election: d.election, Parent: d.parentChoice, Would: d.would, Leaving: leaving, Pledge: pledge,
+		Save: save,
 	}
 }
 

@@ -78,8 +78,7 @@ type elector struct {
 
 // elect judges all members. me decides only whose turn it is.
 func (e elector) elect(me MemberID) *Election {
-	r := &e.c.Reign
-	out := &Election{Term: r.Term + 1, Verdicts: make([]Verdict, 0, len(e.c.Members)), Forced: e.force}
+	out := &Election{Term: e.c.nextTerm(e.force), Verdicts: make([]Verdict, 0, len(e.c.Members)), Forced: e.force}
 	e.last = lastKnown(e.c)
 	var able []Candidate
 	top := e.top()
@@ -106,6 +105,9 @@ func (e elector) elect(me MemberID) *Election {
 	if out.Chosen != "" {
 		if out.Loss = JudgeLoss(e.lossInput(out.Chosen)); strayed(e.c, e.c.Member(out.Chosen)) {
 			out.Loss.Kind = LossUnknown // its WAL may have diverged, however far it goes
+		}
+		if e.c.lossUnproven(e.c.Member(out.Chosen)) {
+			out.Loss.Kind = LossUnknown
 		}
 	}
 	for i := range out.Verdicts {
@@ -221,7 +223,7 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 // its node did not live: it is on a timeline that nobody here can have begun.
 func strayed(c *Cluster, m *Member) bool {
 	r, at := &c.Reign, m.Status.Timeline
-	return r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline) || c.partners(at)
+	return r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline) || c.partners(at) || c.forked(m)
 }
 
 // partners reports whether a timeline is that of the partner, after it was promoted. Without
@@ -272,6 +274,10 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 		out.Hold = HoldOldPrimary
 	case e.free < e.set.ElectionWait && e.unsettled() && !(heir && exact):
 		out.Hold, out.Until = HoldSettle, e.freeFrom.Add(e.set.ElectionWait)
+	case !e.force && e.c.unproven():
+		out.Hold = HoldOutdated
+	case !e.force && e.awaitsFounder():
+		out.Hold = HoldSettle
 	case !e.force && e.c.outdated() && !e.allSeen():
 		out.Hold = HoldOutdated
 	case !e.force && !e.lastHasAll() && !rulesHold(e.c.Rules, e.c.Members, e.final):

@@ -170,7 +170,7 @@ func (d sourceArbiter) mainFree() bool {
 // one's at once, the next one's a store limit later.
 func (d sourceArbiter) mainDue() bool {
 	s, r, me := &d.m.Source, &d.c.Reign, d.in.Self.Name
-	if !d.mainFree() {
+	if !d.mainFree() || d.c.awaitsMembers() {
 		return false
 	}
 	if d.ownFormerGrant() {

@@ -30,11 +30,29 @@ func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("ha: list clusters: %w", err)
 		}
-		if slices.ContainsFunc(parts, func(part string) bool { p := k.all() + part + "/"; return p == k.State() || p == k.History() }) {
+		var state []string
+		if slices.Contains(parts, "state") {
+			if state, err = stateKeys(ctx, store, k); err != nil {
+				return nil, fmt.Errorf("ha: list clusters: %w", err)
+			}
+		}
+		if len(state) > 0 || slices.Contains(parts, "history") {
 			out = append(out, name)
 		}
 	}
 	return out, nil
+}
+
+// stateKeys lists the state records of a cluster, except the one that outlives it.
+func stateKeys(ctx context.Context, store dcs.Store, k Keys) ([]string, error) {
+	s, err := store.Load(ctx, k.State())
+	var keys []string
+	for _, e := range s.Entries {
+		if e.Key != k.forgotten() {
+			keys = append(keys, e.Key)
+		}
+	}
+	return keys, err
 }
 
 // Forget deletes everything that the store has of the cluster, so that a new one can
@@ -43,6 +61,9 @@ func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 // cluster's name once more, against mistakes. It is refused while a node of the
 // cluster lives; [Admin.Plan] of an OrderForget shows what is known of it. One that
 // was interrupted is ended by another.
+//
+// Where members have saved the records (see [RecordSaver]), one small record stays in the
+// store, so that they do not bring the cluster back.
 func (a *Admin) Forget(ctx context.Context, name string) error {
 	for try := 1; ; try++ {
 		p, err := a.Plan(ctx, Order{Kind: OrderForget, Confirm: name})
@@ -81,7 +102,24 @@ func (a *Admin) leftovers(ctx context.Context) (dcs.Snapshot, error) {
 	if err != nil {
 		return s, fmt.Errorf("ha: read records of %s: %w", a.cluster, err)
 	}
+	s.Entries = slices.DeleteFunc(slices.Clone(s.Entries), func(e dcs.Entry) bool { return e.Key == a.keys.forgotten() })
 	return s, nil
+}
+
+// voidSaved makes txn void the copies of the records c that members have saved.
+func (a *Admin) voidSaved(ctx context.Context, txn *dcs.Txn, c *Cluster) error {
+	if c.Identity.SystemID == "" || !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Status.Saves }) {
+		return nil
+	}
+	s, err := a.store.Load(ctx, a.keys.forgotten())
+	if err != nil {
+		return fmt.Errorf("ha: read records of %s: %w", a.cluster, err)
+	}
+	was := a.keys.salvage(s)
+	forgotten := append(was.Forgotten, c.Identity.SystemID)
+	txn.If = append(txn.If, dcs.Cond{Key: a.keys.forgotten(), Modified: was.ForgottenRev})
+	txn.Then = append(txn.Then, dcs.Op{Key: a.keys.forgotten(), Value: encode(forgotten)})
+	return nil
 }
 
 // forgetPlan is the plan to forget a cluster of which the store has this.
@@ -151,6 +189,9 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 		if _, ok := all.Get(key); !ok {
 			txn.If = append(txn.If, dcs.Cond{Key: key})
 		}
+	}
+	if err := a.voidSaved(ctx, &txn, a.keys.salvage(all)); err != nil {
+		return Answer{}, err
 	}
 	// What belongs to the cluster first, then its members, then its past.
 	slices.SortStableFunc(all.Entries, func(x, y dcs.Entry) int { return a.keys.weight(x.Key) - a.keys.weight(y.Key) })

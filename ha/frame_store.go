@@ -35,6 +35,7 @@ func (d *decider) syncRecords() {
 		d.order(Action{Kind: ActLoad, Limit: d.set.StoreLimit})
 	case m.SessionRev == 0:
 		d.openSession()
+	case d.mustRefill(): // its status would hide that the records are old
 	default:
 		d.publish()
 		if m.State == StateShadow && d.idle(LaneStore) {
@@ -72,7 +73,7 @@ func (d *decider) identify(systemID string) {
 	if systemID == "" {
 		op.Lease = d.m.Lease
 	} else {
-		op.Value = encode(Identity{SystemID: systemID, By: d.in.Self.Name, Timeline: d.in.View.Obs.Timeline})
+		op.Value = encode(d.ownIdentity())
 	}
 	txn := dcs.Txn{
 		If:   []dcs.Cond{{Key: op.Key, Modified: d.c.IdentityRev}, d.sessionCond()},
@@ -85,6 +86,7 @@ func (d *decider) identify(systemID string) {
 		txn.Then = append(txn.Then, dcs.Op{Key: set, Value: encode(d.in.Self.Defaults)})
 	}
 	d.group().founding(&txn, systemID)
+	d.awaitPrimaryData(&txn, systemID)
 	d.commit(ActIdentify, txn)
 }
 
@@ -127,6 +129,7 @@ func (d *decider) status() MemberStatus {
 		Warnings: d.m.Warnings.Active,
 	}
 	st.QualifiedNames = s.CanQualify && d.m.State != StateShadow
+	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())
 	if d.set.Arbitration == ArbitrationDCF {
 		st.Group = d.group().status()
 	}

@@ -213,7 +213,7 @@ func (d grantArbiter) electionFailed() bool {
 // This holds in all reigns: one that is none of quorum now may be one again
 // before the promise is forgotten by those who count it.
 func (d *decider) mayAttach() bool {
-	return d.m.PublishedRev != 0 && d.c.Revision >= d.m.PublishedRev && d.m.Promised <= d.c.Reign.Term
+	return d.m.PublishedRev != 0 && d.c.Revision >= d.m.PublishedRev && d.m.Promised <= d.c.Reign.Term && d.keepsUpstream()
 }
 
 // reliesOnStandbys reports whether this node's server may accept writes although its

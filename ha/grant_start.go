@@ -91,6 +91,8 @@ func (d grantArbiter) hasNoRight() bool {
 	case !d.m.Loaded && d.standbysDecide(), d.grantMine() && d.holding():
 		return false
 	case !d.m.Loaded:
+	case d.outlastsRecovery():
+		return false
 	case d.c.GrantRev != 0:
 		return !d.ownFormerGrant() || d.now >= limit
 	case d.c.Reign.Term != 0 && d.c.Reign.Holder != d.in.Self.Name, d.c.Reign.Released:
@@ -123,5 +125,8 @@ func (d grantArbiter) ownFormerGrant() bool {
 // promotion by hand may have begun.
 func (d grantArbiter) knowsMore() bool {
 	o := &d.in.View.Obs
+	if d.c.recovering() && !d.mayResume() {
+		return true
+	}
 	return d.c.unknownTimeline(o.SystemID, o.Timeline) || !o.Writable && (d.c.outdated() || d.c.Reign.Promoted && o.Role == RoleStandby)
 }

@@ -83,7 +83,10 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	next.Fenced, next.ToFence = fenceDebt(d.c, s.Name)
 	switch {
 	case d.election != nil:
-		next.Loss = d.election.Loss
+		next.Term, next.Loss = d.election.Term, d.election.Loss
+		if r.Term == 0 && !d.in.View.Obs.Unserved {
+			next.Loss.Kind = LossUnknown // the database has a past that no record covers
+		}
 	case r.Holder == s.Name && r.Promoted:
 		next.Loss = Loss{Kind: LossSafe} // it goes on with what it wrote itself
 	case r.Holder == s.Name:
@@ -110,6 +113,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	}
 	d.logFailover(&txn, &next)
 	d.onElection(&txn)
+	d.endRecovery(&txn, &next)
 	d.take(next, txn, resumed)
 }
 

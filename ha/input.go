@@ -68,6 +68,10 @@ type Self struct {
 	CanQualify    bool `json:"canQualify,omitempty"`    // engine is a NameQualifier, and says so
 
 	Note Note `json:"note,omitzero"` // of the run before
+
+	CanSave   bool     `json:"canSave,omitempty"`   // engine is a RecordSaver
+	Saved     *Cluster `json:"saved,omitempty"`     // the records that earlier runs saved last; never changed
+	Continues bool     `json:"continues,omitempty"` // the run before ended because the store went back
 }
 
 // View is everything a decision may look at besides the node's own memory.
@@ -271,6 +275,7 @@ type Machine struct {
 	AnsweredAt Instant       `json:"answeredAt,omitempty"`
 
 	Successor SuccessorMemory `json:"successor,omitzero"`
+	Saved     SaveMemory      `json:"saved,omitzero"`
 
 	Job Job `json:"job,omitzero"` // an order to this member
 
@@ -431,6 +436,9 @@ type Decision struct {
 	// Would is, when a shadow begins a new entry of what it would do, the
 	// decision that it would have made, with all that it stands on.
 	Would *Record `json:"would,omitempty"`
+
+	// Save asks to keep View.Cluster on disk, as Self.Saved of later runs.
+	Save bool `json:"save,omitempty"`
 
 	// Leaving answers View.Leaving.
 	Leaving Leaving `json:"leaving,omitempty"`

@@ -45,6 +45,8 @@ func (k Keys) takeOver() string              { return k.State() + "takeover" }
 func (k Keys) minority() string              { return k.State() + "minority" }
 func (k Keys) regroup() string               { return k.State() + "group" }
 func (k Keys) following() string             { return k.State() + "following" }
+func (k Keys) recovery() string              { return k.State() + "recovery" }
+func (k Keys) forgotten() string             { return k.State() + "forgotten" }
 func (k Keys) partner() string               { return k.State() + "partner" }
 
 // Resource is the record of one program that shares the storage.
@@ -117,6 +119,10 @@ func (c *Cluster) decode(name string, e dcs.Entry, prev *Cluster) error {
 		return read(e, &c.Regroup, &c.RegroupRev, &prev.Regroup, prev.RegroupRev)
 	case "following":
 		return read(e, &c.Following, &c.FollowingRev, &prev.Following, prev.FollowingRev)
+	case "recovery":
+		return read(e, &c.Recovery, &c.RecoveryRev, &prev.Recovery, prev.RecoveryRev)
+	case "forgotten":
+		return read(e, &c.Forgotten, &c.ForgottenRev, &prev.Forgotten, prev.ForgottenRev)
 	case "partner":
 		return read(e, &c.Partner, &c.PartnerRev, &prev.Partner, prev.PartnerRev)
 	}

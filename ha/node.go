@@ -48,6 +48,7 @@ type Node struct {
 	journal journal
 	counter counter
 	notes   notebook
+	records recordWriter
 
 	// Owned by the loop.
 	view       View
@@ -220,6 +221,7 @@ func (n *Node) run() {
 	case err == nil: // else the device is the last that can stop the server
 		err = n.leaveWatchdog()
 	}
+	n.records.done.Wait()
 	if c, ok := n.cfg.Engine.(Claimer); ok {
 		err = errors.Join(err, c.Release())
 	}
@@ -285,6 +287,7 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 		for i := range d.Actions {
 			n.start(ctx, &d.Actions[i], in.Now)
 		}
+		n.saveRecords(d.Save)
 		n.tell(in, d)
 		if n.asked != nil {
 			n.asked.answer <- *d.Pledge

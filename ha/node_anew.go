@@ -40,12 +40,13 @@ func (n *Node) mayBeginAnew() bool {
 
 // beginAnew forgets all that was known, when nothing runs any more that could tell of it.
 func (n *Node) beginAnew() {
-	n.log.Warn("the store was restored from a backup: beginning as after a restart of the manager", zap.String("problem", n.view.StoreProblem))
+	n.log.Warn("the store was emptied, restored or refilled; reading it again as after a restart of the manager", zap.String("problem", n.view.StoreProblem))
 	for len(n.inbox) > 0 {
 		<-n.inbox
 	}
 	old := n.decision.Machine
 	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
+	n.self.Saved, n.self.Continues = n.latestSaved(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
 	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings()}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
 	n.wentBack, n.unreadable, n.until, n.journal = false, "", 0, journal{}

@@ -58,5 +58,8 @@ func (n *Node) takeData(ctx context.Context) (err error) {
 		err = errors.Join(err, c.Release())
 	}
 	n.self.Note = n.notes.read()
+	if err == nil {
+		n.loadSaved(ctx)
+	}
 	return err
 }

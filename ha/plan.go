@@ -255,10 +255,11 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 		return
 	}
 	p.choose(target)
+	defer p.planRecovery(c)
 	if c.GrantRev != 0 {
 		p.step("%s stops its server at once if its manager is running; if not, its lease has to expire", c.Grant.Holder)
 	}
-	p.step("%s takes the grant of term %d and is promoted", target, c.Reign.Term+1)
+	p.step("%s takes the grant of term %d and is promoted", target, c.nextTerm(q.Force))
 	p.step("the other members follow it; those that have diverged are rewound or copied")
 	if m := c.Member(target); m != nil && (asynchronous(c.Rules) || p.Order.Force) {
 		if lost := shared(&c.Reign, m).Behind(lastKnown(c)); lost > 0 || asynchronous(c.Rules) {

@@ -145,6 +145,9 @@ type Identity struct {
 	// cluster got it. Each promotion adds its term to it, so that no two
 	// promotions choose the same timeline, and none an older one.
 	Timeline uint32 `json:"timeline,omitempty"`
+	// Used says that By brought a primary's data, which clients may have written to. The first
+	// election waits for that member.
+	Used bool `json:"used,omitempty"`
 	// GivenUp is the database that the cluster had before an order let it follow a cluster
 	// with another one. Members that still have it replace it.
 	GivenUp string `json:"givenUp,omitempty"`
@@ -310,6 +313,10 @@ type MemberStatus struct {
 	Halted    string `json:"halted,omitempty"`
 	// Group is the member's place in its group (ArbitrationDCF).
 	Group GroupStatus `json:"group,omitzero"`
+	// Saves says that the manager keeps a copy of the records on disk; see [RecordSaver]. Forked
+	// says that its copy is of the [Fork] that a recovery has found.
+	Saves  bool `json:"saves,omitempty"`
+	Forked bool `json:"forked,omitempty"`
 	// Untaken is [Observation].Untaken.
 	Untaken bool `json:"untaken,omitempty"`
 	// QualifiedNames says that the member supports qualified standby names, such as
@@ -375,6 +382,13 @@ type Cluster struct {
 	Regroup    Regroup          `json:"regroup,omitzero"`
 	Following  Following        `json:"following,omitzero"` // of a standby cluster
 	Partner    Partner          `json:"partner,omitzero"`   // of any other
+
+	Recovery    Recovery     `json:"recovery,omitzero"`
+	RecoveryRev dcs.Revision `json:"recoveryRev,omitempty"`
+	// Forgotten has the database's system identifier for each time that [Admin.Forget] has
+	// deleted a cluster of this name. Records that members saved before that are void.
+	Forgotten    []string     `json:"forgotten,omitempty"`
+	ForgottenRev dcs.Revision `json:"forgottenRev,omitempty"`
 
 	SettingsRev dcs.Revision `json:"settingsRev,omitempty"`
 	IdentityRev dcs.Revision `json:"identityRev,omitempty"`

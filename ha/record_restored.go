@@ -14,12 +14,21 @@ import (
 
 // WentBack reports whether these records are older than known ones, though their revision
 // is not: the store was restored from a backup, and its revision was raised (etcd's
-// --bump-revision) or has caught up. A [Node] begins as a new run then, and so must a program
-// that calls [Decide] itself.
+// --bump-revision) or has caught up. The same holds when the cluster's records were deleted, or
+// a member has replaced them with its saved copy. A [Node] begins as a new run then, and so must
+// a program that calls [Decide] itself.
 func (c *Cluster) WentBack(known *Cluster) bool {
 	if known == nil || c.Revision < known.Revision {
 		return false // news that was overtaken by other news
 	}
+	if known.Identity.SystemID != "" && (c.Identity.SystemID == "" || (c.recovering() && c.RecoveryRev != known.RecoveryRev)) {
+		return true
+	}
+	return c.olderThan(known)
+}
+
+// olderThan reports whether a record was last changed before the same record in known.
+func (c *Cluster) olderThan(known *Cluster) bool {
 	older := func(is, was dcs.Revision) bool { return is != 0 && is < was }
 	for i := range c.Members {
 		m := &c.Members[i]

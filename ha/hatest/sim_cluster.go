@@ -45,6 +45,8 @@ type Options struct {
 	NoClaim bool
 	// NoNote models an engine that is no ha.NoteKeeper.
 	NoNote bool
+	// NoSaved models an engine that is no ha.RecordSaver, and managers of older releases.
+	NoSaved bool
 	// NoWatchdog leaves out the watchdog that stops a server whose manager is
 	// dead or frozen. Without it two servers can be writable then, as package
 	// ha documents; the simulation shows the hole and does not call it an error.
@@ -180,6 +182,8 @@ func NewCluster(o Options) *Cluster {
 			m.db.copyOf(first)
 			m.db.clean = true
 		}
+		// No client has written to any of these copies, so each may found the cluster.
+		m.db.unserved = !o.Empty && !o.Group && !o.Storage && !o.Shadow
 		m.boot()
 	}
 	c.setUpStandbys()

@@ -40,6 +40,7 @@ import (
 //	slow-watch <member> <duration>
 //	store down|up
 //	back-up-store | restore-store                   its records go back to the last backup
+//	wipe-store                                      it loses all records and leases
 //	delete-grant
 //	revoke <member>                                 its lease
 //	fail <member> <action> <fate> [<n>]             the action after the next n
@@ -236,6 +237,7 @@ var verbs = map[string]verbOf{ // read-only
 		}
 	}),
 	"back-up-store": plain((*Cluster).backUpStore), "restore-store": plain((*Cluster).restoreStore),
+	"wipe-store": plain((*Cluster).wipeStore),
 	"big":        toggle("off", "on", func(c *Cluster, on bool) { c.writer.big = on }),
 	"writes":     toggle("off", "on", func(c *Cluster, on bool) { c.writer.paused = !on }),
 	"fail":       {3, 4, true, doFail},

@@ -37,7 +37,8 @@ type judge struct {
 	topTerm ha.Term
 	top     *member
 
-	ops opsJudge
+	ops  opsJudge
+	lost lostStoreJudge
 
 	bonds [maxMembers][]bond // pledges that each member has given
 	stray ha.Term            // the newest that went by force to a member that was on no list
@@ -106,6 +107,7 @@ func (j *judge) excuseHolder(m *member, double bool) {
 // stored is called when the store has changed.
 func (j *judge) stored() {
 	r := j.c.store.records()
+	j.refilled(r)
 	j.operated(r)
 	j.sourceStored(r)
 	if j.c.opt.Group {
@@ -190,6 +192,7 @@ func (j *judge) excuses(m *member) bool {
 
 // acknowledges is called before a client is told that its row is committed.
 func (j *judge) acknowledges(m *member) {
+	j.checkPostponed(m)
 	if r := j.c.store.records(); r.FollowingRev != 0 && r.Following.Rival.Address != "" && !j.excuses(m) {
 		j.fail("F6: the server of %s acknowledges in a cluster that is superseded", m.name)
 		return
@@ -352,7 +355,9 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 		}
 		return // excused: somebody took its lease away by hand; it is no new primary
 	}
-	j.durable(m)
+	if !j.postpones(m) {
+		j.durable(m)
+	}
 	j.led = m
 }
 

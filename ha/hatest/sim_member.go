@@ -67,6 +67,9 @@ type member struct {
 	slowStore time.Duration
 	skew      time.Duration // of its wall clock
 	note      ha.Note       // beside its data
+	saved     *ha.Cluster   // records on its disk
+	saving    *ha.Cluster   // records that its manager wants there
+	savedAt   int64         // when they will be
 	backAt    int64         // when it was started, or went on
 	blindAt   int64         // when its manager could last not read the store of a standby cluster
 	readAt    int64         // when the store last told it that it holds the grant
@@ -164,7 +167,9 @@ func (m *member) boot() {
 		HasHook: m.c.opt.hooked(), HasWatchdog: m.c.opt.Device || m.c.opt.DeviceRequired, NeedsWatchdog: m.c.opt.DeviceRequired, Defaults: m.c.opt.Settings,
 		Shadow: m.c.opt.Shadow, CanSeek: true, Source: m.c.other.source(), CanFollow: m.c.opt.Source && m.c.opt.Storage, CanTake: m.c.opt.Untaken || mix(m.c.opt.Seed^0x7a4e)%2 == 0,
 		CanAskRefusal: m.asksRefusal(), CanCheck: m.c.opt.Seed%4 != 3, Note: m.note,
+		CanSave: !m.c.opt.NoSaved, Saved: m.saved,
 	}
+	m.saving = m.saved
 	if m.self.CanFollow {
 		m.self.Source = m.c.twin.source()
 	}
@@ -214,6 +219,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 		m.tell("degraded: %v, writes are confirmed by %d standbys", d.Machine.Degraded, m.confirms(&d.Machine))
 	}
 	m.machine, m.said = d.Machine, d.Pledge
+	m.save(d)
 	c.judge.decided(m, in, d)
 	if c.tracing {
 		m.tellShadow(d.Machine.Shadow)

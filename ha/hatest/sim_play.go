@@ -20,7 +20,7 @@ import (
 // members, late, seed, sync, degrade, ttl, maxlag, settle (Settings.ParentSettle),
 // cascade and promotable (members that are cascade standbys, each perhaps with
 // the parent that it prefers: m4:m2,m5), never (members that are never promoted),
-// foreignsync, and the flags quorum, empty, noclaim, nonote, nowatchdog, device and required
+// foreignsync, and the flags quorum, empty, noclaim, nonote, nosaved, nowatchdog, device and required
 // (Options.Device, Options.DeviceRequired), drift, waits (Settings.CascadeWaits),
 // shadow, aliases, source (Options.Source) and dcf, which take no value; passive is for dcf. Then come commands, see
 // [Cluster.Do], and "status", which tells of each member. Empty lines and lines
@@ -179,6 +179,8 @@ func parseOptions(words []string) (Options, error) {
 			o.NoClaim = true
 		case "nonote":
 			o.NoNote = true
+		case "nosaved":
+			o.NoSaved = true
 		case "never":
 			o.tagNever(value)
 		case "device":

@@ -3,7 +3,13 @@
 
 package hatest
 
-import "github.com/gausskit/gausskit/ha"
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/kvtree"
+)
 
 // A store that has lost its quorum for good is restored from a backup. That breaks assumption A1:
 // terms are given a second time, and a primary goes by a lease that the store does not know.
@@ -15,16 +21,26 @@ func (c *Cluster) backUpStore() {
 
 // restoreStore lets the records go back to the last backup, under a new revision.
 func (c *Cluster) restoreStore() {
-	s := &c.store
-	if s.backup == nil {
-		return
+	if c.store.backup != nil {
+		c.replaceStore(c.store.backup)
+		c.judge.lost.snapshot = true
+		c.tell("store is restored: its records are of term %d", c.Records().Reign.Term)
 	}
+}
+
+// wipeStore replaces the store with an empty one.
+func (c *Cluster) wipeStore() {
+	c.replaceStore(&kvtree.Backup{})
+	c.tell("store is wiped")
+}
+
+func (c *Cluster) replaceStore(with *kvtree.Backup) {
+	s := &c.store
 	s.restores++
-	s.tree.Restore(s.backup, s.time())
+	s.tree.Restore(with, s.time())
 	for id, ttl := range s.ttls {
 		s.ends[id] = s.time() + ttl
 	}
-	c.tell("store is restored: its records are of term %d", c.Records().Reign.Term)
 	c.judge.restored(c.Records())
 	s.dirty, s.sweepAt = true, 0
 	s.changed()
@@ -38,10 +54,45 @@ func (j *judge) restored(r *ha.Cluster) {
 	if m := r.Member(r.Grant.Holder); m != nil {
 		j.lease = int64(m.Lease)
 	}
+	j.lost = lostStoreJudge{recovery: r.RecoveryRev}
 	j.ops = opsJudge{skewed: j.ops.skewed}
 	for _, m := range j.c.members {
 		m.db.term = min(m.db.term, j.term)
 		j.excuseHolder(m, false)
+	}
+}
+
+// lostStoreJudge is what the judge remembers of a store that was wiped or restored.
+type lostStoreJudge struct {
+	recovery dcs.Revision // of the newest refill
+	snapshot bool         // the records are those of a backup, and no member has refilled them
+	// unchecked became primary on such records. That costs nothing until it acknowledges a write.
+	unchecked *member
+}
+
+// refilled is called when the store has changed. A refill deletes the grant under its holder.
+func (j *judge) refilled(r *ha.Cluster) {
+	if r.RecoveryRev == j.lost.recovery {
+		return
+	}
+	if j.lost.recovery, j.lost.snapshot = r.RecoveryRev, false; r.GrantRev == 0 && j.holder != "" {
+		j.excuseHolder(j.c.member(ha.MemberID(j.holder)), false)
+	}
+}
+
+// postpones reports whether a new primary's rows are checked only when it acknowledges one.
+func (j *judge) postpones(m *member) bool {
+	if j.lost.unchecked = nil; j.lost.snapshot && m.self.CanSave {
+		j.lost.unchecked = m
+	}
+	return j.lost.unchecked != nil
+}
+
+// checkPostponed is called before a member acknowledges a row.
+func (j *judge) checkPostponed(m *member) {
+	if j.lost.unchecked == m {
+		j.lost.unchecked = nil
+		j.durable(m)
 	}
 }
 
@@ -54,10 +105,45 @@ func (m *member) beginsAnew() bool {
 		return false
 	}
 	m.tell("the store went back: the manager begins anew")
-	reached := k.Reached
+	reached, latest := k.Reached, m.saving
+	continues := k.State == ha.StatePrimary || (k.State == ha.StateStarting && m.self.Continues)
 	m.suspect()
 	m.endManager()
 	m.boot()
-	m.machine.Reached = reached
+	m.machine.Reached, m.self.Saved, m.self.Continues = reached, latest, continues
+	m.saving = latest
 	return true
+}
+
+// save writes records to the member's disk. That takes until a later decision, so a crash can
+// lose them.
+func (m *member) save(d *ha.Decision) {
+	if m.c.now >= m.savedAt || d.To == ha.StateStopped {
+		m.saved = m.saving
+	}
+	if d.Save {
+		m.saving, m.savedAt = m.view.Cluster, m.c.now+int64(5*time.Millisecond)*max(m.slowIO, 1)
+	}
+}
+
+// lostStore wipes the store in some schedules, with luck of its own: under running managers,
+// or during a power loss after which the members start in any order.
+func (g *generator) lostStore(seed uint64) {
+	d := dice{seed: mix(seed ^ 0x10575)}
+	if !d.oneIn(8) || g.o.Shadow || g.o.Source {
+		return
+	}
+	at := d.between(2*time.Second, faultTime-4*time.Second)
+	if d.oneIn(2) {
+		g.add(at, "wipe-store")
+		return
+	}
+	if d.oneIn(2) { // this member's data and saved records become stale
+		g.add(at-d.between(0, at-time.Second), "crash %s", d.pick("standby", "primary"))
+	}
+	g.add(at, "crash all")
+	g.add(at, "wipe-store")
+	for i := range g.o.Members {
+		g.add(at+d.between(0, 4*time.Second), "restart m%d", i+1)
+	}
 }

@@ -48,6 +48,7 @@ type Engine struct {
 	ops      *postmaster.Gate
 	claim    postmaster.Claim
 	note     engine.Note
+	records  engine.Note
 	child    postmaster.Child
 	server   engine.Seen
 	seen     lastSeen

@@ -353,6 +353,16 @@ func (e *SharedEngine) KeepNote(ctx context.Context, text string) error {
 // KeptNote implements ha.NoteKeeper.
 func (e *SharedEngine) KeptNote(ctx context.Context) (string, error) { return e.db.KeptNote(ctx) }
 
+// SaveRecords implements ha.RecordSaver.
+func (e *SharedEngine) SaveRecords(ctx context.Context, text string) error {
+	return e.db.SaveRecords(ctx, text)
+}
+
+// SavedRecords implements ha.RecordSaver.
+func (e *SharedEngine) SavedRecords(ctx context.Context) (string, error) {
+	return e.db.SavedRecords(ctx)
+}
+
 // Notify pokes the channel when the database's server ends or appears. It ends
 // soon after its dssserver.
 func (e *SharedEngine) Notify(ctx context.Context) <-chan struct{} { return e.db.Notify(ctx) }

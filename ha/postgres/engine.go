@@ -59,6 +59,7 @@ type Engine struct {
 	logs     sync.Once // starts boundLog
 	claim    postmaster.Claim
 	note     engine.Note
+	records  engine.Note
 	child    postmaster.Child
 
 	seen engine.Seen

@@ -35,6 +35,17 @@ func (e *Engine) KeptNote(ctx context.Context) (string, error) {
 	return text, e.failed("read note", err)
 }
 
+// SaveRecords implements ha.RecordSaver, with the file "records.json" in the run directory.
+func (e *Engine) SaveRecords(ctx context.Context, text string) error {
+	return e.failed("save records", e.records.Keep(ctx, e.workers.Go, e.runPath(engine.RecordsName), text, e.owner))
+}
+
+// SavedRecords implements ha.RecordSaver.
+func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
+	text, err := engine.ReadNote(ctx, e.runPath(engine.RecordsName))
+	return text, e.failed("read saved records", err)
+}
+
 // Notify pokes the channel when the postmaster ends or appears, from the moment
 // that it returns. The end is seen at once where the kernel has pidfds (Linux
 // 5.3) and within 50 ms elsewhere; a server that somebody else starts within

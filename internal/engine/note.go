@@ -17,6 +17,9 @@ import (
 // NoteName is the file in a run directory that holds the text of an ha.NoteKeeper.
 const NoteName = "note"
 
+// RecordsName is the file in a run directory that holds the text of an ha.RecordSaver.
+const RecordsName = "records.json"
+
 // Note keeps such a text.
 type Note struct{ writing sync.Mutex }
 
@@ -27,7 +30,7 @@ func (n *Note) Keep(ctx context.Context, start func(func()), path, text string, 
 		return err
 	}
 	if !n.writing.TryLock() {
-		return errors.New("the disk has not taken the note before yet")
+		return errors.New("the previous write has not finished")
 	}
 	_, err := Outlast(ctx, start, func() (none struct{}, err error) {
 		defer n.writing.Unlock()

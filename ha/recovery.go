@@ -1,0 +1,278 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// A store that is empty, new or restored from a snapshot does not know who acknowledged
+// writes last. Members refill it from the records that they saved (recovery_refill.go), but
+// any of those copies may be stale. So a refilled store is in recovery until the next term
+// begins, and this file says when that may happen. docs/safety.md has the argument.
+
+// Recovery is the record of the last time that a member refilled the store.
+type Recovery struct {
+	By   MemberID `json:"by"`
+	Wall int64    `json:"wall"` // Unix nanoseconds by that member's clock
+	// Term and Instance identify the [Reign] that was written. The recovery lasts until it is
+	// replaced. Term is 0 when a standby without saved records found the store empty.
+	Term     Term   `json:"term"`
+	Instance string `json:"instance,omitempty"`
+	// Count is the number of recoveries before this one, and Revision the store's revision when
+	// the member saved its copy. They order copies of the same term.
+	Count    int   `json:"count,omitempty"`
+	Revision int64 `json:"revision,omitempty"`
+	// Restored is true when the store had older records, and false when it had none.
+	Restored bool `json:"restored,omitempty"`
+	// Held is true when the older records already had the grant of the same term.
+	Held bool `json:"held,omitempty"`
+	Fork Fork `json:"fork,omitzero"`
+	// Settled is the newest term that an election or an operator began after a recovery. Saved
+	// records of earlier terms are obsolete.
+	Settled Term `json:"settled,omitempty"`
+}
+
+// Fork describes a primary that was chosen on outdated records before any member could tell
+// that they were outdated. It lacks what the real primary wrote.
+type Fork struct {
+	Primary  MemberID `json:"primary"`
+	Timeline uint32   `json:"timeline"`
+	Start    LSN      `json:"start"`
+	// Asynchronous is true when that primary could acknowledge writes without a standby.
+	Asynchronous bool `json:"asynchronous,omitempty"`
+}
+
+// forcedTermGap is how many terms a forced failover skips when it leaves members behind that
+// may have seen later terms. Terms number the timelines, so this keeps both unique.
+const forcedTermGap = 100
+
+// recovering reports whether the store was refilled and no primary has been chosen since.
+func (c *Cluster) recovering() bool {
+	return c.RecoveryRev != 0 && c.Reign.Term == c.Recovery.Term && c.Reign.Instance == c.Recovery.Instance
+}
+
+// reported reports whether a member has published its status since the refill. It does so
+// only after it has added what its own saved records know.
+func (c *Cluster) reported(m *Member) bool {
+	return m.Alive() && m.StatusRev > c.RecoveryRev && m.Status.Instance == m.Session.Instance
+}
+
+// allReported reports whether the records are as new as the copy of every member, and no
+// server accepts writes except the last primary's.
+func (c *Cluster) allReported() bool {
+	for i := range c.Members {
+		if m := &c.Members[i]; !c.reported(m) || c.rivalsHolder(m) {
+			return false
+		}
+	}
+	return true
+}
+
+func (c *Cluster) rivalsHolder(m *Member) bool {
+	return m.Status.Writable && m.Name != c.Reign.Holder && c.hasDatabase(m)
+}
+
+func (c *Cluster) hasDatabase(m *Member) bool {
+	return m.Status.Data == DataPresent && m.Status.SystemID == c.Identity.SystemID
+}
+
+// elects reports whether the members choose a primary by comparing their WAL.
+func (c *Cluster) elects() bool {
+	return c.Settings.Arbitration == ArbitrationGrant && c.FollowingRev == 0
+}
+
+// awaited lists the members that a recovery is waiting for.
+func (c *Cluster) awaited() []MemberID {
+	var names []MemberID
+	for i := range c.Members {
+		if m := &c.Members[i]; !c.reported(m) || c.rivalsHolder(m) || c.owesPosition(m) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// owesPosition reports whether an election during a recovery needs a member's final position.
+// The saved synchronous set may be stale, so only the last primary can stand in for others.
+func (c *Cluster) owesPosition(m *Member) bool {
+	e, r := elector{c: c}, &c.Reign
+	if !c.elects() || !c.hasDatabase(m) || e.final(m) {
+		return false
+	}
+	if m.staysOut(c) || m.abstains(c) {
+		return false
+	}
+	last := c.Member(r.Holder)
+	if last == nil || !r.Promoted || !e.final(last) {
+		return true
+	}
+	return c.shortOfSaved(last) || m.Status.Timeline > last.Status.Timeline
+}
+
+// shortOfSaved reports whether a member lacks WAL that the saved records say it should have,
+// as after a restore of its data from a backup.
+func (c *Cluster) shortOfSaved(m *Member) bool {
+	r := &c.Reign
+	return m.Status.Timeline < r.Timeline || (m.Name == r.Holder && m.position().compare(position{r.Timeline, r.Last}) < 0)
+}
+
+// forked reports whether a member's data belongs to the recovery's [Fork].
+func (c *Cluster) forked(m *Member) bool {
+	f := &c.Recovery.Fork
+	if f.Primary == "" || !c.recovering() {
+		return false
+	}
+	onTimeline := m.Status.Timeline == f.Timeline && f.Timeline > c.Reign.Timeline
+	return m.Name == f.Primary || m.Status.Forked || onTimeline
+}
+
+// contested reports whether both sides of a fork may have acknowledged writes. Only an
+// operator can decide which to give up.
+func (c *Cluster) contested() bool {
+	f := &c.Recovery.Fork
+	if f.Primary == "" || !c.recovering() {
+		return false
+	}
+	for i := range c.Members {
+		if m := &c.Members[i]; m.Name != f.Primary && c.forked(m) {
+			return true
+		}
+	}
+	return f.Asynchronous
+}
+
+// unproven reports whether a recovery cannot tell yet who has every acknowledged write.
+func (c *Cluster) unproven() bool {
+	return c.recovering() && (c.Reign.Term == 0 || c.contested() || len(c.awaited()) > 0)
+}
+
+// awaitsFounder reports whether the first election must wait for the member that brought the
+// database. Its data is a primary's, so it may have more than any other, or accept writes.
+func (e elector) awaitsFounder() bool {
+	founder := e.c.Member(e.c.Identity.By)
+	if e.c.Reign.Term != 0 || !e.c.Identity.Used || founder == nil {
+		return false
+	}
+	return !e.final(founder) && !founder.staysOut(e.c) && (!founder.Known || founder.Status.Data == DataPresent)
+}
+
+// lossUnproven reports whether the records cannot vouch for a member that is to be promoted.
+func (c *Cluster) lossUnproven(chosen *Member) bool {
+	return c.unproven() || (c.recovering() && (c.shortOfSaved(chosen) || c.forked(chosen)))
+}
+
+// nextTerm is the term that the next primary gets.
+func (c *Cluster) nextTerm(force bool) Term {
+	if force && c.unproven() {
+		return c.Reign.Term + forcedTermGap
+	}
+	return c.Reign.Term + 1
+}
+
+// mayResume reports whether a recovery lets this member's running primary take the next term
+// in place.
+func (d *decider) mayResume() bool {
+	c, o := d.c, &d.in.View.Obs
+	if !d.lastPrimaryRuns() || c.contested() {
+		return false
+	}
+	if slices.ContainsFunc(c.Members, func(m Member) bool { return c.hasDatabase(&m) && m.Status.Timeline > o.Timeline && !c.forked(&m) }) {
+		return false
+	}
+	// A successor needs so many standbys to detach that fewer than K are left.
+	confirmed := c.Reign.Quorum && o.Sync.K > 0 && enoughStream(o)
+	// This manager was primary in the same store until it was restored a moment ago.
+	uninterrupted := c.Recovery.Held && d.in.Self.Continues
+	return confirmed || uninterrupted || c.allReported()
+}
+
+// lastPrimaryRuns reports whether this member is the last primary in the records, and its
+// server still accepts writes.
+func (d *decider) lastPrimaryRuns() bool {
+	r := &d.c.Reign
+	return r.Holder == d.in.Self.Name && !r.Released && d.in.View.Obs.Writable && !d.c.forcedOn(d.c.Request.To)
+}
+
+// outlastsRecovery reports whether a primary that cannot resume yet may keep running. In quorum
+// mode it can acknowledge nothing once it has a successor.
+func (d *decider) outlastsRecovery() bool {
+	return d.c.recovering() && d.lastPrimaryRuns() && d.c.Reign.Quorum && d.in.View.Obs.Sync.K > 0 && !d.c.allReported()
+}
+
+// keepsUpstream reports whether a recovery lets this standby receive WAL from the last primary.
+// One that has detached stays detached: it may have voted for a successor that no saved record
+// knows.
+func (d *decider) keepsUpstream() bool {
+	return !d.c.recovering() || d.in.View.Obs.Upstream == d.c.Reign.Holder
+}
+
+// awaitsMembers reports whether a recovery keeps a standby cluster from choosing its main
+// standby, or a stopped server of a DCF group or a shared storage from starting.
+func (c *Cluster) awaitsMembers() bool {
+	if !c.recovering() || c.forcedOn(c.Request.To) {
+		return false
+	}
+	return slices.ContainsFunc(c.Members, func(m Member) bool { return !c.reported(&m) })
+}
+
+// recoveryAlarm says what a recovery is waiting for, and what an operator can do. It is empty
+// when there is none.
+func (c *Cluster) recoveryAlarm() string {
+	if !c.recovering() {
+		return ""
+	}
+	const force = `"gausskit failover --force --to MEMBER"`
+	r, f := &c.Reign, &c.Recovery.Fork
+	switch {
+	case r.Term == 0:
+		return fmt.Sprintf("the store has no records of this cluster, and %s has a standby's data and no saved records: "+
+			"start the manager of the former primary. If that is lost, run %s, which can lose writes", c.Recovery.By, force)
+	case c.contested():
+		return fmt.Sprintf("%s became primary on outdated records and lacks what %s wrote; both may have acknowledged writes. "+
+			"Choose whose data to keep with %s", f.Primary, cmp.Or(r.lastPrimary(), r.Holder), force)
+	}
+	awaited := c.awaited()
+	if len(awaited) == 0 {
+		return ""
+	}
+	cause, wayOut := "the store was empty", force
+	if c.Recovery.Restored {
+		cause = "the store had older records than the databases"
+	}
+	if c.Settings.Arbitration != ArbitrationGrant {
+		wayOut = `"gausskit remove MEMBER"`
+	}
+	return fmt.Sprintf("%s and was refilled by %s (term %d, primary %s). Waiting for %s, which may have newer data: "+
+		"start their managers with this store. If one is lost, run %s, which can lose writes",
+		cause, c.Recovery.By, r.Term, r.Holder, joinMembers(awaited), wayOut)
+}
+
+func joinMembers(members []MemberID) string {
+	names := make([]string, len(members))
+	for i, m := range members {
+		names[i] = string(m)
+	}
+	return strings.Join(names, ", ")
+}
+
+// planRecovery adds what a failover means during a recovery.
+func (p *Plan) planRecovery(c *Cluster) {
+	if !c.unproven() {
+		return
+	}
+	if !p.Order.Force {
+		p.Refused = c.recoveryAlarm()
+		return
+	}
+	if c.contested() && p.Order.To == "" {
+		p.Refused = c.recoveryAlarm()
+		return
+	}
+	p.risk("the store has lost its records, so it is unknown how many acknowledged writes %s lacks; "+
+		"make sure that no other member is primary, here or through another store", p.Target)
+}

@@ -1,0 +1,447 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// A starting manager compares the store with the records that it saved (Self.Saved) before it
+// publishes or does anything else, and writes them back when the store lacks them. A manager
+// that sees the store go back, or be refilled, starts again.
+
+// SaveMemory is the part of a [Machine] that says which records were last saved to disk.
+type SaveMemory struct {
+	Mark   int64        `json:"mark,omitempty"`   // changes with every record that matters
+	Status dcs.Revision `json:"status,omitempty"` // of this member's status
+	State  State        `json:"state,omitempty"`  // in that status
+	At     Instant      `json:"at,omitempty"`
+}
+
+// savesNow reports whether the records at hand should be saved, and notes that they are.
+func (d *decider) savesNow() bool {
+	c, me := d.c, d.c.Member(d.in.Self.Name)
+	if me == nil || c.Reign.Term == 0 || c.recovering() || !d.joined() {
+		return false
+	}
+	was := &d.m.Saved
+	now := SaveMemory{Mark: c.mark(), Status: me.StatusRev, State: me.Status.State, At: d.now}
+	// A recent revision of its own status lets a member recognize a snapshot in which
+	// nothing else differs.
+	refresh := now.Status != was.Status && d.now >= was.At.Add(d.set.TTL)
+	if now.Mark == was.Mark && now.State == was.State && !refresh {
+		return false
+	}
+	*was = now
+	return true
+}
+
+// joined reports whether this member has the cluster's database and has accepted the store.
+func (d *decider) joined() bool {
+	return d.m.State != StateStarting && d.m.State != StateShadow && d.m.PublishedRev != 0 &&
+		d.in.View.Obs.SystemID == d.c.Identity.SystemID
+}
+
+// mark changes whenever a record that a refill restores is written or deleted.
+func (c *Cluster) mark() int64 {
+	revs := [...]dcs.Revision{
+		c.IdentityRev, c.SettingsRev, c.ReignRev, c.RulesRev, c.PauseRev, c.FollowingRev, c.PartnerRev,
+		c.MinorityRev, c.RegroupRev, c.DSSRev, c.DMSRev, c.FailoversRev,
+	}
+	var mark int64
+	for _, rev := range revs {
+		mark = mark*31 + int64(rev)
+	}
+	for i := range c.Members {
+		m := &c.Members[i]
+		mark = mark*31 + int64(m.DowntimeRev) + min(int64(m.StatusRev), 1)
+	}
+	return mark
+}
+
+// saved returns the records that this member saved, or nil when it has none or the cluster
+// was forgotten since.
+func (d *decider) saved() *Cluster {
+	s := d.in.Self.Saved
+	if s == nil || s.timesForgotten(s.Identity.SystemID) < d.c.timesForgotten(s.Identity.SystemID) {
+		return nil
+	}
+	return s
+}
+
+// judgesStore reports whether this manager is starting, is in charge, and has read the store.
+func (d *decider) judgesStore() bool {
+	return d.m.State == StateStarting && d.m.Loaded && !shadowed(d.in.Self, d.in.View.Cluster) && !d.adopting()
+}
+
+// mustRefill reports whether the store lacks what this member has saved.
+func (d *decider) mustRefill() bool {
+	s := d.saved()
+	if s == nil || !d.judgesStore() {
+		return false
+	}
+	if d.c.Identity.SystemID != "" {
+		lacks, _ := d.c.lacks(s, d.in.Self.Name)
+		return lacks
+	}
+	if !d.fresh() {
+		return false
+	}
+	switch o := &d.in.View.Obs; o.Data {
+	case DataPresent:
+		return o.SystemID != "" && (o.SystemID == s.Identity.SystemID || o.SystemID == s.Identity.GivenUp)
+	case DataNone, DataBroken:
+		return len(s.Members) > 1 // another member may have the data, so this one must not create a database
+	}
+	return false
+}
+
+// numbered reports whether timelines order the terms. They do not where the servers choose
+// their own, or another cluster begins some.
+func (c *Cluster) numbered() bool {
+	return c.elects() && c.PartnerRev == 0 && c.Identity.Timeline != 0
+}
+
+// lacks reports whether these records lack what member me has saved. With forked, they
+// have also gone on to a primary that does not descend from the saved one.
+func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
+	is, was := &c.Reign, &saved.Reign
+	switch {
+	case c.Identity.SystemID != saved.Identity.SystemID, was.Term < c.Recovery.Settled:
+		return false, false
+	case c.recovering():
+		return c.refilledFromOlder(saved), false
+	case c.Settings.Arbitration != ArbitrationGrant:
+		return false, false // the database has chosen its primary, and the records follow it
+	}
+	// Revisions can be compared only within one store and its snapshots.
+	sameStore := c.IdentityRev == saved.IdentityRev && c.RecoveryRev == saved.RecoveryRev
+	wentBack := sameStore && c.olderThan(saved)
+	sameTerm := is.Term == was.Term && is.Instance == was.Instance
+	switch {
+	case sameTerm:
+		return wentBack, false
+	case sameStore && !wentBack && is.Term > was.Term:
+		return false, false
+	case !c.numbered() || !saved.numbered(), is.Timeline == was.Timeline && is.Start == was.Start:
+		return is.Term < was.Term, false
+	case !sameStore && c.foundedBy(was):
+		return false, false
+	case is.Timeline < was.Timeline:
+		return true, is.Wall > was.Wall
+	}
+	bypassed := is.Parent != 0 && is.Parent < was.Timeline
+	replacedBlindly := wentBack && was.Holder == me && is.Holder != me && is.Loss.Kind != LossSafe
+	forked = is.Term <= was.Term || bypassed || replacedBlindly
+	return forked, forked
+}
+
+// foundedBy reports whether these records were created from the data of the primary of r, which
+// had no saved records.
+func (c *Cluster) foundedBy(r *Reign) bool {
+	return c.RecoveryRev == 0 && c.Identity.By == r.Holder && c.Identity.Timeline >= r.Timeline
+}
+
+// refilledFromOlder reports whether the store was refilled from an older copy than saved.
+func (c *Cluster) refilledFromOlder(saved *Cluster) bool {
+	if c.onFork(saved) {
+		return false
+	}
+	byTimeline := 0
+	if c.numbered() && saved.numbered() {
+		byTimeline = cmp.Compare(c.Reign.Timeline, saved.Reign.Timeline)
+	}
+	return cmp.Or(byTimeline, cmp.Compare(c.Reign.Term, saved.Reign.Term),
+		cmp.Compare(c.Recovery.Count, saved.recoveries()), cmp.Compare(c.Recovery.Revision, int64(saved.Revision))) < 0
+}
+
+// recoveries is how often the store had been refilled when these records were read.
+func (c *Cluster) recoveries() int {
+	if c.RecoveryRev == 0 {
+		return 0
+	}
+	return c.Recovery.Count + 1
+}
+
+// onFork reports whether saved records are those of the recovery's [Fork].
+func (c *Cluster) onFork(saved *Cluster) bool {
+	f := &c.Recovery.Fork
+	if saved == nil || f.Primary == "" || !c.recovering() {
+		return false
+	}
+	r := &saved.Reign
+	return r.Timeline == f.Timeline && r.Start == f.Start && (f.Timeline >= c.Reign.Timeline || r.Wall > c.Reign.Wall)
+}
+
+// recoverStore does what an empty or outdated store requires of a starting manager. It reports
+// whether the manager must do nothing else for now.
+func (d *decider) recoverStore() bool {
+	switch {
+	case d.mustRefill():
+		d.refill()
+	case d.bringsPrimaryData():
+		d.replaceStandbyIdentity()
+	default:
+		return d.startsLater()
+	}
+	return true
+}
+
+// startsLater reports whether a stopped server of a DCF group or a shared storage waits for the
+// other members: their records may say that it must stay down, or who has to be fenced.
+func (d *decider) startsLater() bool {
+	return d.m.State == StateStarting && d.set.Arbitration != ArbitrationGrant && !d.in.View.Obs.Running && d.c.awaitsMembers()
+}
+
+// afterRecovery replaces a trigger that was derived from records that are about to change.
+func (d *decider) afterRecovery(t Trigger) Trigger {
+	if d.m.State != StateStarting {
+		return t
+	}
+	refills := d.mustRefill()
+	if !refills && !d.bringsPrimaryData() && !d.startsLater() {
+		return t
+	}
+	switch t {
+	case TriggerReady, TriggerDiverged, TriggerOutside, TriggerHeld:
+		return TriggerSteady
+	case TriggerWritable:
+		if refills && d.savedAsPrimary() {
+			return TriggerSteady
+		}
+	}
+	return t
+}
+
+// savedAsPrimary reports whether the saved records let a writable server run until the store
+// is refilled: in lease mode for the margin (R1), in quorum mode for as long as it takes.
+func (d *decider) savedAsPrimary() bool {
+	r := &d.saved().Reign
+	if r.Holder != d.in.Self.Name || r.Released || d.in.View.Closing {
+		return false
+	}
+	return (r.Quorum && d.in.View.Obs.Sync.K > 0) || !d.reached(d.m.FirstSeen.Add(d.set.Margin))
+}
+
+// refill writes the saved records to the store and begins a recovery.
+func (d *decider) refill() {
+	if !d.storeReady() {
+		return
+	}
+	c, s, k := d.c, d.saved(), d.keys()
+	reign := s.Reign
+	reign.Term, reign.Last = max(reign.Term, c.Reign.Term), lastKnown(s)
+	rec := d.nextRecovery(&reign)
+
+	txn := dcs.Txn{If: append(d.grantConds(), d.sessionCond())}
+	restore := func(key string, is dcs.Revision, exists bool, value any) {
+		txn.If = append(txn.If, dcs.Cond{Key: key, Modified: is})
+		if exists {
+			txn.Then = append(txn.Then, dcs.Op{Key: key, Value: encode(value)})
+		} else if is != 0 {
+			txn.Then = append(txn.Then, dcs.Op{Key: key, Delete: true})
+		}
+	}
+	txn.Then = append(txn.Then, dcs.Op{Key: k.reign(), Value: encode(reign)}, dcs.Op{Key: k.grant(), Delete: true})
+	restore(k.recovery(), c.RecoveryRev, true, rec)
+	restore(k.identity(), c.IdentityRev, true, s.Identity)
+	restore(k.settings(), c.SettingsRev, s.SettingsRev != 0, s.Settings)
+	restore(k.changes(), c.ChangesRev, s.ChangesRev != 0, s.Changes)
+	restore(k.rules(), c.RulesRev, s.RulesRev != 0, s.Rules)
+	restore(k.pause(), c.PauseRev, s.PauseRev != 0, s.Pause)
+	restore(k.failovers(), c.FailoversRev, s.FailoversRev != 0, s.Failovers)
+	restore(k.following(), c.FollowingRev, s.FollowingRev != 0, s.Following)
+	restore(k.partner(), c.PartnerRev, s.PartnerRev != 0, s.Partner)
+	restore(k.takeOver(), c.TakeOverRev, s.TakeOverRev != 0, s.TakeOver)
+	restore(k.minority(), c.MinorityRev, s.MinorityRev != 0, s.Minority)
+	restore(k.regroup(), c.RegroupRev, s.RegroupRev != 0, s.Regroup)
+	if c.DMSRev <= c.RecoveryRev { // otherwise servers are already running on the lists in the store
+		restore(k.Resource(ResourceDSS), c.DSSRev, s.DSSRev != 0, s.DSS)
+		restore(k.Resource(ResourceDMS), c.DMSRev, s.DMSRev != 0, s.DMS)
+	}
+	forgotten := c.mergeForgotten(s)
+	restore(k.forgotten(), c.ForgottenRev, len(forgotten) > 0, forgotten)
+	if !c.recovering() { // requests in a snapshot were answered long ago
+		restore(k.request(), c.RequestRev, false, nil)
+		restore(k.scheduled(), c.ScheduledRev, false, nil)
+	}
+	txn.Then = append(txn.Then, d.refillMembers(&txn, rec.Fork.Primary != "")...)
+	d.commit(ActIdentify, txn)
+}
+
+// nextRecovery is the record of a refill that writes reign.
+func (d *decider) nextRecovery(reign *Reign) Recovery {
+	c, s := d.c, d.saved()
+	rec := Recovery{
+		By: d.in.Self.Name, Wall: d.in.View.Wall, Term: reign.Term, Instance: reign.Instance,
+		Count: s.recoveries(), Revision: int64(s.Revision), Settled: max(c.Recovery.Settled, s.Recovery.Settled),
+	}
+	if c.recovering() {
+		rec.Restored, rec.Fork = c.Recovery.Restored, c.Recovery.Fork
+		rec.Held = c.Recovery.Held && c.Reign.Term == s.Reign.Term
+		return rec
+	}
+	rec.Restored = c.Identity.SystemID != ""
+	rec.Held = c.GrantRev != 0 && c.Grant.Term == s.Reign.Term && c.Grant.Instance == s.Reign.Instance
+	if _, forked := c.lacks(s, d.in.Self.Name); forked && c.Reign.Term != 0 {
+		r := &c.Reign
+		rec.Fork = Fork{Primary: cmp.Or(r.lastPrimary(), r.Holder), Timeline: r.Timeline, Start: r.Start, Asynchronous: asynchronous(c.Rules)}
+	}
+	return rec
+}
+
+// refillMembers returns the changes that make the list of members the saved one, and adds their
+// conditions to txn. After a fork it keeps the members that only the store knows.
+func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
+	c, s, k := d.c, d.saved(), d.keys()
+	var ops []dcs.Op
+	for i := range s.Members {
+		was := &s.Members[i]
+		is := cmp.Or(c.Member(was.Name), &noMember)
+		if was.Known && !is.Known {
+			status := was.Status
+			status.Problem, status.Warnings = "", Warnings{}
+			txn.If = append(txn.If, dcs.Cond{Key: k.member(was.Name)})
+			ops = append(ops, dcs.Op{Key: k.member(was.Name), Value: encode(status)})
+		}
+		if was.Down() {
+			ops = append(ops, dcs.Op{Key: k.downtime(was.Name), Value: encode(was.Downtime)})
+		} else if is.Down() {
+			ops = append(ops, dcs.Op{Key: k.downtime(was.Name), Delete: true})
+		}
+		if is.OrderRev != 0 && !c.recovering() {
+			ops = append(ops, dcs.Op{Key: k.order(was.Name), Delete: true})
+		}
+	}
+	if forked || c.Reign.Term == 0 {
+		return ops
+	}
+	for i := range c.Members {
+		m := &c.Members[i]
+		if seenSince := c.recovering() && m.StatusRev > c.RecoveryRev; m.Known && !seenSince && s.Member(m.Name) == nil {
+			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev})
+			ops = append(ops, dcs.Op{Key: k.member(m.Name), Delete: true}) // it was removed since
+		}
+	}
+	return ops
+}
+
+// timesForgotten is how often a cluster with this database was forgotten.
+func (c *Cluster) timesForgotten(systemID string) int {
+	n := 0
+	for _, id := range c.Forgotten {
+		if id == systemID {
+			n++
+		}
+	}
+	return n
+}
+
+// mergeForgotten returns the shortest list that covers both c.Forgotten and saved.Forgotten.
+func (c *Cluster) mergeForgotten(saved *Cluster) []string {
+	all := Cluster{Forgotten: slices.Clone(c.Forgotten)}
+	for _, id := range saved.Forgotten {
+		if all.timesForgotten(id) < saved.timesForgotten(id) {
+			all.Forgotten = append(all.Forgotten, id)
+		}
+	}
+	return all.Forgotten
+}
+
+// hasStandbyData reports whether the data is a copy of a primary that is somewhere else.
+func (o *Observation) hasStandbyData() bool {
+	return !o.Unserved && (o.Role == RoleStandby || o.Role == RoleCascade || o.Role == RoleMainStandby)
+}
+
+// ownIdentity is the identity of a cluster that has this member's database.
+func (d *decider) ownIdentity() Identity {
+	o := &d.in.View.Obs
+	used := d.set.Arbitration == ArbitrationGrant && !o.Unserved && !o.hasStandbyData()
+	return Identity{SystemID: o.SystemID, By: d.in.Self.Name, Timeline: o.Timeline, Used: used}
+}
+
+// awaitPrimaryData makes a standby's identity transaction begin a recovery. The identity keeps
+// members without data from creating a database, and the recovery holds the election.
+func (d *decider) awaitPrimaryData(txn *dcs.Txn, systemID string) {
+	if systemID == "" || d.set.Arbitration != ArbitrationGrant || !d.in.View.Obs.hasStandbyData() {
+		return
+	}
+	txn.Then = append(txn.Then, dcs.Op{Key: d.keys().recovery(), Value: encode(Recovery{By: d.in.Self.Name, Wall: d.in.View.Wall})})
+}
+
+// bringsPrimaryData reports whether this member is the former primary that such a recovery is
+// waiting for.
+func (d *decider) bringsPrimaryData() bool {
+	c, o := d.c, &d.in.View.Obs
+	if !c.recovering() || c.Reign.Term != 0 || !d.judgesStore() || !d.fresh() {
+		return false
+	}
+	if o.Data != DataPresent || o.SystemID != c.Identity.SystemID || o.hasStandbyData() {
+		return false
+	}
+	for i := range c.Members {
+		if m := &c.Members[i]; c.hasDatabase(m) && m.Status.Timeline > o.Timeline {
+			return false // another member was promoted after this one
+		}
+	}
+	return o.Timeline >= c.Identity.Timeline
+}
+
+// replaceStandbyIdentity ends that recovery, as if this member had come first.
+func (d *decider) replaceStandbyIdentity() {
+	if !d.storeReady() {
+		return
+	}
+	c, k := d.c, d.keys()
+	txn := dcs.Txn{
+		If: append(d.grantConds(), d.sessionCond(), dcs.Cond{Key: k.recovery(), Modified: c.RecoveryRev}),
+		Then: []dcs.Op{
+			{Key: k.identity(), Value: encode(d.ownIdentity())},
+			{Key: k.recovery(), Delete: true},
+		},
+	}
+	if c.SettingsRev == c.RecoveryRev { // they came from the standby's configuration
+		txn.If = append(txn.If, dcs.Cond{Key: k.settings(), Modified: c.SettingsRev})
+		txn.Then = append(txn.Then, dcs.Op{Key: k.settings(), Value: encode(d.in.Self.Defaults)})
+	}
+	d.commit(ActIdentify, txn)
+}
+
+// endRecovery completes the transaction that takes the grant for next.
+func (d *decider) endRecovery(txn *dcs.Txn, next *Reign) {
+	c, k := d.c, d.keys()
+	if !c.recovering() {
+		return
+	}
+	txn.If = append(txn.If, dcs.Cond{Key: k.recovery(), Modified: c.RecoveryRev})
+	if d.election != nil || c.allReported() {
+		rec := c.Recovery
+		rec.Settled = next.Term
+		txn.Then = append(txn.Then, dcs.Op{Key: k.recovery(), Value: encode(rec)})
+	}
+}
+
+// learnRecovery makes a member report again after a refill, and raises its alarms.
+func (d *decider) learnRecovery() {
+	c, o := d.c, &d.in.View.Obs
+	if c.recovering() && d.m.PublishedRev < c.RecoveryRev {
+		d.m.Published = MemberStatus{}
+	}
+	d.warn(AlarmStoreRecovery, c.recoveryAlarm()) // empty when there is none
+	s := d.saved()
+	if s == nil {
+		return
+	}
+	text := ""
+	if d.m.State == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
+		text = fmt.Sprintf("has this cluster's database %s, but the store names database %s, which %[3]s brought while the store was empty. "+
+			`No data is overwritten. To go back: stop all managers, run "gausskit forget", move the data directory of %[3]s away, and start %[3]s last`,
+			o.SystemID, c.Identity.SystemID, c.Identity.By)
+	}
+	d.warn(AlarmDatabaseReplaced, text)
+}
