@@ -45,6 +45,15 @@ const (
 	AlarmNotStreaming  AlarmCode = "not-streaming"
 )
 
+// Alarms about the assumptions of synchronous replication, and about a hung server.
+const (
+	AlarmUnconfirmedCommits AlarmCode = "unconfirmed-commits"
+	AlarmSyncRestored       AlarmCode = "sync-restored"
+	AlarmForeignStandby     AlarmCode = "foreign-standby"
+	AlarmUnsafeSetting      AlarmCode = "unsafe-setting"
+	AlarmNoNewConnections   AlarmCode = "no-new-connections"
+)
+
 // Alarms about a DCF group.
 const (
 	AlarmMajorityLost AlarmCode = "majority-lost"
@@ -82,6 +91,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmStoreRecovery, severity: SeverityCritical, shared: true},
 	{code: AlarmDataMissing, severity: SeverityCritical},
 	{code: AlarmNoPrimary, severity: SeverityCritical},
+	{code: AlarmNoNewConnections, severity: SeverityCritical},
+	{code: AlarmUnconfirmedCommits, severity: SeverityCritical},
 	{code: AlarmMajorityLost, severity: SeverityCritical},
 	{code: AlarmSuperseded, severity: SeverityCritical},
 	{code: AlarmNoSource, severity: SeverityCritical},
@@ -99,9 +110,12 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNotStreaming, severity: SeverityWarning},
 	{code: AlarmNoCandidate, severity: SeverityWarning},
 	{code: AlarmRecordsNotSaved, severity: SeverityWarning},
+	{code: AlarmForeignStandby, severity: SeverityWarning},
+	{code: AlarmUnsafeSetting, severity: SeverityWarning},
 	{code: AlarmNoFailSafe, severity: SeverityWarning},
 	{code: AlarmPartnerUnreachable, severity: SeverityWarning},
 
+	{code: AlarmSyncRestored, severity: SeverityInfo},
 	{code: AlarmGroupCopying, severity: SeverityInfo},
 }
 

@@ -63,12 +63,3 @@ func (d grantArbiter) recordUnconfirmed() {
 		d.commitRules(want)
 	}
 }
-
-// Alarms about the assumptions of synchronous replication, and about a hung server.
-const (
-	AlarmUnconfirmedCommits AlarmCode = "unconfirmed-commits"
-	AlarmSyncRestored       AlarmCode = "sync-restored"
-	AlarmForeignStandby     AlarmCode = "foreign-standby"
-	AlarmUnsafeSetting      AlarmCode = "unsafe-setting"
-	AlarmNoNewConnections   AlarmCode = "no-new-connections"
-)
