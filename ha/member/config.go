@@ -79,7 +79,8 @@ type Config struct {
 	// changes nothing.
 	OpenGauss func(*opengauss.Config) `json:"-" yaml:"-"`
 
-	origin *origin // nil when it is from no file
+	origin *origin     // nil when it is from no file
+	keys   *memberKeys // fixed by Start, so that a reload does not change them
 }
 
 // MarshalYAML writes a configuration as [Load] reads it, with durations and sizes as

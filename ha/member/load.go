@@ -6,7 +6,6 @@ package member
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 )
@@ -50,6 +49,8 @@ type origin struct {
 	file   string
 	layout layout
 	at     map[string]position // by key
+
+	warnings []*Problem // of the reader
 }
 
 // position is a place in the text that YAML was made of.
@@ -78,12 +79,21 @@ func (o *origin) problem(key, format string, args ...any) *Problem {
 }
 
 func (o *origin) report(at position, key, text string) *Problem {
-	p := &Problem{Line: at.line, Key: key, Text: text}
+	const longestKey, longestText = 200, 2000
+	p := &Problem{Line: at.line, Key: shorten(key, longestKey), Text: shorten(text, longestText)}
 	if o != nil {
 		p.File = o.file
 		p.Column = o.layout.back(at.line, at.column)
 	}
 	return p
+}
+
+// shorten cuts the middle out of a text that quotes a huge value: the end says what is wrong.
+func shorten(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit/2]+"..."+text[len(text)-limit/2:], "")
 }
 
 // DefaultFile is where the program gausskit looks for the configuration of its machine.
@@ -96,14 +106,10 @@ const maxFile = 1 << 20
 // error lists all that is wrong, each with its line, and matches [ErrConfig]; one of the
 // file system does not.
 func Load(path string) (Config, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return Config{}, fmt.Errorf("member: configuration: %w", err)
+	text, err := readFile(path, maxFile)
+	if errors.Is(err, errTooLarge) {
+		return Config{}, &Problem{File: path, Text: errors.Unwrap(err).Error()}
 	}
-	if info.Size() > maxFile {
-		return Config{}, &Problem{File: path, Text: fmt.Sprintf("it has %d bytes, and a configuration has at most %d", info.Size(), maxFile)}
-	}
-	text, err := os.ReadFile(path)
 	if err != nil {
 		return Config{}, fmt.Errorf("member: configuration: %w", err)
 	}
@@ -135,10 +141,13 @@ func Parse(name string, text []byte) (Config, error) {
 	r := &reader{origin: &origin{file: name, layout: lay, at: map[string]position{}}, left: maxNodes}
 	r.read(root, &c)
 	if r.left < 0 {
-		return fail(errors.New("the aliases of the file stand for more than a configuration can have"))
+		return fail(errors.New("the file has too many values once its aliases and merge keys are expanded"))
 	}
 	c.origin = r.origin
 	found := r.found
+	if len(found) > maxProblems {
+		return c, joined(limited(found))
+	}
 	for _, p := range c.problems() {
 		// What could not be read, or has another name in the file, is not missing as well.
 		unread := slices.ContainsFunc(r.found, func(f *Problem) bool { return f.Key != "" && strings.HasPrefix(f.Key, p.Key) })
@@ -147,7 +156,17 @@ func Parse(name string, text []byte) (Config, error) {
 		}
 	}
 	slices.SortStableFunc(found, inOrder)
-	return c, joined(found)
+	return c, joined(limited(found))
+}
+
+// limited returns the first problems, and a note if there are more.
+func limited(found []*Problem) []*Problem {
+	if len(found) <= maxProblems {
+		return found
+	}
+	more := *found[maxProblems]
+	more.Text += "; further problems are not shown"
+	return append(found[:maxProblems], &more)
 }
 
 func joined(found []*Problem) error {

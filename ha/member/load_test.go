@@ -213,7 +213,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		"half a character":  {"\xff\xfea\x00b", "m: it is UTF-16, and ends within a character"},
 		"too large":         {strings.Repeat("# much\n", 200_000), "m: it has 1400000 bytes"},
 		"a list":            {"- a\n", "m:1:1: want names and values below it, not a list"},
-		"too many by alias": {bomb(), "m: the aliases of the file stand for more"},
+		"too many by alias": {bomb(), "m: the file has too many values"},
 	} {
 		_, err := member.Parse("m", []byte(tt.text))
 		if !errors.Is(err, member.ErrConfig) || !strings.Contains(err.Error(), tt.want) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"syscall"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -66,7 +67,8 @@ func (o *output) open(path string) error {
 	if path != "" {
 		const mode = 0o640
 		var err error
-		if next, err = os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, mode); err != nil {
+		// Without O_NONBLOCK, opening a pipe that has no reader blocks.
+		if next, err = os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY|syscall.O_NONBLOCK, mode); err != nil {
 			return err
 		}
 	}

@@ -30,7 +30,8 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 		cfg.Probes = []ha.Probe{p}
 	}
 	if at := c.managerAddress(); at != "" {
-		if members, err := c.askMembers(); err == nil {
+		members := new(asker)
+		if err := members.load(c); err == nil {
 			cfg.Pledges, cfg.ManagerAddress = members, at
 		} else {
 			logProblems(log, zap.WarnLevel, "the managers of other members cannot be asked, so there is no fail-safe mode", err)

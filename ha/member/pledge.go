@@ -4,12 +4,18 @@
 package member
 
 import (
+	"context"
 	"crypto/pbkdf2"
 	"crypto/sha256"
 	"crypto/tls"
 	"encoding/base64"
+	"fmt"
 	"net"
+	"slices"
+	"sync/atomic"
+	"time"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
@@ -19,16 +25,31 @@ import (
 // memberClient is the name of the other members' managers.
 const memberClient = "the other members"
 
-// memberToken is made of the password that all members share for replication. It is as hard
-// to find that out from the token as from a login of SCRAM-SHA-256, and harder.
-func (c *Config) memberToken() (httpapi.Secret, error) {
+// memberKeys are derived from the replication password, which all members share.
+type memberKeys struct {
+	signing httpapi.Secret // never sent
+	token   httpapi.Secret // for older releases, which send it
+}
+
+// memberKeys returns the keys that were fixed at the start, or else derives them.
+func (c *Config) memberKeys() (memberKeys, error) {
+	if c.keys != nil {
+		return *c.keys, nil
+	}
 	password, err := c.Replication.Password.Read()
 	if err != nil || password == "" {
-		return "", err
+		return memberKeys{}, err
 	}
-	const rounds = 16384
-	key, err := pbkdf2.Key(sha256.New, password, []byte("gausskit members of "+c.Cluster), rounds, sha256.Size)
-	return httpapi.Secret(base64.RawURLEncoding.EncodeToString(key)), err
+	derive := func(purpose string) (httpapi.Secret, error) {
+		const rounds = 16384
+		key, err := pbkdf2.Key(sha256.New, password, []byte(purpose+c.Cluster), rounds, sha256.Size)
+		return httpapi.Secret(base64.RawURLEncoding.EncodeToString(key)), err
+	}
+	var keys memberKeys
+	if keys.token, err = derive("gausskit members of "); err == nil {
+		keys.signing, err = derive("gausskit signatures of ")
+	}
+	return keys, err
 }
 
 // managerAddress is where the others find what this member serves; empty when it serves
@@ -51,17 +72,69 @@ func (c *Config) managerAddress() string {
 	return scheme + net.JoinHostPort(host, port)
 }
 
-// askMembers is what asks the other members' managers.
-func (c *Config) askMembers() (*httpapi.Members, error) {
-	token, err := c.memberToken()
+// asker asks the other members' managers, with the authorities of the last reload.
+type asker struct {
+	members atomic.Pointer[httpapi.Members]
+}
+
+// load reads http.ca. After an error the asker is unchanged.
+func (a *asker) load(c *Config) error {
+	keys, err := c.memberKeys()
 	if err != nil {
-		return nil, c.origin.problem("replication.password", "%v", err)
+		return c.origin.problem("replication.password", "%v", err)
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS12}
 	if c.HTTP.CA != "" {
 		if secure.RootCAs, err = readCAs(c.HTTP.CA); err != nil {
-			return nil, c.origin.problem("http.ca", "%v", err)
+			return c.origin.problem("http.ca", "%v", err)
 		}
 	}
-	return httpapi.AskMembers(token, secure), nil
+	a.members.Store(httpapi.AskMembers(keys.token, secure).SignedWith(keys.signing))
+	return nil
+}
+
+// AskPledge is described at [ha.PledgeAsker].
+func (a *asker) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
+	return a.members.Load().AskPledge(ctx, q)
+}
+
+const failSafeInterval = 5 * time.Second
+
+// checkFailSafe raises an alarm while this member is primary and could not get an
+// authenticated answer from another one. Without it that would show only when etcd fails.
+func (m *Member) checkFailSafe() {
+	for failed := false; ; {
+		select {
+		case <-time.After(failSafeInterval):
+		case <-m.life.Done():
+			return
+		}
+		text, err := "", m.askSuccessors()
+		if err != nil && failed { // once can be a restart
+			text = "fail-safe mode is not possible: " + err.Error()
+		}
+		failed = err != nil
+		m.node.Warn(ha.AlarmNoFailSafe, text)
+	}
+}
+
+// askSuccessors sends each running member a request that it must decline: it names no cluster.
+func (m *Member) askSuccessors() error {
+	s, _ := m.node.Cluster()
+	if s.Reign.FailSafe == nil || s.Primary != m.Config().Name {
+		return nil
+	}
+	for _, next := range s.Reign.FailSafe.Successors {
+		i := slices.IndexFunc(s.Members, func(r ha.MemberReport) bool { return r.Name == next.Member && r.Alive })
+		if i < 0 || next.Member == s.Primary {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(m.life, failSafeInterval)
+		_, err := m.asker.AskPledge(ctx, ha.PledgeRequest{Member: next.Member, Claim: next.Claim, Address: s.Members[i].Status.Peer})
+		cancel()
+		if err != nil {
+			return fmt.Errorf("cannot ask %s: %w", next.Member, err)
+		}
+	}
+	return nil
 }

@@ -31,10 +31,40 @@ type reader struct {
 	left   int      // nodes that may still be read: an alias can stand for many
 }
 
-const maxNodes = 50_000
+// Limits on the work that a file can cause, however its aliases and merge keys expand.
+const (
+	maxNodes     = 50_000
+	bytesPerNode = 64  // a long text counts as several nodes
+	maxMerges    = 32  // nested in each other
+	maxSmall     = 100 // nodes of a secret or of failBack
+	maxProblems  = 100
+)
+
+// visit resolves an alias and counts the node. It returns nil when the limit is exceeded,
+// which Parse reports.
+func (r *reader) visit(n *yaml.Node) *yaml.Node {
+	for n.Kind == yaml.AliasNode {
+		n = n.Alias
+	}
+	if r.left -= 1 + len(n.Value)/bytesPerNode; r.left < 0 {
+		return nil
+	}
+	return n
+}
+
+// isSmall reports whether a tree has no more nodes than are left, and counts them.
+func (r *reader) isSmall(n *yaml.Node, left *int) bool {
+	if *left--; *left < 0 {
+		return false
+	}
+	n = r.visit(n)
+	return n != nil && !slices.ContainsFunc(n.Content, func(c *yaml.Node) bool { return !r.isSmall(c, left) })
+}
 
 func (r *reader) bad(n *yaml.Node, key, format string, args ...any) {
-	r.found = append(r.found, r.origin.report(position{n.Line, n.Column}, key, fmt.Sprintf(format, args...)))
+	if len(r.found) <= maxProblems {
+		r.found = append(r.found, r.origin.report(position{n.Line, n.Column}, key, fmt.Sprintf(format, args...)))
+	}
 }
 
 func (r *reader) read(root *yaml.Node, c *Config) {
@@ -47,11 +77,8 @@ func (r *reader) read(root *yaml.Node, c *Config) {
 
 // value reads a node into v. What is wrong is noted, and v left as it is.
 func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
-	for n.Kind == yaml.AliasNode {
-		n = n.Alias
-	}
-	if r.left--; r.left < 0 {
-		return // Parse says so
+	if n = r.visit(n); n == nil {
+		return
 	}
 	if n.Kind == yaml.ScalarNode && n.Tag == "!!null" {
 		return // as good as left out
@@ -84,6 +111,9 @@ func (r *reader) json(n *yaml.Node, key string, v reflect.Value) {
 	var plain any
 	if n.Kind == yaml.ScalarNode {
 		plain = n.Value // a password of digits is a text
+	} else if !r.isSmall(n, new(maxSmall)) {
+		r.bad(n, key, "is too large, or contains itself")
+		return
 	} else if err := n.Load(&plain); err != nil {
 		r.bad(n, key, "cannot be read: %v", err)
 		return
@@ -127,40 +157,44 @@ func loose(name string) string {
 
 // pairs yields the entries of a mapping, and those of merged ones (<<) that it does not have itself.
 func (r *reader) pairs(n *yaml.Node, key string, take func(name, value *yaml.Node)) {
-	if n.Kind != yaml.MappingNode {
+	r.merge(n, key, nil, map[string]bool{}, take)
+}
+
+// merge is pairs for a mapping that those in outer merge. taken has the names that have
+// precedence.
+func (r *reader) merge(n *yaml.Node, key string, outer []*yaml.Node, taken map[string]bool, take func(name, value *yaml.Node)) {
+	switch {
+	case n == nil:
+		return
+	case n.Kind != yaml.MappingNode:
 		r.bad(n, key, "want names and values below it, not %s", kindOf(n))
+		return
+	case slices.Contains(outer, n):
+		r.bad(n, key, "the mapping merges itself (<<)")
+		return
+	case len(outer) > maxMerges:
+		r.bad(n, key, "merge keys (<<) are nested more than %d deep", maxMerges)
 		return
 	}
 	var merged []*yaml.Node
-	own := map[string]bool{}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		if name := n.Content[i]; name.Tag == "!!merge" {
+	for i := 0; i+1 < len(n.Content) && r.visit(n.Content[i]) != nil; i += 2 {
+		switch name := n.Content[i]; {
+		case name.Tag == "!!merge":
 			merged = append(merged, n.Content[i+1])
-		} else if name.Kind != yaml.ScalarNode {
+		case name.Kind != yaml.ScalarNode:
 			r.bad(name, key, "want a name, not %s", kindOf(name))
-		} else {
-			own[loose(name.Value)] = true
+		case len(outer) == 0 || !taken[loose(name.Value)]: // the caller reports its own duplicates
+			taken[loose(name.Value)] = true
 			take(name, n.Content[i+1])
 		}
 	}
 	for _, m := range merged {
-		for m.Kind == yaml.AliasNode {
-			m = m.Alias
+		if m = r.visit(m); m == nil || m.Kind != yaml.SequenceNode {
+			r.merge(m, key, append(outer, n), taken, take)
+			continue
 		}
-		all := []*yaml.Node{m}
-		if m.Kind == yaml.SequenceNode {
-			all = m.Content
-		}
-		for _, from := range all {
-			for from.Kind == yaml.AliasNode {
-				from = from.Alias
-			}
-			r.pairs(from, key, func(name, value *yaml.Node) {
-				if !own[loose(name.Value)] {
-					own[loose(name.Value)] = true
-					take(name, value)
-				}
-			})
+		for _, from := range m.Content {
+			r.merge(r.visit(from), key, append(outer, n), taken, take)
 		}
 	}
 }
@@ -210,6 +244,9 @@ func (r *reader) fields(n *yaml.Node, key string, v reflect.Value) {
 }
 
 func (r *reader) unknown(name *yaml.Node, key string, known []string) {
+	if len(r.found) > maxProblems {
+		return
+	}
 	lower := make([]string, len(known))
 	for i, k := range known {
 		lower[i] = loose(k)
@@ -260,13 +297,16 @@ func (r *reader) entries(n *yaml.Node, key string, v reflect.Value) {
 	out := reflect.MakeMap(v.Type())
 	seen := map[string]int{}
 	r.pairs(n, key, func(name, value *yaml.Node) {
-		word := strings.ToLower(strings.TrimSpace(name.Value)) // servers and libpq know no letter case in names
+		word := strings.TrimSpace(name.Value)
+		if key != "http.tags" { // servers and libpq know no letter case in names
+			word = strings.ToLower(word)
+		}
 		full := below(key, word)
-		if line, twice := seen[word]; twice {
+		if line, twice := seen[strings.ToLower(word)]; twice {
 			r.bad(name, full, "is there twice, first in line %d", line)
 			return
 		}
-		seen[word] = name.Line
+		seen[strings.ToLower(word)] = name.Line
 		r.origin.at[full] = position{name.Line, name.Column}
 		element := reflect.New(v.Type().Elem()).Elem()
 		r.value(value, full, element)
@@ -300,12 +340,7 @@ func (r *reader) scalar(n *yaml.Node, key string, v reflect.Value) {
 		r.bad(n, key, "want %s, not %s", wanted(v), kindOf(n))
 		return
 	}
-	text := n.Value
-	if n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 {
-		text = strings.TrimRight(text, "\n")
-	}
-	text = strings.TrimSpace(text)
-	if err := setScalar(v, text); err != nil {
+	if err := setScalar(v, r.text(n, key)); err != nil {
 		r.bad(n, key, "%v", err)
 	}
 }

@@ -24,7 +24,7 @@ type Reloaded struct {
 }
 
 // Reload puts in force what of a new configuration can be changed while the member runs:
-// the server's parameters and the rules for clients, programs, logging. A configuration
+// the server's parameters and the rules for clients, programs, logging, renewed files. A configuration
 // that is invalid, or that the server refuses, is an error; then the old one goes on, but
 // for what had been changed before.
 func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
@@ -41,6 +41,8 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	defer context.AfterFunc(m.life, cancel)()
 	now := *m.Config()
 	next.Guard, next.OpenGauss, next.StoreLauncher = now.Guard, now.OpenGauss, now.StoreLauncher
+	next.keys = now.keys
+	m.logWarnings(next.Warnings())
 	var done Reloaded
 	var errs []error
 	// A reload also opens the log anew, whose file may have been moved away.
@@ -88,6 +90,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 		done.Changed = append(done.Changed, key)
 	}
 	keep.origin = next.origin
+	errs = append(errs, m.renew(ctx, &keep, &done)...)
 	m.cfg.Store(&keep)
 	if err == nil {
 		m.serve(&keep)

@@ -39,7 +39,10 @@ type Member struct {
 	site    *site      // what is served over HTTP; changed by reloads alone, as is unserve
 	unserve func()     // ends it
 	door    door
-	partner *sites // nil for no other site
+	asker   *asker               // nil if the member cannot ask the others
+	files   map[string]fileState // as of the last reload
+	address string               // of the manager, as the other members know it
+	partner *sites               // nil for no other site
 }
 
 type closer interface{ Close() error }
@@ -65,8 +68,10 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	if m.log, err = NewLogger(cfg.Log); err != nil {
 		return nil, err
 	}
-	for _, w := range cfg.Warnings() {
-		m.log.Warn("configuration", zap.Error(w))
+	m.logWarnings(cfg.Warnings())
+	m.files = cfg.fileStates()
+	if keys, err := cfg.memberKeys(); err == nil { // NewEngine reports the error
+		cfg.keys = &keys
 	}
 	m.teller = newTeller(m.Config, m.log.Logger)
 	store, serr := OpenStore(&cfg, m.log.Logger)
@@ -92,6 +97,8 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	if m.dog != nil {
 		node.Watchdog = m.dog
 	}
+	m.asker, _ = node.Pledges.(*asker)
+	m.address = node.ManagerAddress
 	node.Hook = hook(m.Config) // which a reload changes
 	if m.node, err = ha.Start(ctx, node); err != nil {
 		return nil, err
@@ -99,7 +106,11 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	if m.storeNode != nil {
 		m.workers.Go(m.attendStore)
 	}
-	m.partner = newSites(&cfg)
+	if m.asker != nil {
+		m.workers.Go(m.checkFailSafe)
+	}
+	m.workers.Go(func() { m.warnOfSetup(oerr == nil && found.Data == ha.DataPresent) })
+	m.partner = newSites(&cfg, store)
 	m.workers.Go(func() { m.partner.watch(m.life, &cfg, m.log.Logger) })
 	m.serve(&cfg)
 	if oerr == nil && found.Running {

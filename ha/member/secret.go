@@ -37,7 +37,7 @@ func (s Secret) Read() (string, error) {
 	case s.File != "" && s.Env != "":
 		return "", errors.New("want a file or a variable, not both")
 	case s.File != "":
-		text, err := os.ReadFile(s.File)
+		text, err := readFile(s.File, maxFile)
 		if err != nil {
 			return "", err
 		}

@@ -9,7 +9,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,7 +31,7 @@ func Serve(ctx context.Context, c *Config, node *ha.Node, log *zap.Logger) {
 	defer d.close()
 	var both sync.WaitGroup
 	defer both.Wait()
-	partner := newSites(c)
+	partner := newSites(c, nil)
 	both.Go(func() { partner.watch(ctx, c, log) })
 	(&site{node: node, log: log, door: &d, cfg: c, partner: partner}).serve(ctx)
 }
@@ -207,7 +209,7 @@ func (d *door) close() {
 
 // HTTPConfig is what package httpapi wants to know for a configuration.
 func HTTPConfig(c *Config, node *ha.Node, log *zap.Logger) (httpapi.Config, error) {
-	cfg := httpapi.Config{Node: node, Page: page.Handler(), Metrics: metrics.Handler(node), OpenRead: c.HTTP.OpenRead, Hosts: c.HTTP.Hosts, Tags: c.HTTP.Tags, Logger: log}
+	cfg := httpapi.Config{Node: node, Page: page.Handler(), Metrics: metrics.Handler(node), OpenRead: c.HTTP.OpenRead, Hosts: c.HTTP.Hosts, Tags: c.HTTP.tags(), Logger: log}
 	var errs []error
 	for i, client := range c.HTTP.Clients {
 		token, err := client.Token.Read()
@@ -216,14 +218,25 @@ func HTTPConfig(c *Config, node *ha.Node, log *zap.Logger) (httpapi.Config, erro
 		}
 		cfg.Clients = append(cfg.Clients, httpapi.Client{Name: client.Name, Token: httpapi.Secret(token), Certificate: client.Certificate, ReadOnly: client.ReadOnly})
 	}
-	token, err := c.memberToken()
+	keys, err := c.memberKeys()
 	if err != nil {
 		errs = append(errs, c.origin.problem("replication.password", "%v", err))
 	}
-	if token != "" {
-		cfg.Clients = append(cfg.Clients, httpapi.Client{Name: memberClient, Token: token, Member: true})
+	if keys.token != "" {
+		cfg.Clients = append(cfg.Clients, httpapi.Client{Name: memberClient, Token: keys.token, PledgeKey: keys.signing, Member: true})
 	}
 	return cfg, errors.Join(errs...)
+}
+
+// tags returns the tags also under their names in lower case, which is how earlier releases
+// read them and how noloadbalance is looked up.
+func (h *HTTP) tags() map[string]string {
+	all := map[string]string{}
+	for name, value := range h.Tags {
+		all[strings.ToLower(name)] = value
+	}
+	maps.Copy(all, h.Tags)
+	return all
 }
 
 // tls reads the certificate for each connection, so that one that was renewed is used.
@@ -231,12 +244,12 @@ func (h *HTTP) tls() (*tls.Config, error) {
 	if h.Cert == "" {
 		return nil, nil
 	}
-	if _, err := tls.LoadX509KeyPair(h.Cert, h.Key); err != nil {
+	pair, err := renewableKeyPair(h.Cert, h.Key)
+	if err != nil {
 		return nil, err
 	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		cert, err := tls.LoadX509KeyPair(h.Cert, h.Key)
-		return &cert, err
+		return pair(), nil
 	}}
 	if h.ClientCA != "" {
 		pool, err := readCAs(h.ClientCA)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"sync"
 	"syscall"
 
@@ -25,6 +26,7 @@ import (
 //	SIGUSR1          end, and leave the server running for the next manager
 //	SIGHUP           read the file again
 //
+// After this call a crash ends the process with SIGABRT, not with exit status 2.
 // It tells systemd when it has started. helper comes from [guard.Helper].
 func RunFile(ctx context.Context, path string, helper guard.Command) error {
 	return RunFileWith(ctx, path, Helpers{Guard: helper})
@@ -38,6 +40,9 @@ type Helpers struct {
 
 // RunFileWith is [RunFile] for a program that also offers the embedded store.
 func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
+	// By default a Go program exits with status 2 when it crashes. That status means an
+	// invalid configuration, after which systemd does not restart the manager.
+	debug.SetTraceback("crash")
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1, syscall.SIGHUP)
 	defer signal.Stop(signals)
@@ -58,11 +63,22 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	defer end(nil)
 	over := make(chan struct{})
 	var listener sync.WaitGroup
+	reloads := make(chan struct{}, 1)
+	listener.Go(func() { // apart from the other signals, which a slow reload must not delay
+		for range reloads {
+			m.reloadFile(ctx, path)
+		}
+	})
 	listener.Go(func() {
+		defer close(reloads)
 		for {
 			select {
 			case s := <-signals:
-				m.obey(ctx, s, path, end)
+				if s != syscall.SIGHUP {
+					m.obey(ctx, s, end)
+				} else if len(reloads) == 0 {
+					reloads <- struct{}{}
+				}
 			case <-over:
 				return
 			}
@@ -76,17 +92,17 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 
 var errAgain = errors.New("a second signal asked for the end at once")
 
-func (m *Member) obey(ctx context.Context, s os.Signal, path string, end context.CancelCauseFunc) {
-	switch {
-	case s == syscall.SIGHUP:
-		next, err := Load(path)
-		if err != nil {
-			m.tellReload(Reloaded{}, err)
-			return
-		}
-		m.tellReload(m.Reload(ctx, next))
+func (m *Member) reloadFile(ctx context.Context, path string) {
+	next, err := Load(path)
+	if err != nil {
+		m.tellReload(Reloaded{}, err)
 		return
-	case ctx.Err() != nil && s != syscall.SIGUSR1:
+	}
+	m.tellReload(m.Reload(ctx, next))
+}
+
+func (m *Member) obey(ctx context.Context, s os.Signal, end context.CancelCauseFunc) {
+	if ctx.Err() != nil && s != syscall.SIGUSR1 {
 		m.log.Warn("ending at once", zap.Stringer("signal", s))
 		now, cancel := context.WithCancelCause(context.Background())
 		cancel(errAgain)

@@ -20,14 +20,17 @@ import (
 const lookEvery = 5 * time.Second
 
 // sites keeps how this cluster and its partner stand, for who asks over HTTP.
-type sites struct{ latest atomic.Pointer[sdr.Status] }
+type sites struct {
+	latest atomic.Pointer[sdr.Status]
+	own    *etcd.Store // of the manager, so that the process has one login; nil for none
+}
 
 // newSites returns nil for a cluster without a partner.
-func newSites(c *Config) *sites {
+func newSites(c *Config, own *etcd.Store) *sites {
 	if c.Partner == nil {
 		return nil
 	}
-	return new(sites)
+	return &sites{own: own}
 }
 
 // status is the newest one, and false before the first.
@@ -38,8 +41,7 @@ func (s *sites) status() (sdr.Status, bool) {
 	return sdr.Status{}, false
 }
 
-// watch looks at both sites until ctx ends. It has connections of its own: whatever the
-// other site does to them, the manager's are left alone.
+// watch looks at both sites until ctx ends. The other site's etcd gets a connection of its own.
 func (s *sites) watch(ctx context.Context, c *Config, log *zap.Logger) {
 	if s == nil {
 		return
@@ -58,11 +60,13 @@ func (s *sites) watch(ctx context.Context, c *Config, log *zap.Logger) {
 }
 
 func (s *sites) watchOnce(ctx context.Context, c *Config, log *zap.Logger) (err error) {
-	own, err := OpenStore(c, log)
-	if err != nil {
-		return err
+	own := s.own
+	if own == nil {
+		if own, err = OpenStore(c, log); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, own.Close()) }()
 	}
-	defer func() { err = errors.Join(err, own.Close()) }()
 	theirs := own
 	if c.Partner.Store != nil {
 		cfg, err := c.etcdConfig(c.Partner.Store, "partner.store")

@@ -9,7 +9,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 
 	"go.uber.org/zap"
 
@@ -45,8 +44,15 @@ func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
 		err = c.origin.problem(key+".password", "%v", err)
 	}
 	cfg.Password = etcd.Secret(password)
+	if s.Password.File != "" {
+		cfg.ReloadPassword = func() (etcd.Secret, error) {
+			password, err := s.Password.Read()
+			return etcd.Secret(password), err
+		}
+	}
 	terr := error(nil)
 	if s.TLS != (TLS{}) {
+		cfg.ReloadTLS = s.TLS.client
 		if cfg.TLS, terr = s.TLS.client(); terr != nil {
 			terr = c.origin.problem(key+".tls", "%v", terr)
 		}
@@ -54,8 +60,8 @@ func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
 	return cfg, errors.Join(err, terr)
 }
 
-// client reads the files. The own certificate is read again for each connection, so that
-// one that was renewed is used.
+// client reads the files. The certificate is read again for each connection, also by a
+// program that uses the result itself.
 func (t *TLS) client() (*tls.Config, error) {
 	out := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
 	if t.CA != "" {
@@ -66,19 +72,19 @@ func (t *TLS) client() (*tls.Config, error) {
 		out.RootCAs = pool
 	}
 	if t.Cert != "" || t.Key != "" {
-		if _, err := tls.LoadX509KeyPair(t.Cert, t.Key); err != nil {
+		pair, err := renewableKeyPair(t.Cert, t.Key)
+		if err != nil {
 			return nil, err
 		}
 		out.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			cert, err := tls.LoadX509KeyPair(t.Cert, t.Key)
-			return &cert, err
+			return pair(), nil
 		}
 	}
 	return out, nil
 }
 
 func readCAs(path string) (*x509.CertPool, error) {
-	text, err := os.ReadFile(path)
+	text, err := readFile(path, maxPEM)
 	if err != nil {
 		return nil, err
 	}

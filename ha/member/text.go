@@ -97,12 +97,12 @@ func (l *layout) back(line, column int) int {
 	if line < 1 || line > len(l.lines) {
 		return column
 	}
-	at, n := 0, 0
+	at, n, indented := 0, 0, indent(l.lines[line-1])
 	for _, r := range l.lines[line-1] {
 		if at >= column-1 {
 			break
 		}
-		if r == '\t' && n < indent(l.lines[line-1]) {
+		if r == '\t' && n < indented {
 			at += l.width - at%l.width
 		} else {
 			at++

@@ -26,10 +26,16 @@ import (
 // without looking at the machine, a [Problem] each, or nil.
 func (c *Config) Validate() error { return joined(c.problems()) }
 
-// Warnings are what is no mistake, and should not be: secrets that stand in the file
-// itself, or in one that everybody on this machine can read.
+// Warnings returns what is valid but probably not intended: keys without effect, and secrets
+// that are in the file itself or in one that every user of this machine can read.
 func (c *Config) Warnings() []*Problem {
 	list := c.embeddedWarnings()
+	if !c.Witness {
+		list = append(list, c.unusedKeys()...)
+	}
+	if c.origin != nil {
+		list = append(list, c.origin.warnings...)
+	}
 	for key, s := range c.secrets() {
 		if s.clear != "" && c.origin != nil {
 			list = append(list, c.origin.problem(key, "the secret itself stands in the file: write {file: PATH} or {env: NAME}"))
@@ -72,7 +78,7 @@ type checker struct {
 }
 
 func (k *checker) add(wrong bool, key, format string, args ...any) {
-	if wrong {
+	if wrong && len(k.list) <= maxProblems {
 		k.list = append(k.list, k.c.origin.problem(key, format, args...))
 	}
 }
@@ -321,6 +327,9 @@ var field = regexp.MustCompile(`^(settings: |source: )?([A-Z]\w*(?:\.[A-Z]\w*)*)
 // take notes what a part says, one problem a line, under the keys of the configuration.
 func (k *checker) take(err error, keys map[string]string) {
 	for _, text := range lines(err) {
+		if len(k.list) > maxProblems {
+			return
+		}
 		for _, prefix := range []string{"etcd: config: ", "postgres: config: ", "opengauss: config: ", "ha: invalid configuration: "} {
 			text = strings.TrimPrefix(text, prefix)
 		}

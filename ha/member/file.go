@@ -1,0 +1,121 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+const (
+	// maxPEM is far above the size of a system's bundle of authorities.
+	maxPEM = 16 << 20
+	// readTimeout bounds the reading of one file.
+	readTimeout = 5 * time.Second
+)
+
+var (
+	errTooLarge    = errors.New("file is too large")
+	errReadTimeout = fmt.Errorf("no complete contents within %v (a pipe without a writer, or a hung file system)", readTimeout)
+)
+
+// readFile reads a file that the configuration names. Whatever the path leads to, it
+// returns within readTimeout and reads at most limit bytes. Pipes work, because shells and
+// secret managers provide files that way.
+func readFile(path string, limit int64) ([]byte, error) {
+	type result struct {
+		text []byte
+		err  error
+	}
+	done := make(chan result, 1)
+	deadline := time.Now().Add(readTimeout)
+	go func() { // it ends by the deadline, unless the kernel blocks it
+		text, err := readUntil(path, limit, deadline)
+		done <- result{text, err}
+	}()
+	select {
+	case r := <-done:
+		return r.text, r.err
+	case <-time.After(time.Until(deadline)):
+		return nil, &fs.PathError{Op: "read", Path: path, Err: errReadTimeout}
+	}
+}
+
+func readUntil(path string, limit int64, deadline time.Time) ([]byte, error) {
+	fail := func(err error) ([]byte, error) { return nil, &fs.PathError{Op: "read", Path: path, Err: err} }
+	if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeDevice != 0 {
+		return fail(errors.New("is a device")) // opening one can have effects: it arms a watchdog
+	}
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	_ = f.SetReadDeadline(deadline) // regular files have no deadlines
+	for {
+		text, err := io.ReadAll(io.LimitReader(f, limit+1))
+		switch {
+		case errors.Is(err, os.ErrDeadlineExceeded):
+			return fail(errReadTimeout)
+		case int64(len(text)) > limit:
+			return fail(fmt.Errorf("%w: the limit is %d bytes", errTooLarge, limit))
+		case err != nil || len(text) > 0 || info.Mode()&fs.ModeNamedPipe == 0:
+			return text, err
+		case time.Now().After(deadline):
+			return fail(errReadTimeout)
+		}
+		const awaitWriter = 20 * time.Millisecond
+		<-time.After(awaitWriter)
+	}
+}
+
+// readKeyPair reads a certificate and its private key.
+func readKeyPair(certPath, keyPath string) (*tls.Certificate, error) {
+	cert, err := readFile(certPath, maxPEM)
+	if err != nil {
+		return nil, err
+	}
+	key, err := readFile(keyPath, maxPEM)
+	if err != nil {
+		return nil, err
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return nil, fmt.Errorf("%s and %s: %w", certPath, keyPath, err)
+	}
+	return &pair, nil
+}
+
+// renewableKeyPair reads a certificate and its key, and returns a function that reads them
+// again. While they are unusable, as in the middle of a renewal, it returns the last good pair.
+func renewableKeyPair(certPath, keyPath string) (func() *tls.Certificate, error) {
+	var last atomic.Pointer[tls.Certificate]
+	pair, err := readKeyPair(certPath, keyPath)
+	last.Store(pair)
+	return func() *tls.Certificate {
+		if pair, err := readKeyPair(certPath, keyPath); err == nil {
+			last.Store(pair)
+		}
+		return last.Load()
+	}, err
+}
+
+// readRegularFile is readFile for a caller that must not drain a pipe: it returns nothing for one.
+func readRegularFile(path string, limit int64) ([]byte, error) {
+	if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
+		return nil, nil
+	}
+	return readFile(path, limit)
+}

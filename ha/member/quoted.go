@@ -1,0 +1,44 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+)
+
+var (
+	// argumentKey matches the arguments of a program, but not its path.
+	argumentKey = regexp.MustCompile(`\.run\[[1-9]\d*\]$`) // read-only
+	// plainValue matches numbers, keywords, paths and lists of them.
+	plainValue = regexp.MustCompile(`^[\w ./,:*@$+-]*$`) // read-only
+)
+
+// keepsSpaces reports whether spaces at the ends of a quoted value belong to it. They do in
+// free text. Around a name, a path or a keyword they would make the value invalid, or name
+// another directory than earlier releases have used.
+func keepsSpaces(key, trimmed string) bool {
+	name, ok := strings.CutPrefix(key, serverParameter)
+	if !ok {
+		return argumentKey.MatchString(key)
+	}
+	return name == "log_line_prefix" || !plainValue.MatchString(trimmed)
+}
+
+// text returns the value of a scalar without the spaces that do not belong to it.
+func (r *reader) text(n *yaml.Node, key string) string {
+	trimmed := strings.TrimSpace(n.Value)
+	if quoted := n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0; !quoted || trimmed == n.Value {
+		return trimmed
+	}
+	if kept := strings.Trim(n.Value, "\r\n"); keepsSpaces(key, trimmed) { // a line break is not valid in a parameter
+		return kept
+	}
+	if o := r.origin; len(o.warnings) < maxProblems {
+		o.warnings = append(o.warnings, o.report(position{n.Line, n.Column}, key, "the spaces at the ends of the quoted value are ignored"))
+	}
+	return trimmed
+}

@@ -1,0 +1,183 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+)
+
+// fileState is the path and the checksum of a file that a key names. The checksum is zero
+// for a file that cannot be read.
+type fileState struct {
+	path string
+	sum  [sha256.Size]byte
+	err  error
+}
+
+const serverParameter = "server.parameters."
+
+// files returns, by key, the certificates and secrets that a running member uses.
+func (c *Config) files() map[string]string {
+	all := map[string]string{"http.cert": c.HTTP.Cert, "http.key": c.HTTP.Key, "http.ca": c.HTTP.CA, "http.clientCA": c.HTTP.ClientCA}
+	for key, s := range c.stores() {
+		all[key+".tls.ca"], all[key+".tls.cert"], all[key+".tls.key"] = s.TLS.CA, s.TLS.Cert, s.TLS.Key
+	}
+	for key, s := range c.secrets() {
+		if !strings.HasPrefix(key, "setup.") {
+			all[key] = s.File
+		}
+	}
+	for _, name := range []string{"sslrootcert", "sslcert", "sslkey", "sslcrl"} {
+		if path := c.Replication.Params[name]; filepath.IsAbs(path) {
+			all["replication.params."+name] = path
+		}
+	}
+	for name, path := range c.Server.Parameters {
+		if strings.HasPrefix(name, "ssl_") && strings.HasSuffix(name, "_file") && path != "" {
+			if !filepath.IsAbs(path) {
+				path = filepath.Join(c.DataDir, path)
+			}
+			all[serverParameter+name] = path
+		}
+	}
+	maps.DeleteFunc(all, func(_, path string) bool { return path == "" })
+	return all
+}
+
+// stores returns the stores of a configuration by key.
+func (c *Config) stores() map[string]*Store {
+	all := map[string]*Store{"store": &c.Store}
+	if c.Partner != nil && c.Partner.Store != nil {
+		all["partner.store"] = c.Partner.Store
+	}
+	return all
+}
+
+// fileStates reads the files of a configuration. It skips pipes, which a read would drain.
+func (c *Config) fileStates() map[string]fileState {
+	states := map[string]fileState{}
+	for key, path := range c.files() {
+		text, err := readRegularFile(path, maxPEM)
+		state := fileState{path: path, err: err}
+		if err == nil {
+			state.sum = sha256.Sum256(text)
+		}
+		states[key] = state
+	}
+	return states
+}
+
+// renew is the part of a reload that concerns the contents of files, not of keys.
+func (m *Member) renew(ctx context.Context, c *Config, done *Reloaded) []error {
+	reloaded := slices.Contains(done.Changed, "server.parameters")
+	errs := m.renewFiles(c, done)
+	if !reloaded {
+		errs = append(errs, m.reloadServer(ctx, c, done))
+	}
+	reported := slices.ContainsFunc(errs, func(err error) bool {
+		var p *Problem
+		return errors.As(err, &p) && p.Key == "http.ca"
+	})
+	if m.asker != nil && !reported {
+		errs = append(errs, m.asker.load(c))
+	}
+	if s, _ := m.node.Cluster(); s.Settings.FailSafe && c.managerAddress() != m.address {
+		done.Restart = append(done.Restart, "http.listen") // the other members ask at the old address
+	}
+	return errs
+}
+
+// renewFiles adds to done the keys whose files have new contents, and returns an error for
+// each file that has become unusable. m.reloads is held.
+func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
+	var errs []error
+	states := c.fileStates()
+	for _, key := range slices.Sorted(maps.Keys(states)) {
+		old, now := m.files[key], states[key]
+		if old.path != now.path || old.sum == now.sum {
+			continue
+		}
+		if now.err == nil {
+			now.err = c.checkFile(key)
+		}
+		name, ofServer := strings.CutPrefix(key, serverParameter)
+		switch {
+		case now.err != nil:
+			errs = append(errs, c.origin.problem(key, "cannot use the new file; keeping the old contents: %v", now.err))
+			states[key] = old
+		case key == "replication.password" || strings.Contains(key, ".embedded."):
+			done.Restart = append(done.Restart, key)
+			states[key] = old // reported again until the restart
+		case ofServer && c.Engine == OpenGauss:
+			done.Waiting = append(done.Waiting, name)
+		default:
+			done.Changed = append(done.Changed, key)
+		}
+	}
+	m.files = states
+	return errs
+}
+
+// checkFile returns why the file of a key cannot be used.
+func (c *Config) checkFile(key string) error {
+	if secret, ok := c.secrets()[key]; ok {
+		_, err := secret.Read()
+		return err
+	}
+	for prefix, s := range c.stores() {
+		if strings.HasPrefix(key, prefix+".tls.") {
+			_, err := s.TLS.client()
+			return err
+		}
+	}
+	files := c.files()
+	switch key {
+	case "http.ca", "http.clientCA":
+		_, err := readCAs(files[key])
+		return err
+	case "http.cert", "http.key":
+		_, err := readKeyPair(c.HTTP.Cert, c.HTTP.Key)
+		return err
+	case serverParameter + "ssl_cert_file", serverParameter + "ssl_key_file":
+		// The server also reads forms that Go does not, such as an encrypted key.
+		_, err := readKeyPair(files[serverParameter+"ssl_cert_file"], files[serverParameter+"ssl_key_file"])
+		if err != nil && strings.Contains(err.Error(), "does not match") {
+			return err
+		}
+	}
+	return nil
+}
+
+// reloadServer makes PostgreSQL read its certificates again when no parameter has changed.
+// They may be named in files other than the member's, so it is done at every reload.
+func (m *Member) reloadServer(ctx context.Context, c *Config, done *Reloaded) error {
+	if c.Engine != PostgreSQL {
+		return nil
+	}
+	const timeout = 10 * time.Second // the engine may be busy with a copy for hours
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	waiting, err := m.engine.SetParameters(ctx, c.Server.Parameters)
+	if err == nil {
+		done.Waiting = waiting
+		return nil
+	}
+	ofServer := func(key string) bool { return strings.HasPrefix(key, serverParameter) }
+	if !slices.ContainsFunc(done.Changed, ofServer) {
+		m.log.Warn("cannot reload the server; if its certificates were renewed, reload again", zap.Error(err))
+		return nil
+	}
+	done.Changed = slices.DeleteFunc(done.Changed, ofServer)
+	return fmt.Errorf("cannot reload the server, which keeps its old certificates: %w", err)
+}
