@@ -7,6 +7,7 @@ SEED     ?=
 DURATION ?= 10m
 MODE     ?= quorum lease
 ENGINE   ?= postgres
+STORE    ?= etcd
 N        ?= 5
 
 # Every module of the repository but tools, which only pins the linter and apidiff.
@@ -68,8 +69,8 @@ holes: ## the known holes of other managers, and which planted bugs, reasons and
 explore: ## every deviation from how three members get over a fault, and every pair of them at the first events
 	$(GO) run ./internal/cmd/haexplore
 
-torture: ## faults on three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); SEED=n draws the same faults again
-	@set -ex; for mode in $(MODE); do $(GO) run -C internal/etcdtest ./torture -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+torture: ## faults on three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); STORE=embedded also hits the store's nodes; SEED=n draws the same faults again
+	@set -ex; for mode in $(MODE); do $(GO) run -C internal/etcdtest ./torture -engine $(ENGINE) -store $(STORE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
 drill: ## operator mistakes and machine faults against the command, on real servers of ENGINE, for DURATION in each MODE; SEED=n draws the same scenarios; needs root
 	@set -ex; for mode in $(MODE); do $(GO) test -count=1 -v -timeout 0 ./internal/drill -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done

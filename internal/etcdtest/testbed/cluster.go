@@ -17,6 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/etcdtest"
@@ -41,6 +42,9 @@ type Config struct {
 	Unguarded bool
 	// Asks lets managers ask each other, as fail-safe mode needs it.
 	Asks bool
+	// Embedded gives each member a node of the embedded store, instead of one etcd for all.
+	// It needs real servers.
+	Embedded control.Launcher
 	// Now is the clock of the run.
 	Now   func() time.Duration
 	Hooks Hooks
@@ -87,7 +91,8 @@ type Cluster struct {
 	Status  Latest[ha.ClusterStatus] // what the cluster's records say
 
 	cfg       Config
-	etcd      *etcdtest.Server
+	etcd      *etcdtest.Server // nil with the embedded store
+	nodes     map[ha.MemberID]*StoreNode
 	store     *Store
 	simulated []*Simulated
 	real      []*Real
@@ -103,7 +108,12 @@ func Open(ctx context.Context, cfg Config) (*Cluster, error) {
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &Cluster{cfg: cfg, Net: &Network{}, stopFollowing: stop}
 	var err error
-	if c.etcd, err = etcdtest.Start(ctx, cfg.Dir); err != nil {
+	if cfg.Embedded != nil {
+		err = c.startStoreNodes(ctx)
+	} else {
+		c.etcd, err = etcdtest.Start(ctx, cfg.Dir)
+	}
+	if err != nil {
 		return c, err
 	}
 	if cfg.Binaries.Dir == "" && cfg.Gauss.Home == "" {
@@ -114,13 +124,20 @@ func Open(ctx context.Context, cfg Config) (*Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	if c.store, err = openStore("http://" + c.Net.Way(PartyOps, PartyEtcd)); err != nil {
+	access, err := c.connectStore(PartyOps)
+	if err != nil {
+		return c, err
+	}
+	if c.store, err = access.open(cfg.Name, ""); err != nil {
 		return c, err
 	}
 	c.Admin = ha.NewAdmin(c.store, cfg.Name, cfg.Name)
 	c.following.Go(func() {
 		for st := range c.Admin.Watch(following) {
 			cfg.Hooks.Status(&st)
+			for name, n := range c.nodes {
+				n.setPrimary(name == st.Primary)
+			}
 			c.Status.Update(func(v *ha.ClusterStatus) { *v = st })
 		}
 	})
@@ -128,11 +145,11 @@ func Open(ctx context.Context, cfg Config) (*Cluster, error) {
 }
 
 func (c *Cluster) makeSimulated() error {
-	if err := c.Net.build(c.cfg.Members, nil, c.etcd.Addr(), nil); err != nil {
-		return err
-	}
 	servers := hatest.NewServers()
 	for _, name := range c.cfg.Members {
+		if _, err := c.connectStore(Party(name)); err != nil {
+			return err
+		}
 		server := servers.Server(name)
 		m := newSimulated(server, ha.Config{
 			Cluster: c.cfg.Name, Name: name, Address: server.Address(),
@@ -181,11 +198,13 @@ func (c *Cluster) makeReal() error {
 		}
 		return c.Net.Add(Party(from), Party(to), address[to])
 	}
-	if err := c.Net.build(c.cfg.Members, address, c.etcd.Addr(), way); err != nil {
+	if err := c.Net.build(c.cfg.Members, address, way); err != nil {
 		return err
 	}
 	for _, s := range specs {
-		s.Etcd = "http://" + c.Net.Way(Party(s.Name), PartyEtcd)
+		if s.storeAccess, err = c.connectStore(Party(s.Name)); err != nil {
+			return err
+		}
 		s.Peers = map[ha.MemberID]peer{}
 		for _, o := range c.cfg.Members {
 			if o != s.Name {
@@ -329,6 +348,8 @@ func (c *Cluster) Close() error {
 	if c.etcd != nil {
 		c.etcd.Stop()
 	}
+	_, killErr := c.killStoreNodes()
+	err = errors.Join(err, killErr)
 	if !c.cfg.Keep {
 		err = errors.Join(err, RemoveAll(c.cfg.Dir))
 	}

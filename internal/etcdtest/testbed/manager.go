@@ -74,7 +74,7 @@ func manage(in *bufio.Reader, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	store, err := openStore(s.Etcd)
+	store, err := s.storeAccess.open(s.Cluster, s.Name)
 	if err != nil {
 		return errors.Join(err, engine.Close())
 	}

@@ -44,16 +44,11 @@ func (n *Network) AddAt(port int, from, to Party, addr string) error {
 	return err
 }
 
-// build makes the ways between all of a cluster: of members with servers, by
-// address, and of simulated ones, by nothing, since those have no network. between
-// makes the way of one member to another.
-func (n *Network) build(members []ha.MemberID, address map[ha.MemberID]string, etcd string, between func(from, to ha.MemberID) error) error {
-	errs := []error{n.Add(PartyOps, PartyEtcd, etcd)}
+// build creates the ways to the servers of a cluster. between creates the way of one
+// member to another.
+func (n *Network) build(members []ha.MemberID, address map[ha.MemberID]string, between func(from, to ha.MemberID) error) error {
+	var errs []error
 	for _, m := range members {
-		errs = append(errs, n.Add(Party(m), PartyEtcd, etcd))
-		if address == nil {
-			continue
-		}
 		errs = append(errs, n.Add(PartyApp, Party(m), address[m]))
 		for _, o := range members {
 			if o != m {

@@ -5,6 +5,7 @@ package testbed
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -39,9 +40,12 @@ func (c *Cluster) StopEtcd() (start func() error) {
 	for _, m := range c.cfg.Members {
 		hears = append(hears, c.cfg.Hooks.Deaf(m))
 	}
-	restart := StopEtcd(c.etcd, c.Net)
+	restart, killErr := c.killStoreNodes()
+	if c.etcd != nil {
+		restart = StopEtcd(c.etcd, c.Net)
+	}
 	return func() error {
-		err := restart()
+		err := errors.Join(killErr, restart())
 		for _, h := range hears {
 			h()
 		}

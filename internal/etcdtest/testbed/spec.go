@@ -16,6 +16,8 @@ import (
 
 // spec is what a manager is told about its member: the first line it reads.
 type spec struct {
+	storeAccess // through this member's proxies
+
 	Cluster    string               `json:"cluster"`
 	Name       ha.MemberID          `json:"name"`
 	Base       string               `json:"base"` // directory of the cluster
@@ -23,7 +25,6 @@ type spec struct {
 	BinDir     string               `json:"binDir"`
 	Gauss      Gauss                `json:"gauss"` // used when it has a home
 	Port       int                  `json:"port"`
-	Etcd       string               `json:"etcd"` // through this member's proxy
 	Peers      map[ha.MemberID]peer `json:"peers"`
 	Settings   ha.Settings          `json:"settings"`
 	Parameters map[string]string    `json:"parameters"`

@@ -18,11 +18,16 @@ import (
 // Store is a store that closes its client.
 type Store struct {
 	*etcd.Store
-	client *clientv3.Client
+	client *clientv3.Client // nil if the store owns its connection
 }
 
 // Close ends the store and its connection.
-func (s *Store) Close() error { return errors.Join(s.Store.Close(), s.client.Close()) }
+func (s *Store) Close() error {
+	if s.client == nil {
+		return s.Store.Close()
+	}
+	return errors.Join(s.Store.Close(), s.client.Close())
+}
 
 // openStore does not wait for etcd, as etcd.Open does: a manager that comes
 // back while etcd is away must see to its server first.

@@ -23,6 +23,10 @@
 // round the application must be served again, and after most of them the
 // cluster must become whole by itself and every acknowledged row be there.
 //
+// With -store embedded each member has a node of the embedded store instead. The
+// nodes are killed, frozen and wiped, and share the fate of an isolated or vanished
+// member; stopping etcd kills all three.
+//
 // # Calm
 //
 // With -calm nothing is broken, and nobody may be elected. The settings are

@@ -31,19 +31,23 @@ const (
 	stopEtcd   // and start it again
 	switchover // a request: no fault, but a bad moment for one
 	restart    // of a member, in order
+	killStore  // a member's node of the embedded store; this and the following need that store
+	freezeStore
+	wipeStore // kill the node and delete its directory
 	numKinds
 )
 
 var kindNames = [numKinds]string{ // read-only
 	"kill server", "kill manager", "kill both", "freeze server", "freeze manager", "freeze both",
 	"break link", "isolate", "vanish", "stop etcd", "switchover", "restart",
+	"kill store", "freeze store", "wipe store",
 }
 
 // String names the kind.
 func (k kind) String() string { return kindNames[k] }
 
 // weights are how often a kind is drawn, compared with the others.
-var weights = [numKinds]int{4, 3, 4, 3, 4, 4, 10, 3, 2, 2, 4, 2} // read-only
+var weights = [numKinds]int{4, 3, 4, 3, 4, 4, 10, 3, 2, 2, 4, 2, 8, 6, 4} // read-only
 
 // allKinds are all kinds.
 func allKinds() []kind {

@@ -78,6 +78,12 @@ func (s *stage) inflict(ctx context.Context, f fault) error {
 		}
 	case switchover:
 		parts, what = []string{"request"}, "request a switchover"
+	case killStore, freezeStore, wipeStore:
+		parts = nil
+	}
+	parts = append(parts, s.storeParts(f.kind, m.Name())...)
+	if f.kind == wipeStore && s.cluster.StoreProblem() != "" {
+		return nil // the store has no voter to spare
 	}
 	if !s.claim(parts...) {
 		return nil
@@ -125,12 +131,10 @@ func (s *stage) begin(ctx context.Context, f fault, m *testbed.Real, self, other
 		return m.Freeze()
 	case breakLink:
 		return s.breakLink(f, m, self, other), nil
-	case isolate:
-		heal := s.cluster.Isolate(m.Name())
-		return func() error { heal(); return nil }, nil
-	case vanish:
-		heal := s.cluster.Isolate(m.Name())
-		return func() error { heal(); return start() }, m.Crash()
+	case isolate, vanish:
+		return s.hitHost(ctx, f.kind, m)
+	case killStore, freezeStore, wipeStore:
+		return s.hitStore(ctx, f.kind, m.Name())
 	case stopEtcd:
 		return s.cluster.StopEtcd(), nil
 	case switchover:

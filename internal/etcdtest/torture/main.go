@@ -12,10 +12,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded"
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
@@ -28,6 +31,7 @@ const (
 )
 
 func main() {
+	embedded.Helper() // in a store node it does not return
 	if testbed.IsManager() {
 		os.Exit(testbed.ManagerMain(os.Stdin, os.Stdout, os.Stderr))
 	}
@@ -46,6 +50,7 @@ type options struct {
 	logs     string             // directory for story and logs of a run that went wrong; empty for none
 	calm     *calm              // pauses and lost packets instead of random faults
 	script   func(*stage) error // instead of random faults
+	embedded control.Launcher   // nil for an external etcd
 	bare     bool               // without guards beside the servers
 }
 
@@ -65,6 +70,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	faults := fs.String("faults", "", "kinds of faults, separated by commas; empty for all")
 	servers := fs.String("engine", "postgres", "postgres or opengauss; opengauss is that of $GAUSSHOME, or simulated")
 	mode := fs.String("mode", "lease", "lease or quorum")
+	store := fs.String("store", "etcd", "etcd or embedded; the nodes of the embedded store are victims too")
 	calmly := fs.Bool("calm", false, "lose a fifth of all packets, pause each part for 1.5 s, and demand that no term ends; settings of ha.Balanced")
 	quiet := fs.Bool("q", false, "print the table only")
 	logs := fs.String("logs", "", "directory for the story and all logs of a run that went wrong; default one in the temporary directory")
@@ -81,6 +87,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	if *mode != "lease" && *mode != "quorum" {
 		fmt.Fprintf(stderr, "torture: -mode %q: want lease or quorum\n", *mode)
+		return exitUsage
+	}
+	if *store != "embedded" && (*store != "etcd" || slices.Min(kinds) >= killStore) {
+		fmt.Fprintf(stderr, "torture: -store %q: want etcd or embedded, and embedded for faults of store nodes\n", *store)
 		return exitUsage
 	}
 	eng, err := parseEngine(*servers)
@@ -103,6 +113,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if *calmly {
 		opts.settings, opts.calm = calmSettings(*mode == "quorum"), &calm{losses: time.Minute, rest: 8 * time.Second}
 		again = " -calm"
+	}
+	if *store == "embedded" {
+		opts.embedded, again = embedded.Helper(), again+" -store embedded"
 	}
 	r, err := torture(ctx, opts, live)
 	switch {

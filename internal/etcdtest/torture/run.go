@@ -74,7 +74,7 @@ func torture(ctx context.Context, opts options, live io.Writer) (r *result, err 
 func (s *stage) rounds() error {
 	rng := rand.New(rand.NewPCG(s.opts.seed, 0))
 	for end := s.story.now() + s.opts.duration; s.story.now() < end; {
-		faults, calm := draw(rng, s.opts.kinds), rng.IntN(3) > 0
+		faults, calm := draw(rng, s.kinds()), rng.IntN(3) > 0
 		if err := s.round(faults, calm); err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (s *stage) round(faults []fault, calm bool) error {
 	if !calm {
 		return nil
 	}
-	if err := s.cluster.Settle(ctx); err != nil {
+	if err := errors.Join(s.cluster.Settle(ctx), s.cluster.AwaitStore(ctx)); err != nil {
 		return err
 	}
 	return s.check(ctx)

@@ -90,7 +90,7 @@ func (s *stage) open(bin postgres.Binaries) error {
 	}
 	s.cluster, err = testbed.Open(s.ctx, testbed.Config{
 		Name: "torture", Dir: dir, Members: memberNames(), Settings: s.opts.settings, Binaries: bin, Gauss: gauss, Now: s.story.now,
-		Parameters: s.opts.engine.parameters(), Unguarded: s.opts.bare,
+		Parameters: s.opts.engine.parameters(), Unguarded: s.opts.bare, Embedded: s.opts.embedded,
 		Hooks: testbed.Hooks{
 			StateChanged: s.story.sayState, Failed: func(err error) { s.fail(err) },
 			Absent: s.duties.isAbsent, Deaf: s.duties.isDeaf,
@@ -186,7 +186,11 @@ func (s *stage) keepLogs(dir string, bad []badRegister) error {
 	errs = append(errs, s.keepStatus(filepath.Join(dir, "status.json")))
 	for _, m := range s.cluster.Servers() {
 		manager, server := m.Logs()
-		for from, to := range map[string]string{manager: "manager", server: "server"} {
+		logs := map[string]string{manager: "manager", server: "server"}
+		if node := s.cluster.StoreNode(m.Name()); node != nil {
+			logs[node.Log()] = "store"
+		}
+		for from, to := range logs {
 			text, err := os.ReadFile(from)
 			if err == nil {
 				err = os.WriteFile(filepath.Join(dir, fmt.Sprintf("%s-%s.log", m.Name(), to)), text, 0o644)

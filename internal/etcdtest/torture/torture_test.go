@@ -15,15 +15,22 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 	"github.com/gausskit/gausskit/internal/longtest"
 )
 
 func TestMain(m *testing.M) {
+	embedded.Helper()
 	if testbed.IsManager() {
 		main() // exits
 	}
 	os.Exit(m.Run())
+}
+
+func TestTortureOnEmbeddedStore(t *testing.T) {
+	kinds := []kind{vanish, stopEtcd, killStore, freezeStore, wipeStore}
+	runFor(t, options{seed: seedOf(t), duration: 20 * time.Second, kinds: kinds, settings: settingsOf(true), embedded: embedded.Helper()})
 }
 
 // runFor tortures and fails the test with the story when it was not good.
