@@ -260,6 +260,10 @@ type Observation struct {
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Qualified says that a standby uses its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
+	// Patience is the Upstream.Patience that a standby works with, or the engine's default;
+	// 0 when the engine cannot tell. If it is longer than Settings.SuspectAfter, Silent does
+	// not count against the upstream, and the manager calls Follow again.
+	Patience time.Duration `json:"patience,omitempty"`
 
 	Upstream  MemberID `json:"upstream,omitempty"` // whom it is configured to follow
 	Address   string   `json:"address,omitempty"`  // address of that upstream, as configured

@@ -3,7 +3,10 @@
 
 package ha
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Assumption A7 of docs/safety.md says that a primary acknowledges only what its
 // synchronous set has flushed. This file keeps other replication clients out of the set,
@@ -37,6 +40,18 @@ func (d *decider) syncConfigured() bool {
 		}
 	}
 	return !o.NeedsSetUp
+}
+
+// followsOtherwise reports whether a standby has to be told its upstream again, because its
+// name is to change, or because quorum mode or a shorter SuspectAfter came after it connected.
+func followsOtherwise(o *Observation, up Upstream) bool {
+	return o.Qualified != up.Qualified || (up.Patience != 0 && tooPatient(o, up.Patience))
+}
+
+// tooPatient reports whether a standby tolerates a longer silence than it should.
+func tooPatient(o *Observation, want time.Duration) bool {
+	const shortest = 100 * time.Millisecond // that engines set
+	return o.Patience > max(want, shortest)
 }
 
 // bypassed reports whether the primary may have acknowledged commits under no recorded

@@ -118,7 +118,7 @@ func (d grantArbiter) dutyStandby() {
 		return
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
-	case o.Answers && up.Address != "" && (o.Upstream != up.Member || o.Address != up.Address || o.Qualified != up.Qualified || missed):
+	case o.Answers && up.Address != "" && (o.Upstream != up.Member || o.Address != up.Address || followsOtherwise(o, up) || missed):
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
 	}
 }

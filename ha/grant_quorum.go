@@ -161,6 +161,9 @@ func (d *decider) noteHeard() {
 		return
 	}
 	if o.Streaming && o.Upstream == d.c.Reign.Holder {
+		if tooPatient(o, d.set.SuspectAfter) {
+			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is asked too rarely to be judged
+		}
 		m.Heard, m.Watched = max(m.Heard, d.in.View.ObsBegan.Add(-o.Silent)), o.Watched
 		return
 	}

@@ -258,6 +258,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	if a.conninfo != "" {
 		o.Upstream, _ = splitName(a.upstream)
 		o.Address, o.Streaming, o.Qualified = a.address, a.streaming, e.usesQualifiedName(a.conninfo, a.cluster)
+		o.Patience, _ = time.ParseDuration(cmp.Or(a.patience, memberPatience)) // 0 if it was changed by hand
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
 			e.watchStream(srv, &a, o)
