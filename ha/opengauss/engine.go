@@ -57,6 +57,7 @@ type Engine struct {
 	refused  refusals
 	restart  restartCheck
 	keep     keeper
+	assumed  assumptions
 	stream   *postmaster.Stream
 	syncSure atomic.Int64  // server whose commits are known to wait
 	known    atomic.Int64  // server whose database was noted as an upstream's, see knowSystem

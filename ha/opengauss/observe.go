@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // observeLimit bounds an observation whose context has no earlier deadline.
@@ -53,10 +54,11 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	}
 	var problems []string
 	if srv.pid != 0 {
-		seen := o
+		seen, written := o, e.assumed.written.Load()
 		err := e.observeServer(ctx, srv.pid, &seen)
 		if err == nil {
 			seen.Unserved = state == ha.DataPresent && !seen.Writable && e.unserved(ctx)
+			e.checkAssumptions(srv.pid, written, &seen)
 			e.seen.keep(srv.pid, seen)
 			return seen, nil
 		}
@@ -132,13 +134,19 @@ func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err err
 		return err
 	}
 	o.Receivers = receiversOf(senders)
-	values, err := e.watch.settings(ctx, "synchronous_standby_names", "most_available_sync", "synchronous_commit", "enable_stream_replication")
+	values, err := e.watch.settings(ctx, "synchronous_standby_names", "most_available_sync", "synchronous_commit", "enable_stream_replication", "fsync")
 	if err != nil || o.Role == ha.RoleNormal { // no commit of a normal server waits
 		return err
 	}
 	o.Sync, err = syncInForce(values[0], values[1], values[2], values[3])
 	if err != nil {
-		o.Problem = err.Error()
+		o.Problem, o.NeedsSetUp = err.Error(), true
+	}
+	if clash := nameClash(senders, o.Sync); clash != "" {
+		e.assumed.gap.Suspect(clash)
+	}
+	if o.Sync.K > 0 && values[4] == "off" {
+		o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, engine.FsyncOff)
 	}
 	return nil
 }

@@ -188,6 +188,7 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed []string, err e
 		}
 		return nil
 	}
+	e.assumed.wrote(d.sync)
 	if err := conf.Edit(ctx, e.path(confFile), edit); err != nil {
 		return nil, err
 	}

@@ -65,6 +65,11 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	if names != old {
 		e.log.Info("setting the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
+	if e.assumed.written.Load() == nil { // an adopted server does not admit the members yet
+		if err := e.admit(ctx); err != nil {
+			return err
+		}
+	}
 	loose := set.K > 0 && (before.K == 0 || unknown)
 	if loose {
 		if err := e.mark(looseMarker, names); err != nil {

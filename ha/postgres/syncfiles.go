@@ -177,7 +177,7 @@ func (e *Engine) repairFiles(d duty) (repaired bool, err error) {
 		return false, nil
 	}
 	if level = cmp.Or(e.autoSetting(syncCommit), level); d.Sync != "" && weakLevel(level) {
-		e.gap.suspect("the configuration files had synchronous_commit = " + level)
+		e.gap.Suspect("the configuration files had synchronous_commit = " + level)
 	}
 	e.log.Warn("restoring the manager's settings in configuration files that were changed", zap.Strings("files", damaged))
 	return true, e.writeFiles(d)

@@ -11,9 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"go.uber.org/zap"
-
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // appliedNames is a value of synchronous_standby_names that the engine has put into effect
@@ -38,87 +37,17 @@ func (e *Engine) wrote(names string) {
 	e.written.Store(&names)
 }
 
-// syncGap tracks the period in which a primary acknowledged commits without its
-// synchronous standbys. The gap stays open until they have flushed those commits.
+// syncGap is the gap of a primary, and the senders that may cause one.
 type syncGap struct {
+	engine.SyncGap
 	mu       sync.Mutex
-	server   int
-	good     time.Time // last observation without a cause
-	reported string    // cause from outside an observation
-
-	cause       string // of the open gap; empty for none
-	from, until time.Time
-	end         ha.LSN // end of the WAL after the gap; 0 while it lasts
-
-	summary string // of the last gap that was closed
-	closed  time.Time
-
-	suspects map[int]time.Time // foreign senders, and when each was first seen
-}
-
-const (
-	// gapSettle is how long the server's processes get to read a repaired setting.
-	gapSettle = 500 * time.Millisecond
-	// gapShown is how long a closed gap stays in the status.
-	gapShown = 10 * time.Minute
-)
-
-// suspect opens a gap at the next observation.
-func (g *syncGap) suspect(cause string) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.reported = cause
-}
-
-// observe advances the gap by one observation of a primary and enters the result there.
-func (g *syncGap) observe(now time.Time, server int, cause string, o *ha.Observation, log *zap.Logger) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.server != server {
-		g.server, g.good, g.cause = server, now, ""
-	}
-	cause, g.reported = cmp.Or(cause, g.reported), ""
-	switch {
-	case cause != "":
-		if g.cause == "" {
-			g.from = g.good
-		}
-		g.cause, g.until, g.end = cause, now, 0
-	case g.cause == "":
-		g.good = now
-	case now.Sub(g.until) < gapSettle:
-	case g.end == 0:
-		g.until, g.end = now, o.LSN
-	}
-	if g.cause != "" && g.end != 0 && flushedBySet(o, g.end) {
-		g.summary = fmt.Sprintf("commits may have been acknowledged without a synchronous standby from %s to %s: %s",
-			g.from.UTC().Format(time.RFC3339), g.until.UTC().Format(time.RFC3339), g.cause)
-		g.cause, g.good, g.closed = "", now, now
-		log.Warn("synchronous replication is restored; " + g.summary)
-	}
-	if g.cause != "" {
-		o.Unconfirmed = true
-		o.Warnings = o.Warnings.Put(ha.Warning{Code: ha.AlarmUnconfirmedCommits, Since: g.from,
-			Text: "acknowledged commits may be missing on the synchronous standbys: " + g.cause})
-	} else if g.summary != "" && now.Sub(g.closed) < gapShown {
-		o.Warnings = o.Warnings.With(ha.AlarmSyncRestored, g.summary)
-	}
-}
-
-// flushedBySet reports whether K members of the synchronous set have flushed up to lsn.
-func flushedBySet(o *ha.Observation, lsn ha.LSN) bool {
-	n := 0
-	for _, r := range o.Receivers {
-		if r.Flushed >= lsn && o.Sync.Has(r.Member) {
-			n++
-		}
-	}
-	return n >= o.Sync.K
+	suspects map[int]time.Time // when each foreign sender was first seen
 }
 
 // lasting returns the senders that were also suspect a while ago. A member's own sender
 // lacks its slot for a moment when it ends.
 func (g *syncGap) lasting(now time.Time, senders []receiver) []receiver {
+	const brief = 500 * time.Millisecond
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	before := g.suspects
@@ -128,7 +57,7 @@ func (g *syncGap) lasting(now time.Time, senders []receiver) []receiver {
 			g.suspects = map[int]time.Time{}
 		}
 		g.suspects[r.connection] = cmp.Or(before[r.connection], now)
-		return now.Sub(g.suspects[r.connection]) < gapSettle
+		return now.Sub(g.suspects[r.connection]) < brief
 	})
 }
 
@@ -186,7 +115,7 @@ func (e *Engine) judgeSync(srv server, a *answer, all []receiver, o *ha.Observat
 	}
 	e.keepFiles(srv, loaded)
 	o.Receivers = receiversOf(members)
-	e.gap.observe(a.asked, srv.pid, cause, o, e.log)
+	e.gap.Observe(a.asked, srv.pid, cause, o, e.log)
 	return members
 }
 
@@ -209,7 +138,7 @@ func (e *Engine) warnOfSettings(a *answer, o *ha.Observation) {
 	}
 	var found []string
 	if a.noFsync {
-		found = append(found, "fsync is off: a power loss can destroy commits that this server has confirmed")
+		found = append(found, engine.FsyncOff)
 	}
 	if level := e.parameters()[syncCommit]; weakLevel(level) && !a.standby {
 		found = append(found, "parameter synchronous_commit = "+level+" is overridden with on, because replication is synchronous")

@@ -1,0 +1,88 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// assumptions checks what an open session and a successful SetSync do not prove: that the
+// server admits new sessions, and that commits still wait for the synchronous set.
+type assumptions struct {
+	written   atomic.Pointer[string] // synchronous_standby_names as last written; nil before
+	effective atomic.Pointer[string] // written, once the server was seen to use it
+	gap       engine.SyncGap
+	admission engine.Admission
+}
+
+func (a *assumptions) wrote(names string) {
+	if old := a.written.Load(); old == nil || *old != names {
+		a.written.Store(&names)
+	}
+}
+
+// checkAssumptions completes the observation of a server that answers. before is
+// assumptions.written from before the server was asked.
+func (e *Engine) checkAssumptions(pid int, before *string, o *ha.Observation) {
+	if e.cfg.DCF {
+		return // the group decides what is acknowledged, and replaces its leader
+	}
+	a, now := &e.assumed, time.Now()
+	run := func(f func(context.Context)) {
+		if e.background.Err() == nil {
+			e.workers.Go(func() { f(e.background) })
+		}
+	}
+	engine.MarkClosed(o, a.admission.Check(now, pid, run, func(ctx context.Context, _ bool) error {
+		conn, err := e.own.connect(ctx, pgconn.ConnectConfig)
+		if err != nil {
+			return err
+		}
+		return conn.Close(ctx)
+	}))
+	o.Patience, _ = time.ParseDuration(e.keep.wanted()) // 0 unless this engine has set it
+	written := a.written.Load()
+	if o.Role != ha.RolePrimary || written != before {
+		return
+	}
+	if written == nil {
+		o.NeedsSetUp = true
+		return
+	}
+	cause := ""
+	switch want, err := ParseSyncNames(*written); {
+	case err == nil && want.Equal(o.Sync):
+		a.effective.Store(written)
+	case want.K > 0 && a.effective.Load() == written:
+		cause = cmp.Or(o.Problem, "synchronous_standby_names was changed to "+o.Sync.String())
+	}
+	a.gap.Observe(now, pid, cause, o, e.log)
+}
+
+// nameClash describes two hosts that confirm commits under the name of one member of the
+// set; empty if there are none. One host can have two senders while it reconnects.
+func nameClash(senders []Downstream, set ha.SyncSet) string {
+	hosts := map[ha.MemberID]string{}
+	for _, s := range senders {
+		m, host := ha.MemberID(strings.ToLower(s.Name)), s.Channel.Remote.Host
+		if s.State != SenderStreaming || s.SyncPriority == 0 || !set.Has(m) || host == "" {
+			continue
+		}
+		if other, seen := hosts[m]; seen && other != host {
+			return fmt.Sprintf("both %s and %s count as the synchronous standby %s", other, host, m)
+		}
+		hosts[m] = host
+	}
+	return ""
+}
