@@ -1,0 +1,511 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/ha/postgres"
+)
+
+// quorumCluster is three members in quorum mode.
+type quorumCluster struct {
+	ctx      context.Context
+	t        *testing.T
+	admin    *ha.Admin
+	hosts    map[ha.MemberID]*host
+	primary  *host
+	standbys []*host
+	term     ha.Term
+}
+
+func newQuorumCluster(t *testing.T, change func(*ha.Config)) *quorumCluster {
+	t.Helper()
+	c := &quorumCluster{ctx: testContext(t), t: t}
+	c.hosts, c.admin = newHosts(c.ctx, t, func(cfg *ha.Config) {
+		cfg.Settings.Durability.Quorum = true
+		cfg.Settings.TTL, cfg.Settings.SuspectAfter = 6*time.Second, 3*time.Second
+		if change != nil {
+			change(cfg)
+		}
+	})
+	s := c.status()
+	c.primary, c.term = c.hosts[s.Primary], s.Term
+	for _, h := range c.hosts {
+		if h != c.primary {
+			c.standbys = append(c.standbys, h)
+		}
+	}
+	return c
+}
+
+func (c *quorumCluster) status() ha.ClusterStatus { return statusOf(c.t, c.admin) }
+
+// within waits for a condition, for less than the whole test may take.
+func within(t *testing.T, timeout time.Duration, what string, ok func() bool) {
+	t.Helper()
+	tick, end := time.NewTicker(20*time.Millisecond), time.After(timeout)
+	defer tick.Stop()
+	for !ok() {
+		select {
+		case <-tick.C:
+		case <-end:
+			t.Fatalf("after %v still waiting for %s", timeout, what)
+		}
+	}
+}
+
+func (c *quorumCluster) alarm(part string) {
+	c.t.Helper()
+	within(c.t, 30*time.Second, "an alarm with "+strconv.Quote(part), func() bool {
+		return strings.Contains(strings.Join(c.status().Alarms(), "\n"), part)
+	})
+}
+
+// failedOver waits for a writable primary in a later term and returns the status.
+func (c *quorumCluster) failedOver() (s ha.ClusterStatus) {
+	c.t.Helper()
+	within(c.t, time.Minute, "a new primary", func() bool {
+		s = c.status()
+		return s.Term > c.term && s.Writable && s.Reign.Promoted
+	})
+	return s
+}
+
+// acknowledges reports whether a write returns within two seconds.
+func (m *member) acknowledges(ctx context.Context, t testing.TB) bool {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	err := m.Write(ctx, rowKey())
+	if err != nil && ctx.Err() == nil {
+		t.Fatal(err)
+	}
+	return err == nil
+}
+
+// command prepares a program of PostgreSQL that runs as the server's user.
+func (m *member) command(ctx context.Context, t testing.TB, program string, args ...string) *exec.Cmd {
+	t.Helper()
+	bin, err := postgres.FindBinaries(ctx)
+	must(t, err)
+	data, err := os.Stat(m.cfg.DataDir)
+	must(t, err)
+	cmd := exec.CommandContext(ctx, filepath.Join(bin.Dir, program), args...)
+	cmd.Env, cmd.Dir = []string{"LC_ALL=C"}, "/"
+	if st := data.Sys().(*syscall.Stat_t); int(st.Uid) != os.Getuid() {
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: st.Uid, Gid: st.Gid}}
+	}
+	return cmd
+}
+
+// ownDir creates a directory that belongs to the server's user.
+func (m *member) ownDir(t testing.TB, dir string) string {
+	t.Helper()
+	data, err := os.Stat(m.cfg.DataDir)
+	must(t, err)
+	must(t, errors.Join(os.MkdirAll(dir, 0o700), os.Chown(dir, ownerOf(data), -1)))
+	return dir
+}
+
+// replicationClient runs pg_receivewal or pg_recvlogical against m under an application name.
+func (m *member) replicationClient(ctx context.Context, t testing.TB, name, program string, args ...string) (end func()) {
+	t.Helper()
+	cmd := m.command(ctx, t, program, append(args, "-d", m.engine.ConnString("postgres")+" application_name="+name)...)
+	must(t, cmd.Start())
+	return func() {
+		_ = cmd.Process.Kill() // it may have ended with its server
+		_ = cmd.Wait()
+	}
+}
+
+// clone copies the data directory of m as it is, for a standby without a manager.
+func (m *member) clone(ctx context.Context, t testing.TB) *member {
+	t.Helper()
+	c := newMember(t, tempDir(t), "clone")
+	cmd := m.command(ctx, t, "pg_basebackup", "-D", m.ownDir(t, c.cfg.DataDir), "-d", m.engine.ConnString("postgres"), "-c", "fast", "--no-sync")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("pg_basebackup: %v: %s", err, out)
+	}
+	signal := filepath.Join(c.cfg.DataDir, "standby.signal")
+	must(t, errors.Join(os.WriteFile(signal, nil, 0o600), os.Chmod(signal, 0o666)))
+	return c
+}
+
+// startUnmanaged starts a clone on its own port, with further settings.
+func (m *member) startUnmanaged(ctx context.Context, t testing.TB, settings ...string) {
+	t.Helper()
+	args := []string{"-p", strconv.Itoa(m.cfg.Port), "-k", m.ownDir(t, m.cfg.DataDir+".run")}
+	for _, s := range settings {
+		args = append(args, "-c", s)
+	}
+	m.byHand(ctx, t, args...)
+}
+
+func (m *member) overwrite(t testing.TB, file, text string) {
+	t.Helper()
+	must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, file), []byte(text), 0o600))
+}
+
+func (m *member) file(t testing.TB, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(m.cfg.DataDir, name))
+	must(t, err)
+	return string(text)
+}
+
+// signalPostmaster returns the process ID.
+func (m *member) signalPostmaster(t testing.TB, sig syscall.Signal) int {
+	t.Helper()
+	pid, err := m.pid()
+	must(t, err)
+	must(t, syscall.Kill(pid, sig))
+	return pid
+}
+
+// TestOnlyMembersConfirm: a primary is cut off from its members, but not from other
+// replication clients that have a member's name.
+func TestOnlyMembersConfirm(t *testing.T) {
+	c := newQuorumCluster(t, nil)
+	ctx, primary, standby := c.ctx, c.primary, c.standbys[0]
+	name := string(standby.cfg.Member)
+	foreign, clone := primary.clone(ctx, t), standby.clone(ctx, t)
+	foreign.startUnmanaged(ctx, t, "primary_conninfo="+primary.engine.ConnString("postgres")+" application_name="+strings.ToUpper(name))
+	within(t, limit, "the foreign standby", func() bool { return foreign.observe(ctx, t).Streaming })
+	t.Run("alarm", func(t *testing.T) {
+		c := *c
+		c.t = t
+		c.alarm(strconv.Quote(strings.ToUpper(name)))
+	})
+
+	primary.cutOff()
+	c.failedOver()
+	senders := func(where string) func() bool {
+		return func() bool {
+			return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_replication WHERE flush_lsn IS NOT NULL AND "+where) == "1"
+		}
+	}
+	if primary.acknowledges(ctx, t) {
+		t.Error("a foreign standby has confirmed a write")
+	}
+	must(t, foreign.engine.Stop(ctx, ha.StopImmediate))
+
+	end := primary.replicationClient(ctx, t, name, "pg_receivewal", "--synchronous", "-D", primary.ownDir(t, tempDir(t)))
+	within(t, limit, "pg_receivewal", senders("replay_lsn IS NULL"))
+	if primary.acknowledges(ctx, t) {
+		t.Error("pg_receivewal has confirmed a write")
+	}
+	end()
+
+	// The clone has the member's role, password and slot. It only takes another route.
+	within(t, limit, "the end of all senders", func() bool { return primary.ask(ctx, t, "SELECT count(*)::text FROM pg_stat_replication") == "0" })
+	_, port, err := net.SplitHostPort(primary.way.address)
+	must(t, err)
+	clone.overwrite(t, "gausskit.conf", strings.ReplaceAll(clone.file(t, "gausskit.conf"), port, strconv.Itoa(primary.cfg.Port)))
+	clone.startUnmanaged(ctx, t)
+	within(t, limit, "the clone", senders("usename = 'gausskit'"))
+	if primary.acknowledges(ctx, t) {
+		t.Error("a clone of a member has confirmed a write")
+	}
+}
+
+// TestOverwrittenFilesKeepCommitsWaiting: a configuration tool replaces a file and reloads,
+// while no manager is watching.
+func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
+	const template = "shared_buffers = 16MB\nmax_connections = 20\n"
+	for name, change := range map[string]struct{ file, text string }{
+		"postgresql.conf":              {"postgresql.conf", template},
+		"postgresql.conf with no set":  {"postgresql.conf", template + "synchronous_standby_names = ''\n"},
+		"postgresql.conf with commit":  {"postgresql.conf", template + "synchronous_commit = off\n" + postgres.IncludeLine + "\n"},
+		"gausskit.conf":                {"gausskit.conf", ""},
+		"postgresql.auto.conf":         {"postgresql.auto.conf", "work_mem = 8MB\n"},
+		"pg_ident.conf":                {"pg_ident.conf", ""},
+		"pg_hba.conf without the rule": {"pg_hba.conf", "local all all reject\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, m := newPrimary(t)
+			must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+			managed := m.file(t, "gausskit.conf")
+			conn, err := m.connect(ctx)
+			must(t, err)
+			defer conn.Close(ctx)
+			loaded := func() (at string) {
+				must(t, conn.QueryRow(ctx, "SELECT pg_conf_load_time()::text").Scan(&at))
+				return at
+			}
+			before := loaded()
+			m.overwrite(t, change.file, change.text)
+			m.signalPostmaster(t, syscall.SIGHUP)
+			eventually(ctx, t, func() bool { return loaded() != before })
+			_, _ = conn.Exec(ctx, "CHECKPOINT") // the checkpointer tells sessions whether to wait
+			short, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			if _, err := conn.Exec(short, "INSERT INTO rows VALUES ('alone')"); err == nil {
+				t.Error("a write was acknowledged without a standby")
+			}
+			within(t, 20*time.Second, "the repair", func() bool {
+				o := m.observe(ctx, t)
+				conn, err := m.connect(ctx)
+				if err != nil {
+					return false
+				}
+				must(t, conn.Close(ctx))
+				return o.Sync.K == 1 && m.file(t, "gausskit.conf") == managed && strings.Contains(m.file(t, "postgresql.conf"), postgres.IncludeLine)
+			})
+		})
+	}
+}
+
+// TestAlterSystemIsRevertedAndReported: commits wait again, and the status names the period.
+func TestAlterSystemIsRevertedAndReported(t *testing.T) {
+	c := newQuorumCluster(t, nil)
+	for _, x := range []struct{ setting, value, reported string }{
+		{"synchronous_commit", "local", "synchronous_commit"},
+		{"synchronous_standby_names", "'*'", `synchronous_standby_names was changed to "*"`},
+		{"synchronous_commit", "remote_write", "remote_write"},
+		{"synchronous_standby_names", "other", `synchronous_standby_names was changed to "other"`},
+	} {
+		before := c.primary.ask(c.ctx, t, "SHOW "+x.setting)
+		c.primary.exec(c.ctx, t, "ALTER SYSTEM SET "+x.setting+" = "+x.value, "SELECT pg_reload_conf()")
+		within(t, 30*time.Second, "the report of "+x.value, func() bool {
+			s := c.status()
+			return len(s.Rules) == 1 && slices.ContainsFunc(s.Alarms(), func(a string) bool {
+				return strings.Contains(a, "without a synchronous standby from") && strings.Contains(a, x.reported)
+			})
+		})
+		if now := c.primary.ask(c.ctx, t, "SHOW "+x.setting); now != before {
+			t.Errorf("%s is %s, was %s", x.setting, now, before)
+		}
+	}
+	if s := c.status(); s.Term != c.term {
+		t.Errorf("term %d after %d", s.Term, c.term)
+	}
+}
+
+// TestFailoverAfterUnconfirmedCommitsIsNotSafe: sessions of one database do not wait for standbys.
+func TestFailoverAfterUnconfirmedCommitsIsNotSafe(t *testing.T) {
+	c := newQuorumCluster(t, nil)
+	c.primary.exec(c.ctx, t, "ALTER DATABASE postgres SET synchronous_commit = local", "CREATE ROLE loader", "ALTER ROLE loader SET synchronous_commit = 'OFF'")
+	t.Run("alarm", func(t *testing.T) {
+		c := *c
+		c.t = t
+		c.alarm("role loader, database postgres")
+		c.alarm("fsync is off") // as on all servers of these tests
+		within(t, 30*time.Second, "an asynchronous rule", func() bool {
+			return slices.ContainsFunc(c.status().Rules, func(r ha.SyncRule) bool { return r.K == 0 })
+		})
+	})
+	c.primary.cutOff()
+	must(t, c.primary.Write(c.ctx, "lost"))
+	if s := c.failedOver(); s.Reign.Loss.Kind == ha.LossSafe {
+		t.Errorf("an acknowledged row is lost, and the failover is recorded as %v", s.Reign.Loss)
+	}
+}
+
+// TestWeakCommitParameterIsOverridden: only while replication is synchronous.
+func TestWeakCommitParameterIsOverridden(t *testing.T) {
+	for level, want := range map[string]string{"off": "on", "local": "on", "remote_write": "on", "remote_apply": "remote_apply"} {
+		t.Run(level, func(t *testing.T) {
+			ctx, m := newPrimary(t)
+			_, err := m.engine.SetParameters(ctx, m.with(map[string]string{"synchronous_commit": level}))
+			must(t, err)
+			must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
+			if got := m.ask(ctx, t, "SHOW synchronous_commit"); got != want {
+				t.Errorf("with a synchronous set it is %s, want %s", got, want)
+			}
+			must(t, m.engine.SetSync(ctx, ha.SyncSet{}))
+			if got := m.ask(ctx, t, "SHOW synchronous_commit"); got != level {
+				t.Errorf("without a synchronous set it is %s, want %s", got, level)
+			}
+		})
+	}
+}
+
+func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
+
+// TestHungPostmaster: open sessions and replication go on, but no client can connect.
+func TestHungPostmaster(t *testing.T) {
+	hang := func(t *testing.T, h *host) (replaced func() bool) {
+		pid := h.signalPostmaster(t, syscall.SIGSTOP)
+		t.Cleanup(func() {
+			if now, _ := h.pid(); now == pid {
+				_ = syscall.Kill(pid, syscall.SIGCONT)
+			}
+		})
+		return func() bool { now, err := h.pid(); return err == nil && now != pid }
+	}
+	t.Run("primary", func(t *testing.T) {
+		c := newQuorumCluster(t, shortHangLimit)
+		must(t, c.primary.Write(c.ctx, "a"))
+		replaced := hang(t, c.primary)
+		c.alarm("admits no new connections")
+		next := c.hosts[c.failedOver().Primary]
+		next.has(c.ctx, t, "a")
+		must(t, next.Write(c.ctx, "b"))
+		within(t, time.Minute, "a new server", replaced)
+	})
+	t.Run("standby", func(t *testing.T) {
+		c := newQuorumCluster(t, shortHangLimit)
+		h := c.standbys[0]
+		replaced := hang(t, h)
+		c.alarm("could not become primary: the server admits no new connections")
+		within(t, time.Minute, "a new server", replaced)
+		h.streams(c.ctx, t)
+		if s := c.status(); s.Term != c.term {
+			t.Errorf("term %d after %d", s.Term, c.term)
+		}
+	})
+}
+
+// TestLoginsThatDoNotCloseTheServer: each lasts for longer than it takes to give up a hung one.
+func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
+	for name, trouble := range map[string]func(context.Context, *testing.T, *member){
+		"slow": func(ctx context.Context, t *testing.T, m *member) {
+			m.exec(ctx, t, "ALTER SYSTEM SET pre_auth_delay = 7", "SELECT pg_reload_conf()")
+		},
+		"full": func(ctx context.Context, t *testing.T, m *member) {
+			for refused := 0; refused < 100; {
+				conn, err := m.connect(ctx)
+				if err != nil {
+					refused++
+					continue
+				}
+				t.Cleanup(func() { conn.Close(ctx) })
+			}
+		},
+		"socket deleted": func(_ context.Context, t *testing.T, m *member) {
+			must(t, os.Remove(fmt.Sprintf("%s.run/.s.PGSQL.%d", m.cfg.DataDir, m.cfg.Port)))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			needPostgres(t)
+			t.Parallel()
+			ctx, store := testContext(t), memory.New()
+			m := newCopy(t, tempDir(t), "m1")
+			m.manageWith(ctx, t, store, ha.Settings{HangLimit: 3 * time.Second})
+			admin := ha.NewAdmin(store, "c1", "test")
+			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
+			pid, err := m.pid()
+			must(t, err)
+			trouble(ctx, t, m)
+			for began := time.Now(); time.Since(began) < 20*time.Second; <-time.After(100 * time.Millisecond) {
+				if now, err := m.pid(); now != pid || !statusOf(t, admin).Writable {
+					t.Fatalf("the server was given up: process %d, was %d, %v", now, pid, err)
+				}
+			}
+		})
+	}
+}
+
+// TestStalledStandbysRestartForAnElection: the primary got more connections than the
+// standbys have, and is lost before they are rejoined.
+func TestStalledStandbysRestartForAnElection(t *testing.T) {
+	if release() < 14 {
+		t.Skip("standbys before PostgreSQL 14 shut down instead of pausing")
+	}
+	c := newQuorumCluster(t, func(c *ha.Config) { c.Settings.RejoinAfter = 5 * time.Minute })
+	c.primary.exec(c.ctx, t, "ALTER SYSTEM SET max_connections = 60", "CHECKPOINT")
+	must(t, c.primary.Kill())
+	within(t, time.Minute, "paused replay on both standbys", func() bool {
+		return c.standbys[0].observe(c.ctx, t).NeedsRestart && c.standbys[1].observe(c.ctx, t).NeedsRestart
+	})
+	must(t, c.primary.Write(c.ctx, "a"))
+	c.term = c.status().Term
+	c.primary.cutOff()
+	next := c.hosts[c.failedOver().Primary]
+	next.has(c.ctx, t, "a")
+	must(t, next.Write(c.ctx, "b"))
+}
+
+// TestRunningServerIsSetUp: a server that was started by hand is adopted with asynchronous
+// replication, and a member with an empty directory joins it.
+func TestRunningServerIsSetUp(t *testing.T) {
+	needPostgres(t)
+	for _, set := range []string{"", `"pg3.example"`, "*"} {
+		t.Run("set "+set, func(t *testing.T) {
+			ctx, base, store := testContext(t), tempDir(t), memory.New()
+			primary, standby := newMember(t, base, "m1"), newMember(t, base, "m2")
+			primary.byInitdb(ctx, t, "CREATE TABLE rows (key text PRIMARY KEY)")
+			primary.overwrite(t, "pg_hba.conf", "local all all trust\n")
+			primary.addLine(t, "postgresql.conf", "synchronous_standby_names = '"+set+"'")
+			primary.runByHand(ctx, t)
+			pid, err := primary.pid()
+			must(t, err)
+			primary.manage(ctx, t, store, ha.Durability{})
+			admin := ha.NewAdmin(store, "c1", "test")
+			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
+			standby.manage(ctx, t, store, ha.Durability{})
+			within(t, 40*time.Second, "the new member to stream", func() bool { return standby.observe(ctx, t).Streaming })
+			if !primary.acknowledges(ctx, t) {
+				t.Error("commits wait for the former synchronous set")
+			}
+			if now, err := primary.pid(); now != pid {
+				t.Errorf("the server was process %d and is %d, %v", pid, now, err)
+			}
+		})
+	}
+}
+
+// runByHand starts a server that the engine has never configured.
+func (m *member) runByHand(ctx context.Context, t testing.TB) {
+	t.Helper()
+	m.addLine(t, "postgresql.conf", "shared_buffers = 16MB")
+	m.startUnmanaged(ctx, t, "listen_addresses=127.0.0.1")
+	eventually(ctx, t, func() bool {
+		conn, err := m.connect(ctx)
+		return err == nil && conn.Close(ctx) == nil
+	})
+}
+
+// TestStreamingStandbyIsNotMovedToARefusal: another manager's standby streams under its own
+// role, and the primary does not admit the members' role yet.
+func TestStreamingStandbyIsNotMovedToARefusal(t *testing.T) {
+	needPostgres(t)
+	ctx := testContext(t)
+	primary := newMember(t, tempDir(t), "m1")
+	primary.byInitdb(ctx, t, "CREATE TABLE rows (key text PRIMARY KEY)")
+	primary.runByHand(ctx, t)
+	standby := primary.clone(ctx, t)
+	standby.addLine(t, "postgresql.auto.conf", fmt.Sprintf("primary_conninfo = 'host=127.0.0.1 port=%d user=postgres'", primary.cfg.Port))
+	standby.runByHand(ctx, t)
+	standby.streams(ctx, t)
+	if err := standby.engine.Follow(ctx, primary.Upstream()); err == nil || !strings.Contains(err.Error(), `"gausskit"`) {
+		t.Fatalf("following a primary without the members' role: %v", err)
+	}
+	must(t, primary.Write(ctx, "a"))
+	standby.has(ctx, t, "a")
+
+	must(t, primary.engine.SetSync(ctx, ha.SyncSet{}))
+	eventually(ctx, t, func() bool { return standby.engine.Follow(ctx, primary.Upstream()) == nil })
+	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Upstream == "m1" })
+}
+
+// TestQuorumModeOnARunningCluster: the standbys connected in lease mode, in which they ask an
+// idle primary for a sign of life too rarely for quorum mode.
+func TestQuorumModeOnARunningCluster(t *testing.T) {
+	c := newQuorumCluster(t, func(c *ha.Config) {
+		c.Settings.Durability.Quorum, c.Settings.SuspectAfter = false, 1500*time.Millisecond
+	})
+	must(t, c.admin.SetConfig(c.ctx, func(s *ha.Settings) { s.Durability.Quorum = true }))
+	eventually(c.ctx, t, func() bool { return c.status().Reign.Quorum })
+	for began := time.Now(); time.Since(began) < 15*time.Second; <-time.After(100 * time.Millisecond) {
+		if s := c.status(); s.Term != c.term {
+			t.Fatalf("a healthy primary was deposed: term %d after %d", s.Term, c.term)
+		}
+	}
+}
