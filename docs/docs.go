@@ -7,7 +7,12 @@ package docs
 
 import _ "embed"
 
-// Operate is the page about orders and alarms.
+// Operate is the page about requests to a cluster.
 //
 //go:embed operate.md
 var Operate string // read-only
+
+// Alarms is the page with the advice for each alarm.
+//
+//go:embed alarms.md
+var Alarms string // read-only

@@ -166,6 +166,16 @@ type MemberReport struct {
 	Order   *MemberOrder `json:"order,omitempty"` // under way
 	// Downtime is set while somebody works on the member.
 	Downtime *Downtime `json:"downtime,omitempty"`
+	// Former marks a member that was primary in an earlier term and is not a standby yet.
+	// It cannot commit, and its Role is unknown.
+	Former bool `json:"former,omitempty"`
+	// Stale says that Status is known to be out of date although the manager's lease has
+	// not expired: the member was replaced as primary, its standbys have lost contact with
+	// it, or it has stopped renewing its lease.
+	Stale bool `json:"stale,omitempty"`
+	// SilentSince is the last renewal of a lease that is overdue, by the reader's clock.
+	// Admin.Status and Admin.Watch set it if the store is a dcs.LeaseAger.
+	SilentSince time.Time `json:"silentSince,omitzero"`
 }
 
 func (a *Admin) load(ctx context.Context) (*Cluster, error) {
@@ -183,7 +193,7 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 		return ClusterStatus{}, err
 	}
 	space, _ := spaceOf(ctx, a.store)
-	return StatusOf(a.cluster, c).withWarnings(spaceWarnings(space)), nil
+	return StatusOf(a.cluster, c).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
 }
 
 // StatusOf is what the records of a cluster say, for people and programs. It is pure.
@@ -251,7 +261,7 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 			out <- StatusOf(a.cluster, c)
 		}
 	}()
-	return a.withStoreWarnings(ctx, out)
+	return a.withStoreWarnings(ctx, a.watchSilence(ctx, out))
 }
 
 // snapshots are the records as they are and after each change, until ctx ends; also when the

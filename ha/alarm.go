@@ -61,7 +61,8 @@ func (s ClusterStatus) Alarms() []string {
 // Alarms about a member in downtime are left out.
 func (s ClusterStatus) ActiveAlarms() []Alarm {
 	var list alarmList
-	s.alarms(&list)
+	s.writeAlarms(&list)
+	s.clusterAlarms(&list)
 	s.Group.alarms(&list)
 	if s.Source != nil {
 		s.Source.alarms(&list)
@@ -69,16 +70,13 @@ func (s ClusterStatus) ActiveAlarms() []Alarm {
 	if s.Partner != nil {
 		s.Partner.alarms(&list)
 	}
-	for i := range s.Members {
-		s.Members[i].alarms(&list, &s)
-	}
-	list.alarm(&s)
 	list.addWarnings("", s.Warnings)
 	for i := range s.Members {
 		if m := &s.Members[i]; m.Downtime == nil {
-			list.addWarnings(m.Name, m.Status.Warnings)
+			m.alarms(&list, &s)
 		}
 	}
+	s.candidateAlarm(&list)
 	slices.SortStableFunc(list, func(a, b Alarm) int { return a.Code.compare(b.Code) })
 	return list
 }
@@ -107,6 +105,7 @@ func (l *alarmList) has(code AlarmCode) bool {
 func (l *alarmList) addWarnings(member MemberID, warnings Warnings) {
 	for _, w := range warnings.List() {
 		switch kind, _ := w.Code.kind(); {
+		case kind.derived:
 		case member != "" && !kind.shared:
 			l.addMember(w.Code, member, "%s", w.Text).Since = w.Since
 		case !l.has(w.Code):
@@ -115,95 +114,158 @@ func (l *alarmList) addWarnings(member MemberID, warnings Warnings) {
 	}
 }
 
-func (s *ClusterStatus) alarms(l *alarmList) {
-	switch {
-	case s.Term == 0 && s.Shadow != nil && s.Shadow.Split != "":
-		l.add(AlarmSplitBrain, "split brain: %s and %s both accept writes; stop one of them at once", s.Shadow.Primary, s.Shadow.Split)
-	case s.Term == 0 && s.Shadow != nil && s.Shadow.Primary != "":
-	case s.Source != nil:
-	case s.NeedsApproval:
-		l.add(AlarmApprovalNeeded, "the failover from %s waits for approval: approve it (Admin.Approve), or bring %s back", s.Reign.Holder, s.Reign.Holder)
-	case s.Term == 0 && len(s.Members) == 0:
-		l.add(AlarmNoCluster, "the store has no cluster %q", s.Cluster)
-	case s.Missing != nil:
-		l.add(AlarmDataMissing, "there is no primary: %s", s.Missing)
-	case s.Primary == "":
-		l.add(AlarmNoPrimary, "there is no primary")
-	case !s.Writable:
-		l.add(AlarmWritesBlocked, "%s is primary but does not accept writes", s.Primary)
-	}
+func (s *ClusterStatus) clusterAlarms(l *alarmList) {
 	if s.ByPledges {
-		l.add(AlarmFailSafeActive, "%s goes on without its lease, as long as all members agree: bring the store back, and leave their managers running", s.Primary)
+		l.add(AlarmFailSafeActive, "%s continues without its lease (fail-safe mode) while all members confirm it; restore the store and keep all managers running", s.Primary)
 	}
 	if s.NotFailSafe != "" {
 		l.add(AlarmNoFailSafe, "fail-safe mode is not possible: %s", s.NotFailSafe)
 	}
+	if d := s.Degraded; d != nil {
+		l.add(AlarmDegraded, "commits are confirmed by %d of %d required standbys, so a failover can lose them", d.K, d.Want).Since = d.Since
+	}
 	if p := s.Pause; p != nil && p.Automatic {
-		l.add(AlarmAutoPaused, "automation has paused itself: %s", p.Reason)
+		l.add(AlarmAutoPaused, "automatic failover has paused itself: %s", oneLine(p.Reason, maxWarningText)).Since = wallTime(p.Wall)
 	}
 }
 
+// wallTime converts Unix nanoseconds. Zero stands for an unknown time.
+func wallTime(wall int64) time.Time {
+	if wall == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, wall).UTC()
+}
+
+// alarms adds the alarms about a member. A stale report raises only the alarm that it is stale.
 func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
+	st := &m.Status
 	switch {
-	case m.Downtime != nil:
 	case !m.Alive:
-		l.addMember(AlarmManagerDown, m.Name, "its manager is not running")
-	case m.Status.Problem != "":
-		l.addMember(AlarmMemberProblem, m.Name, "%s", m.Status.Problem)
-	case !m.Status.Running && s.Missing != nil:
-	case !m.Status.Running:
+		l.addMember(AlarmManagerDown, m.Name, "its manager is not running, or cannot reach the store")
+		return
+	case m.Stale && m.Former:
+		l.addMember(AlarmFormerPrimary, m.Name, "former primary; it has not reported since it was replaced and cannot commit").Since = cmp.Or(m.SilentSince, wallTime(s.Reign.Wall))
+		return
+	case !m.SilentSince.IsZero():
+		l.addMember(AlarmManagerSilent, m.Name, "its manager has stopped renewing its lease, so its status is out of date").Since = m.SilentSince
+		return
+	case m.Stale:
+		return // the alarm about blocked writes covers it
+	}
+	l.addWarnings(m.Name, st.Warnings)
+	if m.secondWriter(s) {
+		l.addMember(AlarmSplitBrain, m.Name, "its server accepts writes although %s is the primary; stop it immediately", s.Primary)
+	}
+	if why := st.Health.Unfit; why != "" {
+		l.addMember(AlarmProbeFailed, m.Name, "%s", oneLine(why, maxWarningText))
+	}
+	switch {
+	case st.Problem != "":
+		l.addMember(AlarmMemberProblem, m.Name, "%s", oneLine(st.Problem, maxProblemText))
+	case l.has(AlarmStarting), !st.Running && s.Missing != nil:
+	case s.Writable && (st.State == StateRebuilding || (st.Data == DataNone && !st.Running)):
+		l.addMember(AlarmRejoining, m.Name, "its data is being copied or rewound from %s", s.Primary)
+	case !st.Running:
 		l.addMember(AlarmServerDown, m.Name, "its server is not running")
-	case m.Name != s.Primary && s.Writable && !m.Status.Streaming && m.Status.Tags.Cascade:
-		l.addMember(AlarmNotStreaming, m.Name, "this cascade standby does not stream from any member: %s", m.Status.ParentWhy)
-	case m.Status.State == StateShadow && m.Status.Role != RolePrimary && !m.Status.Streaming,
-		m.Name != s.Primary && s.Writable && !m.Status.Streaming:
-		l.addMember(AlarmNotStreaming, m.Name, "%s", ReasonNotStreaming)
+	case st.Streaming, st.Writable && st.State != StateShadow:
+	case st.State == StateShadow && st.Role != RolePrimary:
+		l.addMember(AlarmNotStreaming, m.Name, "does not stream from the primary")
+	case m.Name == s.Primary || !s.Writable || s.primaryStale():
+	case st.Tags.Cascade:
+		l.addMember(AlarmNotStreaming, m.Name, "this cascade standby does not stream from any member: %s", st.ParentWhy)
+	default:
+		l.addMember(AlarmNotStreaming, m.Name, "does not stream from the primary")
 	}
 }
 
-// alarm reports that no member could take over from the primary.
-func (l *alarmList) alarm(s *ClusterStatus) {
+// maxProblemText bounds a member's problem in an alarm, in bytes. Its status has all of it.
+const maxProblemText = 700
+
+// secondWriter reports whether the member's server accepts writes beside the primary,
+// and its manager is not stopping it.
+func (m *MemberReport) secondWriter(s *ClusterStatus) bool {
+	idle := m.Status.State == StateStandby || m.Status.State == StateElecting || m.Status.State == StateRebuilding
+	return idle && m.Status.Writable && s.Writable && m.Name != s.Primary
+}
+
+func (s *ClusterStatus) primaryStale() bool {
+	m := s.member(s.Primary)
+	return m != nil && m.Stale
+}
+
+// candidateAlarm reports that no member could take over from the primary.
+func (s *ClusterStatus) candidateAlarm(l *alarmList) {
+	if !s.Writable || s.primaryStale() {
+		return // the standbys are judged by their stream from a working primary
+	}
 	var why []string
+	waiting := true // for copies only, which have their own alarm
 	for i := range s.Members {
-		switch m := &s.Members[i]; {
+		m := &s.Members[i]
+		switch {
 		case m.Name == s.Primary:
+			continue
+		case m.Stale:
+			why = append(why, fmt.Sprintf("%s: its status is out of date", m.Name))
 		case m.Against == 0:
 			return
 		default:
-			why = append(why, fmt.Sprintf("%s: %s", m.Name, m.Against))
+			why = append(why, fmt.Sprintf("%s: %s", m.Name, m.Against.Description()))
 		}
+		waiting = waiting && slices.ContainsFunc(*l, func(a Alarm) bool { return a.Code == AlarmRejoining && a.Member == m.Name })
 	}
-	if len(*l) == 0 && len(why) > 0 {
+	if len(why) > 0 && (!waiting || s.Term > 1) { // a new cluster has not lost anything yet
 		l.add(AlarmNoCandidate, "no member could take over from %s: %s", s.Primary, strings.Join(why, "; "))
 	}
+}
+
+// Description returns the reason for people. Unlike String, which is also the stored
+// form, its wording may change between releases.
+func (r Reason) Description() string {
+	switch r {
+	case ReasonDead:
+		return "its manager is not running"
+	case ReasonNoData:
+		return "it has no complete database"
+	case ReasonLeaving:
+		return "it is shutting down or rebuilding its data"
+	case ReasonNotRunning:
+		return "its server is not running"
+	case ReasonUnfit:
+		return "one of its probes has failed"
+	case ReasonObjected:
+		return "a probe of another member forbids it"
+	}
+	return r.String()
 }
 
 func (g *GroupReport) alarms(l *alarmList) {
 	switch {
 	case g == nil:
 	case g.Minority == nil && !g.Majority:
-		l.add(AlarmMajorityLost, "the group has lost its majority and accepts no writes: start the missing members, or let one decide alone (Admin.SetRunMode)")
+		l.add(AlarmMajorityLost, "%s: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode", writesBlocked)
 	case g.Minority == nil:
 	case g.Minority.Founding && g.Minority.Step != MinorityDone:
 		l.add(AlarmGroupCopying, "the group is being set up: only %s has the data until it has been copied to a majority", g.Minority.Survivor)
 	case g.Minority.Step == MinorityDone:
 		l.add(AlarmGroupCopying, "some members are kept stopped until their data has been copied from the leader")
 	default:
-		l.add(AlarmMinorityMode, "%s decides alone, or is about to (%s), on the order of %s", g.Minority.Survivor, g.Minority.Step, g.Minority.By)
+		l.add(AlarmMinorityMode, "%s runs in minority mode, or is about to (%s), as requested by %s", g.Minority.Survivor, g.Minority.Step, g.Minority.By)
 	}
 }
 
 func (r *SourceReport) alarms(l *alarmList) {
 	switch {
 	case r.Rival.Address != "":
-		l.add(AlarmSuperseded, "superseded: %s at %s was promoted in the place of this cluster, which accepts no writes and keeps its data: let it follow %s (Admin.FollowCluster with Force), or give that one up (Admin.PromoteCluster with Force)",
-			r.Cluster, r.Rival.Address, r.Cluster)
+		l.add(AlarmSuperseded, "superseded: %s at %s was promoted to replace this cluster, which keeps its data and accepts no writes; follow %[1]s with gausskit follow-cluster --force, or abandon it with gausskit promote-cluster --force",
+			r.Cluster, r.Rival.Address)
 	case r.held():
-		l.add(AlarmNoSource, "this cluster accepts no writes, and follows nobody: order it to follow a cluster, or promote it")
+		l.add(AlarmNoSource, "this cluster accepts no writes and follows no other cluster; run gausskit follow-cluster or gausskit promote-cluster")
 	case r.Main == "":
 		l.add(AlarmNoMainStandby, "standby cluster of %s: there is no main standby", r.Cluster)
 	case r.Status.Lost != 0:
-		l.add(AlarmSourceUnreachable, "standby cluster: no primary of %s answers since %s", r.Cluster, clockText(r.Status.Lost))
+		l.add(AlarmSourceUnreachable, "standby cluster: no primary of %s has answered since %s", r.Cluster, clockText(r.Status.Lost)).Since = wallTime(r.Status.Lost)
 	case !r.Streams:
 		l.add(AlarmSourceUnreachable, "standby cluster: %s does not stream from %s", r.Main, r.Cluster)
 	}
@@ -212,10 +274,10 @@ func (r *SourceReport) alarms(l *alarmList) {
 func (r *PartnerReport) alarms(l *alarmList) {
 	switch s := &r.Status; {
 	case r.Newer:
-		l.add(AlarmPartnerWritable, "%s at %s was promoted in the place of this cluster, and both accept writes: end the pause, and this one stops", r.Cluster, s.Address)
+		l.add(AlarmPartnerWritable, "%s at %s was promoted to replace this cluster, and both accept writes; run gausskit resume to stop this one", r.Cluster, s.Address)
 	case s.Writable:
-		l.add(AlarmPartnerWritable, "%s at %s accepts writes, too: stop it, or let it follow this cluster", r.Cluster, s.Address)
+		l.add(AlarmPartnerWritable, "%s at %s accepts writes, too; stop it, or make it follow this cluster", r.Cluster, s.Address)
 	case s.Lost != 0:
-		l.add(AlarmPartnerUnreachable, "no server of %s answers since %s: nobody here would see that it was promoted", r.Cluster, clockText(s.Lost))
+		l.add(AlarmPartnerUnreachable, "no server of %s has answered since %s, so this cluster would not notice its promotion", r.Cluster, clockText(s.Lost)).Since = wallTime(s.Lost)
 	}
 }

@@ -21,13 +21,18 @@ const (
 	AlarmNoCandidate    AlarmCode = "no-failover-candidate"
 	AlarmFailSafeActive AlarmCode = "fail-safe-active"
 	AlarmNoFailSafe     AlarmCode = "fail-safe-unavailable"
+	AlarmStarting       AlarmCode = "starting"
+	AlarmDegraded       AlarmCode = "degraded"
+	AlarmLongPause      AlarmCode = "long-pause"
+	AlarmLongDowntime   AlarmCode = "long-downtime"
 	AlarmAutoPaused     AlarmCode = "auto-paused"
 )
 
 // Alarms about the store.
 const (
-	AlarmStoreFull       AlarmCode = "store-full"
-	AlarmStoreNearlyFull AlarmCode = "store-nearly-full"
+	AlarmStoreUnreachable AlarmCode = "store-unreachable"
+	AlarmStoreFull        AlarmCode = "store-full"
+	AlarmStoreNearlyFull  AlarmCode = "store-nearly-full"
 )
 
 // Alarms about a store that has lost its records.
@@ -39,10 +44,15 @@ const (
 
 // Alarms about one member.
 const (
-	AlarmManagerDown   AlarmCode = "manager-down"
-	AlarmMemberProblem AlarmCode = "member-problem"
-	AlarmServerDown    AlarmCode = "server-down"
-	AlarmNotStreaming  AlarmCode = "not-streaming"
+	AlarmManagerDown      AlarmCode = "manager-down"
+	AlarmManagerSilent    AlarmCode = "manager-silent"
+	AlarmPrimaryUnmanaged AlarmCode = "primary-without-lease"
+	AlarmFormerPrimary    AlarmCode = "former-primary"
+	AlarmRejoining        AlarmCode = "rejoining"
+	AlarmProbeFailed      AlarmCode = "probe-failed"
+	AlarmMemberProblem    AlarmCode = "member-problem"
+	AlarmServerDown       AlarmCode = "server-down"
+	AlarmNotStreaming     AlarmCode = "not-streaming"
 )
 
 // Alarms about the assumptions of synchronous replication, and about a hung server.
@@ -52,6 +62,15 @@ const (
 	AlarmForeignStandby     AlarmCode = "foreign-standby"
 	AlarmUnsafeSetting      AlarmCode = "unsafe-setting"
 	AlarmNoNewConnections   AlarmCode = "no-new-connections"
+)
+
+// Alarms about a member's resources.
+const (
+	AlarmArchiveFailing      AlarmCode = "archive-failing"
+	AlarmSlotRetention       AlarmCode = "slot-retention"
+	AlarmConnectionsFull     AlarmCode = "connections-full"
+	AlarmCertificateExpiring AlarmCode = "certificate-expiring"
+	AlarmCertificateExpired  AlarmCode = "certificate-expired"
 )
 
 // Alarms about a DCF group.
@@ -78,37 +97,55 @@ type alarmKind struct {
 	// shared marks a warning about the whole cluster. It is listed once and without a
 	// member name, however many members raise it.
 	shared bool
+	// blocks marks an alarm that means that clients cannot commit.
+	blocks bool
+	// derived marks a warning that is not listed itself. The reader derives the alarm from
+	// all records, and takes its cause or start time from the warning.
+	derived bool
 }
 
 // alarmKinds has one row for each code. Alarms of equal severity are listed in this order.
 var alarmKinds = [...]alarmKind{ // read-only
-	{code: AlarmWritesBlocked, severity: SeverityCritical},
+	{code: AlarmWritesBlocked, severity: SeverityCritical, blocks: true, derived: true},
+	{code: AlarmMajorityLost, severity: SeverityCritical, blocks: true},
+	{code: AlarmApprovalNeeded, severity: SeverityCritical, blocks: true},
+	{code: AlarmDataMissing, severity: SeverityCritical, blocks: true},
+	{code: AlarmNoPrimary, severity: SeverityCritical, blocks: true, derived: true},
 	{code: AlarmSplitBrain, severity: SeverityCritical},
 	{code: AlarmStoreFull, severity: SeverityCritical, shared: true},
 	{code: AlarmNoCluster, severity: SeverityCritical},
-	{code: AlarmApprovalNeeded, severity: SeverityCritical},
 	{code: AlarmDatabaseReplaced, severity: SeverityCritical},
 	{code: AlarmStoreRecovery, severity: SeverityCritical, shared: true},
-	{code: AlarmDataMissing, severity: SeverityCritical},
-	{code: AlarmNoPrimary, severity: SeverityCritical},
 	{code: AlarmNoNewConnections, severity: SeverityCritical},
 	{code: AlarmUnconfirmedCommits, severity: SeverityCritical},
-	{code: AlarmMajorityLost, severity: SeverityCritical},
 	{code: AlarmSuperseded, severity: SeverityCritical},
 	{code: AlarmNoSource, severity: SeverityCritical},
 	{code: AlarmPartnerWritable, severity: SeverityCritical},
+	{code: AlarmCertificateExpired, severity: SeverityCritical},
 
 	{code: AlarmFailSafeActive, severity: SeverityWarning},
+	{code: AlarmStoreUnreachable, severity: SeverityWarning, shared: true},
+	{code: AlarmPrimaryUnmanaged, severity: SeverityWarning},
+	{code: AlarmDegraded, severity: SeverityWarning},
+	{code: AlarmConnectionsFull, severity: SeverityWarning},
 	{code: AlarmMinorityMode, severity: SeverityWarning},
 	{code: AlarmNoMainStandby, severity: SeverityWarning},
 	{code: AlarmSourceUnreachable, severity: SeverityWarning},
 	{code: AlarmStoreNearlyFull, severity: SeverityWarning, shared: true},
 	{code: AlarmAutoPaused, severity: SeverityWarning},
+	{code: AlarmLongPause, severity: SeverityWarning, shared: true},
+	{code: AlarmFormerPrimary, severity: SeverityWarning},
+	{code: AlarmManagerSilent, severity: SeverityWarning},
 	{code: AlarmManagerDown, severity: SeverityWarning},
 	{code: AlarmMemberProblem, severity: SeverityWarning},
+	{code: AlarmProbeFailed, severity: SeverityWarning},
 	{code: AlarmServerDown, severity: SeverityWarning},
 	{code: AlarmNotStreaming, severity: SeverityWarning},
 	{code: AlarmNoCandidate, severity: SeverityWarning},
+	{code: AlarmArchiveFailing, severity: SeverityWarning},
+	{code: AlarmSlotRetention, severity: SeverityWarning},
+	{code: AlarmCertificateExpiring, severity: SeverityWarning},
+	{code: AlarmLongDowntime, severity: SeverityWarning, shared: true},
 	{code: AlarmRecordsNotSaved, severity: SeverityWarning},
 	{code: AlarmForeignStandby, severity: SeverityWarning},
 	{code: AlarmUnsafeSetting, severity: SeverityWarning},
@@ -117,6 +154,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 
 	{code: AlarmSyncRestored, severity: SeverityInfo},
 	{code: AlarmGroupCopying, severity: SeverityInfo},
+	{code: AlarmStarting, severity: SeverityInfo, blocks: true},
+	{code: AlarmRejoining, severity: SeverityInfo},
 }
 
 // AlarmCodes returns all codes that this release knows.

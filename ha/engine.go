@@ -300,6 +300,17 @@ type Observation struct {
 	// Warnings are conditions of the server that need an operator but do not make the
 	// member unfit. A warning is cleared when an observation no longer has it.
 	Warnings Warnings `json:"warnings,omitzero"`
+	// WritesRefused says why a primary that is Writable rejects its clients' writes, for
+	// example because sessions start read-only. It only raises [AlarmWritesBlocked].
+	WritesRefused string `json:"writesRefused,omitempty"`
+	// WaitingCommit identifies the commit that has waited longest for synchronous standbys.
+	// Only its equality between observations matters. Empty for none or unknown.
+	WaitingCommit string `json:"waitingCommit,omitempty"`
+	// Repeated says that the server refused the query, so that LSN and Receivers are those
+	// of an earlier observation.
+	Repeated bool `json:"repeated,omitempty"`
+	// Backlog is the WAL that the server cannot remove yet.
+	Backlog WALBacklog `json:"backlog,omitzero"`
 
 	// Group is what the server says of the group that elects its leader by
 	// itself; nil when it does not answer, or is in none.
@@ -308,6 +319,12 @@ type Observation struct {
 	// Storage is what the host says of the storage that all members share; nil
 	// when they share none.
 	Storage *Attachment `json:"storage,omitempty"`
+}
+
+// WALBacklog is the WAL that a server keeps for others.
+type WALBacklog struct {
+	ArchiveFiles int   `json:"archiveFiles,omitempty"` // WAL files that wait for the archive
+	SlotBytes    Bytes `json:"slotBytes,omitempty"`    // held by the replication slot that is furthest behind
 }
 
 // Receiver is a standby as its upstream sees it.

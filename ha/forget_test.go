@@ -47,7 +47,7 @@ func TestDataAreGoneAndTheStoreRemembers(t *testing.T) {
 		short, cancel := context.WithTimeout(l.Context(), time.Minute)
 		defer cancel()
 		_, err := l.admin.AwaitPrimary(short)
-		for _, want := range []string{"no member has the cluster's database", old, "Admin.Forget"} {
+		for _, want := range []string{"no member has the cluster's database", old, "gausskit forget"} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				l.Errorf("AwaitPrimary: %v; want %q", err, want)
 			}
@@ -55,7 +55,8 @@ func TestDataAreGoneAndTheStoreRemembers(t *testing.T) {
 				l.Errorf("problem of m1: %q", p)
 			}
 		}
-		if lines := texts(logs["m3"]); len(lines) != 1 || !strings.Contains(lines[0], "warn problem map[problem:no member has the cluster's database "+old) {
+		if lines := texts(logs["m3"]); len(lines) != 2 || !strings.Contains(lines[1], "code:no-primary") ||
+			!strings.Contains(lines[0], "warn problem map[problem:no member has the cluster's database "+old) {
 			l.Errorf("log:\n%s", strings.Join(lines, "\n"))
 		}
 		if err := l.admin.Forget(l.Context(), "c1"); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "m1, m2, m3") {

@@ -435,7 +435,7 @@ func (d *decider) look() {
 // something has to be known sooner.
 func (d *decider) lookEvery() time.Duration {
 	const soon, usual = 20 * time.Millisecond, 200 * time.Millisecond
-	m, r, every := &d.m, &d.c.Reign, d.set.Heartbeat
+	m, r, every := &d.m, &d.c.Reign, d.observeInterval(d.set.Heartbeat)
 	if w, ok := d.watchful(); ok {
 		every = min(every, w)
 	}

@@ -156,7 +156,7 @@ func (d *decider) status() MemberStatus {
 		st.Problem = cmp.Or(st.Problem, shortProblem(st.Short))
 	}
 	if st.Problem == "" {
-		st.Problem = cmp.Or(o.Problem, s.problem(o))
+		st.Problem = cmp.Or(d.m.serverProblem(o), s.problem(o))
 	}
 	if st.Problem == "" && o.Unfit != "" {
 		st.Problem = cannotLead + o.Unfit

@@ -41,7 +41,7 @@ func (d grantArbiter) dutyElecting() {
 		d.at(d.election.Until)
 	}
 	if d.m.Fails == 0 {
-		d.m.Problem = cmp.Or(d.m.Veto, d.election.Hold.problem())
+		d.m.Problem = cmp.Or(d.m.Veto, d.holdProblem(d.election.Hold))
 	}
 	if d.now < d.m.TakeAt {
 		d.at(d.m.TakeAt)

@@ -353,7 +353,7 @@ func (d groupArbiter) dutyHeld() {
 	}
 	d.stay()
 	if d.c.MinorityRev == 0 {
-		d.groupProblem("its server is kept stopped because its node is not in the group: Admin.ChangeGroup lets it join")
+		d.groupProblem("its server is kept stopped because its node is not in the group: add it with gausskit group")
 		d.dropGrant()
 		return
 	}

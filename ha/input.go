@@ -69,6 +69,10 @@ type Self struct {
 
 	Note Note `json:"note,omitzero"` // of the run before
 
+	// Monitors turns on the warnings about blocked writes and forgotten pauses. A [Node]
+	// sets it. Records of earlier releases lack it, and so replay unchanged.
+	Monitors bool `json:"monitors,omitempty"`
+
 	CanSave   bool     `json:"canSave,omitempty"`   // engine is a RecordSaver
 	Saved     *Cluster `json:"saved,omitempty"`     // the records that earlier runs saved last; never changed
 	Continues bool     `json:"continues,omitempty"` // the run before ended because the store went back

@@ -128,9 +128,8 @@ func (n *Node) Cluster() (ClusterStatus, bool) {
 		return ClusterStatus{Cluster: n.cfg.Cluster}, false
 	}
 	s := StatusOf(n.cfg.Cluster, c).withWarnings(ofStore)
-	s.Members = withWarnings(s.Members, n.cfg.Name, by.Warnings) // current even while the store rejects writes
 	if by.ByPledges {
 		s.ByPledges, s.Primary, s.Writable = true, by.Primary, true
 	}
-	return s, true
+	return s.withLocal(&by), true
 }

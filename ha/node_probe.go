@@ -71,6 +71,9 @@ type Probe struct {
 	// should return soon after ctx ends; one that cannot, because the system
 	// hangs, is left behind when the node is closed.
 	Check func(ctx context.Context) (ProbeVerdict, string)
+	// Writes marks a probe that writes as a client does. While it is dead on the primary,
+	// the cluster reports that writes are blocked.
+	Writes bool
 }
 
 // MaxProbes is how many probes a member may have.
@@ -93,6 +96,8 @@ type Health struct {
 	Unfit string `json:"unfit,omitempty"`
 	// Objects: no other member may be promoted, and why.
 	Objects string `json:"objects,omitempty"`
+	// Unwritable: a probe that writes is dead, and why.
+	Unwritable string `json:"unwritable,omitempty"`
 	// Weak: a probe is suspect or dead.
 	Weak bool `json:"weak,omitempty"`
 	// Probes are all verdicts in one line: "data=healthy wal=dead".
@@ -157,6 +162,9 @@ func judgeProbes(probes []Probe, known []probed, now time.Time) Health {
 		}
 		if p.Uses&ProbeTriggers != 0 && now.Sub(k.since) >= p.Patience {
 			h.Lost = cmp.Or(h.Lost, why)
+		}
+		if p.Writes {
+			h.Unwritable = cmp.Or(h.Unwritable, k.why, why)
 		}
 		if p.Uses&ProbeObjects != 0 {
 			h.Objects = cmp.Or(h.Objects, why)

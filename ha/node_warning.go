@@ -67,15 +67,3 @@ func (c AlarmCode) logLevel() zapcore.Level {
 	}
 	return zapcore.WarnLevel
 }
-
-// withWarnings returns a copy of members in which one member has the given warnings.
-func withWarnings(members []MemberReport, name MemberID, warnings Warnings) []MemberReport {
-	var out []MemberReport
-	for _, m := range members {
-		if m.Name == name {
-			m.Status.Warnings = warnings
-		}
-		out = append(out, m)
-	}
-	return out
-}

@@ -16,11 +16,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gausskit/gausskit/docs"
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// TestOperatePage compares docs/operate.md with the code: it has each method of Admin,
-// each reason against a member, each alarm, and no alarm that nobody raises.
+// TestOperatePage compares docs/operate.md with the code: it has each method of Admin.
 func TestOperatePage(t *testing.T) {
 	text, err := os.ReadFile("../docs/operate.md")
 	if err != nil {
@@ -33,38 +34,56 @@ func TestOperatePage(t *testing.T) {
 			t.Errorf("docs/operate.md does not have Admin.%s: add a row with effect, refusals and risk", name)
 		}
 	}
+}
+
+// TestAlarmsPage compares docs/alarms.md with the code: it has a section with advice for
+// each alarm code, a row for each reason and each problem, and nothing that is never raised.
+func TestAlarmsPage(t *testing.T) {
+	page := docs.Alarms
+	var documented []ha.AlarmCode
+	for _, m := range regexp.MustCompile(`(?m)^### (.*)`).FindAllStringSubmatch(page, -1) {
+		documented = append(documented, ha.AlarmCode(m[1]))
+		if !slices.Contains(ha.AlarmCodes(), ha.AlarmCode(m[1])) {
+			t.Errorf("docs/alarms.md has a section %q, which is no alarm code", m[1])
+		}
+	}
+	for _, code := range ha.AlarmCodes() {
+		if !slices.Contains(documented, code) || len(remedy.ForAlarm(string(code), "", "")) == 0 {
+			t.Errorf(`docs/alarms.md needs a section "### %s" with a paragraph that begins with "**What to do.**"`, code)
+		}
+	}
 	for r := ha.Reason(1); ; r++ {
 		word, err := r.MarshalText()
 		if err != nil {
 			break
 		}
-		if !strings.Contains(page, "`"+string(word)+"`") {
-			t.Errorf("docs/operate.md does not have the reason %q: add a row with what to do", word)
+		for _, text := range []string{string(word), r.Description()} {
+			if !strings.Contains(page, "`"+text+"`") {
+				t.Errorf("docs/alarms.md does not have the reason %q: add a row with what to do", text)
+			}
 		}
 	}
-
 	raised := alarmTexts(t)
 	for _, said := range raised {
 		if !strings.Contains(page, said) {
-			t.Errorf("docs/operate.md does not have the alarm %q: add a row with what to do", said)
+			t.Errorf("docs/alarms.md does not have the text %q: add a row with what to do", said)
 		}
 	}
-	_, alarms, _ := strings.Cut(page, "\n## Alarms\n")
-	alarms, _, _ = strings.Cut(alarms, "\n## ")
-	rows := regexp.MustCompile("(?m)^\\| `([^`]+)`").FindAllStringSubmatch(alarms, -1)
+	_, sites, _ := strings.Cut(page, "\n## Two sites\n")
+	sites, _, _ = strings.Cut(sites, "\n## ")
+	rows := regexp.MustCompile("(?m)^\\| `([^`]+)`").FindAllStringSubmatch(sites, -1)
 	if len(rows) < 10 {
-		t.Errorf("%d alarms on the page", len(rows))
+		t.Errorf("%d alarms of two sites on the page", len(rows))
 	}
 	for _, row := range rows {
 		if !slices.ContainsFunc(raised, func(said string) bool { return strings.Contains(row[1], said) }) {
-			t.Errorf("docs/operate.md has the alarm %q, which nobody raises", row[1])
+			t.Errorf("docs/alarms.md has the alarm %q, which is never raised", row[1])
 		}
 	}
 }
 
-// alarmTexts are the fixed parts of what ClusterStatus.Alarms, and the alarms of two sites,
-// can say: the texts in the functions that make alarms and problems, and those that are
-// stored as a Problem.
+// alarmTexts returns the fixed parts of the texts without a code of their own: the problems
+// of members, and the alarms of two sites.
 func alarmTexts(t *testing.T) []string {
 	t.Helper()
 	paths, err := filepath.Glob("*.go")
@@ -98,7 +117,7 @@ func alarmTexts(t *testing.T) []string {
 	}
 	maker := regexp.MustCompile(`^([aA]larms?|problem|(group|source|successor)Problem)$`)
 	for _, path := range paths {
-		if strings.HasSuffix(path, "_test.go") {
+		if strings.HasSuffix(path, "_test.go") || path == "alarm.go" {
 			continue
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)

@@ -201,7 +201,7 @@ func TestFlapping(t *testing.T) {
 		if !s.Pause.Automatic || !strings.HasPrefix(s.Pause.Reason, "1 automatic failovers within 1h0m0s: term 2 ") {
 			l.Errorf("%+v", s.Pause)
 		}
-		if a := strings.Join(s.Alarms(), "\n"); !strings.Contains(a, "automation has paused itself") || !strings.Contains(a, "there is no primary") {
+		if a := strings.Join(s.Alarms(), "\n"); !strings.Contains(a, "automatic failover has paused itself") || !strings.Contains(a, "there is no primary") {
 			l.Errorf("alarms: %s", a)
 		}
 		l.pass(20 * time.Second)
@@ -294,7 +294,7 @@ func TestApproval(t *testing.T) {
 		if s.Primary != "" || s.Term != 2 {
 			l.Fatalf("%s is primary in term %v", s.Primary, s.Term)
 		}
-		if a := s.Alarms(); len(a) == 0 || a[0] != "the failover from "+string(second)+" waits for approval: approve it (Admin.Approve), or bring "+string(second)+" back" {
+		if a := s.Alarms(); len(a) == 0 || a[0] != "writes are blocked: the failover from "+string(second)+" waits for approval; run gausskit approve, or bring "+string(second)+" back" {
 			l.Errorf("alarms: %q", a)
 		}
 		plan, err := l.admin.Plan(l.Context(), ha.Order{Kind: ha.OrderApprove})

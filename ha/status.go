@@ -82,6 +82,8 @@ type LocalStatus struct {
 	Answers bool `json:"answers,omitempty"`
 	// Warnings are the member's active warnings.
 	Warnings Warnings `json:"warnings,omitzero"`
+	// Backlog is the WAL that the server cannot remove yet.
+	Backlog WALBacklog `json:"backlog,omitzero"`
 }
 
 // Status returns the newest local status.
@@ -133,7 +135,7 @@ func (n *Node) publishStatus(now Instant) {
 		Member: n.cfg.Name, State: n.decision.Machine.State, Problem: n.decision.Machine.Problem, StoreProblem: cmp.Or(n.unreadable, n.view.StoreProblem),
 		Role: n.view.Obs.Role, Running: n.view.Obs.Running, Writable: n.view.Obs.Writable && n.view.ObsKnown, LSN: n.view.Obs.LSN,
 	}
-	s.Problem = cmp.Or(n.decision.Machine.successorProblem(), s.Problem, n.view.Obs.Problem, n.decision.Machine.GuardWhy, n.view.Health.Lost, n.view.Health.Unfit, n.self.problem(&n.view.Obs))
+	s.Problem = cmp.Or(n.decision.Machine.successorProblem(), s.Problem, n.decision.Machine.serverProblem(&n.view.Obs), n.decision.Machine.GuardWhy, n.view.Health.Lost, n.view.Health.Unfit, n.self.problem(&n.view.Obs))
 	if s.Problem == "" && n.view.Obs.Unfit != "" {
 		s.Problem = cannotLead + n.view.Obs.Unfit
 	}
@@ -214,10 +216,20 @@ func (n *Node) publishStatus(now Instant) {
 	}
 }
 
+// serverProblem returns the problem of an observation, unless the manager is creating or
+// replacing the data: then missing files and a stopped server are expected.
+func (m *Machine) serverProblem(o *Observation) string {
+	if f := &m.Flights[LaneEngine]; f.ID != 0 && (f.Kind == ActInit || f.Kind == ActRejoin) {
+		return ""
+	}
+	return o.Problem
+}
+
 // replication fills in what the status says of the WAL.
 func (n *Node) replication(s *LocalStatus) {
 	o, m := &n.view.Obs, &n.decision.Machine
 	s.Upstream, s.Streaming, s.Applied = o.Upstream, o.Streaming && n.view.ObsKnown, o.Applied
+	s.Backlog = o.Backlog
 	s.Answers = o.Running && o.Answers && n.view.ObsKnown
 	if s.Term != 0 {
 		s.Phases = m.Took.Phases
@@ -271,7 +283,7 @@ func (m *Member) report(c *Cluster, view *Observation, last LSN) MemberReport {
 	if m.Down() {
 		r.Downtime = &m.Downtime
 	}
-	return r
+	return r.qualified(c)
 }
 
 // left is what of a manager's last word still holds when no manager lives under the name:
@@ -297,7 +309,7 @@ type MissingData struct {
 // String says what is known, and what to do.
 func (d *MissingData) String() string {
 	if len(d.Unseen) == 0 {
-		return fmt.Sprintf("no member has the cluster's database %s: bring the data back (is the volume mounted?), or forget the cluster (Admin.Forget) and start anew", d.SystemID)
+		return fmt.Sprintf("no member has the cluster's database %s: restore the data (is the volume mounted?), or start over with gausskit forget", d.SystemID)
 	}
 	names := make([]string, len(d.Unseen))
 	for i, m := range d.Unseen {

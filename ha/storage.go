@@ -372,7 +372,7 @@ func (d storageArbiter) dutyJoining() {
 	case d.follows() && !d.in.Self.CanFollow:
 		m.Problem = "the cluster follows another one, and this member's engine cannot start its server as one of a standby cluster"
 	case d.followsByOther():
-		m.Problem = "another tool has made the storage follow another cluster: promote it there, or forget this cluster and start its managers with Config.Source"
+		m.Problem = "another tool has made the storage follow another cluster: promote it there, or forget this cluster and start its managers as a standby cluster"
 	case first && !d.lately(m.Source.LookedAt):
 	case first && m.Source.Best.Writable:
 		m.Problem = fmt.Sprintf("%s at %s accepts writes in the place of this cluster, so no server is started here", d.c.Partner.Cluster, m.Source.Best.Address)

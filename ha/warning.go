@@ -50,7 +50,7 @@ func (w Warnings) With(code AlarmCode, text string) Warnings {
 
 // Put is like [Warnings.With] for a caller that knows when the condition began.
 func (w Warnings) Put(warning Warning) Warnings {
-	if w.lines == "" && warning.Text == "" {
+	if warning.Text == "" && !strings.Contains(w.lines, string(warning.Code)) {
 		return w
 	}
 	return warningsOf(append(w.List(), warning))
@@ -146,6 +146,8 @@ func (w Warnings) sameCodes(other Warnings) bool {
 type WarningMemory struct {
 	Own    Warnings `json:"own,omitzero"`    // raised by decisions
 	Active Warnings `json:"active,omitzero"` // from all sources, each with its start time
+
+	Commits CommitMemory `json:"commits,omitzero"`
 }
 
 // warn raises a warning, or clears it if text is empty. The warning stays until it is cleared.
@@ -153,8 +155,21 @@ func (d *decider) warn(code AlarmCode, text string) {
 	d.m.Warnings.Own = d.m.Warnings.Own.With(code, text)
 }
 
+// warnSince is like warn for a condition that began at a known instant.
+func (d *decider) warnSince(code AlarmCode, text string, since Instant) {
+	w := Warning{Code: code, Text: text}
+	if text != "" {
+		w.Since = time.Unix(0, d.in.View.Wall).Add(since.Sub(d.now))
+	}
+	d.m.Warnings.Own = d.m.Warnings.Own.Put(w)
+}
+
 // mergeWarnings combines the warnings of the engine, the program and the decisions.
 func (d *decider) mergeWarnings() {
+	if d.in.Self.Monitors {
+		d.checkWrites()
+		d.checkForgotten()
+	}
 	m, v := &d.m.Warnings, &d.in.View
 	all := Warnings{lines: v.Obs.Warnings.lines + v.Warnings.lines + m.Own.lines}
 	if all.IsZero() {

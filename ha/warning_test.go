@@ -86,10 +86,10 @@ func TestWarningsReachAlarmsAndLog(t *testing.T) {
 func TestAlarmsAreOrderedWorstFirst(t *testing.T) {
 	warnings := ha.Warnings{}.With("a-custom-code", "x").With(ha.AlarmGroupCopying, "x").With(ha.AlarmWritesBlocked, "x")
 	s := ha.ClusterStatus{Term: 1, Primary: "m2", Writable: true, Members: []ha.MemberReport{
-		{Name: "m1"},
+		{Name: "m1", Against: ha.ReasonDead},
 		{Name: "m2", Alive: true, Status: ha.MemberStatus{Running: true, Writable: true, Warnings: warnings}},
 	}}
-	want := []ha.AlarmCode{ha.AlarmWritesBlocked, ha.AlarmManagerDown, "a-custom-code", ha.AlarmGroupCopying}
+	want := []ha.AlarmCode{ha.AlarmWritesBlocked, ha.AlarmManagerDown, ha.AlarmNoCandidate, "a-custom-code", ha.AlarmGroupCopying}
 	if got := alarmCodes(s); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -11,30 +11,33 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
 // explained is the answer of explain in JSON.
 type explained struct {
-	Alarm    string   `json:"alarm"`
-	Remedies []string `json:"remedies"` // what to do, the most fitting first
-	Pages    []string `json:"pages,omitempty"`
+	Alarm    string       `json:"alarm"`
+	Code     ha.AlarmCode `json:"code,omitempty"`
+	Remedies []string     `json:"remedies"` // what to do, the most fitting first
+	Pages    []string     `json:"pages,omitempty"`
 }
 
 func (p *program) explainCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [ALARM]",
-		Short: "Say what an alarm means and what to do, or all alarms that there are",
-		Long: "Say what to do about an alarm, a problem of a member, or a reason in a refusal, as list, status or the\n" +
-			"log have it. Without one, explain the alarms that the cluster has now.",
-		Example: "  gausskit explain\n  gausskit explain \"m2: its server does not run\"",
+		Short: "Show what to do about an alarm, or about all current alarms",
+		Long: "Show what to do about an alarm code, or about an alarm, a member's problem or a reason copied from\n" +
+			"status or the log. Without an argument, explain the current alarms of the cluster.",
+		Example: "  gausskit explain\n  gausskit explain writes-blocked\n  gausskit explain \"m2: its server is not running\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				if err := p.options.complete(cmd, p.env); err != nil {
 					return err
 				}
-				return p.explain([]string{strings.Join(args, " ")}) // also without quotes
+				text := strings.Join(args, " ") // also without quotes
+				return p.explain([]explained{explanation(text, remedy.For(text))})
 			}
 			if err := p.find(cmd); err != nil {
 				return err
@@ -44,31 +47,44 @@ func (p *program) explainCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				alarms := status.Alarms()
-				if q := status.Pause; q != nil && len(alarms) > 0 && !q.Automatic { // else it is an alarm itself
-					text := "paused " + pauseText(q)
-					return p.explain(alarms, explained{Alarm: text, Remedies: []string{"until the pause ends nobody takes over, and no server is started: gausskit resume"}})
-				}
-				return p.explain(alarms)
+				return p.explain(explanations(&status))
 			})
 		},
 	}
 }
 
-// explain says what to do about alarms, after what is explained already.
-func (p *program) explain(alarms []string, known ...explained) error {
-	all, unknown := append(make([]explained, 0, len(alarms)), known...), 0
-	for _, alarm := range alarms {
-		e := explained{Alarm: alarm, Remedies: []string{}}
-		for _, r := range remedy.For(alarm) {
-			do, pages := r.Text()
-			e.Remedies = append(e.Remedies, remedy.Commands(do))
-			e.Pages = append(e.Pages, pages...)
-		}
+// explanations explains the alarms of a cluster, and a pause that keeps them from clearing.
+func explanations(s *ha.ClusterStatus) []explained {
+	all, pauseExplained := []explained{}, false
+	for _, a := range s.ActiveAlarms() {
+		e := explanation(a.Text, remedy.ForAlarm(string(a.Code), string(a.Member), a.Text))
+		e.Code = a.Code
+		all = append(all, e)
+		pauseExplained = pauseExplained || a.Code == ha.AlarmAutoPaused || a.Code == ha.AlarmLongPause
+	}
+	if s.Pause != nil && len(all) > 0 && !pauseExplained {
+		all = append(all, explained{Alarm: "paused " + pauseText(s.Pause), Remedies: []string{"No failover happens and no server is started until the pause ends: gausskit resume"}})
+	}
+	return all
+}
+
+func explanation(text string, found []remedy.Remedy) explained {
+	e := explained{Alarm: text, Remedies: []string{}}
+	for _, r := range found {
+		do, pages := r.Text()
+		e.Remedies = append(e.Remedies, do)
+		e.Pages = append(e.Pages, pages...)
+	}
+	return e
+}
+
+// explain prints explanations. It fails if one of them has no advice.
+func (p *program) explain(all []explained) error {
+	unknown := 0
+	for _, e := range all {
 		if len(e.Remedies) == 0 {
 			unknown++
 		}
-		all = append(all, e)
 	}
 	if p.options.output == outputJSON {
 		return p.writeJSON(all)
@@ -88,7 +104,7 @@ func (p *program) explain(alarms []string, known ...explained) error {
 	if unknown > 0 {
 		advice := fmt.Sprintf("the manual has no advice on %d of these %d: the manager's log may say more", unknown, len(all))
 		if len(all) == 1 {
-			advice = "the manual has no advice on this: it knows alarms in the words of status, and the manager's log may say more"
+			advice = "the manual has no advice on this: give an alarm code or a line of gausskit status, or check the manager's log"
 		}
 		return &codedError{exitError, errors.New(advice)}
 	}

@@ -4,36 +4,36 @@
 package main
 
 import (
-	"reflect"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/gausskit/gausskit/docs"
-	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// TestRemediesNameCommands: where the manual names an order of package ha, explain names
-// the command, and that one exists.
+// TestRemediesNameCommands: the advice names no Go identifier, and each command and flag
+// that it names exists.
 func TestRemediesNameCommands(t *testing.T) {
-	_, tables, _ := strings.Cut(docs.Operate, "\n## Alarms\n")
+	if found := regexp.MustCompile(`\b(Admin|Config|Settings|ha|opengauss)\.[A-Z]\w+|\b[A-Z][a-z]\w+\(\)`).FindAllString(docs.Alarms, -1); found != nil {
+		t.Errorf("docs/alarms.md names %q", found)
+	}
 	p := program{env: func(string) string { return "" }}
 	root := p.root()
-	admin, seen := reflect.TypeFor[*ha.Admin](), 0
-	for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(tables, -1) {
-		name := strings.TrimPrefix(strings.TrimSuffix(m[1], "()"), "Admin.")
-		if _, order := admin.MethodByName(name); !order && !strings.HasPrefix(name, "Order") {
+	commands := regexp.MustCompile("`gausskit ([^`]+)`").FindAllStringSubmatch(docs.Alarms, -1)
+	for _, m := range commands {
+		args := strings.Fields(m[1])
+		cmd, _, err := root.Find(args)
+		if err != nil || cmd == root {
+			t.Errorf("docs/alarms.md names %s, which is no command", m[0])
 			continue
 		}
-		seen++
-		_, command, _ := strings.Cut(remedy.Commands(m[0])+" ", "gausskit ")
-		command, _, _ = strings.Cut(command, " ")
-		if found, _, err := root.Find([]string{command}); command == "" || err != nil || found.Name() != command {
-			t.Errorf("docs/operate.md says %s, for which explain has the command %q", m[0], command)
+		for _, arg := range args {
+			if name, ok := strings.CutPrefix(arg, "--"); ok && cmd.Flag(name) == nil {
+				t.Errorf("docs/alarms.md names %s, but there is no flag %s", m[0], arg)
+			}
 		}
 	}
-	if seen < 5 {
-		t.Errorf("%d orders in remedies", seen)
+	if len(commands) < 30 {
+		t.Errorf("%d commands on the page", len(commands))
 	}
 }

@@ -17,7 +17,7 @@ func (p *program) statusCommand() *cobra.Command {
 	check := false
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show who is primary, what is wrong, and what is under way",
+		Short: "Show the primary, the members, alarms and operations in progress",
 		Args:  noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := p.find(cmd); err != nil {
@@ -29,26 +29,39 @@ func (p *program) statusCommand() *cobra.Command {
 					return err
 				}
 				if p.options.output == outputJSON {
-					err = p.writeJSON(status)
+					err = p.writeJSON(withAlarms(status))
 				} else {
 					p.writeHeading(p.out, &status)
 					p.writeDetails(p.out, &status)
 					p.writeMembers(p.out, &status)
 					p.writeAlarms(p.out, &status)
 				}
-				n := len(status.Alarms())
-				if n > 0 && p.screen.out && err == nil {
-					fmt.Fprintln(p.errOut, p.paint(faint, "gausskit explain says what to do"))
+				alarms := status.Alarms()
+				if len(alarms) > 0 && p.screen.out && err == nil {
+					fmt.Fprintln(p.errOut, p.paint(faint, "Run gausskit explain for advice."))
 				}
-				if check && n > 0 && err == nil {
-					err = &codedError{exitFound, fmt.Errorf("%s: %d alarms", status.Cluster, n)}
+				if check && len(alarms) > 0 && err == nil {
+					err = &codedError{exitFound, fmt.Errorf("%s: %d alarms; the worst: %s", status.Cluster, len(alarms), plain(alarms[0]))}
 				}
 				return err
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "end with code 7 when there are alarms")
+	cmd.Flags().BoolVar(&check, "check", false, "exit with code 7 if there are alarms")
 	return cmd
+}
+
+// statusJSON is a cluster's status with its alarms, under the same names as in the HTTP API.
+type statusJSON struct {
+	ha.ClusterStatus
+	WritesBlocked bool       `json:"writesBlocked"`
+	Alarms        []string   `json:"alarms"`
+	ActiveAlarms  []ha.Alarm `json:"activeAlarms"`
+}
+
+func withAlarms(s ha.ClusterStatus) statusJSON {
+	_, blocked := s.WritesBlocked()
+	return statusJSON{s, blocked, append([]string{}, s.Alarms()...), append([]ha.Alarm{}, s.ActiveAlarms()...)}
 }
 
 func (p *program) readStatus(ctx context.Context, store dcs.Store) (ha.ClusterStatus, error) {

@@ -19,13 +19,20 @@ import (
 // writeHeading says in one line how the cluster is.
 func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	state := p.paint(red, "no primary")
+	alarm, blocked := s.WritesBlocked()
 	switch {
+	case alarm.Code == ha.AlarmStarting:
+		state = p.paint(yellow, "starting")
+	case blocked && s.Primary != "":
+		state = fmt.Sprintf("primary %s, %s", s.Primary, p.paint(red, "writes are blocked"+since(alarm, " ")))
+	case blocked:
+		state = p.paint(red, "no primary, writes are blocked"+since(alarm, " "))
 	case s.Source != nil:
 		state = fmt.Sprintf("standby cluster of %s, main standby %s", plain(s.Source.Source.Cluster), p.paint(green, string(s.Source.Main)))
 	case s.Writable:
 		state = "primary " + p.paint(green, string(s.Primary))
-	case s.Primary != "":
-		state = p.paint(red, fmt.Sprintf("primary %s does not accept writes", s.Primary))
+	case s.Term != 0 && s.Primary == "": // its standbys still follow it
+		state = p.paint(yellow, fmt.Sprintf("primary %s, without a lease", s.Reign.Holder))
 	case s.Term == 0 && s.Shadow != nil:
 		state = "looked at by managers in shadow mode, primary " + plain(string(s.Shadow.Primary))
 	}
@@ -37,6 +44,24 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 		term += ", " + p.paint(yellow, "paused")
 	}
 	fmt.Fprintf(w, "%s: %s%s\n", p.paint(bold, s.Cluster), state, term)
+}
+
+// since returns separator and "since 03:12:05", with the date unless that is today. It
+// returns "" for an alarm without a start time.
+func since(a ha.Alarm, separator string) string {
+	if a.Since.IsZero() {
+		return ""
+	}
+	layout := time.DateTime
+	if a.Since.Local().Format(time.DateOnly) == time.Now().Format(time.DateOnly) {
+		layout = time.TimeOnly
+	}
+	return separator + "since " + a.Since.Local().Format(layout)
+}
+
+// alarmLine is an alarm's text with its code and start time.
+func alarmLine(a ha.Alarm) string {
+	return words(fmt.Sprintf("%s [%s%s]", a.Text, a.Code, since(a, ", ")))
 }
 
 // shownEntries is how much of the journal of managers in shadow mode status shows.
@@ -142,6 +167,12 @@ func (p *program) writeMembers(w io.Writer, s *ha.ClusterStatus) {
 		switch {
 		case !m.Alive:
 			role, state = cell{"?", faint}, cell{"no manager", red}
+		case m.Former && m.Stale:
+			role, state = cell{"former primary", yellow}, cell{"unknown", red}
+		case m.Former:
+			role, state.style = cell{"former primary", yellow}, yellow
+		case m.Stale:
+			role.style, state = faint, cell{"unknown", red}
 		case !m.Status.Running && (m.Status.State == ha.StatePrimary || m.Status.State == ha.StateStandby):
 			state = cell{"no server", red}
 		case m.Name == s.Primary && m.Status.Writable:
@@ -153,7 +184,7 @@ func (p *program) writeMembers(w io.Writer, s *ha.ClusterStatus) {
 		if m.Status.LSN != 0 {
 			position = m.Status.LSN.String()
 		}
-		if m.Alive && m.Name != s.Primary && m.Status.LSN != 0 {
+		if m.Alive && !m.Stale && m.Name != s.Primary && m.Status.LSN != 0 {
 			lag = m.Lag.String()
 		}
 		t.add(cell{string(m.Name), bold}, cell{text: m.Status.Address}, role, state, cell{text: number(m.Status.Timeline)},
@@ -181,8 +212,10 @@ func notes(s *ha.ClusterStatus, m *ha.MemberReport) []string {
 		return r.Primary == s.Primary && r.K > 0 && slices.Contains(r.Members, m.Name)
 	})
 	add(synchronous, "sync")
-	add(m.Alive && m.Name != s.Primary && !m.Status.Streaming && m.Status.State == ha.StateStandby, "not streaming")
-	add(m.Status.Upstream != "" && m.Status.Upstream != s.Primary && m.Name != s.Primary, "from %s", m.Status.Upstream)
+	add(m.Former, "cannot commit")
+	add(!m.SilentSince.IsZero(), "last heard %s ago", time.Since(m.SilentSince).Round(time.Second))
+	add(m.Alive && !m.Stale && m.Name != s.Primary && !m.Status.Streaming && m.Status.State == ha.StateStandby, "not streaming")
+	add(m.Alive && m.Status.Upstream != "" && m.Status.Upstream != s.Primary && m.Name != s.Primary, "from %s", m.Status.Upstream)
 	add(m.Downtime != nil, "downtime")
 	add(m.Order != nil, "being changed by order")
 	add(m.Status.PendingRestart, "restart pending")
@@ -191,8 +224,12 @@ func notes(s *ha.ClusterStatus, m *ha.MemberReport) []string {
 
 // writeAlarms lists what needs an operator.
 func (p *program) writeAlarms(w io.Writer, s *ha.ClusterStatus) {
-	for _, alarm := range s.Alarms() {
-		p.wrapped(w, "! ", words(alarm), red)
+	for _, a := range s.ActiveAlarms() {
+		color := yellow
+		if a.Severity == ha.SeverityCritical {
+			color = red
+		}
+		p.wrapped(w, "! ", alarmLine(a), color)
 	}
 }
 
@@ -207,7 +244,7 @@ func (p *program) writeClusters(w io.Writer, clusters []ha.ClusterStatus) {
 			}
 		}
 		primary := cell{string(s.Primary), green}
-		if !s.Writable && s.Source == nil {
+		if _, blocked := s.WritesBlocked(); blocked || (!s.Writable && s.Source == nil) {
 			primary = cell{strings.TrimSpace(string(s.Primary) + " (no writes)"), red}
 		}
 		t.add(cell{s.Cluster, bold}, primary, cell{text: s.Term.String()}, cell{text: fmt.Sprintf("%d of %d", alive, len(s.Members))},

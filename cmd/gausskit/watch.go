@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -147,7 +148,7 @@ func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 	switch {
 	case p.onScreen():
 	case p.options.output == outputJSON && err == nil:
-		return json.NewEncoder(p.out).Encode(l.status)
+		return json.NewEncoder(p.out).Encode(withAlarms(*l.status))
 	case p.options.output != outputJSON:
 		for _, e := range fresh {
 			if _, err := fmt.Fprintln(p.out, e.at.Format(time.DateTime), words(e.text)); err != nil {
@@ -254,10 +255,14 @@ func changes(old, now *ha.ClusterStatus) []string {
 			add("%s is no member any more", name)
 		}
 	}
+	commits := func(s *ha.ClusterStatus) bool {
+		_, blocked := s.WritesBlocked()
+		return s.Writable && !blocked
+	}
 	switch {
-	case now.Writable && (!old.Writable || old.Primary != now.Primary):
+	case commits(now) && (!commits(old) || old.Primary != now.Primary):
 		add("%s is the primary, term %s, and takes writes", now.Primary, now.Term)
-	case old.Writable && !now.Writable:
+	case commits(old) && !commits(now):
 		add("no server takes writes")
 	}
 	return out
@@ -265,9 +270,10 @@ func changes(old, now *ha.ClusterStatus) []string {
 
 // alarmChanges are the alarms that have come or gone, and the pause.
 func alarmChanges(old, now *ha.ClusterStatus) []string {
-	var before, out []string
+	var before []ha.Alarm
+	var out []string
 	if old != nil {
-		before = old.Alarms()
+		before = old.ActiveAlarms()
 		switch {
 		case old.Pause == nil && now.Pause != nil:
 			out = append(out, fmt.Sprintf("paused by %s: %s", now.Pause.By, now.Pause.Reason))
@@ -275,16 +281,24 @@ func alarmChanges(old, now *ha.ClusterStatus) []string {
 			out = append(out, "the pause is over")
 		}
 	}
-	after := now.Alarms()
+	after := now.ActiveAlarms()
 	for _, a := range after {
-		if !slices.Contains(before, a) {
-			out = append(out, "alarm: "+a)
+		if !hasAlarm(before, a) {
+			out = append(out, "alarm: "+a.Text)
 		}
 	}
 	for _, a := range before {
-		if !slices.Contains(after, a) {
-			out = append(out, "over: "+a)
+		if !hasAlarm(after, a) {
+			out = append(out, "over: "+a.Text)
 		}
 	}
 	return out
+}
+
+// hasAlarm reports whether a list has an alarm, ignoring counts and sizes in its text.
+func hasAlarm(list []ha.Alarm, a ha.Alarm) bool {
+	wording := func(a ha.Alarm) []string { return strings.FieldsFunc(a.Text, unicode.IsDigit) }
+	return slices.ContainsFunc(list, func(b ha.Alarm) bool {
+		return a.Code == b.Code && a.Member == b.Member && slices.Equal(wording(a), wording(b))
+	})
 }

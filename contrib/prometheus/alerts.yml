@@ -2,11 +2,49 @@
 # Copyright 2026 The gausskit Authors
 # SPDX-License-Identifier: Apache-2.0
 #
-# Each member tells what it knows of its cluster. One that cannot reach the store knows
-# what was true before, so its word counts only while gausskit_store_up is 1.
+# Each member exports its own view of the cluster. The view of a member that cannot reach
+# the store is out of date, so most rules use it only while gausskit_store_up is 1.
 groups:
   - name: gausskit
     rules:
+      - alert: GausskitWritesBlocked
+        # A primary knows about its own commits even without the store.
+        expr: |
+          max by (cluster) (gausskit_writes_blocked and on (cluster, member) (gausskit_store_up == 1 or gausskit_state{state="primary"} == 1)) == 1
+        for: 15s
+        labels:
+          severity: critical
+        annotations:
+          summary: Writes are blocked in cluster {{ $labels.cluster }}
+          description: Clients cannot commit. Run gausskit explain for the cause and the ways out.
+
+      - alert: GausskitCriticalAlarm
+        # Critical alarms without a rule of their own. A full store may count as unusable.
+        expr: |
+          max by (cluster, code, subject) (
+            (gausskit_alarm{severity="critical"} and on (cluster, member) gausskit_store_up == 1 unless on (cluster, member) gausskit_writes_blocked == 1)
+            or gausskit_alarm{code="store-full"}
+          )
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Cluster {{ $labels.cluster }} has the critical alarm {{ $labels.code }}
+          description: Run gausskit explain {{ $labels.code }}.
+
+      - alert: GausskitMaintenanceNeeded
+        expr: |
+          max by (cluster, code, subject) (
+            gausskit_alarm{code=~"archive-failing|slot-retention|certificate-expiring|connections-full|store-nearly-full"}
+            and on (cluster, member) gausskit_store_up == 1
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster }} has the alarm {{ $labels.code }}
+          description: An outage follows unless it is fixed. Run gausskit explain {{ $labels.code }}.
+
       - alert: GausskitNoPrimary
         expr: |
           max by (cluster) (gausskit_takes_writes) == 0
@@ -15,8 +53,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Nobody takes writes in cluster {{ $labels.cluster }}
-          description: "The alarms of the cluster say what an election waits for: gausskit status, or Admin.Status."
+          summary: No member takes writes in cluster {{ $labels.cluster }}
+          description: Run gausskit status to see what the election waits for.
 
       - alert: GausskitTwoPrimaries
         expr: sum by (cluster) (gausskit_takes_writes) > 1
@@ -25,7 +63,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} members of cluster {{ $labels.cluster }} say that they take writes"
-          description: Two clusters with one name, or members that nobody has scraped for long. Compare the members' status.
+          description: Two clusters may share a name, or a member has not been scraped for a long time. Compare the members' status.
 
       - alert: GausskitNoSuccessor
         expr: |
@@ -35,8 +73,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Nobody could take over in cluster {{ $labels.cluster }}
-          description: "A failure now would stop writes. The plan of a switchover says for each member why."
+          summary: No member could take over in cluster {{ $labels.cluster }}
+          description: "A failure now would stop writes. Run gausskit status for the reason of each member."
 
       - alert: GausskitMemberGone
         expr: |
@@ -45,8 +83,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The managers of {{ $value }} members of cluster {{ $labels.cluster }} do not live
-          description: Start them. A member that never returns is removed with Admin.Remove.
+          summary: The managers of {{ $value }} members of cluster {{ $labels.cluster }} are not running
+          description: Start them. If a member will not return, run gausskit remove.
 
       - alert: GausskitServerDown
         expr: gausskit_server_up == 0 and on (cluster, member) gausskit_downtime == 0
@@ -55,7 +93,7 @@ groups:
           severity: warning
         annotations:
           summary: The database server of {{ $labels.member }} in cluster {{ $labels.cluster }} does not answer
-          description: Look at its log, and at the log of its manager.
+          description: Read the server's log and the manager's log.
 
       - alert: GausskitManagerHangs
         expr: gausskit_manager_hangs == 1
@@ -63,8 +101,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The manager of {{ $labels.member }} in cluster {{ $labels.cluster }} decides nothing
-          description: Start it again. Its database server goes on meanwhile.
+          summary: The manager of {{ $labels.member }} in cluster {{ $labels.cluster }} hangs
+          description: Restart the manager. Its database server keeps running.
 
       - alert: GausskitStoreAway
         expr: gausskit_store_up == 0
@@ -73,7 +111,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.member }} of cluster {{ $labels.cluster }} cannot use the store"
-          description: Without the store nobody is elected, and in lease mode the primary stops. Check etcd and the network.
+          description: Without the store no failover is possible, and in lease mode the primary stops. Check etcd and the network.
 
       - alert: GausskitStoreSlow
         expr: |
@@ -92,7 +130,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.member }} of cluster {{ $labels.cluster }} is {{ $value | humanize1024 }}B behind"
-          description: Check network and disks of the member. Beyond MaxLag it is not promoted where replication is asynchronous.
+          description: Check network and disks of the member. With asynchronous replication it is not promoted beyond maxLag.
 
       - alert: GausskitDegraded
         expr: gausskit_degraded == 1
@@ -109,8 +147,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The primary of cluster {{ $labels.cluster }} goes on without its lease
-          description: The store is away, and all members agree that the primary goes on. The loss of one more member stops the writes. Bring the store back, and leave the managers running.
+          summary: The primary of cluster {{ $labels.cluster }} continues without its lease
+          description: The store is unreachable, and the primary runs in fail-safe mode. Losing one more member stops writes. Restore the store, and keep the managers running.
 
       - alert: GausskitRolesMove
         expr: changes(max by (cluster) (gausskit_term)[1h:1m]) > 2
@@ -118,7 +156,7 @@ groups:
           severity: warning
         annotations:
           summary: The primary of cluster {{ $labels.cluster }} has changed {{ $value }} times in an hour
-          description: The history of the cluster has the causes.
+          description: Run gausskit history for the causes.
 
       - alert: GausskitPaused
         expr: max by (cluster) (gausskit_paused and on (cluster, member) gausskit_store_up == 1) == 1
@@ -127,7 +165,7 @@ groups:
           severity: info
         annotations:
           summary: Cluster {{ $labels.cluster }} is paused
-          description: A failed primary is not replaced. Resume when the work is done.
+          description: A failed primary is not replaced. Run gausskit resume when the work is done.
 
       - alert: GausskitAlarms
         expr: max by (cluster) (gausskit_alarms and on (cluster, member) gausskit_store_up == 1) > 0
@@ -136,7 +174,7 @@ groups:
           severity: warning
         annotations:
           summary: Cluster {{ $labels.cluster }} has {{ $value }} alarms
-          description: "docs/operate.md says what to do about each."
+          description: Run gausskit explain for advice.
 
       - alert: GausskitTwoSites
         expr: sum by (instance, job) (gausskit_site_takes_writes) > 1
@@ -153,5 +191,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Disaster recovery between two sites needs somebody
+          summary: Disaster recovery between two sites needs attention
           description: "gausskit sdr query says what is wrong."

@@ -4,6 +4,62 @@
 rule_files: [alerts.yml]
 evaluation_interval: 15s
 tests:
+  - name: a primary that takes writes but cannot commit is critical, with or without the store
+    interval: 15s
+    input_series:
+      - series: gausskit_takes_writes{cluster="orders", member="m1"}
+        values: 1x40
+      - series: gausskit_state{cluster="orders", member="m1", state="primary"}
+        values: 1x40
+      - series: gausskit_store_up{cluster="orders", member="m1"}
+        values: 1x20 0x20
+      - series: gausskit_writes_blocked{cluster="orders", member="m1"}
+        values: 0 1 0x8 1x30
+      - series: gausskit_alarm{cluster="orders", member="m1", code="writes-blocked", severity="critical", subject="m1"}
+        values: _x11 1x30
+    alert_rule_test:
+      - alertname: GausskitWritesBlocked
+        eval_time: 30s
+      - alertname: GausskitCriticalAlarm
+        eval_time: 5m
+      - alertname: GausskitWritesBlocked
+        eval_time: 4m
+        exp_alerts: &blocked
+          - exp_labels: {cluster: orders, severity: critical}
+            exp_annotations:
+              summary: Writes are blocked in cluster orders
+              description: Clients cannot commit. Run gausskit explain for the cause and the ways out.
+      - alertname: GausskitWritesBlocked
+        eval_time: 9m
+        exp_alerts: *blocked
+
+  - name: a failing archive is a warning, and a full store is critical although it is unusable
+    interval: 15s
+    input_series:
+      - series: gausskit_store_up{cluster="orders", member="m1"}
+        values: 1x40
+      - series: gausskit_alarm{cluster="orders", member="m1", code="archive-failing", severity="warning", subject="m1"}
+        values: 1x40
+      - series: gausskit_store_up{cluster="shop", member="m1"}
+        values: 0x40
+      - series: gausskit_alarm{cluster="shop", member="m1", code="store-full", severity="critical"}
+        values: 1x40
+    alert_rule_test:
+      - alertname: GausskitMaintenanceNeeded
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {cluster: orders, code: archive-failing, subject: m1, severity: warning}
+            exp_annotations:
+              summary: Cluster orders has the alarm archive-failing
+              description: An outage follows unless it is fixed. Run gausskit explain archive-failing.
+      - alertname: GausskitCriticalAlarm
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {cluster: shop, code: store-full, severity: critical}
+            exp_annotations:
+              summary: Cluster shop has the critical alarm store-full
+              description: Run gausskit explain store-full.
+
   - name: a switchover raises nothing, a cluster without a primary does
     interval: 15s
     input_series:
@@ -23,8 +79,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: orders, severity: critical}
             exp_annotations:
-              summary: Nobody takes writes in cluster orders
-              description: "The alarms of the cluster say what an election waits for: gausskit status, or Admin.Status."
+              summary: No member takes writes in cluster orders
+              description: Run gausskit status to see what the election waits for.
 
   - name: no member of a standby cluster takes writes, and nothing is wrong
     interval: 15s
@@ -57,7 +113,7 @@ tests:
           - exp_labels: {cluster: orders, member: m1, severity: critical}
             exp_annotations:
               summary: m1 of cluster orders cannot use the store
-              description: Without the store nobody is elected, and in lease mode the primary stops. Check etcd and the network.
+              description: Without the store no failover is possible, and in lease mode the primary stops. Check etcd and the network.
 
   - name: three changes of the primary in an hour
     interval: 1m
@@ -73,7 +129,7 @@ tests:
           - exp_labels: {cluster: orders, severity: warning}
             exp_annotations:
               summary: The primary of cluster orders has changed 3 times in an hour
-              description: The history of the cluster has the causes.
+              description: Run gausskit history for the causes.
 
   - name: a site that was replaced comes back and accepts writes
     interval: 15s
@@ -101,5 +157,5 @@ tests:
         exp_alerts:
           - exp_labels: {job: sdr, severity: warning}
             exp_annotations:
-              summary: Disaster recovery between two sites needs somebody
+              summary: Disaster recovery between two sites needs attention
               description: "gausskit sdr query says what is wrong."

@@ -23,6 +23,8 @@ type Status struct {
 	Alarms []string `json:"alarms"`
 	// ActiveAlarms are the same alarms in the same order, with code, severity and start time.
 	ActiveAlarms []ha.Alarm `json:"activeAlarms"`
+	// WritesBlocked says that clients cannot commit, even if Writable is true.
+	WritesBlocked bool `json:"writesBlocked"`
 	// Remedies say what to do about each alarm, in its place; empty for the ones of which the
 	// manual has nothing.
 	Remedies []string `json:"remedies"`
@@ -46,7 +48,11 @@ func statusOfCluster(s ha.ClusterStatus, stale string) Status {
 	if out.Members == nil {
 		out.Members = []ha.MemberReport{}
 	}
-	out.Remedies = remedies(out.Alarms)
+	_, out.WritesBlocked = s.WritesBlocked()
+	out.Remedies = make([]string, len(out.ActiveAlarms))
+	for i, a := range out.ActiveAlarms {
+		out.Remedies[i] = advice(remedy.ForAlarm(string(a.Code), string(a.Member), a.Text))
+	}
 	return out
 }
 
@@ -54,12 +60,19 @@ func statusOfCluster(s ha.ClusterStatus, stale string) Status {
 func remedies(alarms []string) []string {
 	out := make([]string, len(alarms))
 	for i, alarm := range alarms {
-		for _, r := range remedy.For(alarm) {
-			do, _ := r.Text()
-			out[i] = strings.TrimSpace(out[i] + " " + remedy.Commands(do) + ".")
-		}
+		out[i] = advice(remedy.For(alarm))
 	}
 	return out
+}
+
+// advice joins remedies into plain text.
+func advice(found []remedy.Remedy) string {
+	texts := make([]string, len(found))
+	for i, r := range found {
+		do, _ := r.Text()
+		texts[i] = strings.TrimSuffix(do, ".") + "."
+	}
+	return strings.Join(texts, " ")
 }
 
 // admin returns the admin of a cluster that this handler serves.

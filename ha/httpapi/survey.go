@@ -35,6 +35,8 @@ type Summary struct {
 	Paused   bool        `json:"paused,omitempty"`
 	Alarms   []string    `json:"alarms"`
 	At       time.Time   `json:"at"` // when that was read
+	// WritesBlocked says that clients cannot commit, even if Writable is true.
+	WritesBlocked bool `json:"writesBlocked,omitempty"`
 	// Problem is why its records could not be read.
 	Problem string `json:"problem,omitempty"`
 }
@@ -43,6 +45,7 @@ func summaryOf(s *ha.ClusterStatus, at time.Time) Summary {
 	out := Summary{
 		Cluster: s.Cluster, Primary: s.Primary, Writable: s.Writable, Term: s.Term, Members: len(s.Members), Paused: s.Pause != nil, Alarms: s.Alarms(), At: at,
 	}
+	_, out.WritesBlocked = s.WritesBlocked()
 	if out.Alarms == nil {
 		out.Alarms = []string{}
 	}

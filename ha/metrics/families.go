@@ -79,6 +79,8 @@ func families() []family {
 				}
 			},
 		},
+		gauge("archive_pending_files", "WAL files that wait for the archive.", func(s *sample) float64 { return float64(s.local.Backlog.ArchiveFiles) }),
+		gauge("slot_retained_bytes", "WAL held by the replication slot that is furthest behind.", func(s *sample) float64 { return float64(s.local.Backlog.SlotBytes) }),
 		several(prometheus.GaugeValue, "promotion_phase_seconds", "How long the change of roles took that made this member primary, by phase.", "phase", tellPhases),
 
 		ofCluster(gauge("term", "Newest term of the cluster that the member knows. It grows with each change of primary.", func(s *sample) float64 { return float64(s.cluster.Term) })),
@@ -87,6 +89,10 @@ func families() []family {
 			name: "alarm", help: "Active alarms of the cluster, by code, severity and subject. The subject is the member that an alarm is about, or empty.",
 			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, tell: collectAlarms,
 		}),
+		ofCluster(flag("writes_blocked", "Whether clients cannot commit, as this member knows it. The first alarm has the cause.", func(s *sample) bool {
+			_, blocked := s.cluster.WritesBlocked()
+			return blocked
+		})),
 		ofCluster(gauge("members", "Members of the cluster.", func(s *sample) float64 { return float64(len(s.cluster.Members)) })),
 		ofCluster(gauge("members_alive", "Members of the cluster whose managers live.", func(s *sample) float64 { alive, _ := countMembers(s); return alive })),
 		ofCluster(gauge("successors", "Members that could take over from the primary now.", func(s *sample) float64 { _, fit := countMembers(s); return fit })),
@@ -171,7 +177,7 @@ func countMembers(s *sample) (alive, fit float64) {
 	for i := range s.cluster.Members {
 		m := &s.cluster.Members[i]
 		alive += number(m.Alive)
-		fit += number(m.Name != s.cluster.Primary && m.Against == 0)
+		fit += number(m.Name != s.cluster.Primary && m.Against == 0 && !m.Stale)
 	}
 	return alive, fit
 }

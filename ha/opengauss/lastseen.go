@@ -39,6 +39,7 @@ func (l *lastSeen) recall(pid int, o *ha.Observation) bool {
 		return false
 	}
 	*o = l.obs
+	o.Repeated = true
 	o.Receivers = engine.Aged(l.obs.Receivers, l.age.Since())
 	if o.Role == ha.RoleStandby && o.Group == nil && o.Storage == nil {
 		o.Recovering = true // it may have confirmed more since: this is no position for an election

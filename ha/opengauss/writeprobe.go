@@ -63,7 +63,7 @@ func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 		},
 		Connect: e.connectProbe, Wire: func(c *pgconn.PgConn) *pgconn.PgConn { return c }, Write: e.tryWrite,
 	}
-	return ha.Probe{Name: cmp.Or(cfg.Name, "write"), Limit: 5 * time.Second, Check: w.Check}
+	return ha.Probe{Name: cmp.Or(cfg.Name, "write"), Limit: 5 * time.Second, Check: w.Check, Writes: true}
 }
 
 // tryWrite writes over the session of a write probe, and says what.

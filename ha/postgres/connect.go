@@ -97,6 +97,8 @@ func (e *Engine) localConfig(d door, application string) (*pgx.ConnConfig, error
 	}
 	cfg.Password, cfg.Fallbacks, cfg.ConnectTimeout = "", nil, 0
 	cfg.RuntimeParams = sessionSettings(application, e.dataMajor(), true)
+	delete(cfg.RuntimeParams, "default_transaction_read_only")
+	cfg.AfterConnect = allowWrites
 	if d.sender {
 		cfg.RuntimeParams["replication"] = "database"
 		cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // it knows no other

@@ -62,7 +62,8 @@ type Engine struct {
 	records  engine.Note
 	child    postmaster.Child
 
-	seen engine.Seen
+	seen      engine.Seen
+	inspector engine.Inspector
 
 	supervisor sync.Once // was asked what it does with the server
 

@@ -82,6 +82,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 				o.Problem = *sorting
 			}
 			e.judgeDoor(srv, &o)
+			e.addInspection(srv, &o)
 			e.checkAdmission(srv, &o)
 			if srv.file.Status == statusStopping {
 				closing(&o)

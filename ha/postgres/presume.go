@@ -46,7 +46,7 @@ func (e *Engine) presume(srv server, o *ha.Observation) {
 	if o.Data != ha.DataPresent || o.Role != ha.RolePrimary {
 		return
 	}
-	o.Answers, o.Writable = true, true
+	o.Answers, o.Writable, o.Repeated = true, true, true
 	e.keepFiles(srv, "") // pg_hba.conf may be the reason
 	e.checkAdmission(srv, o)
 	if d, err := e.readDuty(); err == nil {

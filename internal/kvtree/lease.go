@@ -155,3 +155,12 @@ func (t *Tree) end(l *lease) {
 		t.changed(key)
 	}
 }
+
+// LeaseAge returns the time since a lease was granted or last renewed.
+func (t *Tree) LeaseAge(id dcs.LeaseID, now time.Duration) (time.Duration, error) {
+	l := t.leases[id]
+	if l == nil || l.deadline <= now {
+		return 0, fmt.Errorf("dcs: age of lease %d: %w", id, dcs.ErrLeaseNotFound)
+	}
+	return max(l.ttl-(l.deadline-now), 0), nil
+}

@@ -1,12 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package remedy says what to do about an alarm of a cluster, with the words of
-// docs/operate.md: programs that show alarms need not repeat the page.
+// Package remedy looks up the advice for an alarm in docs/alarms.md, so that programs
+// that show alarms do not repeat the page.
 package remedy
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +20,7 @@ import (
 type Remedy struct {
 	About string // as the page has it, with an example's names
 	Do    string // Markdown, with the names of the alarm
+	Code  string // of the section that it comes from; empty for a row of a table
 }
 
 // site is where people read the pages that the remedies refer to.
@@ -27,16 +29,19 @@ const site = "https://github.com/gausskit/gausskit/blob/main/docs/"
 // Text is what to do without the marks of Markdown, and the addresses of the pages that
 // it refers to.
 func (r Remedy) Text() (do string, pages []string) {
+	if r.Code != "" {
+		pages = append(pages, site+"alarms.md#"+r.Code)
+	}
 	do = link.ReplaceAllStringFunc(r.Do, func(found string) string {
 		m := link.FindStringSubmatch(found)
 		page := m[2]
 		if strings.HasPrefix(page, "#") {
-			page = "operate.md" + page
+			page = "alarms.md" + page
 		}
 		pages = append(pages, site+page)
 		return m[1]
 	})
-	return do, pages
+	return span.ReplaceAllString(do, "$1"), pages
 }
 
 var (
@@ -55,13 +60,50 @@ type row struct {
 	weight int            // how much text has to be there
 }
 
-var rows = sync.OnceValue(func() []row { return parse(docs.Operate) }) // read-only
+var (
+	rows     = sync.OnceValue(func() []row { return parse(docs.Alarms) })                      // read-only
+	sections = sync.OnceValue(func() map[string]section { return parseSections(docs.Alarms) }) // read-only
+)
 
-// parse reads the tables of alarms, problems and reasons.
+// section is the part of the page about one alarm code.
+type section struct {
+	examples []string // its quoted lines
+	do       string   // its paragraph "What to do"
+}
+
+func parseSections(page string) map[string]section {
+	out := map[string]section{}
+	for _, text := range strings.Split(page, "\n### ")[1:] {
+		text, _, _ = strings.Cut(text, "\n## ")
+		code, body, _ := strings.Cut(text, "\n")
+		var s section
+		for paragraph := range strings.SplitSeq(strings.TrimSpace(body), "\n\n") {
+			if do, ok := strings.CutPrefix(paragraph, "**What to do.**"); ok {
+				s.do = strings.Join(strings.Fields(do), " ")
+			}
+			if strings.HasPrefix(paragraph, "> ") {
+				for _, m := range span.FindAllStringSubmatch(paragraph, -1) {
+					s.examples = append(s.examples, m[1])
+				}
+			}
+		}
+		out[strings.TrimSpace(code)] = s
+	}
+	return out
+}
+
+// parse reads the examples of all sections, and the tables of problems and reasons.
 func parse(page string) []row {
-	_, tables, _ := strings.Cut(page, "\n## Alarms\n")
 	var out []row
-	for line := range strings.Lines(tables) {
+	all := parseSections(page)
+	for _, code := range slices.Sorted(maps.Keys(all)) {
+		for _, example := range all[code].examples {
+			r := newRow(example, all[code].do)
+			r.Code = code
+			out = append(out, r)
+		}
+	}
+	for line := range strings.Lines(page) {
 		cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), " | ")
 		if len(cells) != 2 || !strings.HasPrefix(line, "| `") {
 			continue
@@ -98,14 +140,39 @@ func newRow(about, do string) row {
 	return r
 }
 
-// For finds what to do about an alarm, a problem or a reason: the remedy that fits most
-// of the text first, then those for the rest of it. Nil when the page has none.
-func For(alarm string) []Remedy {
-	alarm = fromShell(alarm)
+// ForAlarm returns the advice for an alarm's code, followed by the advice for the problems
+// and reasons that its text quotes. The member may be empty.
+func ForAlarm(code, member, text string) []Remedy {
+	var out []Remedy
+	if s := sections()[code]; s.do != "" {
+		out = append(out, Remedy{About: code, Code: code, Do: strings.ReplaceAll(s.do, "MEMBER", cmp.Or(member, "MEMBER"))})
+	}
+	// The section's own examples are matched only to take their words out of the text.
+	quoted := match(text, func(r *row) bool { return r.Code == "" || r.Code == code })
+	return append(out, slices.DeleteFunc(quoted, func(r Remedy) bool { return r.Code != "" })...)
+}
+
+// tagged finds the code in a line of gausskit status.
+var tagged = regexp.MustCompile(`\[([a-z]+(?:-[a-z]+)*)[],]`) // read-only
+
+// For returns the advice for an alarm code, or for a text that an operator has copied: an
+// alarm, a problem or a reason. The best match comes first. It returns nil if there is none.
+func For(text string) []Remedy {
+	if code := strings.TrimSpace(text); sections()[code].do != "" {
+		return ForAlarm(code, "", "")
+	}
+	if m := tagged.FindStringSubmatch(text); m != nil && sections()[m[1]].do != "" {
+		return ForAlarm(m[1], "", text)
+	}
+	return match(text, func(*row) bool { return true })
+}
+
+// match returns the advice of the wanted rows that occur in a text, each advice once.
+func match(alarm string, wanted func(*row) bool) []Remedy {
 	var out []Remedy
 	for _, r := range rows() {
 		m := r.finds.FindStringSubmatchIndex(alarm)
-		if m == nil {
+		if m == nil || !wanted(&r) {
 			continue
 		}
 		found := r.Remedy
@@ -114,7 +181,9 @@ func For(alarm string) []Remedy {
 				found.Do = regexp.MustCompile(`\b`+name+`\b`).ReplaceAllLiteralString(found.Do, alarm[m[2*i+2]:m[2*i+3]])
 			}
 		}
-		out = append(out, found)
+		if !slices.ContainsFunc(out, func(o Remedy) bool { return o.Do == found.Do }) {
+			out = append(out, found)
+		}
 		alarm = alarm[:m[0]] + "\n" + alarm[m[1]:]
 	}
 	return out

@@ -17,7 +17,7 @@ func TestEachRowFindsItself(t *testing.T) {
 	}
 	for _, r := range rows() {
 		found := For(r.About)
-		if len(found) == 0 || found[0].About != r.About {
+		if len(found) == 0 || found[0].Code != r.Code || found[0].About != r.About {
 			t.Errorf("%s: found %v", r.About, found)
 		}
 	}
@@ -41,32 +41,37 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 		status ha.ClusterStatus
 		want   []string // the beginning of what to do
 	}{
-		{"gone", status(func(s *ha.ClusterStatus) { s.Cluster, s.Term = "shop", 0 }), []string{"the name, the store's prefix"}},
+		{"gone", status(func(s *ha.ClusterStatus) { s.Cluster, s.Term = "shop", 0 }), []string{"Check the cluster name"}},
 		{"no manager", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Alive = false })}
-		}), []string{"start db-2's manager"}},
+		}), []string{"Start the manager of db-2"}},
 		{"no server", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Status.Running = false })}
-		}), []string{"look at its log"}},
+		}), []string{"Read the server's log"}},
 		{"silent server", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) { m.Status.Problem = "the server does not answer: context deadline exceeded" })}
-		}), []string{"passes while the server starts"}},
+		}), []string{"The manager's log", "This is normal while the server starts"}},
 		{"failed action", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", func(m *ha.MemberReport) { m.Status.Problem = "set sync: postgres: timeout" })}
-		}), []string{"that action has failed"}},
+		}), []string{"The manager's log", "The action has failed"}},
 		{"no heir", status(func(s *ha.ClusterStatus) {
 			s.Members = []ha.MemberReport{member("db-1", none), member("db-2", func(m *ha.MemberReport) { m.Against = ha.ReasonLag })}
-		}), []string{"a failure now would stop writes", "wait, or raise"}},
+		}), []string{"Fix the reason", "Wait, or raise"}},
 		{"paused itself", status(func(s *ha.ClusterStatus) {
 			s.Pause = &ha.Pause{Automatic: true, Reason: "3 automatic failovers within 1h0m0s"}
-		}), []string{"too many failovers"}},
+		}), []string{"Find the cause of the failovers"}},
 		{"lost data", status(func(s *ha.ClusterStatus) {
 			s.Primary, s.Missing = "", &ha.MissingData{SystemID: "99", Unseen: []ha.MemberID{"db-9", "db-8"}}
-		}), []string{"start them"}},
+		}), []string{"Start the members"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			alarms := strings.Join(test.status.Alarms(), "; ")
-			found := For(alarms)
+			alarm := test.status.ActiveAlarms()[0]
+			alarms, found := alarm.Text, ForAlarm(string(alarm.Code), string(alarm.Member), alarm.Text)
+			for _, copied := range []string{alarm.Text, string(alarm.Code), "! text [" + string(alarm.Code) + ", since 03:12:05]"} {
+				if len(For(copied)) == 0 {
+					t.Errorf("no advice for %q", copied)
+				}
+			}
 			if len(found) != len(test.want) {
 				t.Fatalf("%s: want %q, found %v", alarms, test.want, found)
 			}
@@ -84,7 +89,7 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 
 func TestTextHasNoMarks(t *testing.T) {
 	do, pages := Remedy{Do: "see [Reasons](#reasons), and [that](dcf.md#x)"}.Text()
-	if do != "see Reasons, and that" || strings.Join(pages, " ") != site+"operate.md#reasons "+site+"dcf.md#x" {
+	if do != "see Reasons, and that" || strings.Join(pages, " ") != site+"alarms.md#reasons "+site+"dcf.md#x" {
 		t.Errorf("%q %q", do, pages)
 	}
 }

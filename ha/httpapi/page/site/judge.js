@@ -1,18 +1,21 @@
 // What a status means: pure functions, so that page and tests ask the same.
 
 // headline is the sentence that a person reads first, and how bad it is.
-function headline(s) {
+function headline(s, local) {
   const primary = s.primary, alarms = s.alarms.length;
-  if (s.shadow) return { tone: alarms ? "warn" : "ok", text: "Another manager directs this cluster" };
+  if (s.shadow && !s.term) return { tone: alarms ? "warn" : "ok", text: "Another manager directs this cluster" };
   if (s.source) {
     const main = s.source.main;
     if (!main) return { tone: "bad", text: "No member follows the other cluster" };
     return { tone: alarms ? "warn" : "ok", text: `Standby cluster: ${main} follows the other site` };
   }
-  if (s.writable) return { tone: alarms ? "warn" : "ok", text: `${primary} accepts writes` };
-  if (s.request) return { tone: "warn", text: `${cap(s.request.kind)}${s.request.to ? ` to ${s.request.to}` : ""}: no server accepts writes for a moment` };
-  if (primary) return { tone: "bad", text: `No server accepts writes: ${primary} is primary, and not ready` };
-  return { tone: "bad", text: "No server accepts writes: there is no primary" };
+  if (s.activeAlarms[0]?.code === "starting") return { tone: "warn", text: "The cluster is starting" };
+  if (s.request && !s.writable) return { tone: "warn", text: `${cap(s.request.kind)}${s.request.to ? ` to ${s.request.to}` : ""}: no server accepts writes for a moment` };
+  if (s.writesBlocked) return { tone: "bad", text: primary ? `Writes are blocked on ${primary}` : "Writes are blocked: there is no primary" };
+  if (s.stale && !(local?.writable && local.member === primary)) return { tone: "warn", text: `The store is unreachable; the last known primary is ${primary || s.reign.holder}` };
+  if (s.writable) return { tone: s.activeAlarms[0]?.severity === "critical" ? "bad" : alarms || s.pause ? "warn" : "ok", text: `${primary} accepts writes` };
+  if (s.reign.holder) return { tone: "warn", text: `Primary ${s.reign.holder} has no lease; its standbys still follow it` };
+  return { tone: "bad", text: "There is no primary" };
 }
 
 // otherSite says how the cluster at the other site stands to this one; empty without one.
@@ -37,14 +40,29 @@ function volume(bytes) {
 const cap = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
 // kind is how a member is drawn.
-function kind(m) {
-  if (!m.alive) return "down";
-  if (m.role === "primary" && m.status.writable) return "primary";
+function kind(m, s) {
+  if (!m.alive || m.stale) return "down";
+  if (m.role === "primary" && m.status.writable) return s.writesBlocked ? "busy" : "primary";
   if (!m.status.running) return "down";
   return m.role !== "primary" && m.status.streaming ? "standby" : "busy";
 }
 
-const kinds = { primary: "accepts writes", standby: "streams", busy: "changes, or does not stream", down: "does not run" };
+const kinds = { primary: "accepts writes", standby: "streams", busy: "blocked, changing or not streaming", down: "down or unknown" };
+
+// activity says what a member does now. A report that is out of date is never shown as fact.
+function activity(m, s) {
+  if (!m.alive) return "its manager is not running";
+  const heard = m.silentSince ? `, last heard ${ago(m.silentSince)} ago` : "";
+  if (m.former) return `cannot commit${heard}`;
+  if (m.stale) return `state unknown${heard}`;
+  if (m.status.state !== m.role) return m.status.state;
+  if (!m.status.running) return "its server is not running";
+  if (m.role === "primary") return kind(m, s) === "primary" ? kinds.primary : "writes are blocked";
+  return m.status.streaming ? kinds.standby : "does not stream";
+}
+
+// sameAlarm ignores counts and sizes in the text.
+const sameAlarm = (a) => (b) => a.code === b.code && a.member === b.member && a.text.replace(/\d+/g, "") === b.text.replace(/\d+/g, "");
 
 // forest orders the members by whom they stream from: roots first, the primary before all.
 function forest(s) {
@@ -67,8 +85,9 @@ function forest(s) {
 function changes(old, s) {
   const out = [];
   if (!old) return out;
-  if (s.primary !== old.primary) out.push(s.primary ? `${s.primary} has become primary` : `${old.primary} is primary no more`);
-  if (s.writable !== old.writable) out.push(s.writable ? `${s.primary} accepts writes` : "no server accepts writes");
+  if (s.primary !== old.primary) out.push(s.primary ? `${s.primary} has become primary` : `${old.primary} is no longer primary`);
+  const commits = (x) => x.writable && !x.writesBlocked;
+  if (commits(s) !== commits(old)) out.push(commits(s) ? `${s.primary} accepts writes` : "no server accepts writes");
   if (!!s.pause !== !!old.pause) out.push(s.pause ? `automatic changes are paused: ${s.pause.reason}` : "automatic changes go on");
   if (s.request && s.request.id !== old.request?.id) out.push(`${s.request.by || "somebody"} has ordered a ${s.request.kind}${s.request.to ? ` to ${s.request.to}` : ""}`);
   for (const m of s.members) {
@@ -76,9 +95,9 @@ function changes(old, s) {
     if (!before) out.push(`${m.name} has joined`);
     else if (before.alive !== m.alive) out.push(m.alive ? `${m.name}: its manager is back` : `${m.name}: its manager is gone`);
     else if (before.status.state !== m.status.state) out.push(`${m.name}: ${before.status.state} → ${m.status.state}`);
-    else if (kind(before) !== kind(m) && m.name !== s.primary) out.push(`${m.name}: ${kinds[kind(m)]}`);
+    else if (kind(before, old) !== kind(m, s) && m.name !== s.primary) out.push(`${m.name}: ${activity(m, s)}`);
   }
-  for (const a of s.alarms) if (!old.alarms.includes(a)) out.push(`alarm: ${a}`);
-  for (const a of old.alarms) if (!s.alarms.includes(a)) out.push(`over: ${a}`);
+  for (const a of s.activeAlarms) if (!old.activeAlarms.some(sameAlarm(a))) out.push(`alarm: ${a.text}`);
+  for (const a of old.activeAlarms) if (!s.activeAlarms.some(sameAlarm(a))) out.push(`over: ${a.text}`);
   return out;
 }

@@ -8,7 +8,8 @@ function draw() {
   if (state.all && !state.cluster) return update(main, el("main", {}, showOverview(state.all, document.getElementById("filter")?.value || "")));
   const s = state.status;
   if (!s) return;
-  document.title = `${headline(s).tone === "ok" ? "" : "⚠ "}${s.cluster}: ${headline(s).text}`;
+  const { tone, text } = headline(s, state.local);
+  document.title = `${tone === "ok" ? "" : "⚠ "}${s.cluster}: ${text}`;
   update(main, el("main", {}, showNow(s, state.local), showAlarms(s, state.sites), showSites(state.sites, s.cluster), showMembers(s), showTimeline(s, state.seen, state.log, state.history, Date.now()), showHistory(state.history)));
 }
 
@@ -25,9 +26,9 @@ async function hear(event, value) {
     const old = state.status;
     state.status = value;
     const now = Date.now();
-    state.seen = [...state.seen.filter((x, i, all) => (all[i + 1]?.at ?? now) > now - 10 * 60e3), { at: now, kinds: Object.fromEntries(value.members.map((m) => [m.name, kind(m)])) }];
+    state.seen = [...state.seen.filter((x, i, all) => (all[i + 1]?.at ?? now) > now - 10 * 60e3), { at: now, kinds: Object.fromEntries(value.members.map((m) => [m.name, kind(m, value)])) }];
     changes(old, value).forEach(note);
-    if (!old || headline(old).text !== headline(value).text) said.textContent = headline(value).text;
+    if (!old || headline(old, state.local).text !== headline(value, state.local).text) said.textContent = headline(value, state.local).text;
     if (!state.asksSites && (value.partner || value.source)) {
       state.asksSites = true;
       readSites(stop.signal);

@@ -4,11 +4,13 @@
 const button = (text, order, props) => el("button", { type: "button", "data-do": "order", "data-order": JSON.stringify(order), ...props }, text);
 
 function showNow(s, local) {
-  const { tone, text } = headline(s), reign = s.reign;
+  const { tone, text } = headline(s, local), reign = s.reign;
   const facts = [];
-  if (s.primary && reign.wall) facts.push(`${s.primary} is primary for ${ago(reign.wall)}, in term ${s.term}`);
+  const first = s.activeAlarms[0];
+  if (s.writesBlocked && first.since) facts.push(`Blocked for ${ago(first.since)}`);
+  if (s.primary && reign.wall) facts.push(`${s.primary} has been primary for ${ago(reign.wall)}, in term ${s.term}`);
   const confirm = s.settings.durability?.k;
-  if (s.writable) facts.push(s.degraded ? `writes wait for ${s.degraded.k} of the wanted ${s.degraded.want} standbys` : confirm ? `writes wait for ${confirm} ${confirm === 1 ? "standby" : "standbys"}` : "writes wait for no standby");
+  if (s.writable && !s.writesBlocked) facts.push(s.degraded ? `commits are confirmed by ${s.degraded.k} of ${s.degraded.want} required standbys` : confirm ? `each commit is confirmed by ${confirm} ${confirm === 1 ? "standby" : "standbys"}` : "commits wait for no standby");
   if (otherSite(s)) facts.push(otherSite(s));
   const store = local?.storeProblem || s.stale;
   return el("section", { class: `now ${tone}` },
@@ -22,12 +24,16 @@ function showNow(s, local) {
 }
 
 function showAlarms(s, sites) {
-  if (s.alarms.length === 0) return el("section", {}, el("h2", {}, sites?.alarms.length ? `Nothing is wrong in ${s.cluster}` : "Nothing is wrong"));
+  if (s.alarms.length === 0) {
+    const calm = s.stale ? "No alarms in the last known status" : s.pause ? "No alarms, but automatic failover is paused" : sites?.alarms.length ? `Nothing is wrong in ${s.cluster}` : "Nothing is wrong";
+    return el("section", {}, el("h2", {}, calm));
+  }
   return el("section", {}, el("h2", {}, s.alarms.length === 1 ? "What is wrong" : `What is wrong (${s.alarms.length})`),
-    el("ul", { class: "alarms" }, s.alarms.map((alarm, i) => el("li", { class: `note ${headline(s).tone === "bad" ? "bad" : "warn"}` },
-      el("strong", {}, alarm),
+    el("ul", { class: "alarms" }, s.activeAlarms.map((alarm, i) => el("li", { class: `note ${alarm.severity === "critical" ? "bad" : "warn"}` },
+      el("strong", {}, alarm.text),
+      el("p", { class: "small" }, `${alarm.severity}, ${alarm.code}`, alarm.since && el("span", {}, ", since ", when(alarm.since))),
       s.remedies?.[i] && el("p", {}, s.remedies[i]),
-      s.needsApproval && alarm.includes("approval") && el("span", { class: "do" }, button("Approve the failover…", { kind: "approve" }))))));
+      alarm.code === "approval-needed" && el("span", { class: "do" }, button("Approve the failover…", { kind: "approve" }))))));
 }
 
 // showSites has both sites as a monitor saw them last: who accepts writes, what a failover
@@ -62,29 +68,29 @@ function showSites(x, own) {
 }
 
 function showMember(s, m) {
-  const st = m.status, k = kind(m), primary = m.name === s.primary;
+  const st = m.status, k = kind(m, s), current = m.alive && !m.stale, primary = m.name === s.primary;
   const fact = (name, value) => value !== undefined && value !== "" && value !== 0 && el("div", {}, el("dt", {}, name), el("dd", {}, value));
   const tone = { primary: "ok", standby: "", busy: "warn", down: "bad" }[k];
   const orders = [];
-  if (!primary && m.alive) orders.push(button("Make it primary…", { kind: s.writable ? "switchover" : "failover", to: m.name }));
+  if (!primary && current) orders.push(button("Make it primary…", { kind: s.writable ? "switchover" : "failover", to: m.name }));
   if (m.alive) orders.push(button("Restart…", { kind: "restart", member: m.name, primary, force: true }));
   if (!primary && m.alive) orders.push(button("Copy anew…", { kind: "reinit", member: m.name }));
   orders.push(m.downtime ? button("End downtime…", { kind: "end downtime", member: m.name }) : button("Downtime…", { kind: "downtime", member: m.name }));
   if (!m.alive) orders.push(button("Remove…", { kind: "remove", member: m.name }));
   return el("article", { class: `member ${k}`, "aria-label": `member ${m.name}` },
-    el("div", { class: "row" }, el("h3", {}, m.name), el("span", { class: `badge ${tone}` }, m.role === "unknown" ? "unknown" : m.role),
-      el("span", { class: "quiet small" }, m.alive ? (st.state === m.role ? kinds[k] : st.state) : "no manager lives")),
+    el("div", { class: "row" }, el("h3", {}, m.name), el("span", { class: `badge ${tone}` }, m.former ? "former primary" : m.role),
+      el("span", { class: "quiet small" }, activity(m, s))),
     el("dl", { class: "facts" },
-      fact("lag", primary ? "" : `${m.lag}${m.lagTime ? `, ${m.lagTime}` : ""}`), fact("address", st.address), fact("zone", st.tags?.zone), fact("position", st.lsn),
-      fact("guard", m.guard), fact("cannot take over:", m.against), fact("downtime:", m.downtime?.reason), fact("under way:", m.order?.kind)),
-    st.problem && el("p", { class: "note warn" }, st.problem),
+      fact("lag", primary || !current ? "" : `${m.lag}${m.lagTime ? `, ${m.lagTime}` : ""}`), fact("address", st.address), fact("zone", st.tags?.zone), fact(current ? "position" : "last position", st.lsn),
+      fact("guard", current ? m.guard : ""), fact("cannot take over:", current ? m.against : ""), fact("downtime:", m.downtime?.reason), fact("under way:", m.order?.kind)),
+    current && st.problem && el("p", { class: "note warn" }, st.problem),
     el("details", { "data-key": m.name }, el("summary", {}, `Orders for ${m.name}`), el("div", { class: "do" }, orders)));
 }
 
 function showMembers(s) {
   const branch = (nodes) => el("ul", { class: "tree" }, nodes.map((n) => el("li", { "data-key": n.member.name }, showMember(s, n.member), n.below.length > 0 && branch(n.below))));
   return el("section", {}, el("h2", {}, "Members"),
-    el("p", { class: "quiet small" }, "Who stands below another one streams from it."),
+    el("p", { class: "quiet small" }, "An indented member streams from the one above it."),
     branch(forest(s)),
     el("div", { class: "do" },
       s.writable && button("Switch over…", { kind: "switchover" }), !s.writable && button("Fail over…", { kind: "failover" }),
@@ -135,7 +141,7 @@ function showHistory(history) {
 
 // showOverview is the table of all clusters, those with trouble first.
 function showOverview(all, filter) {
-  const bad = (c) => (c.problem || !c.writable ? 2 : c.alarms.length ? 1 : 0);
+  const bad = (c) => (c.problem || c.writesBlocked || !c.writable ? 2 : c.alarms.length ? 1 : 0);
   const shown = all.clusters.filter((c) => `${c.cluster} ${c.primary} ${c.alarms.join(" ")}`.toLowerCase().includes(filter.toLowerCase()))
     .sort((a, b) => bad(b) - bad(a) || a.cluster.localeCompare(b.cluster, undefined, { numeric: true }));
   const down = all.clusters.filter((c) => bad(c) === 2).length, alarmed = all.clusters.filter((c) => bad(c) === 1).length;
@@ -147,7 +153,7 @@ function showOverview(all, filter) {
     el("div", { class: "wide" }, el("table", {},
       el("thead", {}, el("tr", {}, ["Cluster", "Primary", "Members", "What is wrong"].map((h) => el("th", { scope: "col" }, h)))),
       el("tbody", {}, shown.slice(0, 200).map((c) => el("tr", { "data-key": c.cluster, class: ["", "trouble warn", "trouble bad"][bad(c)] },
-        el("td", {}, el("a", { href: `#${encodeURIComponent(c.cluster)}` }, c.cluster)), el("td", {}, c.primary ? `${c.primary}${c.writable ? "" : ", not writable"}` : "none"),
+        el("td", {}, el("a", { href: `#${encodeURIComponent(c.cluster)}` }, c.cluster)), el("td", {}, c.primary ? `${c.primary}${c.writable && !c.writesBlocked ? "" : ", writes are blocked"}` : "none"),
         el("td", {}, `${c.alive} of ${c.members}`), el("td", {}, c.problem || c.alarms.join("; "), c.paused && " (paused)")))))),
     shown.length > 200 && el("p", { class: "quiet" }, `${shown.length - 200} more: type a part of the name.`),
   ];

@@ -1,0 +1,39 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// How long a pause or a downtime without an end time may last before it raises an alarm.
+const (
+	longPause    = time.Hour
+	longDowntime = 24 * time.Hour
+)
+
+// checkForgotten raises and clears the warnings about open-ended pauses and downtimes.
+func (d *decider) checkForgotten() {
+	forgotten := func(began, until int64, after time.Duration) bool {
+		return until == 0 && began != 0 && time.Duration(d.in.View.Wall-began) >= after
+	}
+	pause := Warning{Code: AlarmLongPause}
+	if p := &d.c.Pause; d.c.Paused() && !p.Automatic && forgotten(p.Wall, p.Until, longPause) {
+		pause.Since = time.Unix(0, p.Wall)
+		pause.Text = fmt.Sprintf("automatic failover has been paused for more than an hour (by %s: %s); run gausskit resume", oneLine(p.By, 60), oneLine(p.Reason, 200))
+	}
+	var names []string
+	for i := range d.c.Members {
+		if m := &d.c.Members[i]; m.Down() && forgotten(m.Downtime.Wall, m.Downtime.Until, longDowntime) {
+			names = append(names, string(m.Name))
+		}
+	}
+	downtime := ""
+	if names != nil {
+		downtime = fmt.Sprintf("in downtime for more than a day: %s; run gausskit downtime %s --end", strings.Join(names, ", "), names[0])
+	}
+	d.m.Warnings.Own = d.m.Warnings.Own.Put(pause).With(AlarmLongDowntime, downtime)
+}

@@ -1,0 +1,156 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// A member's last report stays in the store until its lease expires, even if its host is
+// gone. This file finds the reports that are out of date before that.
+
+// qualified returns the report corrected for what the other records prove.
+func (r MemberReport) qualified(c *Cluster) MemberReport {
+	s := &r.Status
+	switch {
+	case !r.Alive || c.Reign.Term == 0 || s.State == StateShadow || s.State == StateFenced:
+	case r.Name == c.Reign.Holder:
+		r.Stale = s.State == StatePrimary && s.Writable && suspected(c)
+	case s.State == StatePrimary, s.State == StateLeading: // written before the current term began
+		r.Former, r.Stale, r.Role = true, true, RoleUnknown
+		s.Role, s.Writable, s.Warnings = RoleUnknown, false, Warnings{}
+	case s.Role == RolePrimary && (!s.Writable || s.State == StateDemoting):
+		r.Former, r.Role = true, RoleUnknown
+	}
+	return r
+}
+
+const (
+	// renewalSlack is how late a lease renewal may be before the manager counts as silent.
+	// etcd reports the age of a lease in whole seconds.
+	renewalSlack = 3 * time.Second
+	// silenceInterval is how often Watch checks the leases.
+	silenceInterval = 2 * time.Second
+)
+
+// detectsSilence reports whether a silent manager can be noticed before its lease expires.
+func (a *Admin) detectsSilence(set Settings) bool {
+	_, ok := a.store.(dcs.LeaseAger)
+	return ok && set.Heartbeat+renewalSlack+time.Second < set.TTL
+}
+
+// silentMembers returns when each manager with an overdue lease renewal was last heard.
+// A lease that cannot be checked counts as renewed.
+func (a *Admin) silentMembers(ctx context.Context, c *Cluster) map[MemberID]time.Time {
+	set := c.Settings.WithDefaults()
+	ager, ok := a.store.(dcs.LeaseAger)
+	if !ok || !a.detectsSilence(set) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, set.StoreLimit)
+	defer cancel()
+	silent := map[MemberID]time.Time{}
+	for i := range c.Members {
+		if m := &c.Members[i]; m.Alive() {
+			if age, err := ager.LeaseAge(ctx, m.Lease); err == nil && age >= set.Heartbeat+renewalSlack {
+				silent[m.Name] = time.Now().Add(-age).Truncate(time.Second)
+			}
+		}
+	}
+	return silent
+}
+
+// withSilent returns the status with the reports of silent managers marked as stale.
+func (s ClusterStatus) withSilent(silent map[MemberID]time.Time) ClusterStatus {
+	if len(silent) == 0 {
+		return s
+	}
+	s.Members = slices.Clone(s.Members)
+	for i := range s.Members {
+		m := &s.Members[i]
+		if since, ok := silent[m.Name]; ok && m.Alive {
+			m.Stale, m.SilentSince = true, since
+		}
+	}
+	return s
+}
+
+// watchSilence marks silent managers in each status, and repeats the last status when a
+// manager falls silent or returns: the store reports neither.
+func (a *Admin) watchSilence(ctx context.Context, statuses <-chan ClusterStatus) <-chan ClusterStatus {
+	out := make(chan ClusterStatus, 1)
+	go func() {
+		defer close(out)
+		var (
+			last   ClusterStatus
+			silent map[MemberID]time.Time
+			check  <-chan time.Time
+		)
+		for {
+			changed := true
+			select {
+			case s, ok := <-statuses:
+				if !ok {
+					return
+				}
+				last = s
+			case <-check:
+				check, changed = nil, false
+				if c, err := a.loadWithin(ctx, last.Settings.StoreLimit); err == nil {
+					next := a.silentMembers(ctx, c)
+					if changed = !maps.EqualFunc(next, silent, func(time.Time, time.Time) bool { return true }); changed {
+						silent = next
+					}
+				}
+			}
+			if check == nil && (len(silent) > 0 || a.detectsSilence(last.Settings)) {
+				check = time.After(silenceInterval)
+			}
+			if changed {
+				select {
+				case <-out:
+				default:
+				}
+				out <- last.withSilent(silent)
+			}
+		}
+	}()
+	return out
+}
+
+func (a *Admin) loadWithin(ctx context.Context, timeout time.Duration) (*Cluster, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return a.load(ctx)
+}
+
+// withLocal returns the status corrected by what a node knows first-hand, which is
+// current even while the store is unreachable or rejects writes.
+func (s ClusterStatus) withLocal(local *LocalStatus) ClusterStatus {
+	s.Members = slices.Clone(s.Members)
+	me := s.member(local.Member)
+	if me != nil {
+		me.Status.Warnings = local.Warnings
+	}
+	if local.StoreProblem == "" || time.Since(local.StoreSince) < s.Settings.StoreLimit {
+		return s
+	}
+	s.Warnings = s.Warnings.Put(Warning{
+		Code: AlarmStoreUnreachable, Since: local.StoreSince,
+		Text: string(local.Member) + " cannot use the store, so its view of the other members is out of date: " + local.StoreProblem,
+	})
+	if me != nil && me.Alive {
+		me.Status.State, me.Status.Running, me.Status.Writable, me.Status.Streaming = local.State, local.Running, local.Writable, local.Streaming
+		if me.Role = local.Role; me.Name == s.Primary && !local.Writable && local.State != StatePrimary {
+			s.Primary, s.Writable = "", false // it has stepped down and could not report that
+			me.Former, me.Role = true, RoleUnknown
+		}
+	}
+	return s
+}

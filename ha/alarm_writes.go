@@ -1,0 +1,375 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// How a manager detects that clients cannot commit. Nothing here influences a decision
+// about roles: the result is only a warning.
+
+const (
+	// blockedAfter is how long commits must be blocked before the alarm is raised. A
+	// switchover or a standby's reconnect takes less.
+	blockedAfter = 3 * time.Second
+	// maxObserveInterval is the longest interval between two observations of a primary,
+	// so that a long heartbeat does not delay the alarm.
+	maxObserveInterval = 5 * time.Second
+
+	writesBlocked = "writes are blocked"
+)
+
+// CommitMemory is the part of a [Machine] that detects blocked commits. A zero instant
+// means that the condition does not hold.
+type CommitMemory struct {
+	// FailingSince is when the primary was first seen unable to commit, or when the
+	// cluster was first seen without a primary.
+	FailingSince Instant `json:"failingSince,omitempty"`
+	// Unconfirmed is a position that the primary had reached at UnconfirmedSince and that
+	// too few synchronous standbys have confirmed.
+	Unconfirmed      LSN     `json:"unconfirmed,omitempty"`
+	UnconfirmedSince Instant `json:"unconfirmedSince,omitempty"`
+	// Waiting is [Observation].WaitingCommit, first seen at WaitingSince.
+	Waiting      string  `json:"waiting,omitempty"`
+	WaitingSince Instant `json:"waitingSince,omitempty"`
+}
+
+// since returns the start of the oldest condition that holds, or 0.
+func (m *CommitMemory) since() Instant {
+	oldest := Instant(0)
+	for _, t := range [...]Instant{m.FailingSince, m.UnconfirmedSince, m.WaitingSince} {
+		if t != 0 && (oldest == 0 || t < oldest) {
+			oldest = t
+		}
+	}
+	return oldest
+}
+
+// track starts or stops the time of a condition.
+func track(since *Instant, holds bool, now Instant) {
+	switch {
+	case !holds:
+		*since = 0
+	case *since == 0:
+		*since = now
+	}
+}
+
+// checkWrites raises and clears the warnings that clients cannot commit.
+func (d *decider) checkWrites() {
+	m := &d.m.Warnings.Commits
+	var blocked, noPrimary string
+	if d.m.State == StatePrimary || d.m.State == StateLeading {
+		if _, was := d.m.Warnings.Own.Get(AlarmNoPrimary); was {
+			*m = CommitMemory{}
+		}
+		blocked = d.checkCommits()
+	} else {
+		*m = CommitMemory{FailingSince: m.FailingSince}
+		track(&m.FailingSince, d.lacksPrimary(), d.now)
+		if m.FailingSince != 0 && d.now.Sub(m.FailingSince) >= blockedAfter {
+			noPrimary = fmt.Sprintf("%s: there is no primary; the last one was %s", writesBlocked, d.c.Reign.lastPrimary())
+		}
+	}
+	d.warnSince(AlarmWritesBlocked, blocked, m.since())
+	d.warnSince(AlarmNoPrimary, noPrimary, m.since())
+}
+
+// lacksPrimary reports whether current records show that the cluster has lost its primary.
+func (d *decider) lacksPrimary() bool {
+	c := d.c
+	if d.in.View.StoreProblem != "" || c.FollowingRev != 0 || c.Reign.lastPrimary() == "" {
+		return false
+	}
+	if needsPromises(c) && c.Reign.Promoted {
+		return suspected(c) // without a lease it is still primary while its standbys follow it
+	}
+	return (c.GrantRev == 0 && d.leader() == nil) || !c.Reign.Promoted
+}
+
+// checkCommits returns the text of the warning for this primary, or "" if it can commit.
+func (d *decider) checkCommits() string {
+	m, v := &d.m.Warnings.Commits, &d.in.View
+	o := &v.Obs
+	serving := v.ObsKnown && o.Writable
+	confirmed := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != "" // by the engine or a probe
+	track(&m.FailingSince, !serving || confirmed || streamingStandbys(o) < o.Sync.K, v.ObsBegan)
+
+	waits := serving && !o.Repeated && o.Sync.K > 0
+	if !waits || covered(o.Sync, o.Receivers, min(m.Unconfirmed, o.LSN)) {
+		m.Unconfirmed, m.UnconfirmedSince = 0, 0
+	}
+	if waits && m.UnconfirmedSince == 0 && !covered(o.Sync, o.Receivers, o.LSN) {
+		m.Unconfirmed, m.UnconfirmedSince = o.LSN, v.ObsBegan
+	}
+	if !waits || o.WaitingCommit != m.Waiting {
+		m.Waiting, m.WaitingSince = o.WaitingCommit, 0
+	}
+	track(&m.WaitingSince, waits && m.Waiting != "", v.ObsBegan)
+
+	// Only an observation proves that a condition has lasted.
+	lasted := m.since() != 0 && v.ObsBegan.Sub(m.since()) >= blockedAfter
+	if !lasted && !(serving && confirmed) {
+		return ""
+	}
+	return fmt.Sprintf("%s on %s: %s", writesBlocked, d.in.Self.Name, d.blockedCause())
+}
+
+// observeInterval shortens a primary's interval between observations as far as the
+// detection of blocked commits needs it.
+func (d *decider) observeInterval(every time.Duration) time.Duration {
+	switch {
+	case d.m.State != StatePrimary || !d.in.Self.Monitors:
+		return every
+	case d.m.Warnings.Commits.since() != 0:
+		return min(every, blockedAfter)
+	}
+	return min(every, maxObserveInterval)
+}
+
+// streamingStandbys counts the members of the synchronous set that stream from the server.
+func streamingStandbys(o *Observation) int {
+	n := 0
+	for _, name := range o.Sync.Members {
+		if streams(o, name) {
+			n++
+		}
+	}
+	return n
+}
+
+func streams(o *Observation, name MemberID) bool {
+	return slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == name && r.Streaming })
+}
+
+// blockedCause says why this primary cannot commit, and the ways out.
+func (d *decider) blockedCause() string {
+	v := &d.in.View
+	o := &v.Obs
+	switch {
+	case !v.ObsKnown:
+		return "the state of its server cannot be read; check its host"
+	case !o.Writable:
+		return serverCause(o.Running, d.restarting(), cmp.Or(d.m.Problem, o.Problem))
+	case o.Closed:
+		return "its server admits no new connections; check its host and the server's log"
+	case o.WritesRefused != "":
+		return o.WritesRefused
+	case v.Health.Unwritable != "":
+		return "its server cannot write (" + v.Health.Unwritable + "); check for a full or failed disk, or run gausskit switchover"
+	case streamingStandbys(o) < o.Sync.K:
+		return d.missingStandbys()
+	case d.m.Warnings.Commits.UnconfirmedSince == 0 || v.ObsBegan.Sub(d.m.Warnings.Commits.UnconfirmedSince) < blockedAfter:
+		return "commits wait for a synchronous standby to apply them (synchronous_commit = remote_apply); check the standbys for paused or delayed replay"
+	}
+	var stalled []string
+	for _, name := range o.Sync.Members {
+		if streams(o, name) && !covered(SyncSet{K: 1, Members: []MemberID{name}}, o.Receivers, d.m.Warnings.Commits.Unconfirmed) {
+			stalled = append(stalled, string(name))
+		}
+	}
+	return fmt.Sprintf("synchronous standbys are connected but do not confirm commits (%s); check their hosts, disks and network, or restart them with gausskit restart",
+		strings.Join(stalled, ", "))
+}
+
+// serverCause says why a primary's server does not accept writes.
+func serverCause(running, restarting bool, problem string) string {
+	const silent = "the server does not answer"
+	switch {
+	case restarting:
+		return "its server is being restarted on request"
+	case !running && problem != "":
+		return "its server is not running (" + oneLine(problem, 200) + "); check the server's log"
+	case !running:
+		return "its server is not running; check the server's log"
+	case problem == "", strings.HasPrefix(problem, silent):
+		return "its server does not answer (it is starting, recovering or hung); check the server's log"
+	}
+	return oneLine(problem, 300)
+}
+
+// missingStandbys describes a synchronous set in which too few standbys stream.
+func (d *decider) missingStandbys() string {
+	o := &d.in.View.Obs
+	var states []string
+	for i := range d.c.Members {
+		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && !streams(o, m.Name) {
+			states = append(states, string(m.Name)+" "+m.standbyState())
+		}
+	}
+	fix := "start or repair a standby"
+	if len(states) == 0 {
+		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
+	}
+	if d.set.Durability.Degrade == 0 {
+		fix += ", or allow commits without one: gausskit edit-config --set durability.degrade=5s"
+	}
+	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s",
+		streamingStandbys(o), o.Sync.K, oneLine(strings.Join(states, ", "), 300), fix)
+}
+
+// standbyState says in a few words why a member does not stream.
+func (m *Member) standbyState() string {
+	switch {
+	case !m.Alive():
+		return "is down"
+	case m.Status.State == StateRebuilding, m.Status.Data == DataNone:
+		return "is still getting its data"
+	case !m.Status.Running:
+		return "is stopped"
+	}
+	return "is not connected or is catching up"
+}
+
+// WritesBlocked returns the worst alarm that says that clients cannot commit. It can be
+// active while Writable is true: a server that waits for a synchronous standby accepts
+// writes but acknowledges none. A standby cluster never reports it.
+func (s ClusterStatus) WritesBlocked() (Alarm, bool) {
+	for _, a := range s.ActiveAlarms() {
+		if kind, _ := a.Code.kind(); kind.blocks {
+			return a, true
+		}
+	}
+	return Alarm{}, false
+}
+
+// writeAlarms adds the alarm that says why clients cannot commit, if they cannot.
+func (s *ClusterStatus) writeAlarms(l *alarmList) {
+	holder := s.member(cmp.Or(s.Primary, s.Reign.Holder))
+	switch {
+	case s.Term == 0 && s.Shadow != nil && s.Shadow.Split != "":
+		l.add(AlarmSplitBrain, "split brain: %s and %s both accept writes; stop one of them immediately", s.Shadow.Primary, s.Shadow.Split)
+	case s.Term == 0 && s.Shadow != nil && s.Shadow.Primary != "", s.Source != nil:
+	case s.NeedsApproval:
+		l.add(AlarmApprovalNeeded, "%s: the failover from %s waits for approval; run gausskit approve, or bring %[2]s back", writesBlocked, s.Reign.Holder).Since = s.noPrimarySince()
+	case s.Term == 0 && len(s.Members) == 0:
+		l.add(AlarmNoCluster, "the store has no cluster %q", s.Cluster)
+	case s.Missing != nil:
+		l.add(AlarmDataMissing, "%s: there is no primary: %s", writesBlocked, s.Missing).Since = s.noPrimarySince()
+	case s.starting():
+		l.add(AlarmStarting, "the cluster is starting for the first time and does not accept writes yet")
+	case s.Primary == "" && !s.servedByStandbys():
+		l.add(AlarmNoPrimary, "%s: there is no primary%s", writesBlocked, s.noPrimaryCause()).Since = s.noPrimarySince()
+	case holder != nil:
+		s.primaryAlarms(l, holder)
+	case !s.Writable:
+		l.add(AlarmWritesBlocked, "%s: primary %s has not reported its status", writesBlocked, s.Primary)
+	}
+}
+
+// primaryAlarms adds the alarm about a primary that cannot commit.
+func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
+	own, raised := m.Status.Warnings.Get(AlarmWritesBlocked)
+	text, since := "", own.Since
+	switch {
+	case m.Stale && m.SilentSince.IsZero():
+		text, since = fmt.Sprintf("%s: the standbys have lost contact with primary %s and are electing a new one%s", writesBlocked, m.Name, s.electionProblem()), s.noPrimarySince()
+	case raised:
+		text = own.Text
+	case m.Stale && !s.servedByStandbys():
+		text, since = fmt.Sprintf("%s, or will be shortly: primary %s has stopped renewing its lease (its host is down, frozen or cut off); failover starts when the lease expires",
+			writesBlocked, m.Name), m.SilentSince
+	case s.Primary == "":
+		l.addMember(AlarmPrimaryUnmanaged, m.Name, "the primary has no lease in the store; its standbys still stream from it, so it should still accept writes")
+	case s.Writable:
+	case m.Status.State == StatePromoting, !s.Reign.Promoted && m.Status.State != StatePrimary:
+		text, since = fmt.Sprintf("%s: %s is being promoted", writesBlocked, m.Name), s.noPrimarySince()
+	case m.Status.State == StateDemoting:
+		text = fmt.Sprintf("%s: %s is stepping down as primary", writesBlocked, m.Name)
+	default:
+		text = fmt.Sprintf("%s on %s: %s", writesBlocked, m.Name, serverCause(m.Status.Running, m.Status.Restarting, m.Status.Problem))
+	}
+	if text != "" {
+		a := l.add(AlarmWritesBlocked, "%s", text)
+		a.Member, a.Since = m.Name, since
+	}
+}
+
+// starting reports whether a new cluster is on its way to its first primary, and no member
+// reports anything that would stop it.
+func (s *ClusterStatus) starting() bool {
+	if s.Term > 1 || s.Reign.Promoted || s.Reign.Released || s.Writable || s.Pause != nil {
+		return false
+	}
+	return !slices.ContainsFunc(s.Members, func(m MemberReport) bool {
+		return !m.Alive || m.Status.Problem != "" || !m.Status.Warnings.IsZero()
+	})
+}
+
+// servedByStandbys reports whether enough standbys stream from the primary of a quorum
+// term to confirm its commits. Such a primary needs neither its lease nor its manager.
+func (s *ClusterStatus) servedByStandbys() bool {
+	if !s.Reign.Quorum || !s.Reign.Promoted || s.Reign.Released {
+		return false
+	}
+	n := 0
+	for i := range s.Members {
+		m := &s.Members[i]
+		follows := m.Status.Streaming && m.Status.Upstream == s.Reign.Holder && m.Status.Suspect != s.Term
+		if follows && !m.Stale && !m.Status.Tags.Cascade && !m.Status.Tags.NeverSync {
+			n++
+		}
+	}
+	return n >= max(s.Settings.Durability.K, 1)
+}
+
+// noPrimarySince returns when a manager first saw the cluster without a primary, if one
+// has reported it.
+func (s *ClusterStatus) noPrimarySince() (since time.Time) {
+	for i := range s.Members {
+		if w, ok := s.Members[i].Status.Warnings.Get(AlarmNoPrimary); ok && (since.IsZero() || w.Since.Before(since)) {
+			since = w.Since
+		}
+	}
+	return since
+}
+
+// noPrimaryCause continues the sentence "there is no primary".
+func (s *ClusterStatus) noPrimaryCause() string {
+	last := ""
+	if name := s.Reign.lastPrimary(); name != "" {
+		last = fmt.Sprintf(" (the last one was %s)", name)
+	}
+	switch {
+	case !slices.ContainsFunc(s.Members, func(m MemberReport) bool { return m.Alive }):
+		return last + "; no manager is running"
+	case s.Request != nil:
+		return fmt.Sprintf("%s; a %s is in progress%s", last, s.Request.Kind, s.electionProblem())
+	case s.Pause != nil:
+		return last + "; automatic failover is paused: run gausskit resume or gausskit failover"
+	}
+	return last + s.electionProblem()
+}
+
+// electionProblem returns what a member says about the election, as a clause, or "".
+func (s *ClusterStatus) electionProblem() string {
+	for i := range s.Members {
+		if st := &s.Members[i].Status; st.State == StateElecting && st.Problem != "" {
+			return "; " + oneLine(st.Problem, 300)
+		}
+	}
+	return ""
+}
+
+func (s *ClusterStatus) member(name MemberID) *MemberReport {
+	if i := slices.IndexFunc(s.Members, func(m MemberReport) bool { return m.Name == name }); i >= 0 {
+		return &s.Members[i]
+	}
+	return nil
+}
+
+// holdProblem returns the problem of an election that is on hold. The first election of a
+// new cluster has no candidate until its founder has reported; that is no problem.
+func (d *decider) holdProblem(h Hold) string {
+	first := d.in.Self.Monitors && d.c.Reign.Term == 0
+	if first && h == HoldNoCandidate && !d.reached(d.m.FreeSince.Add(d.set.RejoinAfter)) {
+		return ""
+	}
+	return h.problem()
+}

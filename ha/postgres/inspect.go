@@ -1,0 +1,133 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// activityQuery reads the archiver, the slots and the sessions. It uses no catalog table,
+// so no lock can block it.
+const activityQuery = `
+SELECT current_setting('archive_mode') = 'always' OR (current_setting('archive_mode') = 'on' AND NOT pg_is_in_recovery()),
+  (SELECT coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false) FROM pg_stat_get_archiver()),
+  pg_size_bytes(current_setting('max_wal_size')),
+  (SELECT coalesce(json_agg(json_build_object('name', slot_name, 'active', active, 'held', greatest(0,
+      CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - restart_lsn))), '[]')::text
+    FROM pg_get_replication_slots() WHERE restart_lsn IS NOT NULL),
+  coalesce((array_agg(pid || ' ' || coalesce(query_start::text, '') ORDER BY query_start) FILTER (WHERE wait_event = 'SyncRep' AND query_start IS NOT NULL))[1], ''),
+  count(*) FILTER (WHERE backend_type = 'client backend'),
+  current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+    - coalesce(current_setting('reserved_connections', true)::int, 0)
+FROM pg_stat_get_activity(NULL)`
+
+// refusalQuery finds out whether a primary rejects writes. The first column says that new
+// sessions are read-only in every database of the applications; "postgres" counts only if
+// there is no other. reset_val is the server's default unless a setting for this session's
+// role or database hides it. The second column says that transaction IDs have run out,
+// which the server declares 3 million before the wraparound (1 million before release 14).
+const refusalQuery = `SET LOCAL lock_timeout = '50ms';
+WITH s AS (SELECT setdatabase AS db, setrole AS role, split_part(c, '=', 2)::bool AS value
+    FROM pg_db_role_setting, unnest(setconfig) c WHERE c LIKE 'default\_transaction\_read\_only=%'),
+  d AS (SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate)
+SELECT (SELECT coalesce(bool_and(coalesce(
+      (SELECT value FROM s WHERE role = 0 AND db IN (d.oid, 0) ORDER BY db DESC LIMIT 1),
+      (SELECT reset_val::bool FROM pg_settings WHERE name = 'default_transaction_read_only') AND NOT EXISTS (SELECT FROM s
+        WHERE (role = 0 OR pg_get_userbyid(role) = session_user) AND db IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))))), false)
+    FROM d WHERE datname <> 'postgres' OR (SELECT count(*) FROM d) = 1),
+  (SELECT max(age(datfrozenxid)) FROM pg_database) >= 2147483647 - CASE WHEN current_setting('server_version_num')::int < 140000 THEN 1000000 ELSE 3000000 END`
+
+// allowWrites makes a new session read-write. A startup parameter would do the same, but
+// would hide the server's default from refusalQuery.
+func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
+	return conn.Exec(ctx, "SET default_transaction_read_only = off").Close()
+}
+
+// addInspection adds to an observation what blocks commits or holds WAL back.
+func (e *Engine) addInspection(srv server, o *ha.Observation) {
+	primary := o.Writable
+	e.inspector.Apply(srv.pid, o, e.run, func(ctx context.Context) (engine.Inspection, error) {
+		found, err := inquire(ctx, e, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
+			found, err := e.readActivity(ctx, conn)
+			if err == nil && primary {
+				found.WritesRefused, err = readRefusal(ctx, conn)
+			}
+			return found, err
+		})
+		if err == nil && found.WritesRefused == engine.ReadOnlyDefault {
+			e.confirmReadOnly(ctx, &found)
+		}
+		return found, err
+	})
+}
+
+// confirmReadOnly asks again in a new session: the kept one still has the settings that
+// its role and database had when it began.
+func (e *Engine) confirmReadOnly(ctx context.Context, found *engine.Inspection) {
+	var again string
+	err := e.with(ctx, func(conn *pgx.Conn) (err error) {
+		again, err = readRefusal(ctx, conn)
+		return err
+	})
+	if err == nil && again != found.WritesRefused {
+		found.WritesRefused = again
+		e.session.close()
+	}
+}
+
+func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine.Inspection, err error) {
+	var (
+		archives         bool
+		normal           int64
+		slotsText        string
+		clients, allowed int
+		slots            []struct {
+			Name   string
+			Active bool
+			Held   uint64
+		}
+	)
+	if err := conn.QueryRow(ctx, activityQuery).Scan(&archives, &found.ArchiveFailing, &normal, &slotsText, &found.WaitingCommit, &clients, &allowed); err != nil {
+		return found, fmt.Errorf("read archiver, slots and sessions: %w", err)
+	}
+	if err := json.Unmarshal([]byte(slotsText), &slots); err != nil {
+		return found, fmt.Errorf("read slots: %w", err)
+	}
+	for _, s := range slots {
+		found.Slots = append(found.Slots, engine.SlotUse{Name: s.Name, Active: s.Active, Held: ha.Bytes(s.Held)})
+	}
+	if found.NormalWAL = ha.Bytes(normal); archives {
+		found.ArchiveStatus = e.path("pg_wal/archive_status")
+	}
+	if clients >= allowed {
+		found.Warnings = found.Warnings.With(ha.AlarmConnectionsFull,
+			fmt.Sprintf("all %d connections for ordinary users are in use, so new clients are rejected; end idle sessions or raise max_connections", allowed))
+	}
+	return found, nil
+}
+
+// readRefusal returns why a primary rejects writes, or "" if it does not or the catalogs
+// are locked.
+func readRefusal(ctx context.Context, conn *pgx.Conn) (string, error) {
+	const lockNotAvailable = "55P03"
+	row, err := ask(ctx, conn.PgConn(), refusalQuery)
+	switch {
+	case hasCode(err, lockNotAvailable):
+	case err != nil:
+		return "", fmt.Errorf("check whether writes are rejected: %w", err)
+	case len(row) == 2 && row[1] == "t":
+		return "the server has run out of transaction IDs and rejects writes to prevent wraparound; run VACUUM in all databases", nil
+	case len(row) == 2 && row[0] == "t":
+		return engine.ReadOnlyDefault, nil
+	}
+	return "", nil
+}

@@ -1,0 +1,179 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+const (
+	inspectEvery   = 1500 * time.Millisecond
+	inspectTimeout = 5 * time.Second
+	// inspectValid is how long a result is reported when later inspections fail.
+	inspectValid = time.Minute
+
+	// How long one WAL file may stay first in the archive's queue: when the server reports
+	// failures, which it first retries within a second, and when it reports none.
+	archiveFailsAfter  = 5 * time.Second
+	archiveStallsAfter = 2 * time.Minute
+
+	// activeSlotFactor is how many times more WAL a slot may hold while it is being read.
+	activeSlotFactor = 4
+)
+
+// Inspection is what a server reports beyond the facts that decisions need.
+type Inspection struct {
+	WritesRefused string // see [ha.Observation]
+	WaitingCommit string // see [ha.Observation]
+
+	ArchiveStatus  string // the directory archive_status; empty if the server does not archive
+	ArchiveFailing bool   // the last attempt to archive a file failed
+
+	Slots     []SlotUse
+	NormalWAL ha.Bytes // how much WAL the server keeps without slots
+
+	Warnings ha.Warnings // that only one engine has
+}
+
+// SlotUse is how much WAL a replication slot holds.
+type SlotUse struct {
+	Name   string
+	Active bool
+	Held   ha.Bytes
+}
+
+// Inspector inspects a server in the background, so that a slow query delays no
+// observation. The zero value is ready to use.
+type Inspector struct {
+	mu      sync.Mutex
+	running bool
+	began   time.Time // the last inspection
+	server  inspected
+	result  ha.Observation // only the fields that Apply copies
+	at      time.Time      // of result
+
+	firstReady string // the oldest file that waits for the archive
+	firstSince time.Time
+}
+
+// inspected identifies a server in a role. A result does not outlive either.
+type inspected struct {
+	pid     int
+	primary bool
+}
+
+// Apply adds the latest result to an observation of the server with the process ID pid.
+// If an inspection is due, it passes one to run, which must execute it in the background.
+func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Context)), inspect func(context.Context) (Inspection, error)) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	server := inspected{pid, o.Writable}
+	if in.server != server {
+		// The first inspection waits, because a change of roles needs the session.
+		in.server, in.began, in.result, in.firstReady = server, time.Now(), ha.Observation{}, ""
+	}
+	if time.Since(in.at) < inspectValid {
+		o.WritesRefused, o.Backlog = in.result.WritesRefused, in.result.Backlog
+		for _, w := range in.result.Warnings.List() {
+			o.Warnings = o.Warnings.Put(w)
+		}
+	}
+	if !in.running {
+		o.WaitingCommit = in.result.WaitingCommit
+	}
+	if in.running || time.Since(in.began) < inspectEvery {
+		return
+	}
+	in.running, in.began = true, time.Now()
+	run(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+		defer cancel()
+		found, err := inspect(ctx)
+		ready := readyFiles(found.ArchiveStatus)
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		if in.running, in.result.WaitingCommit = false, ""; err == nil && in.server == server {
+			in.record(&found, ready, time.Now())
+		}
+	})
+}
+
+// record turns an inspection into the result. The caller holds mu.
+func (in *Inspector) record(found *Inspection, ready []string, now time.Time) {
+	r := ha.Observation{WritesRefused: found.WritesRefused, WaitingCommit: found.WaitingCommit, Warnings: found.Warnings}
+	first := ""
+	if r.Backlog.ArchiveFiles = len(ready); len(ready) > 0 {
+		first = slices.Min(ready)
+	}
+	if first != in.firstReady {
+		in.firstReady, in.firstSince = first, now
+	}
+	switch waited := now.Sub(in.firstSince); {
+	case first == "":
+	case found.ArchiveFailing && waited >= archiveFailsAfter:
+		r.Warnings = r.Warnings.Put(archiveWarning("fails", first, len(ready), in.firstSince))
+	case waited >= archiveStallsAfter:
+		r.Warnings = r.Warnings.Put(archiveWarning("makes no progress", first, len(ready), in.firstSince))
+	}
+	var text string
+	r.Backlog.SlotBytes, text = slotsWarning(found.Slots, found.NormalWAL)
+	r.Warnings = r.Warnings.With(ha.AlarmSlotRetention, text)
+	in.result, in.at = r, now
+}
+
+func archiveWarning(how, first string, waiting int, since time.Time) ha.Warning {
+	return ha.Warning{Code: ha.AlarmArchiveFailing, Since: since, Text: fmt.Sprintf(
+		"WAL archiving %s at %s (files waiting: %d), so backups are incomplete and the disk fills up; check archive_command and the server's log", how, first, waiting)}
+}
+
+// readyFiles returns the WAL files that wait for the archive.
+func readyFiles(statusDir string) []string {
+	if statusDir == "" {
+		return nil
+	}
+	entries, _ := os.ReadDir(statusDir) // an unreadable data directory is reported by Observe
+	var ready []string
+	for _, entry := range entries {
+		if name, ok := strings.CutSuffix(entry.Name(), ".ready"); ok {
+			ready = append(ready, name)
+		}
+	}
+	return ready
+}
+
+// slotsWarning returns the most WAL that a slot holds, and the text of the warning about
+// the slots that hold more than is normal.
+func slotsWarning(slots []SlotUse, normal ha.Bytes) (most ha.Bytes, text string) {
+	const maxNamed = 4
+	var names []string
+	for _, s := range slices.SortedFunc(slices.Values(slots), func(a, b SlotUse) int { return cmp.Compare(b.Held, a.Held) }) {
+		most = max(most, s.Held)
+		limit, state := normal, "inactive"
+		if s.Active {
+			limit, state = activeSlotFactor*normal, "active"
+		}
+		if normal > 0 && s.Held > limit {
+			names = append(names, fmt.Sprintf("%s (%s, %d MiB)", s.Name, state, s.Held/ha.MiB))
+		}
+	}
+	if len(names) == 0 {
+		return most, ""
+	}
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
+	}
+	return most, "replication slots hold WAL that can fill the disk: " + strings.Join(names, ", ") + "; restart their consumers or drop the slots"
+}
+
+// ReadOnlyDefault is the cause of blocked writes on a primary whose sessions start read-only.
+const ReadOnlyDefault = "default_transaction_read_only is on, so the server rejects writes; turn it off where it was set, and reload"
