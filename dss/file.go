@@ -43,8 +43,7 @@ var _ interface {
 type openFile struct {
 	access  int      // os.O_RDONLY, os.O_WRONLY or os.O_RDWR
 	created FileInfo // as it was when it was opened first; zero when that is not known
-	rmw     sync.Mutex
-	turns   *turns // of all who write to the file through this client
+	turns   *turns   // of all who write to the file through this client
 
 	// The lock of open is held while the file is opened again: others that want
 	// the handle would have to do the same.

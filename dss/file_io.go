@@ -61,18 +61,21 @@ func (f *File) WriteAtContext(ctx context.Context, p []byte, offset int64) (int,
 		return 0, refuse(op, f.Name(), CodeInvalid, "a file has at most 8 TiB")
 	case f.o.access == os.O_RDONLY:
 		return 0, refuse(op, f.Name(), CodePermission, "the file is open for reading")
+	case len(p) == 0:
+		return 0, nil
 	}
 	if f.o.aligned.Load() && (offset|int64(len(p)))%dsscall.BlockSize != 0 {
 		return f.modify(ctx, p, offset)
 	}
-	return f.write(ctx, p, offset)
+	return writeParts(ctx, p, offset, f.put)
 }
 
-func (f *File) write(ctx context.Context, p []byte, offset int64) (int, error) {
+// writeParts writes p in parts that one request can carry.
+func writeParts(ctx context.Context, p []byte, offset int64, put func(context.Context, []byte, int64) error) (int, error) {
 	n := 0
 	for n < len(p) {
 		part := p[n:min(len(p), n+slotBytes)]
-		if err := f.put(ctx, part, offset+int64(n)); err != nil {
+		if err := put(ctx, part, offset+int64(n)); err != nil {
 			return n, err
 		}
 		n += len(part)
@@ -84,8 +87,8 @@ func (f *File) write(ctx context.Context, p []byte, offset int64) (int, error) {
 // into writes of whole blocks: their ends are read first, and a file that
 // becomes too long by it is cut. The library can do without, by another way to
 // the volume that is not direct; this is for those who want all writes direct.
-// It is not atomic: others must not write the same blocks, nor change the
-// length, at the same time; writes through this File wait for each other.
+// It is not atomic: other programs must not write the same blocks, nor change the
+// length, at the same time. Within a [Client], other writes to the file wait for such a one.
 func (f *File) SetAlignedWrites(on bool) { f.o.aligned.Store(on) }
 
 // modify reads the blocks that p begins and ends in, writes all blocks, and sets
@@ -94,8 +97,11 @@ func (f *File) modify(ctx context.Context, p []byte, offset int64) (int, error) 
 	if f.o.access != os.O_RDWR {
 		return 0, refuse("write", f.Name(), CodePermission, "aligned writes read first: the file must be open for both")
 	}
-	f.o.rmw.Lock()
-	defer f.o.rmw.Unlock()
+	leave, err := f.o.turns.take(ctx)
+	if err != nil {
+		return 0, wrap("write", f.Name(), err)
+	}
+	defer leave()
 	length, err := f.length(ctx, "write")
 	if err != nil {
 		return 0, err
@@ -110,7 +116,7 @@ func (f *File) modify(ctx context.Context, p []byte, offset int64) (int, error) 
 		}
 	}
 	copy(buf[offset-from:], p)
-	if n, err := f.write(ctx, buf, from); err != nil {
+	if n, err := writeParts(ctx, buf, from, f.putAlone); err != nil {
 		return int(min(max(int64(n)-(offset-from), 0), int64(len(p)))), err
 	}
 	if length = max(length, end); to > length {

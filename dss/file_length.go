@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"syscall"
 
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
@@ -14,46 +15,91 @@ import (
 // SetRawGaps leaves ranges of the file that were never written as they are: they show
 // what the volume had there before, another file's content for instance. It makes
 // [File.WriteAt] behind the end, [File.Truncate] and [File.Allocate] quick, and is for
-// who then writes all of the file, in any order or by several programs. Otherwise
-// such a range is filled with zeros first, as far as this program is the only one
-// that makes the file longer at the time.
+// callers that then write all of the file, in any order. Otherwise such a range is filled
+// with zeros first, as long as this program is the only one that extends the file.
+//
+// Writes that extend the file run one at a time within a [Client]. Nothing orders several
+// programs: they must set the final length with Truncate before any of them writes.
 func (f *File) SetRawGaps(on bool) { f.o.raw.Store(on) }
 
 // put writes what one request can carry.
 func (f *File) put(ctx context.Context, p []byte, offset int64) error {
-	const op = "write"
-	call := dsscall.Call{Op: dsscall.OpWrite, X: offset, Y: int64(len(p)), Buf: p}
-	if f.o.raw.Load() {
-		call.Flags = dsscall.WriteGap
-	}
-	leave, err := f.o.turns.share(ctx)
-	if err != nil {
-		return wrap(op, f.Name(), err)
-	}
-	r, err := f.do(ctx, op, call)
-	leave()
-	if err != nil || r.N > 0 {
+	if done, err := f.putShared(ctx, p, offset); done || err != nil {
 		return err
 	}
-	// It begins behind the end.
-	if leave, err = f.o.turns.take(ctx); err != nil {
-		return wrap(op, f.Name(), err)
+	leave, err := f.o.turns.take(ctx)
+	if err != nil {
+		return wrap("write", f.Name(), err)
 	}
 	defer leave()
-	if err := f.fill(ctx, op, offset); err != nil {
-		return err
-	}
-	call.Flags = dsscall.WriteGap
-	_, err = f.do(ctx, op, call)
-	return err
+	return f.putAlone(ctx, p, offset)
 }
 
-// fill makes the file as long as to says, with zeros. The caller has all turns. What
-// the file's length is only the server knows, where the instance is not master.
-func (f *File) fill(ctx context.Context, op string, to int64) error {
-	end, err := f.length(ctx, op)
-	if err != nil || end >= to {
+// putShared writes beside other writers, unless the write needs the file for itself: because it
+// begins behind the end, or because it moves the end of a file with raw gaps. There the server
+// zeroes the rest of a new page after the write, over whatever a neighbour has put there.
+func (f *File) putShared(ctx context.Context, p []byte, offset int64) (done bool, err error) {
+	const op = "write"
+	leave, err := f.o.turns.share(ctx)
+	if err != nil {
+		return false, wrap(op, f.Name(), err)
+	}
+	defer leave()
+	if f.o.raw.Load() {
+		length, err := f.length(ctx, op)
+		if errors.Is(err, errors.ErrUnsupported) {
+			return false, nil
+		}
+		if err != nil || offset+int64(len(p)) > length {
+			return false, err
+		}
+	}
+	r, err := f.do(ctx, op, dsscall.Call{Op: dsscall.OpWrite, X: offset, Y: int64(len(p)), Buf: p})
+	return r.N > 0, err
+}
+
+// putAlone is put for a caller that has all turns.
+func (f *File) putAlone(ctx context.Context, p []byte, offset int64) error {
+	const op = "write"
+	return f.extend(ctx, op, offset, func() error {
+		_, err := f.do(ctx, op, dsscall.Call{Op: dsscall.OpWrite, Flags: dsscall.WriteGap, X: offset, Y: int64(len(p)), Buf: p})
 		return err
+	})
+}
+
+// extend fills the file with zeros up to a length, unless gaps are raw, and then calls rest. After
+// a failure that is certain the file gets its old length back, which frees the space that it
+// took. The caller has all turns.
+func (f *File) extend(ctx context.Context, op string, to int64, rest func() error) error {
+	before, err := f.length(ctx, op)
+	if errors.Is(err, errors.ErrUnsupported) { // of a library whose structures are not known
+		return rest()
+	}
+	if err != nil {
+		return err
+	}
+	filled := before
+	if !f.o.raw.Load() {
+		filled, err = f.fill(ctx, op, before, to)
+	}
+	if err == nil {
+		err = rest()
+	}
+	tookSpace := filled > before || errors.Is(err, syscall.ENOSPC)
+	if err == nil || !tookSpace || errors.Is(err, ErrUncertain) {
+		return err
+	}
+	ctx = context.WithoutCancel(ctx)
+	if now, lerr := f.length(ctx, op); lerr != nil || now != filled {
+		return errors.Join(err, lerr) // another program has changed the length: its data must stay
+	}
+	return errors.Join(err, f.cut(ctx, before))
+}
+
+// fill writes zeros from the end of the file up to a length, and returns how far it got.
+func (f *File) fill(ctx context.Context, op string, end, to int64) (int64, error) {
+	if end >= to {
+		return end, nil
 	}
 	zeros := AlignedBuffer(int(min(to-end, slotBytes)))
 	for end < to {
@@ -63,16 +109,16 @@ func (f *File) fill(ctx context.Context, op string, to int64) error {
 		}
 		call := dsscall.Call{Op: dsscall.OpWrite, Flags: dsscall.WriteGap, X: end, Y: n, Buf: zeros[:n]}
 		if _, err := f.do(ctx, op, call); err != nil {
-			return err
+			return end, err
 		}
 		end += n
 		if length, err := f.length(ctx, op); err != nil || length != end {
-			// Another program has made it longer. What it wrote must not become zero,
-			// and where that is, nobody tells.
-			return err
+			// Another program has extended the file. Its data must not be overwritten, and
+			// their position is unknown.
+			return end, err
 		}
 	}
-	return nil
+	return end, nil
 }
 
 // length asks the server for the length of the content.
@@ -123,29 +169,16 @@ func (f *File) Allocate(ctx context.Context, offset, length int64) error {
 	return f.grow(ctx, op, offset+length, func() error { return allocate(offset, length) })
 }
 
-// grow fills the file up to length, where it is shorter, and then does the rest. A
-// file that found no room gets its old length back.
+// grow is extend with all turns: a change of the length must not overlap a write that has
+// already looked at it.
 func (f *File) grow(ctx context.Context, op string, length int64, rest func() error) error {
-	if length == 0 || f.o.raw.Load() {
-		return rest()
-	}
 	leave, err := f.o.turns.take(ctx)
 	if err != nil {
 		return wrap(op, f.Name(), err)
 	}
 	defer leave()
-	before, err := f.length(ctx, op)
-	if errors.Is(err, errors.ErrUnsupported) { // of a library whose structures are not known
+	if length == 0 {
 		return rest()
 	}
-	if err != nil {
-		return err
-	}
-	if err := f.fill(ctx, op, length); err != nil {
-		if !errors.Is(err, ErrUncertain) {
-			err = errors.Join(err, f.cut(context.WithoutCancel(ctx), before))
-		}
-		return err
-	}
-	return rest()
+	return f.extend(ctx, op, length, rest)
 }

@@ -9,9 +9,9 @@ import (
 	"slices"
 )
 
-// turns orders those who write to a file. Many may write at a time; who fills a gap
-// behind the end with zeros does it alone: a write that lands there meanwhile would be
-// lost.
+// turns orders the writers of a file. Many may write at a time. An operation that depends on
+// the file's length, such as filling a gap or rewriting a block, runs alone: a write that
+// overlapped it would be lost.
 type turns struct {
 	places chan struct{} // those that are taken
 	alone  chan struct{} // holds one element while somebody collects all places

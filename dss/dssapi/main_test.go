@@ -147,8 +147,8 @@ func bareConfig(t testing.TB) dss.ClientConfig {
 	return cfg
 }
 
-// newServer starts a server of its own, which the test may kill.
-func newServer(t testing.TB) (*dssstub.Server, dss.ClientConfig) {
+// newServer starts a server of its own, which the test may kill. The flags are the stand-in's.
+func newServer(t testing.TB, flags ...string) (*dssstub.Server, dss.ClientConfig) {
 	t.Helper()
 	cfg := bareConfig(t)
 	var server *dssstub.Server
@@ -157,7 +157,7 @@ func newServer(t testing.TB) (*dssstub.Server, dss.ClientConfig) {
 	switch {
 	case shared.stub.Server != "":
 		if dir, err = os.MkdirTemp("", "dss"); err == nil {
-			server, err = dssstub.Start(shared.stub.Server, dir, nil, "data")
+			server, err = dssstub.Start(shared.stub.Server, dir, flags, "data")
 		}
 	case shared.real.Program == "":
 		t.Skip("only a server that the test can start is killed")

@@ -1,12 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// A stand-in of dssserver: dssstub [-s] [-p] DIR GROUP...
+// A stand-in of dssserver: dssstub [-s] [-p] [-t] DIR GROUP...
 //
 // It serves DIR/.dss_unix_d_socket and keeps volume groups in two files, DIR/meta
 // and DIR/volume, which outlive it: kill -9 loses nothing that was answered. With
 // -s it is a standby, that is, its errors look like those handed on by a master;
-// with -p it ends at the end of its standard input, with who started it.
+// with -p it ends at the end of its standard input, with who started it; with -t the
+// volume is tiny, 16 allocation units.
 // It prints "DSS SERVER STARTED." when it serves. Stop it (SIGSTOP) to have
 // requests that are not answered.
 
@@ -565,13 +566,14 @@ static void *map_meta(void)
 
 int main(int argc, char **argv)
 {
-	int at = 1, watch = 0;
+	int at = 1, watch = 0, tiny = 0;
 	for (; at < argc && argv[at][0] == '-'; at++) {
 		standby |= strcmp(argv[at], "-s") == 0;
 		watch |= strcmp(argv[at], "-p") == 0;
+		tiny |= strcmp(argv[at], "-t") == 0;
 	}
 	if (argc - at < 2) {
-		fprintf(stderr, "usage: dssstub [-s] [-p] DIR GROUP...\n");
+		fprintf(stderr, "usage: dssstub [-s] [-p] [-t] DIR GROUP...\n");
 		return 2;
 	}
 	snprintf(dir, sizeof dir, "%s", argv[at++]);
@@ -583,6 +585,8 @@ int main(int argc, char **argv)
 	}
 	for (uint32_t i = 0; i < NODES; i++)
 		meta->nodes[i].seq += meta->nodes[i].seq & 1; // died in the middle
+	if (tiny)
+		memset(meta->taken + 16, 1, AUS - 16);
 	for (; at < argc; at++)
 		if (find(0, argv[at]) == 0)
 			make(0, argv[at], TYPE_DIR, "");
