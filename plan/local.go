@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/gausskit/gausskit/internal/command"
@@ -78,10 +79,32 @@ func lookPath(name string, env []string) (string, error) {
 // SSH runs programs on other machines by the program ssh, as its configuration
 // and agent let it; on this machine when no host is named. Only what is in
 // Command.Stdin is kept from argument lists: environment and arguments are part
-// of the remote command. The remote user's shell must be a POSIX shell.
+// of the remote command. The remote user's shell must be a POSIX shell. Unless Options
+// say otherwise, a silent machine is given up after 10 to 15 s. When the context
+// ends, ssh is killed, but the remote program may go on.
 type SSH struct {
 	Path    string   // of ssh, absolute; empty: /usr/bin/ssh
 	Options []string // "-p", "2222" for instance
+	// Extend names variables with lists of directories, such as PATH. The value that the remote
+	// user's shell has for one is appended to the command's, instead of being replaced.
+	Extend []string
+}
+
+// sshTimeouts give up on a silent machine after 10 s when connecting, and after 15 s later on.
+// They follow [SSH.Options], because ssh uses the first value of an option.
+const sshTimeouts = "-o ConnectTimeout=10 -o ServerAliveInterval=5 -o ServerAliveCountMax=3"
+
+// remote returns the command line for the remote shell.
+func (s SSH) remote(c Command) string {
+	words := []string{"env"}
+	for _, e := range c.Env {
+		word := Quote(e)
+		if name, _, _ := strings.Cut(e, "="); slices.Contains(s.Extend, name) {
+			word += `"${` + name + `:+:$` + name + `}"`
+		}
+		words = append(words, word)
+	}
+	return strings.Join(append(words, Quote(c.Args...)), " ")
 }
 
 // Run implements [Executor]. That ssh itself failed, which it says with status
@@ -96,9 +119,8 @@ func (s SSH) Run(ctx context.Context, host string, c Command) (Result, error) {
 		path = "/usr/bin/ssh"
 	}
 	const mark = "gausskit: exit status 255"
-	remote := Quote(append(append([]string{"env"}, c.Env...), c.Args...)...) +
-		"; s=$?; [ $s -ne 255 ] || { echo '" + mark + "' >&2; s=254; }; exit $s"
-	args := append(append([]string{"-o", "BatchMode=yes"}, s.Options...), "--", host, remote)
+	remote := s.remote(c) + "; s=$?; [ $s -ne 255 ] || { echo '" + mark + "' >&2; s=254; }; exit $s"
+	args := slices.Concat([]string{"-o", "BatchMode=yes"}, s.Options, strings.Fields(sshTimeouts), []string{"--", host, remote})
 	var env []string
 	for _, name := range []string{"HOME", "USER", "SSH_AUTH_SOCK", "PATH"} {
 		if v, ok := os.LookupEnv(name); ok {

@@ -195,7 +195,7 @@ func (r *Runner) step(ctx context.Context, s Step, p *ledger) error {
 	}
 	if state != StateUndoing {
 		// What was begun may still be on its way: a server that starts.
-		done, err := r.isDone(ctx, s, state == StateBegun)
+		done, err := r.isDone(ctx, s, state == StateBegun && !s.Awaits)
 		if err != nil {
 			return fail(PhaseLook, "", err)
 		}

@@ -36,6 +36,9 @@ type Step struct {
 	// Together: it needs nothing of the step before it, and both may run at the same
 	// time; so may all that are joined in this way. See [Runner].Parallel.
 	Together bool
+	// Awaits: Do itself waits for whatever an interrupted run has set going. A run that finds
+	// the step begun looks at After once and then repeats Do, instead of waiting for After.
+	Awaits bool
 }
 
 // Again says what to do with a step that was begun, when nobody knows how it
