@@ -22,7 +22,7 @@ import (
 type Config struct {
 	User string // on the machines
 	// KnownHosts are files in the format of ssh's known_hosts. At least one; they are read
-	// once.
+	// once. As with ssh, malformed lines are ignored, and so is the case of host names.
 	KnownHosts []string
 	// Keys are files with private keys that have no passphrase. Others belong into an agent.
 	Keys []string
@@ -48,7 +48,7 @@ const (
 // login is what a Config comes to.
 type login struct {
 	Config
-	known ssh.HostKeyCallback
+	known knownHosts
 	keys  []ssh.Signer
 }
 
@@ -76,7 +76,7 @@ func (c Config) login() (login, error) {
 	}
 	if len(c.KnownHosts) == 0 {
 		bad("KnownHosts", errors.New("want a file, or nobody knows whose machine answers"))
-	} else if known, err := knownhosts.New(c.KnownHosts...); err != nil {
+	} else if known, err := readKnownHosts(c.KnownHosts); err != nil {
 		bad("KnownHosts", err)
 	} else {
 		l.known = known
@@ -139,9 +139,10 @@ func (l login) connect(ctx context.Context, host string) (*ssh.Client, error) {
 	defer stop()
 	signers, done := l.signers(ctx)
 	defer done()
+	address = strings.ToLower(address) // as in known_hosts and in certificates
 	c, channels, requests, err := ssh.NewClientConn(conn, address, &ssh.ClientConfig{
 		User: user, Auth: []ssh.AuthMethod{ssh.PublicKeysCallback(signers)},
-		HostKeyCallback: l.known, HostKeyAlgorithms: l.algorithms(address),
+		HostKeyCallback: l.known.check, HostKeyAlgorithms: l.known.algorithms(address),
 	})
 	if err != nil {
 		_ = conn.Close() // it may be closed already
@@ -186,30 +187,6 @@ func (l login) withoutAgent(err error) error {
 	return fmt.Errorf("agent %s: %w", l.Agent, err)
 }
 
-// nobody is a key that no machine has.
-type nobody struct{}
-
-func (nobody) Type() string                        { return "none" }
-func (nobody) Marshal() []byte                     { return nil }
-func (nobody) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
-
-// algorithms are those of the keys that are known of a machine. Asked for any, it would
-// show the one that it likes best, which may not be known.
-func (l login) algorithms(address string) (all []string) {
-	var unlike *knownhosts.KeyError
-	if !errors.As(l.known(address, new(net.TCPAddr), nobody{}), &unlike) {
-		return nil
-	}
-	for _, k := range unlike.Want {
-		if kind := k.Key.Type(); kind == ssh.KeyAlgoRSA {
-			all = append(all, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256)
-		} else {
-			all = append(all, kind)
-		}
-	}
-	return all
-}
-
 // explain says what to do about a key that is not the known one.
 func (l login) explain(err error) error {
 	var unlike *knownhosts.KeyError
@@ -219,5 +196,5 @@ func (l login) explain(err error) error {
 	case len(unlike.Want) == 0:
 		return fmt.Errorf("%w: its key is not in %s: connect once by hand, and compare the key with the machine's", err, strings.Join(l.KnownHosts, " or "))
 	}
-	return fmt.Errorf("%w: it is another machine, or was installed anew: see %s, line %d", err, unlike.Want[0].Filename, unlike.Want[0].Line)
+	return fmt.Errorf("%w: it is another machine, or was installed anew: see %s, line %d", err, l.known.original[unlike.Want[0].Filename], unlike.Want[0].Line)
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"path"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -81,6 +82,8 @@ func (e *Executor) Run(ctx context.Context, host string, c plan.Command) (plan.R
 	if err != nil {
 		return plan.Result{}, fail(err)
 	}
+	m.sessions.Add(1)
+	defer m.sessions.Add(-1)
 	result, err := e.run(ctx, s, c)
 	if err != nil {
 		return plan.Result{}, fail(err)
@@ -155,6 +158,7 @@ type machine struct {
 	host       string
 	free       chan struct{} // has one for each program that runs
 	connecting chan struct{} // who has put one in may connect
+	sessions   atomic.Int32  // that are open
 
 	mu     sync.Mutex
 	client *ssh.Client
@@ -170,8 +174,9 @@ func (m *machine) session(ctx context.Context) (*ssh.Session, error) {
 		return nil, context.Cause(ctx)
 	}
 	if old := m.current(); old != nil {
-		if s, err := old.NewSession(); err == nil {
-			return s, nil
+		s, err := m.awaitSession(ctx, old)
+		if err == nil || ctx.Err() != nil || isRefusal(err) {
+			return s, err
 		}
 		m.drop(old)
 	}
@@ -187,6 +192,34 @@ func (m *machine) session(ctx context.Context) (*ssh.Session, error) {
 		return nil, errClosed
 	}
 	return client.NewSession()
+}
+
+// isRefusal reports whether the server has declined a session. It goes on serving the others.
+func isRefusal(err error) bool {
+	var refused *ssh.OpenChannelError
+	return errors.As(err, &refused)
+}
+
+// awaitSession opens a session. When the server declines, as sshd does beyond MaxSessions, it tries
+// again while other programs run, and for the login timeout after the last one has ended.
+func (m *machine) awaitSession(ctx context.Context, client *ssh.Client) (*ssh.Session, error) {
+	const pause = 50 * time.Millisecond
+	tick := time.NewTicker(pause)
+	defer tick.Stop()
+	for busy := time.Now(); ; {
+		s, err := client.NewSession()
+		if m.sessions.Load() > 0 {
+			busy = time.Now()
+		}
+		if !isRefusal(err) || time.Since(busy) > m.e.login.Timeout {
+			return s, err
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
 }
 
 func (m *machine) current() *ssh.Client {

@@ -31,6 +31,10 @@ type server struct {
 	logins  atomic.Int32
 	deaf    atomic.Bool // answers no question whether it is there
 
+	authority   ssh.PublicKey // that has signed its certificate
+	maxSessions atomic.Int32  // 0: any number
+	refusals    chan struct{} // gets an element, if it has room, for each session beyond that
+
 	mu       sync.Mutex
 	conns    []net.Conn
 	commands []string
@@ -76,6 +80,17 @@ func start(t *testing.T) (*server, sshexec.Config) {
 		return nil, nil
 	}}
 	config.AddHostKey(hostKey)
+	authority, _ := newKey(t, dir)
+	s.authority, s.refusals = authority.PublicKey(), make(chan struct{}, 1)
+	cert := &ssh.Certificate{Key: s.host, CertType: ssh.HostCert, ValidPrincipals: []string{"node1"}, ValidBefore: ssh.CertTimeInfinity}
+	if err := cert.SignCert(rand.Reader, authority); err != nil {
+		t.Fatal(err)
+	}
+	certified, err := ssh.NewCertSigner(cert, hostKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	config.AddHostKey(certified)
 	var all sync.WaitGroup
 	all.Go(func() {
 		for {
@@ -126,12 +141,22 @@ func (s *server) serve(c net.Conn, config *ssh.ServerConfig) {
 			}
 		}
 	})
+	var open atomic.Int32
 	for ch := range channels {
+		if most := s.maxSessions.Load(); most > 0 && open.Load() >= most {
+			_ = ch.Reject(ssh.Prohibited, "open failed")
+			select {
+			case s.refusals <- struct{}{}:
+			default:
+			}
+			continue
+		}
+		open.Add(1)
 		channel, requests, err := ch.Accept()
 		if err != nil {
 			break
 		}
-		all.Go(func() { s.session(channel, requests) })
+		all.Go(func() { s.session(channel, requests); open.Add(-1) })
 	}
 	_ = conn.Close()
 }
