@@ -26,6 +26,26 @@ func holds(s Site, what string, why func(State) string) plan.Check {
 	}}}
 }
 
+// ready runs the checks of a site that has any.
+func ready(ctx context.Context, s Site, p Part) error {
+	if pre, ok := s.(Preflight); ok {
+		return pre.Ready(ctx, p)
+	}
+	return nil
+}
+
+// withPreflight extends a check by the preflight of two sites for their parts.
+func withPreflight(c plan.Check, a Site, pa Part, b Site, pb Part) plan.Check {
+	look := c.Look.(plan.Holds)
+	c.Look = plan.Holds{What: look.What, Ask: func(ctx context.Context) (string, error) {
+		if why, err := look.Ask(ctx); why != "" || err != nil {
+			return why, err
+		}
+		return "", errors.Join(ready(ctx, a, pa), ready(ctx, b, pb))
+	}}
+	return c
+}
+
 func isPrimary(s Site) plan.Check {
 	return holds(s, s.Name()+" accepts writes", func(st State) string {
 		switch {
@@ -59,6 +79,8 @@ func canSwitch(from, to Site) plan.Check {
 			return fmt.Sprintf("%s is %s", to.Name(), b.relation()), nil
 		case b.Unfit != "" && a.Writable: // writes would cease, and nobody could take over
 			return fmt.Sprintf("%s cannot take over: %s", to.Name(), b.Unfit), nil
+		case a.Writable:
+			return "", errors.Join(ready(ctx, from, PartYield), ready(ctx, to, PartTake))
 		}
 		return "", nil
 	}}}
@@ -91,6 +113,8 @@ func (s State) relation() string {
 	switch {
 	case s.Role == RoleUnknown:
 		text = "in a state that is not known"
+	case s.Role == RoleOld && s.Partner != "":
+		text += " by " + s.Partner
 	case s.Partner != "":
 		text += " to " + s.Partner
 	}
@@ -139,13 +163,22 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		if err == nil && st.Unfit != "" { // the other site would be fenced for nothing
 			err = fmt.Errorf("sdr: %s cannot take over: %s", to.Name(), st.Unfit)
 		}
+		if err == nil {
+			err = errors.Join(ready(ctx, to, PartSeize), ready(ctx, from, PartFence))
+		}
 		if err != nil {
 			return "", err
 		}
 		s := Status{Sites: [2]Seen{{State: st}, seen(ctx, from)}, At: time.Now().Round(0)}
 		new(Monitor).measure(&s, &s.Sites[1], &s.Sites[0])
 		clock := func(t time.Time) string { return t.Local().Format(time.TimeOnly) }
-		text := fmt.Sprintf("At %s %s lacked %s of what was known of %s", clock(s.At), to.Name(), s.RPO.Bytes, from.Name())
+		// The old site may have written after its last report, so the number is a lower bound,
+		// and zero proves nothing.
+		amount := "an unknown amount"
+		if s.RPO.Bytes > 0 {
+			amount = fmt.Sprintf("at least %s", s.RPO.Bytes)
+		}
+		text := fmt.Sprintf("At %s %s lacked %s of the WAL of %s", clock(s.At), to.Name(), amount, from.Name())
 		if s.Safe.IsZero() {
 			text += ", and it is not known since when"
 		} else {
@@ -169,8 +202,20 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		if len(away) > 0 {
 			text += fmt.Sprintf(", as far as that can be seen: nothing is known of %s, and a server that nobody can stop may go on accepting writes", strings.Join(away, ", "))
 		}
+		if old.Unseen != "" || len(away) > 0 {
+			text += ". " + restartWarning(to, from)
+		}
 		return text, nil
 	}
+}
+
+// restartWarning says how to keep machines that cannot be fenced from returning as a primary.
+func restartWarning(to, from Site) string {
+	text := "Keep the unreachable machines of " + from.Name() + " off the clients' network"
+	if p, ok := to.(Preflight); ok && p.FenceAdvice() != "" { // both sites are run by the same means
+		text += ": " + p.FenceAdvice()
+	}
+	return text
 }
 
 // Lost stands for a site that does not answer and is not waited for: for [Failover] and

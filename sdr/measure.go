@@ -103,23 +103,30 @@ func (m *Monitor) measure(s *Status, p, standby *Seen) {
 	if m.writer != p.Cluster {
 		m.writer, m.written = p.Cluster, nil
 	}
-	newest := wal.LSN(0)
-	if p.Unseen == "" && p.Timeline == standby.Timeline {
+	// Only a running primary, or one that has stopped for a switchover, knows where the WAL ends.
+	// Any other position is a lower bound, and says nothing about the time.
+	sameHistory := p.Unseen == "" && p.Timeline == standby.Timeline
+	current := sameHistory && p.End != 0 && (p.Writable || p.Role == RoleYielded)
+	if current {
 		at := p.At
 		if at.IsZero() {
 			at = s.At
 		}
 		m.written.add(at.Add(-p.Age), p.End)
-		newest = p.End
-	} else if n := len(m.written); n > 0 {
+	}
+	newest := wal.LSN(0)
+	if n := len(m.written); n > 0 {
 		newest = m.written[n-1].end
+	}
+	if sameHistory && p.End > standby.End {
+		newest = max(newest, p.End)
 	}
 	m.arrived.add(s.At, standby.End)
 	if s.Safe = m.written.safe(standby.End); standby.Safe.After(s.Safe) {
 		s.Safe = standby.Safe
 	}
 	s.RPO = Measure{
-		Known: newest != 0 || p.Unseen != "" && standby.End != 0, Least: p.Unseen != "" || s.Safe.IsZero(),
+		Known: newest != 0 || (p.Unseen != "" && standby.End != 0), Least: !current || s.Safe.IsZero(),
 		Bytes: max(standby.End.Behind(newest), standby.Lag), Time: standby.LagTime,
 	}
 	if !s.Safe.IsZero() {

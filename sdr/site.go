@@ -35,6 +35,16 @@ type Site interface {
 	Progress() plan.Store
 }
 
+// Preflight is an optional ability of a [Site]. A start, switchover or failover consults it before
+// it changes either site.
+type Preflight interface {
+	// Ready returns an error if the site could not complete the part now. It changes nothing.
+	Ready(ctx context.Context, p Part) error
+	// FenceAdvice says what restarts the servers of a site of this kind that a failover could not
+	// fence, and how to prevent that. It is empty if nothing does.
+	FenceAdvice() string
+}
+
 var (
 	// ErrUnseen: the site does not answer. Nothing is known of it.
 	ErrUnseen = errors.New("sdr: the site cannot be seen")

@@ -29,7 +29,7 @@ func (t Task) Runner() *plan.Runner {
 // Its own data are replaced, which the operator has to confirm.
 func Start(primary, standby Site) (Task, error) {
 	b := newBuilder("start disaster recovery from "+primary.Name()+" to "+standby.Name(), primary, standby)
-	b.check("ready", isPrimary(primary))
+	b.check("ready", withPreflight(isPrimary(primary), primary, PartOffer, standby, PartJoin))
 	b.consent(fmt.Sprintf("All data of %s are replaced by those of %s, and it accepts no writes. Go on?", standby.Name(), primary.Name()), replaced(standby, primary))
 	b.part(primary, standby, PartOffer)
 	b.part(standby, primary, PartJoin)
@@ -72,7 +72,7 @@ func Failover(to, from Site) (Task, error) {
 		b.plan.Name += ", which is not fenced"
 		risk += fmt.Sprintf(", and if %s accepts writes, there are two databases", from.Name())
 	} else {
-		b.check("ready", isSeen(from))
+		b.check("ready", withPreflight(isSeen(from), to, PartSeize, from, PartFence))
 	}
 	b.consent(risk+". Go on?", missing(to, from))
 	refuse := refusal(from, to)
@@ -97,7 +97,7 @@ func Failover(to, from Site) (Task, error) {
 // confirm; only what differs is copied, where the site can do that.
 func Return(primary, old Site) (Task, error) {
 	b := newBuilder("return of "+old.Name()+" as standby of "+primary.Name(), primary, old)
-	b.check("ready", isPrimary(primary))
+	b.check("ready", withPreflight(isPrimary(primary), primary, PartOffer, old, PartJoin))
 	b.consent(fmt.Sprintf("What %s has and %s lacks is thrown away. Go on?", old.Name(), primary.Name()), replaced(old, primary))
 	b.part(primary, old, PartOffer)
 	b.part(old, primary, PartJoin)

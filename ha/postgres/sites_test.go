@@ -234,6 +234,62 @@ func TestSiteTasks(t *testing.T) {
 	})
 }
 
+// TestFencedSiteKeepsItsWrites: after a failover with a fence, the old site keeps the rows that
+// only it has until the operator confirms its return.
+func TestFencedSiteKeepsItsWrites(t *testing.T) {
+	a := newSite(t, "north", 2, nil)
+	a.start("m-1")
+	a.primary()
+	a.start("m-2")
+	src := a.asSource()
+	b := newSite(t, "south", 2, &src)
+	b.start("m-1")
+	b.start("m-2")
+	b.follows("")
+	north, south := hasite.New(a.store, "north", "test"), hasite.New(b.store, "south", "test")
+	perform(t)(sdr.Start(north, south))
+
+	a.reaches(b)
+	thaw := b.members[b.follows("")].stallReceiver(b.ctx, t)
+	w := startClient(t.Context(), a)
+	a.until("clients write", func() bool { return w.rows() > 20 })
+	w.end()
+	lookAtWriters(a, north, &sdr.Monitor{A: north, B: south})
+	for name := range a.members {
+		a.kill(name)
+	}
+	thaw()
+	a.until("the sessions of north have expired", func() bool { return a.status().Primary == "" })
+	if asked := perform(t)(sdr.Failover(south, north)); !strings.Contains(asked, "south lacked at least") {
+		t.Errorf("the failover asked %q", asked)
+	}
+	if len(w.lost(b.ctx, t, b.members[b.primary()])) == 0 {
+		t.Fatal("south has all rows, so the test proves nothing")
+	}
+
+	for name := range a.members {
+		a.start(name)
+	}
+	a.until("north's servers run, and one is the main standby", func() bool {
+		for _, m := range a.members {
+			if _, err := m.Has(a.ctx, "any"); err != nil {
+				return false
+			}
+		}
+		return a.status().Source.Main != ""
+	})
+	if f := a.status().Source; len(f.Addresses) > 0 {
+		t.Fatalf("north follows %v without confirmation", f.Addresses)
+	}
+	if lost := w.lost(a.ctx, t, a.members[a.status().Source.Main]); len(lost) > 0 {
+		t.Errorf("north has lost %d rows", len(lost))
+	}
+	if asked := perform(t)(sdr.Return(south, north)); !strings.Contains(asked, "thrown away") {
+		t.Errorf("the return asked %q", asked)
+	}
+	b.reaches(a)
+}
+
 // TestStartReplacesADatabase: a cluster with a database of its own becomes the copy of
 // another one when the operator says yes, on all members.
 func TestStartReplacesADatabase(t *testing.T) {

@@ -70,6 +70,9 @@ func (s *Site) status(ctx context.Context) (ha.ClusterStatus, error) {
 	return st, nil
 }
 
+// causePromoted is the cause of the term in which a standby cluster became a primary one.
+const causePromoted = "cluster promoted"
+
 // logPage is how far a standby's WAL may seem to go on after the end of what there is.
 const logPage = 8 * wal.KiB
 
@@ -97,6 +100,9 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 		switch {
 		case f.Rival.Address != "":
 			out.Role, out.Partner = sdr.RoleOld, f.Cluster
+		case len(f.Addresses) == 0 && f.Why == fenceReason:
+			out.Role, out.Partner = sdr.RoleOld, f.Cluster
+			out.End, out.Timeline = max(out.End, f.End), max(out.Timeline, f.Timeline)
 		case len(f.Addresses) == 0: // it was told to follow nobody
 		case f.End != 0 && f.Has <= f.End+wal.LSN(logPage) && first.Status.Timeline <= f.Timeline && !f.Status.Writable:
 			// It has got nothing from another primary yet.
@@ -109,12 +115,25 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 		return out
 	}
 	out.Applied = 0
+	if st.Primary == "" {
+		out.End, out.Timeline = lastReported(st)
+	}
 	if st.Partner != nil {
 		out.Role, out.Partner = sdr.RolePrimary, st.Partner.Cluster
 	}
-	const promoted = "cluster promoted"
-	out.Seized = st.Reign.Cause == promoted && st.Reign.Loss.Kind != ha.LossSafe
+	out.Seized = st.Reign.Cause == causePromoted && st.Reign.Loss.Kind != ha.LossSafe
 	return out
+}
+
+// lastReported returns the furthest WAL position on the newest timeline that a member has stored.
+// A member's status outlives its manager.
+func lastReported(st *ha.ClusterStatus) (end wal.LSN, timeline uint32) {
+	for _, m := range st.Members {
+		if s := m.Status; s.Timeline > timeline || (s.Timeline == timeline && s.LSN > end) {
+			end, timeline = s.LSN, s.Timeline
+		}
+	}
+	return end, timeline
 }
 
 // unfit says why no server of a standby cluster could be promoted; "" when one could.

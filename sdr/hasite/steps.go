@@ -32,7 +32,7 @@ type work struct {
 func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	w, there := work{s, other, new(atomic.Bool)}, other.Name()
 	step := func(name, does string, do func(context.Context, func(plan.Advance)) error, proof plan.Check, undo ...plan.Op) []plan.Step {
-		return []plan.Step{{Name: name, Do: []plan.Op{plan.Call{What: does, Do: do}}, After: []plan.Check{proof}, Undo: undo}}
+		return []plan.Step{{Name: name, Do: []plan.Op{plan.Call{What: does, Do: do}}, After: []plan.Check{proof}, Undo: undo, Awaits: true}}
 	}
 	undo := func(what string, do func(context.Context, func(plan.Advance)) error) plan.Op {
 		return plan.Call{What: what, Do: do}
@@ -46,10 +46,10 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 		return step("join", "let "+s.cluster+" follow "+there+"; members without its data copy it", w.join, w.follows(),
 			undo("let "+s.cluster+" follow nobody, without writes", w.leave)), nil
 	case sdr.PartYield:
-		return step("yield", "stop writes: "+s.cluster+" follows "+there+" from where its WAL ends", w.yield(false), w.closed(),
+		return step("yield", "stop writes: "+s.cluster+" follows "+there+" from where its WAL ends", w.yield, w.closed(),
 			undo("let "+s.cluster+" accept writes again", w.back)), nil
 	case sdr.PartFence:
-		return step("fence", "let no server of "+s.cluster+" accept writes", w.yield(true), w.closed(),
+		return step("fence", "let no server of "+s.cluster+" accept writes", w.fence, w.fenced(),
 			undo("let "+s.cluster+" accept writes again", w.back)), nil
 	case sdr.PartTake:
 		return step("take over", "promote "+s.cluster+" as soon as it has all WAL of "+there, w.take, w.opened()), nil
@@ -62,7 +62,9 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 			w.proof("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }), undo("put "+there+" on record again", w.offer)), nil
 	case sdr.PartLeave:
 		return step("leave", "let "+s.cluster+" follow nobody, without writes", w.leave,
-			w.proof("it follows nobody", func(st sdr.State) bool { return st.Role == sdr.RoleAlone && !st.Writable }),
+			w.proof("it follows nobody", func(st sdr.State) bool {
+				return (st.Role == sdr.RoleAlone || st.Role == sdr.RoleOld) && !st.Writable
+			}),
 			undo("let "+s.cluster+" follow "+there+" again", w.join)), nil
 	}
 	return nil, nil // nothing was changed for the time of the task
@@ -292,30 +294,17 @@ func (w work) awaitWhole(ctx context.Context, say func(plan.Advance)) error {
 	return fmt.Errorf("hasite: wait until %s follows %s: %w", w.cluster, w.other.Name(), context.Cause(ctx))
 }
 
-// fenceTries is how often a site may have another primary while it is being fenced.
-const fenceTries = 5
-
-// yield lets the cluster accept no writes any more, with force whatever the other one lacks.
-func (w work) yield(force bool) func(context.Context, func(plan.Advance)) error {
-	return func(ctx context.Context, _ func(plan.Advance)) error {
-		src, err := w.source(ctx)
-		if err != nil {
-			return err
-		}
-		if !force { // with force nobody has to lead
-			w.led(ctx)
-		}
-		for try := 1; ; try++ {
-			err := w.order(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && st.Source.Cluster == src.Cluster }, func() error {
-				_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, Force: force, Reason: reason})
-				return err
-			})
-			// A site that is half lost may just be electing another primary, who stops as well.
-			if !force || try == fenceTries || !errors.Is(err, ha.ErrFailed) && !errors.Is(err, ha.ErrPlanStale) {
-				return err
-			}
-		}
+// yield stops writes for a switchover. The cluster follows the other one from then on.
+func (w work) yield(ctx context.Context, _ func(plan.Advance)) error {
+	src, err := w.source(ctx)
+	if err != nil {
+		return err
 	}
+	w.led(ctx)
+	return w.order(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && st.Source.Cluster == src.Cluster }, func() error {
+		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, Reason: reason})
+		return err
+	})
 }
 
 // back makes a cluster that has yielded the primary one again. The other one has given its
@@ -331,7 +320,20 @@ func (w work) back(ctx context.Context, _ func(plan.Advance)) error {
 	})
 }
 
+// isPromoted waits for the end of a request that an earlier run may have made, and reports whether
+// the cluster has been promoted. Its primary may not have reported that it accepts writes yet.
+func (w work) isPromoted(ctx context.Context) (promoted bool, err error) {
+	err = w.order(ctx, func(st *ha.ClusterStatus) bool {
+		promoted = st.Source == nil && st.Reign.Cause == causePromoted
+		return true
+	}, nil)
+	return promoted, err
+}
+
 func (w work) take(ctx context.Context, _ func(plan.Advance)) error {
+	if promoted, err := w.isPromoted(ctx); promoted || err != nil {
+		return err
+	}
 	st, err := w.other.Look(ctx)
 	if err != nil {
 		return fmt.Errorf("hasite: where the WAL of %s ends: %w", w.other.Name(), err)
@@ -349,6 +351,9 @@ func (w work) take(ctx context.Context, _ func(plan.Advance)) error {
 // seize promotes the cluster with what it has. First it gets what the other site's servers
 // still give.
 func (w work) seize(ctx context.Context, _ func(plan.Advance)) error {
+	if promoted, err := w.isPromoted(ctx); promoted || err != nil {
+		return err
+	}
 	w.learn(ctx) // it is the only way to see that site when it comes back
 	return w.promote(ctx, func(st *ha.ClusterStatus) bool { return st.Source == nil && st.Writable }, func() error {
 		const why = "failover of sites"

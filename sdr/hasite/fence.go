@@ -1,0 +1,87 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hasite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/plan"
+)
+
+// A fence stops writes and must not permit replacing data. A cluster that has a source rewinds
+// itself to it, so a fenced cluster gets none: only a return, after its question, sets one.
+
+// fenceReason is stored with the request. It distinguishes a fenced cluster from one that has
+// left its relation.
+const fenceReason = "fenced for a failover of sites"
+
+// fenceTries is how often the primary may change while the site is being fenced.
+const fenceTries = 5
+
+func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
+	src, err := w.source(ctx)
+	if err != nil {
+		return err
+	}
+	for try := 1; ; try++ {
+		st, err := w.status(ctx)
+		if err != nil {
+			return err
+		}
+		spec := ha.FollowSpec{Source: src, Force: true, Hold: canHold(&st), Reason: fenceReason}
+		err = w.order(ctx, func(st *ha.ClusterStatus) bool { return w.isFenced(ctx, st) }, func() error {
+			_, err := w.admin.FollowCluster(ctx, spec)
+			return err
+		})
+		// A site that is half lost may be electing another primary, which must stop as well.
+		changed := errors.Is(err, ha.ErrFailed) || errors.Is(err, ha.ErrPlanStale)
+		if !changed || try == fenceTries {
+			return err
+		}
+	}
+}
+
+// canHold reports whether the cluster can be a standby without a source. One on shared storage
+// cannot, and does not need to: its managers never rewind or copy the storage.
+func canHold(st *ha.ClusterStatus) bool { return st.Settings.Arbitration != ha.ArbitrationStorage }
+
+// isFenced reports whether the cluster elects no primary, and promoting the other site does not
+// change its data.
+func (w work) isFenced(ctx context.Context, st *ha.ClusterStatus) bool {
+	switch {
+	case st.Source == nil:
+		return false
+	case len(st.Source.Addresses) == 0:
+		return true
+	case st.Source.Cluster != w.other.Name():
+		return false
+	case !canHold(st):
+		return true
+	}
+	// If the other site is the primary already, this one is its ordinary standby.
+	there, err := w.other.Look(ctx)
+	return err == nil && there.Writable
+}
+
+// fenced verifies fence.
+func (w work) fenced() plan.Check {
+	return plan.Check{What: "no server accepts writes", Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
+		st, err := w.status(ctx)
+		if err != nil {
+			return "", err
+		}
+		for _, m := range st.Members {
+			if m.Alive && m.Status.Writable {
+				return fmt.Sprintf("%s accepts writes", m.Name), nil
+			}
+		}
+		if !w.isFenced(ctx, &st) {
+			return w.cluster + " is not fenced", nil
+		}
+		return "", nil
+	}}}
+}

@@ -1,0 +1,151 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hasite_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr"
+)
+
+// await waits for a status of the cluster.
+func (l *lab) await(c *cluster, holds func(ha.ClusterStatus) bool) {
+	for st := range c.admin.Watch(l.Context()) {
+		if holds(st) {
+			return
+		}
+	}
+}
+
+// TestFenceGivesNoSource: a cluster with a source rewinds itself to it, so the old site gets one
+// only from a return that the operator has confirmed.
+func TestFenceGivesNoSource(t *testing.T) {
+	for name, before := range map[string]func(*lab){
+		"a running site": func(*lab) {},
+		"a site that has yielded": func(l *lab) {
+			if _, err := l.north.admin.FollowCluster(l.Context(), ha.FollowSpec{Source: *l.addresses(l.south)}); err != nil {
+				l.Fatal(err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			longtest.Skip(t, "two clusters change places", "TestFenceGivesNoSource/a_running_site")
+			t.Parallel()
+			l, _ := related(t)
+			before(l)
+			l.run(sdr.Failover(l.south, l.north))
+			st, err := l.north.Look(t.Context())
+			if err != nil || st.Role != sdr.RoleOld || len(st.Known) > 0 {
+				t.Fatalf("north is %q and follows %v: %v", st.Role, st.Known, err)
+			}
+			task, err := sdr.Return(l.south, l.north)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := task.Runner().Run(t.Context()); !errors.Is(err, plan.ErrRefused) {
+				t.Fatalf("a return without confirmation: %v", err)
+			}
+			l.returns(l.north, l.south)
+
+			l.run(sdr.Failover(l.south, l.north)) // repeated by mistake
+			l.wants("south", "north")
+		})
+	}
+}
+
+// TestLossOfADeadSite: the question uses the position that the dead primary stored last, and the
+// rows beyond the standby site's position survive the failover on the old site.
+func TestLossOfADeadSite(t *testing.T) {
+	longtest.Skip(t, "it waits for sessions to expire")
+	t.Parallel()
+	l, primary := related(t)
+	for _, name := range l.south.names {
+		l.abandon(l.south, name)
+		l.servers.Server(name).Kill()
+	}
+	before, _ := l.north.Look(t.Context())
+	if err := l.servers.Server(primary).Write(t.Context(), "only in north"); err != nil {
+		t.Fatal(err)
+	}
+	l.await(l.north, func(st ha.ClusterStatus) bool {
+		return slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == primary && m.Status.LSN > before.End })
+	})
+	for _, name := range l.north.names {
+		l.abandon(l.north, name)
+		l.servers.Server(name).Kill()
+	}
+	l.await(l.north, func(st ha.ClusterStatus) bool {
+		return st.Primary == "" && !slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return m.Alive })
+	})
+	for _, name := range l.south.names {
+		l.again(l.south, name)
+	}
+	l.await(l.south, func(st ha.ClusterStatus) bool {
+		return st.Source.Has != 0 && !slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return !m.Alive || m.Status.Unfit != "" })
+	})
+
+	task, err := sdr.Failover(l.south, sdr.Lost("north"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, question := task.Runner(), ""
+	r.Confirm = func(_ context.Context, q string) (bool, error) { question = q; return false, nil }
+	if err := r.Run(t.Context()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(question, "south lacked an unknown amount") {
+		t.Errorf("without north's store: asked %q: %v", question, err)
+	}
+	if asked := l.run(sdr.Failover(l.south, l.north)); len(asked) != 1 || !strings.Contains(asked[0], "south lacked at least") {
+		t.Errorf("with north's store: asked %q", asked)
+	}
+
+	for _, name := range l.north.names {
+		l.again(l.north, name)
+	}
+	l.await(l.north, func(st ha.ClusterStatus) bool { return st.Source.Main != "" && st.Source.Has != 0 })
+	if asked := l.run(sdr.Return(l.south, l.north)); len(asked) != 1 || !strings.Contains(asked[0], "thrown away") {
+		t.Errorf("the return asked %q", asked)
+	}
+}
+
+// TestResumeDoesNotWait: the store knows that no request is under way, and writes are blocked.
+func TestResumeDoesNotWait(t *testing.T) {
+	longtest.Skip(t, "two clusters change places")
+	t.Parallel()
+	l, _ := related(t)
+	task, err := sdr.Switchover(l.north, l.south)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, kill := context.WithCancel(t.Context())
+	defer kill()
+	r := task.Runner()
+	r.Report = func(e plan.Event) {
+		if e.Step == "south: take over" && e.Kind == plan.EventDo {
+			kill()
+		}
+	}
+	if err := r.Run(ctx); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+
+	looks := 0
+	i := slices.IndexFunc(task.Plan.Steps, func(s plan.Step) bool { return s.Name == "south: take over" })
+	proof := task.Plan.Steps[i].After[0].Look.(plan.Holds)
+	task.Plan.Steps[i].After[0].Look = plan.Holds{What: proof.What, Ask: func(ctx context.Context) (string, error) { looks++; return proof.Ask(ctx) }}
+	r.Report = func(e plan.Event) {
+		if e.Step == "south: take over" && e.Kind == plan.EventDo && looks != 1 {
+			t.Errorf("it looked %d times before it repeated the step", looks)
+		}
+	}
+	if err := r.Run(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	l.wants("south", "north")
+}
