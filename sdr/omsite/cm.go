@@ -143,33 +143,27 @@ func (s *Site) halt(ctx context.Context, next roles) error {
 	if !s.c.HasCM {
 		return s.onEach(ctx, s.stopNow)
 	}
-	if err := s.stopManaged(ctx, next, s.onEach); err != nil {
+	if err := s.stopManaged(ctx, next); err != nil {
 		return err
 	}
-	return s.tellFiles(ctx, next)
+	err := s.tellFiles(ctx, next)
+	if err != nil && s.lacksANode(ctx) { // gs_guc writes the files that it reaches, and then fails
+		return s.agentsHave(ctx, next, err)
+	}
+	return err
 }
 
-// haltSeen is halt with CM for a site that may have lost machines. gs_guc then writes the files
-// that it reaches, and fails.
-func (s *Site) haltSeen(ctx context.Context, next roles) error {
-	if err := s.stopManaged(ctx, next, s.onSeen); err != nil {
-		return err
+// agentsHave returns the failure of gs_guc if CM lists an agent with another agent_backup_open.
+func (s *Site) agentsHave(ctx context.Context, next roles, failure error) error {
+	text, err := s.cm(ctx, "list", "--param", "--agent")
+	if slices.ContainsFunc(listed(text, "agent_backup_open"), func(v string) bool { return v != backupMode(next) }) {
+		return failure
 	}
-	if err := s.tellFiles(ctx, next); err != nil && !s.lacksANode(ctx) {
-		return err
-	}
-	return nil
-}
-
-func (s *Site) lacksANode(ctx context.Context) bool {
-	return slices.ContainsFunc(s.nodes(), func(n *Node) bool {
-		_, gone := s.isDown(ctx, n)
-		return gone != nil
-	})
+	return err
 }
 
 // stopManaged stops CM and the servers, and tells CM's store before, where that can be done.
-func (s *Site) stopManaged(ctx context.Context, next roles, on onNodes) error {
+func (s *Site) stopManaged(ctx context.Context, next roles) error {
 	up, err := s.isManaged(ctx)
 	if err != nil {
 		return err
@@ -182,7 +176,7 @@ func (s *Site) stopManaged(ctx context.Context, next roles, on onNodes) error {
 	if err := s.stopCM(ctx, stopAtOnce, up); err != nil {
 		return err
 	}
-	return on(ctx, s.stopNow) // what gs_ctl has started
+	return s.onEach(ctx, s.stopNow) // what gs_ctl has started
 }
 
 // tellFiles writes backup_open and agent_backup_open on all nodes.
@@ -211,7 +205,7 @@ func (s *Site) startsAs(as roles) []plan.Check {
 	return []plan.Check{check("CM has backup_open="+backupMode(as), func(ctx context.Context) (string, error) { return s.hasBackupMode(ctx, as) })}
 }
 
-// startsAsSeen proves haltSeen. With a node that cannot be told, all that can be known is that CM
+// startsAsSeen proves the halt of a fence. With a node that cannot be told, all that can be known is that CM
 // is stopped on the others.
 func (s *Site) startsAsSeen(as roles) []plan.Check {
 	if !s.c.HasCM {
@@ -237,17 +231,25 @@ func (s *Site) hasBackupMode(ctx context.Context, as roles) (string, error) {
 	return "", err
 }
 
+// startCM repeats "cm_ctl start" until a cm_server answers: it can refuse and start nothing.
+func (s *Site) startCM(ctx context.Context) error {
+	return s.until(ctx, func(ctx context.Context) (string, error) {
+		said, err := s.cm(ctx, "start", "-t", "300")
+		if err != nil {
+			return "", err
+		}
+		if up, err := s.isManaged(ctx); up || err != nil {
+			return "", err
+		}
+		return "CM does not run: cm_ctl start: " + cmp.Or(lastLine(said), "no output"), nil
+	})
+}
+
 // rise has CM start the cluster. Where its store could not be told before, it is told now, and
 // CM starts once more.
 func (s *Site) rise(ctx context.Context, as roles) error {
 	for {
-		if _, err := s.cm(ctx, "start", "-t", "300"); err != nil {
-			return err
-		}
-		if err := s.until(ctx, func(ctx context.Context) (string, error) {
-			up, err := s.isManaged(ctx)
-			return map[bool]string{false: "CM does not run"}[up], err
-		}); err != nil {
+		if err := s.startCM(ctx); err != nil {
 			return err
 		}
 		r, err := s.load(ctx)

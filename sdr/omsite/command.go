@@ -25,17 +25,37 @@ const (
 
 // run runs a program on a node. One that ends with another status than 0 is no error.
 func (s *Site) run(ctx context.Context, n *Node, stdin []byte, args ...string) (plan.Result, error) {
-	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
-	case <-ctx.Done():
-		return plan.Result{}, context.Cause(ctx)
+	if err := s.reach(ctx, n); err != nil {
+		return plan.Result{}, fmt.Errorf("%s: %w", n.Name, err)
 	}
+	leave, err := s.takeTurn(ctx)
+	if err != nil {
+		return plan.Result{}, err
+	}
+	defer leave()
 	r, err := s.c.Exec.Run(ctx, n.Host, plan.Command{Args: args, Env: s.env(n), Stdin: stdin})
 	if err != nil {
+		s.machines.of[n].doubt()
 		return r, fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), err)
 	}
 	return r, nil
+}
+
+// takeTurn waits until Exec may run one more program.
+func (s *Site) takeTurn(ctx context.Context) (leave func(), err error) {
+	select {
+	case s.turn <- struct{}{}:
+		return func() { <-s.turn }, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// runWithin is run with a timeout.
+func (s *Site) runWithin(ctx context.Context, timeout time.Duration, n *Node, args ...string) (plan.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return s.run(ctx, n, nil, args...)
 }
 
 // must is run for a program that has to end with 0.
@@ -49,17 +69,18 @@ func (s *Site) must(ctx context.Context, n *Node, stdin []byte, args ...string) 
 	return string(r.Stdout), err
 }
 
-// runAny runs a program on the first node that can be reached.
-func (s *Site) runAny(ctx context.Context, limit time.Duration, args ...string) (*Node, plan.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
+// runAny runs a program on the first node that can be reached. Each node has the whole timeout.
+func (s *Site) runAny(ctx context.Context, timeout time.Duration, args ...string) (*Node, plan.Result, error) {
 	var errs []error
-	for _, n := range s.nodes() {
-		r, err := s.run(ctx, n, nil, args...)
+	for _, n := range s.survey(ctx) {
+		r, err := s.runWithin(ctx, timeout, n, args...)
 		if err == nil {
 			return n, r, nil
 		}
 		errs = append(errs, err)
+		if errors.Is(err, context.DeadlineExceeded) && !s.isUnreachable(ctx, n) {
+			break // the program hangs, and would on the next node, too
+		}
 	}
 	return nil, plan.Result{}, errors.Join(errs...)
 }
@@ -157,9 +178,7 @@ func (s *Site) one(ctx context.Context, n *Node, query string) (string, error) {
 
 // isDown says whether no server runs in the node's directory. An error is no answer.
 func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	r, err := s.run(ctx, n, nil, "gs_ctl", "status", "-D", n.Dir)
+	r, err := s.runWithin(ctx, askTime, n, "gs_ctl", "status", "-D", n.Dir)
 	if err != nil {
 		return false, err
 	}
@@ -178,20 +197,21 @@ func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
 func (s *Site) until(ctx context.Context, holds func(context.Context) (why string, err error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.patience())
 	defer cancel()
+	var missing error
 	for {
-		why, err := holds(ctx)
-		if err == nil && why == "" {
+		err := unmet(holds(ctx))
+		if err == nil {
 			return nil
+		}
+		if missing == nil || ctx.Err() == nil { // a look that the timeout cut short says nothing
+			missing = err
 		}
 		pause := time.NewTimer(s.poll())
 		select {
 		case <-pause.C:
 		case <-ctx.Done():
 			pause.Stop()
-			if err == nil {
-				err = errors.New(why)
-			}
-			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
+			return fmt.Errorf("%w: %w", context.Cause(ctx), missing)
 		}
 	}
 }

@@ -65,12 +65,16 @@ type Node struct {
 	IP      string   // by which those of its own do; empty: the same
 	Dir     string   // its data directory
 	Env     []string // what differs from Config.Env on this node
+	Cascade bool     // in a primary cluster it follows a standby, not the primary
 }
 
 // Site is a cluster. Its methods may be called from several goroutines.
 type Site struct {
 	c    Config
 	turn chan struct{} // full when no more programs may run
+
+	machines *machines
+	view     view
 }
 
 // ErrConfig is matched by the errors of [New].
@@ -92,6 +96,7 @@ func New(c Config) (*Site, error) {
 		bad("Nodes: want at least one")
 	}
 	s := &Site{c: c, turn: make(chan struct{}, max(1, c.Parallel))}
+	s.machines = newMachines(s.nodes())
 	const last = 65530 // the servers use the five ports above theirs, too
 	if c.Port < 1 || c.Port > last {
 		bad("Port %d: want 1 to %d", c.Port, last)
@@ -142,7 +147,7 @@ func FindStorage(ctx context.Context, c Config) (gssdr.Storage, error) {
 		return "", err
 	}
 	var errs []error
-	for _, n := range s.nodes() {
+	for _, n := range s.survey(ctx) {
 		text, err := s.configuration(ctx, n)
 		if err != nil {
 			errs = append(errs, err)

@@ -52,11 +52,18 @@
 // word for the state, locks. What it does is not noted here: after a failover by it, stop the
 // relation on both sites.
 //
+// # Unreachable machines
+//
+// A machine that runs no program within 10 s counts as unreachable. A failover skips such machines
+// on both sites, and needs half of each site's. Every other task needs all machines. [Site.Ready]
+// refuses a task that could not finish before anything is stopped.
+//
 // # Not promised
 //
-// Without CM nothing but its roles keeps somebody from starting a server of a site that has
-// yielded as a primary: see that no service of the machine does. A machine that is away during a
-// failover is not told of it: start nothing on the old site but by [sdr.Return]. What openGauss
+// Without CM nothing but its roles keeps a service of the machine from starting a server of a site
+// that has yielded as a primary. A machine that is unreachable during a failover is not fenced, and
+// CM starts it by itself when it comes back, see [Site.FenceAdvice]. Start nothing on the old site
+// but by [sdr.Return]. What openGauss
 // itself does not guard, such as the first line for replication in pg_hba.conf, is set and proven,
 // and not watched afterwards.
 package omsite

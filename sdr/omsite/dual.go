@@ -279,7 +279,7 @@ func (s *Site) dualOffer(other sdr.Site) []plan.Step {
 		{Name: "run mode", Why: "it takes a start of all servers: writes stand still meanwhile",
 			Do: []plan.Op{do(s.dualCommands(runPrimary)+"; unless they run like that", func(ctx context.Context) error {
 				if why, err := s.runsWith(ctx, string(s.c.Storage)); err == nil && why == "" && s.c.HasCM {
-					if why, err = s.isMode(ctx, runPrimary, s.onEach); err == nil && why == "" {
+					if why, err = s.isMode(ctx, runPrimary); err == nil && why == "" {
 						return s.setMode(ctx, runPrimary)
 					}
 				}

@@ -330,10 +330,13 @@ func (m *fakeCM) dual(w *fake, site string, args []string) plan.Result {
 			w.t.Error("CM is told to read its files, and does not run")
 		}
 	case "list":
-		return out("\n[conf of node(1)]\nlog_dir = 'log'\n%s = %s\n", doubleMode, *at[args[2]])
+		return m.list(w, site, doubleMode, *at[args[2]])
 	case "start":
 		m.turn(w, site, true)
 		for _, h := range w.at(site) {
+			if !w.isUp(h) {
+				continue
+			}
 			if h.dss.alone {
 				w.t.Errorf("CM starts %s while its dssserver maintains the volumes", h.node.Name)
 			}

@@ -225,16 +225,9 @@ func (s *Site) dualFence() []plan.Step {
 			func(r *record) error { r.Role = sdr.RolePrimary; return nil }),
 		{Name: "stop",
 			Do: []plan.Op{do(s.stopCommands()+"; "+s.modeCommands(runStandby), func(ctx context.Context) error {
-				return errors.Join(s.noteFirst(ctx), s.quitSeen(ctx, runStandby))
+				return errors.Join(s.noteFirst(ctx), s.quitAs(ctx, runStandby), s.lostSinceReady(ctx))
 			})},
-			After: []plan.Check{s.hasModeOn(runStandby, s.onSeen), check("none that answers runs", func(ctx context.Context) (string, error) {
-				for _, v := range s.servers(ctx) {
-					if v.err == nil && !v.down {
-						return v.String(), nil
-					}
-				}
-				return "", nil
-			})},
+			After: []plan.Check{s.hasMode(runStandby), check("none that answers runs", s.allDown)},
 			Undo: []plan.Op{do(s.dualCommands(runPrimary), func(ctx context.Context) error {
 				if err := s.becomes(ctx, runPrimary); err != nil {
 					return err

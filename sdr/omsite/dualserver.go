@@ -135,15 +135,15 @@ func (s *Site) reformed(ctx context.Context, n *Node, before string) {
 	}
 }
 
-// quitSeen stops at once what can be reached, and says what it is from then on.
-func (s *Site) quitSeen(ctx context.Context, m runMode) error {
+// quitAs stops all servers at once, and says what they are from then on.
+func (s *Site) quitAs(ctx context.Context, m runMode) error {
 	if err := s.quitCM(ctx, stopAtOnce); err != nil {
 		return err
 	}
-	if err := s.onSeen(ctx, func(ctx context.Context, n *Node) error { return s.quitServer(ctx, n, stopAtOnce) }); err != nil {
+	if err := s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.quitServer(ctx, n, stopAtOnce) }); err != nil {
 		return err
 	}
-	return s.setModeOn(ctx, m, s.onSeen)
+	return s.setMode(ctx, m)
 }
 
 func (s *Site) quitServer(ctx context.Context, n *Node, how string) error {
@@ -180,12 +180,7 @@ func (s *Site) quitCM(ctx context.Context, how string) error {
 
 // setMode says what the cluster is from its next start on. A running CM and running dssservers
 // are told at once.
-func (s *Site) setMode(ctx context.Context, m runMode) error { return s.setModeOn(ctx, m, s.onEach) }
-
-// onNodes does something on the nodes of a site.
-type onNodes func(context.Context, func(context.Context, *Node) error) error
-
-func (s *Site) setModeOn(ctx context.Context, m runMode, on onNodes) error {
+func (s *Site) setMode(ctx context.Context, m runMode) error {
 	if s.c.HasCM {
 		up, err := s.isManaged(ctx)
 		if err != nil {
@@ -203,7 +198,7 @@ func (s *Site) setModeOn(ctx context.Context, m runMode, on onNodes) error {
 		}
 	}
 	if s.c.Storage == gssdr.Dorado {
-		err := on(ctx, func(ctx context.Context, n *Node) error { return s.setStorageMode(ctx, n, m) })
+		err := s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.setStorageMode(ctx, n, m) })
 		if err != nil {
 			return err
 		}
@@ -235,29 +230,29 @@ func (s *Site) setStorageMode(ctx context.Context, n *Node, m runMode) error {
 }
 
 // hasMode proves setMode.
-func (s *Site) hasMode(m runMode) plan.Check { return s.hasModeOn(m, s.onEach) }
-
-func (s *Site) hasModeOn(m runMode, on onNodes) plan.Check {
+func (s *Site) hasMode(m runMode) plan.Check {
 	return check("the servers are started as "+string(m), func(ctx context.Context) (string, error) {
 		if r, err := s.load(ctx); err != nil || r.Mode != string(m) {
 			return "that is not on record", err
 		}
-		return s.isMode(ctx, m, on)
+		return s.isMode(ctx, m)
 	})
 }
 
 // isMode says which file has another run mode. What CM's programs say of a change is not
 // believed: it is that of the last node.
-func (s *Site) isMode(ctx context.Context, m runMode, on onNodes) (string, error) {
+func (s *Site) isMode(ctx context.Context, m runMode) (string, error) {
 	if s.c.HasCM {
 		for _, kind := range []string{"--agent", "--server"} {
 			text, err := s.cm(ctx, "list", "--param", kind)
 			if err != nil {
 				return "", err
 			}
+			// cm_ctl neither sets nor lists anything on a node that its pssh does not reach. OM
+			// installs an agent and a cm_server on every node.
 			values := listed(text, doubleMode)
-			if len(values) == 0 {
-				return "cm_ctl list --param " + kind + " does not tell " + doubleMode, nil
+			if want := len(s.present(ctx)); len(values) < want {
+				return fmt.Sprintf("cm_ctl list --param %s shows %s for %d of %d nodes", kind, doubleMode, len(values), want), nil
 			}
 			for _, v := range values {
 				if v != m.double() {
@@ -270,7 +265,7 @@ func (s *Site) isMode(ctx context.Context, m runMode, on onNodes) (string, error
 		return "", nil
 	}
 	other := make(chan string, len(s.c.Nodes))
-	err := on(ctx, func(ctx context.Context, n *Node) error {
+	err := s.onEach(ctx, func(ctx context.Context, n *Node) error {
 		file := dss.InstPath(s.value(n, "DSS_HOME"))
 		text, _, err := s.read(ctx, n, file)
 		if err != nil {
@@ -299,23 +294,13 @@ func listed(text, name string) (values []string) {
 // rises starts all servers that do not run.
 func (s *Site) rises(ctx context.Context, m runMode) error {
 	if s.c.HasCM {
-		for _, n := range s.nodes() { // CM starts its own, and takes one that is there for it
-			if err := s.endMaintenance(ctx, n); err != nil {
-				return err
-			}
-		}
-		if _, err := s.cm(ctx, "start", "-t", "300"); err != nil {
+		if err := s.inTurn(ctx, s.endMaintenance); err != nil { // CM starts its own, and takes one that is there for it
 			return err
 		}
-		return s.until(ctx, func(ctx context.Context) (string, error) {
-			up, err := s.isManaged(ctx)
-			return map[bool]string{false: "CM does not run"}[up], err
-		})
+		return s.startCM(ctx)
 	}
-	for _, n := range s.nodes() {
-		if err := s.startStorage(ctx, n); err != nil {
-			return err
-		}
+	if err := s.inTurn(ctx, s.startStorage); err != nil {
+		return err
 	}
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
 		down, err := s.isDown(ctx, n)

@@ -12,7 +12,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// fence keeps the old primary site from accepting writes, as far as its nodes answer.
+// fence keeps the old primary site from accepting writes, as far as its machines are reachable. It
+// needs no login: a server that refuses gsql still commits for the clients that it has.
 func (s *Site) fence() []plan.Step {
 	return []plan.Step{
 		s.noted("fence", "so that nobody takes it for the primary when it comes back", func(r record) bool { return r.Role == sdr.RoleOld },
@@ -22,26 +23,11 @@ func (s *Site) fence() []plan.Step {
 			if err := s.noteFirst(ctx); err != nil {
 				return err
 			}
-			if s.c.HasCM {
-				return s.haltSeen(ctx, asStandby)
+			if err := s.halt(ctx, asStandby); err != nil {
+				return err
 			}
-			for _, v := range s.servers(ctx) {
-				if v.err != nil || v.down {
-					continue // the check tells of the first
-				}
-				if err := s.stopNow(ctx, v.node); err != nil {
-					return err
-				}
-			}
-			return nil
-		})}, After: append(s.startsAsSeen(asStandby), check("none that answers accepts writes", func(ctx context.Context) (string, error) {
-			for _, v := range s.servers(ctx) {
-				if v.err == nil && !v.down {
-					return v.String(), nil
-				}
-			}
-			return "", nil
-		})), Undo: []plan.Op{do(asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) })}},
+			return s.lostSinceReady(ctx)
+		})}, After: append(s.startsAsSeen(asStandby), check("none that answers accepts writes", s.allDown)), Undo: []plan.Op{do(asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) })}},
 	}
 }
 

@@ -44,6 +44,11 @@ type fake struct {
 	acked   []string           // what it was told is there
 	single  bool               // no two servers may accept writes
 
+	// before runs in front of each command, and can answer in its place.
+	before func(h *fakeHost, args []string) (plan.Result, bool)
+	silent map[string]bool // machines that drop packets: ssh gives up after TCP's timeout
+	waited time.Duration   // for those
+
 	mu sync.Mutex // the lock of a long task is renewed beside its commands
 }
 
@@ -64,6 +69,9 @@ var errKilled = errors.New("the process was killed")
 func (w *fake) Run(ctx context.Context, host string, c plan.Command) (plan.Result, error) {
 	if ctx.Err() != nil {
 		return plan.Result{}, context.Cause(ctx)
+	}
+	if err := w.dropPackets(ctx, host); err != nil {
+		return plan.Result{}, err
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -96,6 +104,11 @@ func (w *fake) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 		w.fail = nil
 		return plan.Result{Exit: 1, Stderr: []byte("no space left on device")}, nil
 	}
+	if w.before != nil {
+		if r, answered := w.before(h, c.Args); answered {
+			return r, nil
+		}
+	}
 	r := h.do(w, c)
 	w.replicate()
 	if after {
@@ -103,6 +116,26 @@ func (w *fake) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 	}
 	return r, nil
 }
+
+func (w *fake) dropPackets(ctx context.Context, host string) error {
+	w.mu.Lock()
+	silent := w.silent[host]
+	w.mu.Unlock()
+	if !silent {
+		return nil
+	}
+	began := time.Now()
+	ctx, cancel := context.WithTimeoutCause(ctx, 127*time.Second, errors.New("connection timed out"))
+	defer cancel()
+	<-ctx.Done()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.waited += time.Since(began)
+	return context.Cause(ctx)
+}
+
+// isUp reports whether the other machines of its site reach this one.
+func (w *fake) isUp(h *fakeHost) bool { return h.node.Host != w.gone && !w.silent[h.node.Host] }
 
 func (w *fake) kill() error {
 	w.dead = true
@@ -190,6 +223,7 @@ func (h *fakeHost) shell(w *fake, script string, args []string, stdin string) pl
 			}
 		}
 		return r
+	case findProgram:
 	case touchFile:
 		h.ages[args[0]] = w.now
 	case startJob:

@@ -4,6 +4,7 @@
 package omsite
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -41,7 +42,7 @@ func (h *fakeHost) mayStop(w *fake) {
 func (m *fakeCM) guc(w *fake, site string, args []string) plan.Result {
 	name, value, _ := strings.Cut(args[len(args)-1], "=")
 	*map[string]*string{"backup_open": &m.server, "agent_backup_open": &m.agent}[name] = value
-	if lost := w.hosts[w.gone]; lost != nil && lost.site == site {
+	if slices.ContainsFunc(w.at(site), func(h *fakeHost) bool { return !w.isUp(h) }) {
 		return plan.Result{Exit: 1, Stdout: []byte("Failure to perform gs_guc!\n")}
 	}
 	return out("Success to perform gs_guc!\n")
@@ -50,7 +51,7 @@ func (m *fakeCM) guc(w *fake, site string, args []string) plan.Result {
 func (m *fakeCM) ctl(w *fake, site string, args []string) plan.Result {
 	var all []*fakeHost
 	for _, name := range slices.Sorted(maps.Keys(w.hosts)) {
-		if h := w.hosts[name]; h.site == site {
+		if h := w.hosts[name]; h.site == site && w.isUp(h) {
 			all = append(all, h)
 		}
 	}
@@ -66,6 +67,8 @@ func (m *fakeCM) ctl(w *fake, site string, args []string) plan.Result {
 		}
 		m.store = args[3]
 		return out("exec ddb --put command success.\n")
+	case "list":
+		return m.list(w, site, "agent_backup_open", m.agent)
 	case "stop":
 		m.turn(w, site, false)
 		for _, h := range all {
@@ -76,6 +79,16 @@ func (m *fakeCM) ctl(w *fake, site string, args []string) plan.Result {
 		m.elect(w, all)
 	}
 	return plan.Result{}
+}
+
+// list prints a parameter for each node that cm_ctl reaches.
+func (m *fakeCM) list(w *fake, site, name, value string) (r plan.Result) {
+	for i, h := range w.at(site) {
+		if w.isUp(h) {
+			r.Stdout = fmt.Appendf(r.Stdout, "\n[conf of node(%d)]\nlog_dir = 'log'\n%s = %s\n", i+1, name, value)
+		}
+	}
+	return r
 }
 
 // elect starts what does not run, and gives one server the lead. Where the three places
@@ -91,6 +104,9 @@ func (m *fakeCM) elect(w *fake, all []*fakeHost) {
 			continue
 		}
 		mode := others
+		if h.node.Cascade {
+			mode = modeCascade
+		}
 		if !lead && m.store == m.agent && m.server == m.agent {
 			mode, lead = one, true
 		}

@@ -80,7 +80,8 @@ func (w *fake) replicate() {
 // feeds reports whether h is where a standby gets its WAL.
 func (h *fakeHost) feeds(to *fakeHost) bool {
 	if to.role != roleMain {
-		return h.site == to.site && (h.role == rolePrimary && to.role == roleStandby || h.role == roleMain && to.role == roleCascade)
+		cascades := to.role == roleCascade && (h.role == roleMain || (h.role == roleStandby && to.node.Cascade))
+		return h.site == to.site && (cascades || (h.role == rolePrimary && to.role == roleStandby))
 	}
 	_, keys := to.files["/app/bin/hadr.key.rand"]
 	return h.site != to.site && h.role == rolePrimary && keys && h.admits() &&

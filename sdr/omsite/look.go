@@ -132,7 +132,8 @@ func (s *Site) servers(ctx context.Context) []server {
 func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	st := sdr.State{Cluster: s.c.Name, At: time.Now()}
 	all := s.servers(ctx)
-	if i := slices.IndexFunc(all, func(v server) bool { return v.err == nil }); i < 0 {
+	// A site whose servers all refuse logins can still be fenced.
+	if !slices.ContainsFunc(all, func(v server) bool { return v.err == nil || s.reach(ctx, v.node) == nil }) {
 		return st, fmt.Errorf("%w: %s: %w", sdr.ErrUnseen, s.c.Name, all[0].err)
 	}
 	r, err := s.load(ctx)

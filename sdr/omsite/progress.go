@@ -101,7 +101,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	}
 	release := func(ctx context.Context) (left bool, err error) {
 		var errs []error
-		for _, n := range p.s.nodes() {
+		for _, n := range p.s.survey(ctx) {
 			err := p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
 			if err != nil { // once more: as long as this process lives, a lock that is left is respected
 				err = p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
@@ -110,21 +110,24 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 				continue
 			}
 			left = true
-			if _, gone := p.s.isDown(ctx, n); gone == nil { // else its lock is stale when it comes back
+			if !p.s.isUnreachable(ctx, n) { // else its lock is stale when it comes back
 				errs = append(errs, err)
 			}
 		}
 		return left, errors.Join(errs...)
 	}
+	for _, m := range p.s.machines.of { // a Site may have been idle for months
+		m.doubt()
+	}
 	seen, errs, locks := 0, []error(nil), map[string]string{}
-	for _, n := range p.s.nodes() { // first one's own, then the others': two that begin at once both see it
+	for _, n := range p.s.survey(ctx) { // first one's own, then the others': two that begin at once both see it
 		if err := p.s.write(ctx, n, path.Join(p.s.runDir(n), name), content); err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		locks[n.Name] = path.Join(p.s.runDir(n), name)
 	}
-	for _, n := range p.s.nodes() {
+	for _, n := range p.s.survey(ctx) {
 		r, err := p.s.shell(ctx, n, nil, listLocks, p.s.runDir(n), p.s.lockPrefix(), strings.TrimPrefix(p.s.tool().String(), "gs_"))
 		if err != nil {
 			errs = append(errs, err)
@@ -149,6 +152,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		return nil, fmt.Errorf("%s: lock: %w", p.s.c.Name, err)
 	}
 	p.set(locks)
+	p.s.machines.tasks.Add(1)
 	renewing, stop := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan struct{})
 	go func() {
@@ -156,6 +160,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		p.renew(renewing, locks)
 	}()
 	return func() error {
+		defer p.s.machines.tasks.Add(-1)
 		stop()
 		<-done
 		p.set(nil)
@@ -200,7 +205,7 @@ func (p *progress) renew(ctx context.Context, locks map[string]string) {
 		case <-ctx.Done():
 			return
 		}
-		for _, n := range p.s.nodes() {
+		for _, n := range p.s.survey(ctx) {
 			_, _ = p.s.shell(ctx, n, nil, touchFile, locks[n.Name]) // Save finds out when it is gone
 		}
 	}
@@ -247,7 +252,7 @@ func (f found) isStale(me holder) bool {
 // Load implements [plan.Store].
 func (p *progress) Load(ctx context.Context) (newest plan.Progress, err error) {
 	seen, errs := 0, []error(nil)
-	for _, n := range p.s.nodes() {
+	for _, n := range p.s.survey(ctx) {
 		text, ok, err := p.s.read(ctx, n, path.Join(p.s.files(n), progressFile))
 		var one plan.Progress
 		if err == nil && ok {
@@ -281,7 +286,7 @@ func (p *progress) Save(ctx context.Context, new plan.Progress) error {
 		return fmt.Errorf("%w: %s is not locked", plan.ErrBusy, p.s.c.Name)
 	}
 	done, errs := 0, []error(nil)
-	for _, n := range p.s.nodes() {
+	for _, n := range p.s.survey(ctx) {
 		r, err := p.s.shell(ctx, n, append(text, '\n'), writeFile, path.Join(p.s.files(n), progressFile), locks[n.Name])
 		switch {
 		case err != nil:

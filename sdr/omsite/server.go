@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gausskit/gausskit/plan"
@@ -32,8 +34,17 @@ func (s *Site) start(ctx context.Context, n *Node, mode string) error {
 	if err != nil || !down {
 		return err
 	}
-	_, err = s.must(ctx, n, nil, "gs_ctl", "start", "-D", n.Dir, "-M", mode)
+	r, err := s.ctlPatiently(ctx, n, "start", "-D", n.Dir, "-M", mode)
+	if err == nil && r.Exit != 0 {
+		err = exitError(n, "gs_ctl", r)
+	}
 	return err
+}
+
+// ctlPatiently runs a command of gs_ctl that waits for recovery. Without -t it gives up after 60 s.
+func (s *Site) ctlPatiently(ctx context.Context, n *Node, args ...string) (plan.Result, error) {
+	seconds := strconv.Itoa(max(1, int(s.patience().Seconds())))
+	return s.runWithin(ctx, s.patience()+askTime, n, slices.Concat([]string{"gs_ctl"}, args, []string{"-t", seconds})...)
 }
 
 func (s *Site) restart(ctx context.Context, n *Node, mode string) error {
@@ -118,8 +129,18 @@ func (s *Site) startAs(ctx context.Context, as roles) error {
 		if n == first {
 			return nil
 		}
-		return s.start(ctx, n, as.others)
+		return s.start(ctx, n, s.followerMode(ctx, as, n, first))
 	})
+}
+
+// followerMode is the mode of a server that does not lead. A cascade standby keeps its role as
+// long as there is a standby for it to follow.
+func (s *Site) followerMode(ctx context.Context, as roles, n, first *Node) string {
+	isStandby := func(other *Node) bool { return other != first && !other.Cascade }
+	if n.Cascade && slices.ContainsFunc(s.present(ctx), isStandby) {
+		return modeCascade
+	}
+	return as.others
 }
 
 // areAll says why the servers are not what they should be.
@@ -128,8 +149,11 @@ func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 	ones := 0
 	for _, v := range s.servers(ctx) {
 		switch {
+		case v.err != nil && s.skips(ctx, v.node):
 		case v.err != nil:
 			return "", v.err
+		case v.is(roleCascade) && (v.node.Cascade || s.c.HasCM): // CM can pass the role on to another node
+		case v.role == roleCascade && v.node.Cascade && s.lacksANode(ctx): // its standby may be the missing one
 		case v.is(roleOf(as.one)), as.one == modePrimary && v.role == roleNormal:
 			ones++
 		case !v.is(roleOf(as.others)):
@@ -164,13 +188,27 @@ func (s *Site) stopAll(next roles) []plan.Op {
 // writes. openGauss spells it like that.
 const maintenanceFile = "cluster_maintance"
 
-// maintain puts the file into all data directories, or takes it away.
+// maintenanceFiles are its places on a node. CM reads the one in $GAUSSHOME/bin: it then starts
+// no build, and promotes no server but the last primary.
+func (s *Site) maintenanceFiles(n *Node) []string {
+	files := []string{path.Join(n.Dir, maintenanceFile)}
+	if s.c.HasCM {
+		files = append(files, path.Join(s.bin(n), maintenanceFile))
+	}
+	return files
+}
+
+// maintain writes or removes the file on all nodes.
 func (s *Site) maintain(ctx context.Context, on bool) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
-		file := path.Join(n.Dir, maintenanceFile)
 		if !on {
-			return s.remove(ctx, n, file)
+			return s.remove(ctx, n, s.maintenanceFiles(n)...)
 		}
-		return s.write(ctx, n, file, []byte("streaming switchover"))
+		for _, file := range s.maintenanceFiles(n) {
+			if err := s.write(ctx, n, file, []byte("streaming switchover")); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }

@@ -110,10 +110,9 @@ func (s *Site) putBack(ctx context.Context, where func(*record) *map[string]map[
 	if err != nil {
 		return err
 	}
-	for _, n := range s.nodes() {
-		if err := s.set(ctx, n, nil, (*where(&r))[n.Name]); err != nil {
-			return err
-		}
+	err = s.inTurn(ctx, func(ctx context.Context, n *Node) error { return s.set(ctx, n, nil, (*where(&r))[n.Name]) })
+	if err != nil {
+		return err
 	}
 	return s.note(ctx, func(r *record) error { *where(r) = nil; return nil })
 }
@@ -142,21 +141,31 @@ func (s *Site) hasSettings(ctx context.Context, n *Node, want map[string]*string
 	return "", nil
 }
 
-// mode is the step that tells the servers which cluster of the two they are of.
+// runModeSetting says to which of the two clusters a server belongs. It is read at the start only.
+func runModeSetting(m runMode) map[string]*string {
+	text := string(m)
+	return map[string]*string{"stream_cluster_run_mode": &text}
+}
+
+// writeRunMode writes that setting on the nodes.
+func (s *Site) writeRunMode(ctx context.Context, m runMode) error {
+	return s.inTurn(ctx, func(ctx context.Context, n *Node) error { return s.set(ctx, n, beforeRelation, runModeSetting(m)) })
+}
+
+// mode is the step that writes it.
 func (s *Site) mode(standby bool) plan.Step {
-	word := map[bool]string{true: "cluster_standby", false: "cluster_primary"}
-	as := func(b bool) map[string]*string {
-		text := word[b]
-		return map[string]*string{"stream_cluster_run_mode": &text}
+	m, other := runPrimary, runStandby
+	if standby {
+		m, other = other, m
 	}
-	ops := func(b bool) []plan.Op {
+	ops := func(m runMode) []plan.Op {
 		return s.forEach(func(n *Node) string {
-			return plan.Quote("gs_guc", "set", "-Z", "datanode", "-D", n.Dir, "-c", "stream_cluster_run_mode='"+word[b]+"'")
-		}, func(ctx context.Context, n *Node) error { return s.set(ctx, n, beforeRelation, as(b)) })
+			return plan.Quote("gs_guc", "set", "-Z", "datanode", "-D", n.Dir, "-c", "stream_cluster_run_mode='"+string(m)+"'")
+		}, func(ctx context.Context, n *Node) error { return s.set(ctx, n, beforeRelation, runModeSetting(m)) })
 	}
-	return plan.Step{Name: "run mode " + word[standby], Do: ops(standby), Undo: ops(!standby),
-		After: []plan.Check{check("all have stream_cluster_run_mode="+word[standby], func(ctx context.Context) (string, error) {
-			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) { return s.hasSettings(ctx, n, as(standby)) })
+	return plan.Step{Name: "run mode " + string(m), Do: ops(m), Undo: ops(other),
+		After: []plan.Check{check("all have stream_cluster_run_mode="+string(m), func(ctx context.Context) (string, error) {
+			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) { return s.hasSettings(ctx, n, runModeSetting(m)) })
 		})},
 	}
 }

@@ -176,8 +176,8 @@ func (s *Site) settle() []plan.Step {
 				return why, err
 			}
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
-				for _, name := range []string{secureDir, maintenanceFile} {
-					r, err := s.shell(ctx, n, nil, isMissing, path.Join(n.Dir, name))
+				for _, name := range append(s.maintenanceFiles(n), path.Join(n.Dir, secureDir)) {
+					r, err := s.shell(ctx, n, nil, isMissing, name)
 					if err != nil || r.Exit == notThere {
 						return name + " is still there", err
 					}

@@ -17,7 +17,10 @@ import (
 
 // Steps implements [sdr.Site].
 func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
-	steps, err := s.part(p, other)
+	steps, err := s.with(viewFor(p)).part(p, other)
+	if p == sdr.PartSettle {
+		steps = s.orPartial(steps, other)
+	}
 	for i, step := range steps {
 		if len(step.Do) == 0 {
 			continue
@@ -32,6 +35,39 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 		steps[i] = step
 	}
 	return steps, err
+}
+
+func viewFor(p sdr.Part) view {
+	return view{partial: p == sdr.PartFence || p == sdr.PartSeize, eager: p != sdr.PartSeize}
+}
+
+// orPartial makes the steps of PartSettle skip unreachable machines when they end a failover.
+// Other tasks end with the same steps, so the stored relation decides when they run.
+func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
+	partial, _ := s.with(viewFor(sdr.PartSeize)).part(sdr.PartSettle, other) // it cannot fail
+	isFailover := func(ctx context.Context) bool {
+		r, err := s.load(ctx)
+		return err == nil && r.Seized
+	}
+	for i, step := range steps {
+		for j, op := range step.Do {
+			step.Do[j] = plan.Call{What: op.String(), Do: func(ctx context.Context, say func(plan.Advance)) error {
+				if isFailover(ctx) {
+					return partial[i].Do[j].(plan.Call).Do(ctx, say)
+				}
+				return op.(plan.Call).Do(ctx, say)
+			}}
+		}
+		for j, c := range step.After {
+			step.After[j] = check(c.What, func(ctx context.Context) (string, error) {
+				if isFailover(ctx) {
+					return partial[i].After[j].Look.(plan.Holds).Ask(ctx)
+				}
+				return c.Look.(plan.Holds).Ask(ctx)
+			})
+		}
+	}
+	return steps
 }
 
 // blip is the part of the patience that a proof may be away for: replication that connects
@@ -93,31 +129,44 @@ func (s *Site) condition(what string, why func(context.Context) (string, error))
 	return c
 }
 
+// on does something on a node, unless the view skips it.
+func (s *Site) on(ctx context.Context, n *Node, f func(context.Context, *Node) error) error {
+	if s.skips(ctx, n) {
+		return nil
+	}
+	if err := f(ctx, n); err != nil && !s.skips(ctx, n) { // it may have died meanwhile
+		return err
+	}
+	return nil
+}
+
+// inTurn does something on one node after the other, and stops at the first failure.
+func (s *Site) inTurn(ctx context.Context, f func(context.Context, *Node) error) error {
+	for _, n := range s.survey(ctx) {
+		if err := s.on(ctx, n, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // onEach does something on each node, on all even where it fails on some.
 func (s *Site) onEach(ctx context.Context, f func(context.Context, *Node) error) error {
 	errs := make([]error, len(s.c.Nodes))
-	s.each(func(i int, n *Node) { errs[i] = f(ctx, n) })
+	s.each(func(i int, n *Node) { errs[i] = s.on(ctx, n, f) })
 	return errors.Join(errs...)
 }
 
-// onSeen is onEach without the nodes that do not answer at all.
+// onSeen is onEach without the unreachable nodes, under any view.
 func (s *Site) onSeen(ctx context.Context, f func(context.Context, *Node) error) error {
-	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
-		err := f(ctx, n)
-		if err != nil {
-			if _, gone := s.isDown(ctx, n); gone != nil {
-				return nil // what half of the nodes must know, the record counts
-			}
-		}
-		return err
-	})
+	return s.with(view{partial: true, eager: s.view.eager}).onEach(ctx, f)
 }
 
 // forEach makes an operation of the commands that f gives for the nodes, in words.
 func (s *Site) forEach(words func(*Node) string, f func(context.Context, *Node) error) []plan.Op {
 	var ops []plan.Op
 	for _, n := range s.nodes() {
-		ops = append(ops, do(n.Name+": "+words(n), func(ctx context.Context) error { return f(ctx, n) }))
+		ops = append(ops, do(n.Name+": "+words(n), func(ctx context.Context) error { return s.on(ctx, n, f) }))
 	}
 	return ops
 }

@@ -91,6 +91,8 @@ func (cm *realCM) Run(ctx context.Context, host string, c plan.Command) (plan.Re
 		return plan.Result{Exit: notThere}, nil
 	case asks:
 		return out(cm.ctl(ctx, "query")), nil
+	case c.Args[len(c.Args)-1] == "pssh": // the stand-in needs none
+		return plan.Result{}, nil
 	case c.Args[0] == "cm_ctl":
 		return out(cm.ctl(ctx, c.Args[1:]...)), nil
 	}
@@ -113,7 +115,7 @@ func (cm *realCM) ctl(ctx context.Context, args ...string) string {
 	case "set":
 		cm.written[args[2]] = strings.TrimPrefix(args[4], param+"=")
 	case "list":
-		return fmt.Sprintf("\n[conf of node(1)]\n%s = %s\n", param, cm.written[args[2]])
+		return strings.Repeat(fmt.Sprintf("\n[conf of node]\n%s = %s\n", param, cm.written[args[2]]), len(cm.there))
 	case "reload":
 		cm.mode = cm.written["--agent"]
 	case "start":

@@ -281,6 +281,9 @@ func (s *Site) promote() []plan.Step {
 				return fmt.Errorf("%w: %s accepts writes", sdr.ErrTaken, v.node.Name)
 			}
 		}
+		if err := s.writeRunMode(ctx, runStandby); err != nil {
+			return err
+		}
 		return s.restartAs(ctx, asStandby)
 	})
 	return []plan.Step{
@@ -303,12 +306,16 @@ func (s *Site) promote() []plan.Step {
 				if s.c.HasCM {
 					return s.startAs(ctx, asPrimary)
 				}
+				first, err := s.first(ctx)
+				if err != nil {
+					return err
+				}
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error {
 					v := s.ask(ctx, n)
 					if v.err != nil || v.isWritable() || v.role == roleStandby {
 						return v.err // one that does not answer can be the primary
 					}
-					return s.restart(ctx, n, modeStandby)
+					return s.restart(ctx, n, s.followerMode(ctx, asPrimary, n, first))
 				})
 			})},
 			After: []plan.Check{check("they follow it", func(ctx context.Context) (string, error) { return s.areAll(ctx, asPrimary) })},
@@ -329,6 +336,12 @@ func (s *Site) promoteFirst(ctx context.Context) error {
 		}
 		term = max(term, v.term)
 	}
+	if err := s.reach(ctx, n); err != nil { // before the other servers are stopped for it
+		return fmt.Errorf("%s: %w", n.Name, err)
+	}
+	if err := s.writeRunMode(ctx, runPrimary); err != nil {
+		return err
+	}
 	if err := s.note(ctx, func(r *record) error {
 		r.Term = max(r.Term, term+termStep)
 		term = r.Term
@@ -346,7 +359,30 @@ func (s *Site) promoteFirst(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err = s.must(ctx, n, nil, "gs_ctl", "notify", "-D", n.Dir, "-M", modePrimary, "-T", fmt.Sprint(term))
+	return s.notifyPrimary(ctx, n, term)
+}
+
+// notifyPrimary promotes a pending server. It becomes the primary only at the end of its WAL, so
+// its role decides, not the exit status of gs_ctl.
+func (s *Site) notifyPrimary(ctx context.Context, n *Node, term uint64) error {
+	said, v := "", server{role: rolePending}
+	err := s.until(ctx, func(ctx context.Context) (string, error) {
+		if v.role == rolePending {
+			r, err := s.ctlPatiently(ctx, n, "notify", "-D", n.Dir, "-M", modePrimary, "-T", fmt.Sprint(term))
+			if err != nil {
+				return "", err
+			}
+			said = lastLine(string(r.Stderr), string(r.Stdout))
+		}
+		v = s.ask(ctx, n)
+		if v.down || v.isWritable() {
+			return "", nil
+		}
+		return fmt.Sprintf("%v; gs_ctl notify: %s", v, said), nil
+	})
+	if v.down {
+		return fmt.Errorf("%s: the server exited during its promotion; gs_ctl notify: %s", n.Name, said)
+	}
 	return err
 }
 

@@ -1,0 +1,313 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package omsite
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/gssdr"
+)
+
+// siteKind is one way to run two clusters.
+type siteKind struct {
+	storage gssdr.Storage
+	hasCM   bool
+}
+
+var siteKinds = []siteKind{{"", false}, {"", true}, {gssdr.Dorado, false}, {gssdr.Dorado, true}, {gssdr.Stream, false}, {gssdr.Stream, true}} // read-only
+
+func (k siteKind) build(t *testing.T) *fake {
+	if k.storage != "" {
+		return newDual(t, k.storage, k.hasCM)
+	}
+	w := newFake(t)
+	if k.hasCM {
+		w.cm = map[string]*fakeCM{"north": newCM(), "south": newCM()}
+	}
+	return w
+}
+
+// addThirdNodes gives each site one more standby.
+func (w *fake) addThirdNodes(cascade bool) {
+	for i, name := range []string{"n3", "s3"} {
+		h := w.copy(w.t).hosts[name[:1]+"2"]
+		h.node = &Node{Name: name, Host: name, Address: fmt.Sprintf("10.0.1.%d", i+1), Dir: "/data", Cascade: cascade}
+		if cascade {
+			h.role = roleCascade
+		}
+		w.hosts[name] = h
+	}
+	w.replicate()
+}
+
+// onKinds runs a test on related sites of three machines each, with clients.
+func onKinds(t *testing.T, kinds []siteKind, test func(*testing.T, *fake)) {
+	t.Parallel()
+	for _, k := range kinds {
+		t.Run(fmt.Sprintf("%+v", k), func(t *testing.T) {
+			if k.storage == gssdr.Stream && len(kinds) > 1 {
+				longtest.Skip(t, "it differs little from a storage array")
+			}
+			k.build(t).simulate(t, func(t *testing.T, w *fake) {
+				w.addThirdNodes(false)
+				w.run(start)
+				w.clients, w.single = true, true
+				test(t, w)
+			})
+		})
+	}
+}
+
+// powerOff makes machines drop all packets.
+func (w *fake) powerOff(names ...string) {
+	w.silent = map[string]bool{}
+	for _, h := range w.hosts {
+		h.dss.mute = false // the start of the relation has got past that
+	}
+	for _, name := range names {
+		h := w.hosts[name]
+		w.silent[name], h.runs, h.role, h.dss.serves = true, false, "", false
+	}
+}
+
+// primaries returns the servers that accept writes.
+func (w *fake) primaries() (names []string) {
+	for _, h := range append(w.at("north"), w.at("south")...) {
+		if h.writes() {
+			names = append(names, h.node.Name)
+		}
+	}
+	return names
+}
+
+func (w *fake) wantPrimaryIn(site, situation string) {
+	w.t.Helper()
+	if all := w.primaries(); len(all) != 1 || w.hosts[all[0]].site != site {
+		w.t.Errorf("%s: the primaries are %v, want one in %s", situation, all, site)
+	}
+}
+
+// wantRefusal runs a task that must fail with north's primary still running.
+func (w *fake) wantRefusal(do task, want string) {
+	w.t.Helper()
+	if err := w.runner(do).Run(w.t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+		w.t.Errorf("got %v, want %q", err, want)
+	}
+	w.wantPrimaryIn("north", want)
+}
+
+func failoverLost(_, south *Site) (sdr.Task, error) { return sdr.Failover(south, sdr.Lost("north")) }
+
+// TestFenceStopsAServerThatRefusesLogins: it still commits for the clients that it has.
+func TestFenceStopsAServerThatRefusesLogins(t *testing.T) {
+	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
+		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
+			return plan.Result{Exit: 2, Stderr: []byte("gsql: FATAL:  Too many clients already\n")}, h.site == "north" && h.runs && args[0] == "gsql"
+		}
+		w.run(failover)
+		w.wantPrimaryIn("south", "north refuses logins")
+	})
+}
+
+// TestFailoverWithSilentMachines: one on either site or on both, within a minute of timeouts.
+func TestFailoverWithSilentMachines(t *testing.T) {
+	onKinds(t, siteKinds, func(t *testing.T, begin *fake) {
+		for _, dead := range [][]string{{"n1"}, {"s1"}, {"s3"}, {"n1", "s1"}, {"n2", "s2"}} {
+			w := begin.copy(t)
+			w.powerOff(dead...)
+			if err := w.runner(failover).Run(t.Context()); err != nil {
+				t.Errorf("without %v: %v", dead, err)
+			}
+			w.wantPrimaryIn("south", fmt.Sprint("without ", dead))
+			if w.waited > time.Minute {
+				t.Errorf("without %v: %v of timeouts", dead, w.waited)
+			}
+		}
+	})
+}
+
+// TestTasksThatCannotFinishAreRefused: the old primary keeps running.
+func TestTasksThatCannotFinishAreRefused(t *testing.T) {
+	onKinds(t, siteKinds, func(t *testing.T, begin *fake) {
+		w := begin.copy(t)
+		w.powerOff("s2", "s3")
+		w.wantRefusal(failover, "south cannot take over: fewer than half")
+
+		w = begin.copy(t)
+		w.powerOff("n2", "n3")
+		w.wantRefusal(failover, "north cannot be fenced: fewer than half")
+
+		w = begin.copy(t)
+		w.powerOff("s3")
+		w.wantRefusal(switchover, "south is not ready: s3: the machine is unreachable")
+
+		if w = begin.copy(t); w.array == nil {
+			for _, h := range w.at("south") {
+				h.runs = false
+			}
+			w.wantRefusal(failover, "none of its servers answers")
+		}
+		if w = begin.copy(t); w.cm != nil {
+			w.before = func(_ *fakeHost, args []string) (plan.Result, bool) {
+				return plan.Result{Exit: notThere}, slices.Contains(args, "pssh")
+			}
+			w.wantRefusal(switchover, "pssh is not in the PATH")
+		}
+	})
+}
+
+// TestFailoverToCMWithoutAMajority: CM could not start the site again.
+func TestFailoverToCMWithoutAMajority(t *testing.T) {
+	t.Parallel()
+	onManaged(t, func(t *testing.T, w *fake) {
+		w.powerOff("s2")
+		w.cm["south"].headless = true
+		w.wantRefusal(failover, "CM has no majority with 1 of 2 machines")
+	})
+}
+
+// TestMachineLostAfterTheQuestion: the operator has not accepted that its server may go on.
+func TestMachineLostAfterTheQuestion(t *testing.T) {
+	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
+		r := w.runner(failover)
+		r.Confirm = func(context.Context, string) (bool, error) {
+			w.silent = map[string]bool{"n1": true}
+			return true, nil
+		}
+		if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "n1 became unreachable after") {
+			t.Fatalf("got %v", err)
+		}
+		w.powerOff("n1")
+		w.run(failover)
+		w.wantPrimaryIn("south", "n1 is switched off")
+	})
+}
+
+// TestQuestionWarnsOfCM: CM starts an unfenced site by itself.
+func TestQuestionWarnsOfCM(t *testing.T) {
+	t.Parallel()
+	onManaged(t, func(t *testing.T, w *fake) {
+		r, asked := w.runner(failoverLost), ""
+		r.Confirm = func(_ context.Context, question string) (bool, error) { asked = question; return false, nil }
+		if err := r.Run(t.Context()); err == nil || !strings.Contains(asked, "$GAUSSHOME/bin/"+stopFile) {
+			t.Errorf("asked %q: %v", asked, err)
+		}
+	})
+}
+
+// TestNodeThatCMDoesNotList: its run mode is unknown, so the other site is not promoted.
+func TestNodeThatCMDoesNotList(t *testing.T) {
+	onKinds(t, []siteKind{{gssdr.Stream, true}}, func(t *testing.T, w *fake) {
+		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
+			return out("[conf of node(1)]\n%s = 2\n", doubleMode), h.site == "north" && args[0] == "cm_ctl" && args[1] == "list"
+		}
+		if err := w.runner(switchover).Run(t.Context()); err == nil || !strings.Contains(err.Error(), "for 1 of 3 nodes") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+// TestCascadeStandbyKeepsItsRole: through a switchover in each direction.
+func TestCascadeStandbyKeepsItsRole(t *testing.T) {
+	t.Parallel()
+	for _, k := range siteKinds[:2] {
+		k.build(t).simulate(t, func(t *testing.T, w *fake) {
+			w.addThirdNodes(true)
+			w.run(start)
+			w.run(switchover)
+			south := w.hosts["s3"].role
+			w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Switchover(s, n) })
+			if north := w.hosts["n3"].role; south != roleCascade || north != roleCascade {
+				t.Errorf("%+v: s3 was %s, n3 is %s", k, south, north)
+			}
+			w.powerOff("s2") // the standby that s3 would follow
+			w.run(failover)
+		})
+	}
+}
+
+// TestSlowPromotion: gs_ctl gets the site's timeout, and the server's role decides.
+func TestSlowPromotion(t *testing.T) {
+	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
+		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
+			if args[0] != "gs_ctl" || (args[1] != "notify" && args[1] != "start") {
+				return plan.Result{}, false
+			}
+			if !strings.HasSuffix(strings.Join(args, " "), " -t 20") {
+				t.Errorf("no timeout in %v", args)
+			}
+			r := h.gsCtl(w, args[1:])
+			if args[1] == "notify" {
+				r.Exit = 1
+			}
+			return r, true
+		}
+		w.run(failover)
+	})
+}
+
+// TestCMRefusesToStart: the command is repeated, and its reason is reported.
+func TestCMRefusesToStart(t *testing.T) {
+	t.Parallel()
+	onManaged(t, func(t *testing.T, begin *fake) {
+		for _, refusals := range []int{1, 1 << 30} {
+			w, left := begin.copy(t), refusals
+			w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
+				refuses := args[0] == "cm_ctl" && args[1] == "start" && !w.cm[h.site].runs && left > 0
+				if refuses {
+					left--
+				}
+				return plan.Result{Exit: 1, Stderr: []byte("cm_ctl: the cluster is being stopped\n")}, refuses
+			}
+			err := w.runner(switchover).Run(t.Context())
+			if (err == nil) != (refusals == 1) || (err != nil && !strings.Contains(err.Error(), "cm_ctl start: cm_ctl: the cluster is being stopped")) {
+				t.Errorf("after %d refusals: %v", refusals, err)
+			}
+		}
+	})
+}
+
+// TestFilesAreInPlaceBeforeTheStart: servers read the run mode, and CM its maintenance file, only then.
+func TestFilesAreInPlaceBeforeTheStart(t *testing.T) {
+	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
+		const forCM = "/app/bin/" + maintenanceFile
+		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
+			if mode := written(h.files["/data/"+confFile], "stream_cluster_run_mode"); slices.Contains(args, modePending) && *mode != string(runPrimary) {
+				t.Errorf("%s is started for its promotion as %s", h.node.Name, *mode)
+			}
+			_, has := h.files[forCM]
+			if _, maintained := h.files["/data/"+maintenanceFile]; args[0] == "cm_ctl" && args[1] == "start" && has != maintained {
+				t.Errorf("CM of %s is started with %s: %t, want %t", h.site, forCM, has, maintained)
+			}
+			return plan.Result{}, false
+		}
+		w.run(switchover)
+		if strings.Contains(w.ends(), forCM) {
+			t.Errorf("%s is left", forCM)
+		}
+	})
+}
+
+// TestReleasedTasksCanBeResumed: progress is stored with the fingerprint of the plan's text. A change
+// of that text strands the tasks that an earlier release has begun.
+func TestReleasedTasksCanBeResumed(t *testing.T) {
+	var got []string
+	for _, k := range siteKinds {
+		for _, do := range []task{start, switchover, failover, failoverLost, stop} {
+			got = append(got, k.build(t).runner(do).Plan.Fingerprint()[:4])
+		}
+	}
+	const want = "0513 679d 9161 32d8 bf70 ad3e 7043 f61e 32d8 e70e abe9 0f32 05d1 7715 664a 3120 5ce7 0799 2fad 664a 8735 3a89 2f98 cb96 664a 226a a307 e9ac 0f42 664a"
+	if text := strings.Join(got, " "); text != want {
+		t.Errorf("got %s", text)
+	}
+}

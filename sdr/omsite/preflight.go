@@ -1,0 +1,106 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package omsite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gausskit/gausskit/sdr"
+)
+
+var _ sdr.Preflight = (*Site)(nil)
+
+// Ready implements [sdr.Preflight]. A failover needs half of the site's machines, and every other
+// task needs all of them.
+func (s *Site) Ready(ctx context.Context, p sdr.Part) error {
+	var err error
+	switch p {
+	case sdr.PartFence:
+		if err = s.with(view{partial: true, eager: true}).readyToFence(ctx); err != nil {
+			err = fmt.Errorf("%s cannot be fenced: %w; stop its servers by hand, and fail over without it (--lost)", s.c.Name, err)
+		}
+	case sdr.PartSeize:
+		if err = s.with(view{partial: true}).readyToSeize(ctx); err != nil {
+			err = fmt.Errorf("%s cannot take over: %w", s.c.Name, err)
+		}
+	default:
+		if err = s.with(view{eager: true}).hasTools(ctx); err != nil {
+			err = fmt.Errorf("%s is not ready: %w", s.c.Name, err)
+		}
+	}
+	return err
+}
+
+// FenceAdvice implements [sdr.Preflight]. cron starts om_monitor on each node, which starts CM,
+// which elects a primary.
+func (s *Site) FenceAdvice() string {
+	if !s.c.HasCM {
+		return ""
+	}
+	return "CM starts a primary there by itself when they come back, unless each has the file $GAUSSHOME/bin/" + stopFile
+}
+
+// findProgram fails with notThere unless $1 is in the PATH.
+const findProgram = `command -v "$1" >/dev/null || exit 9`
+
+// hasTools checks that the programs that stop and start the servers work on each node.
+func (s *Site) hasTools(ctx context.Context) error {
+	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
+		if _, err := s.isDown(ctx, n); err != nil || !s.c.HasCM || len(s.c.Nodes) == 1 {
+			return err
+		}
+		r, err := s.shell(ctx, n, nil, findProgram, "pssh")
+		if err == nil && r.Exit == notThere {
+			err = fmt.Errorf("%s: pssh is not in the PATH, and cm_ctl and gs_guc need it; OM installs it in <gaussdbToolPath>/script/gspylib/pssh/bin", n.Name)
+		}
+		return err
+	})
+}
+
+func (s *Site) readyToFence(ctx context.Context) error {
+	if _, err := s.load(ctx); err != nil {
+		return err
+	}
+	for _, n := range s.nodes() {
+		s.machines.of[n].announced.Store(!s.isUnreachable(ctx, n))
+	}
+	return s.hasTools(ctx)
+}
+
+// lostSinceReady fails once for each machine that has become unreachable after the operator
+// confirmed the failover: the question did not say that its server may go on accepting writes.
+func (s *Site) lostSinceReady(ctx context.Context) error {
+	var errs []error
+	for _, n := range s.survey(ctx) {
+		if s.isUnreachable(ctx, n) && s.machines.of[n].announced.Swap(false) {
+			errs = append(errs, fmt.Errorf("%s became unreachable after the failover was confirmed: make sure that its server accepts no writes before you go on", n.Name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (s *Site) readyToSeize(ctx context.Context) error {
+	if _, err := s.load(ctx); err != nil {
+		return err
+	}
+	if err := s.hasTools(ctx); err != nil {
+		return err
+	}
+	// On shared storage the task starts the servers itself.
+	answers := func(v server) bool { return v.err == nil && !v.down }
+	if s.c.Storage == "" && !slices.ContainsFunc(s.servers(ctx), answers) {
+		return errors.New("none of its servers answers: start one as a standby first")
+	}
+	if left := len(s.present(ctx)); s.c.HasCM && 2*left <= len(s.c.Nodes) {
+		up, err := s.isManaged(ctx) // two nodes can have a tie-breaker
+		if err == nil && !up {
+			err = fmt.Errorf("CM has no majority with %d of %d machines, and could not start the cluster again", left, len(s.c.Nodes))
+		}
+		return err
+	}
+	return nil
+}

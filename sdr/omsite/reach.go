@@ -1,0 +1,159 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package omsite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gausskit/gausskit/plan"
+)
+
+// A dead machine behind a router is silent, and a task runs hundreds of programs on each machine.
+// So a machine is probed with a short timeout before its first program and after each failure,
+// and the result of a failed probe is reused for a multiple of the time that it took. A program
+// that hangs, such as gsql on an overloaded server, does not make its machine unreachable.
+const (
+	probeTimeout = 10 * time.Second
+	shortReuse   = 3  // 30 s for a silent machine
+	longReuse    = 60 // 10 min, during a task, for work that can do without the machine
+)
+
+// errUnreachable is matched by the error of a program whose machine failed the probe.
+var errUnreachable = errors.New("the machine is unreachable")
+
+// machines is what all views of a Site know about its machines.
+type machines struct {
+	of    map[*Node]*machine
+	tasks atomic.Int32 // that hold the site's lock
+}
+
+type machine struct {
+	probing chan struct{} // full during a probe
+	// announced: it was reachable when the operator was told which machines cannot be fenced.
+	announced atomic.Bool
+
+	mu   sync.Mutex
+	last probe
+}
+
+// probe is the result of one; the zero value stands for none.
+type probe struct {
+	ended time.Time
+	took  time.Duration
+	err   error
+}
+
+func newMachines(nodes []*Node) *machines {
+	all := &machines{of: map[*Node]*machine{}}
+	for _, n := range nodes {
+		all.of[n] = &machine{probing: make(chan struct{}, 1)}
+	}
+	return all
+}
+
+func (m *machine) set(p probe) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.last = p
+}
+
+func (m *machine) get() probe {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.last
+}
+
+// doubt makes the next program probe a machine that counts as reachable.
+func (m *machine) doubt() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.last.err == nil {
+		m.last = probe{}
+	}
+}
+
+// view says how the steps of one part treat unreachable machines.
+type view struct {
+	partial bool // they are skipped: a failover works with the machines that are left
+	eager   bool // they are probed again soon: the steps need them, or must stop them if they return
+}
+
+// with returns the same site under another view.
+func (s *Site) with(v view) *Site {
+	twin := *s
+	twin.view = v
+	return &twin
+}
+
+// reach returns nil if programs can be run on the node's machine.
+func (s *Site) reach(ctx context.Context, n *Node) error {
+	m := s.machines.of[n]
+	select {
+	case m.probing <- struct{}{}:
+		defer func() { <-m.probing }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	reuse := time.Duration(shortReuse)
+	if !s.view.eager && s.machines.tasks.Load() > 0 {
+		reuse = longReuse
+	}
+	if p := m.get(); !p.ended.IsZero() && (p.err == nil || time.Since(p.ended) < reuse*p.took) {
+		return p.err
+	}
+	leave, err := s.takeTurn(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	began := time.Now()
+	limited, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_, err = s.c.Exec.Run(limited, n.Host, plan.Command{Args: []string{"id", "-un"}, Env: s.env(n)})
+	switch {
+	case err == nil:
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case limited.Err() != nil:
+		err = fmt.Errorf("%w: no answer within %v", errUnreachable, probeTimeout)
+	default:
+		err = fmt.Errorf("%w: %w", errUnreachable, err)
+	}
+	m.set(probe{ended: time.Now(), took: time.Since(began), err: err})
+	return err
+}
+
+func (s *Site) isUnreachable(ctx context.Context, n *Node) bool {
+	return errors.Is(s.reach(ctx, n), errUnreachable)
+}
+
+// skips reports whether the view does without the node.
+func (s *Site) skips(ctx context.Context, n *Node) bool {
+	return s.view.partial && s.isUnreachable(ctx, n)
+}
+
+// survey returns all nodes for a loop over them. It probes them at the same time first, so that
+// their timeouts do not add up.
+func (s *Site) survey(ctx context.Context) []*Node {
+	s.each(func(_ int, n *Node) { _ = s.reach(ctx, n) }) // the loop gets the error
+	return s.nodes()
+}
+
+// present returns the nodes that the view does not skip.
+func (s *Site) present(ctx context.Context) (nodes []*Node) {
+	for _, n := range s.survey(ctx) {
+		if !s.skips(ctx, n) {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// lacksANode reports whether the view skips any node.
+func (s *Site) lacksANode(ctx context.Context) bool { return len(s.present(ctx)) < len(s.c.Nodes) }
