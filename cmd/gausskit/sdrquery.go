@@ -38,7 +38,7 @@ type ddrAnswer struct {
 // querySDR shows both sites. likeTool prints what gs_sdr -t query, or gs_ddr's, would, and nothing
 // else. storage is of clusters on shared storage.
 func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage gssdr.Storage, likeTool bool) error {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := context.WithTimeout(ctx, sitesLimit(local))
 	defer cancel()
 	s := sdr.Query(ctx, local, other)
 	tool := gssdr.SDR

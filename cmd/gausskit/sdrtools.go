@@ -9,8 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
@@ -65,11 +69,63 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 	if (ours.DSSHome == "") != (theirs.DSSHome == "") {
 		return nil, nil, usage(fmt.Errorf("only one of %s and %s is on shared storage (enable_dss): want both or none", ours.Name, theirs.Name))
 	}
+	if err := tellApart(&ours, &theirs); err != nil {
+		return nil, nil, usage(fmt.Errorf("%s and %s: %w", f.xml, f.theirXML, err))
+	}
 	if local, err = omsite.New(p.toolConfig(ours, theirs.Name, f.storage, login)); err != nil {
 		return nil, nil, err
 	}
 	other, err = omsite.New(p.toolConfig(theirs, ours.Name, f.storage, login))
 	return local, other, err
+}
+
+// tellApart makes sure that two files describe two clusters. Names count within one cluster only, so
+// equal ones get the address of the cluster's first server appended.
+func tellApart(a, b *gssdr.Installation) error {
+	for _, s := range a.Servers {
+		same := func(o gssdr.Server) bool {
+			return o.SSHIP == s.SSHIP && cmp.Or(o.SSHPort, 22) == cmp.Or(s.SSHPort, 22)
+		}
+		if slices.ContainsFunc(b.Servers, same) {
+			return fmt.Errorf("both have the machine %s: each site needs its own machines (sshIp1, or else backIp1)", s.SSHIP)
+		}
+	}
+	if a.Name == b.Name {
+		a.Name += "-" + a.Servers[0].SSHIP.String()
+		b.Name += "-" + b.Servers[0].SSHIP.String()
+	}
+	return nil
+}
+
+// silentMachine is how long it takes to find that a machine of a cluster drops all packets.
+const silentMachine = 10 * time.Second
+
+// sitesLimit is the timeout for a query of both sites.
+func sitesLimit(local sdr.Site) time.Duration {
+	if _, overSSH := local.(*omsite.Site); overSSH {
+		return 2*readLimit + silentMachine // a hung server takes 15 s
+	}
+	return readLimit
+}
+
+// sshPorts runs programs over ssh, at the port that a cluster's file gives for the host.
+type sshPorts map[string]uint16
+
+// Run implements [plan.Executor].
+func (ports sshPorts) Run(ctx context.Context, host string, c plan.Command) (plan.Result, error) {
+	ssh := plan.SSH{Extend: []string{"PATH", "LD_LIBRARY_PATH", "PYTHONPATH"}}
+	if port := ports[host]; port != 0 {
+		ssh.Options = []string{"-p", strconv.Itoa(int(port))}
+	}
+	return ssh.Run(ctx, host, c)
+}
+
+// systemUser is the user that runs this command, and so the one that ssh logs in as.
+func (p *program) systemUser() string {
+	if me, err := user.Current(); err == nil {
+		return me.Username
+	}
+	return p.env("USER")
 }
 
 // findStorage finds out how the log of a cluster on shared storage reaches the other one. As for
@@ -87,7 +143,7 @@ func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Install
 		f.storage = given
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := context.WithTimeout(ctx, readLimit+silentMachine)
 	defer cancel()
 	found, err := omsite.FindStorage(ctx, p.toolConfig(x, "", "", nil))
 	if err != nil {
@@ -111,17 +167,16 @@ func installation(file string) (x gssdr.Installation, err error) {
 func (p *program) toolConfig(x gssdr.Installation, partner string, storage gssdr.Storage, login func() (gssdr.Login, error)) omsite.Config {
 	c := omsite.Config{
 		Name: x.Name, Port: int(x.Port), HasCM: x.HasCM, Storage: storage, Partner: partner, Exec: p.exec,
-		Env:   []string{"GAUSSHOME=" + x.App, "PGHOST=" + x.Temp, "PATH=" + x.App + "/bin:/usr/local/bin:/usr/bin:/bin", "LD_LIBRARY_PATH=" + x.App + "/lib"},
+		Env:   x.Env(p.systemUser()),
 		Login: func(context.Context) (gssdr.Login, error) { return login() },
 	}
-	if x.DSSHome != "" {
-		c.Env = append(c.Env, "DSS_HOME="+x.DSSHome)
-	}
+	ports := sshPorts{}
 	if c.Exec == nil {
-		c.Exec, c.Parallel = plan.SSH{}, len(x.Servers)
+		c.Exec, c.Parallel = ports, len(x.Servers)
 	}
 	for _, s := range x.Servers {
-		c.Nodes = append(c.Nodes, omsite.Node{Name: s.Name, Host: s.Host, Address: s.DataIP.String(), IP: s.IP.String(), Dir: s.Dir})
+		ports[s.SSHIP.String()] = s.SSHPort
+		c.Nodes = append(c.Nodes, omsite.Node{Name: s.Name, Host: s.SSHIP.String(), Cascade: s.Cascade, Address: s.DataIP.String(), IP: s.IP.String(), Dir: s.Dir})
 	}
 	return c
 }

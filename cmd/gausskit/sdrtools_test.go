@@ -67,13 +67,34 @@ func TestToolSites(t *testing.T) {
 		}
 	}
 	told := strings.Join(exec.told, "\n")
-	for _, want := range []string{"node1 GAUSSHOME=/opt/omm/app PGHOST=/opt/omm/tmp PATH=/opt/omm/app/bin:", "south-node2 "} {
+	for _, want := range []string{"192.168.0.1 GAUSSHOME=/opt/omm/app PGHOST=/opt/omm/tmp PATH=/opt/omm/app/bin:", "192.168.1.2 "} {
 		if !strings.Contains(told, want) {
 			t.Errorf("no %q in\n%s", want, told)
 		}
 	}
 	if a := l.tools(exec, "switchover", "-m", "disaster_standby", "--yes", "-X", north, "--partner-xml", south); a.code != exitRefused || !strings.Contains(a.errOut, "plan: switchover from north to south") {
 		t.Errorf("switchover of what is away: %v", a)
+	}
+}
+
+// TestSitesWithTheSameNames: the names of a file count within its cluster only.
+func TestSitesWithTheSameNames(t *testing.T) {
+	l := newLab(t)
+	north, south := clusterFiles(t)
+	text, err := os.ReadFile(north)
+	if err == nil {
+		err = os.WriteFile(south, []byte(strings.ReplaceAll(string(text), "192.168.0.", "192.168.1.")), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	exec := new(away)
+	a := l.tools(exec, "switchover", "-m", "disaster_standby", "--yes", "-X", north, "--partner-xml", south)
+	if told := strings.Join(exec.told, "\n"); !strings.Contains(a.errOut, "from north-192.168.0.1 to north-192.168.1.1") || !strings.Contains(told, "192.168.1.2 ") {
+		t.Errorf("%v\n%s", a, told)
+	}
+	if a := l.tools(exec, "query", "-X", north, "--partner-xml", north); a.code != exitUsage || !strings.Contains(a.errOut, "both have the machine 192.168.0.1") {
+		t.Errorf("one file for both sites: %v", a)
 	}
 }
 

@@ -4,6 +4,7 @@
 package gssdr
 
 import (
+	"cmp"
 	"net/netip"
 	"path"
 	"slices"
@@ -15,7 +16,9 @@ import (
 type Installation struct {
 	Name    string // clusterName
 	App     string // gaussdbAppPath, which is $GAUSSHOME
-	Temp    string // tmpMppdbPath, which is $PGHOST
+	Temp    string // tmpMppdbPath, which is $PGHOST; empty if the file has none, see [Installation.Env]
+	Tools   string // gaussdbToolPath, which is $GPHOME
+	Log     string // gaussdbLogPath, the parent of $GAUSSLOG
 	HasCM   bool   // the cluster manager runs it
 	Port    uint16 // of SQL clients
 	DSSHome string // dss_home, where enable_dss says that the servers share one storage; else empty
@@ -25,10 +28,38 @@ type Installation struct {
 // Server is a database server of an [Installation].
 type Server struct {
 	Name   string     // "dn_6001"
-	Host   string     // its machine
+	Host   string     // its machine's name, which counts within the cluster only
 	IP     netip.Addr // backIp1
 	DataIP netip.Addr // for the other cluster, where localStreamIpmap1 has one for IP; else IP
 	Dir    string     // its data directory
+
+	SSHIP   netip.Addr // sshIp1, or else IP: where its machine is reached
+	SSHPort uint16     // sshPort; 0 if the file has none
+	Cascade bool       // cascadeRole: in a primary cluster it follows a standby
+}
+
+// Defaults of OM.
+const (
+	defaultTools = "/opt/huawei/wisequery"
+	defaultLog   = "/var/log/gaussdb"
+)
+
+// Env returns, as NAME=value, the variables that OM sets in the profile of the system user that
+// owns the cluster, as far as openGauss's tools need them.
+func (x Installation) Env(user string) []string {
+	env := []string{
+		"GAUSSHOME=" + x.App,
+		"PGHOST=" + cmp.Or(x.Temp, path.Join(x.Tools, user+"_mppdb")),
+		"PATH=" + x.App + "/bin:" + x.Tools + "/script/gspylib/pssh/bin:" + x.Tools + "/script",
+		"LD_LIBRARY_PATH=" + x.App + "/lib:" + x.Tools + "/lib",
+		"PYTHONPATH=" + x.Tools + "/lib",
+		"GPHOME=" + x.Tools,
+		"GAUSSLOG=" + path.Join(x.Log, user),
+	}
+	if x.DSSHome != "" {
+		env = append(env, "DSS_HOME="+x.DSSHome)
+	}
+	return env
 }
 
 // firstInstance is the number of a cluster's first database server.
@@ -49,12 +80,13 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 		return Installation{}, in.err()
 	}
 	main := devices[at]
-	x := Installation{Name: tidy(cluster.get("clusterName").text), HasCM: main.has("cmsNum") && tidy(main.get("cmsNum").text) != "0"}
+	x := Installation{Name: tidy(cluster.get("clusterName").text), HasCM: slices.ContainsFunc(devices, hasCMServers)}
 	if x.Name == "" {
 		in.add(cluster.get("clusterName"), "it is missing", "give the cluster a name")
 	}
-	x.App, x.Temp = in.directory(cluster.get("gaussdbAppPath")), in.directory(cluster.get("tmpMppdbPath"))
-	if strings.EqualFold(tidy(cluster.get("enable_dss").text), "on") {
+	x.App, x.Temp = in.directory(cluster.get("gaussdbAppPath")), in.directoryOr(cluster.get("tmpMppdbPath"), "")
+	x.Tools, x.Log = in.directoryOr(cluster.get("gaussdbToolPath"), defaultTools), in.directoryOr(cluster.get("gaussdbLogPath"), defaultLog)
+	if in.isOn(cluster.get("enable_dss")) {
 		x.DSSHome = in.directory(cluster.get("dss_home"))
 	}
 	port := main.get(paramPort)
@@ -79,7 +111,7 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 			in.add(value{data.field, host, data.at}, "no DEVICE has this name", "")
 			continue
 		}
-		s.IP = in.address(devices[on].get("backIp1"), map[netip.Addr]bool{})
+		in.machine(&s, devices[on])
 		if s.DataIP = s.IP; dataIPs[s.IP].IsValid() {
 			s.DataIP = dataIPs[s.IP]
 		}
@@ -92,6 +124,41 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 		return Installation{}, in.err()
 	}
 	return x, nil
+}
+
+// hasCMServers reports whether the DEVICE describes CM. It need not be the one with dataNode1.
+func hasCMServers(d device) bool { return d.has("cmsNum") && tidy(d.get("cmsNum").text) != "0" }
+
+// machine reads what a server's own DEVICE says.
+func (r *reading) machine(s *Server, d device) {
+	s.IP = r.address(d.get("backIp1"), map[netip.Addr]bool{})
+	if s.SSHIP = s.IP; d.has("sshIp1") {
+		s.SSHIP = r.address(d.get("sshIp1"), map[netip.Addr]bool{})
+	}
+	if port := d.get("sshPort"); port.text != "" {
+		n, err := strconv.ParseUint(tidy(port.text), 10, 16)
+		if err != nil || n == 0 {
+			r.add(port, "it is not a port", "write a number from 1 to 65535")
+		}
+		s.SSHPort = uint16(n)
+	}
+	s.Cascade = r.isOn(d.get("cascadeRole"))
+}
+
+// isOn reads a switch that is off by default.
+func (r *reading) isOn(v value) bool {
+	word := strings.ToLower(tidy(v.text))
+	if word != "" && word != "on" && word != "off" {
+		r.add(v, "it is neither on nor off", "")
+	}
+	return word == "on"
+}
+
+func (r *reading) directoryOr(v value, fallback string) string {
+	if tidy(v.text) == "" {
+		return fallback
+	}
+	return r.directory(v)
 }
 
 func (r *reading) directory(v value) string {
