@@ -54,7 +54,7 @@ func (p *program) lintCommand() *cobra.Command {
 			l.values(values)
 			l.pool()
 			l.together()
-			return errors.Join(p.writeFindings(l.found, strict), errors.Join(l.unread...))
+			return errors.Join(p.writeFindings(l.found, l.uncheckedNames(), strict), errors.Join(l.unread...))
 		},
 	}
 	cmd.Flags().StringVar(&version, "release", "", "the `version` of openGauss, such as 6.0.0; the newest that is known")
@@ -74,7 +74,7 @@ const (
 	severityWarning = "warning"
 )
 
-func (p *program) writeFindings(found []finding, strict bool) error {
+func (p *program) writeFindings(found []finding, unchecked []string, strict bool) error {
 	bad := 0
 	for _, f := range found {
 		if strict || f.Severity == severityError {
@@ -94,8 +94,17 @@ func (p *program) writeFindings(found []finding, strict bool) error {
 			fmt.Fprintf(p.out, "%s: %s\n", p.paint(color, f.Severity), plain(f.Text))
 		}
 	}
-	if len(found) == 0 && p.options.output != outputJSON {
+	notes := p.out
+	switch {
+	case p.options.output == outputJSON:
+		notes = p.errOut // the array has problems only
+	case len(found) == 0 && len(unchecked) == 0:
 		fmt.Fprintln(p.out, "nothing is wrong")
+	case len(found) == 0:
+		fmt.Fprintln(p.out, "nothing is wrong in what was checked")
+	}
+	if len(unchecked) > 0 {
+		p.wrapped(notes, "values not checked: ", plain(strings.Join(unchecked, ", ")), plainStyle)
 	}
 	if bad > 0 {
 		return &codedError{exitFound, fmt.Errorf("%d problems", bad)}
@@ -112,7 +121,15 @@ type linter struct {
 	pooled    []string // databases whose shared storage is checked
 	places    []place  // of what was found in single files
 	found     []finding
+	unchecked []string // parameters whose values conf.Lint has no rule for
 	unread    []error
+}
+
+// uncheckedNames leaves out the values that the comparison of members parses.
+func (l *linter) uncheckedNames() []string {
+	names := slices.DeleteFunc(slices.Clone(l.unchecked), func(name string) bool { return strings.Contains(name, "replconninfo") || name == "dcf_config" })
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func (l *linter) add(fatal bool, text string) {
@@ -254,6 +271,7 @@ func (l *linter) server(path, member string) error {
 		return err
 	}
 	l.problems(conf.Lint(c, l.release))
+	l.unchecked = append(l.unchecked, conf.Unchecked(c)...)
 	l.members = append(l.members, conf.Member{Name: member, Settings: c.Effective()})
 	l.databases = append(l.databases, database{member, path, c.Effective()})
 	return nil
@@ -280,6 +298,7 @@ func (l *linter) values(values []string) {
 		return
 	}
 	l.problems(conf.Lint(c, l.release))
+	l.unchecked = append(l.unchecked, conf.Unchecked(c)...)
 	l.members = append(l.members, conf.Member{Name: "--value", Settings: c.Effective()})
 }
 

@@ -14,7 +14,7 @@ import (
 
 // Lint says what is wrong with a configuration for servers of a release, in
 // the order of the lines. [Reason.IsFatal] tells what keeps a server from
-// starting. Values are checked for the parameters of [Params].
+// starting. [Unchecked] names the values that it cannot check.
 func Lint(c *Config, r release.Release) []Problem {
 	l := linter{release: r, last: map[string]Setting{}}
 	for _, s := range c.all {
@@ -71,11 +71,7 @@ func (l *linter) setting(s Setting, ln *line) {
 	default:
 		l.add(s.File, s.Line, s.Name, ReasonUnknown, "no release knows it"+unseen(ln.text))
 	}
-	if p, ok := ParamByName(s.Name); ok {
-		if err := p.Check(s.Value); err != nil {
-			l.add(s.File, s.Line, s.Name, ReasonValue, trimInvalid(err)+unseen(ln.text))
-		}
-	}
+	l.value(s, ln)
 	if last := l.last[lower]; last != s {
 		l.add(s.File, s.Line, s.Name, ReasonDuplicate, fmt.Sprintf("%s:%d sets it again and counts", last.File, last.Line))
 		return
@@ -87,6 +83,23 @@ func (l *linter) setting(s Setting, ln *line) {
 	if strings.ContainsAny(s.Value, `'\#`) {
 		l.add(s.File, s.Line, s.Name, ReasonQuote, "gs_guc ends a value at the first quote or '#', ALTER SYSTEM doubles no quote: they would damage it")
 	}
+}
+
+func (l *linter) value(s Setting, ln *line) {
+	p, ok := ruleFor(s.Name)
+	if !ok {
+		return
+	}
+	err := p.Check(s.Value)
+	if err == nil {
+		return
+	}
+	if _, described := ParamByName(s.Name); !described && l.release != l.release.Like() {
+		// A newer server may accept it, and a fatal problem keeps the engine from starting one.
+		l.add(s.File, s.Line, s.Name, ReasonUnlisted, fmt.Sprintf("%s; %s is newer than these tables", trimInvalid(err), l.release))
+		return
+	}
+	l.add(s.File, s.Line, s.Name, ReasonValue, trimInvalid(err)+unseen(ln.text))
 }
 
 // unseen names what somebody who looks at a line that is wrong cannot see: what Windows

@@ -69,7 +69,7 @@ const (
 	ReasonDebug                         // known to servers that were built with assertions only
 	ReasonShadowed                      // a rule of pg_hba.conf that an earlier one makes useless
 	ReasonTrust                         // trust for other machines
-	ReasonUnlisted                      // no release of the tables knows the parameter, and the server's is newer: it may
+	ReasonUnlisted                      // the tables lack the parameter or value, and the server is newer: it may accept it
 	numReasons
 )
 

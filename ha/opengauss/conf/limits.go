@@ -1,0 +1,68 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package conf
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// limitsByName holds the lists of limits_table.go by names in lower case.
+var limitsByName = sync.OnceValue(func() map[string]Param {
+	all := map[string]Param{}
+	for kind, list := range map[Kind]string{KindBool: boolNames, KindText: freeTextNames, KindInt: intLimits, KindReal: realLimits, KindEnum: enumWords} {
+		for entry := range strings.SplitSeq(list, ", ") {
+			p := parseLimits(kind, strings.Split(entry, ":"))
+			all[p.Name] = p
+		}
+	}
+	return all
+})
+
+func parseLimits(kind Kind, fields []string) Param {
+	p := Param{Name: fields[0], Kind: kind}
+	number := func(text string) float64 {
+		if text == "max" {
+			return map[Kind]float64{KindInt: maxInt, KindReal: math.MaxFloat64}[kind]
+		}
+		f, _ := strconv.ParseFloat(text, 64) // the lists are constants
+		return f
+	}
+	switch kind {
+	case KindEnum:
+		p.Values = fields[1]
+	case KindInt, KindReal:
+		p.Min, p.Max = number(fields[1]), number(fields[2])
+		if len(fields) > 3 {
+			p.Unit = Unit(slices.Index(unitNames[:], fields[3]))
+		}
+	}
+	return p
+}
+
+// ruleFor returns what [Lint] checks the values of a parameter against. ok is false if the server
+// may refuse a value that Lint accepts for lack of a rule.
+func ruleFor(name string) (p Param, ok bool) {
+	if p, ok := ParamByName(name); ok && p.Kind != KindText {
+		return p, true
+	}
+	p, ok = limitsByName()[strings.ToLower(name)]
+	return p, ok
+}
+
+// Unchecked returns the sorted names of the settings whose values [Lint] cannot check: the
+// parameters of extensions, most texts with a syntax of their own, and some numbers.
+func Unchecked(c *Config) []string {
+	var names []string
+	for _, s := range c.all {
+		if _, ok := ruleFor(s.Name); !ok && Known(s.Name) != 0 {
+			names = append(names, strings.ToLower(s.Name))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
