@@ -32,6 +32,7 @@ func (c *Config) Warnings() []*Problem {
 	list := c.embeddedWarnings()
 	if !c.Witness {
 		list = append(list, c.unusedKeys()...)
+		list = append(list, c.durabilityWarnings()...)
 	}
 	if c.origin != nil {
 		list = append(list, c.origin.warnings...)
