@@ -23,6 +23,7 @@ type loginFacts struct {
 	server    int    // postmaster
 	role      uint32 // OID of the members' role; 0 if it does not exist
 	commit    string // synchronous_commit that a client gets
+	pinned    bool   // replication was synchronous before the login, so commit should wait
 	source    string // where that value comes from
 	overrides string // roles and databases with a synchronous_commit that does not wait
 }
@@ -46,7 +47,7 @@ func (e *Engine) checkAdmission(srv server, o *ha.Observation) {
 // tryLogin opens a session as a client would. The second login uses another database,
 // because a lock in one database blocks only the logins to it.
 func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
-	database := usualDatabase
+	database, names := usualDatabase, e.inForce.Load()
 	if second {
 		database = lastDatabase
 	}
@@ -71,7 +72,7 @@ func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
 	defer hangUp(conn)
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	f := loginFacts{server: srv.pid}
+	f := loginFacts{server: srv.pid, pinned: names != nil && names.value != ""}
 	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, waitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) == nil {
 		e.login.Store(&f)
 	}
@@ -93,4 +94,17 @@ func (e *Engine) loginFactsOf(srv server) loginFacts {
 		return *f
 	}
 	return loginFacts{}
+}
+
+// loginHangs reports whether a new session gets no answer at all. Such a postmaster does
+// not pass a reload on, so whoever waits for one would wait forever.
+func (e *Engine) loginHangs(ctx context.Context) bool {
+	const timeout = 15 * time.Second
+	try, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := e.loginTo(try, usualDatabase)
+	if err == nil {
+		hangUp(conn)
+	}
+	return err != nil && try.Err() != nil && ctx.Err() == nil
 }

@@ -65,8 +65,10 @@
 // pg_hba.conf and pg_ident.conf get a marked block at their top: the superuser
 // may come in over the Unix socket as root or as the server's user, members
 // with the replication password from Replication.Networks, clients by
-// Config.Access. Settings of ours in postgresql.auto.conf are removed: ALTER SYSTEM does
-// not change them for long. Certificate and key (ssl_cert_file, ssl_key_file) that lie in the
+// Config.Access. postgresql.auto.conf has a second copy of synchronous_standby_names and, on a
+// primary with a synchronous set, synchronous_commit = 'true'; remove both from a restored
+// backup that is to run alone. Other settings of ours there are removed. A primary restores
+// its lines in all these files when they are overwritten. Certificate and key (ssl_cert_file, ssl_key_file) that lie in the
 // data directory stay the member's own when its data are rewound or copied. Beside the
 // data directory, in RunDir: the claim, the note, the password file, the log, the socket,
 // the copy that a Rejoin is making, and in unarchived what the archive has not taken
@@ -107,6 +109,8 @@
 // refuses that as well is taken for what it was last: only one that is silent is given up.
 // The reason is in ha.Observation.Problem. A server that was sent a SIGTERM waits for its last
 // client and lets nobody in; it counts as one that does not answer, and is started again.
+// Every three seconds the engine also opens a new session, as gausskit:login, to find a
+// postmaster that hangs (ha.Observation.Closed).
 //
 // # Safety
 //
@@ -131,9 +135,9 @@
 // standbys keeps such slots for them, too. PostgreSQL 12 has no such bound: there the
 // primary's engine drops slots of absent members that hold more than 8GB, as long as it
 // runs. A slot whose WAL was removed is made anew. Who leaves an upstream drops its slot
-// there, and tries that for ten minutes if it is down. fsync, full_page_writes and
-// synchronous_commit are the user's; without them acknowledged writes can be
-// lost in a crash of the machine.
+// there, and tries that for ten minutes if it is down. fsync and full_page_writes are the
+// user's; without them acknowledged writes can be lost in a crash of the machine.
+// synchronous_commit is at least on while there is a synchronous set.
 //
 // A standby is started with at least the max_connections, max_worker_processes,
 // max_wal_senders, max_prepared_transactions and max_locks_per_transaction that its WAL

@@ -47,7 +47,7 @@ func (e *Engine) presume(srv server, o *ha.Observation) {
 		return
 	}
 	o.Answers, o.Writable, o.Repeated = true, true, true
-	e.keepFiles(srv, "") // pg_hba.conf may be the reason
+	e.keepFiles(srv, "", false) // pg_hba.conf may be the reason
 	e.checkAdmission(srv, o)
 	if d, err := e.readDuty(); err == nil {
 		if set, err := parseSync(d.Sync); err == nil {

@@ -509,3 +509,18 @@ func TestQuorumModeOnARunningCluster(t *testing.T) {
 		}
 	}
 }
+
+// TestRejoinOfAHungStandby: its postmaster hangs and its receiver is gone, so the manager
+// rejoins it before it finds out why.
+func TestRejoinOfAHungStandby(t *testing.T) {
+	ctx, primary, standby := newPair(t)
+	pid := standby.signalPostmaster(t, syscall.SIGSTOP)
+	primary.exec(ctx, t, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+	eventually(ctx, t, func() bool { return !standby.observe(ctx, t).Streaming })
+	short, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	if err := standby.engine.Rejoin(short, ha.RejoinSpec{Upstream: primary.Upstream(), NoCopy: true}); err != nil {
+		t.Fatal(err, syscall.Kill(pid, syscall.SIGCONT))
+	}
+	standby.streams(ctx, t)
+}

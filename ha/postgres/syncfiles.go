@@ -97,12 +97,12 @@ type fileKeeper struct {
 }
 
 // keepFiles repairs the configuration files of a primary in the background after they
-// were changed. loaded is the time of the server's last reload; empty if it is unknown or
-// the server runs with a wrong setting.
+// were changed. loaded is the time of the server's last reload; empty if it is unknown.
+// wrong says that the server runs with another setting than it should.
 //
 // The server is told to reload only if it may have read the damaged files. Otherwise an
 // edit that the user has not reloaded yet would take effect early.
-func (e *Engine) keepFiles(srv server, loaded string) {
+func (e *Engine) keepFiles(srv server, loaded string, wrong bool) {
 	k := &e.files
 	if !k.busy.CompareAndSwap(false, true) {
 		return
@@ -110,7 +110,8 @@ func (e *Engine) keepFiles(srv server, loaded string) {
 	e.run(func(ctx context.Context) {
 		defer k.busy.Store(false)
 		stamp := e.filesStamp()
-		if stamp == k.stamp && loaded == k.loaded && loaded != "" {
+		mayHaveRead := loaded == "" || loaded != k.loaded
+		if stamp == k.stamp && !mayHaveRead && !wrong {
 			return
 		}
 		const quiet, timeout = 50 * time.Millisecond, 5 * time.Second
@@ -135,7 +136,7 @@ func (e *Engine) keepFiles(srv server, loaded string) {
 		}
 		repaired, err := e.repairFiles(duty{Sync: names.value})
 		k.repaired = k.repaired || repaired
-		if k.repaired && (loaded == "" || loaded != k.loaded) {
+		if wrong || (k.repaired && mayHaveRead) {
 			k.repaired, err = false, errors.Join(err, postmaster.Signal(srv.pid, sigReload))
 		}
 		if err != nil && stamp != k.stamp {

@@ -86,7 +86,8 @@ func (e *Engine) judgeSync(srv server, a *answer, all []receiver, o *ha.Observat
 	if o.NeedsSetUp = names == nil || names.server != srv.pid; o.NeedsSetUp || names != a.inForce {
 		return validMembers(all) // not this engine's server, or the set is being changed
 	}
-	login, loaded, cause := e.loginFactsOf(srv), a.loaded, ""
+	login, cause := e.loginFactsOf(srv), ""
+	weak := login.pinned && weakLevel(login.commit)
 	members, foreign := sortSenders(all, o.Sync, a.slots, login.role)
 	var others []string
 	for _, r := range e.gap.lasting(a.asked, foreign) {
@@ -107,13 +108,10 @@ func (e *Engine) judgeSync(srv server, a *answer, all []receiver, o *ha.Observat
 		cause = fmt.Sprintf("%s was changed to %q", syncNames, a.sync)
 	case login.overrides != "":
 		cause = "synchronous_commit does not wait for standbys for " + login.overrides
-	case weakLevel(login.commit):
+	case weak:
 		cause = fmt.Sprintf("synchronous_commit is %s (source: %s)", login.commit, login.source)
 	}
-	if a.sync != names.value {
-		loaded = ""
-	}
-	e.keepFiles(srv, loaded)
+	e.keepFiles(srv, a.loaded, a.sync != names.value || (weak && login.source == "configuration file"))
 	o.Receivers = receiversOf(members)
 	e.gap.Observe(a.asked, srv.pid, cause, o, e.log)
 	return members
