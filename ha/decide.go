@@ -41,7 +41,9 @@ func Decide(in *Input) Decision {
 	if row.Kind == RowAllowed {
 		d.enter(row.To, row.Trigger)
 	}
-	if !d.recoverStore() {
+	if d.heldByStore() {
+		d.recoverStore()
+	} else {
 		d.duty()
 	}
 	if in.Self.HasWatchdog {
@@ -67,11 +69,13 @@ func Decide(in *Input) Decision {
 	if in.Pledge != nil {
 		pledge = d.answerPledge(in.Pledge)
 	}
-	save := in.Self.CanSave && d.savesNow()
+	if in.Self.CanSave {
+		d.noteSave()
+	}
 	return Decision{
 		Machine: d.m, From: from, Trigger: row.Trigger, To: d.m.State, Why: row.Why,
 		Actions: d.actions, Wake: d.wake, Election: d.election, Parent: d.parentChoice, Would: d.would, Leaving: leaving, Pledge: pledge,
-		Save: save,
+		Save: d.m.Saved != in.Machine.Saved,
 	}
 }
 

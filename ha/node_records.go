@@ -4,13 +4,17 @@
 package ha
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // RecordSaver is the ability of an engine to keep a copy of the cluster's records on the member's
@@ -30,6 +34,9 @@ type savedFile struct {
 	Format  int      `json:"format"`
 	Cluster string   `json:"cluster"`
 	Records *Cluster `json:"records"`
+	// History has the newest terms as they were in the store at HistoryAt.
+	History   []TermEntry   `json:"history,omitempty"`
+	HistoryAt historyOrigin `json:"historyAt,omitzero"`
 }
 
 const (
@@ -38,41 +45,46 @@ const (
 	saveTimeout = 5 * time.Second
 )
 
-// decodeSaved returns the records in a [RecordSaver]'s text, or nil when it is empty or belongs to
-// another cluster.
-func decodeSaved(text, cluster string) (*Cluster, error) {
+// decodeSaved reads a [RecordSaver]'s text. The result has no records when the text is empty or
+// belongs to another cluster.
+func decodeSaved(text, cluster string) (savedFile, error) {
 	if text == "" {
-		return nil, nil
+		return savedFile{}, nil
 	}
 	var file savedFile
 	if err := json.Unmarshal([]byte(text), &file); err != nil {
-		return nil, err
-	}
-	if file.Format != savedFormat {
-		return nil, fmt.Errorf("unknown format %d", file.Format)
+		return savedFile{}, err
 	}
 	if file.Cluster != cluster {
-		return nil, nil
+		return savedFile{}, nil
 	}
-	c := file.Records
+	if err := file.validate(); err != nil {
+		return savedFile{}, err
+	}
+	return file, nil
+}
+
+func (f *savedFile) validate() error {
+	if f.Format != savedFormat {
+		return fmt.Errorf("unknown format %d", f.Format)
+	}
+	c := f.Records
 	if c == nil || c.Identity.SystemID == "" || c.Reign.Term == 0 {
-		return nil, fmt.Errorf("no database or term for cluster %q", cluster)
+		return fmt.Errorf("no database or term for cluster %q", f.Cluster)
 	}
 	for i := range c.Members {
 		if name := c.Members[i].Name; !validName(string(name)) || (i > 0 && c.Members[i-1].Name >= name) {
-			return nil, fmt.Errorf("invalid or misplaced member %q", name)
+			return fmt.Errorf("invalid or misplaced member %q", name)
 		}
 	}
-	if err := c.Settings.Validate(); err != nil {
-		return nil, err
-	}
-	return c, nil
+	return c.Settings.Validate()
 }
 
 // recordWriter saves records in the background, so that a slow disk delays no decision.
 type recordWriter struct {
 	saver RecordSaver // nil when the engine is none
 	done  sync.WaitGroup
+	file  savedFile // owned by the goroutine that writes
 
 	mu struct {
 		sync.Mutex
@@ -91,7 +103,8 @@ func (n *Node) loadSaved(ctx context.Context) {
 	}
 	text, err := w.saver.SavedRecords(ctx)
 	if err == nil {
-		n.self.Saved, err = decodeSaved(text, n.cfg.Cluster)
+		w.file, err = decodeSaved(text, n.cfg.Cluster)
+		n.self.Saved = w.file.Records
 	}
 	if err != nil {
 		n.log.Warn("cannot read the saved cluster records; continuing without them", zap.Error(err))
@@ -132,9 +145,15 @@ func (n *Node) saveRecords(save bool) {
 // writeRecords saves records, and returns newer ones that are to be saved next.
 func (n *Node) writeRecords(records *Cluster) *Cluster {
 	w := &n.records
-	ctx, cancel := context.WithTimeout(context.Background(), saveTimeout)
-	defer cancel()
-	err := w.saver.SaveRecords(ctx, string(encode(savedFile{Format: savedFormat, Cluster: n.cfg.Cluster, Records: records}))+"\n")
+	w.file.Format, w.file.Cluster, w.file.Records = savedFormat, n.cfg.Cluster, records
+	err := w.write()
+	if err == nil && w.file.HistoryAt != originOf(records) { // second, because the store may be slow
+		if failed := n.exchangeHistory(&w.file); failed != nil {
+			n.log.Debug("cannot save the history; retrying with the next change", zap.Error(failed))
+		} else {
+			err = w.write()
+		}
+	}
 	problem := ""
 	if err != nil {
 		problem = "cannot save the cluster's records, which are needed to refill a lost store: " + err.Error()
@@ -149,5 +168,69 @@ func (n *Node) writeRecords(records *Cluster) *Cluster {
 		return w.mu.latest
 	}
 	w.mu.busy = false
+	return nil
+}
+
+func (w *recordWriter) write() error {
+	ctx, cancel := context.WithTimeout(context.Background(), saveTimeout)
+	defer cancel()
+	return w.saver.SaveRecords(ctx, string(encode(w.file))+"\n")
+}
+
+// savedTerms is how many terms of the history a member saves. They fit one transaction.
+const savedTerms = 32
+
+// historyOrigin identifies the records beside which a history was read.
+type historyOrigin struct {
+	SystemID  string       `json:"systemId"`
+	Forgotten int          `json:"forgotten,omitempty"`
+	Recovery  dcs.Revision `json:"recovery,omitempty"`
+	Reign     dcs.Revision `json:"reign"`
+}
+
+func originOf(c *Cluster) historyOrigin {
+	id := c.Identity.SystemID
+	return historyOrigin{SystemID: id, Forgotten: c.timesForgotten(id), Recovery: c.RecoveryRev, Reign: c.ReignRev}
+}
+
+// exchangeHistory reads the history into file. After a recovery it first returns the terms that
+// the store has lost.
+func (n *Node) exchangeHistory(file *savedFile) error {
+	ctx, cancel := context.WithTimeout(context.Background(), file.Records.Settings.WithDefaults().StoreLimit)
+	defer cancel()
+	stored, err := n.cfg.Store.Load(ctx, n.keys.History())
+	if err != nil {
+		return err
+	}
+	var terms []TermEntry
+	for _, e := range stored.Entries {
+		var entry TermEntry
+		if json.Unmarshal(e.Value, &entry) == nil { // a newer release may have written it
+			terms = append(terms, entry)
+		}
+	}
+	was, now := file.HistoryAt, originOf(file.Records)
+	if was.SystemID == now.SystemID && was.Forgotten == now.Forgotten {
+		var txn dcs.Txn
+		for _, entry := range file.History {
+			key := n.keys.term(entry.Term)
+			if _, ok := stored.Get(key); !ok {
+				terms = append(terms, entry)
+				txn.If, txn.Then = append(txn.If, dcs.Cond{Key: key}), append(txn.Then, dcs.Op{Key: key, Value: encode(entry)})
+			}
+		}
+		if len(txn.Then) > 0 && was.Recovery != now.Recovery {
+			if _, err := n.cfg.Store.Commit(ctx, txn); err != nil {
+				return err
+			}
+		}
+	}
+	slices.SortFunc(terms, func(a, b TermEntry) int { return cmp.Compare(a.Term, b.Term) })
+	terms = slices.DeleteFunc(terms, func(e TermEntry) bool { return e.Term+KeptTerms <= file.Records.Reign.Term })
+	terms = terms[max(0, len(terms)-savedTerms):]
+	for i := range terms {
+		terms[i].Candidates = nil // most of the size
+	}
+	file.History, file.HistoryAt = terms, now
 	return nil
 }

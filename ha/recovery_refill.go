@@ -23,22 +23,21 @@ type SaveMemory struct {
 	At     Instant      `json:"at,omitempty"`
 }
 
-// savesNow reports whether the records at hand should be saved, and notes that they are.
-func (d *decider) savesNow() bool {
+// noteSave changes the memory of what is saved when the records at hand should be. That change
+// is [Decision].Save.
+func (d *decider) noteSave() {
 	c, me := d.c, d.c.Member(d.in.Self.Name)
 	if me == nil || c.Reign.Term == 0 || c.recovering() || !d.joined() {
-		return false
+		return
 	}
-	was := &d.m.Saved
+	was := d.m.Saved
 	now := SaveMemory{Mark: c.mark(), Status: me.StatusRev, State: me.Status.State, At: d.now}
 	// A recent revision of its own status lets a member recognize a snapshot in which
 	// nothing else differs.
 	refresh := now.Status != was.Status && d.now >= was.At.Add(d.set.TTL)
-	if now.Mark == was.Mark && now.State == was.State && !refresh {
-		return false
+	if now.Mark != was.Mark || now.State != was.State || refresh {
+		d.m.Saved = now
 	}
-	*was = now
-	return true
 }
 
 // joined reports whether this member has the cluster's database and has accepted the store.
@@ -178,40 +177,37 @@ func (c *Cluster) onFork(saved *Cluster) bool {
 	return r.Timeline == f.Timeline && r.Start == f.Start && (f.Timeline >= c.Reign.Timeline || r.Wall > c.Reign.Wall)
 }
 
-// recoverStore does what an empty or outdated store requires of a starting manager. It reports
-// whether the manager must do nothing else for now.
-func (d *decider) recoverStore() bool {
+// heldByStore reports whether an empty or outdated store keeps a starting manager from its duties.
+func (d *decider) heldByStore() bool {
+	return d.m.State == StateStarting && (d.mustRefill() || d.bringsPrimaryData() || d.startsLater())
+}
+
+// recoverStore is what such a manager does instead.
+func (d *decider) recoverStore() {
 	switch {
 	case d.mustRefill():
 		d.refill()
 	case d.bringsPrimaryData():
 		d.replaceStandbyIdentity()
-	default:
-		return d.startsLater()
 	}
-	return true
 }
 
 // startsLater reports whether a stopped server of a DCF group or a shared storage waits for the
 // other members: their records may say that it must stay down, or who has to be fenced.
 func (d *decider) startsLater() bool {
-	return d.m.State == StateStarting && d.set.Arbitration != ArbitrationGrant && !d.in.View.Obs.Running && d.c.awaitsMembers()
+	return d.set.Arbitration != ArbitrationGrant && !d.in.View.Obs.Running && d.c.awaitsMembers()
 }
 
 // afterRecovery replaces a trigger that was derived from records that are about to change.
 func (d *decider) afterRecovery(t Trigger) Trigger {
-	if d.m.State != StateStarting {
-		return t
-	}
-	refills := d.mustRefill()
-	if !refills && !d.bringsPrimaryData() && !d.startsLater() {
+	if !d.heldByStore() {
 		return t
 	}
 	switch t {
 	case TriggerReady, TriggerDiverged, TriggerOutside, TriggerHeld:
 		return TriggerSteady
 	case TriggerWritable:
-		if refills && d.savedAsPrimary() {
+		if d.mustRefill() && d.savedAsPrimary() {
 			return TriggerSteady
 		}
 	}
@@ -433,6 +429,7 @@ func (d *decider) learnRecovery() {
 		d.m.Published = MemberStatus{}
 	}
 	d.warn(AlarmStoreRecovery, c.recoveryAlarm()) // empty when there is none
+	d.warn(AlarmNoDatabase, d.noDatabaseAlarm())
 	s := d.saved()
 	if s == nil {
 		return
@@ -444,4 +441,17 @@ func (d *decider) learnRecovery() {
 			o.SystemID, c.Identity.SystemID, c.Identity.By)
 	}
 	d.warn(AlarmDatabaseReplaced, text)
+}
+
+// noDatabaseAlarm explains why a member without data does not create the cluster's database.
+func (d *decider) noDatabaseAlarm() string {
+	s := d.in.Self
+	if s.CanInit || s.Source != nil || d.c.IdentityRev != 0 || !d.judgesStore() {
+		return ""
+	}
+	if d.in.View.Obs.Data != DataNone || !d.reached(d.m.Since.Add(2*d.set.ElectionWait)) {
+		return ""
+	}
+	return "the cluster has no database, and this member is configured not to create one. Start a member that has the data, " +
+		"or restore a backup into the data directory. For a new, empty database set setup.create in the member file"
 }

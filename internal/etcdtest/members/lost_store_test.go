@@ -228,7 +228,7 @@ func TestForcedFailoverEndsTheWaitForALostMember(t *testing.T) {
 		plan, err := s.admin.Plan(s.ctx, ha.Order{Kind: ha.OrderFailover, To: others[0], Force: true})
 		return err == nil && plan.Refused == ""
 	})
-	s.command(stale, "failover", "--force", "--to", string(others[0]), "--yes")
+	s.command(stale, "failover", "--force", string(others[0]), "--yes")
 	s.write(6)
 	s.hasRows(6)
 	if r := s.status().Reign; r.Loss.Kind != ha.LossUnknown || r.Term < 100 {

@@ -56,7 +56,7 @@ dataDir: %s
 store: {endpoints: %s}
 replication: {password: {file: %s}}
 server:
-  parameters: {shared_buffers: 16MB, max_connections: 30, fsync: off, work_mem: 5MB}
+  parameters: {shared_buffers: 16MB, max_connections: 30, work_mem: 5MB}
   access: [host orders app 127.0.0.1/32 scram-sha-256]
 setup:
   roles: [{name: app, password: {env: APP_PASSWORD}}]
