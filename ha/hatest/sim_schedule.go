@@ -250,6 +250,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	g.fullDisks(seed)
 	g.spoils(seed)
 	g.unseen(seed)
+	g.lostStore(seed)
 	slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return g.steps
 }

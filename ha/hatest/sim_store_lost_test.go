@@ -66,3 +66,16 @@ func TestLostStoreCostsNoData(t *testing.T) {
 }
 
 const lostStoreSeeds = 200
+
+// TestLostStoreInOtherArbitrations wipes the store of clusters in which gausskit elects no primary.
+func TestLostStoreInOtherArbitrations(t *testing.T) {
+	for _, kind := range []string{"dcf", "storage", "source"} {
+		for _, fault := range []string{"run 0s", "crash all", "crash m1", "crash m3", "kill-node m1", "kill-node all"} {
+			script := fmt.Sprintf("cluster members=3 seed=3 %s\nsettle 1m\nrun 3s\n%s\nwipe-store\nrun 3s\nrestart m3\nrun 12s\nrestart all\nrun 10s\nsettle 2m\n",
+				kind, fault)
+			if broken, err := hatest.PlayedRule(script); err != nil || broken != nil {
+				t.Errorf("%s: %v, %v", script, broken, err)
+			}
+		}
+	}
+}

@@ -4,6 +4,8 @@
 package hatest
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -55,6 +57,8 @@ func (j *judge) restored(r *ha.Cluster) {
 		j.lease = int64(m.Lease)
 	}
 	j.lost = lostStoreJudge{recovery: r.RecoveryRev}
+	j.groups.elected, j.groups.step, j.groups.id = r.Reign.Elected, r.Minority.Step, r.Minority.ID
+	j.storage.versions, j.storage.held, j.following = nil, false, nil
 	j.ops = opsJudge{skewed: j.ops.skewed}
 	for _, m := range j.c.members {
 		m.db.term = min(m.db.term, j.term)
@@ -75,6 +79,7 @@ func (j *judge) refilled(r *ha.Cluster) {
 	if r.RecoveryRev == j.lost.recovery {
 		return
 	}
+	j.groups.elected, j.storage.versions = r.Reign.Elected, nil // a copy may be stale
 	if j.lost.recovery, j.lost.snapshot = r.RecoveryRev, false; r.GrantRev == 0 && j.holder != "" {
 		j.excuseHolder(j.c.member(ha.MemberID(j.holder)), false)
 	}
@@ -131,6 +136,10 @@ func (m *member) save(d *ha.Decision) {
 func (g *generator) lostStore(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x10575)}
 	if !d.oneIn(8) || g.o.Shadow || g.o.Source {
+		return
+	}
+	// A member on the wrong disk founds another cluster in an empty store, and only an operator ends that.
+	if slices.ContainsFunc(g.steps, func(s Step) bool { return strings.HasPrefix(s.Do, "exchange") }) {
 		return
 	}
 	at := d.between(2*time.Second, faultTime-4*time.Second)

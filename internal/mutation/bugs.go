@@ -20,7 +20,7 @@ const (
 // Bugs returns the bugs that the simulation must catch: one for each rule of
 // the role machine, and what other managers have got wrong.
 func Bugs() []Mutation {
-	return slices.Concat(roleBugs(), meansBugs(), refusalBugs(), dataBugs(), cascadeBugs(), shadowBugs(), holeBugs(), lateBugs(), awayBugs(), earlierBugs(), leaveBugs(), dcfBugs(), storageBugs(), reformBugs(), turnBugs(), sourceBugs(), pledgeBugs(), partnerBugs())
+	return slices.Concat(roleBugs(), meansBugs(), refusalBugs(), dataBugs(), cascadeBugs(), shadowBugs(), holeBugs(), lateBugs(), awayBugs(), earlierBugs(), leaveBugs(), dcfBugs(), storageBugs(), reformBugs(), turnBugs(), sourceBugs(), pledgeBugs(), partnerBugs(), recoveryBugs())
 }
 
 func roleBugs() []Mutation { // long: a table

@@ -1,0 +1,27 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package mutation
+
+// recoveryBugs are in what members do about an empty or restored store.
+func recoveryBugs() []Mutation {
+	const stale = "empty-store-waits-for-members-with-newer-data"
+	return []Mutation{
+		{
+			Name: "saved records are trusted to be current", Play: stale, Breaks: []string{"durability"},
+			Edits: []Edit{{"ha/election.go", "case !e.force && e.c.unproven():", "case false:"}},
+		},
+		{
+			Name: "standby founds a cluster in an empty store", Play: "empty-store-is-not-founded-by-a-standby", Breaks: []string{"durability"},
+			Edits: []Edit{{"ha/frame_store.go", "	d.awaitPrimaryData(&txn, systemID)\n", ""}},
+		},
+		{
+			Name: "primary on a stale snapshot is accepted", Play: "stale-primary-in-a-restored-store-gives-way", Breaks: []string{"durability"},
+			Edits: []Edit{{"ha/recovery_refill.go", "	return forked, forked\n", "	return false, false\n"}},
+		},
+		{
+			Name: "empty store is taken for news", Theme: every, Breaks: []string{"recovery", "durability", "R1", "R2", "Q1"},
+			Edits: []Edit{{"ha/record_restored.go", `(c.Identity.SystemID == "" || (c.recovering()`, `(false || (c.recovering()`}},
+		},
+	}
+}
