@@ -121,7 +121,7 @@ func refusalBugs() []Mutation {
 		},
 		{
 			Name: "refusal of the manager's session taken for silence", Theme: every, Breaks: []string{"N8"},
-			Edits: []Edit{{"ha/frame_learn.go", "since(&d.m.SilentSince, o.Running && !o.Answers &&", "since(&d.m.SilentSince, o.Running && (!o.Answers || o.Problem != \"\") &&"}},
+			Edits: []Edit{{"ha/frame_learn.go", "(o.Closed || (o.Running && !o.Answers &&", "(o.Closed || (o.Running && (!o.Answers || o.Problem != \"\") &&"}},
 		},
 		{
 			Name: "standby that reads its WAL is started again", Play: "standby-that-reads-its-log-is-left-alone", Breaks: []string{"recovery"},
