@@ -1,0 +1,187 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package walfile
+
+import (
+	"encoding/binary"
+	"hash/crc32"
+	"os"
+
+	"github.com/gausskit/gausskit/ha/wal"
+)
+
+// Format is the layout of a record header (XLogRecord).
+type Format uint8
+
+// The formats.
+const (
+	PostgreSQL Format = iota // 24 bytes: length, xid, previous, info, manager, checksum
+	OpenGauss                // 32 bytes: length, term, xid, previous, info, manager, bucket, checksum
+)
+
+const (
+	maxHeader = 32
+	maxRecord = 1 << 30
+	alignment = 8
+
+	managerXLog = 0
+	managerXact = 1
+
+	infoSwitch         = 0x40
+	infoCommit         = 0x00
+	infoCommitPrepared = 0x30
+	infoCommitCompact  = 0x60 // openGauss only
+)
+
+// headerSize is the size of a record header. In both formats its last eight bytes are info,
+// resource manager, two other bytes and the checksum.
+func (f Format) headerSize() int {
+	if f == OpenGauss {
+		return maxHeader
+	}
+	return 24
+}
+
+func (f Format) isCommit(manager, info byte) bool {
+	op := info & 0x70
+	return manager == managerXact && (op == infoCommit || op == infoCommitPrepared || (f == OpenGauss && op == infoCommitCompact))
+}
+
+// status is the result of reading one record.
+type status uint8
+
+const (
+	complete   status = iota
+	invalid           // damaged, or never written
+	unfinished        // intact up to the limit, and continues after it
+	abandoned         // cut off by a crash; the WAL legitimately continues at record.end
+)
+
+type record struct {
+	end    wal.LSN // where the next record begins
+	commit bool
+}
+
+// reader reads the pages of a log through one open file.
+type reader struct {
+	log   *Log
+	table *crc32.Table
+
+	file    *os.File
+	segment wal.LSN // start of file
+	buf     []byte
+	loaded  wal.LSN // position of buf; 0 for none
+}
+
+func (l *Log) reader() *reader {
+	return &reader{log: l, table: crc32.MakeTable(crc32.Castagnoli), buf: make([]byte, l.dir.pageSize)}
+}
+
+func (r *reader) close() {
+	if r.file != nil {
+		r.file.Close() // read-only
+		r.file = nil
+	}
+}
+
+func (r *reader) pageSize() wal.LSN    { return wal.LSN(r.log.dir.pageSize) }
+func (r *reader) segmentSize() wal.LSN { return wal.LSN(r.log.dir.SegmentSize) }
+
+func (r *reader) pageOf(at wal.LSN) wal.LSN { return at - at%r.pageSize() }
+
+// payloadOf returns the first position after the header of a page.
+func (r *reader) payloadOf(page wal.LSN) wal.LSN {
+	if page%r.segmentSize() == 0 {
+		return page + longHeader
+	}
+	return page + shortHeader
+}
+
+// page returns the page at a position, or nil if it is missing, unreadable or stale.
+func (r *reader) page(at wal.LSN) []byte {
+	if at == r.loaded && at != 0 {
+		return r.buf
+	}
+	r.loaded = 0
+	if start := at - at%r.segmentSize(); r.file == nil || r.segment != start {
+		r.close()
+		rest := r.log.From(at)
+		if len(rest) == 0 || rest[0].Start != start {
+			return nil
+		}
+		f, err := r.log.dir.OpenFile(rest[0].Name)
+		if err != nil {
+			return nil
+		}
+		r.file, r.segment = f, start
+	}
+	if _, err := r.file.ReadAt(r.buf, int64(at-r.segment)); err != nil || !isPageAt(r.buf, at) {
+		return nil
+	}
+	r.loaded = at
+	return r.buf
+}
+
+// remaining returns how many bytes of an earlier record are left at the start of a page.
+func remaining(page []byte) uint32 {
+	if flagsOf(page)&flagContinues == 0 {
+		return 0
+	}
+	return binary.NativeEndian.Uint32(page[16:])
+}
+
+func alignUp(at, to wal.LSN) wal.LSN { return (at + to - 1) / to * to }
+
+// read reads the record that begins at a position. Bytes from limit on count as not written.
+func (r *reader) read(at, limit wal.LSN) (record, status) {
+	size := r.log.dir.format.headerSize()
+	at = max(alignUp(at, alignment), r.payloadOf(r.pageOf(alignUp(at, alignment))))
+	if at+wal.LSN(size) > limit {
+		return record{}, unfinished
+	}
+	page := r.page(r.pageOf(at))
+	if page == nil {
+		return record{}, invalid
+	}
+	left := binary.NativeEndian.Uint32(page[at%r.pageSize():])
+	if left < uint32(size) || left > maxRecord {
+		return record{}, invalid
+	}
+	header, sum := make([]byte, 0, maxHeader), uint32(0)
+	for {
+		part := page[at%r.pageSize():]
+		part = part[:min(len(part), int(left))]
+		n := min(len(part), size-len(header))
+		header, sum = append(header, part[:n]...), crc32.Update(sum, r.table, part[n:])
+		at, left = at+wal.LSN(len(part)), left-uint32(len(part))
+		if at > limit || (left > 0 && r.payloadOf(at) >= limit) {
+			return record{}, unfinished
+		}
+		if left == 0 {
+			return r.verify(header, sum, at)
+		}
+		switch page = r.page(at); {
+		case page == nil:
+			return record{}, invalid
+		case flagsOf(page)&flagOverwrites != 0:
+			return record{end: at}, abandoned
+		case remaining(page) != left:
+			return record{}, invalid
+		}
+		at = r.payloadOf(at)
+	}
+}
+
+// verify completes the checksum of a record, which covers its body first and its header last.
+func (r *reader) verify(header []byte, sum uint32, end wal.LSN) (record, status) {
+	n := len(header)
+	if crc32.Update(sum, r.table, header[:n-4]) != binary.NativeEndian.Uint32(header[n-4:]) {
+		return record{}, invalid
+	}
+	info, manager := header[n-8], header[n-7]
+	if manager == managerXLog && info&0xF0 == infoSwitch {
+		return record{end: alignUp(end, r.segmentSize())}, complete
+	}
+	return record{end: alignUp(end, alignment), commit: r.log.dir.format.isCommit(manager, info)}, complete
+}

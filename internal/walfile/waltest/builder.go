@@ -1,0 +1,114 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package waltest writes WAL segments of timeline 1 for tests, in the format of either database.
+package waltest
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha/wal"
+	"github.com/gausskit/gausskit/internal/walfile"
+)
+
+// The sizes are small, so that records often cross pages and segments.
+const (
+	PageSize    = 1 << 10
+	SegmentSize = 8 * PageSize
+)
+
+// Builder is WAL in memory. It begins in the second segment, as that of a server does.
+type Builder struct {
+	format walfile.Format
+	bytes  []byte
+	flags  uint16 // for the next page
+}
+
+// New returns a builder without records.
+func New(format walfile.Format) *Builder {
+	return &Builder{format: format, bytes: make([]byte, SegmentSize)}
+}
+
+// Commit appends a commit record with a body of the given size, and returns its end.
+func (b *Builder) Commit(size int) wal.LSN { return b.record(1, 0x00, size) }
+
+// Change appends a record that commits nothing, and returns its end.
+func (b *Builder) Change(size int) wal.LSN { return b.record(10, 0x00, size) }
+
+// Switch ends the current segment, and returns the start of the next.
+func (b *Builder) Switch() wal.LSN {
+	b.record(0, 0x40, 0)
+	return b.pad(SegmentSize)
+}
+
+// Abandon appends a record whose continuation was lost in a crash.
+func (b *Builder) Abandon() {
+	cut := len(b.bytes)/PageSize*PageSize + PageSize
+	b.Change(2 * PageSize)
+	b.bytes, b.flags = b.bytes[:cut], 0x8
+}
+
+// Flip changes a bit of the record at a position.
+func (b *Builder) Flip(at wal.LSN) { b.bytes[max(at, at-at%PageSize+40)] ^= 1 }
+
+func (b *Builder) pad(to int) wal.LSN {
+	b.bytes = append(b.bytes, make([]byte, (to-len(b.bytes)%to)%to)...)
+	return wal.LSN(len(b.bytes))
+}
+
+func (b *Builder) record(manager, info byte, size int) wal.LSN {
+	header, infoAt := 24, 16
+	if b.format == walfile.OpenGauss {
+		header, infoAt = 32, 24
+	}
+	rec := make([]byte, header+size)
+	binary.NativeEndian.PutUint32(rec, uint32(len(rec)))
+	rec[infoAt], rec[infoAt+1] = info, manager
+	for i := header; i < len(rec); i++ {
+		rec[i] = byte(i)
+	}
+	covered := append(rec[header:len(rec):len(rec)], rec[:header-4]...)
+	binary.NativeEndian.PutUint32(rec[header-4:], crc32.Checksum(covered, crc32.MakeTable(crc32.Castagnoli)))
+	for i, c := range rec {
+		if len(b.bytes)%PageSize == 0 {
+			b.beginPage(i > 0, len(rec)-i)
+		}
+		b.bytes = append(b.bytes, c)
+	}
+	return b.pad(8)
+}
+
+func (b *Builder) beginPage(continues bool, left int) {
+	order, head := binary.NativeEndian, make([]byte, 24, 40)
+	if continues {
+		b.flags |= 0x1
+		order.PutUint32(head[16:], uint32(left))
+	}
+	if len(b.bytes)%SegmentSize == 0 {
+		b.flags |= 0x2
+		head = order.AppendUint32(order.AppendUint32(order.AppendUint64(head, 7), SegmentSize), PageSize)
+	}
+	order.PutUint16(head, 0xD074)
+	order.PutUint16(head[2:], b.flags)
+	order.PutUint64(head[8:], uint64(len(b.bytes)))
+	b.bytes, b.flags = append(b.bytes, head...), 0
+}
+
+// Write writes all segments into a directory, and returns their names.
+func (b *Builder) Write(t testing.TB, dir string) (names []string) {
+	t.Helper()
+	for at := SegmentSize; at < len(b.bytes); at += SegmentSize {
+		segment := make([]byte, SegmentSize)
+		copy(segment, b.bytes[at:])
+		names = append(names, fmt.Sprintf("00000001%016X", at/SegmentSize))
+		if err := os.WriteFile(filepath.Join(dir, names[len(names)-1]), segment, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return names
+}
