@@ -53,6 +53,7 @@ const (
 	AlarmMemberProblem    AlarmCode = "member-problem"
 	AlarmServerDown       AlarmCode = "server-down"
 	AlarmNotStreaming     AlarmCode = "not-streaming"
+	AlarmRejoinHeld       AlarmCode = "rejoin-held"
 )
 
 // Alarms about the assumptions of synchronous replication, and about a hung server.
@@ -121,6 +122,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmSuperseded, severity: SeverityCritical},
 	{code: AlarmNoSource, severity: SeverityCritical},
 	{code: AlarmPartnerWritable, severity: SeverityCritical},
+	{code: AlarmRejoinHeld, severity: SeverityCritical},
 	{code: AlarmCertificateExpired, severity: SeverityCritical},
 
 	{code: AlarmFailSafeActive, severity: SeverityWarning},

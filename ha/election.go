@@ -106,6 +106,9 @@ func (e elector) elect(me MemberID) *Election {
 		if out.Loss = JudgeLoss(e.lossInput(out.Chosen)); strayed(e.c, e.c.Member(out.Chosen)) {
 			out.Loss.Kind = LossUnknown // its WAL may have diverged, however far it goes
 		}
+		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
+			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses it
+		}
 		if e.c.lossUnproven(e.c.Member(out.Chosen)) {
 			out.Loss.Kind = LossUnknown
 		}
@@ -223,6 +226,9 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 // its node did not live: it is on a timeline that nobody here can have begun.
 func strayed(c *Cluster, m *Member) bool {
 	r, at := &c.Reign, m.Status.Timeline
+	if r.Void != 0 && at == r.Void {
+		return true // it has followed a short promotion
+	}
 	return r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline) || c.partners(at) || c.forked(m)
 }
 

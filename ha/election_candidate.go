@@ -80,6 +80,9 @@ func (e elector) candidate(m *Member) Candidate {
 	if old := e.c.Member(e.c.Reign.lastPrimary()); old != nil {
 		c.SameZone = old.Status.Tags.Zone == m.Status.Tags.Zone
 	}
+	if m.Status.ShortVotes {
+		c.LSN = m.Status.Applied // it cannot replay the rest
+	}
 	c.Failed, c.Lost, c.Cooling = e.failed(m.Name), e.c.Reign.Lost && e.c.Reign.Holder == m.Name, e.to == "" && e.cooling(m.Name)
 	return c
 }

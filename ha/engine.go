@@ -49,6 +49,8 @@ type Engine interface {
 	// Promote makes a running standby the primary and returns when it is
 	// writable. All WAL that was received is applied before. The synchronous
 	// set of spec is in force before the first write can be acknowledged.
+	// An engine that finds that it cannot apply the WAL up to spec.LSN returns
+	// ErrShortPromotion, and acknowledges no write.
 	Promote(ctx context.Context, spec PromoteSpec) error
 
 	// Follow makes a running standby receive its WAL from upstream, and
@@ -236,6 +238,8 @@ type Observation struct {
 	// standby has applied the WAL.
 	LSN     LSN `json:"lsn"`
 	Applied LSN `json:"applied"`
+	// TimelineStart is where the timeline of a primary begins; 0 when the engine cannot tell.
+	TimelineStart LSN `json:"timelineStart,omitempty"`
 	// Recovering says that a server which was started has not read its own WAL to the
 	// end yet: LSN is less than what it has, and may have confirmed. A primary that
 	// recovers from a crash does not answer meanwhile.
@@ -459,6 +463,9 @@ type PromoteSpec struct {
 	// 0 leaves it to the engine.
 	Timeline uint32  `json:"timeline,omitempty"`
 	Sync     SyncSet `json:"sync"` // in force before the first write
+	// LSN is the position with which the member won the election. It may lie inside a record
+	// that never arrived completely.
+	LSN LSN `json:"lsn,omitempty"`
 }
 
 // RejoinSpec says how a member comes back.
@@ -474,4 +481,7 @@ type RejoinSpec struct {
 	// GivenUp is the system identifier of a database that may be replaced although it is
 	// not the upstream's; empty for none. See [FollowSpec].Replace.
 	GivenUp string `json:"givenUp,omitempty"`
+	// Reviewer is consulted by a [WALSaver] before it discards WAL. Without one it saves the
+	// WAL and continues.
+	Reviewer WALReviewer `json:"-"`
 }

@@ -174,6 +174,7 @@ func (d *decider) absorbEngine(o *Outcome) {
 	case ActPromote:
 		d.m.Promoted = d.m.Promoted || o.Result == ResultDone
 		d.m.PromoFail = d.m.PromoFail || o.Result == ResultFailed || o.Result == ResultRefused
+		d.noteShortPromotion(o)
 	case ActStart:
 		if d.restarting() {
 			d.m.Job.Why = o.Detail
@@ -190,6 +191,7 @@ func (d *decider) absorbEngine(o *Outcome) {
 			d.m.Job.Step = JobDone
 		}
 		d.m.Job.Copying = false
+		d.absorbHold(o)
 	case ActSetSync:
 		// It may still arrive, and let this server acknowledge alone.
 		d.m.Loose = d.m.Loose || d.m.AskedAsync && o.Result == ResultUncertain
@@ -277,6 +279,7 @@ func (d *decider) learnRecords() {
 	d.noteReturn()
 	d.noteApplied()
 	d.noteReached()
+	d.learnHold()
 }
 
 // learnSession believes the records more than an answer: one may have been
@@ -379,16 +382,17 @@ func (d *decider) streamsNothing() bool {
 
 // Taking is how a node came to its newest grant, kept for the record.
 type Taking struct {
-	Free   Instant    `json:"free,omitempty"` // when an election could be held
-	LSN    LSN        `json:"lsn,omitempty"`
-	Table  []Verdict  `json:"table,omitempty"`
-	Forced bool       `json:"forced,omitempty"`
-	Phases TermPhases `json:"phases,omitzero"`
+	Free     Instant    `json:"free,omitempty"` // when an election could be held
+	LSN      LSN        `json:"lsn,omitempty"`
+	Timeline uint32     `json:"timeline,omitempty"` // of LSN
+	Table    []Verdict  `json:"table,omitempty"`
+	Forced   bool       `json:"forced,omitempty"`
+	Phases   TermPhases `json:"phases,omitzero"`
 }
 
 // noteTaking notes what an acquisition stands on.
 func (d *decider) noteTaking() {
-	t := Taking{LSN: d.in.View.Obs.LSN}
+	t := Taking{LSN: d.in.View.Obs.LSN, Timeline: d.in.View.Obs.Timeline}
 	if d.election != nil && d.m.FreeSince != 0 {
 		t.Free, t.Table, t.Forced = d.m.FreeSince, recorded(d.election.Verdicts), d.election.Forced
 		if d.m.Sign != 0 && d.c.Reign.Term != 0 {

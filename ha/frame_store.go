@@ -152,14 +152,15 @@ func (d *decider) status() MemberStatus {
 	st.Dry = d.set.Arbitration == ArbitrationGrant && d.notStreaming()
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
 	st.Untaken = o.Untaken
-	if st.Short = d.short(); st.Short != 0 && confirming(d.c.Rules) {
+	d.voteAsElected(&st)
+	if st.Short = d.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
 		st.Problem = cmp.Or(st.Problem, shortProblem(st.Short))
 	}
 	if st.Problem == "" {
 		st.Problem = cmp.Or(d.m.serverProblem(o), s.problem(o))
 	}
-	if st.Problem == "" && o.Unfit != "" {
-		st.Problem = cannotLead + o.Unfit
+	if st.Problem == "" && st.Unfit != "" {
+		st.Problem = cannotLead + st.Unfit
 	}
 	if d.m.State == StateShadow {
 		ours, _ := translated(o, d.c)
@@ -189,7 +190,7 @@ func (d *decider) status() MemberStatus {
 	}
 	st.Problem = cmp.Or(st.Problem, d.m.GuardWhy)
 	if d.m.State == StateElecting && !d.follows() && d.m.FreeSince != 0 && d.fresh() && d.in.View.ObsBegan >= d.m.FreeSince &&
-		!o.Writable && (o.Running && o.Answers && !o.Recovering || !o.Running && o.Clean) && d.turnedAway() && !d.myself().abstains(d.c) && !d.lacksWhatItHad() {
+		!o.Writable && (o.Running && o.Answers && !o.Recovering || !o.Running && o.Clean) && d.turnedAway() && !d.myself().abstains(d.c) && d.knowsWhatItConfirmed() {
 		st.Final = d.m.FreeTerm
 		if d.set.MaxLagTime > 0 {
 			st.LagTime = d.m.lagTime()

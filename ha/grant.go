@@ -211,7 +211,7 @@ func (d grantArbiter) diverged() bool {
 		return true
 	case !o.Running && o.Role == RolePrimary:
 		return !d.endedBeforeFork() // may hold WAL that nobody else has; rejoining finds out (R4)
-	case o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > r.Start:
+	case o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > max(r.Start, r.Received):
 		return true // wrote or received WAL that the new timeline does not have
 	case d.c.partners(o.Timeline):
 		return true // went on with the other of two clusters

@@ -235,9 +235,12 @@ func (d grantArbiter) dutyRebuilding() {
 	if !promoted || d.handsOff() || d.m.SessionRev == 0 || !d.engineReady() || !d.mayAttach() {
 		return
 	}
-	d.m.RejoinFrom, d.m.Job.Copying = lead.Name, d.reinitDue()
+	if d.rejoinHeld() {
+		return
+	}
+	d.m.RejoinFrom, d.m.Job.Copying, d.m.Hold.Basis = lead.Name, d.reinitDue(), d.holdBasis()
 	// Surplus data is replaced by a copy in any case, and by no order: what is
 	// asked for with Copy is the cluster's own (5.11, D1).
 	whole := d.m.Job.Copying && !d.unusedDatabase()
-	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole, Limit: longLimit})
+	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole, Protect: d.protectsCommits(), Limit: longLimit})
 }

@@ -179,7 +179,7 @@ func (d grantArbiter) dutyPromoting() {
 	case o.Answers:
 		m.Start = max(m.Start, o.LSN)
 		m.Tries++
-		d.order(Action{Kind: ActPromote, Term: m.Term, Timeline: d.timeline(), Sync: sync, Limit: longLimit})
+		d.order(Action{Kind: ActPromote, Term: m.Term, Timeline: d.timeline(), LSN: m.Start, Sync: sync, Limit: longLimit})
 	}
 }
 

@@ -79,6 +79,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	resumed := r.Holder == s.Name && r.Promoted && d.in.View.Obs.Role == RolePrimary
 	next := d.nextReign(cause)
 	next.Timeline, next.Parent, next.Start, next.Adopted = r.Timeline, r.Parent, r.Start, r.Adopted
+	next.Received, next.Void = r.Received, r.Void
 	next.Last, next.Behind, next.Quorum = lastKnown(d.c), behind, d.quorumNext()
 	next.Fenced, next.ToFence = fenceDebt(d.c, s.Name)
 	switch {
@@ -157,6 +158,7 @@ func (d grantArbiter) release() {
 	r.Released, r.End, r.Exact = true, d.m.EndLSN, d.m.EndExact
 	r.To, r.Failed, r.Lost, r.Failure = d.heirNamed(d.m.HandTo), d.m.PromoFail, d.m.Lost, d.m.Failure
 	r.Problem = d.m.FailWhy
+	d.recordShortPromotion(&r)
 	r.Hush = max(d.m.Hush.Sub(d.now), 0)
 	if !r.Promoted && r.Term == d.m.Term {
 		d.noteFence(&r)
@@ -219,6 +221,7 @@ func (d grantArbiter) recordReign(rely bool) {
 	d.m.AskedQuo = rely
 	if r.Timeline != o.Timeline {
 		r.Parent, r.Timeline, r.Start, r.Adopted = r.Timeline, o.Timeline, d.m.Start, false
+		d.recordTimelineStart(&r)
 		r.Last = min(r.Last, r.Start) // what was behind that is not in the WAL any more, and nobody lags it
 	}
 	txn := dcs.Txn{

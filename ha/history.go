@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
 )
 
 // TermEntry is what a cluster's history keeps of one term: the reign as its
@@ -25,6 +27,9 @@ type TermEntry struct {
 	Forced bool `json:"forced,omitempty"`
 	// Phases are how long the change took.
 	Phases TermPhases `json:"phases,omitzero"`
+	// SavedWAL is what members had that this term lacks. They saved it before they were
+	// rewound or copied.
+	SavedWAL []SavedWAL `json:"savedWal,omitempty"`
 }
 
 // TermPhases are the parts of a change of primary, by the monotonic clock of
@@ -51,9 +56,18 @@ const KeptTerms = 256
 // primary, [KeptTerms] at most, oldest first: who, why, where in the WAL, what
 // was thought of the other members, and how long it took.
 func (a *Admin) History(ctx context.Context) ([]TermEntry, error) {
-	s, err := a.store.Load(ctx, a.keys.History())
+	terms, err := a.keys.loadTerms(ctx, a.store)
 	if err != nil {
-		return nil, fmt.Errorf("ha: read history of %s: %w", a.cluster, err)
+		return nil, err
+	}
+	return a.keys.withSavedWAL(ctx, a.store, terms)
+}
+
+// loadTerms reads the terms of the history, oldest first.
+func (k Keys) loadTerms(ctx context.Context, store dcs.Store) ([]TermEntry, error) {
+	s, err := store.Load(ctx, k.History())
+	if err != nil {
+		return nil, fmt.Errorf("ha: read history of %s: %w", k.cluster, err)
 	}
 	out := make([]TermEntry, 0, len(s.Entries))
 	var newest Term

@@ -135,9 +135,12 @@ const (
 	FaultVeto              // the user's hook said no
 	FaultOther
 	FaultNote // the engine has not kept Action.Note
+
+	FaultShortPromotion // see ErrShortPromotion
+	FaultDataAtRisk     // see ErrDataAtRisk
 )
 
-var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note"} // read-only
+var faultNames = [...]string{"none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note", "short promotion", "data at risk"} // read-only
 
 // String gives the fault in lower case.
 func (f Fault) String() string { return nameOf(f, faultNames[:]) }
@@ -199,6 +202,9 @@ type Action struct {
 	Seek      []string      `json:"seek,omitempty"` // addresses of the other cluster's servers
 
 	Ask []PledgeRequest `json:"ask,omitempty"` // one for each member that is asked
+
+	LSN     LSN  `json:"lsn,omitempty"`     // of a promotion: as in [PromoteSpec]
+	Protect bool `json:"protect,omitempty"` // of a rejoin: it must not discard acknowledged transactions
 
 	Refusal bool `json:"refusal,omitempty"` // of a question to the primary's server: whether it turns this member away
 
@@ -282,6 +288,8 @@ type Machine struct {
 	Saved     SaveMemory      `json:"saved,omitzero"`
 
 	Job Job `json:"job,omitzero"` // an order to this member
+
+	Hold HoldMemory `json:"hold,omitzero"`
 
 	// Shadow is a shadow node's memory, never changed in place. Adopted is when
 	// the node took over a server that another program had set up, and whose

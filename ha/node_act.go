@@ -29,7 +29,7 @@ func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster,
 		msg.obs, err = with.eyes.Observe(ctx)
 		msg.observed, msg.obsKnown = true, err == nil
 	case LaneEngine, LaneStop:
-		err = n.drive(ctx, a, with.hands)
+		err = n.drive(ctx, a, with)
 	case LaneGuard:
 		err = n.askWatchdog(ctx, a, began, &msg.outcome)
 	case LaneAsk:
@@ -72,7 +72,8 @@ func (n *Node) askStore(ctx context.Context, a Action, known *Cluster, store dcs
 }
 
 // drive asks the engine, or the hook, to do something.
-func (n *Node) drive(ctx context.Context, a Action, e Engine) error {
+func (n *Node) drive(ctx context.Context, a Action, with means) error {
+	e := with.hands
 	if e == nil {
 		return errShadow
 	}
@@ -88,13 +89,13 @@ func (n *Node) drive(ctx context.Context, a Action, e Engine) error {
 	case ActStop:
 		return e.Stop(ctx, a.Stop)
 	case ActPromote:
-		return e.Promote(ctx, PromoteSpec{Term: a.Term, Timeline: a.Timeline, Sync: a.Sync})
+		return e.Promote(ctx, PromoteSpec{Term: a.Term, Timeline: a.Timeline, Sync: a.Sync, LSN: a.LSN})
 	case ActFollow:
 		return e.Follow(ctx, a.Upstream)
 	case ActDetach:
 		return e.Detach(ctx)
 	case ActRejoin:
-		return e.Rejoin(ctx, RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp})
+		return n.rejoin(ctx, a, with)
 	case ActInit:
 		if i, ok := e.(Initialiser); ok {
 			return i.Init(ctx)
@@ -182,6 +183,10 @@ func judge(o *Outcome, err error) {
 	case errors.Is(err, errNote):
 		o.Fault = FaultNote
 		return // nothing was sent, whatever has become of the note
+	case errors.Is(err, ErrShortPromotion):
+		o.Result, o.Fault = ResultRefused, FaultShortPromotion
+	case errors.Is(err, ErrDataAtRisk):
+		o.Result, o.Fault, o.Detail = ResultRefused, FaultDataAtRisk, holdText(err)
 	case errors.Is(err, dcs.ErrConflict):
 		o.Fault = FaultConflict
 	case errors.Is(err, dcs.ErrLeaseNotFound):

@@ -20,16 +20,20 @@ type Reached struct {
 	Short bool `json:"short,omitempty"`
 	// Asked: its engine was asked once more what there is.
 	Asked bool `json:"asked,omitempty"`
+	// Elected: LSN is not what it had applied, but the position with which it won an election
+	// before its promotion was short. Void is the timeline that this promotion may have begun.
+	Elected bool   `json:"elected,omitempty"`
+	Void    uint32 `json:"void,omitempty"`
 }
 
 // noteReached keeps the furthest point, for as long as the data are the same.
 func (d *decider) noteReached() {
 	o, was := &d.in.View.Obs, &d.m.Reached
 	if me := d.c.Member(d.in.Self.Name); *was == (Reached{}) && me != nil && me.Status.Instance != d.in.Self.Instance && me.Status.Short != 0 {
-		*was = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true} // an earlier run of this manager has seen it
+		*was = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: d.c.Reign.Void} // an earlier run of this manager has seen it
 	}
 	switch {
-	case !d.fresh():
+	case !d.fresh(), was.Elected && was.stillShort(o):
 	case d.m.State == StateRebuilding, o.Data != DataPresent, o.Role == RolePrimary:
 		*was = Reached{}
 	case o.Answers && !o.Recovering:
@@ -55,6 +59,10 @@ func (d *decider) short() LSN {
 func (d *decider) lacksWhatItHad() bool {
 	return d.short() != 0 && confirming(d.c.Rules) && !d.c.forcedOn(d.in.Self.Name)
 }
+
+// knowsWhatItConfirmed reports whether the position in this member's status bounds all that it
+// has confirmed, so that it may vote with it.
+func (d *decider) knowsWhatItConfirmed() bool { return !d.lacksWhatItHad() || d.m.Reached.Elected }
 
 // shortProblem is what an operator reads.
 func shortProblem(had LSN) string {

@@ -36,6 +36,12 @@ type Reign struct {
 
 	// Parent is the timeline that Timeline branched off at Start; 0 if unknown.
 	Parent uint32 `json:"parent,omitempty"`
+	// Received is the end of the incomplete record that followed Start on Parent, if there was
+	// one. A member that has no more than that has not diverged.
+	Received LSN `json:"received,omitempty"`
+	// Void is the timeline that a short promotion may have begun since Timeline began. A member
+	// on it lacks acknowledged writes, although its number is higher.
+	Void uint32 `json:"void,omitempty"`
 	// Adopted says that the timeline was another manager's, so nobody knows
 	// which older ones it goes on from, and where: only members that are on it
 	// are known to have its WAL.
@@ -233,6 +239,9 @@ type MemberStatus struct {
 	// less, and 0 as long as it lacks nothing that it had. Until it has that much again it
 	// fixes no position for an election in which confirmed writes count.
 	Short LSN `json:"short,omitempty"`
+	// ShortVotes says that Short is the position with which the member won an election, and
+	// which it could not replay. It reports that position as LSN, votes with it, and is unfit.
+	ShortVotes bool `json:"shortVotes,omitempty"`
 	// Suspect is, in quorum mode, the term of the primary that this member suspects: it
 	// has heard nothing from that server for SuspectAfter. 0 for none.
 	Suspect Term `json:"suspect,omitempty"`

@@ -77,6 +77,11 @@ func (p *program) writeTerms(terms []ha.TermEntry) error {
 			cell{text: took}, lost, cell{text: why})
 	}
 	t.write(p, p.out)
+	for i := range terms {
+		for _, s := range terms[i].SavedWAL {
+			fmt.Fprintf(p.out, "\n%s\n", plain(fmt.Sprintf("Term %d lacks WAL of %s (%s): %s", terms[i].Term, s.Member, moment(s.Wall), s)))
+		}
+	}
 	return nil
 }
 

@@ -31,6 +31,8 @@ import (
 //	slow-log <member> <duration>
 //	dirty <member> <duration>                       its next stop in order, or checkpoint, takes that much longer
 //	quiet-log <member> on|off                       no log comes, and all else gets through
+//	damage-wal <member> on|off                      a standby confirms WAL that it cannot replay
+//	miss-damage <member> on|off                     the same, and its engine notices only after the promotion
 //	fill-disk <member> on|off                       no room for WAL: its server answers, and refuses all writes
 //	spoil <member> on|off                           somebody has spoilt its settings: its server would not start again
 //	hide <member> on|off                            its server goes on, and cannot be looked at
@@ -217,18 +219,20 @@ var verbs = map[string]verbOf{ // read-only
 	"cut":        {2, 2, false, doCut},
 	"slow-store": delaying((*Cluster).SlowStore), "slow-log": delaying((*Cluster).SlowReplication),
 	"slow-watch": delaying((*Cluster).SlowWatch), "backlog": delaying((*Cluster).Backlog), "dirty": delaying((*Cluster).Dirty),
-	"probe":     {2, 2, true, doProbe},
-	"unfit":     {1, 2, true, doUnfit},
-	"sight":     {2, 2, true, doSight},
-	"quiet-log": {2, 2, true, onOff("quiet-log", (*Cluster).Quiet)},
-	"fill-disk": {2, 2, true, onOff("fill-disk", (*Cluster).FillDisk)},
-	"spoil":     {2, 2, true, onOff("spoil", (*Cluster).Spoil)},
-	"hide":      {2, 2, true, onOff("hide", (*Cluster).hide)},
-	"crowd":     {2, 2, true, onOff("crowd", (*Cluster).crowd)},
-	"turn-away": {2, 2, true, onOff("turn-away", (*Cluster).TurnAway)},
-	"in-step":   {2, 2, true, onOff("in-step", (*Cluster).InStep)},
-	"slow-disk": {2, 2, true, doSlowDisk},
-	"forget":    {2, 2, true, doForget},
+	"probe":       {2, 2, true, doProbe},
+	"unfit":       {1, 2, true, doUnfit},
+	"sight":       {2, 2, true, doSight},
+	"quiet-log":   {2, 2, true, onOff("quiet-log", (*Cluster).Quiet)},
+	"fill-disk":   {2, 2, true, onOff("fill-disk", (*Cluster).FillDisk)},
+	"damage-wal":  {2, 2, true, onOff("damage-wal", (*Cluster).damageWAL)},
+	"miss-damage": {2, 2, true, onOff("miss-damage", (*Cluster).damageWALUnseen)},
+	"spoil":       {2, 2, true, onOff("spoil", (*Cluster).Spoil)},
+	"hide":        {2, 2, true, onOff("hide", (*Cluster).hide)},
+	"crowd":       {2, 2, true, onOff("crowd", (*Cluster).crowd)},
+	"turn-away":   {2, 2, true, onOff("turn-away", (*Cluster).TurnAway)},
+	"in-step":     {2, 2, true, onOff("in-step", (*Cluster).InStep)},
+	"slow-disk":   {2, 2, true, doSlowDisk},
+	"forget":      {2, 2, true, doForget},
 	"store": toggle("down", "up", func(c *Cluster, up bool) {
 		if up {
 			c.StoreUp()

@@ -50,6 +50,7 @@ type database struct {
 	served int // counts runs of the server
 	// untaken says that another tool has set the server up as a standby cluster's.
 	untaken bool
+	damage  damage
 
 	waiting []commit
 }
@@ -203,7 +204,7 @@ func (db *database) observe() ha.Observation {
 	case db.running:
 		o.Answers, o.Role, o.Writable = true, db.role, db.role == ha.RolePrimary
 		o.Timeline, o.LSN = db.timelineAt(db.flushed), db.end()
-		o.Applied = o.LSN
+		o.Applied = db.lsn(db.replayed())
 		if !o.Writable {
 			o.Unfit = db.unfit
 		}

@@ -247,6 +247,7 @@ func (m *member) performRole(a *ha.Action) error {
 		if m.copying {
 			return errNoData
 		}
+		m.restartDamaged()
 		if up := c.serverOf(a.Upstream); a.Mode == ha.StartStandby && !db.running && up != nil && m.meets(up) && !up.refuses && m.diverged(up) {
 			return ha.ErrNeedsRejoin
 		}
@@ -267,6 +268,9 @@ func (m *member) performRole(a *ha.Action) error {
 			at = a.Timeline // another cluster numbers its own
 		}
 		c.lastTL = max(c.lastTL, at)
+		if err := m.promoteDamaged(a, at); err != nil {
+			return err
+		}
 		ran := db.running
 		if err := db.promote(ha.PromoteSpec{Term: a.Term, Sync: a.Sync}, at); err != nil {
 			if ran && !db.running {

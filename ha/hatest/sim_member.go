@@ -373,6 +373,8 @@ func failed(err error) ha.Outcome {
 		o.Fault = ha.FaultConflict
 	case errors.Is(err, dcs.ErrLeaseNotFound):
 		o.Fault = ha.FaultLeaseGone
+	case errors.Is(err, ha.ErrShortPromotion):
+		o.Result, o.Fault = ha.ResultRefused, ha.FaultShortPromotion
 	case errors.Is(err, ha.ErrWouldNotStart):
 		o.Result = ha.ResultRefused
 	case errors.Is(err, ha.ErrNeedsRejoin):

@@ -170,6 +170,7 @@ func (m *member) connect() {
 		return
 	}
 	m.stream.up, m.stream.connected, m.stream.heard = up, true, c.now
+	db.damage = damage{}
 	m.stream.gen++
 	c.judge.follows(m)
 	m.listen()

@@ -48,6 +48,8 @@ func (s *schemas) schema(t reflect.Type) object {
 		return object{"type": "integer", "description": "nanoseconds"}
 	case t == reflect.TypeFor[ha.Warnings]():
 		return s.schema(reflect.TypeFor[[]ha.Warning]())
+	case t == reflect.TypeFor[ha.CommitCount]():
+		return object{"oneOf": []any{object{"type": "integer"}, object{"type": "string", "enum": []any{"unknown"}}}}
 	case t.Implements(textual):
 		return s.text(t)
 	}

@@ -230,6 +230,9 @@ type Server struct {
 	// from the primary, or by restore_command among the parameters. When it fails,
 	// pg_basebackup makes the copy. PostgreSQL only. Limit: default 24 h.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
+	// SavedWAL configures the copy of the WAL that a member saves before a rewind or a new copy
+	// discards it.
+	SavedWAL SavedWAL `json:"savedWal,omitzero" yaml:"savedWal,omitempty"`
 	// KeepStandby leaves the server of a standby running when its manager ends. Default
 	// false.
 	KeepStandby bool `json:"keepStandby,omitempty" yaml:"keepStandby,omitempty"`
@@ -238,6 +241,16 @@ type Server struct {
 	// over, if another member could take its place; with tell it only says so. Who cannot write
 	// is not promoted. Not with DCF or a shared storage. Default handOver.
 	WriteProbe WriteProbe `json:"writeProbe,omitzero" yaml:"writeProbe,omitempty"`
+}
+
+// SavedWAL says where a member saves the WAL that a new primary lacks, and how much of it.
+type SavedWAL struct {
+	// Dir is the directory for saved WAL, outside dataDir. Default: saved-wal in server.runDir.
+	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
+	// MaxSize is the most WAL that is saved before one rewind or copy. Default 1 GiB.
+	MaxSize ha.Bytes `json:"maxSize,omitempty" yaml:"maxSize,omitempty"`
+	// Keep is the number of saved sets to retain. Default 5.
+	Keep int `json:"keep,omitempty" yaml:"keep,omitempty"`
 }
 
 // Setup is what a new database gets, before anybody can connect. It does nothing in one

@@ -87,6 +87,7 @@ func (c *Config) postgres() postgres.Config {
 		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, BinDir: s.Programs, OSUser: s.OSUser, Superuser: s.Superuser,
 		Replication: postgres.Replication{User: c.Replication.User, Networks: c.Replication.Networks, Params: c.Replication.Params},
 		Parameters:  s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions, CopyInPlace: s.CopyInPlace,
+		SavedWAL: ha.WALSaving(s.SavedWAL),
 	}
 }
 
@@ -96,7 +97,7 @@ func (c *Config) opengauss() opengauss.Config {
 	cfg := opengauss.Config{
 		Member: c.Name, DataDir: c.DataDir, Host: host, Port: port, Listen: s.Listen, RunDir: s.RunDir, Home: s.Programs, OSUser: s.OSUser,
 		User: c.Replication.User, Parameters: s.Parameters, Access: s.Access, InitOptions: c.Setup.InitOptions,
-		DCF: c.Settings.Arbitration == ha.ArbitrationDCF,
+		DCF: c.Settings.Arbitration == ha.ArbitrationDCF, SavedWAL: ha.WALSaving(s.SavedWAL),
 	}
 	for _, p := range c.Replication.Peers {
 		host, port := splitAddress(p.Address)

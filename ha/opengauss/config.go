@@ -22,6 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/savedwal"
 	"github.com/gausskit/gausskit/replconn"
 )
 
@@ -67,6 +68,9 @@ type Config struct {
 	// the claim, the log of the server's start, the Unix socket. Default DataDir +
 	// ".run".
 	RunDir string
+
+	// SavedWAL says where Rejoin saves the WAL that the upstream lacks, and how much of it.
+	SavedWAL ha.WALSaving
 
 	// User and Password are for the sessions of the engines with each other's
 	// servers, over Host and Port, and are the same on all members. Init makes the
@@ -196,6 +200,7 @@ func (c Config) Validate() error {
 	v := &problems{}
 	v.peer("Member, Host, Port", c.self())
 	v.path("DataDir", c.DataDir)
+	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
 	v.path("RunDir", c.RunDir)
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")

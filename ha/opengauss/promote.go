@@ -54,6 +54,9 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	if err := errors.Join(mayChange(s), e.refuseStandbyCluster(ha.Upstream{})); err != nil {
 		return err
 	}
+	if err := checkReplayable(ctx, e.path(walDir), p.Applied, max(spec.LSN, p.Received)); err != nil {
+		return err
+	}
 	names, err := formatSync(spec.Sync)
 	if err != nil {
 		return err

@@ -59,7 +59,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	switch {
 	case state == ha.DataNone:
-		return e.copy(ctx, up, nil)
+		return e.copy(ctx, spec, nil)
 	case e.cfg.DCF && state == ha.DataPresent:
 		return e.rejoinGroup(ctx, spec)
 	case state == ha.DataBroken:
@@ -84,7 +84,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 // (ha does not order a copy over data of another one, docs/safeguards.md#whose-data-it-is).
 func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
-		return e.copy(ctx, spec.Upstream, errors.New("a copy was asked for"))
+		return e.copy(ctx, spec, errors.New("a copy was asked for"))
 	}
 	return e.start(ctx, ha.StartSpec{Mode: ha.StartStandby})
 }
@@ -97,24 +97,27 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	switch {
 	case spec.Copy && errors.As(err, &broken) && e.isKnownSystem(ctx):
 		// The two servers cannot compare their databases, but they have before.
-		return e.copy(ctx, up, err)
+		return e.copy(ctx, spec, err)
 	case err != nil:
 		return err
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID && spec.GivenUp != "" && !spec.NoCopy && e.hasSystem(ctx, spec.GivenUp):
-		return e.copy(ctx, up, errors.New("its database was given up for the upstream's"))
+		return e.copy(ctx, spec, errors.New("its database was given up for the upstream's"))
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID:
 		return fmt.Errorf("%w: it is another database than that of upstream %s: %s", ErrForeignData, up.Member, s.Detail)
 	case fits == unknownFit && spec.Copy && e.isKnownSystem(ctx):
-		return e.copy(ctx, up, fmt.Errorf("a copy was asked for, and it does not send: %s, %s", s.State, s.Detail))
+		return e.copy(ctx, spec, fmt.Errorf("a copy was asked for, and it does not send: %s, %s", s.State, s.Detail))
 	case fits == unknownFit:
 		return fmt.Errorf("upstream %s at %s does not send: %s, %s", up.Member, up.Address, s.State, s.Detail)
 	case spec.Copy:
-		return e.copy(ctx, up, errors.New("a copy was asked for"))
+		return e.copy(ctx, spec, errors.New("a copy was asked for"))
 	case fits == fit:
 		return nil
 	}
 	if e.roleBehind(ctx, up) == ha.RoleCascade { // gs_ctl rewinds to a primary's WAL alone
 		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
+	}
+	if err := e.haltAndSave(ctx, spec); err != nil {
+		return err
 	}
 	e.log.Info("rejoining by rewinding", zap.String("upstream", string(up.Member)), zap.String("reason", string(s.Detail)))
 	failure := e.build(ctx, up, BuildIncremental)
@@ -127,14 +130,14 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
 	}
 	e.log.Warn("rewinding did not help", zap.Error(failure))
-	return e.copy(ctx, up, failure)
+	return e.copy(ctx, spec, failure)
 }
 
 // rejoinUnserved rejoins what Init has made and nobody has written to. Nothing
 // is lost with it.
 func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
-		return e.copy(ctx, spec.Upstream, errors.New("a copy was asked for"))
+		return e.copy(ctx, spec, errors.New("a copy was asked for"))
 	}
 	s, fits, err := e.tryFollow(ctx, spec.Upstream)
 	switch {
@@ -159,7 +162,7 @@ func (e *Engine) copyUnless(ctx context.Context, spec ha.RejoinSpec, why error) 
 	if spec.NoCopy {
 		return fmt.Errorf("%w: %w, and a copy is forbidden", ha.ErrNeedsRejoin, why)
 	}
-	return e.copy(ctx, spec.Upstream, why)
+	return e.copy(ctx, spec, why)
 }
 
 // reach finds out whether the upstream's server listens where it sends from.

@@ -17,9 +17,12 @@ import (
 )
 
 // copy replaces the data by the upstream's.
-func (e *Engine) copy(ctx context.Context, up ha.Upstream, why error) error {
-	e.log.Info("copying the data", zap.String("upstream", string(up.Member)), zap.NamedError("why", why))
-	if err := e.build(ctx, up, BuildFull); err != nil {
+func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error {
+	e.log.Info("copying the data", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
+	if err := e.haltAndSave(ctx, spec); err != nil {
+		return err
+	}
+	if err := e.build(ctx, spec.Upstream, BuildFull); err != nil {
 		return errors.Join(err, why)
 	}
 	return nil
@@ -49,11 +52,8 @@ func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) 
 	return mode, nil
 }
 
-// build makes the data anew and starts the server on it.
+// build rebuilds the data of a stopped server and starts it.
 func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) error {
-	if err := e.halt(ctx); err != nil {
-		return err
-	}
 	if err := e.makeDir(e.cfg.DataDir); err != nil {
 		return err
 	}

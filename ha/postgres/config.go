@@ -20,6 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
+	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
 // Config says where a member's database is and how it is run. The zero value
@@ -88,6 +89,9 @@ type Config struct {
 	// lacks from the upstream, or by a restore_command in Parameters. When it fails, or
 	// leaves the data of another database, pg_basebackup makes the copy.
 	FirstCopy func(ctx context.Context, up ha.Upstream) error
+
+	// SavedWAL says where Rejoin saves the WAL that the upstream lacks, and how much of it.
+	SavedWAL ha.WALSaving
 
 	// Logger tells what the engine does. Default: silent.
 	Logger *zap.Logger
@@ -194,6 +198,7 @@ func (c Config) Validate() error {
 	if c.DataDir != "" && c.DataDir != "/" && engine.Within(c.DataDir, c.RunDir) {
 		v.add("RunDir", "%q is inside the data directory: a copy would remove it", c.RunDir)
 	}
+	savedwal.Validate(c.SavedWAL, c.DataDir, v.add)
 	if c.BinDir != "" {
 		v.path("BinDir", c.BinDir)
 	}

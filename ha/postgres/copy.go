@@ -56,6 +56,11 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	if err := e.discard(ctx); err != nil {
 		return err
 	}
+	if state != ha.DataNone {
+		if err := e.saveWAL(ctx, spec, position{}); err != nil {
+			return err
+		}
+	}
 	if err := e.archiveRest(ctx, archivePatience); err != nil {
 		return err
 	}

@@ -234,6 +234,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	defer e.warnOfSettings(&a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
+		o.TimelineStart = timelineStart(e.path("pg_wal"), o.Timeline)
 		if o.Sync, err = parseSync(a.sync); err != nil {
 			o.Problem = err.Error()
 		}

@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,9 @@ import (
 // set get their slots first. Afterwards a checkpoint is made in the background: until then
 // pg_rewind cannot tell that this server is on a new timeline.
 //
+// WAL that was received and not applied is read from disk before the server is signalled. Unless it
+// is intact up to spec.LSN, apart from one incomplete record, the error is ha.ErrShortPromotion.
+//
 // Promoting a primary sets its synchronous set.
 func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 	ctx, leave, err := e.ops.Enter(ctx)
@@ -33,13 +37,13 @@ func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 		return e.failed("promote", err)
 	}
 	defer leave()
-	return e.failed("promote", e.promote(ctx, spec.Sync, spec.Timeline))
+	return e.failed("promote", e.promote(ctx, spec))
 }
 
-func (e *Engine) promote(ctx context.Context, set ha.SyncSet, timeline uint32) error {
+func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	for {
 		var archive restoring
-		err := e.promoteOnce(ctx, set, timeline, &archive)
+		err := e.promoteOnce(ctx, spec, &archive)
 		switch {
 		case errors.Is(err, errRestoreHangs):
 			err = e.doWithoutArchive(ctx, &archive)
@@ -54,7 +58,8 @@ func (e *Engine) promote(ctx context.Context, set ha.SyncSet, timeline uint32) e
 	}
 }
 
-func (e *Engine) promoteOnce(ctx context.Context, set ha.SyncSet, timeline uint32, archive *restoring) error {
+func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *restoring) error {
+	set := spec.Sync
 	names, err := formatSync(set)
 	if err != nil {
 		return err
@@ -91,28 +96,22 @@ func (e *Engine) promoteOnce(ctx context.Context, set ha.SyncSet, timeline uint3
 	if err := e.uncover(ctx, srv); err != nil {
 		return err
 	}
-	if err := e.tellPromotion(ctx, srv, timeline); err != nil {
+	end, err := e.replayable(ctx, srv, spec.LSN)
+	if err == nil && end.pending() { // no commit may return before the result is verified
+		err = cmp.Or(e.putDuty(duty{Sync: guardNames}), e.reread(ctx, srv, "synchronous_standby_names", guardNames))
+	}
+	if err != nil {
+		return err
+	}
+	if err := e.tellPromotion(ctx, srv, spec.Timeline); err != nil {
 		return errors.Join(err, e.dropPlaceholders())
 	}
 	told = true
 	e.log.Info("promoting", zap.String("synchronous_standby_names", names))
 	e.slots.stop()
-	err = poll(ctx, "the promotion", func() (bool, error) {
-		err := e.onSession(ctx, srv, func(conn *pgx.Conn) (err error) {
-			standby, err = recoveryOf(ctx, conn)
-			return err
-		})
-		if err != nil && ctx.Err() == nil {
-			return false, uncertain(err)
-		}
-		if err != nil || standby {
-			if archive.hangs() {
-				return false, errRestoreHangs
-			}
-			return false, nil
-		}
-		return true, nil
-	})
+	if err = e.awaitPromotion(ctx, srv, end, archive); err == nil && end.pending() {
+		err = e.setSync(ctx, set)
+	}
 	if err != nil {
 		return err
 	}
@@ -132,6 +131,24 @@ func (e *Engine) promoteOnce(ctx context.Context, set ha.SyncSet, timeline uint3
 		}
 	})
 	return nil
+}
+
+// awaitPromotion waits for the end of recovery, and verifies where it was.
+func (e *Engine) awaitPromotion(ctx context.Context, srv server, end replayEnd, archive *restoring) error {
+	const query = `SELECT CASE WHEN pg_is_in_recovery() THEN '' ELSE coalesce(pg_last_wal_replay_lsn(), '0/0')::text END`
+	return poll(ctx, "the promotion", func() (bool, error) {
+		var replayed string
+		err := e.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, query).Scan(&replayed) })
+		switch {
+		case err != nil && ctx.Err() == nil:
+			return false, uncertain(err)
+		case err == nil && replayed != "":
+			return true, end.verify(replayed)
+		case archive.hangs():
+			return false, errRestoreHangs
+		}
+		return false, nil
+	})
 }
 
 // tellPromotion makes the server begin the given timeline. When it fails, the

@@ -97,6 +97,9 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		e.log.Info("rejoining by following", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
 		return e.startBehind(ctx, spec.Upstream)
 	}
+	if err := e.saveWAL(ctx, spec, mine); err != nil {
+		return err
+	}
 	e.log.Info("rejoining by rewinding", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
 		zap.Stringer("upstream", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
 	failure := e.rewind(ctx, spec.Upstream, log)

@@ -1,0 +1,154 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// keptSaves is how many sets of saved WAL the history lists for each member.
+const keptSaves = 16
+
+// reviewTimeout bounds the store requests of one review. A rejoin itself may take days.
+const reviewTimeout = 30 * time.Second
+
+// savedWAL is the prefix of the records of saved WAL, one for each member. They are not below
+// History, where earlier releases expect only terms.
+func (k Keys) savedWAL() string { return k.cluster + "/saved-wal/" }
+
+// reviewer is the [WALReviewer] of one rejoin.
+type reviewer struct {
+	keys    Keys
+	member  MemberID
+	store   dcs.Store
+	engine  Engine
+	term    Term // current when the rejoin began
+	protect bool
+}
+
+func (n *Node) rejoin(ctx context.Context, a Action, with means) error {
+	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, term: a.Term, protect: a.Protect}
+	return with.hands.Rejoin(ctx, RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r})
+}
+
+// ForkPoint implements WALReviewer.
+func (r *reviewer) ForkPoint(ctx context.Context, timeline uint32) (LSN, error) {
+	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
+	defer cancel()
+	snapshot, err := r.store.Load(ctx, r.keys.State())
+	if err != nil {
+		return 0, fmt.Errorf("cannot read the cluster's state: %w", err)
+	}
+	c, err := r.keys.Decode(snapshot)
+	if err != nil {
+		return 0, err
+	}
+	if primary := c.Member(c.Reign.Holder); primary != nil && primary.Status.Timeline == timeline {
+		return primary.Status.LSN, nil
+	}
+	history, err := r.keys.loadTerms(ctx, r.store)
+	return forkPoint(history, timeline), err
+}
+
+// Review implements WALReviewer.
+func (r *reviewer) Review(ctx context.Context, saved SavedWAL) error {
+	ctx, cancel := context.WithTimeout(ctx, reviewTimeout)
+	defer cancel()
+	history, err := r.keys.loadTerms(ctx, r.store)
+	if err != nil {
+		return err
+	}
+	saved.Member, saved.Term = r.member, r.term
+	if terms, complete := replacing(history, &saved); complete && saved.Timeline != 0 {
+		saved.Term = terms[len(terms)-1].Term
+	}
+	if err := r.record(ctx, saved); err != nil {
+		return fmt.Errorf("cannot record the saved WAL in the history: %w", err)
+	}
+	if why := holdReason(history, &saved); r.protect && why != "" {
+		return &holdError{saved: saved, why: why}
+	}
+	return nil
+}
+
+// record adds saved WAL to the member's record, and marks what the engine no longer retains.
+func (r *reviewer) record(ctx context.Context, saved SavedWAL) error {
+	key := r.keys.savedWAL() + string(r.member)
+	snapshot, err := r.store.Load(ctx, r.keys.savedWAL())
+	if err != nil {
+		return err
+	}
+	var list []SavedWAL
+	for _, e := range snapshot.Entries {
+		if e.Key == key && json.Unmarshal(e.Value, &list) != nil {
+			list = nil // an unreadable record must not block every rejoin
+		}
+	}
+	list = slices.DeleteFunc(list, func(s SavedWAL) bool { return s.ID == saved.ID })
+	if saver, ok := r.engine.(WALSaver); ok {
+		kept, err := saver.SavedWAL(ctx)
+		for i := 0; i < len(list) && err == nil; i++ {
+			list[i].Expired = list[i].Path != "" && !slices.ContainsFunc(kept, func(s SavedWAL) bool { return s.Path == list[i].Path })
+		}
+	}
+	list = append(list[max(0, len(list)-keptSaves+1):], saved)
+	_, err = r.store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: key, Value: encode(list)}}})
+	return err
+}
+
+// holdError is the refusal of a review. Its text becomes the member's alarm.
+type holdError struct {
+	saved SavedWAL
+	why   string
+}
+
+func (e *holdError) Error() string {
+	// The command comes before the path, because the text of an alarm is cut off when it is long.
+	return fmt.Sprintf("does not rejoin until an operator accepts a possible loss with \"gausskit reinit %s\": %s, and the primary lacks %s",
+		e.saved.Member, e.why, e.saved)
+}
+
+func (e *holdError) Unwrap() error { return ErrDataAtRisk }
+
+// withSavedWAL adds what members have saved to the terms that replaced it. A term that is not in
+// the history, such as one of a standby cluster, gets an entry without a holder.
+func (k Keys) withSavedWAL(ctx context.Context, store dcs.Store, terms []TermEntry) ([]TermEntry, error) {
+	snapshot, err := store.Load(ctx, k.savedWAL())
+	if err != nil {
+		return nil, fmt.Errorf("ha: read saved WAL of %s: %w", k.cluster, err)
+	}
+	for _, e := range snapshot.Entries {
+		var list []SavedWAL
+		if err := json.Unmarshal(e.Value, &list); err != nil {
+			return nil, fmt.Errorf("ha: record %s: %w", e.Key, err)
+		}
+		for _, s := range list {
+			i, found := slices.BinarySearchFunc(terms, s.Term, func(e TermEntry, t Term) int { return cmp.Compare(e.Term, t) })
+			if !found && len(terms) > 0 && s.Term+KeptTerms <= terms[len(terms)-1].Term {
+				continue
+			}
+			if !found {
+				terms = slices.Insert(terms, i, TermEntry{Reign: Reign{Term: s.Term, Cause: "rejoin", Wall: s.Wall}})
+			}
+			terms[i].SavedWAL = append(terms[i].SavedWAL, s)
+		}
+	}
+	return terms, nil
+}
+
+// holdText returns the text of a refusal without what the engine has added to it.
+func holdText(err error) string {
+	if hold := (*holdError)(nil); errors.As(err, &hold) {
+		return hold.Error()
+	}
+	return err.Error()
+}

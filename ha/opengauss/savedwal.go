@@ -1,0 +1,100 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/savedwal"
+	"github.com/gausskit/gausskit/internal/walfile"
+)
+
+var _ ha.WALSaver = (*Engine)(nil)
+
+// walDir holds the segments. They are always on timeline 1; terms take the place of timelines.
+const walDir = "pg_xlog"
+
+// SavedWAL lists the WAL that Rejoin has saved; see Config.SavedWAL.
+func (e *Engine) SavedWAL(context.Context) ([]ha.SavedWAL, error) {
+	sets, err := savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.owner, e.log).List()
+	return sets, e.failed("list saved WAL of", err)
+}
+
+// haltAndSave stops the server and saves the WAL that the upstream lacks. It returns nil if a
+// build may then replace the data.
+func (e *Engine) haltAndSave(ctx context.Context, spec ha.RejoinSpec) error {
+	// An interrupted build has saved the WAL before it began to change the data.
+	if state, err := e.dataState(); err != nil || state != ha.DataPresent || e.unserved(ctx) {
+		return e.halt(ctx)
+	}
+	o, err := e.Observe(ctx)
+	if err != nil {
+		return err
+	}
+	if err := e.halt(ctx); err != nil {
+		return err
+	}
+	if o.Streaming && o.Address == spec.Upstream.Address {
+		return nil // the servers have compared their WAL
+	}
+	var t savedwal.Tail
+	if o.Clean || (o.Answers && !o.Recovering) {
+		t.Reported = o.LSN
+	}
+	t.Known.Timeline = o.Timeline
+	if t.Known.Fork, err = e.forkPoint(ctx, spec, &o); err != nil {
+		return err
+	}
+	if t.Known.Fork != 0 {
+		t.Known.ForkTimeline = o.Timeline
+	}
+	if t.Dir, err = walfile.Open(e.path(walDir), walfile.OpenGauss); err != nil {
+		t.Known.Problem = err.Error()
+	} else {
+		t.Log = t.Dir.Log(1, nil)
+	}
+	return savedwal.New(e.cfg.SavedWAL, e.cfg.Member, e.cfg.RunDir, e.owner, e.log).Preserve(ctx, t, spec.Reviewer)
+}
+
+// forkPoint returns up to where the upstream has this member's WAL, or 0 if that is unknown.
+// openGauss keeps no history of its terms, so only the manager knows where one ended. It does
+// not know that of another cluster, or of a DCF group, which elects by itself.
+func (e *Engine) forkPoint(ctx context.Context, spec ha.RejoinSpec, o *ha.Observation) (ha.LSN, error) {
+	const timeout = 2 * time.Second
+	if o.Timeline == 0 || spec.GivenUp != "" {
+		return 0, nil
+	}
+	if e.cfg.Password != "" {
+		ask, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		if p, _, err := e.askSource(ask, spec.Upstream.Address); err == nil && p.Timeline == o.Timeline {
+			return p.LSN, nil
+		}
+	}
+	if spec.Reviewer == nil || e.cfg.DCF || isAbroad(spec.Upstream) {
+		return 0, nil
+	}
+	return spec.Reviewer.ForkPoint(ctx, o.Timeline)
+}
+
+// checkReplayable fails if the WAL between a standby's applied and elected positions is damaged.
+// It requires valid records after the damage, so that a WAL format that is not understood
+// cannot prevent a failover.
+func checkReplayable(ctx context.Context, path string, applied, elected ha.LSN) error {
+	if applied == 0 || applied >= elected {
+		return nil
+	}
+	dir, err := walfile.Open(path, walfile.OpenGauss)
+	if err != nil {
+		return nil // with shared storage the WAL is not in the data directory
+	}
+	sum, err := dir.Log(1, nil).Scan(ctx, applied)
+	if err == nil && sum.Gap != 0 && sum.Gap < elected {
+		return fmt.Errorf("%w: replay ends at %v, but WAL was received up to %v", ha.ErrShortPromotion, sum.Gap, elected)
+	}
+	return err
+}

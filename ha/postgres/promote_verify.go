@@ -1,0 +1,78 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/walfile"
+)
+
+// The received position of a standby does not go back when recovery meets a record that it
+// cannot read (RequestXLogStreaming in walreceiverfuncs.c). Recovery then waits as it does at the
+// end of the WAL, and a promotion would begin the new timeline in front of the damage.
+
+// replayEnd is where the replay of a standby is, and where its promotion has to end.
+type replayEnd struct{ applied, required ha.LSN }
+
+// replayable fails unless a standby can apply all complete records before the elected position,
+// and all that it has received. It reads the WAL only if the standby has not applied that much.
+func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (replayEnd, error) {
+	var received, applied string
+	err := e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		return conn.QueryRow(ctx, `SELECT coalesce(pg_last_wal_receive_lsn(), '0/0')::text, coalesce(pg_last_wal_replay_lsn(), '0/0')::text`).Scan(&received, &applied)
+	})
+	if err != nil {
+		return replayEnd{}, err
+	}
+	to, rerr := ha.ParseLSN(received)
+	from, aerr := ha.ParseLSN(applied)
+	if to = max(to, elected); from >= to || rerr != nil || aerr != nil {
+		return replayEnd{from, from}, errors.Join(rerr, aerr)
+	}
+	var o ha.Observation
+	if err := e.observeServer(ctx, srv, &o); err != nil {
+		return replayEnd{}, err
+	}
+	dir, err := walfile.Open(e.path("pg_wal"), walfile.PostgreSQL)
+	if err != nil {
+		return replayEnd{}, err
+	}
+	end, intact, err := logIn(dir, o.Timeline).Reach(ctx, from, to)
+	if err == nil && !intact {
+		err = shortOf(end, to)
+	}
+	return replayEnd{from, end}, err
+}
+
+// pending reports whether the promotion itself still has records to apply, as with a delayed
+// replay. Its result is then not known in advance.
+func (r replayEnd) pending() bool { return r.applied < r.required }
+
+// verify compares the end of recovery, as a promoted server reports it, with what is required.
+func (r replayEnd) verify(replayed string) error {
+	end, err := ha.ParseLSN(replayed)
+	if err == nil && end < r.required {
+		return shortOf(end, r.required)
+	}
+	return uncertain(err)
+}
+
+func shortOf(end, elected ha.LSN) error {
+	return fmt.Errorf("%w: replay ends at %v, but WAL was received up to %v", ha.ErrShortPromotion, end, elected)
+}
+
+// timelineStart returns where a timeline begins according to its history file, or 0.
+func timelineStart(walDir string, timeline uint32) ha.LSN {
+	history := historyIn(&walfile.Dir{Path: walDir}, timeline)
+	if len(history) == 0 {
+		return 0
+	}
+	return history[len(history)-1].End
+}

@@ -1,0 +1,178 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/memory"
+)
+
+// divergedBy returns a crashed primary with n commits that its promoted standby lacks. They
+// span a segment switch, and aborted and two-segment transactions lie between them.
+func divergedBy(ctx context.Context, t *testing.T, n int) (old, next *member) {
+	t.Helper()
+	needPostgres(t)
+	base := tempDir(t)
+	old, next = newCopy(t, base, "m1"), newCopy(t, base, "m2")
+	old.start(ctx, t)
+	next.follow(ctx, t, old)
+	old.commitRows(ctx, t, "shared", 3)
+	end := old.observe(ctx, t).LSN
+	eventually(ctx, t, func() bool { return next.observe(ctx, t).Applied >= end })
+	must(t, next.engine.Detach(ctx))
+	old.exec(ctx, t, "BEGIN", "INSERT INTO rows VALUES ('aborted')", "ROLLBACK", "SELECT pg_switch_wal()")
+	old.commitRows(ctx, t, "lost", n-1)
+	old.exec(ctx, t, "SELECT pg_logical_emit_message(true, 'large', repeat('x', 1500000))", "SELECT pg_switch_wal()")
+	must(t, old.engine.Stop(ctx, ha.StopKill))
+	must(t, next.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
+	return old, next
+}
+
+func (m *member) onlySavedWAL(ctx context.Context, t *testing.T) ha.SavedWAL {
+	t.Helper()
+	sets, err := m.engine.SavedWAL(ctx)
+	if must(t, err); len(sets) != 1 {
+		t.Fatalf("saved WAL: %+v, want one set", sets)
+	}
+	return sets[0]
+}
+
+// refusing is a manager that does not let a rejoin discard anything.
+type refusing struct{ ha.WALReviewer }
+
+func (refusing) Review(context.Context, ha.SavedWAL) error { return ha.ErrDataAtRisk }
+
+// TestRewindSavesWAL: the count agrees with pg_waldump, run on the saved files as documented.
+func TestRewindSavesWAL(t *testing.T) {
+	ctx := testContext(t)
+	old, next := divergedBy(ctx, t, 25)
+	for range 2 {
+		if err := old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Reviewer: refusing{}}); !errors.Is(err, ha.ErrDataAtRisk) {
+			t.Fatalf("refused rejoin: %v", err)
+		}
+		if has, err := old.Has(ctx, "lost0"); err != nil || !has {
+			t.Fatalf("the data of a refused rejoin has changed: %v, %v", has, err)
+		}
+	}
+	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), NoCopy: true}))
+	s := old.onlySavedWAL(ctx, t)
+	if s.Commits != 25 || s.Problem != "" || s.Fork != next.observe(ctx, t).TimelineStart {
+		t.Errorf("saved %+v, want 25 commits from the start of the new timeline", s)
+	}
+	out, _ := exec.CommandContext(ctx, filepath.Join(old.engine.Binaries().Dir, "pg_waldump"),
+		"--path", s.Path, "--timeline", "1", "--start", s.Fork.String(), "--rmgr", "Transaction").CombinedOutput() // fails at the end of the WAL
+	if n := strings.Count(string(out), "desc: COMMIT"); n != 25 {
+		t.Errorf("pg_waldump finds %d commits:\n%s", n, out)
+	}
+
+	eventually(ctx, t, func() bool { return old.observe(ctx, t).Streaming })
+	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Copy: true, Reviewer: refusing{}}))
+	old.onlySavedWAL(ctx, t) // a standby has nothing of its own
+}
+
+// TestCopySavesWALOfDamagedData: whatever is broken, a requested copy succeeds and saves what it can.
+func TestCopySavesWALOfDamagedData(t *testing.T) {
+	for name, c := range map[string]struct {
+		damage  func(t *testing.T, m *member, fork ha.LSN)
+		commits ha.CommitCount
+	}{
+		"control file": {func(t *testing.T, m *member, _ ha.LSN) {
+			must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "global", "pg_control"), make([]byte, 8192), 0o600))
+		}, 200},
+		"WAL": {func(t *testing.T, m *member, fork ha.LSN) { m.zeroWAL(t, 1, fork>>20<<20+1<<20+9000) }, ha.CommitsUnknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx := testContext(t)
+			old, next := divergedBy(ctx, t, 200)
+			c.damage(t, old, next.observe(ctx, t).TimelineStart)
+			must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: next.Upstream(), Copy: true}))
+			if s := old.onlySavedWAL(ctx, t); s.Commits != c.commits || s.Size < 3*ha.MiB {
+				t.Errorf("saved %+v, want %v commits", s, c.commits)
+			}
+		})
+	}
+}
+
+// TestUnexplainedCommitsWaitForAnOperator: a cluster in synchronous mode was started on stale
+// data, and the member with the rest comes later.
+func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
+	ctx := testContext(t)
+	old, next := divergedBy(ctx, t, 25)
+	store := memory.New()
+	admin := ha.NewAdmin(store, "c1", "test")
+	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1}}
+	status := func() ha.ClusterStatus {
+		s, err := admin.Status(ctx)
+		must(t, err)
+		return s
+	}
+	held := func(a ha.Alarm) bool { return a.Code == ha.AlarmRejoinHeld }
+	next.manageWith(ctx, t, store, set)
+	eventually(ctx, t, func() bool { return status().Reign.Promoted })
+	old.manageWith(ctx, t, store, set)
+	var alarms []ha.Alarm
+	eventually(ctx, t, func() bool { alarms = status().ActiveAlarms(); return slices.ContainsFunc(alarms, held) })
+	s, text := old.onlySavedWAL(ctx, t), alarms[slices.IndexFunc(alarms, held)].Text
+	for _, want := range []string{"gausskit reinit m1", "25 committed transactions", s.Path} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the alarm lacks %q: %s", want, text)
+		}
+	}
+	eventually(ctx, t, func() bool { has, err := old.Has(ctx, "lost0"); return err == nil && has })
+
+	_, err := admin.Reinit(ctx, "m1", true)
+	must(t, err)
+	eventually(ctx, t, func() bool { return !slices.ContainsFunc(status().ActiveAlarms(), held) })
+	must(t, next.Write(ctx, "confirmed by m1"))
+	history, err := admin.History(ctx)
+	must(t, err)
+	if saved := history[len(history)-1].SavedWAL; len(saved) != 1 || saved[0].Commits != 25 || saved[0].Path != s.Path {
+		t.Errorf("the history has %+v, want %+v", saved, s)
+	}
+}
+
+// TestUnacknowledgedCommitsDoNotWait: the former primary of a safe failover rejoins by itself.
+func TestUnacknowledgedCommitsDoNotWait(t *testing.T) {
+	needPostgres(t)
+	ctx := testContext(t)
+	base, store := tempDir(t), memory.New()
+	admin := ha.NewAdmin(store, "c1", "test")
+	set := ha.Settings{TTL: 5 * time.Second, Durability: ha.Durability{K: 1}}
+	old, next := newCopy(t, base, "m1"), newMember(t, base, "m2")
+	node, err := ha.Start(ctx, ha.Config{Cluster: "c1", Name: "m1", Address: old.Upstream().Address, Engine: old.engine, Store: store, Settings: set})
+	must(t, err)
+	next.manageWith(ctx, t, store, set)
+	eventually(ctx, t, func() bool {
+		s, err := admin.Status(ctx)
+		return err == nil && len(s.Rules) == 1 && slices.Equal(s.Rules[0].Members, []ha.MemberID{"m2"}) && next.observe(ctx, t).Streaming
+	})
+	must(t, old.Write(ctx, "acknowledged"))
+	// No more WAL reaches the standby, and the primary commits locally before it crashes.
+	sender, err := strconv.Atoi(old.ask(ctx, t, "SELECT pid::text FROM pg_stat_replication"))
+	must(t, err)
+	must(t, syscall.Kill(sender, syscall.SIGSTOP))
+	old.exec(ctx, t, "SET synchronous_commit = local", "INSERT INTO rows VALUES ('a')", "INSERT INTO rows VALUES ('b')")
+	old.crashWith(ctx, t, node)
+	eventually(ctx, t, func() bool { return next.observe(ctx, t).Writable })
+	old.manageWith(ctx, t, store, set)
+
+	must(t, next.Write(ctx, "confirmed by m1"))
+	history, err := admin.History(ctx)
+	must(t, err)
+	if last := history[len(history)-1]; last.Loss.Kind != ha.LossSafe || len(last.SavedWAL) != 1 || last.SavedWAL[0].Commits != 2 {
+		t.Errorf("want a safe term without 2 commits of m1: %+v", last)
+	}
+}

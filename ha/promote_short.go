@@ -1,0 +1,86 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"errors"
+	"fmt"
+)
+
+// A standby wins an election with the position up to which it has received WAL. If it cannot
+// replay that much, its promotion is short, and must not acknowledge a write or become the
+// reason for a rewind. The member gives up the leader lock and the election is held again. It
+// keeps voting with the position that it had received, because that still bounds what it has
+// confirmed: another member with as much WAL can win at once, and none with less can.
+
+// ErrShortPromotion is returned by a promotion that cannot apply the WAL up to PromoteSpec.LSN.
+// The server has acknowledged no write, but may have begun the new timeline.
+var ErrShortPromotion = errors.New("ha: engine: promotion ends before the elected position")
+
+// noteShortPromotion remembers the position that this member could not replay.
+func (d *decider) noteShortPromotion(o *Outcome) {
+	if o.Fault != FaultShortPromotion {
+		return
+	}
+	d.m.PromoFail = true // also if the outcome is uncertain otherwise
+	d.m.Reached = Reached{Timeline: d.m.Took.Timeline, LSN: d.m.Start, Short: true, Asked: true, Elected: true}
+	if own := d.c.timelineOf(d.m.Term); own > d.m.Took.Timeline {
+		d.m.Reached.Void = own
+	}
+}
+
+// stillShort reports whether a member whose promotion was short has not received the WAL again,
+// and has not followed a later primary.
+func (r *Reached) stillShort(o *Observation) bool {
+	switch {
+	case o.Data != DataPresent:
+		return o.Data == DataUnknown
+	case o.Writable || !o.Answers || o.Recovering || o.Timeline == r.Void:
+		return true
+	}
+	return o.Timeline <= r.Timeline && o.Applied < r.LSN
+}
+
+// voteAsElected makes the status of such a member say what it has confirmed, and that it cannot
+// be promoted. Without synchronous standbys it has confirmed nothing, and stands with what it has.
+func (d *decider) voteAsElected(st *MemberStatus) {
+	r := &d.m.Reached
+	if !r.Elected || !confirming(d.c.Rules) {
+		return
+	}
+	if st.Timeline != r.Timeline || st.LSN < r.LSN {
+		st.Timeline, st.LSN = r.Timeline, r.LSN
+	}
+	st.ShortVotes = true
+	st.Unfit = fmt.Sprintf("its WAL is damaged and cannot be replayed up to %v, which it had received", r.LSN)
+}
+
+// recordShortPromotion corrects the term of a short promotion when it is released: the verdict
+// of its election is void, and so is its timeline if the server has begun it.
+func (d *decider) recordShortPromotion(r *Reign) {
+	if !d.m.Reached.Elected || r.Promoted {
+		return
+	}
+	if at := d.in.View.Obs.Timeline; at > d.m.Reached.Timeline {
+		d.m.Reached.Void = at // an engine may skip timeline numbers
+	}
+	r.Loss, r.Exact = Loss{}, false
+	if confirming(d.c.Rules) {
+		r.Void = max(r.Void, d.m.Reached.Void)
+	}
+}
+
+// recordTimelineStart replaces the elected position by the point at which the server has begun
+// the new timeline. They differ by the beginning of a record that never arrived completely.
+func (d *decider) recordTimelineStart(r *Reign) {
+	r.Received, r.Void = 0, 0
+	start := d.in.View.Obs.TimelineStart
+	if start == 0 || start == r.Start {
+		return
+	}
+	if d.m.Promoted && start < r.Start {
+		r.Received = r.Start // the engine has verified that
+	}
+	r.Start = start
+}

@@ -1,0 +1,143 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strconv"
+)
+
+// WALSaver is an engine whose Rejoin saves the WAL that the upstream lacks, outside the data
+// directory, before it rewinds or replaces the data. After saving, and before it changes the
+// data, Rejoin calls RejoinSpec.Reviewer and returns its error, if any. A failure to save is
+// reported in SavedWAL.Problem and does not fail the rejoin by itself.
+type WALSaver interface {
+	// SavedWAL lists what is still on disk, oldest first. It may be called while any other
+	// method runs.
+	SavedWAL(ctx context.Context) ([]SavedWAL, error)
+}
+
+// WALReviewer is the manager's part in a rejoin of a [WALSaver].
+type WALReviewer interface {
+	// ForkPoint returns up to where the cluster's WAL contains a timeline, according to the
+	// cluster's history, and 0 if that is unknown. It is for engines whose servers keep no
+	// timeline history.
+	ForkPoint(ctx context.Context, timeline uint32) (LSN, error)
+
+	// Review records saved WAL in the cluster's history, and returns nil if the data may be
+	// rewound or replaced. The error wraps [ErrDataAtRisk] if an operator has to decide.
+	Review(ctx context.Context, saved SavedWAL) error
+}
+
+// ErrDataAtRisk is returned by a rejoin that would discard transactions which may have been
+// acknowledged. The data is unchanged.
+var ErrDataAtRisk = errors.New("ha: rejoin would discard committed transactions")
+
+// SavedWAL describes WAL that a member had and its new upstream lacked.
+type SavedWAL struct {
+	ID     string   `json:"id"` // identifies this WAL among the member's
+	Member MemberID `json:"member"`
+	Wall   int64    `json:"wall"` // when it was saved, in Unix nanoseconds
+	// Path is the directory on the member's host. It is empty if nothing could be saved.
+	Path string `json:"path,omitempty"`
+	Size Bytes  `json:"size"` // of the saved files
+
+	// Commits is the number of committed transactions that the upstream lacked. Whether their
+	// clients received an acknowledgement is not recorded in the WAL.
+	Commits     CommitCount `json:"commits"`
+	FirstCommit LSN         `json:"firstCommit,omitempty"` // end of the first commit record
+
+	// The member's WAL ended at End on Timeline. It left the upstream's at Fork on ForkTimeline,
+	// where the upstream continued on NextTimeline. Each is 0 if it is unknown.
+	Timeline     uint32 `json:"timeline,omitempty"`
+	End          LSN    `json:"end,omitempty"`
+	ForkTimeline uint32 `json:"forkTimeline,omitempty"`
+	Fork         LSN    `json:"fork,omitempty"`
+	NextTimeline uint32 `json:"nextTimeline,omitempty"`
+
+	// Problem says why the files are incomplete or the number of commits is unknown.
+	Problem string `json:"problem,omitempty"`
+
+	// The manager sets the remaining fields.
+	Term    Term `json:"term,omitempty"`    // that replaced this WAL
+	Expired bool `json:"expired,omitempty"` // the files had been removed when the member last saved WAL
+}
+
+// String writes the number of transactions and where they are.
+func (s SavedWAL) String() string {
+	text := s.Commits.transactions()
+	switch {
+	case s.Path == "":
+		text += ", not saved"
+	case s.Expired:
+		text += ", no longer in " + s.Path
+	default:
+		text += ", saved in " + s.Path
+	}
+	if s.Problem != "" {
+		text += " (" + s.Problem + ")"
+	}
+	return text
+}
+
+// CommitCount is a number of committed transactions, or [CommitsUnknown].
+type CommitCount int
+
+// CommitsUnknown means that the WAL could not be read completely.
+const CommitsUnknown CommitCount = -1
+
+// String gives the number, or "unknown".
+func (n CommitCount) String() string {
+	if n < 0 {
+		return "unknown"
+	}
+	return strconv.Itoa(int(n))
+}
+
+func (n CommitCount) transactions() string {
+	switch {
+	case n < 0:
+		return "an unknown number of committed transactions"
+	case n == 1:
+		return "1 committed transaction"
+	}
+	return n.String() + " committed transactions"
+}
+
+// MarshalJSON writes a number, or the string "unknown".
+func (n CommitCount) MarshalJSON() ([]byte, error) {
+	if n < 0 {
+		return json.Marshal(n.String())
+	}
+	return json.Marshal(int(n))
+}
+
+// UnmarshalJSON reads what MarshalJSON writes.
+func (n *CommitCount) UnmarshalJSON(text []byte) error {
+	if string(text) == `"unknown"` {
+		*n = CommitsUnknown
+		return nil
+	}
+	return json.Unmarshal(text, (*int)(n))
+}
+
+// Defaults of [WALSaving].
+const (
+	DefaultSavedWALSize = 1 * GiB
+	DefaultSavedWALKeep = 5
+)
+
+// WALSaving configures where a [WALSaver] saves WAL, and how much. It uses at most Keep times
+// MaxSize of disk space.
+type WALSaving struct {
+	// Dir is an absolute path outside the data directory. Default: saved-wal in the run directory.
+	Dir string
+	// MaxSize limits the WAL that is saved before one rewind or copy. Default DefaultSavedWALSize.
+	MaxSize Bytes
+	// Keep is how many sets of saved WAL are retained. Sets without a committed transaction are
+	// removed first, then the oldest. Default DefaultSavedWALKeep.
+	Keep int
+}

@@ -1,0 +1,145 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Whether a member may discard WAL that its new primary lacks. After an ordinary failover the
+// former primary has commits that no standby confirmed and no client saw, and it must rejoin by
+// itself. The WAL does not show which commits were acknowledged, so the decision rests on the
+// verdict of the election that replaced them.
+
+// HoldMemory is a manager's memory of a rejoin that waits for an operator.
+type HoldMemory struct {
+	Held bool `json:"held,omitempty"`
+	// Basis is the revision of the term and settings for which the last rejoin was started.
+	Basis int64 `json:"basis,omitempty"`
+}
+
+// protectsCommits reports whether a rejoin must not discard acknowledged transactions: the
+// settings promise that none is lost, and no operator has requested a new copy. Replication
+// from another cluster is always asynchronous.
+func (d *decider) protectsCommits() bool {
+	promised := d.set.Arbitration == ArbitrationGrant && d.set.Durability.K > 0 && d.set.Durability.Degrade == 0
+	return promised && !d.follows() && !d.m.Job.Copying
+}
+
+// holdBasis changes whenever a review could come to another result.
+func (d *decider) holdBasis() int64 { return int64(max(d.c.ReignRev, d.c.SettingsRev)) }
+
+// rejoinHeld reports whether another rejoin would only be refused again.
+func (d *decider) rejoinHeld() bool {
+	h := &d.m.Hold
+	return h.Held && h.Basis == d.holdBasis() && d.in.View.Obs.Data == DataPresent && !d.reinitDue()
+}
+
+// absorbHold raises or clears the alarm when a rejoin has ended.
+func (d *decider) absorbHold(o *Outcome) {
+	if d.m.Hold.Held = o.Fault == FaultDataAtRisk; d.m.Hold.Held {
+		d.m.Problem = "" // the alarm says it
+		d.warn(AlarmRejoinHeld, o.Detail)
+	}
+}
+
+// learnHold clears the alarm when the data has been replaced, or the member no longer has to rejoin.
+func (d *decider) learnHold() {
+	o := &d.in.View.Obs
+	resolved := d.fresh() && (o.Data != DataPresent || o.Streaming || o.Writable)
+	if resolved || d.m.Job.Copying || d.m.Rejoined {
+		d.m.Hold.Held = false
+		d.warn(AlarmRejoinHeld, "")
+	}
+}
+
+// promotions returns the terms of a history that began a timeline.
+func promotions(history []TermEntry) []TermEntry {
+	return slices.CompactFunc(slices.Clone(history), func(a, b TermEntry) bool { return a.Timeline == b.Timeline })
+}
+
+// replacing returns the promotions that left saved WAL behind, oldest first: from the first
+// after the fork to the one that the upstream descends from. complete reports whether the
+// history reaches that far.
+func replacing(history []TermEntry, s *SavedWAL) (terms []TermEntry, complete bool) {
+	fork := s.ForkTimeline
+	if fork == 0 {
+		fork = s.Timeline
+	}
+	for _, e := range promotions(history) {
+		if e.Timeline <= fork {
+			continue
+		}
+		if terms = append(terms, e); e.Timeline > s.Timeline && e.Timeline >= s.NextTimeline {
+			return terms, true
+		}
+	}
+	return terms, false
+}
+
+// lossAccepted reports whether an operator began a term and accepted what it loses.
+func (e *TermEntry) lossAccepted() bool { return e.Forced || e.Cause == causeClusterPromoted }
+
+// holdReason says why saved WAL may hold acknowledged transactions whose loss no operator has
+// accepted. It is empty if the member may discard the WAL.
+func holdReason(history []TermEntry, s *SavedWAL) string {
+	terms, complete := replacing(history, s)
+	current := len(history) > 0 && s.Timeline == history[len(history)-1].Timeline
+	ahead := s.Commits > 0 || (s.Fork != 0 && s.End > s.Fork)
+	switch {
+	case s.Commits == 0:
+		return ""
+	case current && !ahead:
+		return "" // unreadable WAL that no term has replaced
+	case !complete && (len(terms) == 0 || !terms[len(terms)-1].lossAccepted()):
+		return "the history has no failover that replaced its timeline"
+	}
+	for i := range terms {
+		e := &terms[i]
+		switch {
+		case e.lossAccepted():
+		case e.Loss.Kind != LossSafe:
+			return fmt.Sprintf("the failover of term %d is not proven lossless", e.Term)
+		case i == 0 && !e.judged(history, s):
+			return fmt.Sprintf("the history does not show what term %d was based on", e.Term)
+		case e.electedWith(s):
+			return fmt.Sprintf("%s won term %d with more WAL than it was promoted with", e.Holder, e.Term)
+		}
+	}
+	return ""
+}
+
+// judged reports whether the verdict of a term covers the timeline on which saved WAL forked.
+// The first term of a new store knows of no earlier one, and a term that only continues its
+// holder's previous one inherits the timeline but not the verdict.
+func (e *TermEntry) judged(history []TermEntry, s *SavedWAL) bool {
+	if e.Parent == 0 || e.Parent > max(s.ForkTimeline, s.Timeline) {
+		return false
+	}
+	return len(e.Candidates) > 0 || history[0].Term < e.Term
+}
+
+// electedWith reports whether the holder of a term claimed to have a commit that its WAL lacks.
+func (e *TermEntry) electedWith(s *SavedWAL) bool {
+	return s.FirstCommit != 0 && slices.ContainsFunc(e.Candidates, func(v Verdict) bool {
+		return v.Member == e.Holder && v.Timeline == s.ForkTimeline && s.FirstCommit <= v.LSN
+	})
+}
+
+// forkPoint returns where the WAL of a cluster's newest term leaves a timeline, or 0 if the
+// history does not prove that it descends from that timeline.
+func forkPoint(history []TermEntry, timeline uint32) LSN {
+	terms, complete := replacing(history, &SavedWAL{Timeline: timeline})
+	if !complete || terms[0].Parent != timeline {
+		return 0
+	}
+	fork := terms[0].Start
+	for _, e := range history {
+		if e.Term > terms[0].Term { // a forced failover may have gone back further
+			fork = min(fork, e.Start)
+		}
+	}
+	return fork
+}

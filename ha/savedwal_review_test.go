@@ -1,0 +1,72 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"strings"
+	"testing"
+)
+
+// promotion is a term that an election began on a new timeline.
+func promotion(term Term, parent, timeline uint32, start LSN, loss LossKind) TermEntry {
+	return TermEntry{
+		Reign:      Reign{Term: term, Holder: "m2", Parent: parent, Timeline: timeline, Start: start, Loss: Loss{Kind: loss}},
+		Candidates: []Verdict{{Member: "m2", Timeline: parent, LSN: start}},
+	}
+}
+
+func TestWhenSavedWALHoldsARejoin(t *testing.T) {
+	first, safe := promotion(1, 0, 2, 10, LossSafe), promotion(2, 2, 3, 100, LossSafe)
+	unknown := promotion(2, 2, 3, 100, LossUnknown)
+	forced, resumed, short := unknown, safe, promotion(2, 2, 3, 150, LossSafe)
+	forced.Forced = true
+	resumed.Term, resumed.Candidates = 3, nil
+	later, laterUnknown := promotion(4, 3, 5, 900, LossSafe), promotion(4, 3, 5, 900, LossUnknown)
+	laterForced := laterUnknown
+	laterForced.Forced = true
+
+	tail := SavedWAL{Commits: 3, FirstCommit: 120, Timeline: 2, End: 200, ForkTimeline: 2, Fork: 100, NextTimeline: 3}
+	with := func(change func(*SavedWAL)) SavedWAL { s := tail; change(&s); return s }
+	for name, c := range map[string]struct {
+		history []TermEntry
+		saved   SavedWAL
+		want    string // part of the reason; empty for none
+	}{
+		"safe failover":                      {[]TermEntry{first, safe}, tail, ""},
+		"safe failover, count unknown":       {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Commits = CommitsUnknown }), ""},
+		"later loss concerns other WAL":      {[]TermEntry{first, safe, laterUnknown}, tail, ""},
+		"forced failover":                    {[]TermEntry{first, forced, later}, tail, ""},
+		"no commits":                         {[]TermEntry{first, unknown}, with(func(s *SavedWAL) { s.Commits = 0 }), ""},
+		"unreadable WAL of the current term": {[]TermEntry{first}, SavedWAL{Commits: CommitsUnknown, Timeline: 2}, ""},
+
+		"unproven failover":                {[]TermEntry{first, unknown}, tail, "term 2 is not proven"},
+		"unproven, count unknown":          {[]TermEntry{first, unknown}, SavedWAL{Commits: CommitsUnknown, Timeline: 2}, "term 2 is not proven"},
+		"safe terms do not cover it up":    {[]TermEntry{first, unknown, resumed, later}, tail, "term 2 is not proven"},
+		"nor does a later forced one":      {[]TermEntry{first, unknown, laterForced}, tail, "term 2 is not proven"},
+		"primary descends from a later":    {[]TermEntry{first, safe, laterUnknown}, with(func(s *SavedWAL) { s.NextTimeline = 5 }), "term 4 is not proven"},
+		"short promotion called safe":      {[]TermEntry{first, short}, tail, "more WAL than it was promoted with"},
+		"first term of a new store":        {[]TermEntry{promotion(1, 0, 3, 100, LossSafe)}, tail, "does not show"},
+		"history begins with a resumption": {[]TermEntry{resumed}, tail, "does not show"},
+		"history begins too late":          {[]TermEntry{later}, tail, "does not show"},
+		"no history":                       {nil, tail, "no failover"},
+		"ahead on the current timeline":    {[]TermEntry{first}, with(func(s *SavedWAL) { s.NextTimeline = 0 }), "no failover"},
+		"timeline that the store forgot":   {[]TermEntry{first, safe}, with(func(s *SavedWAL) { s.Timeline = 7 }), "no failover"},
+	} {
+		if got := holdReason(c.history, &c.saved); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: reason %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestForkPointFromHistory(t *testing.T) {
+	history := []TermEntry{promotion(1, 0, 2, 10, LossSafe), promotion(2, 2, 3, 100, LossSafe), promotion(4, 3, 5, 900, LossSafe)}
+	for timeline, want := range map[uint32]LSN{2: 100, 3: 900, 4: 0, 5: 0, 1: 0} {
+		if got := forkPoint(history, timeline); got != want {
+			t.Errorf("timeline %d: %v, want %v", timeline, got, want)
+		}
+	}
+	if got := forkPoint(append(history, promotion(5, 5, 6, 50, LossUnknown)), 3); got != 50 {
+		t.Errorf("after a failover to stale data: %v", got)
+	}
+}

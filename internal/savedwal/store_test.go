@@ -1,0 +1,115 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package savedwal_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/savedwal"
+	"github.com/gausskit/gausskit/internal/walfile"
+	"github.com/gausskit/gausskit/internal/walfile/waltest"
+)
+
+// tail has the given number of commits after the fork, each in a segment of its own.
+func tail(t *testing.T, commits int) savedwal.Tail {
+	t.Helper()
+	b, path := waltest.New(walfile.OpenGauss), t.TempDir()
+	b.Commit(0)
+	fork := b.Switch()
+	for range commits {
+		b.Commit(0)
+		b.Switch()
+	}
+	b.Change(0)
+	b.Write(t, path)
+	dir, err := walfile.Open(path, walfile.OpenGauss)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return savedwal.Tail{Dir: dir, Log: dir.Log(1, nil), Known: ha.SavedWAL{Timeline: 1, Fork: fork}}
+}
+
+type recorder struct {
+	ha.WALReviewer
+	last ha.SavedWAL
+}
+
+func (r *recorder) Review(_ context.Context, s ha.SavedWAL) error { r.last = s; return nil }
+
+func preserve(t *testing.T, s savedwal.Store, tail savedwal.Tail) ha.SavedWAL {
+	t.Helper()
+	var r recorder
+	if err := s.Preserve(t.Context(), tail, &r); err != nil {
+		t.Fatal(err)
+	}
+	return r.last
+}
+
+func store(cfg ha.WALSaving, member ha.MemberID) savedwal.Store {
+	return savedwal.New(cfg, member, "", atomicfile.Owner{}, zap.NewNop())
+}
+
+func TestSizeLimitKeepsTheBeginningAndCountsAll(t *testing.T) {
+	core, logs := observer.New(zap.WarnLevel)
+	s := savedwal.New(ha.WALSaving{MaxSize: 2*waltest.SegmentSize + 1}, "m1", t.TempDir(), atomicfile.Owner{}, zap.New(core))
+	saved := preserve(t, s, tail(t, 4))
+	files, _ := filepath.Glob(filepath.Join(saved.Path, "0*"))
+	if saved.Commits != 4 || !strings.Contains(saved.Problem, "only 2 of 5 segments") || len(files) != 2 || !strings.HasSuffix(files[0], "02") {
+		t.Errorf("%+v with %v", saved, files)
+	}
+	if fields := logs.All()[0].ContextMap(); fields["committedTransactions"] != "4" || fields["path"] != saved.Path {
+		t.Errorf("logged %v", fields)
+	}
+}
+
+func TestRetentionPrefersCommitsAndSparesOtherFiles(t *testing.T) {
+	cfg := ha.WALSaving{Dir: t.TempDir(), Keep: 2}
+	other := preserve(t, store(cfg, "m1-b"), tail(t, 1))
+	s := store(cfg, "m1")
+	for _, step := range []struct {
+		commits int
+		kept    []ha.CommitCount
+	}{{1, []ha.CommitCount{1}}, {0, []ha.CommitCount{1, 0}}, {2, []ha.CommitCount{1, 2}}, {3, []ha.CommitCount{2, 3}}} {
+		next := tail(t, step.commits)
+		if first, again := preserve(t, s, next), preserve(t, s, next); first != again {
+			t.Errorf("saved twice: %+v and %+v", first, again)
+		}
+		sets, err := s.List()
+		if err != nil || !slices.EqualFunc(sets, step.kept, func(s ha.SavedWAL, n ha.CommitCount) bool { return s.Commits == n }) {
+			t.Fatalf("kept %+v, %v, want %v", sets, err, step.kept)
+		}
+	}
+	if _, err := os.Stat(other.Path); err != nil {
+		t.Errorf("the set of another member: %v", err)
+	}
+}
+
+func TestFailureToSaveIsReported(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if saved := preserve(t, store(ha.WALSaving{Dir: file}, "m1"), tail(t, 2)); saved.Commits != 2 || saved.Path != "" || !strings.Contains(saved.Problem, file) {
+		t.Errorf("%+v", saved)
+	}
+}
+
+func TestUnknownForkSavesTheNewest(t *testing.T) {
+	unknown := tail(t, 2)
+	unknown.Known.Fork = 0
+	saved := preserve(t, store(ha.WALSaving{Dir: t.TempDir(), MaxSize: waltest.SegmentSize}, "m1"), unknown)
+	if _, err := os.Stat(filepath.Join(saved.Path, "000000010000000000000004")); err != nil || saved.Commits != ha.CommitsUnknown {
+		t.Errorf("%+v: %v", saved, err)
+	}
+}

@@ -1,0 +1,76 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package savedwal
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/walfile"
+)
+
+// Tail is the part of a member's WAL that its upstream lacks.
+type Tail struct {
+	Dir *walfile.Dir // nil if it could not be listed
+	Log *walfile.Log // of the member's timeline; nil with Dir
+	// Known has the timelines and the fork, as far as the engine knows them.
+	Known ha.SavedWAL
+	// Reported is the end of the WAL according to the server, or 0.
+	Reported ha.LSN
+	// Extra are further files of Dir to save if they exist, such as timeline histories.
+	Extra []string
+}
+
+// examine counts the commits of a tail and returns the segments to save, most valuable first.
+// found is false if the upstream lacks nothing.
+func (t Tail) examine(ctx context.Context) (s ha.SavedWAL, segments []walfile.Segment, found bool, err error) {
+	s = t.Known
+	s.Commits, s.End = ha.CommitsUnknown, t.Reported
+	switch {
+	case t.Dir == nil:
+		return s, nil, true, nil
+	case len(t.Log.Segments) == 0:
+		s.Problem = "no WAL segment is readable"
+		segments = slices.Clone(t.Dir.Segments)
+		slices.SortStableFunc(segments, func(a, b walfile.Segment) int { return b.Modified.Compare(a.Modified) })
+		return s, segments, s.Fork == 0 || t.Reported == 0 || t.Reported > s.Fork, nil
+	case s.Fork == 0:
+		s.Problem = "the point at which the WAL diverged is unknown"
+		segments = slices.Clone(t.Log.Segments)
+		slices.Reverse(segments)
+		return s, segments, true, nil
+	}
+	sum, err := t.Log.Scan(ctx, s.Fork)
+	if err != nil {
+		return s, nil, false, err
+	}
+	// Damage at the very end is visible only by comparison with what the server has received.
+	end, intact, err := t.Log.Reach(ctx, max(sum.End, s.Fork), t.Reported)
+	if sum.Gap == 0 && !intact {
+		sum.Gap = end
+	}
+	s.End, s.FirstCommit = max(sum.End, t.Reported), sum.FirstCommit
+	if sum.Gap == 0 {
+		s.Commits, s.End = ha.CommitCount(sum.Commits), sum.End
+	} else {
+		s.Problem = fmt.Sprintf("WAL is missing or damaged at %v; %d commit records are readable", sum.Gap, sum.Commits)
+	}
+	return s, t.Log.From(s.Fork), sum.End != 0 || sum.Gap != 0, err
+}
+
+// identify returns the same text for the same WAL, so that a repeated rejoin saves it once.
+func identify(s ha.SavedWAL, segments []walfile.Segment) string {
+	h := sha256.New()
+	fmt.Fprintln(h, s.Timeline, s.Fork, s.Commits)
+	if s.Commits != ha.CommitsUnknown {
+		fmt.Fprintln(h, s.FirstCommit, s.End)
+	}
+	for _, segment := range segments {
+		fmt.Fprintln(h, segment.Name, segment.Size, segment.Modified.UnixNano())
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)[:4])
+}
