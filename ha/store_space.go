@@ -5,7 +5,6 @@ package ha
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -137,8 +136,7 @@ func (s ClusterStatus) withWarnings(more Warnings) ClusterStatus {
 func (a *Admin) commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if slices.ContainsFunc(txn.Then, func(op dcs.Op) bool { return !op.Delete }) {
 		if space, _ := spaceOf(ctx, a.store); space.Full {
-			full, _ := spaceWarnings(space).Get(AlarmStoreFull)
-			return 0, &dcs.UnavailableError{Op: "commit", Cause: errors.New(full.Text)}
+			return 0, &dcs.UnavailableError{Op: "commit", Cause: dcs.ErrFull}
 		}
 	}
 	return a.store.Commit(ctx, txn)

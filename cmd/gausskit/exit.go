@@ -102,6 +102,9 @@ func (p *program) storeAdvice(err error) string {
 	if p.embedded != nil {
 		return "gausskit store status shows the nodes of the embedded store."
 	}
+	if errors.Is(err, dcs.ErrFull) {
+		return "etcd is full and rejects writes. Run etcdctl compact, etcdctl defrag and etcdctl alarm disarm; gausskit explain store-full has the details."
+	}
 	if errors.Is(err, dcs.ErrDenied) {
 		keys := strings.TrimSuffix(p.etcd.Prefix, "/") + "/" + p.etcd.Scope
 		return fmt.Sprintf("Check store.user, store.password and store.tls. The etcd user needs access to the keys under %s, and gausskit list to the whole prefix (docs/etcd.md).", plain(keys))

@@ -17,6 +17,10 @@ var (
 	// quorum, time-out, connection lost). Try again.
 	ErrUnavailable = errors.New("dcs: store unavailable")
 
+	// ErrFull: the store has reached its quota and rejects writes. Such an error matches
+	// ErrUnavailable, too.
+	ErrFull = errors.New("dcs: store is full")
+
 	// ErrDenied: the store refused user, password, token or certificate.
 	ErrDenied = errors.New("dcs: access denied")
 

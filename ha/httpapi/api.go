@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
@@ -101,7 +102,7 @@ func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 		return statusOfCluster(s, why), ok
 	}
 	if h.cfg.Node != nil {
-		if why := h.cfg.Node.Status().StoreProblem; why != "" {
+		if why := readProblem(h.cfg.Node.Status().StoreProblem); why != "" {
 			if s, ok := known(why); ok {
 				return s, nil
 			}
@@ -120,6 +121,15 @@ func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 		return Status{}, unknownCluster(admin.Cluster())
 	}
 	return statusOfCluster(s, ""), nil
+}
+
+// readProblem returns a node's problem with the store if it affects reads. A full store still
+// serves them, and has an alarm of its own.
+func readProblem(problem string) string {
+	if strings.Contains(problem, dcs.ErrFull.Error()) {
+		return ""
+	}
+	return problem
 }
 
 func (h *Handler) getStatus(_ http.ResponseWriter, r *http.Request, _ caller) (any, error) {

@@ -24,7 +24,7 @@ const (
 
 var (
 	errTooLarge    = errors.New("file is too large")
-	errReadTimeout = fmt.Errorf("no complete contents within %v (a pipe without a writer, or a hung file system)", readTimeout)
+	errReadTimeout = errors.New("timed out: a pipe without a writer, or a hung file system")
 )
 
 // readFile reads a file that the configuration names. Whatever the path leads to, it

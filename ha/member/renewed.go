@@ -116,7 +116,7 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 		case now.err != nil:
 			errs = append(errs, c.origin.problem(key, "cannot use the new file; keeping the old contents: %v", now.err))
 			states[key] = old
-		case key == "replication.password" || strings.Contains(key, ".embedded."):
+		case c.readAtStart(key):
 			done.Restart = append(done.Restart, key)
 			states[key] = old // reported again until the restart
 		case ofServer && c.Engine == OpenGauss:
@@ -127,6 +127,13 @@ func (m *Member) renewFiles(c *Config, done *Reloaded) []error {
 	}
 	m.files = states
 	return errs
+}
+
+// readAtStart reports whether the file of a key is read only when the manager starts.
+func (c *Config) readAtStart(key string) bool {
+	store, isCA := strings.CutSuffix(key, ".tls.ca")
+	embeddedCA := isCA && c.stores()[store].Embedded != nil
+	return embeddedCA || key == "replication.password" || strings.HasSuffix(key, ".embedded.secret")
 }
 
 // checkFile returns why the file of a key cannot be used.

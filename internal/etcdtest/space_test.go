@@ -117,8 +117,11 @@ func fillAndRecover(t *testing.T, endpoint string) {
 		t.Fatal(err)
 	}
 	everywhere(ha.AlarmStoreFull)
-	if _, err := admin.Switchover(ctx, ""); !errors.Is(err, dcs.ErrUnavailable) || ha.Uncertain(err) || !strings.Contains(err.Error(), "etcd is full") {
+	if _, err := admin.Switchover(ctx, ""); !errors.Is(err, dcs.ErrUnavailable) || ha.Uncertain(err) || !errors.Is(err, dcs.ErrFull) {
 		t.Errorf("a switchover while etcd is full: %v", err)
+	}
+	if _, err := dial(t, cfg).Grant(ctx, time.Minute); !errors.Is(err, dcs.ErrFull) || !dcs.Uncertain(err) {
+		t.Errorf("a write that etcd rejects: %v", err)
 	}
 	if !nodes[primary].Status().TakesWrites {
 		t.Error("the primary has stopped because etcd is full")

@@ -131,6 +131,8 @@ func (v *verdict) explain(ctx context.Context, op string) error {
 		cause = dcs.ErrClosed
 	case v.closed:
 		return fmt.Errorf("dcs: %s: %w", op, dcs.ErrClosed)
+	case errors.Is(rpctypes.Error(v.err), rpctypes.ErrNoSpace):
+		cause = fmt.Errorf("%w: %w", dcs.ErrFull, v.err)
 	case c == denied: // time ran out while connections were refused
 		cause = fmt.Errorf("%w: %w: %s", cmp.Or(ended, v.err), dcs.ErrDenied, text)
 	case ended != nil && text != ended.Error():
