@@ -121,10 +121,33 @@ func TestBusyPrimaryIsNotBlocked(t *testing.T) {
 	})
 }
 
+// TestAlarmEndsWithItsCause: an engine reports a waiting commit one observation late.
+func TestAlarmEndsWithItsCause(t *testing.T) {
+	inLab(t, func(l *lab) {
+		var current atomic.Pointer[func(*ha.Observation)]
+		l.healthy(2, withSettings(ha.Settings{}, ha.Durability{K: 1}), func(c *ha.Config) { c.Engine = alteredEngine{l.engines[c.Name], &current} })
+		missing := func(o *ha.Observation) { o.Receivers, o.WaitingCommit = nil, "4711" }
+		late := func(o *ha.Observation) {
+			o.WaitingCommit = "4711"
+			current.Store(nil)
+		}
+		current.Store(&missing)
+		l.blockedWithin(10*time.Second, "0 of 1")
+		current.Store(&late)
+		l.eventually(5*time.Second, "no alarm", func() bool {
+			a, blocked := l.status().WritesBlocked()
+			if strings.Contains(a.Text, "remote_apply") {
+				t.Fatal(a)
+			}
+			return !blocked
+		})
+	})
+}
+
 func TestSingleSynchronousMemberIsBlocked(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
-		l.blockedWithin(10*time.Second, "add a member, or allow commits without one: gausskit edit-config --set durability.degrade=5s")
+		l.blockedWithin(10*time.Second, "add a member, or allow commits without a standby: gausskit edit-config --set durability.degrade=5s")
 		if err := l.admin.SetConfig(l.Context(), func(s *ha.Settings) { s.Durability.Degrade = 5 * time.Second }); err != nil {
 			t.Fatal(err)
 		}

@@ -23,6 +23,7 @@ const (
 	maxObserveInterval = 5 * time.Second
 
 	writesBlocked = "writes are blocked"
+	gettingData   = "is still getting its data"
 )
 
 // CommitMemory is the part of a [Machine] that detects blocked commits. A zero instant
@@ -108,10 +109,12 @@ func (d *decider) checkCommits() string {
 	if waits && m.UnconfirmedSince == 0 && !covered(o.Sync, o.Receivers, o.LSN) {
 		m.Unconfirmed, m.UnconfirmedSince = o.LSN, v.ObsBegan
 	}
-	if !waits || o.WaitingCommit != m.Waiting {
+	// A commit that waited for another cause may still be reported once that cause is gone.
+	otherCause := m.FailingSince != 0 || (m.UnconfirmedSince != 0 && v.ObsBegan.Sub(m.UnconfirmedSince) >= blockedAfter)
+	if otherCause || o.WaitingCommit != m.Waiting {
 		m.Waiting, m.WaitingSince = o.WaitingCommit, 0
 	}
-	track(&m.WaitingSince, waits && m.Waiting != "", v.ObsBegan)
+	track(&m.WaitingSince, waits && !otherCause && m.Waiting != "", v.ObsBegan)
 
 	// Only an observation proves that a condition has lasted.
 	lasted := m.since() != 0 && v.ObsBegan.Sub(m.since()) >= blockedAfter
@@ -198,17 +201,20 @@ func serverCause(running, restarting bool, problem string) string {
 func (d *decider) missingStandbys() string {
 	o := &d.in.View.Obs
 	var states []string
+	fix := "start or repair a standby"
 	for i := range d.c.Members {
 		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && !streams(o, m.Name) {
 			states = append(states, string(m.Name)+" "+m.standbyState())
+			if m.standbyState() == gettingData {
+				fix = "wait for the copy"
+			}
 		}
 	}
-	fix := "start or repair a standby"
 	if len(states) == 0 {
 		states, fix = []string{"the cluster has too few members that can confirm commits"}, "add a member"
 	}
 	if d.set.Durability.Degrade == 0 {
-		fix += ", or allow commits without one: gausskit edit-config --set durability.degrade=5s"
+		fix += ", or allow commits without a standby: gausskit edit-config --set durability.degrade=5s"
 	}
 	return fmt.Sprintf("%d of %d required synchronous standbys are streaming (%s); %s",
 		streamingStandbys(o), o.Sync.K, oneLine(strings.Join(states, ", "), 300), fix)
@@ -220,7 +226,7 @@ func (m *Member) standbyState() string {
 	case !m.Alive():
 		return "is down"
 	case m.Status.State == StateRebuilding, m.Status.Data == DataNone:
-		return "is still getting its data"
+		return gettingData
 	case !m.Status.Running:
 		return "is stopped"
 	}
@@ -298,7 +304,8 @@ func (s *ClusterStatus) starting() bool {
 		return false
 	}
 	return !slices.ContainsFunc(s.Members, func(m MemberReport) bool {
-		return !m.Alive || m.Status.Problem != "" || !m.Status.Warnings.IsZero()
+		critical := func(w Warning) bool { return w.Code.Severity() == SeverityCritical }
+		return !m.Alive || m.Status.Problem != "" || slices.ContainsFunc(m.Status.Warnings.List(), critical)
 	})
 }
 

@@ -235,7 +235,7 @@ func (g *managed) loseMajority(w *writer) {
 		}
 	}
 	g.status("the loss to be told", func(s ha.ClusterStatus) bool {
-		return !s.Writable && s.Primary == "" && !s.Group.Majority && slices.Contains(s.Alarms(), "the group has lost its majority and accepts no writes: start the missing members, or let one decide alone (Admin.SetRunMode)") &&
+		return !s.Writable && s.Primary == "" && !s.Group.Majority && slices.Contains(s.Alarms(), "writes are blocked: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode") &&
 			s.Members[lead].Status.Running && s.Members[lead].Status.Group.Alone == 1
 	})
 	// The survivor's server ends when it learns of the loss, and is started again. Until

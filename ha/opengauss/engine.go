@@ -45,23 +45,24 @@ type Engine struct {
 	watch  *Client // kept open for Observe
 	asker  *asker  // for AskPeer
 
-	ops      *postmaster.Gate
-	claim    postmaster.Claim
-	note     engine.Note
-	records  engine.Note
-	child    postmaster.Child
-	server   engine.Seen
-	seen     lastSeen
-	control  controlCache
-	kind     kindCheck
-	refused  refusals
-	restart  restartCheck
-	keep     keeper
-	assumed  assumptions
-	stream   *postmaster.Stream
-	syncSure atomic.Int64  // server whose commits are known to wait
-	known    atomic.Int64  // server whose database was noted as an upstream's, see knowSystem
-	patience time.Duration // see halt
+	ops       *postmaster.Gate
+	claim     postmaster.Claim
+	note      engine.Note
+	records   engine.Note
+	child     postmaster.Child
+	server    engine.Seen
+	seen      lastSeen
+	inspector engine.Inspector
+	control   controlCache
+	kind      kindCheck
+	refused   refusals
+	restart   restartCheck
+	keep      keeper
+	assumed   assumptions
+	stream    *postmaster.Stream
+	syncSure  atomic.Int64  // server whose commits are known to wait
+	known     atomic.Int64  // server whose database was noted as an upstream's, see knowSystem
+	patience  time.Duration // see halt
 
 	// background ends with Close, which waits for what runs on it.
 	background context.Context

@@ -44,7 +44,7 @@ func TestSecondRunWithNewData(t *testing.T) {
 		}
 		return strings.Contains(err.Error(), why)
 	})
-	if !strings.Contains(err.Error(), "Admin.Forget") {
+	if !strings.Contains(err.Error(), "gausskit forget") {
 		t.Errorf("AwaitPrimary: %v", err)
 	}
 	must(t, n.Close(ctx))

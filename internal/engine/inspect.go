@@ -91,7 +91,8 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 	if !in.running {
 		o.WaitingCommit = in.result.WaitingCommit
 	}
-	if in.running || time.Since(in.began) < inspectEvery {
+	// A waiting commit is checked again at once, so that it is reported only once after it ends.
+	if in.running || (o.WaitingCommit == "" && time.Since(in.began) < inspectEvery) {
 		return
 	}
 	in.running, in.began = true, time.Now()

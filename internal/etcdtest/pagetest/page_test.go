@@ -50,6 +50,13 @@ func TestMain(m *testing.M) {
 // when all follow a primary.
 func newCluster(t *testing.T) *testbed.Cluster {
 	t.Helper()
+	return newClusterWith(t, ha.Settings{})
+}
+
+// newClusterWith is newCluster with other timeouts.
+func newClusterWith(t *testing.T, settings ha.Settings) *testbed.Cluster {
+	t.Helper()
+	settings.Durability = ha.Durability{K: 1, Quorum: true}
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
 		t.Logf("with simulated servers: %v", err)
@@ -63,7 +70,7 @@ func newCluster(t *testing.T) *testbed.Cluster {
 	began := time.Now()
 	c, err := testbed.Open(ctx, testbed.Config{
 		Name: cluster, Dir: dir, Members: []ha.MemberID{"m1", "m2", "m3"}, Binaries: bin,
-		Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}, Parameters: map[string]string{"fsync": "off"},
+		Settings: settings, Parameters: map[string]string{"fsync": "off"},
 		Now: func() time.Duration { return time.Since(began) }, Hooks: testbed.Hooks{Failed: func(err error) { t.Error(err) }},
 	})
 	t.Cleanup(func() {
@@ -220,7 +227,7 @@ func TestTroubleIsSeen(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.shows(".alarms", string(gone)+": its manager is not running")
-	b.shows(".alarms", "start "+string(gone)) // what to do about it
+	b.shows(".alarms", "Start the manager of "+string(gone)) // what to do about it
 	if err := c.Admin.Pause(t.Context(), `<img src=x onerror="document.title='taken'">`); err != nil {
 		t.Fatal(err)
 	}

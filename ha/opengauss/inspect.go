@@ -1,0 +1,57 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// addInspection adds to an observation what blocks commits or holds WAL back.
+func (e *Engine) addInspection(pid int, o *ha.Observation) {
+	primary, end := o.Writable, o.LSN
+	run := func(f func(context.Context)) {
+		if e.background.Err() == nil {
+			e.workers.Go(func() { f(e.background) })
+		}
+	}
+	e.inspector.Apply(pid, o, run, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
+}
+
+// inspect reads the settings and the slots of a server whose WAL ends at end. openGauss has
+// no statistics of its archiver, so a failing archive shows only as a queue that stalls.
+func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found engine.Inspection, err error) {
+	values, err := e.watch.settings(ctx, "default_transaction_read_only", "archive_mode", "checkpoint_segments")
+	if err != nil {
+		return found, err
+	}
+	if primary && values[0] == "on" {
+		found.WritesRefused = engine.ReadOnlyDefault
+	}
+	if primary && values[1] == "on" {
+		found.ArchiveStatus = filepath.Join(e.cfg.DataDir, "pg_xlog", "archive_status")
+	}
+	if segments, err := strconv.Atoi(values[2]); err == nil {
+		found.NormalWAL = ha.Bytes(2*segments+1) * 16 * ha.MiB // two checkpoint cycles
+	}
+	rows, err := e.watch.look(ctx, "SELECT * FROM pg_get_replication_slots()")
+	if err != nil {
+		return found, err
+	}
+	for _, row := range slices.Concat(rows...) {
+		s, err := ReadSlot(row)
+		if err != nil {
+			return found, err
+		}
+		if s.Restart != 0 {
+			found.Slots = append(found.Slots, engine.SlotUse{Name: s.Name, Active: s.Active, Held: s.Restart.Behind(end)})
+		}
+	}
+	return found, nil
+}

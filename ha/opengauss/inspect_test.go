@@ -1,0 +1,44 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/longtest"
+)
+
+// TestInspection: a read-only default and the archive's queue reach the observation.
+func TestInspection(t *testing.T) {
+	longtest.Skip(t, "it waits for an inspection")
+	ctx, m := t.Context(), newMembers(t, 2)[0]
+	if m.cfg.Parameters == nil {
+		m.cfg.Parameters = map[string]string{}
+	}
+	m.cfg.Parameters["default_transaction_read_only"], m.cfg.Parameters["archive_mode"] = "on", "on"
+	m.engine = m.newEngine()
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
+		t.Fatal(err)
+	}
+	queue := filepath.Join(m.cfg.DataDir, "pg_xlog", "archive_status")
+	if err := os.MkdirAll(queue, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(queue, "000000010000000000000001.ready"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for end := time.Now().Add(time.Minute); ; <-time.After(100 * time.Millisecond) {
+		o, err := m.engine.Observe(ctx)
+		if err == nil && o.WritesRefused != "" && o.Backlog.ArchiveFiles > 0 {
+			return
+		}
+		if time.Now().After(end) {
+			t.Fatalf("%+v, %v", o, err)
+		}
+	}
+}
