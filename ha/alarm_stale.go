@@ -133,24 +133,27 @@ func (a *Admin) loadWithin(ctx context.Context, timeout time.Duration) (*Cluster
 // withLocal returns the status corrected by what a node knows first-hand, which is
 // current even while the store is unreachable or rejects writes.
 func (s ClusterStatus) withLocal(local *LocalStatus) ClusterStatus {
-	s.Members = slices.Clone(s.Members)
-	me := s.member(local.Member)
-	if me != nil {
-		me.Status.Warnings = local.Warnings
+	cutOff := local.StoreProblem != "" && time.Since(local.StoreSince) >= s.Settings.StoreLimit
+	if cutOff {
+		s.Warnings = s.Warnings.Put(Warning{
+			Code: AlarmStoreUnreachable, Since: local.StoreSince,
+			Text: string(local.Member) + " cannot use the store, so its view of the other members is out of date: " + local.StoreProblem,
+		})
 	}
-	if local.StoreProblem == "" || time.Since(local.StoreSince) < s.Settings.StoreLimit {
-		return s
-	}
-	s.Warnings = s.Warnings.Put(Warning{
-		Code: AlarmStoreUnreachable, Since: local.StoreSince,
-		Text: string(local.Member) + " cannot use the store, so its view of the other members is out of date: " + local.StoreProblem,
-	})
-	if me != nil && me.Alive {
-		me.Status.State, me.Status.Running, me.Status.Writable, me.Status.Streaming = local.State, local.Running, local.Writable, local.Streaming
-		if me.Role = local.Role; me.Name == s.Primary && !local.Writable && local.State != StatePrimary {
-			s.Primary, s.Writable = "", false // it has stepped down and could not report that
-			me.Former, me.Role = true, RoleUnknown
+	var members []MemberReport
+	for _, m := range s.Members {
+		if m.Name == local.Member {
+			m.Status.Warnings = local.Warnings
 		}
+		if m.Name == local.Member && m.Alive && cutOff {
+			m.Status.State, m.Status.Running, m.Status.Writable, m.Status.Streaming = local.State, local.Running, local.Writable, local.Streaming
+			if m.Role = local.Role; m.Name == s.Primary && !local.Writable && local.State != StatePrimary {
+				s.Primary, s.Writable = "", false // it has stepped down and could not report that
+				m.Former, m.Role = true, RoleUnknown
+			}
+		}
+		members = append(members, m)
 	}
+	s.Members = members
 	return s
 }

@@ -17,8 +17,8 @@ func TestAtNight(t *testing.T) {
 	l.run("pause", "--reason", "new switch", "-y").wants(t, exitDone)
 	l.servers.Server(first).Kill()
 	l.eventually(func(s *ha.ClusterStatus) bool { return !s.Writable && len(s.Alarms()) > 0 })
-	l.run("list").wants(t, exitDone, "does not accept writes", ", paused", "no server")
-	l.run("explain").wants(t, exitDone, "paused by anna since", "nobody takes over, and no server is started: gausskit resume")
+	l.run("list").wants(t, exitDone, "writes are blocked on "+string(first), ", paused", "no server")
+	l.run("explain").wants(t, exitDone, "paused by anna since", "no server is started until the pause ends: gausskit resume")
 	l.run("resume", "-y").wants(t, exitDone)
 	now := l.eventually(func(s *ha.ClusterStatus) bool { return s.Writable && s.Pause == nil && len(s.Alarms()) == 0 })
 

@@ -211,6 +211,6 @@ func TestForgetWantsTheName(t *testing.T) {
 	l.run("show-config").wants(t, exitError, `no cluster "orders"`)
 	l.run("status").wants(t, exitDone, "! "+l.status().Alarms()[0])
 	l.run("status", "--check").wants(t, exitFound)
-	l.run("explain").wants(t, exitDone, "no manager was ever started")
-	l.run("explain", "the", "coffee", "is", "cold").wants(t, exitError, "in the words of status")
+	l.run("explain").wants(t, exitDone, "start the first manager")
+	l.run("explain", "the", "coffee", "is", "cold").wants(t, exitError, "give an alarm code")
 }

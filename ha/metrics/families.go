@@ -24,31 +24,6 @@ type adder = func(value float64, labels ...string)
 
 // families are all metrics of a member. docs/http.md has this table.
 func families() []family {
-	gauge := func(name, help string, tell func(*sample) float64) family {
-		return family{name: name, help: help, kind: prometheus.GaugeValue, tell: func(s *sample, add adder) { add(tell(s)) }}
-	}
-	flag := func(name, help string, is func(*sample) bool) family {
-		return gauge(name, help, func(s *sample) float64 { return number(is(s)) })
-	}
-	ifKnown := func(name, help string, value func(*sample) int64) family {
-		return family{name: name, help: help, kind: prometheus.GaugeValue, tell: func(s *sample, add adder) {
-			if v := value(s); v != 0 {
-				add(float64(v))
-			}
-		}}
-	}
-	several := func(kind prometheus.ValueType, name, help, label string, tell func(*sample, adder)) family {
-		return family{name: name, help: help, kind: kind, labels: []string{label}, tell: tell}
-	}
-	ofCluster := func(f family) family { // said only when the node has read the records
-		tell := f.tell
-		f.tell = func(s *sample, add adder) {
-			if s.known {
-				tell(s, add)
-			}
-		}
-		return f
-	}
 	all := []family{
 		flag("takes_writes", "Whether load balancers send writes to this member. One member of a cluster at most has 1.", func(s *sample) bool { return s.local.TakesWrites }),
 		several(prometheus.GaugeValue, "role", "Role of the member's server: 1 for the one that it has.", "role", tellRole),
@@ -128,6 +103,37 @@ func families() []family {
 		}
 	}
 	return all
+}
+
+func gauge(name, help string, tell func(*sample) float64) family {
+	return family{name: name, help: help, kind: prometheus.GaugeValue, tell: func(s *sample, add adder) { add(tell(s)) }}
+}
+
+func flag(name, help string, is func(*sample) bool) family {
+	return gauge(name, help, func(s *sample) float64 { return number(is(s)) })
+}
+
+func ifKnown(name, help string, value func(*sample) int64) family {
+	return family{name: name, help: help, kind: prometheus.GaugeValue, tell: func(s *sample, add adder) {
+		if v := value(s); v != 0 {
+			add(float64(v))
+		}
+	}}
+}
+
+func several(kind prometheus.ValueType, name, help, label string, tell func(*sample, adder)) family {
+	return family{name: name, help: help, kind: kind, labels: []string{label}, tell: tell}
+}
+
+// ofCluster omits a metric until the node has read the records.
+func ofCluster(f family) family {
+	tell := f.tell
+	f.tell = func(s *sample, add adder) {
+		if s.known {
+			tell(s, add)
+		}
+	}
+	return f
 }
 
 func number(is bool) float64 {
