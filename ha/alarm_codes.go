@@ -74,6 +74,12 @@ const (
 	AlarmCertificateExpired  AlarmCode = "certificate-expired"
 )
 
+// Alarms about timelines and replication slots.
+const (
+	AlarmForeignTimeline AlarmCode = "foreign-timeline"
+	AlarmLeftoverSlots   AlarmCode = "leftover-logical-slots"
+)
+
 // Alarms about a DCF group.
 const (
 	AlarmMajorityLost AlarmCode = "majority-lost"
@@ -153,6 +159,8 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmUnsafeSetting, severity: SeverityWarning},
 	{code: AlarmNoFailSafe, severity: SeverityWarning},
 	{code: AlarmPartnerUnreachable, severity: SeverityWarning},
+	{code: AlarmForeignTimeline, severity: SeverityWarning, shared: true},
+	{code: AlarmLeftoverSlots, severity: SeverityWarning},
 
 	{code: AlarmSyncRestored, severity: SeverityInfo},
 	{code: AlarmGroupCopying, severity: SeverityInfo},

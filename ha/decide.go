@@ -135,6 +135,10 @@ func (d *decider) order(a Action) {
 		if a.Kind == ActRejoin && d.givenUp() {
 			a.GivenUp = d.c.Identity.GivenUp
 		}
+		a.SetAside = a.Kind == ActRejoin && d.otherDatabase() && d.replacesForeign()
+		if a.Kind == ActStart && a.Mode == StartStandby {
+			a.Timeline = d.c.Reign.Timeline
+		}
 		d.m.Detached, d.m.Bare = false, a.Kind == ActStart && a.Mode == StartStandby && a.Upstream.Address == "" && a.Upstream.Member == ""
 	case a.Kind == ActSetSync:
 		d.m.SyncDoubt = true // until it is done

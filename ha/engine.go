@@ -300,6 +300,13 @@ type Observation struct {
 	Configured Capacity `json:"configured,omitzero"`
 	KeepsRoom  bool     `json:"keepsRoom,omitempty"`
 
+	// LogicalSlots are the names of the logical replication slots that subscribers can use
+	// when this server is the primary, sorted and separated by spaces.
+	LogicalSlots string `json:"logicalSlots,omitempty"`
+	// ForeignTimeline is the highest timeline in the WAL archive that a server outside the
+	// cluster has begun, if it is not below this server's; otherwise 0.
+	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
+
 	Problem string `json:"problem,omitempty"` // what could not be learned, and why
 	// Warnings are conditions of the server that need an operator but do not make the
 	// member unfit. A warning is cleared when an observation no longer has it.
@@ -428,6 +435,9 @@ type StartSpec struct {
 	Upstream Upstream  `json:"upstream"` // for a standby; the zero value waits for a Follow
 	Term     Term      `json:"term"`     // for a primary: the term it is started in
 	Sync     SyncSet   `json:"sync"`     // for a primary: in force before the first write
+	// Timeline is, for a standby, the timeline of the cluster's last primary according to
+	// the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
+	Timeline uint32 `json:"timeline,omitempty"`
 }
 
 // StopMode says how to stop a server.

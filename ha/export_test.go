@@ -83,3 +83,6 @@ func ShadowStore(s dcs.Store, cluster string, name MemberID) dcs.Store {
 
 // Renumbered is the identity with which a term begins.
 func (c *Cluster) Renumbered(term Term, own uint32) Identity { return c.renumbered(term, own) }
+
+// SlotSpecOf works out which slots a member's server needs.
+var SlotSpecOf = slotSpec

@@ -33,7 +33,7 @@ func (d sourceArbiter) trigger() Trigger {
 		case d.in.View.Closing:
 			return TriggerClosing
 		case !d.in.View.ObsKnown || !d.fresh() || !d.m.Loaded:
-		case d.unusedDatabase(), o.Data == DataBroken, o.Data == DataNone:
+		case d.unusedDatabase(), o.Data == DataBroken, o.Data == DataNone, d.reinitDue():
 			return TriggerDiverged
 		case o.Data == DataPresent && o.SystemID != "":
 			return TriggerReady

@@ -187,10 +187,7 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.m.DrySince = d.now
 	case ActRejoin:
 		d.m.Rejoined = o.Result == ResultDone
-		if d.m.Rejoined && d.m.Job.Copying {
-			d.m.Job.Step = JobDone
-		}
-		d.m.Job.Copying = false
+		d.m.Job.absorbRejoin(o)
 		d.absorbHold(o)
 	case ActSetSync:
 		// It may still arrive, and let this server acknowledge alone.

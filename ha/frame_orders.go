@@ -33,7 +33,7 @@ type Job struct {
 	SmoothAt Instant `json:"smoothAt,omitempty"`
 	Term     Term    `json:"term,omitempty"` // reinit: in which others were found to have the data
 	// Of a restart: whether it was found out if the server would start again, and why it
-	// would not, or has not.
+	// would not, or has not. Of a reinit, Why says why the data cannot be replaced.
 	Checked bool   `json:"checked,omitempty"`
 	Why     string `json:"why,omitempty"`
 }
@@ -64,7 +64,7 @@ func (d *decider) considerJob() {
 		d.reply(me, AnswerFailed, fmt.Sprintf("its server did not stop within %v; it is started again as soon as it has stopped", q.limit()))
 	case d.now >= end:
 		d.reply(me, AnswerFailed, fmt.Sprintf("not done within %v", q.limit()))
-	case d.m.State == StateFenced:
+	case d.m.State == StateFenced && !d.forcesReinit(q):
 		d.reply(me, AnswerRefused, ReasonForeign.String())
 	case q.Kind == OrderRestart:
 		d.jobRestart(me)
@@ -130,6 +130,8 @@ func (d *decider) jobReinit(me *Member) {
 		if d.fresh() && o.Streaming {
 			d.reply(me, AnswerDone, "")
 		}
+	case m.Job.Why != "":
+		d.reply(me, AnswerFailed, m.Job.Why)
 	case d.outlived(me):
 		d.reply(me, AnswerFailed, "a new term began before its data was deleted: give the order again")
 	case m.Job.Step != JobSeen || !d.primaryIsSteady():

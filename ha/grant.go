@@ -73,6 +73,7 @@ func (m *Machine) forgetOrder() {
 func (d grantArbiter) duty() {
 	switch d.m.State {
 	case StateStarting:
+		d.considerReinit()
 		d.dutyStarting()
 	case StateStandby:
 		d.dutyStandby()
@@ -105,7 +106,8 @@ func (d *decider) foreign() bool { return d.otherDatabase() && !d.unusedDatabase
 // may go; or one that an order has given up.
 func (d *decider) unusedDatabase() bool {
 	o := &d.in.View.Obs
-	return d.otherDatabase() && (o.Data == DataPresent && o.Unserved && !o.Writable || d.givenUp())
+	unserved := o.Data == DataPresent && o.Unserved && !o.Writable
+	return d.otherDatabase() && (unserved || d.givenUp() || d.replacesForeign())
 }
 
 // givenUp reports whether the data is the database that this cluster had before it was

@@ -29,7 +29,7 @@ func (d grantArbiter) inStarting() Trigger {
 		return TriggerGrantMine
 	case d.ownFormerGrant() || o.Writable:
 		return TriggerSteady // about to be taken over, see dutyStarting
-	case o.Data == DataBroken, o.Data == DataNone && d.c.Identity.SystemID != "":
+	case o.Data == DataBroken, o.Data == DataNone && d.c.Identity.SystemID != "", d.reinitDue():
 		return TriggerDiverged
 	case o.Data == DataPresent && d.c.Identity.SystemID != "" && o.SystemID != "":
 		return TriggerReady

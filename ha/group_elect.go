@@ -117,6 +117,8 @@ func (d groupArbiter) inGroupStarting() Trigger {
 		return TriggerDiverged
 	case o.Data == DataPresent && o.SystemID != "":
 		return TriggerReady
+	case d.reinitDue() && !d.counted():
+		return TriggerDiverged
 	}
 	return TriggerSteady
 }
@@ -168,6 +170,7 @@ func (d groupArbiter) duty() {
 	d.hearQuestion()
 	switch d.m.State {
 	case StateStarting:
+		d.considerReinit()
 		d.dutyGroupStarting()
 	case StateStandby:
 		d.dutyNode()

@@ -40,8 +40,9 @@ type Self struct {
 	Claim    string   `json:"claim,omitempty"`
 	Tags     Tags     `json:"tags,omitzero"`
 
-	CanInit       bool `json:"canInit,omitempty"`       // engine is an Initialiser and a new cluster may be made
-	CanSetSync    bool `json:"canSetSync,omitempty"`    // engine is a SyncSetter
+	CanInit       bool `json:"canInit,omitempty"`    // engine is an Initialiser and a new cluster may be made
+	CanSetSync    bool `json:"canSetSync,omitempty"` // engine is a SyncSetter
+	CanSetAside   bool `json:"canSetAside,omitempty"`
 	CanCheckpoint bool `json:"canCheckpoint,omitempty"` // engine is a Checkpointer
 	CanAsk        bool `json:"canAsk,omitempty"`        // engine is a PeerAsker
 	CanElect      bool `json:"canElect,omitempty"`      // engine is a GroupMember
@@ -186,9 +187,10 @@ type Action struct {
 	// Following is, of a start on a shared storage, that the server is one of a standby cluster.
 	Following bool          `json:"following,omitempty"`
 	Upstream  Upstream      `json:"upstream,omitzero"`
-	Timeline  uint32        `json:"timeline,omitempty"` // of a promotion
+	Timeline  uint32        `json:"timeline,omitempty"` // of a promotion, or as in [StartSpec]
 	Copy      bool          `json:"copy,omitempty"`     // of a rejoin: throw the data away
 	GivenUp   string        `json:"givenUp,omitempty"`  // of a rejoin: as in [RejoinSpec]
+	SetAside  bool          `json:"setAside,omitempty"` // of a rejoin: call [DataMover] first
 	RunMode   RunMode       `json:"runMode,omitempty"`  // of a group's node
 	Votes     int           `json:"votes,omitempty"`    // with it
 	Host      int           `json:"host,omitempty"`     // number of the instance whose host is fenced at the storage

@@ -198,7 +198,11 @@ func (n *Node) run() {
 	if p, ok := n.cfg.Engine.(Notifier); ok {
 		poke = p.Notify(ctx)
 	}
+	var background sync.WaitGroup
 	n.probes.start(ctx)
+	if keeper, ok := n.cfg.Engine.(SlotKeeper); ok {
+		background.Go(func() { n.keepSlots(ctx, keeper) })
+	}
 	var spaceWatch sync.WaitGroup // not in n.workers, which each run waits for
 	spaceWatch.Go(func() { n.watchSpace(ctx) })
 	how := endAnew
@@ -209,6 +213,7 @@ func (n *Node) run() {
 	n.reign.end()
 	n.workers.Wait()
 	n.probes.wait()
+	background.Wait()
 	spaceWatch.Wait()
 	var err error
 	if how == endForced && mayBeWritable(&n.decision.Machine, &n.view) {

@@ -85,7 +85,7 @@ func (n *Node) drive(ctx context.Context, a Action, with means) error {
 			}
 			break
 		}
-		return e.Start(ctx, StartSpec{Mode: a.Mode, Upstream: a.Upstream, Term: a.Term, Sync: a.Sync})
+		return e.Start(ctx, StartSpec{Mode: a.Mode, Upstream: a.Upstream, Term: a.Term, Sync: a.Sync, Timeline: a.Timeline})
 	case ActStop:
 		return e.Stop(ctx, a.Stop)
 	case ActPromote:
@@ -95,6 +95,9 @@ func (n *Node) drive(ctx context.Context, a Action, with means) error {
 	case ActDetach:
 		return e.Detach(ctx)
 	case ActRejoin:
+		if err := setAside(ctx, a, e); err != nil {
+			return err
+		}
 		return n.rejoin(ctx, a, with)
 	case ActInit:
 		if i, ok := e.(Initialiser); ok {
@@ -191,7 +194,7 @@ func judge(o *Outcome, err error) {
 		o.Fault = FaultConflict
 	case errors.Is(err, dcs.ErrLeaseNotFound):
 		o.Fault = FaultLeaseGone
-	case errors.Is(err, ErrWouldNotStart):
+	case errors.Is(err, ErrWouldNotStart), errors.Is(err, ErrCannotCopy):
 		o.Result = ResultRefused
 	case errors.Is(err, ErrNeedsRejoin):
 		o.Result, o.Fault = ResultRefused, FaultNeedsRejoin

@@ -26,6 +26,7 @@ func selfOf(cfg *Config) Self {
 	_, s.CanInit = cfg.Engine.(Initialiser)
 	s.CanInit = s.CanInit && !cfg.NoInit
 	_, s.CanSetSync = cfg.Engine.(SyncSetter)
+	_, s.CanSetAside = cfg.Engine.(DataMover)
 	_, s.CanCheckpoint = cfg.Engine.(Checkpointer)
 	_, s.CanAsk = cfg.Engine.(PeerAsker)
 	_, s.CanAskRefusal = cfg.Engine.(RefusalAsker)

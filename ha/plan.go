@@ -226,6 +226,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 		p.planSchedule(c)
 		p.Target, target = p.Order.To, p.Order.To // whoever is the best then
 	}
+	p.planLogicalSlots(c, target)
 	if target == "" {
 		target = "the best standby"
 	}
@@ -266,6 +267,7 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 			p.Risk = fmt.Sprintf("acknowledged writes after %s may be lost, at least %s of WAL", m.Status.LSN, lost)
 		}
 	}
+	p.planLogicalSlots(c, target)
 	if m := c.Member(target); m != nil && !c.listed(m.Name, m.Session.Claim) {
 		p.risk("%s has not named %s as a successor, and may go on accepting writes: make sure that its server is not running", c.Reign.Holder, target)
 	}

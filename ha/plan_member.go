@@ -56,6 +56,8 @@ func (m *Member) given() bool {
 // synchronous set, so that other members have all that it has confirmed; it is
 // refused when too few of them are left, unless force says that it does not
 // matter should the primary be lost, too, before the copy is done.
+// Data that is not the cluster's is replaced only with force, and is moved aside instead
+// of being deleted (see [DataMover]).
 func (a *Admin) Reinit(ctx context.Context, member MemberID, force bool) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderReinit, Member: member, Force: force})
 }
@@ -134,8 +136,8 @@ func (p *Plan) planMember(c *Cluster) {
 		}
 	case !m.Alive():
 		p.Refused = refusal(o.Member, ReasonDead) + "; start it, because it carries the order out"
-	case m.Status.State == StateFenced:
-		p.Refused = refusal(o.Member, ReasonForeign)
+	case m.Status.State == StateFenced && foreignRefusal(c, m, o) != "":
+		p.Refused = foreignRefusal(c, m, o)
 	case m.given():
 		p.refuse("a %s of %s ordered by %s is already under way", m.Order.Kind, o.Member, m.Order.By)
 	case o.Limit < 0 || o.Limit > MaxLimit:
@@ -169,7 +171,11 @@ func (p *Plan) planReinit(c *Cluster, primary bool) {
 	case counted(c.Rules, o.Member):
 		p.step("%s removes %s from the synchronous set; other standbys confirm all that it has", holder, o.Member)
 	}
-	p.step("%s stops its server and deletes its data", o.Member)
+	if c.Member(o.Member).Status.State == StateFenced {
+		p.step("%s moves the contents of its data directory to its run directory, and deletes nothing", o.Member)
+	} else {
+		p.step("%s stops its server and deletes its data", o.Member)
+	}
 	p.step("%s copies the data of %s and follows it", o.Member, holder)
 }
 

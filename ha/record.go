@@ -257,6 +257,9 @@ type MemberStatus struct {
 	// have after a restart, where that is something else. Zero is not known.
 	Capacity   Capacity `json:"capacity,omitzero"`
 	Configured Capacity `json:"configured,omitzero"`
+	// LogicalSlots and ForeignTimeline are those of the member's [Observation].
+	LogicalSlots    string `json:"logicalSlots,omitempty"`
+	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
 	// Reinit: the member's data is about to be thrown away, so that nobody may
 	// count on it.
 	Reinit bool `json:"reinit,omitempty"`

@@ -62,7 +62,7 @@ func (c *Cluster) renumbered(term Term, own uint32) Identity {
 	id, newest := c.Identity, max(own, c.Reign.Timeline)
 	for i := range c.Members {
 		if s := &c.Members[i].Status; s.SystemID == id.SystemID {
-			newest = max(newest, s.Timeline)
+			newest = max(newest, s.Timeline, s.ForeignTimeline)
 		}
 	}
 	if id.Timeline != 0 && c.PartnerRev == 0 && c.FollowingRev == 0 && newest >= id.Timeline+uint32(term) {

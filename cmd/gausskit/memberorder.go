@@ -26,7 +26,7 @@ func (p *program) reinitCommand() *cobra.Command {
 		Short: "Throw a standby's data away and copy it anew",
 		Args:  count(1, 1, "one member"),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "also when too few others have what it has confirmed")
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if too few other members have its confirmed writes; move data of another database aside")
 	return p.gives(cmd, ha.DefaultReinitOrder, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderReinit, Member: m, Force: force, Reason: reason}, err

@@ -59,6 +59,8 @@ func (e *Engine) dataState() (ha.DataState, error) {
 		return ha.DataBroken, nil
 	case control && slices.Contains(names, "pg_xlog") && slices.Contains(names, "pg_csnlog"): // openGauss alone has both
 		return ha.DataPresent, nil
+	case e.damagedOwn(names):
+		return ha.DataPresent, nil
 	}
 	return ha.DataForeign, nil
 }
@@ -88,7 +90,7 @@ func (e *Engine) usable() error {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && int(st.Uid) != e.owner.UID {
 		return fmt.Errorf("%w: %s belongs to uid %d, the server runs as %s (uid %d)", ErrPermission, e.cfg.DataDir, st.Uid, e.userName, e.owner.UID)
 	}
-	return nil
+	return e.repairPermissions()
 }
 
 // leftRole says as what the data was left.

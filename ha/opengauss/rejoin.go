@@ -62,6 +62,8 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return e.copy(ctx, spec, nil)
 	case e.cfg.DCF && state == ha.DataPresent:
 		return e.rejoinGroup(ctx, spec)
+	case spec.Copy && state == ha.DataPresent && e.unreadable(ctx):
+		return e.copy(ctx, spec, errors.New("a copy was requested, and the control file cannot be read"))
 	case state == ha.DataBroken:
 		return e.copyUnless(ctx, spec, errors.New("an earlier build was interrupted"))
 	}

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/command"
 )
 
@@ -129,7 +130,11 @@ func (e *Engine) fit(ctx context.Context, major int) error {
 			return e.install(b)
 		}
 	}
-	return fmt.Errorf("%w: the data is of release %d, the programs in %s are of %d", ErrVersion, major, e.bin().Dir, e.bin().Major)
+	return e.otherRelease("the data", major)
+}
+
+func (e *Engine) otherRelease(what string, major int) error {
+	return fmt.Errorf("%w: %s is of release %d, the programs in %s are of %d", ErrVersion, what, major, e.bin().Dir, e.bin().Major)
 }
 
 // fitUpstream does the same before a copy of an upstream of that release; 0 is not
@@ -138,7 +143,11 @@ func (e *Engine) fitUpstream(ctx context.Context, major int) error {
 	if major == 0 {
 		return nil
 	}
-	return e.fit(ctx, major)
+	err := e.fit(ctx, major)
+	if errors.Is(err, ErrVersion) {
+		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, e.otherRelease("the upstream", major))
+	}
+	return err
 }
 
 // binariesIn checks that dir holds all programs and asks for their release.

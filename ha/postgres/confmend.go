@@ -168,6 +168,6 @@ func (e *Engine) clearAuto(d duty) error {
 		if len(gone) > 0 {
 			e.log.Warn("removed settings that the engine manages", zap.String("file", e.path(autoFile)), zap.Strings("settings", gone))
 		}
-		return t
+		return withFilter(t)
 	})
 }

@@ -50,12 +50,21 @@ func (e *Engine) readControl(ctx context.Context) (control, error) {
 		parsed, err = e.runControl(ctx)
 	}
 	if err != nil {
-		return control{}, err
+		return control{}, e.whyUnreadable(err)
 	}
 	c.Lock()
 	defer c.Unlock()
 	c.control, c.stamp, c.read = parsed, info, read
 	return parsed, nil
+}
+
+// whyUnreadable names the true cause when pg_controldata has failed on data of another
+// release, whose control file it takes for damaged.
+func (e *Engine) whyUnreadable(err error) error {
+	if major := e.dataMajor(); major != e.bin().Major {
+		return e.otherRelease("the data", major)
+	}
+	return err
 }
 
 func (e *Engine) runControl(ctx context.Context) (control, error) {

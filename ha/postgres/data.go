@@ -56,6 +56,8 @@ func (e *Engine) dataState() (ha.DataState, error) {
 		return ha.DataPresent, nil
 	case version && slices.Contains(names, "base") && slices.Contains(names, "global"):
 		return ha.DataBroken, nil // pg_basebackup writes the control file last
+	case slices.Contains(names, managedFile) && (version || control):
+		return ha.DataPresent, nil // a member's data with parts missing, which a reinit replaces
 	}
 	return ha.DataForeign, nil
 }
@@ -144,8 +146,8 @@ func (e *Engine) usable() error {
 	if err := e.owned(e.cfg.DataDir, info); err != nil {
 		return err
 	}
-	if info.Mode().Perm()&0o027 != 0 {
-		return fmt.Errorf("%w: %s has mode %04o, the server wants 0700 or 0750", ErrPermission, e.cfg.DataDir, info.Mode().Perm())
+	if err := e.repairPermissions(); err != nil {
+		return err
 	}
 	return e.canRead(e.cfg.DataDir)
 }

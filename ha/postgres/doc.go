@@ -57,6 +57,9 @@
 //
 // # What is written where
 //
+// Before a start the engine removes, and logs, the permissions that the server would refuse:
+// from the data directory, the run directory, private keys and the password file.
+//
 // In the data directory, gausskit.conf holds all settings that the engine
 // manages. It is replaced as a whole (temporary file, sync, rename) and
 // included at the end of postgresql.conf, which is otherwise left alone. Only a line that
@@ -149,9 +152,11 @@
 //
 // # Logical replication
 //
-// Up to PostgreSQL 16 logical slots stay on the old primary: after a failover subscribers
-// have to be set up anew. From 17 on standbys can copy them: set sync_replication_slots
-// and hot_standby_feedback to on in Parameters, and make the slots with failover = true.
+// Up to PostgreSQL 16 logical slots stay on the old primary, which is an alarm: after a
+// failover subscribers have to be set up again. From 17 on standbys can copy them: set
+// sync_replication_slots and hot_standby_feedback to on in Parameters, and create the slots
+// with failover = true. [Engine.KeepSlots] then drops a former primary's own failover slots,
+// so that they are copied again, and sets synchronized_standby_slots unless Parameters do.
 // Slots of all programs keep 8GB of WAL at most; where a subscriber may be away for longer,
 // raise max_slot_wal_keep_size in Parameters.
 //
@@ -178,6 +183,10 @@
 // were left out, and are archived like all others: a restore stops at the first gap. Where
 // pg_receivewal fills the archive, these files are missing: copy them there from pg_wal of
 // any member, or name the newest timeline in recovery_target_timeline.
+//
+// A member's server restores segments from the archive, but no timeline history files: a
+// restored backup may have archived its own. The engine puts a test for that in front of
+// restore_command, and a promotion skips the timelines that are taken in the archive.
 //
 // Data that is being restored to a recovery target, or along an older timeline, is refused
 // until the server has got there ([ErrUnfinishedRestore]); as a member it would go on to

@@ -69,6 +69,9 @@ type Engine struct {
 
 	archives, completes atomic.Bool // work on the archive that is under way
 
+	timelines timelines
+	slotCare  slotCare
+
 	// background ends with Close, which waits for what runs on it.
 	background context.Context
 	end        context.CancelFunc

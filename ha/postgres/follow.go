@@ -156,7 +156,7 @@ func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool 
 // repoint makes the server take another upstream.
 func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf bool) error {
 	d := duty{Upstream: up, Sync: guardNames}
-	if !e.caps().conninfoReload {
+	if !e.caps().conninfoReload || e.misled(ctx, up) {
 		if err := e.stop(ctx, ha.StopFast); err != nil {
 			return err
 		}

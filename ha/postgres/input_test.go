@@ -177,10 +177,9 @@ func TestDataTheServerWouldRefuse(t *testing.T) {
 	}
 	must(t, os.WriteFile(version, text, 0o600))
 	must(t, os.Chmod(m.cfg.DataDir, 0o755))
-	if err := start(); !errors.Is(err, postgres.ErrPermission) || !strings.Contains(err.Error(), "0755") {
-		t.Errorf("start with mode 0755: %v", err)
-	}
-	must(t, os.Chmod(m.cfg.DataDir, 0o700))
+	must(t, start())
+	must(t, m.engine.Stop(ctx, ha.StopFast))
+	wantMode(t, m.cfg.DataDir, 0o700)
 	if os.Getuid() == 0 {
 		info, err := os.Stat(version)
 		must(t, err)

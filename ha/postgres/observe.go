@@ -73,6 +73,8 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 		err := e.observeServer(ctx, srv, &o)
 		if err == nil {
 			e.session.seen.Store(&seen{srv.pid, o, asked})
+			e.reportSlots(&o)
+			e.reportArchive(&o)
 			e.checkCollations(srv)
 			e.stayOpen(srv, &o)
 			if entry := e.session.entry.Load(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && entry != nil {

@@ -70,18 +70,19 @@ func (e *Engine) histories() (all []uint32, empty map[uint32]bool, err error) {
 	return all, empty, nil
 }
 
-// skipTimelines makes the server begin the given timeline when it is promoted: it
-// takes the number after the last in a row.
+// skipTimelines makes the server begin the given timeline when it is promoted, or the
+// next one that is free. The server takes the number after the last in a row.
 func (e *Engine) skipTimelines(ctx context.Context, srv server, timeline uint32) error {
-	if timeline == 0 {
+	if timeline == 0 && !e.restores() {
 		return nil
 	}
 	var o ha.Observation
 	if err := e.observeServer(ctx, srv, &o); err != nil {
 		return err
 	}
-	if o.Timeline >= timeline {
-		return nil // this member has heard of more; the server takes what follows
+	timeline, err := e.freeTimeline(ctx, max(timeline, o.Timeline+1))
+	if err != nil {
+		return err
 	}
 	for tli := o.Timeline + 1; tli < timeline; tli++ {
 		if _, err := e.putHistory(tli, placeholderText); err != nil {

@@ -37,7 +37,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	state, err := e.dataState()
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
 	switch state {
 	case ha.DataForeign:
@@ -47,7 +47,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case ha.DataBroken:
 		return e.copyAll(ctx, spec, errors.New("an earlier rejoin was interrupted"))
 	}
-	if err := e.usable(); err != nil {
+	if err := e.usable(); err != nil && !spec.Copy { // a copy needs nothing from the old data
 		return err
 	}
 	// An upstream that cannot be reached is found out before anything changes.

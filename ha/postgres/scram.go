@@ -93,6 +93,9 @@ func (e *Engine) password(create bool) (Secret, error) {
 
 // checkPassFile refuses what libpq would ignore without a word.
 func (e *Engine) checkPassFile(file string) error {
+	if err := e.restricter().File(file, surplusPrivate); err != nil {
+		return fmt.Errorf("%w: password file: %w", ErrPermission, err)
+	}
 	info, err := os.Stat(file)
 	if err != nil {
 		return fmt.Errorf("password file: %w", err)

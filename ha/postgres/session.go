@@ -288,7 +288,8 @@ func (e *Engine) readLog(ctx context.Context, up ha.Upstream) (logOf, error) {
 	if len(row) < 2 {
 		return fail(errors.New("TIMELINE_HISTORY: no answer"))
 	}
-	if log.History, err = parseHistory(row[1]); err != nil {
+	log.Text = row[1]
+	if log.History, err = parseHistory(log.Text); err != nil {
 		return fail(err)
 	}
 	return log, nil

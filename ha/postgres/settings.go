@@ -120,6 +120,12 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 			s["primary_slot_name"] = e.slotAt(d.Upstream)
 		}
 	}
+	if command, auto := e.restoreCommand(); command != "" && !auto {
+		s[restoreSetting] = filtered(command)
+	}
+	if slots := e.waitingSlots(d); slots != "" {
+		s[waitSetting] = slots
+	}
 	if d.Hurry {
 		s["recovery_min_apply_delay"] = "0"
 	}
@@ -206,6 +212,9 @@ func (e *Engine) managedText(d duty) (string, error) {
 
 // writeDuty writes the managed file, and its copy of the synchronous set.
 func (e *Engine) writeDuty(d duty) error {
+	if err := e.markMember(false); err != nil {
+		return err
+	}
 	text, err := e.managedText(d)
 	if err != nil {
 		return err

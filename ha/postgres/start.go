@@ -34,6 +34,7 @@ func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 }
 
 func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
+	e.timelines.stored.Store(spec.Timeline)
 	if err := e.usable(); err != nil {
 		return err
 	}
@@ -224,7 +225,7 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 	if err := os.Remove(e.path(promoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if err := errors.Join(e.dropPlaceholders(), e.fillGaps()); err != nil {
+	if err := errors.Join(e.alignTimelines(ctx, d.Upstream), e.dropPlaceholders(), e.fillGaps()); err != nil {
 		return err
 	}
 	if mode == ha.StartStandby {

@@ -60,6 +60,7 @@ type logOf struct {
 	Major    int // release of its server; 0 when not known
 	position
 	History []branch
+	Text    string // of the history file
 }
 
 // has reports whether WAL that ends at p is part of this one, so that its

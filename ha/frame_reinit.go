@@ -1,0 +1,80 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"context"
+	"errors"
+)
+
+// DataMover is an optional ability of an [Engine]. A forced reinit needs it to replace
+// data that is not the cluster's. Such data may be the only copy of another database,
+// so it is never deleted.
+type DataMover interface {
+	// SetAside empties the data directory by moving its contents to a place that it
+	// logs. It returns [ErrCannotCopy] if that is impossible or a server runs on the data.
+	SetAside(ctx context.Context) error
+}
+
+// ErrCannotCopy: the data cannot be replaced by a copy until an operator has fixed the
+// cause. A reinit that gets this error fails instead of retrying.
+var ErrCannotCopy = errors.New("ha: engine: cannot replace the data")
+
+// considerReinit handles a reinit while the manager is starting. It stays in that state
+// for as long as it cannot read the data.
+func (d *decider) considerReinit() {
+	me := d.c.Member(d.in.Self.Name)
+	if me == nil || !me.given() || me.Order.Kind != OrderReinit || me.Order.Instance != d.in.Self.Instance {
+		return
+	}
+	d.considerJob()
+}
+
+// forcesReinit reports whether a request may replace data that is not the cluster's.
+func (d *decider) forcesReinit(q *MemberOrder) bool {
+	return q.Kind == OrderReinit && q.Force && d.in.Self.CanSetAside && d.set.Arbitration == ArbitrationGrant && !d.in.View.Obs.Running
+}
+
+// replacesForeign reports whether such a request is being carried out.
+func (d *decider) replacesForeign() bool {
+	return d.withdraws() && d.forcesReinit(&d.c.Member(d.in.Self.Name).Order)
+}
+
+// absorbRejoin records what a finished rejoin means for a reinit.
+func (j *Job) absorbRejoin(o *Outcome) {
+	switch {
+	case !j.Copying:
+	case o.Result == ResultDone:
+		j.Step = JobDone
+	case o.Result == ResultRefused && o.Fault == FaultOther:
+		j.Why = o.Detail
+	}
+	j.Copying = false
+}
+
+// foreignRefusal says why a request to a fenced member is refused. It is empty for a
+// forced reinit that can be carried out.
+func foreignRefusal(c *Cluster, m *Member, o *Order) string {
+	why := refusal(m.Name, ReasonForeign)
+	switch {
+	case o.Kind != OrderReinit || c.Settings.Arbitration != ArbitrationGrant:
+		return why
+	case m.Status.Running:
+		return why + ", and a server is running on it; stop that server first"
+	case !o.Force:
+		return why + ", which may be the only copy; a forced reinit moves it to the run directory and copies the primary's data"
+	}
+	return ""
+}
+
+// setAside moves the data away before a rejoin that asks for it.
+func setAside(ctx context.Context, a Action, e Engine) error {
+	if !a.SetAside {
+		return nil
+	}
+	if m, ok := e.(DataMover); ok {
+		return m.SetAside(ctx)
+	}
+	return errNoAbility
+}

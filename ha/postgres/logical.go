@@ -1,0 +1,126 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/postmaster"
+)
+
+// waitSetting lists the physical slots whose standbys must have received a change before
+// the primary sends it to the subscribers of failover slots.
+const waitSetting = "synchronized_standby_slots"
+
+// logicalSlots returns the logical slots that subscribers can use on this server when it
+// is the primary. On a standby these are the synchronized ones: any other has missed what
+// its subscriber has read since.
+func (v *slotView) logicalSlots() string {
+	return strings.Join(v.names(func(s slot) bool { return s.Logical && !s.Invalid && (s.Synced || !v.standby) }), " ")
+}
+
+// blocks reports whether s is a former primary's own failover slot. The slot sync worker
+// exits when it finds one (synchronize_one_slot in slotsync.c).
+func (v *slotView) blocks(s slot) bool { return v.standby && v.syncs && s.Failover && !s.Synced }
+
+// blockingSlots returns those that can be dropped now.
+func (v *slotView) blockingSlots() []string {
+	return v.names(func(s slot) bool { return v.blocks(s) && v.settled() && !s.Active })
+}
+
+// leftoverSlots returns the logical slots of a standby that were not read since the
+// current timeline began at start. Before PostgreSQL 16 a standby's cannot be read at all.
+func (v *slotView) leftoverSlots(major int, start ha.LSN) []string {
+	const decodesOnStandby = 16
+	return v.names(func(s slot) bool {
+		maintained := (s.Synced && v.syncs) || v.blocks(s)
+		unread := !s.Active && (major < decodesOnStandby || s.Confirmed <= start)
+		return v.standby && s.Logical && unread && !maintained
+	})
+}
+
+// successorSlots chooses the value of waitSetting. Subscribers wait for every listed slot,
+// so it lists only the successors that are streaming. When none is, and commits wait for
+// a standby, subscribers wait too.
+func (v *slotView) successorSlots(successors []ha.MemberID) string {
+	ofSuccessor := func(s slot) bool {
+		return slices.ContainsFunc(successors, func(m ha.MemberID) bool { return slotName(m) == s.Name })
+	}
+	names := v.names(func(s slot) bool { return ofSuccessor(s) && s.Streaming })
+	if len(names) == 0 && v.sync != "" {
+		names = v.names(ofSuccessor)
+	}
+	return strings.Join(names, ",")
+}
+
+// managesWaiting reports whether the engine sets waitSetting: the user has turned slot
+// synchronization on and has not set it.
+func (e *Engine) managesWaiting() bool {
+	on := []string{"on", "true", "yes", "1"}
+	_, given := e.parameters()[waitSetting]
+	return e.caps().slotSync && !given && e.fileSetting(waitSetting) == "" &&
+		slices.Contains(on, strings.ToLower(e.fileSetting("sync_replication_slots")))
+}
+
+// waitingSlots returns the value of waitSetting for the managed file. A new primary starts
+// with the slots of its synchronous set.
+func (e *Engine) waitingSlots(d duty) string {
+	if !e.managesWaiting() {
+		return ""
+	}
+	care := &e.slotCare
+	care.Lock()
+	defer care.Unlock()
+	if d.Sync == guardNames {
+		care.waitFor = nil
+		return ""
+	}
+	if care.waitFor != nil {
+		return *care.waitFor
+	}
+	set, err := parseSync(d.Sync)
+	if err != nil {
+		return ""
+	}
+	names := make([]string, len(set.Members))
+	for i, m := range set.Members {
+		names[i] = slotName(m)
+	}
+	return strings.Join(names, ",")
+}
+
+// holdSubscribers keeps the subscribers of failover slots behind the members that could
+// be promoted.
+func (e *Engine) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
+	if v.standby || !v.syncs || !e.managesWaiting() {
+		return nil
+	}
+	want := v.successorSlots(spec.Successors)
+	e.slotCare.Lock()
+	e.slotCare.waitFor = &want
+	e.slotCare.Unlock()
+	if want == v.waitsFor {
+		return nil
+	}
+	return e.ops.Do(ctx, func(ctx context.Context) error {
+		srv, standby, err := e.askRole(ctx)
+		if err != nil || standby {
+			return err
+		}
+		d, err := e.readDuty()
+		if err != nil || d.Sync != v.sync {
+			return err // the synchronous set is changing; the next call tries again
+		}
+		if err := e.writeDuty(d); err != nil {
+			return err
+		}
+		e.log.Info("changed the standbys that logical subscribers wait for", zap.String("from", v.waitsFor), zap.String("to", want))
+		return postmaster.Signal(srv.pid, sigReload)
+	})
+}

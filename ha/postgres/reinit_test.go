@@ -1,0 +1,110 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// damage stops a member, changes its data directory, and starts a new manager.
+func (f *family) damage(name ha.MemberID, change func(dir string) error) {
+	f.Helper()
+	m := f.members[name]
+	f.abandon(name)
+	must(f, m.engine.Stop(f.ctx, ha.StopImmediate))
+	must(f, change(m.cfg.DataDir))
+	before := f.report(name).Status.Instance
+	m.engine = m.newEngine()
+	f.start(name, ha.Tags{})
+	f.until("the new manager has seen the data", func() bool {
+		r := f.report(name)
+		return r.Alive && r.Status.Instance != before && r.Status.Data != ha.DataUnknown
+	})
+}
+
+func spoilControl(dir string) error {
+	file, err := os.OpenFile(filepath.Join(dir, "global", "pg_control"), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = file.WriteAt([]byte(strings.Repeat("x", 60)), 20)
+	return err
+}
+
+// TestReinitReplacesDamagedData: reinit needs nothing from the data that it deletes.
+func TestReinitReplacesDamagedData(t *testing.T) {
+	f := newFamily(t, 3)
+	f.startAll()
+	remove := func(name string) func(string) error {
+		return func(dir string) error { return os.RemoveAll(filepath.Join(dir, name)) }
+	}
+	for _, c := range []struct {
+		name    string
+		change  func(dir string) error
+		problem string
+	}{
+		{"damaged control file", spoilControl, "control file is damaged"},
+		{"another release", func(dir string) error {
+			must(t, spoilControl(dir))
+			return os.WriteFile(filepath.Join(dir, "PG_VERSION"), []byte("11\n"), 0o600)
+		}, "the data is of release 11"},
+		{"empty control file", func(dir string) error { return os.Truncate(filepath.Join(dir, "global", "pg_control"), 0) }, "pg_control"},
+		{"no PG_VERSION", remove("PG_VERSION"), "PG_VERSION"},
+		{"no global", remove("global"), "pg_control"},
+		{"no pg_wal", remove("pg_wal"), ""},
+		{"no postgresql.conf", remove("postgresql.conf"), ""},
+	} {
+		t.Log(c.name)
+		f.damage("m-3", c.change)
+		f.until("the problem is "+c.problem, func() bool { return strings.Contains(f.report("m-3").Status.Problem, c.problem) })
+		_, err := f.admin.Reinit(f.ctx, "m-3", false)
+		must(t, err)
+		f.arrives("m-1", "m-3")
+	}
+
+	f.kill("m-2")
+	f.damage("m-3", spoilControl)
+	f.until("m-2 is down", func() bool { return !f.report("m-2").Alive })
+	if _, err := f.admin.Reinit(f.ctx, "m-3", false); err == nil || !strings.Contains(err.Error(), "last copy") {
+		t.Errorf("reinit of the last standby: %v", err)
+	}
+}
+
+// TestReinitKeepsForeignData: what is not the cluster's may be the only copy of something
+// else. It is replaced only with force, and moved instead of deleted.
+func TestReinitKeepsForeignData(t *testing.T) {
+	f := newFamily(t, 3)
+	f.startAll()
+	m := f.members["m-3"]
+	for keep, create := range map[string]func(dir string) error{
+		"PG_VERSION": func(string) error { return m.engine.Init(f.ctx) },
+		"notes.txt":  func(dir string) error { return os.WriteFile(filepath.Join(dir, "notes.txt"), nil, 0o600) },
+	} {
+		f.damage("m-3", func(dir string) error {
+			entries, err := os.ReadDir(dir)
+			must(t, err)
+			for _, entry := range entries {
+				must(t, os.RemoveAll(filepath.Join(dir, entry.Name())))
+			}
+			must(t, create(dir))
+			return os.RemoveAll(dir + ".run/unserved") // as if it had been used
+		})
+		f.until("m-3 is fenced", func() bool { return f.report("m-3").Status.State == ha.StateFenced })
+		if _, err := f.admin.Reinit(f.ctx, "m-3", false); err == nil || !strings.Contains(err.Error(), "only copy") {
+			t.Errorf("reinit without force: %v", err)
+		}
+		_, err := f.admin.Reinit(f.ctx, "m-3", true)
+		must(t, err)
+		f.arrives("m-1", "m-3")
+		if kept, err := filepath.Glob(m.cfg.DataDir + ".run/replaced-*/" + keep); len(kept) != 1 {
+			t.Errorf("%s was kept in %v, %v", keep, kept, err)
+		}
+	}
+}

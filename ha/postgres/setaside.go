@@ -1,0 +1,29 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+var _ ha.DataMover = (*Engine)(nil)
+
+// SetAside implements [ha.DataMover]. The data goes to a directory named replaced-*
+// in Config.RunDir.
+func (e *Engine) SetAside(ctx context.Context) error {
+	return e.do(ctx, "set aside", func(context.Context) error {
+		srv, err := e.find()
+		if err != nil {
+			return err
+		}
+		if srv.runs() {
+			return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
+		}
+		return engine.SetAside(e.cfg.DataDir, e.cfg.RunDir, e.owner, e.log)
+	})
+}

@@ -1,0 +1,165 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres"
+)
+
+// startAll makes m-1 the primary and the other members its standbys.
+func (f *family) startAll() {
+	f.Helper()
+	f.start("m-1", ha.Tags{})
+	f.until("m-1 is primary", func() bool { s := f.status(); return s.Primary == "m-1" && s.Reign.Promoted })
+	for name := range f.members {
+		if name != "m-1" {
+			f.start(name, ha.Tags{})
+			f.streams(name, "m-1")
+		}
+	}
+}
+
+func (f *family) switchOver(to ha.MemberID) {
+	f.Helper()
+	_, err := f.admin.Switchover(f.ctx, to)
+	must(f, err)
+	for name := range f.nodes {
+		if name != to {
+			f.streams(name, to)
+		}
+	}
+}
+
+// hasSlots waits until a member's server has exactly the slots that match a condition.
+func (f *family) hasSlots(on ha.MemberID, where string, names ...string) {
+	f.Helper()
+	slices.Sort(names)
+	want := strings.Join(names, " ")
+	f.until(string(on)+" has the slots "+want, func() bool {
+		return want == f.members[on].ask(f.ctx, f, `SELECT coalesce(string_agg(slot_name, ' ' ORDER BY slot_name), '') FROM pg_replication_slots WHERE `+where)
+	})
+}
+
+// TestNoSlotIsLeftBehind: after a removal and after a power loss of the primary. The slots
+// of a member that is down, of other programs and of a partner site stay.
+func TestNoSlotIsLeftBehind(t *testing.T) {
+	f := newFamily(t, 5)
+	f.startAll()
+	others := []string{"barman", "gausskit_my_backup", "gausskit__c0123456789abcdef"}
+	for _, name := range others {
+		f.members["m-1"].exec(f.ctx, t, "SELECT pg_create_physical_replication_slot('"+name+"')")
+	}
+	slots := func(members ...ha.MemberID) (names []string) {
+		for _, m := range members {
+			names = append(names, postgres.SlotName(m))
+		}
+		return names
+	}
+	f.kill("m-4")
+	f.kill("m-5")
+	f.until("m-5 is removed", func() bool { return f.admin.Remove(f.ctx, "m-5", true) == nil })
+	f.hasSlots("m-1", "true", append(slots("m-2", "m-3", "m-4"), others...)...)
+	f.start("m-4", ha.Tags{})
+	f.streams("m-4", "m-1")
+
+	f.kill("m-1")
+	var next ha.MemberID
+	f.until("another member is primary", func() bool {
+		s := f.status()
+		next = s.Primary
+		return s.Writable && s.Reign.Promoted && next != "m-1"
+	})
+	// As when it starts before the next primary is promoted.
+	must(t, f.members["m-1"].engine.Start(f.ctx, ha.StartSpec{Mode: ha.StartStandby}))
+	f.start("m-1", ha.Tags{})
+	f.streams("m-1", next)
+	f.hasSlots("m-1", "slot_name LIKE 'gausskit\\_m\\_d%'")
+}
+
+// logicalFamily is a running cluster whose servers can decode WAL.
+func logicalFamily(t *testing.T, parameters ...string) *family {
+	t.Helper()
+	f := newFamily(t, 3)
+	for _, m := range f.members {
+		m.cfg.Parameters["wal_level"] = "logical"
+		for _, name := range parameters {
+			m.cfg.Parameters[name] = "on"
+		}
+		m.engine = m.newEngine()
+	}
+	f.startAll()
+	return f
+}
+
+func (f *family) switchoverRisk(to ha.MemberID) string {
+	f.Helper()
+	p, err := f.admin.Plan(f.ctx, ha.Order{Kind: ha.OrderSwitchover, To: to})
+	must(f, err)
+	return p.Risk
+}
+
+// TestLogicalSlotsThatStayBehind: the plan names them before the switchover, and an alarm after it.
+func TestLogicalSlotsThatStayBehind(t *testing.T) {
+	f := logicalFamily(t)
+	old := f.members["m-1"]
+	old.exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('audit', 'pgoutput')", "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')")
+	f.until("the plan names the slots", func() bool { return strings.Contains(f.switchoverRisk("m-2"), "audit, cdc") })
+	f.switchOver("m-2")
+	f.until("the alarm names the slots", func() bool { return strings.Contains(f.alarm("leftover-logical-slots"), "audit, cdc") })
+	old.exec(f.ctx, t, "SELECT pg_drop_replication_slot('audit')", "SELECT pg_drop_replication_slot('cdc')")
+	f.until("the alarm ends", func() bool { return f.alarm("leftover-logical-slots") == "" })
+}
+
+// consume reads a slot on the primary until the standbys have usable copies of it.
+func (f *family) consume(ctx context.Context, primary ha.MemberID, slot string) {
+	f.Helper()
+	m := f.members[primary]
+	for name := range f.nodes {
+		f.until(string(name)+" has a copy of "+slot, func() bool {
+			m.exec(ctx, f, "SELECT pg_log_standby_snapshot()", "SELECT pg_replication_slot_advance('"+slot+"', pg_current_wal_flush_lsn())")
+			return name == primary || f.members[name].ask(ctx, f,
+				"SELECT count(*)::text FROM pg_replication_slots WHERE synced AND NOT temporary AND slot_name = '"+slot+"'") == "1"
+		})
+	}
+}
+
+// TestFailoverSlotsSurviveThereAndBack needs PostgreSQL 17 or later.
+func TestFailoverSlotsSurviveThereAndBack(t *testing.T) {
+	if needPostgres(t); release() < 17 {
+		t.Skip("standbys synchronize logical slots from PostgreSQL 17 on")
+	}
+	f := logicalFamily(t, "sync_replication_slots", "hot_standby_feedback")
+	create := func(on ha.MemberID, slot string) {
+		f.members[on].exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('"+slot+"', 'pgoutput', failover => true)")
+		f.consume(f.ctx, on, slot)
+	}
+	waitsFor := func(on ha.MemberID, want string) {
+		t.Helper()
+		f.until("subscribers wait for "+want, func() bool { return f.members[on].ask(f.ctx, t, "SHOW synchronized_standby_slots") == want })
+	}
+	create("m-1", "first")
+	waitsFor("m-1", "gausskit_m_d2,gausskit_m_d3")
+	f.members["m-1"].exec(f.ctx, t, "SELECT pg_create_logical_replication_slot('plain', 'pgoutput')")
+	f.until("the plan names the plain slot alone", func() bool { return strings.HasSuffix(f.switchoverRisk("m-2"), ": plain") })
+	f.members["m-1"].exec(f.ctx, t, "SELECT pg_drop_replication_slot('plain')")
+
+	f.switchOver("m-2")
+	waitsFor("m-1", "")
+	create("m-2", "second")
+	f.consume(f.ctx, "m-2", "first")
+	f.switchOver("m-1")
+	f.hasSlots("m-1", "slot_type = 'logical'", "first", "second")
+	if text := f.alarm("leftover-logical-slots"); text != "" {
+		t.Error(text)
+	}
+
+	f.kill("m-3") // subscribers must not wait for it
+	waitsFor("m-1", "gausskit_m_d2")
+}

@@ -1,0 +1,234 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// archivingPair is a primary and a standby that archive to and restore from one directory.
+type archivingPair struct {
+	*testing.T
+	ctx              context.Context
+	base, backup     string
+	archive          archive
+	primary, standby *member
+}
+
+// newArchivingPair takes restore_command from Parameters, or from the named file.
+func newArchivingPair(t *testing.T, file string) *archivingPair {
+	t.Helper()
+	needPostgres(t)
+	p := &archivingPair{T: t, ctx: testContext(t), base: tempDir(t)}
+	p.archive, p.primary, p.standby = newArchive(t, p.base), newCopy(t, p.base, "m1"), newCopy(t, p.base, "m2")
+	for _, m := range []*member{p.primary, p.standby} {
+		if p.archive.use(m, file == ""); file != "" {
+			m.addLine(t, file, p.archive.restore())
+		}
+	}
+	p.primary.start(p.ctx, t)
+	p.standby.follow(p.ctx, t, p.primary)
+	p.backup = p.primary.backup(p.ctx, t, filepath.Join(p.base, "backup"))
+	return p
+}
+
+// restoreElsewhere restores the backup with the settings that it has from the cluster,
+// writes the row "foreign", and archives the new timeline.
+func (p *archivingPair) restoreElsewhere(name ha.MemberID, history string) {
+	p.Helper()
+	p.primary.fill(p.ctx, p, "before "+string(name), 2)
+	eventually(p.ctx, p, func() bool { return len(p.primary.waiting(p)) == 0 })
+	auto, err := os.ReadFile(filepath.Join(p.backup, "postgresql.auto.conf"))
+	must(p, err)
+	r := restored(p, p.base, name, p.backup, string(auto))
+	r.byHand(p.ctx, p, "-c", "archive_mode=on")
+	eventually(p.ctx, p, func() bool { return r.Write(p.ctx, "foreign"+string(name)) == nil })
+	r.fill(p.ctx, p, string(name), 2)
+	eventually(p.ctx, p, func() bool { return p.archive.has(history) && len(r.waiting(p)) == 0 })
+	must(p, r.engine.Stop(p.ctx, ha.StopImmediate))
+}
+
+// fetched puts a file of the archive into a member's pg_wal, as earlier releases let the server do.
+func (p *archivingPair) fetched(m *member, name string) {
+	p.Helper()
+	must(p, exec.Command("cp", "-p", filepath.Join(p.archive.dir, name), filepath.Join(m.cfg.DataDir, "pg_wal")).Run())
+}
+
+// replicates checks that a new row of from reaches to, and that to has no foreign row.
+func (p *archivingPair) replicates(from, to *member) {
+	p.Helper()
+	key := rowKey()
+	must(p, from.Write(p.ctx, key))
+	eventually(p.ctx, p, func() bool {
+		if o := to.observe(p.ctx, p); o.Timeline > from.observe(p.ctx, p).Timeline {
+			p.Fatalf("%s is on timeline %d", to.cfg.Member, o.Timeline)
+		}
+		found, _ := to.Has(p.ctx, key)
+		return found
+	})
+	if n := to.ask(p.ctx, p, "SELECT count(*)::text FROM rows WHERE key LIKE 'foreign%'"); n != "0" {
+		p.Errorf("%s has %s rows of the restored copy", to.cfg.Member, n)
+	}
+}
+
+// TestForeignTimelineAfterPowerLoss: all members start as standbys after a restored copy
+// has archived its timeline. None fails, and the former primary keeps its last rows.
+func TestForeignTimelineAfterPowerLoss(t *testing.T) {
+	for _, c := range []struct {
+		name, file          string
+		checkpoint, fetched bool
+	}{
+		{name: "before the checkpoint", checkpoint: true},
+		{name: "before the checkpoint, fetched", checkpoint: true, fetched: true, file: "postgresql.conf"},
+		{name: "after the checkpoint", file: "postgresql.auto.conf"},
+		{name: "after the checkpoint, fetched", fetched: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := newArchivingPair(t, c.file)
+			p.restoreElsewhere("r1", "00000002.history")
+			must(t, p.primary.Write(p.ctx, "last"))
+			if c.checkpoint {
+				must(t, p.primary.engine.Checkpoint(p.ctx))
+			}
+			p.replicates(p.primary, p.standby)
+			for _, m := range []*member{p.primary, p.standby} {
+				if must(t, m.engine.Stop(p.ctx, ha.StopImmediate)); c.fetched {
+					p.fetched(m, "00000002.history")
+				}
+			}
+			for _, m := range []*member{p.primary, p.standby} {
+				must(t, m.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby}))
+				eventually(p.ctx, t, func() bool { o := m.observe(p.ctx, t); return o.Answers && !o.Recovering })
+			}
+			must(t, p.primary.engine.Promote(p.ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
+			if found, err := p.primary.Has(p.ctx, "last"); !found {
+				t.Fatalf("the last row is lost: %v", err)
+			}
+			must(t, p.standby.engine.Follow(p.ctx, p.primary.Upstream()))
+			p.replicates(p.primary, p.standby)
+		})
+	}
+}
+
+// TestForeignTimelineAheadOfAStandby: the copy branches off while the standby is down or
+// detached, so the standby could follow it.
+func TestForeignTimelineAheadOfAStandby(t *testing.T) {
+	for _, how := range []string{"stopped", "stopped, fetched", "running", "running, fetched"} {
+		t.Run(how, func(t *testing.T) {
+			p := newArchivingPair(t, "")
+			running := strings.HasPrefix(how, "running")
+			switch {
+			case !running:
+				must(t, p.standby.engine.Stop(p.ctx, ha.StopFast))
+			case strings.HasSuffix(how, "fetched"): // it must not reach the switch point yet
+				p.standby.ask(p.ctx, t, "SELECT pg_wal_replay_pause()::text")
+				fallthrough
+			default:
+				must(t, p.standby.engine.Detach(p.ctx))
+			}
+			p.restoreElsewhere("r1", "00000002.history")
+			if strings.HasSuffix(how, "fetched") {
+				p.fetched(p.standby, "00000002.history")
+			}
+			must(t, p.standby.engine.Start(p.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: p.primary.Upstream()}))
+			p.replicates(p.primary, p.standby)
+		})
+	}
+}
+
+// TestPromotionSkipsForeignTimelines: copies have taken the number of the next promotion
+// and the one after it. The former primary is rewound to the new one.
+func TestPromotionSkipsForeignTimelines(t *testing.T) {
+	p := newArchivingPair(t, "")
+	p.restoreElsewhere("r1", "00000002.history")
+	p.restoreElsewhere("r2", "00000003.history")
+	p.replicates(p.primary, p.standby)
+	must(t, p.standby.engine.Detach(p.ctx))
+	must(t, p.primary.Write(p.ctx, "diverged"))
+	must(t, p.primary.engine.Stop(p.ctx, ha.StopImmediate))
+	must(t, p.standby.engine.Promote(p.ctx, ha.PromoteSpec{Term: 1, Timeline: 2}))
+	if o := p.standby.observe(p.ctx, t); o.Timeline != 4 {
+		t.Errorf("promoted to timeline %d, want 4", o.Timeline)
+	}
+	eventually(p.ctx, t, func() bool { return p.archive.has("00000004.history") })
+
+	p.archive.plant(t, 5, "1\t0/10000\tno recovery target specified\n")
+	must(t, p.primary.engine.Rejoin(p.ctx, ha.RejoinSpec{Upstream: p.standby.Upstream(), Term: 1, NoCopy: true}))
+	p.replicates(p.standby, p.primary)
+}
+
+func (a archive) plant(t testing.TB, timeline uint32, history string) (name string) {
+	t.Helper()
+	name = fmt.Sprintf("%08X.history", timeline)
+	must(t, os.WriteFile(filepath.Join(a.dir, name), []byte(history), 0o644))
+	return name
+}
+
+// TestStandbyStopsAtTheSwitchPoint: a standby was down during a failover, and the former
+// primary has archived WAL that the new one lacks. The standby must not replay it.
+func TestStandbyStopsAtTheSwitchPoint(t *testing.T) {
+	for _, upstream := range []bool{true, false} {
+		t.Run(fmt.Sprintf("upstream %v", upstream), func(t *testing.T) {
+			p := newArchivingPair(t, "")
+			late := newCopy(t, p.base, "m3")
+			p.archive.use(late, true)
+			late.follow(p.ctx, t, p.primary)
+			must(t, late.engine.Stop(p.ctx, ha.StopFast))
+			p.primary.fill(p.ctx, t, "shared", 2)
+			p.replicates(p.primary, p.standby)
+			back := p.archive.away(t)
+			must(t, p.standby.engine.Promote(p.ctx, ha.PromoteSpec{Term: 2, Timeline: 3}))
+			back()
+			p.primary.fill(p.ctx, t, "foreign", 2)
+			p.standby.fill(p.ctx, t, "new", 1)
+			eventually(p.ctx, t, func() bool { return len(p.primary.waiting(t))+len(p.standby.waiting(t)) == 0 })
+			spec := ha.StartSpec{Mode: ha.StartStandby, Timeline: 3}
+			if upstream {
+				spec = ha.StartSpec{Mode: ha.StartStandby, Upstream: p.standby.Upstream()}
+			}
+			must(t, late.engine.Start(p.ctx, spec))
+			eventually(p.ctx, t, func() bool { found, _ := late.Has(p.ctx, "new0"); return found })
+			must(t, late.engine.Follow(p.ctx, p.standby.Upstream()))
+			p.replicates(p.standby, late)
+		})
+	}
+}
+
+// alarm returns the text of the alarm with this code, or "".
+func (f *family) alarm(code ha.AlarmCode) string {
+	for _, a := range f.status().ActiveAlarms() {
+		if a.Code == code {
+			return a.Text
+		}
+	}
+	return ""
+}
+
+// TestForeignTimelineIsAnAlarm: the alarm names the file, and the next term is numbered
+// beyond it, so that no later term can choose the same timeline.
+func TestForeignTimelineIsAnAlarm(t *testing.T) {
+	f := newFamily(t, 3)
+	a := newArchive(t, tempDir(t))
+	for _, m := range f.members {
+		a.use(m, true)
+	}
+	f.startAll()
+	own := f.status().Reign.Timeline
+	name := a.plant(t, own+1, "1\t0/10000\tno recovery target specified\n")
+	f.until("the alarm names "+name, func() bool { return strings.Contains(f.alarm("foreign-timeline"), name) })
+	f.switchOver("m-2")
+	f.until("the alarm ends", func() bool { return f.alarm("foreign-timeline") == "" })
+	f.switchOver("m-3")
+	if got := f.status().Reign.Timeline; got != own+3 {
+		t.Errorf("timeline %d after %d, a foreign one and two switchovers", got, own)
+	}
+}

@@ -1,0 +1,131 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+)
+
+// SlotKeeper is an optional ability of an [Engine] whose server has replication slots.
+type SlotKeeper interface {
+	// KeepSlots brings the server's slots in line with spec: it drops the idle slots that
+	// were created for members of this cluster and are no longer needed. It leaves the
+	// slots of other programs and other clusters alone.
+	//
+	// A manager calls it every few seconds, concurrently with the other methods, and only
+	// while it can read the cluster's members from the store. The server's role may have
+	// changed since spec was made; then KeepSlots does nothing.
+	KeepSlots(ctx context.Context, spec SlotSpec) error
+}
+
+// SlotSpec says which replication slots a member's server needs.
+type SlotSpec struct {
+	// Primary is true for the server that accepts writes, and false for a standby.
+	Primary bool
+	// Members are all members of the cluster, sorted.
+	Members []MemberID
+	// Keep are the members that stream from this server or will do so when they return.
+	Keep []MemberID
+	// Successors are the members of Keep that could replace this primary.
+	Successors []MemberID
+	// Start is where the current primary's timeline begins.
+	Start LSN
+}
+
+// slotSpec works out which slots a member's server needs. It returns false while the
+// members are unknown or roles are changing, because no slot is known to be unused then.
+func slotSpec(c *Cluster, self MemberID, state State) (SlotSpec, bool) {
+	if c == nil || c.Settings.Arbitration != ArbitrationGrant || c.GrantRev == 0 || c.Grant.Term != c.Reign.Term {
+		return SlotSpec{}, false
+	}
+	if me := c.Member(self); me == nil || !me.Known || !(c.Reign.Promoted || c.Reign.Main) {
+		return SlotSpec{}, false
+	}
+	leads := c.Grant.Holder == self
+	settled := state == StateStandby
+	if leads {
+		settled = state == StatePrimary || state == StateMainStandby
+	}
+	if !settled {
+		return SlotSpec{}, false
+	}
+	spec := SlotSpec{Primary: state == StatePrimary, Start: c.Reign.Start}
+	for i := range c.Members {
+		m := &c.Members[i]
+		spec.Members = append(spec.Members, m.Name)
+		if m.Name == self || !m.needsSlotOn(self, leads) {
+			continue
+		}
+		spec.Keep = append(spec.Keep, m.Name)
+		if tags := m.Status.Tags; spec.Primary && !tags.Cascade && !tags.NeverPromote {
+			spec.Successors = append(spec.Successors, m.Name)
+		}
+	}
+	return spec, true
+}
+
+// needsSlotOn reports whether m streams from a member's server, or will when it returns.
+func (m *Member) needsSlotOn(name MemberID, leads bool) bool {
+	s := &m.Status
+	switch {
+	case !m.Known:
+		return true // it has just started
+	case !s.Tags.Cascade:
+		return leads
+	case s.Parent == name, s.Upstream == name:
+		return true
+	}
+	return leads && s.Upstream == ""
+}
+
+// keepSlots calls the engine's SlotKeeper until ctx ends.
+func (n *Node) keepSlots(ctx context.Context, keeper SlotKeeper) {
+	const interval, timeout = 2 * time.Second, 30 * time.Second
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	var logged string
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		n.mu.Lock()
+		cluster, status := n.mu.cluster, n.mu.status
+		n.mu.Unlock()
+		spec, ok := slotSpec(cluster, n.cfg.Name, status.State)
+		if !ok || status.StoreProblem != "" {
+			continue
+		}
+		call, cancel := context.WithTimeout(ctx, timeout)
+		err := keeper.KeepSlots(call, spec)
+		cancel()
+		switch {
+		case err == nil:
+			logged = ""
+		case ctx.Err() == nil && err.Error() != logged:
+			logged = err.Error()
+			n.log.Warn("cannot maintain the replication slots", zap.Error(err))
+		}
+	}
+}
+
+// planLogicalSlots names the logical slots of the primary that the target lacks.
+func (p *Plan) planLogicalSlots(c *Cluster, target MemberID) {
+	from, to := c.Member(c.Reign.Holder), c.Member(target)
+	if from == nil || to == nil {
+		return
+	}
+	there := strings.Fields(to.Status.LogicalSlots)
+	missing := slices.DeleteFunc(strings.Fields(from.Status.LogicalSlots), func(name string) bool { return slices.Contains(there, name) })
+	if len(missing) > 0 {
+		p.risk("%s lacks these logical replication slots of %s, so their subscribers have to be set up again: %s",
+			target, from.Name, strings.Join(missing, ", "))
+	}
+}
