@@ -245,8 +245,10 @@ func removeMember(c *cluster) {
 	if len(c.members()) == 2 {
 		c.observe("standby")
 		c.setSynchronous(0)
+		c.request("remove", h.name, "--force") // it has the only other copy of the rows that it confirmed
+	} else {
+		c.request("remove", h.name)
 	}
-	c.request("remove", h.name)
 	h.member = false
 	c.updatePeers(nil)
 }
