@@ -179,7 +179,7 @@ SELECT r.standby,
     WHERE w.flush_lsn IS NOT NULL OR w.state = 'streaming')::text, '[]'),
   coalesce((SELECT json_object_agg(slot_name, coalesce(active_pid, 0)) FROM pg_get_replication_slots())::text, '{}'),
   pg_conf_load_time()::text,
-  NOT current_setting('fsync')::bool
+  NOT current_setting('fsync')::bool, current_setting('wal_receiver_timeout')::interval
 FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w ON true,
   (SELECT coalesce(bool_or(pending_restart AND source <> 'command line' AND NOT room), false) AS pending,
       coalesce(bool_or((pending_restart OR source = 'command line') AND room), false) AS room
@@ -210,6 +210,7 @@ type answer struct {
 	receivers         string
 	slots             map[string]int // the sender that holds each slot, or 0
 	loaded            string         // time of the last reload
+	receiverTimeout   time.Duration
 	noFsync           bool
 	inForce           *appliedNames // before the question
 	detour            error         // why the usual way in was closed
@@ -266,6 +267,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
 			e.watchStream(srv, &a, o)
+			o.Silent -= a.unasked(o.Silent)
 		}
 		if o.Address == "" { // somebody else wrote it
 			o.Address, o.Alias, o.Problem = e.foreignUpstream(a.conninfo, a.cluster)
@@ -298,7 +300,7 @@ func (e *Engine) askServer(ctx context.Context, srv server) (answer, error) {
 		var slots string
 		err = conn.QueryRow(ctx, observation).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
 			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.patience, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.roomChanges,
-			&a.paused, &a.delay, &a.room, &a.receivers, &slots, &a.loaded, &a.noFsync)
+			&a.paused, &a.delay, &a.room, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout)
 		if err == nil {
 			err = json.Unmarshal([]byte(slots), &a.slots)
 		}

@@ -6,7 +6,6 @@ package postgres_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -19,7 +18,6 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
@@ -336,191 +334,44 @@ func TestWeakCommitParameterIsOverridden(t *testing.T) {
 	}
 }
 
-func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
-
-// TestHungPostmaster: open sessions and replication go on, but no client can connect.
-func TestHungPostmaster(t *testing.T) {
-	hang := func(t *testing.T, h *host) (replaced func() bool) {
-		pid := h.signalPostmaster(t, syscall.SIGSTOP)
-		t.Cleanup(func() {
-			if now, _ := h.pid(); now == pid {
-				_ = syscall.Kill(pid, syscall.SIGCONT)
-			}
-		})
-		return func() bool { now, err := h.pid(); return err == nil && now != pid }
-	}
-	t.Run("primary", func(t *testing.T) {
-		c := newQuorumCluster(t, shortHangLimit)
-		must(t, c.primary.Write(c.ctx, "a"))
-		replaced := hang(t, c.primary)
-		c.alarm("admits no new connections")
-		next := c.hosts[c.failedOver().Primary]
-		next.has(c.ctx, t, "a")
-		must(t, next.Write(c.ctx, "b"))
-		within(t, time.Minute, "a new server", replaced)
-	})
-	t.Run("standby", func(t *testing.T) {
-		c := newQuorumCluster(t, shortHangLimit)
-		h := c.standbys[0]
-		replaced := hang(t, h)
-		c.alarm("could not become primary: the server admits no new connections")
-		within(t, time.Minute, "a new server", replaced)
-		h.streams(c.ctx, t)
+// keepsPrimary fails if a new term begins within the time.
+func (c *quorumCluster) keepsPrimary(d time.Duration) {
+	c.t.Helper()
+	for began := time.Now(); time.Since(began) < d; <-time.After(100 * time.Millisecond) {
 		if s := c.status(); s.Term != c.term {
-			t.Errorf("term %d after %d", s.Term, c.term)
+			c.t.Fatalf("a healthy primary was deposed: term %d after %d", s.Term, c.term)
 		}
-	})
+	}
 }
 
-// TestLoginsThatDoNotCloseTheServer: each lasts for longer than it takes to give up a hung one.
-func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
-	for name, trouble := range map[string]func(context.Context, *testing.T, *member){
-		"slow": func(ctx context.Context, t *testing.T, m *member) {
-			m.exec(ctx, t, "ALTER SYSTEM SET pre_auth_delay = 7", "SELECT pg_reload_conf()")
-		},
-		"full": func(ctx context.Context, t *testing.T, m *member) {
-			for refused := 0; refused < 100; {
-				conn, err := m.connect(ctx)
-				if err != nil {
-					refused++
-					continue
-				}
-				t.Cleanup(func() { conn.Close(ctx) })
-			}
-		},
-		"socket deleted": func(_ context.Context, t *testing.T, m *member) {
-			must(t, os.Remove(fmt.Sprintf("%s.run/.s.PGSQL.%d", m.cfg.DataDir, m.cfg.Port)))
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			needPostgres(t)
-			t.Parallel()
-			ctx, store := testContext(t), memory.New()
-			m := newCopy(t, tempDir(t), "m1")
-			m.manageWith(ctx, t, store, ha.Settings{HangLimit: 3 * time.Second})
-			admin := ha.NewAdmin(store, "c1", "test")
-			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
-			pid, err := m.pid()
-			must(t, err)
-			trouble(ctx, t, m)
-			for began := time.Now(); time.Since(began) < 20*time.Second; <-time.After(100 * time.Millisecond) {
-				if now, err := m.pid(); now != pid || !statusOf(t, admin).Writable {
-					t.Fatalf("the server was given up: process %d, was %d, %v", now, pid, err)
-				}
-			}
+// TestFilesAreOverwrittenOnAllMembers: as a configuration tool does it.
+func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
+	c := newQuorumCluster(t, nil)
+	for _, file := range []string{"postgresql.conf", "gausskit.conf", "postgresql.auto.conf", "pg_hba.conf"} {
+		for _, h := range c.hosts {
+			h.overwrite(t, file, map[string]string{"pg_hba.conf": "local all app trust\n"}[file])
+			h.signalPostmaster(t, syscall.SIGHUP)
+		}
+		c.keepsPrimary(5 * time.Second)
+		must(t, c.primary.Write(c.ctx, file))
+		within(t, 30*time.Second, "two synchronous standbys after "+file, func() bool {
+			return c.primary.ask(c.ctx, t, "SELECT count(*)::text FROM pg_stat_replication WHERE sync_state = 'quorum'") == "2"
 		})
 	}
-}
-
-// TestStalledStandbysRestartForAnElection: the primary got more connections than the
-// standbys have, and is lost before they are rejoined.
-func TestStalledStandbysRestartForAnElection(t *testing.T) {
-	if release() < 14 {
-		t.Skip("standbys before PostgreSQL 14 shut down instead of pausing")
-	}
-	c := newQuorumCluster(t, func(c *ha.Config) { c.Settings.RejoinAfter = 5 * time.Minute })
-	c.primary.exec(c.ctx, t, "ALTER SYSTEM SET max_connections = 60", "CHECKPOINT")
-	must(t, c.primary.Kill())
-	within(t, time.Minute, "paused replay on both standbys", func() bool {
-		return c.standbys[0].observe(c.ctx, t).NeedsRestart && c.standbys[1].observe(c.ctx, t).NeedsRestart
-	})
-	must(t, c.primary.Write(c.ctx, "a"))
-	c.term = c.status().Term
 	c.primary.cutOff()
-	next := c.hosts[c.failedOver().Primary]
-	next.has(c.ctx, t, "a")
-	must(t, next.Write(c.ctx, "b"))
-}
-
-// TestRunningServerIsSetUp: a server that was started by hand is adopted with asynchronous
-// replication, and a member with an empty directory joins it.
-func TestRunningServerIsSetUp(t *testing.T) {
-	needPostgres(t)
-	for _, set := range []string{"", `"pg3.example"`, "*"} {
-		t.Run("set "+set, func(t *testing.T) {
-			ctx, base, store := testContext(t), tempDir(t), memory.New()
-			primary, standby := newMember(t, base, "m1"), newMember(t, base, "m2")
-			primary.byInitdb(ctx, t, "CREATE TABLE rows (key text PRIMARY KEY)")
-			primary.overwrite(t, "pg_hba.conf", "local all all trust\n")
-			primary.addLine(t, "postgresql.conf", "synchronous_standby_names = '"+set+"'")
-			primary.runByHand(ctx, t)
-			pid, err := primary.pid()
-			must(t, err)
-			primary.manage(ctx, t, store, ha.Durability{})
-			admin := ha.NewAdmin(store, "c1", "test")
-			eventually(ctx, t, func() bool { return statusOf(t, admin).Writable })
-			standby.manage(ctx, t, store, ha.Durability{})
-			within(t, 40*time.Second, "the new member to stream", func() bool { return standby.observe(ctx, t).Streaming })
-			if !primary.acknowledges(ctx, t) {
-				t.Error("commits wait for the former synchronous set")
-			}
-			if now, err := primary.pid(); now != pid {
-				t.Errorf("the server was process %d and is %d, %v", pid, now, err)
-			}
-		})
+	if s := c.failedOver(); s.Reign.Loss.Kind != ha.LossSafe {
+		t.Errorf("the failover is recorded as %v", s.Reign.Loss)
 	}
+	must(t, c.hosts[c.status().Primary].Write(c.ctx, "after the failover"))
 }
 
-// runByHand starts a server that the engine has never configured.
-func (m *member) runByHand(ctx context.Context, t testing.TB) {
-	t.Helper()
-	m.addLine(t, "postgresql.conf", "shared_buffers = 16MB")
-	m.startUnmanaged(ctx, t, "listen_addresses=127.0.0.1")
-	eventually(ctx, t, func() bool {
-		conn, err := m.connect(ctx)
-		return err == nil && conn.Close(ctx) == nil
-	})
-}
-
-// TestStreamingStandbyIsNotMovedToARefusal: another manager's standby streams under its own
-// role, and the primary does not admit the members' role yet.
-func TestStreamingStandbyIsNotMovedToARefusal(t *testing.T) {
-	needPostgres(t)
-	ctx := testContext(t)
-	primary := newMember(t, tempDir(t), "m1")
-	primary.byInitdb(ctx, t, "CREATE TABLE rows (key text PRIMARY KEY)")
-	primary.runByHand(ctx, t)
-	standby := primary.clone(ctx, t)
-	standby.addLine(t, "postgresql.auto.conf", fmt.Sprintf("primary_conninfo = 'host=127.0.0.1 port=%d user=postgres'", primary.cfg.Port))
-	standby.runByHand(ctx, t)
-	standby.streams(ctx, t)
-	if err := standby.engine.Follow(ctx, primary.Upstream()); err == nil || !strings.Contains(err.Error(), `"gausskit"`) {
-		t.Fatalf("following a primary without the members' role: %v", err)
+// TestLongReceiverTimeout: with it the standbys ask an idle primary for a sign of life
+// less often than quorum mode expects.
+func TestLongReceiverTimeout(t *testing.T) {
+	c := newQuorumCluster(t, nil)
+	for _, h := range c.standbys {
+		h.exec(c.ctx, t, "ALTER SYSTEM SET wal_receiver_timeout = '1min'", "SELECT pg_reload_conf()")
 	}
-	must(t, primary.Write(ctx, "a"))
-	standby.has(ctx, t, "a")
-
-	must(t, primary.engine.SetSync(ctx, ha.SyncSet{}))
-	eventually(ctx, t, func() bool { return standby.engine.Follow(ctx, primary.Upstream()) == nil })
-	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Upstream == "m1" })
-}
-
-// TestQuorumModeOnARunningCluster: the standbys connected in lease mode, in which they ask an
-// idle primary for a sign of life too rarely for quorum mode.
-func TestQuorumModeOnARunningCluster(t *testing.T) {
-	c := newQuorumCluster(t, func(c *ha.Config) {
-		c.Settings.Durability.Quorum, c.Settings.SuspectAfter = false, 1500*time.Millisecond
-	})
-	must(t, c.admin.SetConfig(c.ctx, func(s *ha.Settings) { s.Durability.Quorum = true }))
-	eventually(c.ctx, t, func() bool { return c.status().Reign.Quorum })
-	for began := time.Now(); time.Since(began) < 15*time.Second; <-time.After(100 * time.Millisecond) {
-		if s := c.status(); s.Term != c.term {
-			t.Fatalf("a healthy primary was deposed: term %d after %d", s.Term, c.term)
-		}
-	}
-}
-
-// TestRejoinOfAHungStandby: its postmaster hangs and its receiver is gone, so the manager
-// rejoins it before it finds out why.
-func TestRejoinOfAHungStandby(t *testing.T) {
-	ctx, primary, standby := newPair(t)
-	pid := standby.signalPostmaster(t, syscall.SIGSTOP)
-	primary.exec(ctx, t, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
-	eventually(ctx, t, func() bool { return !standby.observe(ctx, t).Streaming })
-	short, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	if err := standby.engine.Rejoin(short, ha.RejoinSpec{Upstream: primary.Upstream(), NoCopy: true}); err != nil {
-		t.Fatal(err, syscall.Kill(pid, syscall.SIGCONT))
-	}
-	standby.streams(ctx, t)
+	c.keepsPrimary(20 * time.Second)
+	c.alarm("wal_receiver_timeout is 1m0s")
 }

@@ -162,7 +162,7 @@ func (e *Engine) settle(ctx context.Context) error {
 		return ended(ctx, "the server to answer")
 	case letsNobodyIn(err):
 		return e.follow(ctx, ha.Upstream{})
-	case err != nil:
+	case err != nil, e.loginHangs(ctx):
 		return e.stop(ctx, ha.StopKill)
 	case !standby:
 		return e.stop(ctx, ha.StopFast)

@@ -138,8 +138,31 @@ func (e *Engine) warnOfSettings(a *answer, o *ha.Observation) {
 	if a.noFsync {
 		found = append(found, engine.FsyncOff)
 	}
+	if want, slow := a.slowReceiver(); slow {
+		found = append(found, fmt.Sprintf("wal_receiver_timeout is %v instead of %v: a primary that falls silent is noticed late or not at all", a.receiverTimeout, want))
+	}
 	if level := e.parameters()[syncCommit]; weakLevel(level) && !a.standby {
 		found = append(found, "parameter synchronous_commit = "+level+" is overridden with on, because replication is synchronous")
 	}
 	o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, strings.Join(found, "; "))
+}
+
+// slowReceiver reports whether the user has overridden the receiver's timeout that quorum
+// mode wants with a longer one, or with none.
+func (a *answer) slowReceiver() (want time.Duration, slow bool) {
+	want, err := time.ParseDuration(a.patience)
+	return want, err == nil && (a.receiverTimeout == 0 || a.receiverTimeout > want)
+}
+
+// unasked is the part of a silence that says nothing against the upstream: a slow receiver
+// asks an idle one for a sign of life only after half of its timeout.
+func (a *answer) unasked(silent time.Duration) time.Duration {
+	want, slow := a.slowReceiver()
+	switch {
+	case !slow:
+		return 0
+	case a.receiverTimeout == 0:
+		return silent
+	}
+	return min(silent, (a.receiverTimeout-want)/2)
 }
