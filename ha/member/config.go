@@ -67,6 +67,9 @@ type Config struct {
 	// StopLimit is how long an orderly end may take: the hand-over to another member and
 	// the stop of the server. After that the server is stopped at once. Default 1 min.
 	StopLimit ha.Duration `json:"stopLimit,omitempty" yaml:"stopLimit,omitempty"`
+	// CertificateWarning is how long before a certificate expires the alarm is raised.
+	// Shorten it for short-lived certificates that are renewed automatically. Default 14 days.
+	CertificateWarning ha.Duration `json:"certificateWarning,omitempty" yaml:"certificateWarning,omitempty"`
 
 	// Guard starts the program again as a guard; [guard.Helper] gives it, at the beginning
 	// of main. Without it there is no guard.

@@ -78,6 +78,8 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 			keep.Log.Level, keep.Log.File = next.Log.Level, next.Log.File
 		case part[0] == "http":
 			keep.HTTP = next.HTTP
+		case key == "certificateWarning":
+			keep.CertificateWarning = next.CertificateWarning
 		case key == "stopLimit":
 			keep.StopLimit = next.StopLimit
 		case part[0] == "settings" || part[0] == "setup" || part[0] == "standbyOf":

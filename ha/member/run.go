@@ -113,6 +113,7 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	m.partner = newSites(&cfg, store)
 	m.workers.Go(func() { m.partner.watch(m.life, &cfg, m.log.Logger) })
 	m.serve(&cfg)
+	m.workers.Go(m.watchCertificates)
 	if oerr == nil && found.Running {
 		m.workers.Go(m.adopt)
 	}

@@ -115,3 +115,4 @@ log:
   file: /var/log/gausskit/m1.log
 
 stopLimit: 1m
+certificateWarning: 14d

@@ -1,0 +1,185 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+const (
+	defaultCertificateWarning = 14 * 24 * time.Hour
+	certificateInterval       = time.Minute
+	handshakeTimeout          = 5 * time.Second
+	maxCertificateFile        = 4 << 20 // bytes; a system's CA bundle has about 200 kB
+)
+
+// certificate is the expiry of a certificate that the member depends on.
+type certificate struct {
+	name    string // for operators
+	expires time.Time
+}
+
+// watchCertificates keeps the alarms about certificates current until the member closes.
+// It checks every minute, after a reload, and when the server has started.
+func (m *Member) watchCertificates() {
+	var (
+		checked   *Config
+		checkedAt time.Time
+		wasUp     bool
+	)
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		c, up := m.Config(), m.node.Status().Answers
+		if c != checked || up != wasUp || time.Since(checkedAt) >= certificateInterval {
+			checked, checkedAt, wasUp = c, time.Now(), up
+			found := c.certificateFiles()
+			if up {
+				found = append(found, servedCertificate(m.life, c.Address)...)
+			}
+			expiring, expired := expiryWarnings(found, checkedAt, cmp.Or(time.Duration(c.CertificateWarning), defaultCertificateWarning))
+			m.node.Warn(ha.AlarmCertificateExpiring, expiring)
+			m.node.Warn(ha.AlarmCertificateExpired, expired)
+		}
+		select {
+		case <-tick.C:
+		case <-m.life.Done():
+			return
+		}
+	}
+}
+
+// expiryWarnings returns the texts of both alarms; a text is empty if it does not apply.
+func expiryWarnings(found []certificate, now time.Time, notice time.Duration) (expiring, expired string) {
+	var soon, past []string
+	for _, c := range slices.SortedStableFunc(slices.Values(found), func(a, b certificate) int { return a.expires.Compare(b.expires) }) {
+		entry := fmt.Sprintf("%s on %s", c.name, c.expires.UTC().Format("2006-01-02 15:04 MST"))
+		switch left := c.expires.Sub(now); {
+		case left <= 0:
+			past = append(past, entry)
+		case left <= notice:
+			soon = append(soon, entry)
+		}
+	}
+	text := func(what string, entries []string) string {
+		if len(entries) == 0 {
+			return ""
+		}
+		return what + strings.Join(entries, ", ") + "; renew, then reload the manager"
+	}
+	return text("certificate expires soon: ", soon), text("certificate has expired: ", past)
+}
+
+// certificateFiles reads the certificates that the configuration names. A file that cannot
+// be read is left to the component that uses it.
+func (c *Config) certificateFiles() []certificate {
+	var found []certificate
+	add := func(key, path string, authorities bool) {
+		if expires, ok := fileExpiry(path, authorities); ok {
+			found = append(found, certificate{fmt.Sprintf("%s (%s)", key, path), expires})
+		}
+	}
+	inDataDir := func(path string) string { // the server's working directory
+		if path == "" || filepath.IsAbs(path) {
+			return path
+		}
+		return filepath.Join(c.DataDir, path)
+	}
+	add("http.cert", c.HTTP.Cert, false)
+	add("http.ca", c.HTTP.CA, true)
+	add("http.clientCA", c.HTTP.ClientCA, true)
+	add("store.tls.cert", c.Store.TLS.Cert, false)
+	add("store.tls.ca", c.Store.TLS.CA, true)
+	if p := c.Partner; p != nil && p.Store != nil {
+		add("partner.store.tls.cert", p.Store.TLS.Cert, false)
+		add("partner.store.tls.ca", p.Store.TLS.CA, true)
+	}
+	add("replication.params.sslcert", inDataDir(c.Replication.Params["sslcert"]), false)
+	add("replication.params.sslrootcert", inDataDir(c.Replication.Params["sslrootcert"]), true)
+	add("ssl_cert_file", inDataDir(c.Server.Parameters["ssl_cert_file"]), false)
+	add("ssl_ca_file", inDataDir(c.Server.Parameters["ssl_ca_file"]), true)
+	return found
+}
+
+func fileExpiry(path string, authorities bool) (time.Time, bool) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxCertificateFile {
+		return time.Time{}, false
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return time.Time{}, false
+	}
+	var certs []*x509.Certificate
+	// OpenSSL accepts a byte order mark.
+	for block, rest := pem.Decode([]byte(strings.TrimPrefix(string(text), "\uFEFF"))); block != nil; block, rest = pem.Decode(rest) {
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+			certs = append(certs, cert)
+		}
+	}
+	return expiry(certs, authorities)
+}
+
+// expiry returns when certificates stop working: a chain with the first one that expires,
+// a list of authorities with the last, because such a list often keeps retired ones.
+func expiry(certs []*x509.Certificate, authorities bool) (time.Time, bool) {
+	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	switch {
+	case len(certs) == 0:
+		return time.Time{}, false
+	case authorities:
+		return slices.MaxFunc(certs, byExpiry).NotAfter, true
+	}
+	return slices.MinFunc(certs, byExpiry).NotAfter, true
+}
+
+// servedCertificate returns the certificate that the member's database server presents, if
+// any. It differs from the file after a renewal without a reload, and it may be configured
+// outside the member's file.
+func servedCertificate(ctx context.Context, address string) []certificate {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	request, err := new(pgproto3.SSLRequest).Encode(nil)
+	if err != nil {
+		return nil
+	}
+	var answer [1]byte
+	if _, err := conn.Write(request); err != nil {
+		return nil
+	}
+	if _, err := io.ReadFull(conn, answer[:]); err != nil || answer[0] != 'S' {
+		return nil
+	}
+	// Only the dates are read, and nothing is sent, so the chain need not be trusted.
+	secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
+	defer secure.Close()
+	if err := secure.HandshakeContext(ctx); err != nil {
+		return nil
+	}
+	if expires, ok := expiry(secure.ConnectionState().PeerCertificates, false); ok {
+		return []certificate{{"the one that the database server presents", expires}}
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member_test
+
+import (
+	"context"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/internal/longtest"
+)
+
+func certificateWarning(m *member.Member) string {
+	w, _ := m.Node().Status().Warnings.Get(ha.AlarmCertificateExpiring)
+	return w.Text
+}
+
+// TestExpiringCertificateFiles: the alarm names each file, also one with a byte order mark
+// and CRLF, and a shorter notice clears it.
+func TestExpiringCertificateFiles(t *testing.T) {
+	longtest.Skip(t, "certificates are checked once a second at most")
+	cfg, dir := newConfig(t), t.TempDir()
+	cfg.HTTP.Cert, cfg.HTTP.Key = certify(t, dir, "http") // valid for an hour
+	cfg.Store.Endpoints[0] = "https://" + cfg.Store.Endpoints[0]
+	cfg.Store.TLS.Cert, cfg.Store.TLS.Key = certify(t, dir, "store")
+	ca, _ := certify(t, dir, "replication")
+	text, err := os.ReadFile(ca)
+	must(t, err)
+	must(t, os.WriteFile(ca, []byte("\uFEFF"+strings.ReplaceAll(string(text), "\n", "\r\n")), 0o600))
+	cfg.Replication.Params = map[string]string{"sslrootcert": ca}
+	m, err := member.Start(t.Context(), cfg)
+	must(t, err)
+	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
+	eventually(t, "the alarm", func() bool { return certificateWarning(m) != "" })
+	for _, key := range []string{"http.cert", "store.tls.cert", "replication.params.sslrootcert"} {
+		if !strings.Contains(certificateWarning(m), key) {
+			t.Errorf("%q does not name %s", certificateWarning(m), key)
+		}
+	}
+	cfg.CertificateWarning = ha.Duration(time.Minute)
+	_, err = m.Reload(t.Context(), cfg)
+	must(t, err)
+	eventually(t, "no alarm", func() bool { return certificateWarning(m) == "" })
+}
+
+// TestExpiringServerCertificate: the server's default file is named nowhere in the
+// member's configuration.
+func TestExpiringServerCertificate(t *testing.T) {
+	longtest.Skip(t, "it creates a database")
+	cfg := newConfig(t)
+	cfg.Server.Parameters["ssl"] = "on"
+	e, err := member.NewEngine(&cfg, nil)
+	must(t, err)
+	defer func() { must(t, e.Close()) }()
+	initial := cfg
+	initial.Server.Parameters = nil
+	first, err := member.NewEngine(&initial, nil)
+	must(t, err)
+	must(t, first.(ha.Initialiser).Init(t.Context()))
+	must(t, first.Close())
+	cert, key := certify(t, cfg.DataDir, "server")
+	info, err := os.Stat(cfg.DataDir)
+	must(t, err)
+	for _, file := range []string{cert, key} {
+		must(t, os.Chown(file, int(info.Sys().(*syscall.Stat_t).Uid), -1))
+	}
+	must(t, os.Rename(cert, strings.TrimSuffix(cert, ".pem")+".crt"))
+	must(t, e.Start(t.Context(), ha.StartSpec{Mode: ha.StartStandby}))
+	defer func() { must(t, e.Stop(context.WithoutCancel(t.Context()), ha.StopImmediate)) }()
+	m, err := member.Start(t.Context(), cfg)
+	must(t, err)
+	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
+	eventually(t, "the alarm", func() bool { return strings.Contains(certificateWarning(m), "the database server presents") })
+}
