@@ -39,6 +39,7 @@ const (
 const (
 	AlarmStoreRecovery    AlarmCode = "store-recovery"
 	AlarmDatabaseReplaced AlarmCode = "database-replaced"
+	AlarmNoDatabase       AlarmCode = "no-database"
 	AlarmRecordsNotSaved  AlarmCode = "records-not-saved"
 )
 
@@ -116,6 +117,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmWritesBlocked, severity: SeverityCritical, blocks: true, derived: true},
 	{code: AlarmMajorityLost, severity: SeverityCritical, blocks: true},
 	{code: AlarmApprovalNeeded, severity: SeverityCritical, blocks: true},
+	{code: AlarmNoDatabase, severity: SeverityCritical},
 	{code: AlarmDataMissing, severity: SeverityCritical, blocks: true},
 	{code: AlarmNoPrimary, severity: SeverityCritical, blocks: true, derived: true},
 	{code: AlarmSplitBrain, severity: SeverityCritical},

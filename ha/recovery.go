@@ -276,6 +276,3 @@ func (p *Plan) planRecovery(c *Cluster) {
 	p.risk("the store has lost its records, so it is unknown how many acknowledged writes %s lacks; "+
 		"make sure that no other member is primary, here or through another store", p.Target)
 }
-
-// AlarmNoDatabase is raised by a member that has no data and may not create a database.
-const AlarmNoDatabase AlarmCode = "no-database"
