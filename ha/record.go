@@ -131,6 +131,9 @@ func (c *Cluster) lastPrimary() MemberID {
 // record does not say that there was none: a holder may have lost the store a moment after.
 func (c *Cluster) ledLast(name MemberID) bool {
 	r := &c.Reign
+	if c.ledUnrecorded(name) {
+		return true
+	}
 	if c.lastPrimary() != name {
 		return false
 	}

@@ -21,6 +21,7 @@ type brokenSeed struct {
 
 func brokenSeeds() []brokenSeed {
 	return []brokenSeed{
+		{4400012105, hatest.ThemeOf(4400012105), "a cascade standby promoted by force died before that was recorded, and later terms promoted nobody"},
 		{1302267024, hatest.ThemeOf(1302267024), "the last primary had been made one by force, against its tag, and the promotion after it failed: nobody could lead"},
 		{1302263324, hatest.ThemeOf(1302263324), "a cascade standby that had been primary by force took over again, because a rule still named it"},
 		{1302274258, hatest.ThemeOf(1302274258), "a member on which no rule counted was copied anew, and the one on which they did was being copied, too"},

@@ -1,0 +1,26 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import "slices"
+
+// ledUnrecorded reports whether a member was primary last although no term says so: its manager
+// died before it recorded the promotion, and the holders after it were never promoted. It may
+// then be the only member with the newest WAL, so nobody else can be elected.
+//
+// A promotion stores its synchronous rule first. So a timeline that no term knows was begun by
+// the primary of a rule, and it is this member if all the others are on earlier timelines.
+func (c *Cluster) ledUnrecorded(name MemberID) bool {
+	m, r := c.Member(name), &c.Reign
+	if m == nil || r.Promoted || m.Status.Timeline <= r.Timeline {
+		return false
+	}
+	mayHaveLed := func(other MemberID) bool {
+		o := c.Member(other)
+		return other != name && (o == nil || !o.Alive() || o.Status.Data != DataPresent || o.Status.Timeline >= m.Status.Timeline)
+	}
+	own := slices.ContainsFunc(c.Rules, func(rule SyncRule) bool { return rule.Primary == name })
+	others := slices.ContainsFunc(c.Rules, func(rule SyncRule) bool { return rule.K > 0 && mayHaveLed(rule.Primary) })
+	return own && !others && !mayHaveLed(r.Holder)
+}
