@@ -98,7 +98,7 @@ func (e *Engine) waitingSlots(d duty) string {
 // holdSubscribers keeps the subscribers of failover slots behind the members that could
 // be promoted.
 func (e *Engine) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
-	if v.standby || !v.syncs || !e.managesWaiting() {
+	if v.standby || v.sync == guardNames || !v.syncs || !e.managesWaiting() {
 		return nil
 	}
 	want := v.successorSlots(spec.Successors)

@@ -69,6 +69,17 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 		f.arrives("m-1", "m-3")
 	}
 
+	// A reinit that cannot succeed fails at once and deletes nothing.
+	m := f.members["m-3"]
+	m.cfg.BinDir = fakeRelease(t, "99.1")
+	f.damage("m-3", func(string) error { return nil })
+	if _, err := f.admin.Reinit(f.ctx, "m-3", false); err == nil || !strings.Contains(err.Error(), "the upstream is of release") {
+		t.Errorf("reinit with the programs of another release: %v", err)
+	}
+	m.cfg.BinDir = ""
+	f.damage("m-3", func(dir string) error { _, err := os.Stat(filepath.Join(dir, "base")); return err })
+	f.streams("m-3", "m-1")
+
 	f.kill("m-2")
 	f.damage("m-3", spoilControl)
 	f.until("m-2 is down", func() bool { return !f.report("m-2").Alive })
