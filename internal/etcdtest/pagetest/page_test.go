@@ -70,7 +70,7 @@ func newClusterWith(t *testing.T, settings ha.Settings) *testbed.Cluster {
 	began := time.Now()
 	c, err := testbed.Open(ctx, testbed.Config{
 		Name: cluster, Dir: dir, Members: []ha.MemberID{"m1", "m2", "m3"}, Binaries: bin,
-		Settings: settings, Parameters: map[string]string{"fsync": "off"},
+		Settings: settings,
 		Now: func() time.Duration { return time.Since(began) }, Hooks: testbed.Hooks{Failed: func(err error) { t.Error(err) }},
 	})
 	t.Cleanup(func() {
