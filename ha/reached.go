@@ -33,7 +33,7 @@ func (d *decider) noteReached() {
 		*was = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: d.c.Reign.Void} // an earlier run of this manager has seen it
 	}
 	switch {
-	case !d.fresh(), was.Elected && was.stillShort(o):
+	case !d.fresh(), was.Elected && d.m.State != StatePrimary && was.stillShort(o):
 	case d.m.State == StateRebuilding, o.Data != DataPresent, o.Role == RolePrimary:
 		*was = Reached{}
 	case o.Answers && !o.Recovering:

@@ -18,6 +18,10 @@ type HoldMemory struct {
 	Held bool `json:"held,omitempty"`
 	// Basis is the revision of the term and settings for which the last rejoin was started.
 	Basis int64 `json:"basis,omitempty"`
+	// A refused rejoin is repeated at growing intervals, because the history that it lacked may
+	// have been restored.
+	Refusals int     `json:"refusals,omitempty"`
+	RetryAt  Instant `json:"retryAt,omitempty"`
 }
 
 // protectsCommits reports whether a rejoin must not discard acknowledged transactions: the
@@ -34,12 +38,14 @@ func (d *decider) holdBasis() int64 { return int64(max(d.c.ReignRev, d.c.Setting
 // rejoinHeld reports whether another rejoin would only be refused again.
 func (d *decider) rejoinHeld() bool {
 	h := &d.m.Hold
-	return h.Held && h.Basis == d.holdBasis() && d.in.View.Obs.Data == DataPresent && !d.reinitDue()
+	return h.Held && h.Basis == d.holdBasis() && !d.reinitDue() && !d.reached(h.RetryAt)
 }
 
 // absorbHold raises or clears the alarm when a rejoin has ended.
 func (d *decider) absorbHold(o *Outcome) {
-	if d.m.Hold.Held = o.Fault == FaultDataAtRisk; d.m.Hold.Held {
+	h := &d.m.Hold
+	if h.Held = o.Fault == FaultDataAtRisk; h.Held {
+		h.RetryAt, h.Refusals = d.now.Add(d.set.RejoinAfter<<min(h.Refusals, 8)), h.Refusals+1
 		d.m.Problem = "" // the alarm says it
 		d.warn(AlarmRejoinHeld, o.Detail)
 	}
@@ -50,7 +56,7 @@ func (d *decider) learnHold() {
 	o := &d.in.View.Obs
 	resolved := d.fresh() && (o.Data != DataPresent || o.Streaming || o.Writable)
 	if resolved || d.m.Job.Copying || d.m.Rejoined {
-		d.m.Hold.Held = false
+		d.m.Hold = HoldMemory{Basis: d.m.Hold.Basis}
 		d.warn(AlarmRejoinHeld, "")
 	}
 }

@@ -25,6 +25,7 @@ var (
 type endedError struct{ error }
 
 func (*endedError) Uncertain() bool { return true }
+func (e *endedError) Unwrap() error { return e.error }
 
 // effort is how long an engine action takes.
 func (m *member) effort(a *ha.Action) int64 {

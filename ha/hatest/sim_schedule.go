@@ -249,6 +249,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	g.refusals(seed)
 	g.fullDisks(seed)
 	g.spoils(seed)
+	g.damagedWAL(seed)
 	g.unseen(seed)
 	g.lostStore(seed)
 	slices.SortStableFunc(g.steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })

@@ -7,6 +7,18 @@ package mutation
 func dataBugs() []Mutation {
 	return []Mutation{
 		{
+			Name: "promotion not compared with the elected position", Theme: sync, Breaks: []string{"durability", "verdict"},
+			Edits: []Edit{{"ha/grant_promote.go", "LSN: m.Start, ", ""}},
+		},
+		{
+			Name: "short member votes with what it can replay", Play: "short-promotion-waits-for-the-confirmed-rows", Breaks: []string{"durability", "verdict"},
+			Edits: []Edit{{"ha/promote_short.go", "st.Timeline, st.LSN = r.Timeline, r.LSN", ""}},
+		},
+		{
+			Name: "timeline of a short promotion wins the next election", Play: "short-promotion-begins-a-void-timeline", Breaks: []string{"durability", "verdict"},
+			Edits: []Edit{{"ha/election.go", "r.Void != 0 && at == r.Void", "false"}},
+		},
+		{
 			Name: "founder that was overtaken keeps its database", Theme: every, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/grant.go", "o.Data == DataPresent && o.Unserved && !o.Writable", "false && o.Writable"}},
 		},

@@ -23,7 +23,6 @@ import (
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
-	"github.com/gausskit/gausskit/internal/walfile"
 )
 
 // manifestName is the file in each set that describes it. It is written last.
@@ -69,11 +68,19 @@ func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) er
 	if err != nil || !found {
 		return err
 	}
-	saved.ID, saved.Member, saved.Wall = identify(saved, segments), s.member, time.Now().UnixNano()
+	var names []string
+	for _, segment := range segments {
+		if saved.Size+ha.Bytes(segment.Size) > s.cfg.MaxSize {
+			addProblem(&saved, fmt.Sprintf("only %d of %d segments fit the size limit of %v", len(names), len(segments), s.cfg.MaxSize))
+			break
+		}
+		names, saved.Size = append(names, segment.Name), saved.Size+ha.Bytes(segment.Size)
+	}
+	saved.ID, saved.Member, saved.Wall = t.identify(ctx, saved, names), s.member, time.Now().UnixNano()
 	sets, _ := s.sets() // if the directory is unusable, save reports why
 	if i := slices.IndexFunc(sets, func(old ha.SavedWAL) bool { return old.ID == saved.ID }); i >= 0 {
 		saved = sets[i]
-	} else if saved, err = s.save(ctx, t, saved, segments); err != nil {
+	} else if saved, err = s.save(ctx, t, saved, names); err != nil {
 		return err
 	}
 	if reviewer == nil {
@@ -83,29 +90,17 @@ func (s Store) Preserve(ctx context.Context, t Tail, reviewer ha.WALReviewer) er
 }
 
 // save copies a tail that has not been saved before. It fails only when ctx ends.
-func (s Store) save(ctx context.Context, t Tail, saved ha.SavedWAL, segments []walfile.Segment) (ha.SavedWAL, error) {
-	whole := saved
-	var names []string
-	for _, segment := range segments {
-		if whole.Size+ha.Bytes(segment.Size) > s.cfg.MaxSize {
-			addProblem(&whole, fmt.Sprintf("only %d of %d segments fit the size limit of %v", len(names), len(segments), s.cfg.MaxSize))
-			break
-		}
-		names, whole.Size = append(names, segment.Name), whole.Size+ha.Bytes(segment.Size)
-	}
-	var err error
+func (s Store) save(ctx context.Context, t Tail, saved ha.SavedWAL, names []string) (ha.SavedWAL, error) {
 	if len(names) > 0 {
-		stamp := time.Unix(0, whole.Wall).UTC().Format("20060102T150405Z")
-		whole.Path = filepath.Join(s.cfg.Dir, fmt.Sprintf("%s-%s-%s", s.member, stamp, whole.ID))
-		err = s.write(ctx, t, whole, names)
+		stamp := time.Unix(0, saved.Wall).UTC().Format("20060102T150405Z")
+		saved.Path = filepath.Join(s.cfg.Dir, fmt.Sprintf("%s-%s-%s", s.member, stamp, saved.ID))
+		if err := s.write(ctx, t, saved, names); err != nil {
+			saved.Path, saved.Size = "", 0
+			addProblem(&saved, err.Error())
+		}
 	}
-	switch {
-	case ctx.Err() != nil:
+	if ctx.Err() != nil {
 		return saved, ctx.Err()
-	case err != nil:
-		addProblem(&saved, err.Error())
-	default:
-		saved = whole
 	}
 	level, text := zap.WarnLevel, "saved the WAL that the new primary lacks"
 	if saved.Path == "" {

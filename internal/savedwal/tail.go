@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/gausskit/gausskit/ha"
@@ -62,15 +63,22 @@ func (t Tail) examine(ctx context.Context) (s ha.SavedWAL, segments []walfile.Se
 	return s, t.Log.From(s.Fork), sum.End != 0 || sum.Gap != 0, err
 }
 
-// identify returns the same text for the same WAL, so that a repeated rejoin saves it once.
-func identify(s ha.SavedWAL, segments []walfile.Segment) string {
+// identify returns the same text for the same WAL, so that a repeated rejoin saves it once. WAL
+// that could not be decoded is identified by the content of the files to save.
+func (t Tail) identify(ctx context.Context, s ha.SavedWAL, names []string) string {
 	h := sha256.New()
-	fmt.Fprintln(h, s.Timeline, s.Fork, s.Commits)
+	fmt.Fprintln(h, s.Timeline, s.Fork, s.Commits, len(names))
 	if s.Commits != ha.CommitsUnknown {
-		fmt.Fprintln(h, s.FirstCommit, s.End)
+		fmt.Fprintln(h, t.Dir.SystemID, s.FirstCommit, s.End)
+		names = nil
 	}
-	for _, segment := range segments {
-		fmt.Fprintln(h, segment.Name, segment.Size, segment.Modified.UnixNano())
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		if f, err := t.Dir.OpenFile(name); err == nil {
+			if ctx.Err() == nil {
+				_, _ = io.Copy(h, f) // a file that cannot be read is reported when it is saved
+			}
+			f.Close()
+		}
 	}
 	return fmt.Sprintf("%x", h.Sum(nil)[:4])
 }

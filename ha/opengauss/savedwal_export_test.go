@@ -1,0 +1,15 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// CheckReplayable is the check of the WAL before a promotion.
+func CheckReplayable(ctx context.Context, dir string, applied, elected ha.LSN) error {
+	return checkReplayable(ctx, dir, applied, elected)
+}
