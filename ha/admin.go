@@ -4,6 +4,7 @@
 package ha
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -392,7 +393,7 @@ func (a *Admin) await(ctx context.Context, p Plan, id string) (Answer, error) {
 	if c == nil {
 		return Answer{ID: id}, fmt.Errorf("ha: %s of %s: no answer yet; it may still be carried out: %w", p.Order.Kind, a.cluster, context.Cause(ctx))
 	}
-	ans := *c.answerTo(id)
+	ans := p.checkGoal(c, *c.answerTo(id))
 	if ans.Code == AnswerDone {
 		return ans, nil
 	}
@@ -400,6 +401,23 @@ func (a *Admin) await(ctx context.Context, p Plan, id string) (Answer, error) {
 		Order: p.Order.Kind, Why: ans.Why, Failed: ans.Code == AnswerFailed || ans.Code == AnswerUncertain, Doubt: ans.Code == AnswerUncertain,
 		Verdicts: p.Verdicts, OtherWrites: ans.forOtherWrites(),
 	}
+}
+
+// checkGoal turns the answer to a switchover or failover into a failure if the old primary leads
+// again. For a request that names no target, managers report any new term as done.
+func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
+	moves := p.Order.Kind == OrderSwitchover || p.Order.Kind == OrderFailover
+	if !moves || ans.Code != AnswerDone || ans.Primary != p.Primary || p.Target == p.Primary {
+		return ans
+	}
+	why := "see its manager's log"
+	if m := c.Member(p.Target); m == nil || !m.Alive() {
+		why = "its manager is not running"
+	} else if problem := cmp.Or(m.Status.Problem, m.Status.Unfit); problem != "" {
+		why = problem
+	}
+	ans.Code, ans.Why = AnswerFailed, fmt.Sprintf("%s is the primary again, because %s did not take over: %s", ans.Primary, p.Target, why)
+	return ans
 }
 
 // waitFor returns the first records for which done holds, and nil when ctx ends before.

@@ -1,0 +1,26 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/longtest"
+)
+
+// TestSwitchoverThatEndsWithTheOldPrimary: the only standby's manager has just died, so the old
+// primary hands over and then takes over again.
+func TestSwitchoverThatEndsWithTheOldPrimary(t *testing.T) {
+	longtest.Skip(t, "the primary waits for the target")
+	l := newLab(t, "m1", "m2")
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for name, node := range l.nodes {
+		if !l.servers.Server(name).Writable() {
+			_ = node.Close(ended) // it reports that it was not waited for
+		}
+	}
+	l.run("switchover", "--yes").wants(t, exitFailed, "did not take over")
+}
