@@ -402,6 +402,8 @@ func (d grantArbiter) prepareFollow(q *Request) {
 	case s.Alien:
 		d.answer(AnswerRefused, "the servers of "+q.Source.Cluster+" have another database")
 		return
+	case q.Replace && s.Far.Address == "":
+		why = "no server of " + q.Source.Cluster + " answers or accepts the login; with openGauss, its members need this cluster in replication.otherCluster"
 	case q.Replace && !s.Best.Writable:
 		why = q.Source.Cluster + " has no primary to copy"
 	case q.Force, q.Replace:

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/internal/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
@@ -148,4 +149,20 @@ func TestResumeDoesNotWait(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.wants("south", "north")
+}
+
+// TestSourceThatDoesNotAnswer: the refusal must not claim that the source has no primary.
+func TestSourceThatDoesNotAnswer(t *testing.T) {
+	longtest.Skip(t, "the primary waits for the source")
+	t.Parallel()
+	l := &lab{TB: t, servers: hatest.NewServers()}
+	south := l.start("south", nil)
+	if _, err := south.admin.AwaitPrimary(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	north := ha.Source{Cluster: "north", Addresses: []string{l.servers.Server("north-1").Address()}} // never started
+	_, err := south.admin.FollowCluster(t.Context(), ha.FollowSpec{Source: north, Force: true, Replace: true})
+	if err == nil || !strings.Contains(err.Error(), "no server of north answers or accepts the login") {
+		t.Errorf("got %v", err)
+	}
 }
