@@ -113,6 +113,22 @@ func (e *Engine) noteRefusal(up ha.Upstream, cfg *pgconn.Config, err error) {
 type refusals struct {
 	mu sync.Mutex
 	at map[string]time.Time
+	// logged is when a rejected login, for whatever reason, was last logged.
+	logged map[string]time.Time
+}
+
+// isNews reports whether a rejected login at the address should be logged: once a minute.
+func (r *refusals) isNews(address string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.logged[address]) < time.Minute {
+		return false
+	}
+	if r.logged == nil {
+		r.logged = map[string]time.Time{}
+	}
+	r.logged[address] = time.Now()
+	return true
 }
 
 func (r *refusals) note(address string) {

@@ -68,3 +68,6 @@ func KnownAs(m ha.MemberID, up ha.Upstream) string { return knownAs(m, up) }
 
 // SetPatience changes how long a server may take to end in order before a new start.
 func (e *Engine) SetPatience(d time.Duration) { e.patience = d }
+
+// ApplicationName is the name that the engine would give its server for an upstream.
+func (e *Engine) ApplicationName(up ha.Upstream) string { return e.applicationName(up) }

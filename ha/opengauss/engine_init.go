@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -97,7 +98,7 @@ func (e *Engine) fill(ctx context.Context) error {
 	// It may take minutes on a busy machine, but writes all the time.
 	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
 	err := e.tool.Init(made, InitOptions{
-		Node: nodeName(e.cfg.Member), User: e.userName, Password: password, DCF: e.cfg.DCF, Options: e.cfg.InitOptions, owner: e.owner,
+		Node: nodeName, User: e.userName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.owner,
 	})
 	if err == nil && e.user() != e.userName {
 		err = e.createUser(made)
@@ -167,13 +168,23 @@ var passwordText = regexp.MustCompile(`(?i)(password|identified\s+by)(\s+)'(?:[^
 // withoutPasswords is for statements that a server repeats.
 func withoutPasswords(text string) string { return passwordText.ReplaceAllString(text, "$1$2'***'") }
 
-// nodeName makes a name that gs_initdb takes of a member's (initdb.cpp:
-// is_valid_nodename). It stands in logs and paths alone; members know each other by
-// their own names.
-func nodeName(m ha.MemberID) string {
-	name := strings.ReplaceAll(string(m), "-", "_")
-	if name != "" && name[0] >= '0' && name[0] <= '9' {
-		name = "_" + name
+// nodeName is pgxc_node_name of a new database, and so of all its copies. The name is part of the
+// directory of each tablespace, and gs_ctl build does not rename that within a cluster: between
+// members with different names, a rewind or copy leaves the tablespaces empty.
+const nodeName = "gausskit"
+
+// withEncoding adds UTF8 to the options of gs_initdb, unless they name an encoding or a locale that
+// implies one. With the locale C the default would be SQL_ASCII.
+func withEncoding(options []string) []string {
+	for i, option := range options {
+		name, value, joined := strings.Cut(option, "=")
+		if !joined && i+1 < len(options) {
+			value = options[i+1]
+		}
+		setsLocale := name == "--locale" || name == "--lc-ctype"
+		if strings.HasPrefix(name, "-E") || name == "--encoding" || (setsLocale && value != "C" && value != "POSIX") {
+			return options
+		}
 	}
-	return name
+	return slices.Concat([]string{"--encoding=UTF8"}, options)
 }

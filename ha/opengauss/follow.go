@@ -113,7 +113,7 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 //     set_config_option), and by that name it counts for commits there. A standby that
 //     somebody else has started has another.
 func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
-	if name, known := e.calledItself(); known && name != knownAs(e.cfg.Member, up) {
+	if name, known := e.calledItself(); known && name != e.applicationName(up) {
 		return "it calls itself " + name + " to its upstream"
 	}
 	if _, ok := e.isMarked(promotionMarker); ok {

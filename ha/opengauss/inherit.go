@@ -51,7 +51,7 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	case err != nil:
 		e.log.Warn("the upstream does not tell its configuration; this member gets the server's defaults and Config.Parameters",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
-		f = conf.Parse(confFile, "")
+		f = conf.Parse(confFile, "pgxc_node_name = '"+nodeName+"'\n")
 	}
 	return atomicfile.Write(e.path(confFile), []byte(f.String()), 0o600, e.owner)
 }
@@ -63,7 +63,7 @@ func (e *Engine) isBare(f *conf.File) bool {
 		return false
 	}
 	for s := range f.Settings() {
-		if _, ours := written[s.Name]; !ours && !isManaged(s.Name) {
+		if _, ours := written[s.Name]; !ours && !isManaged(s.Name) && s.Name != "pgxc_node_name" {
 			return false
 		}
 	}
@@ -139,12 +139,12 @@ func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 			return err
 		}
 	}
-	return f.Set("pgxc_node_name", nodeName(e.cfg.Member))
+	return nil
 }
 
 // ownPlaces are parameters of a member that configuration sync carries over although
-// they name its files.
-var ownPlaces = [...]string{"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "pgxc_node_name"} // read-only
+// they name its files. pgxc_node_name is not among them: a copy needs its source's, see nodeName.
+var ownPlaces = [...]string{"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file"} // read-only
 
 // belongsToMember reports whether a setting is not for another member. A directory
 // for logs below the data directory is each member's own by itself.

@@ -122,7 +122,7 @@ func TestCopiesAreConfigured(t *testing.T) {
 			t.Errorf("%s is %q at the upstream and %q at the copy", name, a, b)
 		}
 	}
-	for name, want := range map[string]string{"pgxc_node_name": "m_2", "application_name": "m-2", "port": strconv.Itoa(c[1].cfg.Port)} {
+	for name, want := range map[string]string{"pgxc_node_name": ask(c[0], "pgxc_node_name"), "application_name": "m-2", "port": strconv.Itoa(c[1].cfg.Port)} {
 		if s, ok := f.Get(name); !ok || s.Value != want {
 			t.Errorf("%s: %+v, want %s", name, s, want)
 		}

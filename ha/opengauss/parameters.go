@@ -6,15 +6,18 @@ package opengauss
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
 // parameters are Config.Parameters, or what SetParameters has put in their place.
@@ -66,11 +69,22 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 		return nil, errAstray
 	}
 	want := ownValues(next)
-	changed, err := e.writeParameters(ctx, ownValues(e.parameters()), want)
+	dropped, err := e.droppedParameters(want)
+	if err != nil {
+		return nil, err
+	}
+	old := ownValues(e.parameters())
+	for _, name := range dropped {
+		old[name] = ""
+	}
+	changed, err := e.writeParameters(ctx, old, want)
 	if err != nil {
 		return nil, err
 	}
 	e.params.Store(&next)
+	if err := e.recordParameters(next); err != nil {
+		return nil, uncertain(err)
+	}
 	if srv.pid == 0 {
 		return nil, nil
 	}
@@ -86,6 +100,31 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 		}
 	}
 	return e.pendingRestart(ctx, srv.pid)
+}
+
+// parametersRecord, in the run directory, lists the parameters that the engine has written, so that
+// its successor removes those that are no longer configured.
+const parametersRecord = "parameters"
+
+// droppedParameters returns the recorded names that want lacks. The node name is never dropped:
+// tablespaces depend on it.
+func (e *Engine) droppedParameters(want map[string]string) ([]string, error) {
+	text, err := os.ReadFile(e.runPath(parametersRecord))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	kept := append(slices.Collect(maps.Keys(want)), "pgxc_node_name")
+	return slices.DeleteFunc(strings.Fields(string(text)), func(name string) bool {
+		return slices.ContainsFunc(kept, func(k string) bool { return strings.EqualFold(k, name) })
+	}), nil
+}
+
+func (e *Engine) recordParameters(parameters map[string]string) error {
+	if len(parameters) == 0 {
+		return atomicfile.Remove(e.runPath(parametersRecord))
+	}
+	text := strings.Join(slices.Sorted(maps.Keys(parameters)), "\n") + "\n"
+	return atomicfile.Write(e.runPath(parametersRecord), []byte(text), 0o600, e.owner)
 }
 
 // writeParameters changes the file from some values to others, and returns the names of

@@ -6,6 +6,7 @@ package opengauss
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"go.uber.org/zap"
 
@@ -73,13 +74,30 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 			return err
 		}
 	}
-	if _, err := e.tool.Build(ctx, o); err != nil {
+	if err := e.runBuild(ctx, o); err != nil {
 		return err
 	}
 	if err := errors.Join(e.rememberSystem(ctx), e.mark(builtMarker, mode.String()), e.unmark(brokenMarker)); err != nil {
 		return uncertain(err)
 	}
 	return uncertain(e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby))
+}
+
+// buildLog, in the run directory, has the output of the last build. Without GAUSSLOG gs_ctl writes
+// no log of its own.
+const buildLog = "last-build.log"
+
+func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
+	r, err := e.tool.Build(ctx, o)
+	if r.output == "" {
+		return err
+	}
+	if werr := atomicfile.Write(e.runPath(buildLog), []byte(r.output), 0o600, e.owner); werr != nil {
+		e.log.Warn("cannot keep the output of gs_ctl build", zap.Error(werr))
+	} else if err != nil {
+		return fmt.Errorf("%w (its output is in %s)", err, e.runPath(buildLog))
+	}
+	return err
 }
 
 // channelTo is the channel to an upstream.

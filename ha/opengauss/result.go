@@ -106,6 +106,8 @@ type Result struct {
 	Outcome  Outcome
 	Line     string // the line that decided, without its prefix; may be empty
 	Log      []LogLine
+
+	output string // of a build: all that it printed
 }
 
 // IsUncertain reports whether the command may have changed something, or may

@@ -64,7 +64,7 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 	s := ownValues(e.parameters())
 	maps.Copy(s, map[string]string{
 		"port": strconv.Itoa(e.cfg.Port), "listen_addresses": e.cfg.Listen, "unix_socket_directory": e.cfg.RunDir,
-		"application_name": knownAs(e.cfg.Member, d.upstream), "hot_standby": "on", "wal_receiver_timeout": silence(d.upstream),
+		"application_name": e.applicationName(d.upstream), "hot_standby": "on", "wal_receiver_timeout": silence(d.upstream),
 	})
 	if !e.cfg.DCF {
 		s["synchronous_standby_names"], s["most_available_sync"], s["synchronous_commit"] = d.sync, "off", "on"
@@ -167,8 +167,19 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed []string, err e
 	if err != nil {
 		return nil, err
 	}
+	var dropped []string // a running server loses them by SetParameters, which reloads
+	if d.starts {
+		if dropped, err = e.droppedParameters(want); err != nil {
+			return nil, err
+		}
+	}
 	edit := func(f *conf.File) error {
 		changed = nil
+		for _, name := range dropped {
+			if f.Unset(name) > 0 {
+				changed = append(changed, name)
+			}
+		}
 		if !d.starts {
 			keepOrder(f, want)
 		}
@@ -193,6 +204,9 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed []string, err e
 		return nil, err
 	}
 	e.keep.configured(d, want["wal_receiver_timeout"])
+	if d.starts {
+		return changed, e.recordParameters(e.parameters())
+	}
 	return changed, nil
 }
 

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"go.uber.org/zap"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
@@ -42,8 +44,30 @@ func knownAs(m ha.MemberID, up ha.Upstream) string {
 	if up.As == "" {
 		return string(m)
 	}
-	const most = 61
-	return strings.ReplaceAll(postmaster.StandbyName(up.As, most), "/", ".")
+	// The server puts the first seven characters, unquoted, into the names of temporary schemas,
+	// and keeps its name when it is promoted (namespace.cpp: InitTempTableNamespace).
+	const prefix = "standby."
+	if name := slotName(up.As, longestSlot); !strings.ContainsAny(name[:min(len(name), len(prefix)-1)], ".-") {
+		return name
+	}
+	return prefix + slotName(up.As, longestSlot-len(prefix))
+}
+
+const longestSlot = 61
+
+func slotName(as string, most int) string {
+	return strings.ReplaceAll(postmaster.StandbyName(as, most), "/", ".")
+}
+
+// applicationName is knownAs, except for a main standby that an earlier release has named without
+// the prefix. Another name would leave its slot at the source behind, where it would keep WAL.
+func (e *Engine) applicationName(up ha.Upstream) string {
+	if up.As != "" {
+		if name, _ := e.calledItself(); name == slotName(up.As, longestSlot) {
+			return name
+		}
+	}
+	return knownAs(e.cfg.Member, up)
 }
 
 // otherCluster are the members of the other cluster.
@@ -129,6 +153,10 @@ func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, ha.Rol
 	defer c.Close()
 	s, err := c.State(ctx)
 	e.noteRefusal(up, cfg, err)
+	if refusesSession(err) && e.refused.isNews(address) {
+		e.log.Warn("a server of the other cluster rejects the login: its members need this cluster's addresses in replication.otherCluster, and the same user and password",
+			zap.String("address", address), zap.Error(err))
+	}
 	if err != nil {
 		return ha.Peer{}, 0, err
 	}

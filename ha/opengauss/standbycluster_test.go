@@ -246,7 +246,7 @@ func TestStandbyCluster(t *testing.T) {
 
 	main := b.follows("")
 	a.reaches(b)
-	if names := a.members[a.primary()].senders(a.ctx, t); !slices.Contains(names, "south."+string(main)+" Async") {
+	if names := a.members[a.primary()].senders(a.ctx, t); !slices.Contains(names, "standby.south."+string(main)+" Async") {
 		t.Errorf("who streams: %q", names)
 	}
 	if err := b.members[main].Write(a.ctx, "refused"); err == nil {

@@ -145,6 +145,13 @@ func (t *Tool) do(ctx context.Context, c Command, args ...string) (Result, error
 		return Result{Command: c, ExitCode: -1}, err
 	}
 	r := ReadResult(c, out.Exit, out.Stdout)
+	if c == CommandBuild {
+		r.output = out.Stdout + out.Stderr
+	}
+	// The loader, and programs that gs_ctl starts, report on standard error.
+	if cause := whyFailed(out.Stderr); r.Outcome == Failed && cause != "" && !strings.Contains(r.Line, cause) {
+		r.Line = strings.TrimPrefix(r.Line+"; "+cause, "; ")
+	}
 	return r, r.Err()
 }
 

@@ -60,7 +60,9 @@ var equalOnAll = [...]string{
 func RuleOf(name string) Rule {
 	name = strings.ToLower(name)
 	switch name {
-	case "application_name", "pgxc_node_name", "dcf_node_id", "ss_instance_id":
+	case "pgxc_node_name": // OM gives all members the same, and tablespaces need that
+		return RuleOwn
+	case "application_name", "dcf_node_id", "ss_instance_id":
 		return RuleDistinct
 	case "max_locks_per_transaction":
 		// The only one of PostgreSQL's five that openGauss still compares with

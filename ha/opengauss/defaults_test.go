@@ -1,0 +1,131 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/longtest"
+)
+
+// written returns the value of a parameter in the member's postgresql.conf.
+func (m *member) written(t *testing.T, name string) string {
+	t.Helper()
+	f, err := conf.Open(m.path("postgresql.conf"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, _ := f.Get(name)
+	return s.Value
+}
+
+// TestNewDatabases: they are UTF8 unless the options say otherwise, and have one node name
+// whichever member creates them.
+func TestNewDatabases(t *testing.T) {
+	longtest.Skip(t, "it creates several databases")
+	options := []struct {
+		given []string
+		utf8  bool
+	}{{nil, true}, {[]string{"--locale=C"}, true}, {[]string{"-E", "GBK"}, false}}
+	c := newMembers(t, len(options))
+	for i, m := range c {
+		home, log := watchedHome(t, shared.home)
+		m.cfg.Home, m.cfg.InitOptions = home, options[i].given
+		m.engine = m.newEngine()
+		if err := errors.Join(m.Wipe(), m.engine.Init(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		if runs, err := os.ReadFile(log); err != nil || strings.Contains(string(runs), "--encoding=UTF8") != options[i].utf8 {
+			t.Errorf("options %q: want UTF8: %t; %v", options[i].given, options[i].utf8, err)
+		}
+		if a, b := c[0].written(t, "pgxc_node_name"), m.written(t, "pgxc_node_name"); a != b {
+			t.Errorf("the node names are %q and %q", a, b)
+		}
+	}
+}
+
+// TestMainStandbyNameFitsTemporarySchemas: the server does not quote its first seven characters.
+func TestMainStandbyNameFitsTemporarySchemas(t *testing.T) {
+	for _, as := range []string{"north/m2", "a-b/m2", "frankfurt/m-2"} {
+		if name := opengauss.KnownAs("m2", ha.Upstream{Address: "127.0.0.1:5432", As: as}); strings.ContainsAny(name[:min(7, len(name))], ".-") {
+			t.Errorf("%s is called %s", as, name)
+		}
+	}
+}
+
+// TestMainStandbyKeepsItsEarlierName: the name is that of its slot at the source.
+func TestMainStandbyKeepsItsEarlierName(t *testing.T) {
+	m := newMembers(t, 1)[0]
+	for before, want := range map[string]string{"m-1": "standby.south.m-1", "south.m-1": "south.m-1"} {
+		if err := conf.Edit(t.Context(), m.path("postgresql.conf"), func(f *conf.File) error { return f.Set("application_name", before) }); err != nil {
+			t.Fatal(err)
+		}
+		if got := m.engine.ApplicationName(ha.Upstream{Address: "127.0.0.1:5432", As: "south/m-1"}); got != want {
+			t.Errorf("%s becomes %s, want %s", before, got, want)
+		}
+	}
+}
+
+// TestSuccessorRemovesParameters: those that were taken out of the configuration while the
+// manager was replaced, both on a running server and at a start.
+func TestSuccessorRemovesParameters(t *testing.T) {
+	m, ctx := newMembers(t, 1)[0], t.Context()
+	without, with := m.cfg.Parameters, map[string]string{"wal_sender_timeout": "7s"}
+	maps.Copy(with, without)
+	start := func() error {
+		return errors.Join(m.engine.Stop(ctx, ha.StopFast), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}))
+	}
+	reload := func() error {
+		_, err := m.engine.SetParameters(ctx, m.cfg.Parameters)
+		return err
+	}
+	for i, step := range []struct {
+		parameters map[string]string
+		apply      func() error
+	}{{with, start}, {without, reload}, {with, reload}, {without, start}} {
+		if err := m.engine.Close(); err != nil {
+			t.Fatal(err)
+		}
+		m.cfg.Parameters = step.parameters
+		m.engine = m.newEngine()
+		if err := step.apply(); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := m.written(t, "wal_sender_timeout"), step.parameters["wal_sender_timeout"]; got != want {
+			t.Errorf("step %d: the file has %q, want %q", i, got, want)
+		}
+	}
+}
+
+// TestFailedBuildSaysWhy: gs_ctl fails in the loader, which reports on standard error.
+func TestFailedBuildSaysWhy(t *testing.T) {
+	c, ctx := newMembers(t, 2), t.Context()
+	if err := errors.Join(c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[1].Wipe()); err != nil {
+		t.Fatal(err)
+	}
+	const cause = "symbol lookup error: undefined symbol: example"
+	home, _ := watchedHome(t, shared.home)
+	script := "#!/bin/sh\nif [ \"$1\" = build ]; then echo '" + cause + "' >&2; exit 127; fi\nexec '" + shared.home + "/bin/gs_ctl' \"$@\"\n"
+	ctl := filepath.Join(home, "bin", "gs_ctl")
+	if err := errors.Join(os.Remove(ctl), os.WriteFile(ctl, []byte(script), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	c[1].cfg.Home = home
+	c[1].engine = c[1].newEngine()
+	err := c[1].engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream()})
+	if err == nil || !strings.Contains(err.Error(), cause) || !strings.Contains(err.Error(), "last-build.log") {
+		t.Fatalf("got %v", err)
+	}
+	if kept, err := os.ReadFile(filepath.Join(filepath.Dir(c[1].engine.LogFile()), "last-build.log")); err != nil || !strings.Contains(string(kept), cause) {
+		t.Errorf("kept %q: %v", kept, err)
+	}
+}
