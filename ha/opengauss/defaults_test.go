@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
@@ -127,5 +130,24 @@ func TestFailedBuildSaysWhy(t *testing.T) {
 	}
 	if kept, err := os.ReadFile(filepath.Join(filepath.Dir(c[1].engine.LogFile()), "last-build.log")); err != nil || !strings.Contains(string(kept), cause) {
 		t.Errorf("kept %q: %v", kept, err)
+	}
+}
+
+// TestRejectedLoginAtTheSourceIsLogged: once, with the server's reason.
+func TestRejectedLoginAtTheSourceIsLogged(t *testing.T) {
+	c := newMembers(t, 2)
+	if err := c[0].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
+		t.Fatal(err)
+	}
+	core, logs := observer.New(zap.WarnLevel)
+	c[1].cfg.Logger, c[1].cfg.Password = zap.New(core), "Other_1234"
+	e := c[1].newEngine()
+	for range 2 {
+		if peers, err := e.FindSource(t.Context(), []string{c[0].Upstream().Address}); err != nil || len(peers) > 0 {
+			t.Fatalf("found %v: %v", peers, err)
+		}
+	}
+	if found := logs.FilterMessageSnippet("replication.otherCluster").FilterFieldKey("error"); found.Len() != 1 {
+		t.Errorf("logged %v", logs.All())
 	}
 }
