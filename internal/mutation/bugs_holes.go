@@ -45,7 +45,7 @@ func holeBugs() []Mutation {
 		{
 			Name: "empty member makes a database of its own", Theme: every, Breaks: []string{"identity", "recovery"},
 			Edits: []Edit{
-				{"ha/grant_start.go", "	case o.Data == DataBroken, o.Data == DataNone && d.c.Identity.SystemID != \"\":", "	case o.Data == DataBroken:"},
+				{"ha/grant_start.go", "	case o.Data == DataBroken, o.Data == DataNone && d.c.Identity.SystemID != \"\", d.reinitDue():", "	case o.Data == DataBroken, d.reinitDue():"},
 				{"ha/grant_duty.go", "	case id.SystemID != \"\":\n	case o.Data", "	case id.SystemID != \"\" && o.Data != DataNone:\n	case o.Data"},
 				{"ha/grant_duty.go", "	case d.c.Identity.By == d.in.Self.Name && d.engineReady():", "	case d.engineReady():"},
 			},
