@@ -28,6 +28,7 @@ import (
 const (
 	memberHosts = 4
 	password    = "Drill_pw_1"
+	ttl         = 10 * time.Second // as in memberFile
 	// timeout bounds every wait. It detects a cluster that does not recover, not a slow one.
 	timeout = 3 * time.Minute
 )

@@ -33,7 +33,7 @@ func (c *cluster) watchStatus(ctx context.Context) {
 	for tick := time.NewTicker(2 * time.Second); next(ctx, tick); {
 		before := c.app.acknowledged()
 		blocked := c.app.blockedFor()
-		if blocked < blockedAfter {
+		if blocked < blockedAfter || c.store.extendsLeases() {
 			continue
 		}
 		cause := c.cause.Load()

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/gausskit/gausskit/internal/hostlab"
 )
@@ -24,6 +25,7 @@ type store struct {
 	c          *cluster
 	host       *hostlab.Host
 	generation atomic.Int32 // each replacement has its own ports and directory
+	started    atomic.Int64 // Unix nanoseconds of the last start with existing data
 	process    *exec.Cmd
 	exited     chan struct{}
 }
@@ -48,10 +50,20 @@ func (s *store) create() {
 
 func (s *store) start() {
 	s.c.logf("start etcd at %s", s.endpoint())
+	if _, err := os.Stat(s.dir()); err == nil {
+		s.started.Store(time.Now().UnixNano())
+	}
 	s.process = s.host.Command(context.Background(), "etcd", append(s.identity(), "--listen-peer-urls="+s.url(1),
 		"--listen-client-urls="+s.endpoint(), "--advertise-client-urls="+s.endpoint(), "--quota-backend-bytes=33554432")...)
 	s.exited = s.c.start(s.process, "etcd.log")
 	s.c.await("etcd", func() error { _, err := s.ctl("", "get", "probe"); return err })
+}
+
+// extendsLeases reports whether etcd still lists managers that died while it was down: it gives
+// every stored lease a full TTL when it starts. Status reads only the store, so it cannot know.
+func (s *store) extendsLeases() bool {
+	const startup = 4 * time.Second // election, and the extension by one election timeout
+	return time.Since(time.Unix(0, s.started.Load())) < ttl+startup
 }
 
 func (s *store) kill() {
