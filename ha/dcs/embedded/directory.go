@@ -148,7 +148,8 @@ func ProcessID(dir string) (int, error) {
 	return pid, err
 }
 
-// writeCredentials stores derived credentials, because etcd reads them only from files.
+// writeCredentials stores credentials that were checked, because etcd reads its files for
+// each connection and fails on whatever it finds there.
 func (d directory) writeCredentials(creds control.Credentials) (control.Certificates, error) {
 	files := control.Certificates{CA: d.path("ca.pem"), Cert: d.path("cert.pem"), Key: d.path("key.pem")}
 	for path, text := range map[string][]byte{files.CA: creds.CA, files.Cert: creds.Cert, files.Key: creds.Key} {

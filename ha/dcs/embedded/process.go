@@ -28,6 +28,9 @@ const variable = "GAUSSKIT_STORE_NODE"
 // failurePrefix begins the last line of a node that exits with an error.
 const failurePrefix = "store node failed: "
 
+// walSegment is the size of etcd's log files. Its default would reserve 128 MB at once.
+const walSegment = 8 << 20
+
 // The signals of a node. Unlike the control port, they work after the credentials changed.
 const (
 	signalStopNow = syscall.SIGTERM
@@ -82,7 +85,7 @@ func runProcess(text string) error {
 	defer lock.Close()
 
 	// The store holds kilobytes, and shares its host with a database.
-	wal.SegmentSizeBytes = 8 << 20
+	wal.SegmentSizeBytes = walSegment
 	runtime.GOMAXPROCS(min(2, runtime.GOMAXPROCS(0)))
 	debug.SetGCPercent(50)
 

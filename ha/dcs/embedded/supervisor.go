@@ -4,6 +4,7 @@
 package embedded
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -29,6 +30,7 @@ import (
 const (
 	superviseInterval = 500 * time.Millisecond
 	pollInterval      = 20 * time.Millisecond // while Launch or Stop waits
+	renewInterval     = 5 * time.Second
 	// hungAfter is how long a node may leave its control port unanswered before it is killed.
 	hungAfter = time.Minute
 	// settleTime delays moving the store's leader off a new primary's host, because the move
@@ -61,6 +63,9 @@ type supervisor struct {
 	known     int // the process whose fingerprint was checked
 	answered  time.Time
 	lastError string
+
+	renewed      time.Time // when the certificate files were last read
+	renewalError string
 
 	mu           sync.Mutex
 	status       control.Node
@@ -178,6 +183,10 @@ func (s *supervisor) check(ctx context.Context) error {
 			s.adopt(pid, fingerprint)
 		}
 	}
+	if err := s.renewCertificate(); err != nil && err.Error() != s.renewalError {
+		s.renewalError = err.Error()
+		s.log.Warn("cannot use the store's renewed certificate; keeping the old one", zap.Error(err))
+	}
 	status := s.client.Status(ctx, s.self)
 	if ctx.Err() != nil {
 		return nil
@@ -190,6 +199,27 @@ func (s *supervisor) check(ctx context.Context) error {
 	}
 	s.avoidPrimary(ctx, &status)
 	return nil
+}
+
+// renewCertificate passes a renewed certificate on to the node. A new authority needs a restart.
+func (s *supervisor) renewCertificate() error {
+	if s.cfg.Certificates == (control.Certificates{}) || time.Since(s.renewed) < renewInterval {
+		return nil
+	}
+	s.renewed = time.Now()
+	creds, err := s.cfg.Credentials()
+	if err != nil {
+		return err
+	}
+	creds.CA = s.creds.CA
+	if !bytes.Equal(creds.Cert, s.creds.Cert) {
+		if err := verifyCertificate(creds, cmp.Or(s.cfg.Certificates.ServerName, s.self.Host)); err != nil {
+			return err
+		}
+		s.creds = creds
+	}
+	_, err = s.dir.writeCredentials(s.creds)
+	return err
 }
 
 // adopt takes over a node that an earlier manager left running.
@@ -210,12 +240,11 @@ func (s *supervisor) spawn() error {
 		return err
 	}
 	cfg := s.cfg
-	if cfg.Certificates == (control.Certificates{}) {
-		var err error
-		if cfg.Certificates, err = s.dir.writeCredentials(s.creds); err != nil {
-			return err
-		}
+	var err error
+	if cfg.Certificates, err = s.dir.writeCredentials(s.creds); err != nil {
+		return err
 	}
+	cfg.Certificates.ServerName = s.cfg.Certificates.ServerName
 	text, err := json.Marshal(launch{cfg, s.access + s.settings})
 	if err != nil {
 		return err

@@ -18,8 +18,11 @@ import (
 	"math/big"
 	"net"
 	"os"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
+
+	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
 // stretching is the PBKDF2 iteration count. Anyone who can connect to a node sees its
@@ -95,10 +98,29 @@ func (c Certificates) read() (Credentials, error) {
 	if c.CA == "" || c.Cert == "" || c.Key == "" {
 		return Credentials{}, errors.New("the store's certificates need all of ca, cert and key")
 	}
-	ca, caErr := os.ReadFile(c.CA)
-	cert, certErr := os.ReadFile(c.Cert)
-	key, keyErr := os.ReadFile(c.Key)
+	ca, caErr := readPEM(c.CA)
+	cert, certErr := readPEM(c.Cert)
+	key, keyErr := readPEM(c.Key)
 	return Credentials{ca, cert, key}, errors.Join(caErr, certErr, keyErr)
+}
+
+// readPEM returns a file as UTF-8. The file is read repeatedly, so it cannot be a pipe.
+func readPEM(path string) ([]byte, error) {
+	const limit = 16 << 20
+	if info, err := os.Stat(path); err != nil {
+		return nil, err
+	} else if !info.Mode().IsRegular() || info.Size() > limit {
+		return nil, fmt.Errorf("%s: want a regular file of at most %d bytes", path, limit)
+	}
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	text, err := plaintext.Decode(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return []byte(text), nil
 }
 
 // TLS returns a configuration for both ends of a connection. Each end requires a
@@ -118,12 +140,16 @@ func (c *Config) TLS() (*tls.Config, error) {
 		return nil, fmt.Errorf("cannot use %s with %s: %w", c.Certificates.Cert, c.Certificates.Key, err)
 	}
 	files := c.Certificates
+	var last atomic.Pointer[tls.Certificate]
+	last.Store(&pair)
 	current := func() (*tls.Certificate, error) {
-		if files.Cert == "" {
-			return &pair, nil
+		// Derived credentials have no files, and a renewal may be half done.
+		if creds, err := files.read(); err == nil {
+			if renewed, err := tls.X509KeyPair(creds.Cert, creds.Key); err == nil {
+				last.Store(&renewed)
+			}
 		}
-		renewed, err := tls.LoadX509KeyPair(files.Cert, files.Key)
-		return &renewed, err
+		return last.Load(), nil
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12, RootCAs: pool, ServerName: files.ServerName,

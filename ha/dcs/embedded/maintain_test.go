@@ -1,0 +1,138 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package embedded
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
+	"github.com/gausskit/gausskit/internal/freeport"
+	"github.com/gausskit/gausskit/internal/longtest"
+)
+
+var days = flag.Int("days", 2, "days of status updates in TestSizeStaysFlat") // read-only
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for until := time.Now().Add(2 * time.Minute); !holds(); <-time.After(50 * time.Millisecond) {
+		if time.Now().After(until) {
+			t.Fatal("timed out waiting for: " + what)
+		}
+	}
+}
+
+// runInProcess runs a store of one node inside the test.
+func runInProcess(t *testing.T, dir string) (*node, *etcdserver.EtcdServer) {
+	ports, err := freeport.Take(1, 1, 2)
+	check(t, err)
+	cfg := control.Config{Cluster: "orders", Name: "m1", Dir: dir, Secret: "secret", Peers: []control.Peer{{Name: "m1", Host: "127.0.0.1", Port: ports[0]}}}
+	creds, err := cfg.Credentials()
+	check(t, err)
+	cfg.Certificates, err = directory(dir).writeCredentials(creds)
+	check(t, err)
+	wal.SegmentSizeBytes = walSegment
+	n, err := newNode(cfg, zap.NewNop())
+	check(t, err)
+	ctx, stop := context.WithCancel(context.Background())
+	done := make(chan error)
+	go func() { done <- n.run(ctx) }()
+	t.Cleanup(func() {
+		stop()
+		check(t, <-done)
+	})
+	eventually(t, "a healthy node", func() bool { return n.status().Healthy })
+	return n, n.running()
+}
+
+// TestSizeStaysFlat writes what three busy members publish with the default heartbeat, as
+// fast as possible. -days 30 is a month.
+func TestSizeStaysFlat(t *testing.T) {
+	longtest.Skip(t, "a day has 155,000 status updates")
+	const writers, each, roundsPerDay = 120, 8, 162 // 3 updates every 5/3 s
+	dir := t.TempDir()
+	n, s := runInProcess(t, dir)
+	status := bytes.Repeat([]byte("x"), 600)
+	var sizes []int64
+	for day := 1; day <= *days; day++ {
+		for range roundsPerDay {
+			var round sync.WaitGroup
+			for w := range writers {
+				round.Go(func() {
+					for range each {
+						if _, err := s.Put(t.Context(), &pb.PutRequest{Key: fmt.Append(nil, "/gausskit/orders/state/members/m", w%3), Value: status}); err != nil {
+							t.Error(err)
+						}
+					}
+				})
+			}
+			round.Wait()
+			// A round is nine minutes, in which the node's own timer would have fired.
+			_ = compact(t.Context(), s) // fails if the timer was faster
+		}
+		sizes = append(sizes, n.status().Size)
+		t.Logf("day %2d: revision %8d, file %5d KiB, in use %5d KiB", day, n.status().Revision, sizes[day-1]>>10, n.status().SizeInUse>>10)
+	}
+	// One day without compaction would take 100 MiB.
+	if largest := slices.Max(sizes); largest > 2*minReclaim {
+		t.Errorf("the file grew to %d bytes", largest)
+	}
+	var total int64
+	eventually(t, "old log segments are deleted", func() bool {
+		total = 0
+		_ = filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error { // files vanish meanwhile
+			if err == nil {
+				total += info.Size()
+			}
+			return nil
+		})
+		return total < 8*walSegment
+	})
+	t.Logf("directory: %d MiB", total>>20)
+}
+
+func TestPeriodicSnapshotsAreRotated(t *testing.T) {
+	dir := directory(t.TempDir())
+	check(t, os.Mkdir(dir.snapshots(), 0o700))
+	name := func(hours int) string {
+		return filepath.Join(dir.snapshots(), time.Date(2020, 1, 1, hours, 0, 0, 0, time.UTC).Format(snapshotName))
+	}
+	own := filepath.Join(dir.snapshots(), "0-before-upgrade.db")
+	check(t, os.WriteFile(own, nil, 0o600))
+	for i := range keptSnapshots {
+		check(t, os.WriteFile(name(i), nil, 0o600))
+	}
+	n, s := runInProcess(t, string(dir))
+	check(t, n.snapshotIfDue(s))
+	check(t, n.snapshotIfDue(s))
+	files, err := filepath.Glob(filepath.Join(dir.snapshots(), "*"))
+	check(t, err)
+	if len(files) != keptSnapshots+1 || files[0] != own || files[1] != name(1) {
+		t.Fatalf("snapshots: %v", files)
+	}
+	newest, err := os.ReadFile(files[keptSnapshots])
+	check(t, err)
+	check(t, control.VerifySnapshot(newest))
+}
