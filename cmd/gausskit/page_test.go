@@ -19,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/internal/testkit"
 )
@@ -27,6 +28,10 @@ var update = flag.Bool("update", false, "rewrite golden files and the blocks of 
 
 func TestMain(m *testing.M) {
 	guard.Helper()
+	embedded.Helper()
+	if os.Getenv(mainVariable) != "" {
+		main() // exits
+	}
 	time.Local = time.UTC // what people read has their clock's times
 	os.Exit(m.Run())
 }

@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"syscall"
 	"time"
 
@@ -135,5 +136,17 @@ func newLogger() *zap.Logger {
 	format := zap.NewProductionEncoderConfig()
 	format.EncodeTime, format.EncodeDuration = zapcore.ISO8601TimeEncoder, zapcore.StringDurationEncoder
 	core := zapcore.NewCore(zapcore.NewConsoleEncoder(format), zapcore.Lock(os.Stderr), zap.InfoLevel)
-	return zap.New(zapcore.NewSamplerWithOptions(core, time.Minute, 5, 0))
+	return zap.New(relevant{zapcore.NewSamplerWithOptions(core, time.Minute, 5, 0)})
+}
+
+// relevant drops etcd's advice about password tokens, which the store does not use, and
+// about large HTTP loads beside watches, which it does not have.
+type relevant struct{ zapcore.Core }
+
+// Check is described at zapcore.Core.
+func (r relevant) Check(e zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+	if strings.HasPrefix(e.Message, "simple token is not") || strings.HasPrefix(e.Message, "Running http and grpc server on single port") {
+		return checked
+	}
+	return r.Core.Check(e, checked)
 }

@@ -86,7 +86,7 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 	defer cancel()
 	for ; wait.Err() == nil && s.Status().Role == control.RoleUnreachable; pause(wait, pollInterval) {
 		if err := s.check(wait); err != nil {
-			if _, hasData := s.dir.readIdentity(); !hasData {
+			if _, statErr := os.Stat(s.dir.data()); statErr != nil {
 				return nil, fmt.Errorf("cannot start the store node: %w", err)
 			}
 			s.report(err)
@@ -121,7 +121,7 @@ func (c Command) newSupervisor(cfg control.Config, log *zap.Logger) (*supervisor
 	case timeout < control.MinElectionTimeout || timeout > control.MaxElectionTimeout:
 		return nil, fmt.Errorf("election timeout %v: want %v to %v", timeout, control.MinElectionTimeout, control.MaxElectionTimeout)
 	}
-	s := &supervisor{path: c.path, cfg: cfg, self: self, dir: directory(cfg.Dir), log: log, status: control.Node{Peer: self, Role: control.RoleUnreachable}}
+	s := &supervisor{path: c.path, cfg: cfg, self: self, dir: directory(filepath.Clean(cfg.Dir)), log: log, status: control.Node{Peer: self, Role: control.RoleUnreachable}}
 	var err error
 	if s.client, err = control.NewClient(cfg); err != nil {
 		return nil, err
@@ -236,7 +236,8 @@ func (s *supervisor) adopt(pid int, fingerprint string) {
 
 func (s *supervisor) spawn() error {
 	s.started = time.Now()
-	if err := os.MkdirAll(string(s.dir), 0o700); err != nil {
+	// The database's directory usually has the same parent, and may belong to another user.
+	if err := errors.Join(os.MkdirAll(filepath.Dir(string(s.dir)), 0o755), os.MkdirAll(string(s.dir), 0o700)); err != nil {
 		return err
 	}
 	cfg := s.cfg

@@ -228,7 +228,14 @@ func TestEmbeddedGrows(t *testing.T) {
 	l.restartManager(first)
 	l.boot(l.hosts[1:]...)
 	l.await(first, 0, "3 of 3 voters", "store", "status", "--check")
-	l.await(first, 0, "", "edit-config", "--yes", "--set", "durability.k=1")
+	for _, h := range l.hosts[1:] {
+		for until := time.Now().Add(patience); !l.says(h, "/replica"); testbed.Wait(t.Context(), lookPause) {
+			if time.Now().After(until) {
+				t.Fatalf("%s does not become a standby", h.name)
+			}
+		}
+	}
+	l.await(first, 0, "", "edit-config", "--yes", "--set", "durability.k=1", "--set", "durability.quorum=true")
 	l.healthy(l.hosts...)
 	l.powerOff(l.primary())
 	l.verify("a failover in the grown cluster")
