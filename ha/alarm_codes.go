@@ -31,6 +31,7 @@ const (
 // Alarms about the store.
 const (
 	AlarmStoreUnreachable AlarmCode = "store-unreachable"
+	AlarmStoreDegraded    AlarmCode = "store-degraded"
 	AlarmStoreFull        AlarmCode = "store-full"
 	AlarmStoreNearlyFull  AlarmCode = "store-nearly-full"
 )
@@ -141,6 +142,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmMinorityMode, severity: SeverityWarning},
 	{code: AlarmNoMainStandby, severity: SeverityWarning},
 	{code: AlarmSourceUnreachable, severity: SeverityWarning},
+	{code: AlarmStoreDegraded, severity: SeverityWarning, shared: true},
 	{code: AlarmStoreNearlyFull, severity: SeverityWarning, shared: true},
 	{code: AlarmAutoPaused, severity: SeverityWarning},
 	{code: AlarmLongPause, severity: SeverityWarning, shared: true},

@@ -230,6 +230,6 @@ func (m *Member) attendStore() {
 		} else if time.Since(since) < grace {
 			text = ""
 		}
-		m.node.Warn("store-degraded", text)
+		m.node.Warn(ha.AlarmStoreDegraded, text)
 	}
 }
