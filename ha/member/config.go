@@ -231,7 +231,7 @@ type Server struct {
 	// Copy makes the first copy of a member that has no data, in the place of pg_basebackup,
 	// such as [pgbackrest, restore]; it runs as the server's user. What the backup lacks comes
 	// from the primary, or by restore_command among the parameters. When it fails,
-	// pg_basebackup makes the copy. PostgreSQL only. Limit: default 24 h.
+	// pg_basebackup makes the copy. A member with it creates no database: see setup.create. PostgreSQL only. Limit: default 24 h.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
 	// SavedWAL configures the copy of the WAL that a member saves before a rewind or a new copy
 	// discards it.
@@ -259,6 +259,9 @@ type SavedWAL struct {
 // Setup is what a new database gets, before anybody can connect. It does nothing in one
 // that is there.
 type Setup struct {
+	// Create lets a member with server.copy create an empty database when the cluster has none.
+	// Without it such a member waits for the data, because a backup may exist. Default false.
+	Create bool `json:"create,omitempty" yaml:"create,omitempty"`
 	// InitOptions are further options of initdb or gs_initdb, such as --locale=C.UTF-8.
 	InitOptions []string `json:"initOptions,omitempty" yaml:"initOptions,omitempty"`
 	// Roles are made first.

@@ -60,6 +60,7 @@ settings:                            # when the cluster is new
   durability: {k: 1, quorum: true}
 
 setup:                               # when the database is new
+  create: true                       # although server.copy is set
   initOptions: [--locale=C.UTF-8, --data-checksums]
   roles:
     - name: admins
