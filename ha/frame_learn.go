@@ -303,7 +303,7 @@ func (d *decider) learnSession() {
 	}
 	bound := me != nil && me.Alive() && me.Lease == d.m.Lease && me.Session.Instance == d.in.Self.Instance
 	switch {
-	case d.m.SessionRev == 0 && bound:
+	case bound && me.SessionRev > d.m.SessionRev: // also a second binding whose answer was lost
 		d.m.SessionRev = me.SessionRev
 	case d.m.SessionRev != 0 && d.c.Revision >= d.m.SessionRev && !bound:
 		d.m.SessionRev, d.m.Loaded = 0, false

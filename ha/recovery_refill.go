@@ -40,10 +40,13 @@ func (d *decider) noteSave() {
 	}
 }
 
-// joined reports whether this member has the cluster's database and has accepted the store.
+// joined reports whether this member has accepted the store, and has the cluster's database or
+// is waiting for a copy of it.
 func (d *decider) joined() bool {
-	return d.m.State != StateStarting && d.m.State != StateShadow && d.m.PublishedRev != 0 &&
-		d.in.View.Obs.SystemID == d.c.Identity.SystemID
+	if d.m.State == StateStarting || d.m.State == StateShadow || d.m.PublishedRev == 0 {
+		return false
+	}
+	return d.m.State == StateRebuilding || d.in.View.Obs.SystemID == d.c.Identity.SystemID
 }
 
 // mark changes whenever a record that a refill restores is written or deleted.
@@ -246,10 +249,14 @@ func (d *decider) refill() {
 	txn.Then = append(txn.Then, dcs.Op{Key: k.reign(), Value: encode(reign)}, dcs.Op{Key: k.grant(), Delete: true})
 	restore(k.recovery(), c.RecoveryRev, true, rec)
 	restore(k.identity(), c.IdentityRev, true, s.Identity)
-	restore(k.settings(), c.SettingsRev, s.SettingsRev != 0, s.Settings)
-	restore(k.changes(), c.ChangesRev, s.ChangesRev != 0, s.Changes)
+	if !c.recovering() || !c.orderedSince(s, c.SettingsRev) {
+		restore(k.settings(), c.SettingsRev, s.SettingsRev != 0, s.Settings)
+		restore(k.changes(), c.ChangesRev, s.ChangesRev != 0, s.Changes)
+	}
 	restore(k.rules(), c.RulesRev, s.RulesRev != 0, s.Rules)
-	restore(k.pause(), c.PauseRev, s.PauseRev != 0, s.Pause)
+	if !c.orderedSince(s, c.PauseRev) {
+		restore(k.pause(), c.PauseRev, s.PauseRev != 0, s.Pause)
+	}
 	restore(k.failovers(), c.FailoversRev, s.FailoversRev != 0, s.Failovers)
 	restore(k.following(), c.FollowingRev, s.FollowingRev != 0, s.Following)
 	restore(k.partner(), c.PartnerRev, s.PartnerRev != 0, s.Partner)
@@ -268,6 +275,18 @@ func (d *decider) refill() {
 	}
 	txn.Then = append(txn.Then, d.refillMembers(&txn, rec.Fork.Primary != "")...)
 	d.commit(ActIdentify, txn)
+}
+
+// orderedSince reports whether an operator wrote the record with this revision after the store
+// had lost what saved has. A refill leaves such a record alone.
+func (c *Cluster) orderedSince(saved *Cluster, rev dcs.Revision) bool {
+	switch {
+	case rev == 0:
+		return false
+	case c.recovering():
+		return rev != c.RecoveryRev
+	}
+	return c.Identity.SystemID == "" || rev > saved.Revision
 }
 
 // nextRecovery is the record of a refill that writes reign.
@@ -305,9 +324,11 @@ func (d *decider) refillMembers(txn *dcs.Txn, forked bool) []dcs.Op {
 			txn.If = append(txn.If, dcs.Cond{Key: k.member(was.Name)})
 			ops = append(ops, dcs.Op{Key: k.member(was.Name), Value: encode(status)})
 		}
-		if was.Down() {
+		switch {
+		case c.orderedSince(s, is.DowntimeRev):
+		case was.Down():
 			ops = append(ops, dcs.Op{Key: k.downtime(was.Name), Value: encode(was.Downtime)})
-		} else if is.Down() {
+		case is.Down():
 			ops = append(ops, dcs.Op{Key: k.downtime(was.Name), Delete: true})
 		}
 		if is.OrderRev != 0 && !c.recovering() {

@@ -315,6 +315,9 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 	if j.byQuorum() && m.readTerm == a.Term && a.Term < j.term {
 		return // somebody was faster, and this server will be able to acknowledge nothing
 	}
+	if a.Term > j.term && j.c.now < j.excused[m.i].until {
+		return // the store has lost this term a moment ago
+	}
 	if a.Term != j.term || j.grant.Holder != m.name {
 		j.fail("R4: %s is to be writable in term %d; the newest is %d of %s", m.name, a.Term, j.term, j.grant.Holder)
 		return

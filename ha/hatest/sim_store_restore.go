@@ -138,8 +138,8 @@ func (g *generator) lostStore(seed uint64) {
 	if !d.oneIn(8) || g.o.Shadow || g.o.Source {
 		return
 	}
-	// A member on the wrong disk founds another cluster in an empty store, and only an operator ends that.
-	if slices.ContainsFunc(g.steps, func(s Step) bool { return strings.HasPrefix(s.Do, "exchange") }) {
+	// A member on an empty or a wrong disk may found another cluster, and only an operator ends that.
+	if g.o.Empty || g.o.Late > 0 || slices.ContainsFunc(g.steps, func(s Step) bool { return strings.HasPrefix(s.Do, "exchange") }) {
 		return
 	}
 	at := d.between(2*time.Second, faultTime-4*time.Second)
