@@ -150,6 +150,9 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 	case !m.SilentSince.IsZero():
 		l.addMember(AlarmManagerSilent, m.Name, "its manager has stopped renewing its lease, so its status is out of date").Since = m.SilentSince
 		return
+	case m.Stale && st.State == StateStarting:
+		l.addMember(AlarmManagerSilent, m.Name, "its manager has not reported since it started")
+		return
 	case m.Stale:
 		return // the alarm about blocked writes covers it
 	}

@@ -16,9 +16,13 @@ import (
 // gone. This file finds the reports that are out of date before that.
 
 // qualified returns the report corrected for what the other records prove.
-func (r MemberReport) qualified(c *Cluster) MemberReport {
+func (r MemberReport) qualified(c *Cluster, session Session) MemberReport {
 	s := &r.Status
+	earlierRun := s.Instance != "" && s.Instance != session.Instance
 	switch {
+	case r.Alive && earlierRun && r.Name != c.Grant.Holder: // left by a restart, or restored into the store
+		*s, r.Stale, r.Role = s.left(), true, RoleUnknown
+		s.State, s.Problem = StateStarting, ""
 	case !r.Alive || c.Reign.Term == 0 || s.State == StateShadow || s.State == StateFenced:
 	case r.Name == c.Reign.Holder:
 		r.Stale = s.State == StatePrimary && s.Writable && suspected(c)

@@ -220,6 +220,22 @@ func TestDeadPrimaryWithLiveLease(t *testing.T) {
 	})
 }
 
+// TestBlockedAlarmHasNoGapAtFailover: with two members and K of 1 the new primary cannot
+// commit either.
+func TestBlockedAlarmHasNoGapAtFailover(t *testing.T) {
+	inLab(t, func(l *lab) {
+		primary := l.healthy(2, withSettings(ha.Careful(), ha.Durability{K: 1}))
+		l.noAlarms()
+		l.crash(primary)
+		l.blockedWithin(10*time.Second, "")
+		for range 400 {
+			l.pass(100 * time.Millisecond)
+			l.blockedWithin(0, "")
+		}
+		l.blockedWithin(0, "0 of 1 required")
+	})
+}
+
 // TestFormerPrimaryIsNoSecondPrimary: in quorum mode the failover ends long before the lease
 // of the lost primary does.
 func TestFormerPrimaryIsNoSecondPrimary(t *testing.T) {
@@ -253,10 +269,30 @@ func TestQuorumPrimaryWithoutManagerIsNotBlocked(t *testing.T) {
 		l.killManager(primary)
 		l.pass(15 * time.Second)
 		l.write(primary, "row")
-		if got := alarmCodes(l.status()); !slices.Equal(got, []ha.AlarmCode{ha.AlarmPrimaryUnmanaged, ha.AlarmManagerDown}) {
-			t.Errorf("alarms: %q", l.status().Alarms())
+		s := l.status()
+		if got := alarmCodes(s); !slices.Equal(got, []ha.AlarmCode{ha.AlarmPrimaryUnmanaged, ha.AlarmManagerDown}) {
+			t.Errorf("alarms: %q", s.Alarms())
+		}
+		s.Warnings = s.Warnings.With(ha.AlarmStoreFull, "full")
+		if slices.Contains(alarmCodes(s), ha.AlarmPrimaryUnmanaged) {
+			t.Error("reports that cannot be updated are taken as proof that the primary works")
 		}
 	})
+}
+
+// TestReportOfAnEarlierRunIsNoFact: after a blackout a standby's old report says that it
+// streams from the primary.
+func TestReportOfAnEarlierRunIsNoFact(t *testing.T) {
+	s := ha.StatusOf("c1", &ha.Cluster{
+		Reign: ha.Reign{Term: 1, Holder: "m1", Promoted: true, Quorum: true},
+		Members: []ha.Member{{Name: "m1", Known: true}, {
+			Name: "m2", Known: true, SessionRev: 1, Session: ha.Session{Instance: "new"},
+			Status: ha.MemberStatus{Instance: "old", State: ha.StateStandby, Role: ha.RoleStandby, Running: true, Streaming: true, Upstream: "m1"},
+		}},
+	})
+	if m := s.Members[1]; !m.Stale || m.Status.Streaming || alarmCodes(s)[0] != ha.AlarmNoPrimary {
+		t.Errorf("alarms %q, member %+v", s.Alarms(), m)
+	}
 }
 
 func TestNoPrimaryHasStartTimeAndCause(t *testing.T) {

@@ -67,19 +67,26 @@ func (d *decider) checkWrites() {
 	m := &d.m.Warnings.Commits
 	var blocked, noPrimary string
 	if d.m.State == StatePrimary || d.m.State == StateLeading {
-		if _, was := d.m.Warnings.Own.Get(AlarmNoPrimary); was {
-			*m = CommitMemory{}
-		}
 		blocked = d.checkCommits()
 	} else {
 		*m = CommitMemory{FailingSince: m.FailingSince}
-		track(&m.FailingSince, d.lacksPrimary(), d.now)
+		track(&m.FailingSince, d.lacksPrimary(), d.primaryLostAt())
 		if m.FailingSince != 0 && d.now.Sub(m.FailingSince) >= blockedAfter {
 			noPrimary = fmt.Sprintf("%s: there is no primary; the last one was %s", writesBlocked, d.c.Reign.lastPrimary())
 		}
 	}
 	d.warnSince(AlarmWritesBlocked, blocked, m.since())
 	d.warnSince(AlarmNoPrimary, noPrimary, m.since())
+}
+
+// primaryLostAt estimates when a primary was lost whose loss is seen now. A lease that has
+// expired was due for renewal long ago. The time carries over to a new primary, so that the
+// alarm has no gap if that one cannot commit either.
+func (d *decider) primaryLostAt() Instant {
+	if r := &d.c.Reign; d.c.GrantRev == 0 && r.Promoted && !r.Released && !r.Quorum {
+		return max(d.now.Add(d.set.Heartbeat-d.set.TTL), 1)
+	}
+	return d.now
 }
 
 // lacksPrimary reports whether current records show that the cluster has lost its primary.
@@ -274,12 +281,12 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	own, raised := m.Status.Warnings.Get(AlarmWritesBlocked)
 	text, since := "", own.Since
 	switch {
-	case m.Stale && m.SilentSince.IsZero():
+	case m.Stale && m.SilentSince.IsZero() && m.Status.State == StatePrimary:
 		text, since = fmt.Sprintf("%s: the standbys have lost contact with primary %s and are electing a new one%s", writesBlocked, m.Name, s.electionProblem()), s.noPrimarySince()
 	case raised:
 		text = own.Text
-	case m.Stale && !s.servedByStandbys():
-		text, since = fmt.Sprintf("%s, or will be shortly: primary %s has stopped renewing its lease (its host is down, frozen or cut off); failover starts when the lease expires",
+	case !m.SilentSince.IsZero() && !s.servedByStandbys():
+		text, since = fmt.Sprintf("%s, or will be shortly: primary %s has stopped renewing its lease (its host is down, frozen or cut off)",
 			writesBlocked, m.Name), m.SilentSince
 	case s.Primary == "":
 		l.addMember(AlarmPrimaryUnmanaged, m.Name, "the primary has no lease in the store; its standbys still stream from it, so it should still accept writes")
@@ -314,6 +321,9 @@ func (s *ClusterStatus) starting() bool {
 func (s *ClusterStatus) servedByStandbys() bool {
 	if !s.Reign.Quorum || !s.Reign.Promoted || s.Reign.Released {
 		return false
+	}
+	if _, full := s.Warnings.Get(AlarmStoreFull); full {
+		return false // the standbys cannot update their reports
 	}
 	n := 0
 	for i := range s.Members {

@@ -283,7 +283,7 @@ func (m *Member) report(c *Cluster, view *Observation, last LSN) MemberReport {
 	if m.Down() {
 		r.Downtime = &m.Downtime
 	}
-	return r.qualified(c)
+	return r.qualified(c, m.Session)
 }
 
 // left is what of a manager's last word still holds when no manager lives under the name:

@@ -36,12 +36,12 @@ func (p *program) statusCommand() *cobra.Command {
 					p.writeMembers(p.out, &status)
 					p.writeAlarms(p.out, &status)
 				}
-				alarms := status.Alarms()
+				alarms := status.ActiveAlarms()
 				if len(alarms) > 0 && p.screen.out && err == nil {
 					fmt.Fprintln(p.errOut, p.paint(faint, "Run gausskit explain for advice."))
 				}
 				if check && len(alarms) > 0 && err == nil {
-					err = &codedError{exitFound, fmt.Errorf("%s: %d alarms; the worst: %s", status.Cluster, len(alarms), plain(alarms[0]))}
+					err = &codedError{exitFound, fmt.Errorf("%s: alarms: %d, worst: %s", status.Cluster, len(alarms), alarms[0].Code)}
 				}
 				return err
 			})
