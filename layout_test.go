@@ -107,7 +107,8 @@ func decisions() []string { return []string{"Decide", "MakePlan"} }
 // asked are methods that answer yes or no and may change something all the same.
 func asked() []string {
 	return []string{
-		"decider.reached", // who asks whether a moment has come is woken when it has
+		"decider.reached",            // who asks whether a moment has come is woken when it has
+		"ClusterStatus.ActiveAlarms", // its helpers fill a list that it has created
 		// Deeds by their names, which programs use.
 		"Resource.Free", "Resource.Give", "Resource.Seal", "Resource.Transfer",
 	}
