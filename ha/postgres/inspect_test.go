@@ -66,7 +66,7 @@ func TestArchiveAndSlotWarnings(t *testing.T) {
 	ctx, base := testContext(t), tempDir(t)
 	works := filepath.Join(base, "archive-works")
 	m := newCopy(t, base, "m1")
-	m.cfg.Parameters = map[string]string{"archive_mode": "on", "archive_command": "test -e " + works, "min_wal_size": "32MB", "max_wal_size": "32MB"}
+	m.cfg.Parameters = map[string]string{"archive_mode": "on", "archive_command": "test -e " + works, "min_wal_size": "2MB", "max_wal_size": "2MB"}
 	must(t, m.engine.Close())
 	m.engine = m.newEngine()
 	m.start(ctx, t)
@@ -75,13 +75,13 @@ func TestArchiveAndSlotWarnings(t *testing.T) {
 		m.ask(ctx, t, "SELECT pg_logical_emit_message(true, 'test', '')::text")
 		m.ask(ctx, t, "SELECT pg_switch_wal()::text")
 	}
-	for range 4 {
+	for range 4 { // the test servers have segments of 1 MiB
 		switchWAL()
 	}
 	eventually(ctx, t, func() bool {
 		o := m.observe(ctx, t)
 		return hasWarning(o, ha.AlarmArchiveFailing, "fails") && o.Backlog.ArchiveFiles >= 4 &&
-			hasWarning(o, ha.AlarmSlotRetention, "forgotten (inactive") && o.Backlog.SlotBytes > 32*ha.MiB && o.Problem == ""
+			hasWarning(o, ha.AlarmSlotRetention, "forgotten (inactive") && o.Backlog.SlotBytes > 2*ha.MiB && o.Problem == ""
 	})
 	must(t, os.WriteFile(works, nil, 0o644))
 	m.ask(ctx, t, "SELECT pg_drop_replication_slot('forgotten')::text")
