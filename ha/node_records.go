@@ -229,7 +229,9 @@ func (n *Node) exchangeHistory(file *savedFile) error {
 	terms = slices.DeleteFunc(terms, func(e TermEntry) bool { return e.Term+KeptTerms <= file.Records.Reign.Term })
 	terms = terms[max(0, len(terms)-savedTerms):]
 	for i := range terms {
-		terms[i].Candidates = nil // most of the size
+		// The verdicts are most of the size. The winner's shows what the term was based on.
+		e := &terms[i]
+		e.Candidates = slices.DeleteFunc(slices.Clone(e.Candidates), func(v Verdict) bool { return v.Member != e.Holder })
 	}
 	file.History, file.HistoryAt = terms, now
 	return nil
