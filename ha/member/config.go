@@ -142,7 +142,7 @@ type Embedded struct {
 	// all addresses if that is a DNS name.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
 	// ElectionTimeout is how long a node waits for the store's leader before it starts an
-	// election: 100ms to 10s, the same on all members. Default 400ms.
+	// election: 100ms to 10s, the same on all members. Default 500ms.
 	ElectionTimeout ha.Duration `json:"electionTimeout,omitempty" yaml:"electionTimeout,omitempty"`
 }
 

@@ -213,7 +213,7 @@ func (m *Member) attendStore() {
 	// A node that joins or restarts is unhealthy for a few seconds, which is no alarm.
 	const grace = 10 * time.Second
 	var since time.Time
-	ticker := time.NewTicker(time.Second)
+	ticker := time.NewTicker(2 * time.Second)
 	defer ticker.Stop()
 	for {
 		select {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"os"
+	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver"
@@ -23,6 +24,7 @@ func (n *node) request(s os.Signal) {
 	if n.wish = s; s == signalStay {
 		n.wish = nil
 	}
+	wake(n.asked)
 }
 
 func (n *node) setStopping(stopping bool) {
@@ -38,6 +40,7 @@ func (n *node) leaveWhenAsked(ctx context.Context) {
 		wish, s := n.wish, n.server
 		n.mu.Unlock()
 		if wish == nil {
+			pauseUnless(ctx, time.Hour, n.asked)
 			continue
 		}
 		if s == nil {

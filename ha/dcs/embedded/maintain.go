@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	healthInterval  = time.Second
+	healthInterval  = 2 * time.Second
 	inspectInterval = 5 * time.Second
 	saveInterval    = 10 * time.Second
 	// keptRevisions is the history that a compaction keeps, for watches that reconnect.
@@ -57,39 +57,35 @@ func (n *node) checkHealth(ctx context.Context, s *etcdserver.EtcdServer) {
 
 // maintain does the periodic work of a running node until ctx ends.
 func (n *node) maintain(ctx context.Context, s *etcdserver.EtcdServer) {
-	var inspected time.Time
-	saved := time.Now()
-	for ; ctx.Err() == nil; pause(ctx, 2*retryInterval) {
+	for saved := time.Now(); ctx.Err() == nil; {
+		report := n.inspect(ctx)
 		self := n.status()
-		var errs []error
-		if self.Healthy && self.Role == control.RoleLeader {
-			errs = append(errs, compact(ctx, s))
+		if next, reason := nextStep(self, 0, &report); next != stepRun && self.HasData {
+			n.log.Warn("restarting to rejoin the store", zap.String("reason", reason))
+			n.exit()
+			return
 		}
-		if !self.Healthy || awaitsPromotion(&self) || time.Since(inspected) >= inspectInterval {
-			inspected = time.Now()
-			report := n.inspect(ctx)
-			if next, reason := nextStep(n.status(), 0, &report); next != stepRun && self.HasData {
-				n.log.Warn("restarting to rejoin the store", zap.String("reason", reason))
-				n.exit()
-				return
-			}
-			n.mu.Lock()
-			n.warnings = report.Problems
-			n.mu.Unlock()
-			if time.Since(saved) >= saveInterval {
-				saved = time.Now()
-				errs = append(errs, n.checkpoint(&report), n.snapshotIfDue(s), rotateLog(n.dir.log()))
-			}
-			errs = append(errs, n.updateAddress(ctx, s))
-			if report.Leader == n.self.Name {
-				errs = append(errs, n.lead(ctx, s, &report))
-			}
+		n.mu.Lock()
+		n.warnings = report.Problems
+		n.mu.Unlock()
+		errs := []error{n.updateAddress(ctx, s)}
+		if time.Since(saved) >= saveInterval {
+			saved = time.Now()
+			errs = append(errs, n.checkpoint(&report), n.snapshotIfDue(s), rotateLog(n.dir.log()))
+		}
+		if report.Leader == n.self.Name {
+			errs = append(errs, compact(ctx, s), n.lead(ctx, s, &report))
 		}
 		if err := errors.Join(errs...); err != nil && ctx.Err() == nil {
 			n.log.Warn("maintenance failed", zap.Error(err))
 			if errors.Is(err, os.ErrNotExist) { // the data directory was deleted
 				n.exit()
 			}
+		}
+		if !self.Healthy || awaitsPromotion(&self) {
+			pause(ctx, 2*retryInterval)
+		} else {
+			pauseUnless(ctx, inspectInterval, n.joined)
 		}
 	}
 }

@@ -30,7 +30,7 @@ const (
 	retryInterval  = 250 * time.Millisecond
 	requestTimeout = 10 * time.Second
 	// healthyFor is how long a successful read counts as proof of health.
-	healthyFor = 3 * time.Second
+	healthyFor = 5 * time.Second
 	// quota limits the database file. A cluster's records take less than 1 MiB.
 	quota = 256 << 20
 )
@@ -43,6 +43,8 @@ type node struct {
 	log    *zap.Logger
 	client *control.Client
 	exit   context.CancelFunc // ends run
+	asked  chan struct{}      // wakes leaveWhenAsked
+	joined chan struct{}      // wakes maintain
 
 	changes    sync.Mutex   // serializes membership changes, starts and recoveries
 	admitted   control.Peer // the node that joined last; guarded by changes
@@ -68,6 +70,7 @@ func newNode(cfg control.Config, log *zap.Logger) (*node, error) {
 		return nil, err
 	}
 	n := &node{cfg: cfg, dir: directory(cfg.Dir), log: log, client: client, problem: "starting"}
+	n.asked, n.joined = make(chan struct{}, 1), make(chan struct{}, 1)
 	n.self, _ = cfg.Self()
 	if err := n.dir.installRecovered(); err != nil {
 		return nil, fmt.Errorf("cannot install the recovered store: %w", err)
@@ -245,6 +248,7 @@ func (n *node) etcdConfig() *embed.Config {
 	cfg.StrictReconfigCheck, cfg.MaxLearners = false, control.MaxPeers
 	cfg.QuotaBackendBytes = quota
 	cfg.SnapshotCount, cfg.SnapshotCatchUpEntries, cfg.MaxWalFiles, cfg.MaxSnapFiles = 1000, 500, 2, 2
+	cfg.BackendBatchInterval = time.Second // fewer wake-ups; etcd's log makes each write durable
 	cfg.EnableGRPCGateway = false
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)))
 	return cfg
@@ -338,9 +342,19 @@ func membersOf(s *etcdserver.EtcdServer, known []control.Member) []control.Membe
 	return members
 }
 
-func pause(ctx context.Context, d time.Duration) {
+func pause(ctx context.Context, d time.Duration) { pauseUnless(ctx, d, nil) }
+
+func pauseUnless(ctx context.Context, d time.Duration, woken <-chan struct{}) {
 	select {
 	case <-ctx.Done():
+	case <-woken:
 	case <-time.After(d):
+	}
+}
+
+func wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	"runtime/debug"
 	"strings"
 	"syscall"
 	"time"
@@ -87,8 +86,7 @@ func runProcess(text string) error {
 
 	// The store holds kilobytes, and shares its host with a database.
 	wal.SegmentSizeBytes = walSegment
-	runtime.GOMAXPROCS(min(2, runtime.GOMAXPROCS(0)))
-	debug.SetGCPercent(50)
+	runtime.GOMAXPROCS(1) // with more, every heartbeat wakes a second thread
 
 	n, err := newNode(l.Config, newLogger())
 	if err != nil {
@@ -97,7 +95,7 @@ func runProcess(text string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { // ends with the process
-		for tick := time.Tick(time.Second); ; {
+		for tick := time.Tick(healthInterval); ; {
 			select {
 			case s := <-requests:
 				n.request(s)

@@ -143,6 +143,7 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 	}
 	n.log.Info("adding a learner", zap.Stringer("peer", peer), zap.Stringer("id", learner.ID))
 	_, err := s.AddMember(ctx, learner)
+	wake(n.joined)
 	return err
 }
 

@@ -28,9 +28,8 @@ import (
 )
 
 const (
-	superviseInterval = 500 * time.Millisecond
-	pollInterval      = 20 * time.Millisecond // while Launch or Stop waits
-	renewInterval     = 5 * time.Second
+	pollInterval  = 20 * time.Millisecond // while Launch or Stop waits
+	renewInterval = 5 * time.Second
 	// hungAfter is how long a node may leave its control port unanswered before it is killed.
 	hungAfter = time.Minute
 	// settleTime delays moving the store's leader off a new primary's host, because the move
@@ -99,8 +98,13 @@ func (c Command) Launch(ctx context.Context, cfg control.Config, log *zap.Logger
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s.stop = stop
 	s.running.Go(func() {
-		for ; life.Err() == nil; pause(life, superviseInterval) {
+		for life.Err() == nil {
 			s.report(s.check(life))
+			if s.Status().Healthy {
+				pause(life, healthInterval)
+			} else {
+				pause(life, retryInterval)
+			}
 		}
 	})
 	return s, nil

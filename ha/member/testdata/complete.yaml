@@ -21,7 +21,7 @@ store:
   #   secret: {file: /etc/gausskit/store-secret}    # unless tls is set
   #   dir: /var/lib/gausskit/m1.store
   #   listen: 10.0.0.11
-  #   electionTimeout: 400ms
+  #   electionTimeout: 500ms
 
 replication:
   user: gausskit

@@ -24,7 +24,7 @@ import (
 // Defaults and limits.
 const (
 	DefaultPort            = 7379
-	DefaultElectionTimeout = 400 * time.Millisecond
+	DefaultElectionTimeout = 500 * time.Millisecond
 	MinElectionTimeout     = 100 * time.Millisecond
 	MaxElectionTimeout     = 10 * time.Second
 	MaxVoters              = 5  // further nodes replicate the store as learners

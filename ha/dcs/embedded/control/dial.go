@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
@@ -19,7 +20,11 @@ import (
 
 const (
 	// checkInterval is how often the node behind a connection is checked.
-	checkInterval = 500 * time.Millisecond
+	checkInterval = 3 * time.Second
+	// stallAfter is how long a node may be silent after a request before it is checked at once.
+	stallAfter = 300 * time.Millisecond
+	// checkTimeout is how long a check may take before another node is preferred.
+	checkTimeout = 700 * time.Millisecond
 	// headStart is how long the other nodes' answers wait for that of this host's node.
 	headStart = 300 * time.Millisecond
 )
@@ -48,9 +53,9 @@ func (c *Client) dial(ctx context.Context, _ string) (net.Conn, error) {
 		return nil, err
 	}
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	monitored := &monitoredConn{Conn: conn, end: end}
+	monitored := &monitoredConn{Conn: conn, end: end, stalled: time.NewTimer(stallAfter)}
 	monitored.monitor.Go(func() {
-		if c.awaitBetter(life, node) {
+		if c.awaitBetter(life, node, monitored.stalled.C) {
 			_ = conn.Close() // gRPC notices and dials again
 		}
 	})
@@ -104,23 +109,26 @@ func (c *Client) usable(n Node) bool {
 
 // awaitBetter returns true when the connection should move to another node, and false
 // when ctx ends.
-func (c *Client) awaitBetter(ctx context.Context, current Peer) bool {
+func (c *Client) awaitBetter(ctx context.Context, current Peer, stalled <-chan time.Time) bool {
 	self, hasLocal := c.cfg.Self()
-	for {
+	for interval := checkInterval; ; {
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(checkInterval):
+		case <-stalled:
+		case <-time.After(interval):
 		}
-		check, cancel := context.WithTimeout(ctx, 2*checkInterval)
+		check, cancel := context.WithTimeout(ctx, checkTimeout)
 		stay := c.usable(c.Status(check, current))
 		if stay && hasLocal && current != self {
 			stay = !c.usable(c.Status(check, self))
 		}
 		cancel()
 		if stay {
+			interval = checkInterval
 			continue
 		}
+		interval = stallAfter
 		if next, err := c.choose(ctx); err == nil && next != current {
 			return true
 		}
@@ -132,6 +140,24 @@ type monitoredConn struct {
 	net.Conn
 	end     context.CancelFunc
 	monitor sync.WaitGroup
+	stalled *time.Timer // runs from the first write after a read
+	waiting atomic.Bool
+}
+
+// Write starts the timer. Some HTTP/2 frames get no reply, which only costs a check.
+func (m *monitoredConn) Write(b []byte) (int, error) {
+	if !m.waiting.Swap(true) {
+		m.stalled.Reset(stallAfter)
+	}
+	return m.Conn.Write(b)
+}
+
+// Read stops the timer.
+func (m *monitoredConn) Read(b []byte) (int, error) {
+	n, err := m.Conn.Read(b)
+	m.stalled.Stop()
+	m.waiting.Store(false)
+	return n, err
 }
 
 // Close closes the connection and waits for the monitor.
