@@ -273,6 +273,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 			o.Address, o.Alias, o.Problem = e.foreignUpstream(a.conninfo, a.cluster)
 		}
 	}
+	checkBacklog(ctx, e.path("pg_wal"), o)
 	return nil
 }
 

@@ -51,6 +51,24 @@ func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (re
 	return replayEnd{from, end}, err
 }
 
+// checkBacklog marks a standby without a stream as unfit if the WAL that it has to apply next is
+// damaged, so that it does not win an election. The others follow a winner before it is promoted,
+// and would overwrite their intact copy of the current segment with the damaged one. An
+// observation must be quick, so damage further ahead is left to the promotion.
+func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
+	const window = 32 << 20
+	if o.Streaming || o.Recovering || o.Applied >= o.LSN || o.Unfit != "" {
+		return
+	}
+	dir, err := walfile.Open(walDir, walfile.PostgreSQL)
+	if err != nil {
+		return // the promotion reports it
+	}
+	if end, intact, err := logIn(dir, o.Timeline).Reach(ctx, o.Applied, min(o.LSN, o.Applied+window)); err == nil && !intact {
+		o.Unfit = fmt.Sprintf("its WAL is damaged at %v and cannot be replayed up to %v, which it has received", end, o.LSN)
+	}
+}
+
 // pending reports whether the promotion itself still has records to apply, as with a delayed
 // replay. Its result is then not known in advance.
 func (r replayEnd) pending() bool { return r.applied < r.required }

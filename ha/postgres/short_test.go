@@ -63,9 +63,9 @@ func (m *member) crashWith(ctx context.Context, t testing.TB, node *ha.Node) {
 	must(t, m.engine.Stop(ctx, ha.StopKill))
 }
 
-// TestShortPromotionIsElectedAgain: the standby that wins the election has confirmed WAL that it
+// TestStandbyWithDamagedWALIsNotPromoted: the standby that would win the election has confirmed WAL that it
 // cannot replay. The other one takes over with all acknowledged rows, without the former primary.
-func TestShortPromotionIsElectedAgain(t *testing.T) {
+func TestStandbyWithDamagedWALIsNotPromoted(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()
@@ -99,8 +99,8 @@ func TestShortPromotionIsElectedAgain(t *testing.T) {
 	if got := primary.ask(ctx, t, "SELECT count(*)::text FROM rows"); got != fmt.Sprint(rows) {
 		t.Fatalf("%s is primary with %s of %d acknowledged rows, and the loss is %v", s.Primary, got, rows, s.Reign.Loss)
 	}
-	if s.Reign.Former != "m2" || s.Reign.Loss.Kind != ha.LossSafe || s.Reign.Start < end {
-		t.Errorf("want a safe term after the failed one of m2, from %v: %+v", end, s.Reign)
+	if s.Reign.Loss.Kind != ha.LossSafe || s.Reign.Start < end {
+		t.Errorf("want a safe term from %v: %+v", end, s.Reign)
 	}
 	// The damaged standby receives the WAL again.
 	must(t, primary.Write(ctx, "after"))

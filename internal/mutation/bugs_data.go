@@ -7,7 +7,7 @@ package mutation
 func dataBugs() []Mutation {
 	return []Mutation{
 		{
-			Name: "promotion not compared with the elected position", Theme: sync, Breaks: []string{"durability", "verdict"},
+			Name: "promotion not compared with the elected position", First: 301, Theme: sync, Breaks: []string{"durability", "verdict", "asynchronous loss"},
 			Edits: []Edit{{"ha/grant_promote.go", "LSN: m.Start, ", ""}},
 		},
 		{
