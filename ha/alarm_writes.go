@@ -106,6 +106,9 @@ func (d *decider) checkCommits() string {
 	m, v := &d.m.Warnings.Commits, &d.in.View
 	o := &v.Obs
 	serving := v.ObsKnown && o.Writable
+	if !serving && v.ObsBegan < d.m.Since {
+		return "" // the observation is from before the promotion
+	}
 	confirmed := o.Closed || o.WritesRefused != "" || v.Health.Unwritable != "" // by the engine or a probe
 	track(&m.FailingSince, !serving || confirmed || streamingStandbys(o) < o.Sync.K, v.ObsBegan)
 
@@ -291,7 +294,8 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 	case s.Primary == "":
 		l.addMember(AlarmPrimaryUnmanaged, m.Name, "the primary has no lease in the store; its standbys still stream from it, so it should still accept writes")
 	case s.Writable:
-	case m.Status.State == StatePromoting, !s.Reign.Promoted && m.Status.State != StatePrimary:
+	case m.Status.State == StatePromoting, m.Status.State == StatePrimary && m.Status.Role == RoleStandby,
+		!s.Reign.Promoted && m.Status.State != StatePrimary:
 		text, since = fmt.Sprintf("%s: %s is being promoted", writesBlocked, m.Name), s.noPrimarySince()
 	case m.Status.State == StateDemoting:
 		text = fmt.Sprintf("%s: %s is stepping down as primary", writesBlocked, m.Name)
