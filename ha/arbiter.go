@@ -110,6 +110,8 @@ func (d *decider) duty() {
 
 func (d *decider) absorbOwn(o *Outcome) {
 	switch d.set.Arbitration {
+	case ArbitrationGrant:
+		d.noteStarted(o)
 	case ArbitrationDCF:
 		d.group().absorb(o)
 	case ArbitrationStorage:

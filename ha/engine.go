@@ -172,6 +172,9 @@ var (
 	ErrDataExists = errors.New("ha: engine: data directory is not empty")
 	// ErrWouldNotStart: the server runs, and would not start again.
 	ErrWouldNotStart = errors.New("ha: engine: server would not start again")
+	// ErrAdmitted: the server that a [RefusalAsker] has asked accepted the login. The manager
+	// takes that for a sign of life, like a refusal: the standby's own receiver is late.
+	ErrAdmitted = errors.New("ha: engine: the server lets this member in")
 	// ErrClaimed: another process manages the data directory.
 	ErrClaimed = errors.New("ha: engine: data directory is managed by another process")
 )

@@ -130,7 +130,8 @@ func (d grantArbiter) choosing() bool {
 	r := &d.c.Reign
 	told := d.c.Revision >= d.m.GaveRev
 	end := d.m.Since.Add(d.elector().reserveFor())
-	if d.m.GaveRev == 0 || d.now >= end || told && (r.Holder != d.in.Self.Name || !r.Released || !d.vacant() || !d.electionOpen()) {
+	gave := d.m.GaveRev != 0 || d.flying(ActRelease) // the watch can show the release before its answer arrives
+	if !gave || d.now >= end || told && (r.Holder != d.in.Self.Name || !r.Released || !d.vacant() || !d.electionOpen()) {
 		return false
 	}
 	return !d.reached(end)

@@ -150,6 +150,14 @@ func (d *decider) notePromotion() {
 	}
 }
 
+// noteStarted gives a standby whose server was started just now the time to connect. The
+// silence while that server was down says nothing about the primary.
+func (d *decider) noteStarted(o *Outcome) {
+	if o.Kind == ActStart && o.Result == ResultDone && d.m.State == StateStandby && d.holderServes() {
+		d.m.Heard = d.now
+	}
+}
+
 // noteHeard notes the last sign of life of the upstream.
 //
 // When a stream was watched its end was told at once, so there was one until a moment ago,
@@ -166,6 +174,9 @@ func (d *decider) noteHeard() {
 		}
 		m.Heard, m.Watched = max(m.Heard, d.in.View.ObsBegan.Add(-o.Silent)), o.Watched
 		return
+	}
+	if o.Recovering && m.State == StateStandby && d.holderServes() {
+		m.Heard = max(m.Heard, d.in.View.ObsBegan) // it connects only after it has read its own WAL
 	}
 	if m.Watched && (o.Silent > 0 || d.in.View.ObsBegan < m.Heard.Add(d.set.SuspectAfter)) {
 		m.Heard = max(m.Heard, d.in.View.ObsBegan.Add(-max(o.Silent, d.set.SuspectAfter/5)))
@@ -387,6 +398,9 @@ func (d *decider) absorbAsk(o *Outcome) {
 	}
 	if d.m.SeenTerm != d.m.Asked {
 		d.m.Seen, d.m.SeenTerm = 0, d.m.Asked
+	}
+	if o.Admitted && d.m.Shared {
+		d.m.Heard = max(d.m.Heard, o.Began) // the refusal is over, and only now can the receiver connect
 	}
 	d.m.Seen, d.m.Shared = max(d.m.Seen, o.Began), o.Shared
 }

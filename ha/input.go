@@ -172,6 +172,8 @@ type Outcome struct {
 	Pledged []Successor `json:"pledged,omitempty"` // of ActPledge: who has, also when others have not
 
 	Shared bool `json:"shared,omitempty"` // of ActAsk for a refusal: see [RefusalAsker]
+	// Admitted says, of the same question, that the server accepted the login: see [ErrAdmitted].
+	Admitted bool `json:"admitted,omitempty"`
 }
 
 // Action is one deed that a decision orders. The shell carries it out on the

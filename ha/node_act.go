@@ -136,7 +136,10 @@ func (n *Node) drive(ctx context.Context, a Action, with means) error {
 // askPrimary asks the primary's server.
 func (n *Node) askPrimary(ctx context.Context, a Action, o *Outcome) (err error) {
 	if r, ok := n.cfg.Engine.(RefusalAsker); ok && a.Refusal {
-		o.Shared, err = r.AskRefusal(ctx, a.Upstream)
+		if o.Shared, err = r.AskRefusal(ctx, a.Upstream); errors.Is(err, ErrAdmitted) {
+			o.Admitted = true
+			return nil
+		}
 		return err
 	}
 	if p, ok := n.cfg.Engine.(PeerAsker); ok && !a.Refusal {

@@ -79,7 +79,7 @@ func (e *Engine) shell(ctx context.Context, template, name, path string) error {
 }
 
 // archived reports whether the archive has a file, by fetching it. A segment has to
-// be the same; of a timeline any history will do.
+// be the same; any history file or partial segment of that name will do.
 func (e *Engine) archived(ctx context.Context, a archiving, name, path string) bool {
 	if a.Restore == "" {
 		return false
@@ -92,7 +92,7 @@ func (e *Engine) archived(ctx context.Context, a archiving, name, path string) b
 	if e.shell(ctx, a.Restore, name, got) != nil {
 		return false
 	}
-	if historyFile.MatchString(name) {
+	if historyFile.MatchString(name) || strings.HasSuffix(name, partialSuffix) {
 		return true
 	}
 	if !filepath.IsAbs(path) { // as the server gives it to its command
@@ -422,7 +422,7 @@ func (e *Engine) giveAside(ctx context.Context, names []string) error {
 	}
 	for _, name := range names {
 		path := filepath.Join(e.runPath(asideDir), name)
-		if err := e.give(ctx, a, name, path); err != nil {
+		if err := e.give(ctx, a, name, path); err != nil && !strings.HasSuffix(name, partialSuffix) { // see skipRefusedPartial
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		if err := os.Remove(path); err != nil {

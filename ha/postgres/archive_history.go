@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -85,8 +86,33 @@ func (e *Engine) fillArchive(ctx context.Context) (done bool, err error) {
 	for _, tli := range slices.Backward(all[:len(all)-1]) {
 		failures = append(failures, e.fillHistory(ctx, a, historyName(tli)))
 	}
-	err = errors.Join(failures...)
-	return err == nil, err
+	waits, err := e.skipRefusedPartial(ctx)
+	err = errors.Join(append(failures, err)...)
+	return err == nil && !waits, err
+}
+
+// partialSuffix marks the last segment of the timeline that a promotion has left. No restore
+// reads that file: the first segment of the new timeline has the same WAL.
+const partialSuffix = ".partial"
+
+// skipRefusedPartial gives up on a partial segment that the archive refuses, which would block
+// all later WAL. Two promotions in one segment, of members or restored copies, create different
+// files with the same name. It reports whether one is still waiting for the archiver.
+func (e *Engine) skipRefusedPartial(ctx context.Context) (waits bool, err error) {
+	names, err := e.unarchived()
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, partialSuffix) })
+	if err != nil || len(names) == 0 {
+		return false, err
+	}
+	refused, err := e.value(ctx, "SELECT coalesce(last_failed_wal, '') FROM pg_stat_get_archiver()")
+	if err != nil || !slices.Contains(names, refused) {
+		return true, err
+	}
+	e.log.Warn("skipping a partial WAL segment that the archive refuses; restores do not need it", zap.String("file", refused))
+	if err := os.Rename(e.statusFile(refused, ".ready"), e.statusFile(refused, ".done")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return true, err
+	}
+	return len(names) > 1, e.wakeArchiver(ctx)
 }
 
 // fillHistory gives the archive one history file. What came from the former primary

@@ -74,7 +74,8 @@ func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool,
 	conn, err := e.replicate(ctx, peer, 0)
 	if err == nil {
 		_ = conn.Conn().Close()
-		return false, e.failed("ask", fmt.Errorf("%s at %s lets this member in", peer.Member, peer.Address))
+		e.wakeReceiver()
+		return false, e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, ha.ErrAdmitted))
 	}
 	if !hasCode(err, codeNoRight, codeWrongPassword, codeNoPrivilege, codeTooMany) {
 		return false, e.failed("ask", err)

@@ -104,6 +104,9 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		e.watchSlot(up, false)
 	} else {
 		e.keepSlot(ctx, up)
+		if up.Address != "" {
+			e.wakeReceiver() // its first attempt may have come before the slot
+		}
 	}
 	e.leaveSlot(old.Upstream, up)
 	return nil
@@ -129,6 +132,14 @@ func (e *Engine) keepsStream(ctx context.Context, srv server, up ha.Upstream) er
 		return nil
 	}
 	return fmt.Errorf("keeping the current replication connection, because a new one would fail: %w", err)
+}
+
+// wakeReceiver makes a standby without a stream connect now, instead of after
+// wal_retrieve_retry_interval: a reload ends that wait.
+func (e *Engine) wakeReceiver() {
+	if srv, err := e.running(); err == nil {
+		_ = postmaster.Signal(srv.pid, sigReload) // it connects by itself in any case
+	}
 }
 
 // attached waits for a moment until the server streams from an upstream. One that

@@ -85,6 +85,9 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 	if e.restores() {
 		// The archive is asked as often, and each time costs something.
 		s["wal_retrieve_retry_interval"] = "5s"
+		if p := d.Upstream.Patience; p > 0 { // a standby without a stream for this long suspects its primary
+			s["wal_retrieve_retry_interval"] = milliseconds(min(max(p/4, 250*time.Millisecond), 5*time.Second))
+		}
 	}
 	if e.caps().keepSize {
 		s["wal_keep_size"] = "256MB"
