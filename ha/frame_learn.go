@@ -379,17 +379,16 @@ func (d *decider) streamsNothing() bool {
 
 // Taking is how a node came to its newest grant, kept for the record.
 type Taking struct {
-	Free     Instant    `json:"free,omitempty"` // when an election could be held
-	LSN      LSN        `json:"lsn,omitempty"`
-	Timeline uint32     `json:"timeline,omitempty"` // of LSN
-	Table    []Verdict  `json:"table,omitempty"`
-	Forced   bool       `json:"forced,omitempty"`
-	Phases   TermPhases `json:"phases,omitzero"`
+	Free   Instant    `json:"free,omitempty"` // when an election could be held
+	LSN    LSN        `json:"lsn,omitempty"`
+	Table  []Verdict  `json:"table,omitempty"`
+	Forced bool       `json:"forced,omitempty"`
+	Phases TermPhases `json:"phases,omitzero"`
 }
 
 // noteTaking notes what an acquisition stands on.
 func (d *decider) noteTaking() {
-	t := Taking{LSN: d.in.View.Obs.LSN, Timeline: d.in.View.Obs.Timeline}
+	t := Taking{LSN: d.in.View.Obs.LSN}
 	if d.election != nil && d.m.FreeSince != 0 {
 		t.Free, t.Table, t.Forced = d.m.FreeSince, recorded(d.election.Verdicts), d.election.Forced
 		if d.m.Sign != 0 && d.c.Reign.Term != 0 {

@@ -24,8 +24,14 @@ func (d *decider) noteShortPromotion(o *Outcome) {
 		return
 	}
 	d.m.PromoFail = true // also if the outcome is uncertain otherwise
-	d.m.Reached = Reached{Timeline: d.m.Took.Timeline, LSN: d.m.Start, Short: true, Asked: true, Elected: true}
-	if own := d.c.timelineOf(d.m.Term); own > d.m.Took.Timeline {
+	timeline := d.in.View.Obs.Timeline // of a term without an election
+	for _, v := range d.m.Took.Table {
+		if v.Member == d.in.Self.Name {
+			timeline = v.Timeline
+		}
+	}
+	d.m.Reached = Reached{Timeline: timeline, LSN: d.m.Start, Short: true, Asked: true, Elected: true}
+	if own := d.c.timelineOf(d.m.Term); own > timeline {
 		d.m.Reached.Void = own
 	}
 }
