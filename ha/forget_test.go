@@ -56,7 +56,7 @@ func TestDataAreGoneAndTheStoreRemembers(t *testing.T) {
 			}
 		}
 		if lines := texts(logs["m3"]); len(lines) != 2 || !strings.Contains(lines[1], "code:no-primary") ||
-			!strings.Contains(lines[0], "warn problem map[problem:no member has the cluster's database "+old) {
+			!strings.Contains(lines[0], "warn no member has the cluster's database "+old) {
 			l.Errorf("log:\n%s", strings.Join(lines, "\n"))
 		}
 		if err := l.admin.Forget(l.Context(), "c1"); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "m1, m2, m3") {

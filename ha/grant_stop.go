@@ -3,7 +3,10 @@
 
 package ha
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // How a node stops its server: when it gives up a reign, and when it ends.
 
@@ -15,6 +18,11 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 	m.Lost, m.Source.Superseded = why == TriggerServerLost, why == TriggerSuperseded
 	if m.FailWhy = ""; m.Lost && m.DownSince != 0 {
 		m.FailWhy = m.Problem
+	}
+	if why == TriggerUnfit && d.in.Self.Monitors {
+		if m.FailWhy = d.in.View.Health.Lost; d.unguarded() {
+			m.FailWhy = strings.TrimSuffix("the required watchdog is not armed: "+m.GuardWhy, ": ")
+		}
 	}
 	if m.Lost || why == TriggerUnfit || why == TriggerHandOver && d.c.Request.Kind == RequestFailover {
 		m.StopMode = StopImmediate

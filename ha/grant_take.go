@@ -103,6 +103,11 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	if next.Why == "" && r.Released && r.Problem != "" {
 		next.Why = fmt.Sprintf("%s: %s", r.Holder, r.Problem)
 	}
+	if replaces := cause == causeFailover && r.Holder != s.Name; replaces && s.Monitors && next.Why == "" {
+		if failure := d.c.holderFailure(); failure != "" {
+			next.Why = fmt.Sprintf("%s: %s", r.Holder, failure)
+		}
+	}
 	next.Hush = d.hushFor(&next) // also for a later run of this node, which has no other memory
 	txn := d.grantTxn(next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev})
 	if d.c.RequestRev != 0 { // what was asked for needs no approval, as long as it is asked for

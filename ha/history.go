@@ -84,3 +84,27 @@ func (k Keys) loadTerms(ctx context.Context, store dcs.Store) ([]TermEntry, erro
 	slices.SortFunc(out, func(a, b TermEntry) int { return cmp.Compare(a.Term, b.Term) })
 	return out, nil
 }
+
+// holderFailure describes the failure that ended the newest term, for the history and the log.
+// It is empty if the holder stepped down voluntarily. Call it only after the term has ended.
+func (c *Cluster) holderFailure() string {
+	switch r := &c.Reign; {
+	case !r.Released && c.RecoveryRev != 0:
+		return "its leader lock was lost with the store's records"
+	case needsPromises(c):
+		return "it stopped responding to its standbys"
+	case !r.Released:
+		return "its manager's lease expired"
+	case r.Problem != "":
+		return r.Problem
+	case r.Failed || r.Failure == FailurePromotion:
+		return "its promotion failed"
+	case r.Failure == FailureCrash:
+		return "its server exited and did not restart in time"
+	case r.Failure == FailureHang:
+		return "its server stopped responding"
+	case r.Failure == FailureLease:
+		return "it could not renew its lease in time"
+	}
+	return ""
+}

@@ -38,8 +38,8 @@ func texts(log *observer.ObservedLogs) []string {
 	return out
 }
 
-// TestStoreIsLostOnceAndBackOnce: one line each for who reads warnings, and how long
-// it was, whether requests hang or are refused.
+// TestStoreIsLostOnceAndBackOnce: an outage is logged once when it begins and once, with its
+// duration, when it ends, whether requests hang or are refused.
 func TestStoreIsLostOnceAndBackOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.InfoLevel)
@@ -58,7 +58,7 @@ func TestStoreIsLostOnceAndBackOnce(t *testing.T) {
 		l.pass(10 * time.Second)
 		for name, log := range logs {
 			lines := texts(log)
-			if len(lines) != 2 || !strings.Contains(lines[0], "warn store lost") || !strings.Contains(lines[1], "warn store back map[after:") {
+			if len(lines) != 2 || !strings.Contains(lines[0], "warn the store is unavailable") || !strings.Contains(lines[1], "info the store is available again map[after:") {
 				t.Errorf("%s, and %s is primary:\n%s", name, primary, strings.Join(lines, "\n"))
 			}
 		}
@@ -85,7 +85,7 @@ func TestFailureIsToldOnce(t *testing.T) {
 		for _, e := range logs[primary].TakeAll() {
 			count[fmt.Sprint(e.Level, " ", e.Message, " ", e.ContextMap()["action"])]++
 		}
-		if tries < 10 || count["error action failed start"] != 1 {
+		if tries < 10 || count["error cannot start the server start"] != 1 {
 			t.Errorf("%d tries, and in the log %v", tries, count)
 		}
 	})

@@ -149,7 +149,7 @@ func (n *Node) Wait(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		n.log.Warn("the server cannot be left running", zap.Error(err))
+		n.log.Warn("cannot leave the server running; stopping it", zap.Error(err))
 	}
 	return n.Close(end)
 }
@@ -415,7 +415,7 @@ func (n *Node) update(u dcs.Update) {
 	c, err := n.keys.DecodeAfter(n.view.Cluster, u.Snapshot)
 	if err != nil {
 		if n.unreadable != err.Error() {
-			n.log.Error("records cannot be read", zap.Error(err))
+			n.log.Error("cannot decode the cluster's records", zap.Error(err))
 		}
 		n.unreadable = err.Error()
 		return
@@ -454,9 +454,8 @@ func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 
 // tell lets the outside know what was decided.
 func (n *Node) tell(in *Input, d *Decision) {
+	n.logDecision(in, d)
 	if d.From != d.To {
-		n.log.Log(d.Trigger.weight(), "state", zap.Stringer("from", d.From), zap.Stringer("to", d.To), zap.Stringer("trigger", d.Trigger),
-			zap.String("why", d.Why), zap.Stringer("term", n.decision.Machine.Term))
 		n.events.stateChanged(StateChange{
 			Member: n.cfg.Name, From: d.From, To: d.To, Trigger: d.Trigger, Why: d.Why,
 			Term: n.decision.Machine.Term, LSN: n.view.Obs.LSN, At: time.Now(),
@@ -490,17 +489,13 @@ func (n *Node) tellDurability(from, to *Machine) {
 		Member: n.cfg.Name, From: from.copies(want), To: to.copies(want), Want: want, Degraded: to.Degraded,
 		Term: to.Term, LSN: n.view.Obs.LSN, At: time.Now(),
 	}
-	log := n.log.Info
-	if to.Degraded {
-		log = n.log.Warn
-	}
-	log("durability", zap.Int("from", c.From), zap.Int("to", c.To), zap.Int("want", want), zap.Bool("degraded", c.Degraded))
+	n.logDurability(c)
 	n.events.durabilityChanged(c)
 }
 
 // tellParent tells that this cascade standby has another parent.
 func (n *Node) tellParent(choice *ParentChoice) {
-	n.log.Info("parent", zap.Stringer("choice", choice))
+	n.log.Info("this cascade standby has chosen another upstream", zap.Stringer("choice", choice))
 	n.events.parentChanged(ParentChange{
 		Member: n.cfg.Name, Choice: *choice, Term: n.view.Cluster.Reign.Term, LSN: n.view.Obs.LSN, At: time.Now(),
 	})

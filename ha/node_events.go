@@ -180,6 +180,8 @@ type journal struct {
 	greeted   bool                   // the configuration was compared with the records
 	pause     dcs.Revision
 	pauseSeen bool
+
+	incident incidentLog
 }
 
 // How often the same is told again while it lasts, and how soon after it was over.
@@ -266,9 +268,9 @@ func (l *lasting) step(now Instant, is bool, patience time.Duration) (news, time
 func (n *Node) tellStore(now Instant, problem string) {
 	switch is, took := n.journal.store.step(now, problem != "", n.settings().StoreLimit); is {
 	case hasBegun:
-		n.log.Warn("store lost", zap.String("problem", problem))
+		n.logEvent(zapcore.WarnLevel, "store lost", "the store is unavailable", zap.String("problem", problem))
 	case hasEnded:
-		n.log.Warn("store back", zap.Duration("after", took.Round(time.Millisecond)))
+		n.logEvent(zapcore.InfoLevel, "store back", "the store is available again", zap.Duration("after", took.Round(time.Millisecond)))
 	}
 }
 
@@ -281,11 +283,11 @@ func (n *Node) tellProblem(now Instant, problem string) {
 	is, took := j.trouble.step(now, problem != "", n.settings().StoreLimit)
 	switch end := "the end of " + j.problem; {
 	case is == hasEnded && j.problems.due(now, end):
-		n.log.Warn("the problem is over", zap.String("problem", j.problem), zap.Duration("after", took.Round(time.Millisecond)))
+		n.logEvent(zapcore.InfoLevel, "problem resolved", "resolved: "+j.problem, zap.Duration("after", took.Round(time.Millisecond)))
 		j.problems.note(now, end)
 	case is == hasBegun || j.trouble.told && problem != "" && problem != j.problem:
 		if j.problems.due(now, problem) {
-			n.log.Warn("problem", zap.String("problem", problem))
+			n.logEvent(zapcore.WarnLevel, "problem", problem)
 		}
 		j.problem = problem
 		j.problems.note(now, problem)
@@ -322,8 +324,8 @@ func (n *Node) tellOutcome(o *Outcome, superseded bool) {
 	if level > zapcore.DebugLevel {
 		j.problems.note(n.last, o.Kind.String()+": "+o.Detail) // what the status will say is told by this
 	}
-	if ce := n.log.Check(level, "action failed"); ce != nil {
-		ce.Write(zap.Stringer("action", o.Kind), zap.Stringer("result", o.Result), zap.String("detail", o.Detail))
+	if n.log.Core().Enabled(level) {
+		n.logEvent(level, "action failed", failedAction(o.Kind), zap.String("detail", oneLine(o.Detail, maxLogText)), zap.Stringer("action", o.Kind), zap.Stringer("result", o.Result))
 	}
 }
 
@@ -345,27 +347,22 @@ func gravity(o *Outcome) zapcore.Level {
 	switch o.Kind {
 	case ActInit, ActStart, ActStop, ActPromote, ActRejoin, ActFence, ActKick:
 		return zapcore.ErrorLevel
+	case ActAsk: // a probe that "fails" also when all is well; its findings are logged separately
+		return zapcore.DebugLevel
 	}
 	return zapcore.WarnLevel
-}
-
-// weight is the level of a change of state: a warning when nobody has asked for it.
-func (t Trigger) weight() zapcore.Level {
-	switch t {
-	case TriggerGrantLost, TriggerDeadline, TriggerWritable, TriggerPromotionFailed, TriggerServerLost, TriggerUnfit, TriggerForeign, TriggerDeposed, TriggerSuperseded:
-		return zapcore.WarnLevel
-	}
-	return zapcore.InfoLevel
 }
 
 // tellRecords tells what the records say to an operator: what of the configuration
 // they overrule, and who stopped automation.
 func (n *Node) tellRecords(c *Cluster) {
+	n.logRequest(c)
+	n.logNewTerm(c)
 	j := &n.journal
 	if !j.greeted && c.SettingsRev != 0 && c.Reign.Term != 0 {
 		j.greeted = true
 		if diff := ignoredSettings(n.cfg.Settings, c.Settings); len(diff) > 0 {
-			n.log.Warn("settings of the configuration have no effect: the cluster has others, and Admin.SetConfig changes them", zap.Strings("settings", diff))
+			n.log.Warn("ignoring configured settings that differ from the cluster's; change them with gausskit edit-config (in Go, Admin.SetConfig)", zap.Strings("settings", diff))
 		}
 		if idle := n.cfg.ignored(c); len(idle) > 0 {
 			n.log.Warn("parts of the configuration have no effect", zap.Strings("parts", idle))
@@ -376,11 +373,11 @@ func (n *Node) tellRecords(c *Cluster) {
 	}
 	switch p := &c.Pause; {
 	case c.PauseRev != 0 && p.Automatic:
-		n.log.Warn("automation has paused itself", zap.String("reason", p.Reason))
+		n.log.Warn("automatic failover has paused itself; run gausskit resume to enable it again", zap.String("reason", p.Reason))
 	case c.PauseRev != 0:
 		n.log.Info("the cluster is paused", zap.String("by", p.By), zap.String("reason", p.Reason))
 	case j.pause != 0:
-		n.log.Info("the pause is over")
+		n.log.Info("the cluster is no longer paused")
 	}
 	j.pause, j.pauseSeen = c.PauseRev, true
 }

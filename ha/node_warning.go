@@ -52,7 +52,7 @@ func (n *Node) logWarningChanges(logged, active Warnings) {
 	}
 	for _, w := range logged.List() {
 		if _, ok := active.Get(w.Code); !ok {
-			n.log.Log(min(w.Code.logLevel(), zapcore.WarnLevel), "alarm cleared", zap.String("code", string(w.Code)),
+			n.log.Info("alarm cleared", zap.String("code", string(w.Code)),
 				zap.Duration("after", time.Since(w.Since).Round(time.Millisecond)))
 		}
 	}

@@ -308,7 +308,7 @@ func (n *Node) tellShadow(from *Shadow, d *Decision) {
 		if e.Kind == ShadowWould && e.End == 0 {
 			ev.Record = d.Would
 		}
-		n.log.Info("shadow", zap.Stringer("entry", *e))
+		n.log.Info("recorded a shadow mode observation", zap.Stringer("entry", *e))
 		n.events.shadowed(ev)
 	}
 }

@@ -186,7 +186,7 @@ func (e *Engine) welcomeEvery(srv server, every time.Duration) {
 		defer cancel()
 		err := e.makeRole(ctx, first)
 		if err != nil {
-			e.log.Warn("cannot check the replication role of the members", zap.String("role", e.cfg.Replication.User), zap.Error(err))
+			e.log.Warn("cannot check the replication role", zap.String("role", e.cfg.Replication.User), zap.Error(err))
 		}
 		e.welcomed.done(srv.pid, err == nil)
 	})
@@ -268,7 +268,7 @@ func (e *Engine) makeRole(ctx context.Context, first bool) error {
 				}
 				statements = append(statements, fmt.Sprintf("ALTER ROLE %s PASSWORD '%s'", user, verifier))
 			case first && !verifies(stored, password):
-				e.log.Warn("the replication role has another password in the database than in the configuration: ALTER ROLE "+user+" PASSWORD '...', or correct Replication.Password", zap.String("role", user))
+				e.log.Warn("the replication role's password in the database differs from the configured one; run ALTER ROLE "+user+" PASSWORD '...', or correct replication.password", zap.String("role", user))
 			}
 		}
 		for _, s := range statements {
@@ -277,7 +277,7 @@ func (e *Engine) makeRole(ctx context.Context, first bool) error {
 			}
 		}
 		if len(statements) > 0 {
-			e.log.Info("granted the replication role its rights", zap.String("role", user))
+			e.log.Info("granted the required privileges to the replication role", zap.String("role", user))
 		}
 		return nil
 	})

@@ -31,10 +31,10 @@ func (e *Engine) endArchiver() {
 		if err != nil || !bytes.HasPrefix(title, []byte("postgres:")) || !bytes.Contains(title, []byte("archiver")) {
 			continue
 		}
-		e.log.Warn("only the archive delays the stop: the WAL that is left is archived later", zap.Int("pid", pid))
+		e.log.Warn("terminating the archiver, which is delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid))
 		// With its command: each process of the server leads a group.
 		if err := postmaster.Signal(-pid, syscall.SIGTERM); err != nil {
-			e.log.Warn("cannot end the archiver", zap.Error(err))
+			e.log.Warn("cannot terminate the archiver", zap.Error(err))
 		}
 	}
 }

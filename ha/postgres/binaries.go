@@ -126,7 +126,7 @@ func (e *Engine) fit(ctx context.Context, major int) error {
 			return err
 		}
 		if b.Major == major {
-			e.log.Info("using the programs of the release that made the data", zap.String("programs", b.Dir), zap.Int("release", major))
+			e.log.Info("using the binaries that match the data directory's major version", zap.String("programs", b.Dir), zap.Int("release", major))
 			return e.install(b)
 		}
 	}

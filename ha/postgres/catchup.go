@@ -81,7 +81,7 @@ func (e *Engine) catchUp(ctx context.Context, srv server, archive *restoring) er
 		case archive.hangs():
 			return false, errRestoreHangs
 		case r.Paused && !resumed:
-			e.log.Info("resuming the replay, which was paused by hand")
+			e.log.Info("resuming WAL replay, which was paused manually")
 			resumed = true
 			return false, e.onSession(ctx, srv, func(conn *pgx.Conn) error {
 				_, err := conn.Exec(ctx, "SELECT pg_wal_replay_resume()")
@@ -118,7 +118,7 @@ func (e *Engine) endInTheWay(ctx context.Context, srv server) error {
 		var user, application string
 		var done bool
 		_, err = pgx.ForEachRow(rows, []any{&pid, &user, &application, &done}, func() error {
-			e.log.Warn("ended a session that delayed the promotion", zap.Int("pid", pid), zap.String("user", user), zap.String("application", application))
+			e.log.Warn("terminated a session that was delaying the promotion", zap.Int("pid", pid), zap.String("user", user), zap.String("application", application))
 			return nil
 		})
 		return err

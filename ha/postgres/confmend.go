@@ -140,7 +140,7 @@ func (e *Engine) leaveOut(lines []confLine, runs bool) (mended bool, err error) 
 		}
 		if done {
 			mended = true
-			e.log.Warn("left out a line that the server cannot read: with it, it takes no setting from any file", zap.String("file", l.File), zap.Int("line", l.Line), zap.String("error", l.Why))
+			e.log.Warn("disabled an invalid configuration line, which made the server reject all configuration files", zap.String("file", l.File), zap.Int("line", l.Line), zap.String("error", l.Why))
 		}
 	}
 	return mended, errors.Join(failures...)
@@ -166,7 +166,7 @@ func (e *Engine) clearAuto(d duty) error {
 	return e.editFile(autoFile, func(t string) string {
 		t, gone := withoutSettings(t, ours)
 		if len(gone) > 0 {
-			e.log.Warn("removed settings that the engine manages", zap.String("file", e.path(autoFile)), zap.Strings("settings", gone))
+			e.log.Warn("removed settings that gausskit manages", zap.String("file", e.path(autoFile)), zap.Strings("settings", gone))
 		}
 		return withFilter(t)
 	})

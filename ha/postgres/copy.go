@@ -72,7 +72,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 			return err
 		}
 	}
-	e.log.Info("rejoining by a copy", zap.String("upstream", string(up.Member)), zap.NamedError("because", because))
+	e.log.Info("copying the data directory from the upstream", zap.String("upstream", string(up.Member)), zap.NamedError("reason", because))
 	inPlace, walDir, err := e.mustCopyInPlace(because != nil)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	default:
 		err = e.copyBeside(ctx, up, spaces)
 		if noSpace(err) && ctx.Err() == nil {
-			e.log.Warn("no space for a second copy: deleting the old data first", zap.Error(err))
+			e.log.Warn("not enough space to keep the old data during the copy; deleting it first", zap.Error(err))
 			err = e.copyInPlace(ctx, up, walDir, spaces)
 		}
 	}
@@ -310,7 +310,7 @@ func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir str
 	// How long it takes depends on the data. A server that has gone ends it by
 	// itself; whatever else hangs has written nothing for an hour.
 	ctx, stop := growth.WatchAll(ctx, append([]string{dir}, spaces...), time.Hour, func(s growth.Size) {
-		e.log.Info("copying", zap.Int64("bytes", s.Bytes), zap.Int("files", s.Files))
+		e.log.Info("copy in progress", zap.Int64("bytes", s.Bytes), zap.Int("files", s.Files))
 	})
 	defer stop()
 	_, err = e.tool(ctx, "pg_basebackup", nil, args...)

@@ -57,7 +57,7 @@ func (e *Engine) takeSpaces(ctx context.Context, up ha.Upstream) ([]string, erro
 	}
 	wanted, err := e.spacesOf(ctx, up)
 	if err != nil {
-		e.log.Info("cannot learn where the upstream has its tablespaces", zap.Error(err)) // pg_basebackup will find out
+		e.log.Info("cannot list the upstream's tablespaces", zap.Error(err)) // pg_basebackup will find out
 		return own, nil
 	}
 	noted, err := e.notedSpaces()

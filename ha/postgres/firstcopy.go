@@ -23,7 +23,7 @@ func (e *Engine) copyByUser(ctx context.Context, up ha.Upstream, systemID string
 		err = e.adopt(e.cfg.DataDir)
 	}
 	if err == nil {
-		e.log.Info("making the first copy by Config.FirstCopy")
+		e.log.Info("running the copy program to create the data directory")
 		err = e.cfg.FirstCopy(ctx, up)
 	}
 	if err == nil {
@@ -35,6 +35,6 @@ func (e *Engine) copyByUser(ctx context.Context, up ha.Upstream, systemID string
 	if err == nil {
 		return true
 	}
-	e.log.Warn("Config.FirstCopy has made no copy: pg_basebackup does", zap.Error(err))
+	e.log.Warn("the copy program failed; falling back to pg_basebackup", zap.Error(err))
 	return false // copyInPlace clears the directory
 }

@@ -65,7 +65,7 @@ func (e *Engine) uncover(ctx context.Context, srv server) error {
 
 // readAll starts a standby again that is to be primary, so that it reads all that it has.
 func (e *Engine) readAll(ctx context.Context) error {
-	e.log.Warn("starting the standby again before it becomes primary", zap.Error(errHidden))
+	e.log.Warn("restarting the standby before its promotion", zap.Error(errHidden))
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ type hollow struct {
 
 func (e *Engine) removeHollow(files []hollow) error {
 	for _, f := range files {
-		e.log.Warn("removing a segment that was received in part and hides the whole one of an older timeline",
+		e.log.Warn("removing a partially received WAL segment that hides the complete segment of an older timeline",
 			zap.String("file", f.name), zap.String("whole", f.whole), zap.Stringer("end", f.end))
 		if err := os.Remove(e.path(filepath.Join("pg_wal", f.name))); err != nil {
 			return err

@@ -82,14 +82,14 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := e.markBroken(initMark); err != nil {
 		return err
 	}
-	e.log.Info("initialising a database", zap.String("data", e.cfg.DataDir)) // it can take a minute, in which nothing else happens
+	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take a minute, in which nothing else happens
 	if err := e.bear(ctx, password); err != nil {
 		if cerr := emptyDir(e.cfg.DataDir); cerr != nil {
 			return fmt.Errorf("%w (and cannot clear up: %w)", err, cerr)
 		}
 		return fmt.Errorf("%w", joinMark(err, e.markWhole()))
 	}
-	e.log.Info("initialised a database", zap.String("data", e.cfg.DataDir))
+	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
 	return e.markWhole()
 }
 

@@ -107,7 +107,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *
 		return errors.Join(err, e.dropPlaceholders())
 	}
 	told = true
-	e.log.Info("promoting", zap.String("synchronous_standby_names", names))
+	e.log.Info("promoting the server", zap.String("synchronous_standby_names", names))
 	e.slots.stop()
 	if err = e.awaitPromotion(ctx, srv, end, archive); err == nil && end.pending() {
 		err = e.setSync(ctx, set)
@@ -127,7 +127,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *
 			return
 		}
 		if err := e.checkpoint(ctx); err != nil {
-			e.log.Info("no checkpoint after the promotion", zap.Error(err))
+			e.log.Info("cannot run a checkpoint after the promotion", zap.Error(err))
 		}
 	})
 	return nil

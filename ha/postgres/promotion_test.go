@@ -58,7 +58,7 @@ func TestPromotionThatIsCutShortLeavesDataThatStart(t *testing.T) {
 	defer cancel()
 	done := make(chan error, 1)
 	go func() { done <- heir.engine.Promote(short, ha.PromoteSpec{Term: 3, Timeline: 4}) }()
-	eventually(ctx, t, func() bool { return said.FilterMessage("promoting").Len() > 0 }) // the server has been told
+	eventually(ctx, t, func() bool { return said.FilterMessage("promoting the server").Len() > 0 }) // the server has been told
 	cancel()
 	if err := <-done; !ha.Uncertain(err) {
 		t.Errorf("a promotion that was cut short: %v", err)

@@ -60,7 +60,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case err != nil && spec.Copy && ctx.Err() == nil:
 		// Whose it is cannot be said, nor can it ever be started; somebody has
 		// decided that it may go.
-		e.log.Warn("the control file cannot be read", zap.Error(err))
+		e.log.Warn("cannot read the control file; copying as requested", zap.Error(err))
 	case err != nil:
 		return err
 	case c.SystemID == log.SystemID:
@@ -72,7 +72,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return fmt.Errorf("%w: its system identifier is %s, that of upstream %s is %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
 	}
 	if spec.Copy {
-		return e.copyAll(ctx, spec, errors.New("a copy was asked for"))
+		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
 	}
 	if o, err := e.Observe(ctx); err == nil && o.Streaming && o.Upstream == spec.Upstream.Member && o.Address == spec.Upstream.Address && o.Timeline == log.TLI && !o.NeedsRestart {
 		if srv, err := e.running(); err == nil && e.attached(ctx, srv, spec.Upstream) {
@@ -84,7 +84,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		if ctx.Err() != nil || ha.Uncertain(err) || !mendable(err) {
 			return err
 		}
-		e.log.Warn("the data cannot be recovered", zap.Error(err))
+		e.log.Warn("cannot recover the data directory; falling back to a full copy", zap.Error(err))
 		return e.copyAll(ctx, spec, err)
 	}
 	if log, err = e.readLog(ctx, spec.Upstream); err != nil {
@@ -94,14 +94,14 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		if err := e.supplies(ctx, spec.Upstream, log, mine); err != nil {
 			return e.copyAll(ctx, spec, err)
 		}
-		e.log.Info("rejoining by following", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
+		e.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
 		return e.startBehind(ctx, spec.Upstream)
 	}
 	if err := e.saveWAL(ctx, spec, mine); err != nil {
 		return err
 	}
-	e.log.Info("rejoining by rewinding", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
-		zap.Stringer("upstream", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
+	e.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
+		zap.String("upstream", string(spec.Upstream.Member)), zap.Stringer("upstreamLsn", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
 	failure := e.rewind(ctx, spec.Upstream, log)
 	if failure == nil || errors.Is(failure, errTurnedAway) {
 		return failure
@@ -109,7 +109,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if ctx.Err() != nil {
 		return uncertain(failure)
 	}
-	e.log.Warn("pg_rewind did not help", zap.Error(failure))
+	e.log.Warn("pg_rewind failed; falling back to a full copy", zap.Error(failure))
 	return e.copyAll(ctx, spec, failure)
 }
 

@@ -85,7 +85,7 @@ func (e *Engine) replayed(ctx context.Context) (position, error) {
 
 // hurry ends a pause and a delay of the replay, until the server follows somebody.
 func (e *Engine) hurry(ctx context.Context, srv server) error {
-	e.log.Warn("the replay is paused or delayed, and has to end before this member can rejoin: resuming it")
+	e.log.Warn("resuming paused or delayed WAL replay, which must finish before this member can rejoin")
 	if err := e.putDuty(duty{Sync: guardNames, Hurry: true}); err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (e *Engine) supplies(ctx context.Context, up ha.Upstream, log logOf, mine p
 	case hasCode(err, codeUndefinedFile) && !e.archiveHas(ctx, c.walName(tli, begin)):
 		return fmt.Errorf("%w: %w", errLogGone, err)
 	case err != nil:
-		e.log.Info("cannot ask the upstream for its WAL", zap.Error(err))
+		e.log.Info("cannot check which WAL the upstream still has", zap.Error(err))
 	}
 	return nil
 }

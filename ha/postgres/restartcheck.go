@@ -39,7 +39,7 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 	}
 	var wrong []string
 	if _, err := e.mendRunning(ctx, srv); err != nil {
-		e.log.Info("cannot mend the configuration before a restart", zap.Error(err)) // the next question tells
+		e.log.Info("cannot repair the configuration before a restart", zap.Error(err)) // the next question tells
 	}
 	libraries, err := e.tool(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", "shared_preload_libraries")
 	if failure := (*CommandError)(nil); errors.As(err, &failure) {

@@ -60,7 +60,7 @@ func (e *Engine) doWithoutArchive(ctx context.Context, archive *restoring) error
 	if !archive.hangs() { // it has returned in this moment
 		return postmaster.Signal(archive.startup, syscall.SIGCONT)
 	}
-	e.log.Warn("the archive keeps this standby from becoming primary: starting it again without restore_command")
+	e.log.Warn("restore_command is blocking the promotion; restarting the standby without it")
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}

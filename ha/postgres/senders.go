@@ -140,11 +140,11 @@ func (e *Engine) dismiss(ctx context.Context, clients []client) {
 				break
 			}
 			if n == 0 {
-				e.log.Warn("ending the connection of a client that delays the stop", zap.Int("pid", c.PID),
+				e.log.Warn("terminating a client connection that is delaying the shutdown", zap.Int("pid", c.PID),
 					zap.String("application", c.Application), zap.String("slot", c.Slot))
 			}
 			if err := postmaster.Signal(c.PID, syscall.SIGTERM); err != nil {
-				e.log.Warn("cannot end the connection", zap.Error(err))
+				e.log.Warn("cannot terminate the connection", zap.Error(err))
 				break
 			}
 			wait, cancel := context.WithTimeout(ctx, between)

@@ -52,7 +52,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if !errors.Is(err, errGone) {
 			return err
 		}
-		e.log.Info("the server ended while it was taken over", zap.Error(err))
+		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
 	}
 	if spec.Mode == ha.StartPrimary || spec.Upstream.Address == "" {
 		if err := e.targetReached(ctx); err != nil {
@@ -277,7 +277,7 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 	e.remember(pid)
 	e.archiveAside()
 	e.checkSupervisor()
-	e.log.Info("started the server", zap.Int("pid", pid), zap.Bool("standby", mode == ha.StartStandby), zap.String("upstream", string(d.Upstream.Member)))
+	e.log.Debug("launched the server process", zap.Int("pid", pid))
 	if err := e.awaitUp(ctx, pid, begin, mode); err != nil {
 		if errors.Is(err, errNotItsData) {
 			if mended, merr := e.mendStopped(e.serverSaid(begin)); mended && merr == nil {
@@ -286,7 +286,11 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 		}
 		return err
 	}
-	return e.whyGone(e.awaitAnswer(ctx, mode), begin)
+	if err := e.whyGone(e.awaitAnswer(ctx, mode), begin); err != nil {
+		return err
+	}
+	e.log.Info("started the server", zap.Int("pid", pid), zap.Bool("standby", mode == ha.StartStandby), zap.String("upstream", string(d.Upstream.Member)))
+	return nil
 }
 
 // recoveryGrace is how long a standby may take to accept connections before

@@ -39,7 +39,7 @@ func (e *Engine) checkSupervisor() {
 			}
 			out, err := command.Cmd{Path: "/usr/bin/systemctl", Args: args, Env: env}.Run(ctx)
 			if err == nil && endsTheServer(string(out.Stdout)) {
-				e.log.Warn("systemd ends the server when it ends or restarts this program: set KillMode=process in the unit",
+				e.log.Warn("systemd will kill the server whenever it stops or restarts the manager; set KillMode=process in the unit",
 					zap.String("unit", unit), zap.String("killMode", strings.TrimSpace(string(out.Stdout))))
 			}
 		})
@@ -65,7 +65,7 @@ func (e *Engine) checkStarter(pid int) {
 		return
 	}
 	if unit := otherStarter(string(server), string(own)); unit != "" {
-		e.log.Warn("systemd has started this server beside its manager, and would start it as a second primary after a restart of the machine: run systemctl disable "+unit, zap.String("unit", unit))
+		e.log.Warn("another systemd unit started this server, and could start it as a second primary after a reboot; run systemctl disable "+unit, zap.String("unit", unit))
 	}
 }
 

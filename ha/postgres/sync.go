@@ -55,7 +55,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	before, err := parseSync(old)
 	unknown := err != nil // somebody else's value
 	if names != old || unknown {
-		e.log.Info("setting the synchronous set", zap.String("from", old), zap.String("to", names))
+		e.log.Info("changing synchronous_standby_names", zap.String("from", old), zap.String("to", names))
 	}
 	if set.K > 0 && before.K > 0 && before.K != set.K {
 		list := append([]string{`"` + guardName + `"`}, listedNames(set)...)

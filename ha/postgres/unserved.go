@@ -70,6 +70,6 @@ func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) e
 	if mode == ha.StartStandby && d.Upstream.Address == "" && e.unserved(ctx) {
 		return nil
 	}
-	e.log.Info("the new database is about to be used", zap.String("data", e.cfg.DataDir))
+	e.log.Info("marking the new database as in use", zap.String("data", e.cfg.DataDir))
 	return e.aboutToServe()
 }

@@ -60,7 +60,7 @@ func fillAndRecover(t *testing.T, endpoint string) {
 		cancel()
 		_ = n.Close(ended) // it reports that it had no time to hand over
 	}
-	core, logs := observer.New(zap.WarnLevel)
+	core, logs := observer.New(zap.InfoLevel)
 	servers, nodes := hatest.NewServers(), map[ha.MemberID]*ha.Node{}
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {
 		db := servers.Server(name)
