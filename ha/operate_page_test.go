@@ -21,9 +21,9 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// TestOperatePage compares docs/operate.md with the code: it has each method of Admin.
-func TestOperatePage(t *testing.T) {
-	text, err := os.ReadFile("../docs/operate.md")
+// TestAdminPage compares docs/admin.md with the code: it has each method of Admin.
+func TestAdminPage(t *testing.T) {
+	text, err := os.ReadFile("../docs/admin.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestOperatePage(t *testing.T) {
 	orders := reflect.TypeFor[*ha.Admin]()
 	for i := range orders.NumMethod() {
 		if name := orders.Method(i).Name; !regexp.MustCompile(`\b`+name+`\(`).MatchString(page) && !strings.Contains(page, "`"+name+"`") {
-			t.Errorf("docs/operate.md does not have Admin.%s: add a row with effect, refusals and risk", name)
+			t.Errorf("docs/admin.md does not have Admin.%s: add a row, and describe its effect, refusals and risk in docs/operate.md", name)
 		}
 	}
 }

@@ -28,9 +28,9 @@ func Codes() []Code {
 // LimitTexts are the limits as a page has them.
 func LimitTexts() []string {
 	return []string{
-		fmt.Sprintf("%d, of them %d from one address", maxConnections, maxPerAddress),
-		fmt.Sprintf("%d at once and %d a second, %d under way, %d streams", requestBurst, requestRate, maxBusy, maxListeners),
-		fmt.Sprintf("%.0f s for the header, %.0f s for a body, %.0f s to take an answer", headerLimit.Seconds(), bodyLimit.Seconds(), answerLimit.Seconds()),
+		fmt.Sprintf("%d in total, %d per address", maxConnections, maxPerAddress),
+		fmt.Sprintf("a burst of %d, then %d per second; %d concurrent requests, %d streams", requestBurst, requestRate, maxBusy, maxListeners),
+		fmt.Sprintf("%.0f s for the header, %.0f s for a body, %.0f s for the client to read a response", headerLimit.Seconds(), bodyLimit.Seconds(), answerLimit.Seconds()),
 		fmt.Sprintf("%d KiB of header, %d KiB of body", maxHeaderBytes>>10, maxBody>>10),
 	}
 }
