@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	healthInterval  = 2 * time.Second
-	inspectInterval = 5 * time.Second
+	healthInterval  = 3 * time.Second
+	inspectInterval = 10 * time.Second
 	saveInterval    = 10 * time.Second
 	// keptRevisions is the history that a compaction keeps, for watches that reconnect.
 	keptRevisions = 1000

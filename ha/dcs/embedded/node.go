@@ -30,7 +30,7 @@ const (
 	retryInterval  = 250 * time.Millisecond
 	requestTimeout = 10 * time.Second
 	// healthyFor is how long a successful read counts as proof of health.
-	healthyFor = 5 * time.Second
+	healthyFor = 7 * time.Second
 	// quota limits the database file. A cluster's records take less than 1 MiB.
 	quota = 256 << 20
 )
