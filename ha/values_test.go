@@ -124,7 +124,7 @@ func TestWordsRoundTrip(t *testing.T) {
 	roundTrip(t, ha.AnswerDone, "done", "refused", "failed", "scheduled", "cancelled", "uncertain")
 	roundTrip(t, ha.FailureNone, "none", "node lost", "server crashed", "server hung", "promotion failed", "lease ran out")
 	roundTrip(t, ha.ResultDone, "done", "refused", "failed", "uncertain")
-	roundTrip(t, ha.FaultNone, "none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note")
+	roundTrip(t, ha.FaultNone, "none", "conflict", "lease gone", "unavailable", "needs rejoin", "veto", "other", "note", "short promotion", "data at risk")
 	roundTrip(t, ha.HookNone, "none", "promote", "switchover")
 	roundTrip(t, ha.WatchdogAutomatic, "automatic", "required", "off")
 	roundTrip(t, ha.FenceNone, "none", "lease", "locked out", "storage", "watchdog", "device", "stopped")
