@@ -80,7 +80,7 @@ func TestFailSafeBesideTheReleased(t *testing.T) {
 	if err != nil {
 		t.Skip(err)
 	}
-	old := buildReleased(t)
+	old := buildReleased(t, firstRelease)
 	s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1}, FailoverLimit: -1}, true)
 	m3, admin := s.cluster.Member("m3").(*testbed.Real), s.cluster.Admin
 	runBy := func(program string) {

@@ -19,9 +19,11 @@ import (
 	"github.com/gausskit/gausskit/internal/longtest"
 )
 
-// released is the commit whose programs, records and data directories every later
-// version works with.
-const released = "e896375"
+// The released commits. Every later version works with their programs, records and data directories.
+const (
+	firstRelease  = "e896375"
+	secondRelease = "c33d067b"
+)
 
 func TestMain(m *testing.M) {
 	if testbed.IsManager() {
@@ -30,9 +32,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// buildReleased builds a program of the released version that can be a manager, out
-// of the history of this clone.
-func buildReleased(t *testing.T) string {
+// buildReleased builds a manager of a released commit from the history of this clone.
+func buildReleased(t *testing.T, released string) string {
 	t.Helper()
 	const root = "../../.."
 	if out, err := exec.Command("git", "-C", root, "cat-file", "-e", released+"^{commit}").CombinedOutput(); err != nil {
@@ -56,12 +57,17 @@ func buildReleased(t *testing.T) string {
 // back. No write is lost, and the primary moves as in a planned switchover: by no failover,
 // and without a wait for any lease.
 func TestRollingUpgrade(t *testing.T) {
-	longtest.Skip(t, "the first release is built, and a cluster goes over to this one and back")
+	longtest.Skip(t, "builds each release, and upgrades and downgrades a cluster")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
 		t.Skip(err)
 	}
-	old := buildReleased(t)
+	for _, released := range []string{firstRelease, secondRelease} {
+		t.Run(released, func(t *testing.T) { upgradeAndDowngrade(t, bin, buildReleased(t, released)) })
+	}
+}
+
+func upgradeAndDowngrade(t *testing.T, bin postgres.Binaries, old string) {
 	for name, quorum := range map[string]bool{"lease": false, "quorum": true} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t, bin, ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}, FailoverLimit: -1}, false)
