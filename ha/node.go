@@ -30,7 +30,7 @@ type Node struct {
 	clock monotime.Clock
 	last  Instant // reading of the clock; owned by the loop
 
-	inbox   chan message
+	inbox   chan *message // pointers: the buffer of an idle node stays small
 	closing chan struct{} // closed by the first Close
 	force   chan struct{} // closed when a Close runs out of time
 	done    chan struct{} // closed when the loop has ended and all is cleaned up
@@ -102,7 +102,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	n := &Node{
 		cfg: cfg, keys: KeysOf(cfg.Cluster), clock: monotime.Start(),
-		inbox: make(chan message, 8), closing: make(chan struct{}), force: make(chan struct{}), done: make(chan struct{}), leaves: make(chan *leaver), pledges: make(chan *pledgeCall),
+		inbox: make(chan *message, 8), closing: make(chan struct{}), force: make(chan struct{}), done: make(chan struct{}), leaves: make(chan *leaver), pledges: make(chan *pledgeCall),
 		warned: make(chan struct{}, 1),
 	}
 	n.log = cfg.Logger
@@ -368,7 +368,7 @@ func (n *Node) drain(in *Input) {
 	}
 }
 
-func (n *Node) take(in *Input, msg message) {
+func (n *Node) take(in *Input, msg *message) {
 	o := &msg.outcome
 	in.Outcomes = append(in.Outcomes, *o)
 	if msg.cluster != nil {
@@ -446,7 +446,7 @@ func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 		msg := n.act(limit, *a, began, known, with)
 		msg.superseded = errors.Is(limit.Err(), context.Canceled)
 		select {
-		case n.inbox <- msg:
+		case n.inbox <- &msg:
 		case <-ctx.Done(): // the loop has ended and wants no news
 		}
 	})
