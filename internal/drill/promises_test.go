@@ -38,6 +38,9 @@ func (c *cluster) watchStatus(ctx context.Context) {
 		}
 		cause := c.cause.Load()
 		out, code := c.gausskit("status", "--check")
+		if c.store.extendsLeases() { // etcd started while the command was waiting for it
+			continue
+		}
 		alarms := alarmsOf(out)
 		if alarms != reported {
 			c.logf("writes blocked for %.0fs; status exits with %d: %s", blocked.Seconds(), code, alarms)
