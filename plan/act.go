@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// machine does operations and checks of one step.
+// machine runs the operations and checks of one step.
 type machine struct {
 	r *Runner
 	s Step
@@ -23,7 +23,7 @@ type machine struct {
 
 func (r *Runner) machine(s Step) machine { return machine{r, s} }
 
-// run runs a program, and fails when its exit status is not well.
+// run runs a program and returns an error if its exit status is not an accepted one.
 func (m machine) run(ctx context.Context, timeout time.Duration, exits []int, c Command) (Result, error) {
 	if timeout == 0 {
 		timeout = m.r.timeout()
@@ -54,7 +54,7 @@ func (m machine) shell(ctx context.Context, stdin []byte, function string, args 
 	return err
 }
 
-// do does one operation.
+// do performs one operation.
 func (m machine) do(ctx context.Context, op Op) error {
 	switch op := op.(type) {
 	case Dir:
@@ -113,7 +113,7 @@ func (m machine) program(ctx context.Context, r Run) error {
 	return err
 }
 
-// holds looks once whether a check holds; the reason says why not.
+// holds evaluates a check once. If the check fails, reason explains why.
 func (m machine) holds(ctx context.Context, c Check) (ok bool, reason string, err error) {
 	switch look := c.Look.(type) {
 	case Exists:
@@ -131,10 +131,10 @@ func (m machine) holds(ctx context.Context, c Check) (ok bool, reason string, er
 		reason, err := look.Ask(ctx)
 		return err == nil && reason == "", reason, err
 	}
-	return false, "", fmt.Errorf("unknown look %T", c.Look)
+	return false, "", fmt.Errorf("unknown check type %T", c.Look)
 }
 
-// test runs a shell function that answers by its exit status.
+// test runs a shell function that reports its result through its exit status.
 func (m machine) test(ctx context.Context, function, file string) (bool, string, error) {
 	const exists = "exists() { [ -e \"$1\" ]; }\n"
 	result, err := m.run(ctx, 0, []int{0, 1}, Command{Args: []string{"sh", "-uc", functions + exists + function + ` "$1"`, "sh", file}})
@@ -145,12 +145,12 @@ func (m machine) test(ctx context.Context, function, file string) (bool, string,
 		return false, file + " does not exist", nil
 	}
 	if result.Exit != 0 {
-		return false, file + " is there and not an empty directory", nil
+		return false, file + " exists and is not an empty directory", nil
 	}
 	return true, "", nil
 }
 
-// judge says why a result is not what is wanted, "" when it is.
+// judge returns the reason why r does not satisfy the check, or "" if it does.
 func (p Prints) judge(r Result) string {
 	out := string(r.Stdout) + string(r.Stderr)
 	if !wellEnded(r.Exit, p.Exit) {
@@ -158,18 +158,18 @@ func (p Prints) judge(r Result) string {
 	}
 	for _, h := range p.Has {
 		if !strings.Contains(out, h) {
-			return fmt.Sprintf("%s does not print %q; its last line is %q", path.Base(p.Args[0]), h, lastLine(r.Stdout, r.Stderr))
+			return fmt.Sprintf("%s did not print %q; its last line was %q", path.Base(p.Args[0]), h, lastLine(r.Stdout, r.Stderr))
 		}
 	}
 	for _, l := range p.Lacks {
 		if strings.Contains(out, l) {
-			return fmt.Sprintf("%s prints %q", path.Base(p.Args[0]), l)
+			return fmt.Sprintf("%s printed %q", path.Base(p.Args[0]), l)
 		}
 	}
 	return ""
 }
 
-// wait looks until the check holds or its time is over.
+// wait polls a check until it passes or times out.
 func (m machine) wait(ctx context.Context, c Check) (ok bool, reason string, err error) {
 	within := time.NewTimer(c.Within)
 	defer within.Stop()

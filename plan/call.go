@@ -11,56 +11,56 @@ import (
 	"time"
 )
 
-// ErrNoScript: the plan has steps that only a Go program can do ([Call],
-// [Consent], [Holds]), so there is no shell script of it.
-var ErrNoScript = errors.New("plan: no shell script can do it")
+// ErrNoScript means that the plan cannot be written as a shell script, because it has steps that
+// only a Go program can run ([Call], [Consent], [Holds]).
+var ErrNoScript = errors.New("plan: the step cannot be written as a shell script")
 
-// Call is done by the program that runs the plan, for what no command does: an
-// order to a cluster over its store, for instance.
+// Call is an operation that runs inside the program that executes the plan. Use it for work that
+// has no command, such as sending a request to a cluster through its store.
 type Call struct {
-	// What says it in one line. It stands for Do when plans are compared, so it
-	// names all that Do depends on.
+	// What describes the operation in one line. It represents Do when plans are compared, so it
+	// must mention everything that Do depends on.
 	What string
-	// Do does it. It may call say with how far it is, from its own goroutine.
+	// Do performs the operation. It may call say, from its own goroutine, to report progress.
 	Do      func(ctx context.Context, say func(Advance)) error
-	Timeout time.Duration // 0: none but that of the context
+	Timeout time.Duration // 0: only the context's deadline applies
 }
 
-// Advance is how far a long operation is.
+// Advance reports the progress of a long operation.
 type Advance struct {
 	Text string        // "12 of 80 GiB copied"; never a secret
-	Part float64       // 0 to 1; 0 for not known
-	Left time.Duration // time that remains; 0 for not known
+	Part float64       // 0 to 1; 0 if unknown
+	Left time.Duration // remaining time; 0 if unknown
 }
 
-// Holds asks the program that runs the plan.
+// Holds is a check that runs inside the program that executes the plan.
 type Holds struct {
-	What string // what is looked at, in one line
-	// Ask changes nothing, and says why it does not hold: "" when it does.
+	What string // one-line description of what is inspected
+	// Ask returns the reason why the check fails, or "" if it passes. It must not change anything.
 	Ask func(ctx context.Context) (why string, err error)
 }
 
-// String says what is done.
+// String returns the description of the operation.
 func (c Call) String() string { return c.What }
 
-// String says what is looked at.
+// String returns the description of the check.
 func (h Holds) String() string { return h.What }
 
 func (c Call) check() error {
 	if !isLine(c.What) || c.Do == nil {
-		return errors.New("call: want What, one line, and Do")
+		return errors.New("call: Do and a one-line What are required")
 	}
 	return nil
 }
 
 func (h Holds) check() error {
 	if !isLine(h.What) || h.Ask == nil {
-		return errors.New("holds: want What, one line, and Ask")
+		return errors.New("holds: Ask and a one-line What are required")
 	}
 	return nil
 }
 
-func (c Call) shell(*script)      {} // [Plan.Shell] refuses before
+func (c Call) shell(*script)      {} // [Plan.Shell] rejects the plan earlier
 func (h Holds) shellTest() string { return "false" }
 
 func (m machine) call(ctx context.Context, c Call) error {
@@ -76,7 +76,7 @@ func (m machine) call(ctx context.Context, c Call) error {
 	})
 }
 
-// scriptable says which step keeps a plan from being a shell script.
+// scriptable returns an error naming a step that cannot be written as a shell script.
 func (p Plan) scriptable() error {
 	for _, s := range p.Steps {
 		for _, op := range slices.Concat(s.Do, s.Undo) {

@@ -8,19 +8,19 @@ import (
 	"errors"
 )
 
-// Consent asks the operator as [Ask] does, and says what is known at that moment: how
-// much would be lost, for instance.
+// Consent asks the operator for confirmation, like [Ask], and adds facts gathered at that moment,
+// such as how much data would be lost.
 type Consent struct {
-	Question string // one line, the same whenever the plan is made
-	// Facts looks them up and changes nothing; one line, empty for none. With
-	// [ErrNeedless] nobody is asked, and the step goes on.
+	Question string // one line; must be the same each time the plan is built
+	// Facts returns the facts in one line, or "" if there are none. It must not change anything. If
+	// it returns [ErrNeedless], the step continues without asking.
 	Facts func(ctx context.Context) (string, error)
 }
 
-// ErrNeedless: nothing is given up, so there is nothing to confirm; see [Consent].
-var ErrNeedless = errors.New("plan: no need to ask")
+// ErrNeedless means that nothing would be lost, so no confirmation is needed. See [Consent].
+var ErrNeedless = errors.New("plan: no confirmation is needed")
 
-// question is an operation that only asks.
+// question is an operation that only asks for confirmation.
 type question interface {
 	Op
 	asks()
@@ -29,17 +29,17 @@ type question interface {
 func (Ask) asks()     {}
 func (Consent) asks() {}
 
-// String gives the question without the facts.
+// String returns the question without the facts.
 func (c Consent) String() string { return "ask: " + c.Question }
 
 func (c Consent) check() error {
 	if !isLine(c.Question) || c.Facts == nil {
-		return errors.New("consent: want Question, one line, and Facts")
+		return errors.New("consent: Facts and a one-line Question are required")
 	}
 	return nil
 }
 
-func (c Consent) shell(*script) {} // [Plan.Shell] refuses before
+func (c Consent) shell(*script) {} // [Plan.Shell] rejects the plan earlier
 
 func (m machine) consent(ctx context.Context, c Consent) error {
 	facts, err := c.Facts(ctx)

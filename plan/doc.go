@@ -1,47 +1,43 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package plan holds work on several machines as data: steps that can be shown
-// before they are run, run, stopped at any point, and gone on with by another
-// process.
+// Package plan describes work on several machines as data: steps that can be reviewed before they
+// run, interrupted at any point, and resumed by another process.
 //
-// A [Step] has a name, what must hold before it, what it does, what proves that
-// it is done, and how it is taken back. A [Plan] is a list of steps:
+// A [Step] has a name, preconditions, operations, postconditions that prove it is done, and
+// operations that undo it. A [Plan] is a list of steps:
 //
-//   - [Plan.String] prints it, [Plan.Shell] makes a shell script of it that
-//     does the same;
-//   - [Runner.DryRun] looks at the machines and says what each step would find,
-//     and changes nothing;
-//   - [Runner.Run] runs it. What is done is kept in a [Store], on disk before
-//     and after each step, so that Run of another process with the same plan
-//     and store goes on where this one ended, however it ended;
-//   - [Runner.Undo] takes back what was done, the last step first.
+//   - [Plan.String] prints the plan, and [Plan.Shell] turns it into an
+//     equivalent shell script.
+//   - [Runner.DryRun] inspects the machines and reports what each step would
+//     find, without changing anything.
+//   - [Runner.Run] runs the plan. Progress is saved durably in a [Store] before
+//     and after each step, so another process with the same plan and store can
+//     resume it, regardless of how the first process ended.
+//   - [Runner.Undo] undoes the steps in reverse order.
 //
-// All work on machines goes through one method, [Executor]: [Local] runs
-// programs on this machine, [SSH] on others. Steps run one after another; those that
-// say [Step].Together can run at the same time, as many as [Runner].Parallel lets.
+// All work on machines goes through the one-method interface [Executor]. [Local] runs programs on
+// this machine, and [SSH] runs them on others. Steps run sequentially, except that steps marked
+// [Step].Together can run concurrently, up to [Runner].Parallel at a time.
 //
-// # What a step must be
+// # Requirements for steps
 //
-// A step that was begun and of which nobody knows how it ended is the crux of
-// going on later. Run first looks whether its After holds, and gives it time to
-// (Check.Within): then it was done.
-// Otherwise [Step.Again] says what to do: do it again, which is right for all
-// that [Dir], [File] and [Edit] do, take it back first, or ask a person. So
-// After must not hold before the step has done its work, and Before must still
-// hold when the step is to be repeated.
+// The hard case in resuming is a step that was started but whose outcome is unknown. Run first
+// evaluates the step's After checks, waiting up to Check.Within. If they pass, the step is done.
+// Otherwise [Step.Again] decides whether to repeat the step (always safe for [Dir], [File] and
+// [Edit]), to undo it first, or to ask the operator. Therefore After must not pass until the step
+// has done its work, and Before must still pass when the step is repeated.
 //
 // # Secrets
 //
-// A secret has a name in a plan and no value. [Runner.Secret] gives the value,
-// which reaches a program on its standard input or in a file that only the
-// user can read and that is gone when the program ends: no argument list,
-// environment, record, report or printed plan has it. The shell script reads it
-// from a file that the operator names.
+// A plan contains only the names of secrets. [Runner.Secret] supplies the value, which is passed to
+// a program on standard input, or in a file that only the user can read and that is removed when
+// the program exits. The value never appears in an argument list, environment, record, report or
+// printed plan. The shell script reads it from a file that the operator names.
 //
 // # Not promised
 //
-// The package does not look after a program that a [Start] has started, and
-// does not know whether two plans contradict each other. Checks look at what
-// programs print and how they end; what programs say falsely they believe.
+// The package does not supervise a program launched by [Start], and does not detect conflicts
+// between two plans. Checks rely on the output and exit status of programs, even if a program
+// reports something false.
 package plan

@@ -10,39 +10,39 @@ import (
 	"strings"
 )
 
-// What callers branch on.
+// Errors that callers can test for with errors.Is.
 var (
-	// ErrOutcome: a step was begun, nobody knows how it ended, and it says that
-	// a person must look ([AgainAsk]). See [Runner.Settle].
-	ErrOutcome = errors.New("plan: outcome of the step is not known")
-	// ErrBefore: what must hold before a step does not. The step did nothing.
-	ErrBefore = errors.New("plan: does not hold before the step")
-	// ErrAfter: a step did its work, and what proves it does not hold.
-	ErrAfter = errors.New("plan: does not hold after the step")
-	// ErrRefused: the operator did not say yes, or nobody could be asked.
+	// ErrOutcome means that a step was started, its outcome is unknown, and it requires an operator
+	// to check ([AgainAsk]). See [Runner.Settle].
+	ErrOutcome = errors.New("plan: the outcome of the step is unknown")
+	// ErrBefore means that a precondition of a step failed. The step did nothing.
+	ErrBefore = errors.New("plan: precondition failed")
+	// ErrAfter means that a step ran, but one of its postconditions failed.
+	ErrAfter = errors.New("plan: postcondition failed")
+	// ErrRefused means that the operator did not confirm, or could not be asked.
 	ErrRefused = errors.New("plan: not confirmed")
-	// ErrOtherPlan: the progress in the store is that of another plan.
-	ErrOtherPlan = errors.New("plan: the progress is that of another plan")
-	// ErrNoWayBack: of an operation of Undo, a [Call]: the step cannot be taken back any
-	// more, and nothing of it was. The plan can only go on.
-	ErrNoWayBack = errors.New("plan: there is no way back")
-	// ErrSecret: a secret is needed and not there.
+	// ErrOtherPlan means that the progress in the store belongs to another plan.
+	ErrOtherPlan = errors.New("plan: the saved progress belongs to another plan")
+	// ErrNoWayBack is returned by a [Call] in Undo when the step can no longer be undone and no
+	// part of it was undone. The plan can only be resumed.
+	ErrNoWayBack = errors.New("plan: the step cannot be undone")
+	// ErrSecret means that a required secret is not available.
 	ErrSecret = errors.New("plan: no such secret")
 )
 
 // Phase is a part of a step.
 type Phase string
 
-// The phases, in their order.
+// The phases, in execution order.
 const (
-	PhaseLook   Phase = "look" // whether it is done already
+	PhaseLook   Phase = "look" // checking whether the step is already done
 	PhaseBefore Phase = "before"
 	PhaseDo     Phase = "do"
 	PhaseAfter  Phase = "after"
 	PhaseUndo   Phase = "undo"
 )
 
-// StepError says in which step and where in it a run ended.
+// StepError identifies the step and phase in which a run failed.
 type StepError struct {
 	Step  string
 	Host  string
@@ -51,7 +51,7 @@ type StepError struct {
 	Err   error
 }
 
-// Error says step, place and reason.
+// Error returns the step, the phase and the cause.
 func (e *StepError) Error() string {
 	where := ""
 	if e.Host != "" {
@@ -64,17 +64,17 @@ func (e *StepError) Error() string {
 	return text + ": " + strings.TrimPrefix(e.Err.Error(), "plan: ")
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the cause.
 func (e *StepError) Unwrap() error { return e.Err }
 
-// ExitError says that a program ended with a status that is not well.
+// ExitError reports that a program exited with a status that is not accepted.
 type ExitError struct {
 	Program string
 	Exit    int
-	Line    string // what it said of the reason
+	Line    string // the output line that explains the failure
 }
 
-// Error gives program, status and the reason.
+// Error returns the program, its exit status and the cause.
 func (e *ExitError) Error() string {
 	text := fmt.Sprintf("%s: exit status %d", e.Program, e.Exit)
 	if e.Line != "" {
@@ -83,8 +83,7 @@ func (e *ExitError) Error() string {
 	return text
 }
 
-// lastLine gives the last line that is not empty, cut to what a message can
-// carry.
+// lastLine returns the last non-empty line, truncated to fit in a message.
 func lastLine(outputs ...[]byte) string {
 	for _, out := range outputs {
 		lines := bytes.Split(bytes.TrimSpace(out), []byte("\n"))
@@ -95,9 +94,9 @@ func lastLine(outputs ...[]byte) string {
 	return ""
 }
 
-// reason gives the line that says why a program failed: that of the error which ended a
-// server, as programs that make a database show it, or else the last one that tells more
-// than what was cleaned up.
+// reason returns the output line that explains why a program failed. It prefers a fatal server
+// error, as programs that initialize a database print it, and otherwise takes the last line that is
+// not about cleanup.
 func reason(outputs ...[]byte) string {
 	told := make([][]byte, 0, len(outputs))
 	for _, out := range outputs {

@@ -8,24 +8,22 @@ import "context"
 // Command is a program to run on a machine.
 type Command struct {
 	Args  []string // the program and its arguments; never a secret
-	Env   []string // NAME=value, the whole environment beside what the machine itself gives
+	Env   []string // NAME=value; the whole environment, apart from what the machine itself sets
 	Stdin []byte   // may hold a secret
 }
 
-// Result is how a program ended and what it printed.
+// Result is the exit status and output of a program.
 type Result struct {
 	Exit   int
 	Stdout []byte
 	Stderr []byte
 }
 
-// Executor runs programs on machines: the one thing that a plan needs of the
-// world. Its method is called from one goroutine at a time, unless [Runner].Parallel
-// lets several steps run at once.
+// Executor runs programs on machines. It is a plan's only interface to the outside world. Run is
+// called from one goroutine at a time, unless [Runner].Parallel allows concurrent steps.
 type Executor interface {
-	// Run runs a program on a machine (empty: the executor's own) and waits
-	// until it has ended or ctx has. A program that ends with another status
-	// than 0 is no error. An error means that it did not run, or that nobody
-	// knows how it ended.
+	// Run runs a program on host (empty for the executor's own machine) and waits until the program
+	// exits or ctx is done. A non-zero exit status is not an error. An error means that the program
+	// did not run or that its outcome is unknown.
 	Run(ctx context.Context, host string, c Command) (Result, error)
 }

@@ -17,21 +17,20 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// defaultPath is where programs are looked for when Env has no PATH.
+// defaultPath is the search path for programs when Env has no PATH.
 const defaultPath = "/usr/local/bin:/usr/bin:/bin"
 
-// Local runs programs on this machine, whatever host is named when AnyHost is
-// set; otherwise a host is an error. When the context ends, the program is
-// killed with all in its process group. Programs get the environment of their
-// step and nothing of this process's.
+// Local runs programs on this machine. Naming a host is an error unless AnyHost is set. When the
+// context is done, the program's whole process group is killed. Programs get the environment of
+// their step and inherit nothing from this process.
 type Local struct {
-	AnyHost bool // for clusters whose hosts are all this machine
+	AnyHost bool // ignore host names, for clusters that run entirely on this machine
 }
 
 // Run implements [Executor].
 func (l Local) Run(ctx context.Context, host string, c Command) (Result, error) {
 	if host != "" && !l.AnyHost {
-		return Result{}, fmt.Errorf("plan: run %s on %s: this executor knows this machine only", c.Args[0], host)
+		return Result{}, fmt.Errorf("plan: cannot run %s on %s: this executor only runs local commands", c.Args[0], host)
 	}
 	path, err := lookPath(c.Args[0], c.Env)
 	if err != nil {
@@ -54,7 +53,7 @@ func run(ctx context.Context, cmd command.Cmd) (Result, error) {
 	return result, nil
 }
 
-// lookPath finds a program by PATH of env.
+// lookPath searches for a program in the PATH of env.
 func lookPath(name string, env []string) (string, error) {
 	if filepath.IsAbs(name) {
 		return name, nil
@@ -73,25 +72,24 @@ func lookPath(name string, env []string) (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("plan: no program %s in %s", name, search)
+	return "", fmt.Errorf("plan: program %s not found in %s", name, search)
 }
 
-// SSH runs programs on other machines by the program ssh, as its configuration
-// and agent let it; on this machine when no host is named. Only what is in
-// Command.Stdin is kept from argument lists: environment and arguments are part
-// of the remote command. The remote user's shell must be a POSIX shell. Unless Options
-// say otherwise, a silent machine is given up after 10 to 15 s. When the context
-// ends, ssh is killed, but the remote program may go on.
+// SSH runs programs on other machines with the ssh command, using its configuration and agent. If
+// no host is named, the program runs on this machine. The environment and arguments are part of the
+// remote command line; only Command.Stdin stays out of argument lists. The remote user's shell must
+// be a POSIX shell. Unless Options override it, an unresponsive machine times out after 10 to 15 s.
+// When the context is done, ssh is killed, but the remote program may keep running.
 type SSH struct {
-	Path    string   // of ssh, absolute; empty: /usr/bin/ssh
-	Options []string // "-p", "2222" for instance
+	Path    string   // absolute path of ssh; empty: /usr/bin/ssh
+	Options []string // for example "-p", "2222"
 	// Extend names variables with lists of directories, such as PATH. The value that the remote
 	// user's shell has for one is appended to the command's, instead of being replaced.
 	Extend []string
 }
 
-// sshTimeouts give up on a silent machine after 10 s when connecting, and after 15 s later on.
-// They follow [SSH.Options], because ssh uses the first value of an option.
+// sshTimeouts time out an unresponsive machine after 10 s when connecting, and after 15 s once
+// connected. They follow [SSH.Options], because ssh uses the first value of an option.
 const sshTimeouts = "-o ConnectTimeout=10 -o ServerAliveInterval=5 -o ServerAliveCountMax=3"
 
 // remote returns the command line for the remote shell.
@@ -107,9 +105,9 @@ func (s SSH) remote(c Command) string {
 	return strings.Join(append(words, Quote(c.Args...)), " ")
 }
 
-// Run implements [Executor]. That ssh itself failed, which it says with status
-// 255, is an error: nobody knows then what ran. A program that ends with 255
-// looks the same, so it is run in a shell that says so.
+// Run implements [Executor]. A failure of ssh itself (exit status 255) is an error, because it is
+// then unknown what ran. To distinguish a program that exits with 255, the program runs in a shell
+// that marks that case.
 func (s SSH) Run(ctx context.Context, host string, c Command) (Result, error) {
 	if host == "" {
 		return Local{}.Run(ctx, "", c)

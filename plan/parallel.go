@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 )
 
-// ledger is the progress of a run. Steps that run together write into one.
+// ledger holds the progress of a run. Concurrent steps share one ledger.
 type ledger struct {
 	mu sync.Mutex
 	Progress
@@ -41,8 +41,9 @@ func (r *Runner) groups() iter.Seq[[]Step] {
 	}
 }
 
-// together runs steps at the same time, as many as may. After a failure it begins no
-// other one, and waits for those that run: cut off, nobody would know how they ended.
+// together runs steps concurrently, up to the parallelism limit. After a failure it starts no
+// further step, but waits for the running ones, because interrupting them would leave their outcome
+// unknown.
 func (r *Runner) together(ctx context.Context, steps []Step, l *ledger) error {
 	if len(steps) == 1 {
 		return r.step(ctx, steps[0], l)
@@ -72,8 +73,8 @@ func (r *Runner) together(ctx context.Context, steps []Step, l *ledger) error {
 	return errors.Join(errs...)
 }
 
-// oneAtATime is the runner with functions of which each waits for its earlier call. A
-// report does not wait for an answer of the operator.
+// oneAtATime returns a copy of the runner whose callbacks are each serialized. Report is not
+// blocked while Confirm waits for the operator.
 func (r *Runner) oneAtATime() *Runner {
 	one := *r
 	var reports, questions, secrets sync.Mutex

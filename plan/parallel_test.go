@@ -114,7 +114,7 @@ func TestTogetherIsPartOfThePlan(t *testing.T) {
 		t.Error("plans with and without it are taken for the same")
 	}
 	p.Steps[0].Together = true
-	if err := p.Check(); !errors.Is(err, plan.ErrInvalid) || !strings.Contains(err.Error(), "no step is before it") {
+	if err := p.Check(); !errors.Is(err, plan.ErrInvalid) || !strings.Contains(err.Error(), "not allowed on the first step") {
 		t.Errorf("the first step is together with nothing: %v", err)
 	}
 }

@@ -10,15 +10,15 @@ import (
 	"strings"
 )
 
-// String prints the plan for people: every step with all that it looks at and
-// does, the content of files included, in a stable form.
+// String prints the plan in a stable, human-readable form: every step with all its checks and
+// operations, including file contents.
 func (p Plan) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "plan: %s\n", p.Name)
 	for _, n := range p.Notes {
 		fmt.Fprintf(&b, "note: %s\n", n)
 	}
-	shown := map[string]int{} // by environment, the step that shows it
+	shown := map[string]int{} // environment to the first step that prints it
 	for i, s := range p.Steps {
 		fmt.Fprintf(&b, "\n%d. %s", i+1, s.Name)
 		if s.Host != "" {
@@ -43,8 +43,8 @@ func (p Plan) String() string {
 	return b.String()
 }
 
-// printEnv prints an environment where it comes first, and its place after that:
-// most steps of a host have the same.
+// printEnv prints an environment at its first use and refers back to that step afterwards, because
+// most steps of a host share one environment.
 func printEnv(b *strings.Builder, env []string, step int, shown map[string]int) {
 	key := strings.Join(env, "\x00")
 	if first, ok := shown[key]; ok && len(env) > 1 {
@@ -85,8 +85,8 @@ func indent(b *strings.Builder, text string) {
 	}
 }
 
-// Fingerprint tells plans apart: two plans with one fingerprint do the same.
-// Progress is kept with it, so that nobody goes on with another plan.
+// Fingerprint identifies a plan: two plans with the same fingerprint do the same work. It is saved
+// with the progress so that a different plan cannot resume it.
 func (p Plan) Fingerprint() string {
 	sum := sha256.Sum256([]byte(p.String()))
 	return hex.EncodeToString(sum[:8])

@@ -5,8 +5,8 @@ package plan
 
 import "strings"
 
-// Quote writes words so that a POSIX shell reads each as it is, with blanks
-// between them. Words that need no quotes get none.
+// Quote joins words with spaces, quoting them so that a POSIX shell reads each one literally. Words
+// that need no quotes are left unquoted.
 func Quote(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {

@@ -14,56 +14,55 @@ import (
 
 // Defaults of a [Runner].
 const (
-	DefaultTimeout = 10 * time.Minute // of one program
-	DefaultPoll    = time.Second      // pause between two looks
+	DefaultTimeout = 10 * time.Minute // timeout for one program
+	DefaultPoll    = time.Second      // interval between evaluations of a check
 )
 
-// Runner runs a plan. Its methods may be called one after the other, not at the
-// same time.
+// Runner runs a plan. Its methods must not be called concurrently.
 type Runner struct {
 	Plan  Plan
 	Exec  Executor
 	Store Store
-	// Secret gives the value of a secret, without line end. Nil: there is none.
+	// Secret returns the value of a secret, without a newline. If nil, no secrets are available.
 	Secret func(ctx context.Context, name string) (string, error)
-	// Confirm asks the operator; true is yes. Nil: the answer is no.
+	// Confirm asks the operator and returns true for yes. If nil, the answer is no.
 	Confirm func(ctx context.Context, question string) (bool, error)
-	// Report is told what happens while it happens. May be nil.
+	// Report receives events as they happen. May be nil.
 	Report func(Event)
-	// Now gives the wall clock for records; nil is time.Now.
+	// Now returns the wall-clock time for records. If nil, time.Now is used.
 	Now     func() time.Time
-	Timeout time.Duration // of one program; 0 is DefaultTimeout
-	Poll    time.Duration // pause between two looks at a check; 0 is DefaultPoll
-	// Parallel is how many steps that may run together ([Step].Together) do so. 0 and 1:
-	// one step after another. With more, Exec must take several calls at once, as [Local]
-	// and [SSH] do; the functions above are called one at a time all the same. When a step
-	// fails, those that run with it go on to their ends, and the error has all that failed.
+	Timeout time.Duration // for one program; 0 is DefaultTimeout
+	Poll    time.Duration // interval between evaluations of a check; 0 is DefaultPoll
+	// Parallel is the maximum number of steps marked [Step].Together that run concurrently. With 0
+	// or 1, steps run sequentially. With more, Exec must support concurrent calls, as [Local] and
+	// [SSH] do; the callbacks above are still called one at a time. When a step fails, the steps
+	// running alongside it finish, and the error includes every failure.
 	Parallel int
 }
 
-// Event is a thing that happens in a run.
+// Event reports something that happened during a run.
 type Event struct {
 	Step string
 	Host string
 	Kind EventKind
-	Text string // the operation or check, or how far it is; never a secret
-	// Of EventProgress, as in [Advance].
+	Text string // the operation or check, or its progress; never a secret
+	// Set for EventProgress; see [Advance].
 	Part float64
 	Left time.Duration
 }
 
-// EventKind says what happened.
+// EventKind is the type of an [Event].
 type EventKind string
 
-// The kinds.
+// The event kinds.
 const (
-	EventSkipped  EventKind = "done before" // by an earlier run
-	EventFound    EventKind = "found done"  // before anything was done for it
+	EventSkipped  EventKind = "done before" // completed by an earlier run
+	EventFound    EventKind = "found done"  // already in the desired state before the step ran
 	EventBegun    EventKind = "begun"
 	EventDo       EventKind = "do"
 	EventUndo     EventKind = "undo"
 	EventWait     EventKind = "wait"
-	EventProgress EventKind = "progress" // a [Call] says how far it is
+	EventProgress EventKind = "progress" // a [Call] reports its progress
 	EventDone     EventKind = "done"
 	EventGone     EventKind = "taken back"
 )
@@ -108,7 +107,7 @@ func (r *Runner) secret(ctx context.Context, name string) (string, error) {
 		return "", fmt.Errorf("%w: %s: %w", ErrSecret, name, err)
 	}
 	if value == "" || strings.ContainsAny(value, "\n\r\x00") {
-		return "", fmt.Errorf("%w: %s: want one line", ErrSecret, name)
+		return "", fmt.Errorf("%w: %s: the secret must be a single line", ErrSecret, name)
 	}
 	return value, nil
 }
@@ -116,7 +115,7 @@ func (r *Runner) secret(ctx context.Context, name string) (string, error) {
 // open checks the plan, takes the lock and loads the progress.
 func (r *Runner) open(ctx context.Context) (p Progress, unlock func() error, err error) {
 	if r.Exec == nil || r.Store == nil {
-		return p, nil, errors.New("plan: Runner: want Exec and Store")
+		return p, nil, errors.New("plan: Runner: Exec and Store are required")
 	}
 	if err := r.Plan.Check(); err != nil {
 		return p, nil, err
@@ -126,7 +125,7 @@ func (r *Runner) open(ctx context.Context) (p Progress, unlock func() error, err
 	}
 	p, err = r.Store.Load(ctx)
 	if err == nil && p.Fingerprint != "" && p.Fingerprint != r.Plan.Fingerprint() {
-		err = fmt.Errorf("%w: it has %s (%s), this is %s (%s)", ErrOtherPlan, p.Plan, p.Fingerprint, r.Plan.Name, r.Plan.Fingerprint())
+		err = fmt.Errorf("%w: the progress is for %s (%s), but this plan is %s (%s)", ErrOtherPlan, p.Plan, p.Fingerprint, r.Plan.Name, r.Plan.Fingerprint())
 	}
 	if err != nil {
 		return p, nil, errors.Join(err, unlock())
@@ -138,9 +137,9 @@ func (r *Runner) open(ctx context.Context) (p Progress, unlock func() error, err
 	return p, unlock, nil
 }
 
-// Run runs the steps that are not done, in their order, and ends at the first
-// that fails or when ctx does. The error is a *[StepError] then. Called again,
-// by this process or another, it goes on from there.
+// Run runs the remaining steps in order. It stops at the first failure or when ctx is done, and
+// then returns a *[StepError]. Calling Run again, in this process or another, resumes from that
+// point.
 func (r *Runner) Run(ctx context.Context) (err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {
@@ -156,8 +155,8 @@ func (r *Runner) Run(ctx context.Context) (err error) {
 	return nil
 }
 
-// save records the state of a step. It is done although ctx has ended: what has
-// happened must be on record.
+// save records the state of a step. It runs even if ctx is done, because what has already happened
+// must be recorded.
 func (r *Runner) save(ctx context.Context, p *ledger, s Step, record Record) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -194,7 +193,8 @@ func (r *Runner) step(ctx context.Context, s Step, p *ledger) error {
 		}
 	}
 	if state != StateUndoing {
-		// What was begun may still be on its way: a server that starts.
+		// A step that was started may still be taking effect, for example a server that is
+		// starting.
 		done, err := r.isDone(ctx, s, state == StateBegun && !s.Awaits)
 		if err != nil {
 			return fail(PhaseLook, "", err)
@@ -239,11 +239,11 @@ func (r *Runner) step(ctx context.Context, s Step, p *ledger) error {
 	return r.save(ctx, p, s, Record{State: StateDone})
 }
 
-// work does the operations of a step and proves that it is done.
+// work runs the operations of a step and verifies its postconditions.
 func (r *Runner) work(ctx context.Context, s Step, m machine) error {
 	for _, op := range s.Do {
 		if _, ask := op.(question); ask {
-			continue // and has been answered
+			continue // the operator has already answered
 		}
 		r.report(s, EventDo, op.String())
 		if err := m.do(ctx, op); err != nil {
@@ -270,8 +270,7 @@ func first(ops []Op) Op {
 	return ops[0]
 }
 
-// isDone looks whether everything holds that proves a step, and waits for it
-// when wait is set.
+// isDone reports whether all postconditions of a step pass. If wait is set, it waits for them.
 func (r *Runner) isDone(ctx context.Context, s Step, wait bool) (bool, error) {
 	m := r.machine(s)
 	for _, c := range s.After {
@@ -283,13 +282,13 @@ func (r *Runner) isDone(ctx context.Context, s Step, wait bool) (bool, error) {
 			return false, context.Cause(ctx)
 		}
 		if err != nil || !ok {
-			return false, nil // a program that is not there yet proves nothing
+			return false, nil // a program that is not installed yet proves nothing
 		}
 	}
 	return len(s.After) > 0, nil
 }
 
-// takeBack takes a step back.
+// takeBack undoes a step.
 func (r *Runner) takeBack(ctx context.Context, s Step, p *ledger) error {
 	if err := r.save(ctx, p, s, Record{State: StateUndoing}); err != nil {
 		return err
@@ -298,7 +297,7 @@ func (r *Runner) takeBack(ctx context.Context, s Step, p *ledger) error {
 	for _, op := range s.Undo {
 		r.report(s, EventUndo, op.String())
 		if err := m.do(ctx, op); err != nil {
-			if errors.Is(err, ErrNoWayBack) { // the next run looks whether it is done
+			if errors.Is(err, ErrNoWayBack) { // the next run checks whether the step is done
 				err = errors.Join(err, r.save(ctx, p, s, Record{State: StateBegun}))
 			}
 			return &StepError{s.Name, s.Host, PhaseUndo, op.String(), err}
@@ -308,10 +307,9 @@ func (r *Runner) takeBack(ctx context.Context, s Step, p *ledger) error {
 	return r.save(ctx, p, s, Record{})
 }
 
-// Undo takes back the steps that were done or begun, the last first, and ends
-// at the first that fails. Steps without Undo have nothing to take back, and
-// what a run found done without having begun it stays. Afterwards nothing is on
-// record, so the plan is not under way any more.
+// Undo undoes the steps that were completed or started, in reverse order, and stops at the first
+// failure. It leaves steps that have no Undo, and steps that a run found already done without
+// starting them. Afterwards no progress is recorded, so the plan is no longer in progress.
 func (r *Runner) Undo(ctx context.Context) (err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {
@@ -340,8 +338,8 @@ func (r *Runner) Undo(ctx context.Context) (err error) {
 	return nil
 }
 
-// Settle records what a person found out about a step whose outcome was not
-// known ([ErrOutcome]): that it is done, or that nothing of it is there.
+// Settle records the operator's finding for a step whose outcome was unknown ([ErrOutcome]): either
+// the step is done, or it had no effect.
 func (r *Runner) Settle(ctx context.Context, step string, done bool) (err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {
@@ -353,7 +351,7 @@ func (r *Runner) Settle(ctx context.Context, step string, done bool) (err error)
 		return fmt.Errorf("plan: settle %q: no such step", step)
 	}
 	if state := p.Steps[step].State; state != StateBegun {
-		return fmt.Errorf("plan: settle %q: it is not begun but %q", step, state)
+		return fmt.Errorf("plan: cannot settle step %q: its state is %q, not begun", step, state)
 	}
 	if done {
 		return r.save(ctx, &ledger{Progress: p}, r.Plan.Steps[i], Record{State: StateDone})
@@ -361,17 +359,17 @@ func (r *Runner) Settle(ctx context.Context, step string, done bool) (err error)
 	return r.save(ctx, &ledger{Progress: p}, r.Plan.Steps[i], Record{})
 }
 
-// Prospect is what [Runner.DryRun] says of one step.
+// Prospect is the result of [Runner.DryRun] for one step.
 type Prospect struct {
 	Step    string
 	Host    string
-	State   State    // on record; empty: not begun
-	Found   bool     // it is not on record as done and looks done
-	Missing []string // what must hold before it and does not hold now
-	Would   []string // what would be done
+	State   State    // the recorded state; empty: not started
+	Found   bool     // not recorded as done, but its postconditions pass
+	Missing []string // preconditions that fail now
+	Would   []string // operations that would run
 }
 
-// String says it in one line.
+// String returns a one-line summary.
 func (p Prospect) String() string {
 	head := p.Step
 	if p.Host != "" {
@@ -381,16 +379,16 @@ func (p Prospect) String() string {
 	case p.State == StateDone:
 		return head + ": done before"
 	case p.Found:
-		return head + ": looks done, nothing to do"
+		return head + ": already in the desired state, nothing to do"
 	case len(p.Missing) > 0:
-		return head + ": not yet possible: " + strings.Join(p.Missing, "; ")
+		return head + ": preconditions not met yet: " + strings.Join(p.Missing, "; ")
 	}
 	return fmt.Sprintf("%s: would do %d operations", head, len(p.Would))
 }
 
-// DryRun looks at the machines and says of each step what a run would find and
-// do. It changes nothing, neither there nor in the store. What must hold before
-// a step can come from an earlier one; it is told as it is now.
+// DryRun inspects the machines and reports what a run would find and do for each step. It changes
+// neither the machines nor the store. Preconditions are evaluated against the current state,
+// although an earlier step might satisfy them.
 func (r *Runner) DryRun(ctx context.Context) (all []Prospect, err error) {
 	p, unlock, err := r.open(ctx)
 	if err != nil {

@@ -295,7 +295,7 @@ func TestDryRunChangesNothing(t *testing.T) {
 files (on n1): would do 2 operations
 database (on n1): would do 1 operations
 settings (on n1): would do 1 operations
-server (on n2): not yet possible: the database is made: DIR/data/db/made does not exist
+server (on n2): preconditions not met yet: the database is made: DIR/data/db/made does not exist
 count: would do 2 operations`
 	if got := look(); got != first {
 		t.Errorf("got\n%s", got)

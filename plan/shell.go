@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// functions does in a POSIX shell what operations need. Runner and script use
-// the same text. The file beside the one to write has another name, so that a
-// reader sees the old content or the new.
+// functions implements the operations in POSIX shell. The runner and the generated script use the
+// same text. Files are written under a temporary name and renamed, so a reader sees either the old
+// or the new content.
 const functions = `fail() { printf '%s\n' "$*" >&2; exit 1; }
 missing() {
 	if [ -d "$1" ]; then [ -z "$(ls -A "$1")" ]; else [ ! -e "$1" ] && [ ! -L "$1" ]; fi
@@ -31,7 +31,7 @@ write_file() { # file, mode, keep or replace; the content comes on standard inpu
 	(umask 077; cat >"$t")
 	if [ -e "$1" ] || [ -L "$1" ]; then
 		if cmp -s "$t" "$1"; then rm -f "$t"; return 0; fi
-		[ "$3" = replace ] || fail "$1 exists and has another content"
+		[ "$3" = replace ] || fail "$1 exists with different content"
 	fi
 	chmod "$2" "$t"
 	put "$t" "$1"
@@ -42,7 +42,7 @@ replace_file() { # file, SHA-256 of what it has; the content comes on standard i
 	cp -p "$1" "$t"
 	cat >"$t"
 	sum=$(sha256sum <"$1")
-	[ "${sum%% *}" = "$2" ] || fail "$1 changed meanwhile"
+	[ "${sum%% *}" = "$2" ] || fail "$1 was modified concurrently"
 	put "$t" "$1"
 }
 edit_file() { # file, shell script that prints the new content of "$1"
@@ -69,7 +69,7 @@ secret_file() { # option, program and arguments; the secret comes on standard in
 }
 `
 
-// script is a shell script in the making: the body of one step.
+// script builds the shell script of one step.
 type script struct{ strings.Builder }
 
 func (s *script) line(format string, args ...any) { fmt.Fprintf(s, format+"\n", args...) }
@@ -82,7 +82,7 @@ func (s *script) document(command, text string) {
 	s.line("%s", end)
 }
 
-// delimiter makes a word that is no line of text.
+// delimiter returns a here-document delimiter that does not occur as a line of text.
 func delimiter(word, text string) string {
 	for slices.Contains(strings.Split(text, "\n"), word) {
 		word += "_"
@@ -123,7 +123,7 @@ func (r Run) shell(s *script) {
 	s.line("%s || fail %s\": exit status $s\"", exitTest(r.Exit), Quote(r.Args[0]))
 }
 
-// exitTest is a test of the shell variable s.
+// exitTest returns a shell test of the exit status in the variable s.
 func exitTest(exits []int) string {
 	if len(exits) == 0 {
 		return "[ $s -eq 0 ]"
@@ -140,7 +140,7 @@ func exitTest(exits []int) string {
 
 func (s Start) shell(b *script) { b.line("start %s %s", Quote(s.Log), Quote(s.Args...)) }
 
-func (a Ask) shell(*script) {} // the frame asks
+func (a Ask) shell(*script) {} // the code in frame asks the question
 
 func (e Exists) shellTest() string  { return "[ -e " + Quote(e.Path) + " ]" }
 func (m Missing) shellTest() string { return "missing " + Quote(m.Path) }
@@ -156,8 +156,8 @@ func (p Prints) shellTest() string {
 	return test
 }
 
-// frame is the head of every script: it keeps progress and runs bodies on
-// hosts. Q quotes its argument for a shell.
+// frame is the preamble of every script. It records progress and runs step bodies on hosts. Its
+// function q quotes an argument for a shell.
 const frame = `set -eu
 # GAUSSKIT_PROGRESS names the file that keeps what is done; GAUSSKIT_LOCAL=yes
 # runs everything on this machine; GAUSSKIT_SECRET_<name> names the file, of one
@@ -165,7 +165,7 @@ const frame = `set -eu
 progress=${GAUSSKIT_PROGRESS:-./gausskit-%[1]s.progress}
 touch "$progress"
 exec 9>>"$progress.lock"
-flock -n 9 || { echo "somebody else runs this plan" >&2; exit 1; }
+flock -n 9 || { echo "another process is running this plan" >&2; exit 1; }
 q() { printf "'"; printf '%%s\n' "$1" | sed "s/'/'\\\\''/g"; printf "'"; }
 on() { # host, body; standard input is for the body
 	if [ -z "$1" ] || [ "${GAUSSKIT_LOCAL:-}" = yes ]; then
@@ -186,13 +186,13 @@ run_step() { # number, name, host, again, file of the secret; uses look, before,
 	case $s in
 	0) ;;
 	10) echo "   found done"; record "done" "$1"; return 0 ;;
-	*) echo "$1. $2: cannot be begun" >&2; exit 1 ;;
+	*) echo "$1. $2: cannot be started" >&2; exit 1 ;;
 	esac
 	if [ "$(last "$1")" = begun ]; then
 		# What was begun may still be on its way: a server that starts.
 		if [ -n "$proof" ] && on "$3" "$after" </dev/null; then record "done" "$1"; return 0; fi
 		case $4 in
-		ask) echo "$1. $2: was begun before and is not done: look, then add a line 'done $1' or 'gone $1' to $progress" >&2; exit 1 ;;
+		ask) echo "$1. $2: was started earlier and did not finish: check its state, then add a line 'done $1' or 'gone $1' to $progress" >&2; exit 1 ;;
 		undo) on "$3" "$undo" </dev/null ;;
 		esac
 	fi
@@ -209,11 +209,10 @@ run_step() { # number, name, host, again, file of the secret; uses look, before,
 }
 `
 
-// Shell makes a POSIX shell script that does what a [Runner] would: it keeps its
-// progress in a file of its own and goes on where it was when it is started
-// again. It needs ssh for steps with a host, flock, and of each machine
-// setsid, mktemp and sha256sum. Secrets are read from files. A plan with a [Call] or
-// a [Holds] has none: ErrNoScript.
+// Shell returns a POSIX shell script that does what a [Runner] would do. The script records its
+// progress in its own file and resumes when it is started again. It needs flock, ssh for steps with
+// a host, and setsid, mktemp and sha256sum on each machine. Secrets are read from files. For a plan
+// with a [Call] or a [Holds], Shell returns ErrNoScript.
 func (p Plan) Shell() (string, error) {
 	if err := errors.Join(p.Check(), p.scriptable()); err != nil {
 		return "", err
@@ -233,7 +232,7 @@ func (p Plan) Shell() (string, error) {
 	return b.String(), nil
 }
 
-// variable sets a variable to a text.
+// variable writes an assignment of text to a shell variable.
 func (b *script) variable(name, text string) {
 	if text == "" {
 		b.line("%s=''", name)
@@ -301,7 +300,7 @@ func (b *script) step(n int, s Step) {
 	b.line("run_step %d %s %s %s \"%s\"", n, Quote(s.Name), Quote(s.Host), s.Again, secret)
 }
 
-// check writes a check that ends the body when it does not hold in time.
+// check writes a check that aborts the step if it does not pass in time.
 func (b *script) check(c Check) {
 	b.line("test_it() { %s; }", c.Look.shellTest())
 	tries := int(c.Within.Seconds()) + 1

@@ -128,7 +128,7 @@ func TestScriptGoesOn(t *testing.T) {
 			}
 			out, err := run()
 			if broken == "count" {
-				if err == nil || !strings.Contains(out, "was begun before and is not done") {
+				if err == nil || !strings.Contains(out, "was started earlier and did not finish") {
 					t.Errorf("%v\n%s", err, out)
 				}
 				return

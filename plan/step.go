@@ -15,62 +15,61 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// Plan is a list of steps, run in their order.
+// Plan is a list of steps that run in order.
 type Plan struct {
-	Name  string   // one line: what comes of it
-	Notes []string // what a person should know before, a line each
+	Name  string   // one line that describes the result
+	Notes []string // what the operator should know beforehand, one line each
 	Steps []Step
 }
 
-// Step is one step. It is done as a whole, or again.
+// Step is the unit of work of a plan. It either completes or is run again.
 type Step struct {
-	Name   string   // unique in its plan; progress is kept under it
-	Host   string   // on which machine; empty: where the executor is at home
-	Why    string   // one line for people; may be empty
+	Name   string   // unique within the plan; progress is saved under this name
+	Host   string   // the machine to run on; empty: the executor's own
+	Why    string   // one-line explanation; may be empty
 	Env    []string // the environment of its programs, as NAME=value; no secrets
-	Before []Check  // must hold, or nothing is done
-	Do     []Op     // in their order; an Ask or a Consent comes first, and at most one Run has a secret
-	After  []Check  // proves that it is done; empty: that Do ended well
-	Undo   []Op     // takes it back; empty: there is nothing to take back
-	Again  Again    // when it was begun and After does not hold
-	// Together: it needs nothing of the step before it, and both may run at the same
-	// time; so may all that are joined in this way. See [Runner].Parallel.
+	Before []Check  // preconditions; if one fails, the step does nothing
+	Do     []Op     // run in order; an Ask or a Consent comes first, and at most one Run has a secret
+	After  []Check  // postconditions that prove the step is done; empty: Do must succeed
+	Undo   []Op     // operations that undo the step; empty: nothing to undo
+	Again  Again    // what to do if the step was started and After fails
+	// Together means that the step does not depend on the previous one, so both may run
+	// concurrently, along with all steps chained in this way. See [Runner].Parallel.
 	Together bool
-	// Awaits: Do itself waits for whatever an interrupted run has set going. A run that finds
-	// the step begun looks at After once and then repeats Do, instead of waiting for After.
+	// Awaits means that Do itself waits for any work that an interrupted run started. A run that
+	// finds the step begun evaluates After once and then repeats Do, instead of waiting for After.
 	Awaits bool
 }
 
-// Again says what to do with a step that was begun, when nobody knows how it
-// ended.
+// Again specifies how to resume a step that was started and whose outcome is unknown.
 type Again uint8
 
-// What to do.
+// The ways to resume a step.
 const (
-	AgainRepeat Again = iota // do it again: it can be done twice
-	AgainUndo                // take it back, then do it again
-	AgainAsk                 // stop with [ErrOutcome]: a person must look
+	AgainRepeat Again = iota // repeat the step, which is idempotent
+	AgainUndo                // undo the step, then repeat it
+	AgainAsk                 // stop with [ErrOutcome] so that the operator can check
 )
 
-// String gives the word: "repeat", "undo" or "ask".
+// String returns "repeat", "undo" or "ask".
 func (a Again) String() string { return enum.Name(a, []string{"repeat", "undo", "ask"}) }
 
-// Op is one thing to do on a machine: a [Dir], [File], [Edit], [Run], [Start],
-// [Ask], [Consent] or [Call].
+// Op is one operation on a machine: a [Dir], [File], [Edit], [Run], [Start], [Ask], [Consent] or
+// [Call].
 type Op interface {
-	fmt.Stringer // one line for people
+	fmt.Stringer // one-line description
 	check() error
 	shell(*script)
 }
 
-// Dir makes a directory and those above it. One that is there stays as it is.
+// Dir creates a directory and its parents. An existing directory is left unchanged.
 type Dir struct {
 	Path string // absolute
 	Perm fs.FileMode
 }
 
-// File writes a file, in one step. A file that is there with another content is
-// replaced only when Replace says so, and is an error otherwise.
+// File writes a file atomically. An existing file with different content is an error, unless
+// Replace is set.
 type File struct {
 	Path    string // absolute
 	Perm    fs.FileMode
@@ -78,54 +77,53 @@ type File struct {
 	Replace bool
 }
 
-// Edit changes a file that is there, in one step; its permissions stay.
+// Edit changes an existing file atomically and preserves its permissions.
 type Edit struct {
 	Path string // absolute
-	What string // for people: "set port and listen_addresses"
-	// Change makes the new content. Of its own result it must make the same
-	// again: that is how an edit is known to be done.
+	What string // description, such as "set port and listen_addresses"
+	// Change returns the new content. It must be idempotent, because an edit counts as done when
+	// Change leaves the content unchanged.
 	Change func(text string) (string, error)
-	// Shell does the same to the file "$1" in a shell script, the result on
-	// standard output.
+	// Shell is the equivalent shell script. It reads the file "$1" and prints the new content.
 	Shell string
 }
 
-// Run runs a program and waits for its end.
+// Run runs a program and waits for it to exit.
 type Run struct {
-	Args []string // the program, absolute or found by PATH of [Step.Env], and its arguments
-	Exit []int    // the exit statuses that are well; empty: 0
-	// Secret is the name of a secret for the program; empty: none.
+	Args []string // the program, absolute or found in the PATH of [Step.Env], and its arguments
+	Exit []int    // accepted exit statuses; empty: 0
+	// Secret is the name of a secret to pass to the program, or empty.
 	Secret string
-	// SecretOption is an option that takes a file, "--pwfile=" for instance: the
-	// secret is in a file whose name stands behind it, as last argument. Without
-	// it, the secret comes on standard input.
+	// SecretOption is an option that takes a file name, such as "--pwfile=". The secret is written
+	// to a file, and the option with that file's name becomes the last argument. If SecretOption is
+	// empty, the secret is passed on standard input.
 	SecretOption string
-	Timeout      time.Duration // 0: that of the runner
+	Timeout      time.Duration // 0: the runner's timeout
 }
 
-// Start starts a program in a session of its own, does not wait for its end,
-// and lets it outlive the plan. What it prints is appended to Log.
+// Start starts a program in its own session and does not wait for it, so the program outlives the
+// plan. Its output is appended to Log.
 type Start struct {
 	Args []string
 	Log  string // absolute
 }
 
-// Ask asks the operator, who must say yes. It is for what no program can see or
-// do: a switch at the storage's console, for instance.
+// Ask asks the operator for confirmation. Use it for things that no program can check or do, such
+// as a change in the storage array's console.
 type Ask struct{ Question string }
 
-// String says what is made.
+// String describes the operation.
 func (d Dir) String() string { return fmt.Sprintf("make directory %s (%#o)", d.Path, d.Perm) }
 
-// String says what is written, without the content.
+// String describes the operation, without the file's content.
 func (f File) String() string {
 	return fmt.Sprintf("write %s (%#o, %d lines)", f.Path, f.Perm, strings.Count(f.Text, "\n"))
 }
 
-// String says what is changed.
+// String describes the operation.
 func (e Edit) String() string { return "edit " + e.Path + ": " + e.What }
 
-// String gives the command as one would type it.
+// String returns the command line.
 func (r Run) String() string {
 	text := "run " + Quote(r.Args...)
 	if r.Secret != "" {
@@ -134,51 +132,51 @@ func (r Run) String() string {
 	return text
 }
 
-// String gives the command as one would type it.
+// String returns the command line.
 func (s Start) String() string { return "start " + Quote(s.Args...) + " >>" + Quote(s.Log) }
 
-// String gives the question.
+// String returns the question.
 func (a Ask) String() string { return "ask: " + a.Question }
 
-// Check is something that holds or does not.
+// Check is a precondition or postcondition of a step.
 type Check struct {
-	What   string        // one line for people: "instance 0 is open"
-	Look   Look          // how to find out
-	Within time.Duration // how long to wait for it; 0: it is looked at once
+	What   string        // one-line description, such as "instance 0 is open"
+	Look   Look          // how to evaluate the condition
+	Within time.Duration // how long to wait for it to pass; 0: evaluate it once
 }
 
-// Look is a way to find something out: [Exists], [Missing], [Prints] or [Holds].
+// Look is a way to evaluate a [Check]: [Exists], [Missing], [Prints] or [Holds].
 type Look interface {
 	fmt.Stringer
 	check() error
 	shellTest() string
 }
 
-// Exists looks for a file or directory.
+// Exists checks that a file or directory exists.
 type Exists struct{ Path string }
 
-// Missing wants no file at a path, or an empty directory.
+// Missing checks that a path does not exist or is an empty directory.
 type Missing struct{ Path string }
 
-// Prints runs a program, which must change nothing, and looks at its output,
-// standard output and errors together.
+// Prints runs a program, which must not change anything, and checks its combined standard output
+// and standard error.
 type Prints struct {
 	Args  []string
-	Exit  []int    // the exit statuses that are well; empty: 0; AnyExit: all
-	Has   []string // texts that must be in the output
-	Lacks []string // texts that must not be in it
+	Exit  []int    // accepted exit statuses; empty: 0; AnyExit: all
+	Has   []string // strings that the output must contain
+	Lacks []string // strings that the output must not contain
 }
 
-// AnyExit in a list of exit statuses stands for all.
+// AnyExit in a list of exit statuses accepts every status.
 const AnyExit = -1
 
-// String says what is looked for.
+// String describes the condition.
 func (e Exists) String() string { return e.Path + " exists" }
 
-// String says what is looked for.
+// String describes the condition.
 func (m Missing) String() string { return m.Path + " is missing or an empty directory" }
 
-// String gives the command and what is looked for.
+// String returns the command and the expected output.
 func (p Prints) String() string {
 	text := Quote(p.Args...)
 	for _, h := range p.Has {
@@ -196,32 +194,32 @@ func (p Prints) String() string {
 // ErrInvalid is matched by every error that [Plan.Check] returns.
 var ErrInvalid = errors.New("plan: invalid plan")
 
-// Check reports everything that is wrong with a plan: names that are missing or
-// used twice, paths that are not absolute, programs without a name.
+// Check reports every mistake in a plan, such as missing or duplicate names, relative paths and
+// empty program names.
 func (p Plan) Check() error {
 	var errs []error
 	bad := func(format string, args ...any) {
 		errs = append(errs, fmt.Errorf("%w: "+format, append([]any{ErrInvalid}, args...)...))
 	}
 	if !isLine(p.Name) {
-		bad("Name: want one line")
+		bad("Name: must be a single non-empty line")
 	}
 	for _, n := range p.Notes {
 		if !isLine(n) {
-			bad("Notes: %q: want one line each", n)
+			bad("Notes: %q: each note must be a single line", n)
 		}
 	}
 	seen := map[string]bool{}
 	for i, s := range p.Steps {
 		switch {
 		case !isLine(s.Name):
-			bad("step %d: Name: want one line", i+1)
+			bad("step %d: Name: must be a single non-empty line", i+1)
 		case seen[s.Name]:
 			bad("step %d: name %q is used twice", i+1, s.Name)
 		}
 		seen[s.Name] = true
 		if s.Together && i == 0 {
-			bad("step %q: Together: no step is before it", s.Name)
+			bad("step %q: Together: not allowed on the first step", s.Name)
 		}
 		for _, err := range s.check() {
 			bad("step %q: %w", s.Name, err)
@@ -238,43 +236,43 @@ func (s Step) check() []error {
 		}
 	}
 	if s.Why != "" && !isLine(s.Why) {
-		add("Why", errors.New("want one line"))
+		add("Why", errors.New("must be a single line"))
 	}
 	if strings.HasPrefix(s.Host, "-") || strings.ContainsAny(s.Host, " \t\n\x00") {
-		add("Host", fmt.Errorf("%q is no name of a machine", s.Host))
+		add("Host", fmt.Errorf("%q is not a valid host name", s.Host))
 	}
 	for _, e := range s.Env {
 		name, _, ok := strings.Cut(e, "=")
 		if !ok || !isName(name) || strings.ContainsRune(e, 0) {
-			add("Env", errors.New("want NAME=value")) // the value may be what should not be shown
+			add("Env", errors.New("entries must have the form NAME=value")) // the value may be sensitive, so it is not shown
 		}
 	}
 	ops := func(where string, list []Op) {
 		secrets := 0
 		for i, op := range list {
 			if op == nil {
-				add(where, errors.New("want an operation"))
+				add(where, errors.New("an operation is required"))
 				continue
 			}
 			add(where, op.check())
 			if _, ask := op.(question); ask && (where == "Undo" || i > 0) {
-				add(where, errors.New("ask: only the first operation of Do can ask"))
+				add(where, errors.New("ask: only the first operation of Do can ask a question"))
 			}
 			if run, _ := op.(Run); run.Secret != "" {
 				secrets++
 			}
 		}
 		if secrets > 1 || secrets > 0 && where == "Undo" {
-			add(where, errors.New("want at most one secret in Do and none in Undo"))
+			add(where, errors.New("Do can use at most one secret, and Undo cannot use any"))
 		}
 	}
 	checks := func(where string, list []Check) {
 		for _, c := range list {
 			switch {
 			case !isLine(c.What):
-				add(where, errors.New("want one line in What"))
+				add(where, errors.New("What must be a single non-empty line"))
 			case c.Look == nil:
-				add(where, fmt.Errorf("%s: want a Look", c.What))
+				add(where, fmt.Errorf("%s: Look is required", c.What))
 			default:
 				add(where, c.Look.check())
 			}
@@ -285,7 +283,7 @@ func (s Step) check() []error {
 	checks("After", s.After)
 	ops("Undo", s.Undo)
 	if s.Again == AgainUndo && len(s.Undo) == 0 {
-		add("Again", errors.New("is undo, and Undo is empty"))
+		add("Again", errors.New("is undo, but Undo is empty"))
 	}
 	if s.Again > AgainAsk {
 		add("Again", fmt.Errorf("unknown value %d", uint8(s.Again)))
@@ -296,13 +294,13 @@ func (s Step) check() []error {
 func (d Dir) check() error { return absolute(d.Path) }
 func (f File) check() error {
 	if f.Text != "" && !strings.HasSuffix(f.Text, "\n") || strings.ContainsRune(f.Text, 0) {
-		return fmt.Errorf("file %s: want a line end at the end and no zero byte", f.Path)
+		return fmt.Errorf("file %s: the text must end with a newline and contain no NUL byte", f.Path)
 	}
 	return absolute(f.Path)
 }
 func (e Edit) check() error {
 	if e.Change == nil || strings.TrimSpace(e.Shell) == "" || !isLine(e.What) {
-		return fmt.Errorf("edit of %s: want What, Change and Shell", e.Path)
+		return fmt.Errorf("edit of %s: What, Change and Shell are required", e.Path)
 	}
 	return absolute(e.Path)
 }
@@ -312,7 +310,7 @@ func (r Run) check() error {
 		return fmt.Errorf("run %s: SecretOption without Secret", Quote(r.Args...))
 	}
 	if r.Secret != "" && !isName(strings.ReplaceAll(r.Secret, "-", "_")) {
-		return fmt.Errorf("run %s: Secret: want letters, digits, '-' and '_'", Quote(r.Args...))
+		return fmt.Errorf("run %s: Secret: only letters, digits, '-' and '_' are allowed", Quote(r.Args...))
 	}
 	return program(r.Args)
 }
@@ -325,18 +323,18 @@ func (m Missing) check() error {
 func (p Prints) check() error { return program(p.Args) }
 func (a Ask) check() error {
 	if !isLine(a.Question) {
-		return errors.New("ask: want a question of one line")
+		return errors.New("ask: the question must be a single non-empty line")
 	}
 	return nil
 }
 
 func program(args []string) error {
 	if len(args) == 0 || args[0] == "" || strings.HasPrefix(args[0], "-") {
-		return errors.New("want a program")
+		return errors.New("a program is required")
 	}
 	for _, a := range args {
 		if strings.ContainsRune(a, 0) {
-			return fmt.Errorf("%s: an argument has a zero byte", args[0])
+			return fmt.Errorf("%s: an argument contains a NUL byte", args[0])
 		}
 	}
 	return nil
@@ -344,7 +342,7 @@ func program(args []string) error {
 
 func absolute(p string) error {
 	if !path.IsAbs(p) || strings.ContainsAny(p, "\x00\n") {
-		return fmt.Errorf("path %q: want an absolute one, without line ends", p)
+		return fmt.Errorf("path %q: must be absolute and contain no newline", p)
 	}
 	return nil
 }

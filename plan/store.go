@@ -17,55 +17,53 @@ import (
 	"github.com/gausskit/gausskit/internal/filelock"
 )
 
-// State is how far a step is.
+// State is the recorded state of a step.
 type State string
 
-// The states. A step that is not in a Progress has not been begun.
+// The states. A step that is absent from a Progress has not been started.
 const (
-	StateBegun   State = "begun"   // how it ended is not known
-	StateDone    State = "done"    // and proven, where the step says how
-	StateUndoing State = "undoing" // is being taken back
+	StateBegun   State = "begun"   // started; the outcome is unknown
+	StateDone    State = "done"    // completed, and verified if the step has postconditions
+	StateUndoing State = "undoing" // being undone
 )
 
-// Record is what is known of a step.
+// Record is the saved state of one step.
 type Record struct {
 	State State     `json:"state"`
 	At    time.Time `json:"at"`              // by the clock of the machine that ran it
-	Found bool      `json:"found,omitempty"` // it was done before a run did anything for it
+	Found bool      `json:"found,omitempty"` // the step was already done before any run started it
 }
 
-// Progress is how far a plan is.
+// Progress is the saved state of a plan.
 type Progress struct {
-	Plan        string            `json:"plan"` // its name
+	Plan        string            `json:"plan"` // the plan's name
 	Fingerprint string            `json:"fingerprint"`
 	Steps       map[string]Record `json:"steps"` // by name
-	// Saved is how often it was saved: of two copies the one with more is newer. 0 in
-	// records of earlier versions, which do not know Ended either.
+	// Saved counts the saves, so the copy with the higher count is the newer one. It is 0 in
+	// records of earlier versions, which also lack Ended.
 	Saved uint64 `json:"saved,omitempty"`
 	Ended bool   `json:"ended,omitempty"` // all steps of the plan are done
 }
 
-// Store keeps the progress of one plan.
+// Store persists the progress of one plan.
 type Store interface {
-	// Lock keeps others from running the plan until the function that it
-	// returns is called, or this process ends. The error matches ErrBusy when
-	// somebody else has it.
+	// Lock prevents others from running the plan until unlock is called or this process exits. The
+	// error matches ErrBusy if the lock is already held.
 	Lock(ctx context.Context) (unlock func() error, err error)
-	// Load gives what was saved last; the zero Progress when nothing was.
+	// Load returns the last saved progress, or the zero Progress if there is none.
 	Load(ctx context.Context) (Progress, error)
-	// Save keeps p in place of what was, so that it lasts through a crash, or
-	// leaves what was.
+	// Save replaces the saved progress with p, atomically and durably.
 	Save(ctx context.Context, p Progress) error
 }
 
-// ErrBusy: somebody else runs the plan.
-var ErrBusy = errors.New("plan: somebody else runs it")
+// ErrBusy means that another process is running the plan.
+var ErrBusy = errors.New("plan: another process is running the plan")
 
-// lockPatience is how long a lock is waited for.
+// lockPatience is how long Lock waits for the lock.
 const lockPatience = 300 * time.Millisecond
 
-// FileStore keeps progress in the file at a path, which is replaced in one
-// step, and a lock in a file beside it (".lock"). Both hold no secrets.
+// FileStore saves progress in the file at Path, which is replaced atomically, and locks a file next
+// to it (".lock"). Neither file contains secrets.
 type FileStore struct{ Path string }
 
 // Lock implements [Store].
@@ -74,8 +72,8 @@ func (f FileStore) Lock(ctx context.Context) (func() error, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan: lock progress: %w", err)
 	}
-	// A child that this process is starting has the lock of an earlier run until
-	// it executes its program: a moment's wait gets past it.
+	// A child that this process is forking holds the lock of an earlier run until it calls exec, so
+	// wait briefly.
 	ctx, cancel := context.WithTimeout(ctx, lockPatience)
 	defer cancel()
 	if err := filelock.Wait(ctx, lock); err != nil {
@@ -116,7 +114,7 @@ func (f FileStore) Save(_ context.Context, p Progress) error {
 	return nil
 }
 
-// ParseProgress reads the JSON text in which progress is kept.
+// ParseProgress parses saved progress from JSON.
 func ParseProgress(text []byte) (Progress, error) {
 	var p Progress
 	if err := json.Unmarshal(text, &p); err != nil {

@@ -1,11 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package sdr is disaster recovery between two clusters at two sites: one accepts
-// writes, the other has its data and can take its place.
+// Package sdr implements disaster recovery between two clusters at two sites. One cluster accepts
+// writes; the other replicates its data and can take over.
 //
-// A [Site] is one of the clusters, in the hands of whatever runs it. What a task does,
-// each site says as steps of package
-// [github.com/gausskit/gausskit/plan]: shown before anything happens, stopped at any
-// point, gone on with by another process, taken back.
+// A [Site] is one of the two clusters, together with the software that operates it. Each site
+// describes its share of a task as steps of package [github.com/gausskit/gausskit/plan], so a task
+// can be reviewed before it runs, interrupted at any point, resumed by another process, and undone.
 package sdr

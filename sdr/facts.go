@@ -13,9 +13,10 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// What a task looks at before it changes something, and what it tells who has to say yes.
+// This file has the checks that a task runs before it changes anything, and the facts that it shows
+// when it asks for confirmation.
 
-// holds makes a check of what a site says of itself.
+// holds returns a check on the state that a site reports.
 func holds(s Site, what string, why func(State) string) plan.Check {
 	return plan.Check{What: what, Look: plan.Holds{What: "where " + s.Name() + " stands", Ask: func(ctx context.Context) (string, error) {
 		st, err := s.Look(ctx)
@@ -26,7 +27,7 @@ func holds(s Site, what string, why func(State) string) plan.Check {
 	}}}
 }
 
-// ready runs the checks of a site that has any.
+// ready runs the site's preflight checks, if it has any.
 func ready(ctx context.Context, s Site, p Part) error {
 	if pre, ok := s.(Preflight); ok {
 		return pre.Ready(ctx, p)
@@ -34,7 +35,7 @@ func ready(ctx context.Context, s Site, p Part) error {
 	return nil
 }
 
-// withPreflight extends a check by the preflight of two sites for their parts.
+// withPreflight extends a check with the preflight checks of two sites for their parts.
 func withPreflight(c plan.Check, a Site, pa Part, b Site, pb Part) plan.Check {
 	look := c.Look.(plan.Holds)
 	c.Look = plan.Holds{What: look.What, Ask: func(ctx context.Context) (string, error) {
@@ -51,15 +52,15 @@ func isPrimary(s Site) plan.Check {
 		switch {
 		case st.Role == RoleStandby, st.Role == RoleOld:
 			return fmt.Sprintf("%s is %s of %s", s.Name(), st.Role, st.Partner)
-		case st.Role != RoleYielded && !st.Writable: // what has yielded goes on from there
+		case st.Role != RoleYielded && !st.Writable: // a site that has already stepped down continues from there
 			return "none of its servers accepts writes"
 		}
 		return ""
 	})
 }
 
-// canSwitch: one site accepts writes, or has ceased to, and the other follows it. Sites that
-// have changed places already are ready, too: each step finds itself done.
+// canSwitch checks that one site accepts writes or has stepped down, and that the other follows it.
+// It also passes if the sites have already switched roles; each step then finds that it is done.
 func canSwitch(from, to Site) plan.Check {
 	what := fmt.Sprintf("%s accepts writes, and %s follows it", from.Name(), to.Name())
 	return plan.Check{What: what, Look: plan.Holds{What: "where both stand", Ask: func(ctx context.Context) (string, error) {
@@ -77,7 +78,7 @@ func canSwitch(from, to Site) plan.Check {
 			return fmt.Sprintf("%s is %s", from.Name(), a.relation()), nil
 		case b.Role != RoleStandby || b.Partner != from.Name():
 			return fmt.Sprintf("%s is %s", to.Name(), b.relation()), nil
-		case b.Unfit != "" && a.Writable: // writes would cease, and nobody could take over
+		case b.Unfit != "" && a.Writable: // writes would stop, and no server could take over
 			return fmt.Sprintf("%s cannot take over: %s", to.Name(), b.Unfit), nil
 		case a.Writable:
 			return "", errors.Join(ready(ctx, from, PartYield), ready(ctx, to, PartTake))
@@ -86,18 +87,18 @@ func canSwitch(from, to Site) plan.Check {
 	}}}
 }
 
-// isSeen says what to do about a site that is to be fenced and does not answer.
+// isSeen checks that a site to be fenced is reachable, and advises the operator if it is not.
 func isSeen(s Site) plan.Check {
 	return plan.Check{What: s.Name() + " can be fenced", Look: plan.Holds{What: "where " + s.Name() + " stands", Ask: func(ctx context.Context) (string, error) {
 		_, err := s.Look(ctx)
 		if errors.Is(err, ErrUnseen) {
-			return fmt.Sprintf("%v; when it is lost, order the failover without it", err), nil
+			return fmt.Sprintf("%v; if the site is lost, request a failover without it", err), nil
 		}
 		return "", err
 	}}}
 }
 
-// hasYielded: nobody takes over from a site that may accept writes.
+// hasYielded prevents a takeover from a site that may still accept writes.
 func hasYielded(s Site) plan.Check {
 	return holds(s, s.Name()+" has ceased to accept writes", func(st State) string {
 		if st.Writable || st.Role != RoleYielded && st.Role != RoleStandby {
@@ -107,12 +108,12 @@ func hasYielded(s Site) plan.Check {
 	})
 }
 
-// relation is what a site is, for messages.
+// relation describes the site's role for messages.
 func (s State) relation() string {
 	text := string(s.Role)
 	switch {
 	case s.Role == RoleUnknown:
-		text = "in a state that is not known"
+		text = "in an unknown state"
 	case s.Role == RoleOld && s.Partner != "":
 		text += " by " + s.Partner
 	case s.Partner != "":
@@ -124,8 +125,8 @@ func (s State) relation() string {
 	return text
 }
 
-// refusal makes sure that a site does not take what the other one has yielded, before that
-// one accepts writes again.
+// refusal makes the standby site reject the pending switchover, so that the old primary site can
+// safely accept writes again.
 func refusal(from, to Site) plan.Op {
 	return plan.Call{What: fmt.Sprintf("%s gives its word not to take over from %s", to.Name(), from.Name()), Do: func(ctx context.Context, _ func(plan.Advance)) error {
 		st, err := from.Look(ctx)
@@ -133,7 +134,7 @@ func refusal(from, to Site) plan.Op {
 			return err
 		}
 		if err == nil && st.Writable {
-			return nil // it has yielded nothing
+			return nil // the site has not stepped down
 		}
 		if err = to.Refuse(ctx, st); errors.Is(err, ErrTaken) {
 			return fmt.Errorf("%w: %w", plan.ErrNoWayBack, err)
@@ -142,7 +143,7 @@ func refusal(from, to Site) plan.Op {
 	}}
 }
 
-// replaced says what is given up when a site becomes the standby of another.
+// replaced describes the data that is discarded when a site becomes the standby of another.
 func replaced(s, primary Site) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		st, err := s.Look(ctx)
@@ -156,7 +157,7 @@ func replaced(s, primary Site) func(context.Context) (string, error) {
 	}
 }
 
-// missing says what is lost when a site takes over without the other's word.
+// missing describes the data that is lost when a site takes over without the other's cooperation.
 func missing(to, from Site) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		st, err := to.Look(ctx)
@@ -180,14 +181,14 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		}
 		text := fmt.Sprintf("At %s %s lacked %s of the WAL of %s", clock(s.At), to.Name(), amount, from.Name())
 		if s.Safe.IsZero() {
-			text += ", and it is not known since when"
+			text += ", for an unknown time"
 		} else {
-			text += ", and had all that was acknowledged before " + clock(s.Safe)
+			text += ", and had every commit acknowledged before " + clock(s.Safe)
 		}
 		old := &s.Sites[1]
 		switch {
 		case old.Unseen != "":
-			text += "; " + from.Name() + " cannot be seen"
+			text += "; " + from.Name() + " is unreachable"
 		case old.Writable:
 			text += "; " + from.Name() + " accepts writes"
 		default:
@@ -200,7 +201,7 @@ func missing(to, from Site) func(context.Context) (string, error) {
 			}
 		}
 		if len(away) > 0 {
-			text += fmt.Sprintf(", as far as that can be seen: nothing is known of %s, and a server that nobody can stop may go on accepting writes", strings.Join(away, ", "))
+			text += fmt.Sprintf(", as far as is known: the state of %s is unknown, and a server that cannot be stopped may continue to accept writes", strings.Join(away, ", "))
 		}
 		if old.Unseen != "" || len(away) > 0 {
 			text += ". " + restartWarning(to, from)
@@ -209,17 +210,17 @@ func missing(to, from Site) func(context.Context) (string, error) {
 	}
 }
 
-// restartWarning says how to keep machines that cannot be fenced from returning as a primary.
+// restartWarning explains how to keep machines that cannot be fenced from returning as a primary.
 func restartWarning(to, from Site) string {
 	text := "Keep the unreachable machines of " + from.Name() + " off the clients' network"
-	if p, ok := to.(Preflight); ok && p.FenceAdvice() != "" { // both sites are run by the same means
+	if p, ok := to.(Preflight); ok && p.FenceAdvice() != "" { // both sites are operated by the same software
 		text += ": " + p.FenceAdvice()
 	}
 	return text
 }
 
-// Lost stands for a site that does not answer and is not waited for: for [Failover] and
-// [Stop] without it.
+// Lost returns a placeholder for an unreachable site, so that [Failover] and [Stop] can proceed
+// without it.
 func Lost(name string) Site { return lostSite(name) }
 
 type lostSite string

@@ -14,15 +14,15 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// joint keeps the progress of a task at both sites, so that it outlives either. A site that
-// does not answer is left out: a record only spares work, and what may be done each step
-// asks the sites themselves. The newest record counts.
+// joint saves the progress of a task at both sites, so that it survives the loss of either. The
+// newest record wins. An unreachable site is skipped, which is safe because the record only avoids
+// repeated work: each step checks its preconditions against the sites themselves.
 type joint struct {
-	places []place // by name, so that two who lock both meet at the first
-	only   string  // fingerprint of the task that gives up what is on record of others; empty for one that does not
+	places []place // sorted by name, so that competing processes lock in the same order
+	only   string  // fingerprint of a task that discards the progress of other tasks; otherwise empty
 
 	mu   sync.Mutex
-	held []place // locked, and answering
+	held []place // locked and reachable
 }
 
 type place struct {
@@ -68,7 +68,7 @@ func (j *joint) Lock(ctx context.Context) (func() error, error) {
 		}
 	}
 	if len(held) == 0 {
-		return nil, errors.Join(append(lost, errors.New("sdr: there is no place for the progress"))...)
+		return nil, errors.Join(append(lost, errors.New("sdr: neither site can store the progress"))...)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -76,7 +76,7 @@ func (j *joint) Lock(ctx context.Context) (func() error, error) {
 	return unlock, nil
 }
 
-// Load implements [plan.Store]. A task that has ended, or was taken back, is none.
+// Load implements [plan.Store]. A task that has finished or was undone counts as no task.
 func (j *joint) Load(ctx context.Context) (plan.Progress, error) {
 	return j.load(ctx, j.open())
 }
@@ -100,7 +100,7 @@ func (j *joint) load(ctx context.Context, places []place) (newest plan.Progress,
 	return newest, nil
 }
 
-// newest gives what is on record, without a lock.
+// newest returns the newest saved progress, without locking.
 func (j *joint) newest(ctx context.Context) (plan.Progress, error) { return j.load(ctx, j.places) }
 
 // Save implements [plan.Store].
@@ -111,13 +111,13 @@ func (j *joint) Save(ctx context.Context, p plan.Progress) error {
 		if err := place.store.Save(ctx, p); err != nil {
 			err = fmt.Errorf("sdr: %s: %w", place.site, err)
 			if errors.Is(err, plan.ErrBusy) {
-				return err // the lock is somebody else's now
+				return err // another process holds the lock now
 			}
 			errs = append(errs, err)
 		}
 	}
 	if len(errs) == len(held) {
-		return errors.Join(append(errs, errors.New("sdr: the progress is kept nowhere"))...)
+		return errors.Join(append(errs, errors.New("sdr: the progress could not be saved on either site"))...)
 	}
 	return nil
 }

@@ -12,21 +12,21 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// point says where a WAL ended, and when that was seen last.
+// point is a WAL end position and the last time it was observed.
 type point struct {
 	at  time.Time
 	end wal.LSN
 }
 
-// track is how a WAL has grown, oldest first. It is thinned out when it gets long, so that
-// it reaches back as far as it has to: a standby may be hours behind.
+// track is the history of a WAL end position, oldest first. A long track is thinned out instead of
+// truncated, because a standby may be hours behind.
 type track []point
 
 const maxPoints = 512
 
 func (t *track) add(at time.Time, end wal.LSN) {
 	if n := len(*t); n > 0 && (*t)[n-1].end > end {
-		*t = nil // another site's, or another history
+		*t = nil // the WAL is from another site or another history
 	}
 	if n := len(*t); n > 0 && (*t)[n-1].end == end {
 		(*t)[n-1].at = at
@@ -43,8 +43,9 @@ func (t *track) add(at time.Time, end wal.LSN) {
 	}
 }
 
-// safe is when the WAL was last seen not to go beyond a position: who has all WAL up to
-// there has all that was acknowledged before. Zero when it was never seen so.
+// safe returns the last time at which the WAL was observed not to extend beyond at. A site with all
+// WAL up to at has every commit acknowledged before that time. It returns zero if there is no such
+// observation.
 func (t track) safe(at wal.LSN) time.Time {
 	for _, p := range slices.Backward(t) {
 		if p.end <= at {
@@ -54,8 +55,8 @@ func (t track) safe(at wal.LSN) time.Time {
 	return time.Time{}
 }
 
-// since is for how long, at most, a WAL has gone on after a position: the time since it was
-// last seen not to go beyond it.
+// since returns an upper bound on how long the WAL has extended beyond at: the time since it was
+// last observed not to.
 func (t track) since(now time.Time, at wal.LSN) time.Duration {
 	i := slices.IndexFunc(t, func(p point) bool { return p.end > at })
 	if i < 0 {
@@ -64,16 +65,16 @@ func (t track) since(now time.Time, at wal.LSN) time.Duration {
 	return max(now.Sub(t[max(i-1, 0)].at), 0)
 }
 
-// judge says what both states mean together.
+// judge derives the overall status from the states of both sites.
 func (m *Monitor) judge(s *Status) {
 	a, b := &s.Sites[0], &s.Sites[1]
 	for _, x := range []*Seen{a, b} {
 		switch {
 		case x.Unseen != "":
-			s.alarm("%s cannot be seen: %s", x.Cluster, x.Unseen)
+			s.alarm("%s is unreachable: %s", x.Cluster, x.Unseen)
 		case x.Writable:
 			if s.Primary != "" {
-				s.Primary = "" // nobody knows which one
+				s.Primary = "" // the primary site is ambiguous
 			} else {
 				s.Primary = x.Cluster
 			}
@@ -91,14 +92,14 @@ func (m *Monitor) judge(s *Status) {
 	}
 	s.contradictions(a, b)
 	if t := s.Task; t != nil {
-		s.alarm("%s has not ended: unless a program works on it, go on with it or take it back", t.Name)
+		s.alarm("%s is unfinished: if it is not running now, resume it or undo it", t.Name)
 	}
 	s.miss("RPO", s.RPO, m.Targets.RPO, m.Targets.RPOBytes)
 	s.miss("RTO", s.RTO, m.Targets.RTO, 0)
 }
 
-// measure compares the WAL of two sites. While the primary one is not seen, its last known
-// end counts.
+// measure compares the WAL positions of two sites. While the primary site is unreachable, its last
+// known position is used.
 func (m *Monitor) measure(s *Status, p, standby *Seen) {
 	if m.writer != p.Cluster {
 		m.writer, m.written = p.Cluster, nil
@@ -143,14 +144,14 @@ func (s *Status) alarm(format string, args ...any) {
 	s.Alarms = append(s.Alarms, fmt.Sprintf(format, args...))
 }
 
-// contradictions says what cannot be right of two sites that have to do with each other.
+// contradictions raises alarms for inconsistent states of two related sites.
 func (s *Status) contradictions(a, b *Seen) {
 	if a.Unseen != "" || b.Unseen != "" || a.Partner != b.Cluster && b.Partner != a.Cluster {
-		return // strangers
+		return // the sites are unrelated
 	}
 	for _, pair := range [][2]*Seen{{a, b}, {b, a}} {
 		if x, other := pair[0], pair[1]; len(x.Unknown(other.State)) > 0 {
-			s.alarm("%s does not know the servers of %s at %s: order the start of disaster recovery again, which puts them on record", x.Cluster, other.Cluster, strings.Join(x.Unknown(other.State), ", "))
+			s.alarm("%s does not know the servers of %s at %s: start disaster recovery again to record them", x.Cluster, other.Cluster, strings.Join(x.Unknown(other.State), ", "))
 		}
 	}
 	switch {
@@ -160,18 +161,18 @@ func (s *Status) contradictions(a, b *Seen) {
 			old, now = b, a
 		}
 		if !now.Seized {
-			s.alarm("%s and %s both accept writes: keep clients away from one of them, and let it return as the standby of the other", a.Cluster, b.Cluster)
+			s.alarm("%s and %s both accept writes: keep clients away from one of them, and return that site as the standby of the other", a.Cluster, b.Cluster)
 			return
 		}
-		s.alarm("%s accepts writes although %s has taken its place: keep clients away from it, and let it return as the standby", old.Cluster, now.Cluster)
+		s.alarm("%s accepts writes although %s has taken over: keep clients away from the old primary site, and return it as the standby", old.Cluster, now.Cluster)
 	case a.Role == RoleYielded || b.Role == RoleYielded:
 		if !a.Writable && !b.Writable {
-			s.alarm("no site accepts writes: one has yielded, and the other has not taken over")
+			s.alarm("no site accepts writes: the old primary has stepped down, and the other site has not taken over")
 		}
 	case a.Role == RoleStandby && b.Role == RoleStandby:
 		s.alarm("no site accepts writes: both are standbys")
 	case a.Writable && b.Role == RoleStandby && b.Partner != a.Cluster, b.Writable && a.Role == RoleStandby && a.Partner != b.Cluster:
-		s.alarm("the standby site does not follow the primary one, but another cluster")
+		s.alarm("the standby site follows another cluster instead of the primary site")
 	}
 }
 
@@ -182,7 +183,7 @@ func (s *Status) miss(name string, m Measure, target time.Duration, bytes wal.By
 	}
 	switch {
 	case !m.Known:
-		s.alarm("%s is not known", name)
+		s.alarm("%s is unknown", name)
 	case target != 0 && m.Time > target:
 		s.alarm("%s is %v, and its target is %v", name, m, target)
 	case bytes != 0 && m.Bytes > bytes:

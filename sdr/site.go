@@ -47,7 +47,7 @@ type Preflight interface {
 
 var (
 	// ErrUnseen: the site does not answer. Nothing is known of it.
-	ErrUnseen = errors.New("sdr: the site cannot be seen")
+	ErrUnseen = errors.New("sdr: the site is unreachable")
 	// ErrTaken: the site is the primary already, or cannot be kept from becoming it. What
 	// led to that can only go on; the way back is another switchover.
 	ErrTaken = errors.New("sdr: the site has taken over")

@@ -151,12 +151,12 @@ func TestContradictions(t *testing.T) {
 		want string
 	}{
 		{"nothing", func(*told, *told) {}, ""},
-		{"an old primary comes back", func(n, s *told) { s.Role, s.Writable, s.Seized = sdr.RolePrimary, true, true }, "north accepts writes although south has taken its place"},
+		{"an old primary comes back", func(n, s *told) { s.Role, s.Writable, s.Seized = sdr.RolePrimary, true, true }, "north accepts writes although south has taken over"},
 		{"two primaries", func(n, s *told) { s.Role, s.Writable = sdr.RolePrimary, true }, "both accept writes"},
 		{"half a switchover", func(n, s *told) { n.Role, n.Writable = sdr.RoleYielded, false }, "no site accepts writes"},
 		{"two standbys", func(n, s *told) { n.Role, n.Writable = sdr.RoleStandby, false }, "both are standbys"},
-		{"the wrong one", func(n, s *told) { s.Partner = "west" }, "but another cluster"},
-		{"a lost one", func(n, s *told) { n.unseen = true }, "north cannot be seen"},
+		{"the wrong one", func(n, s *told) { s.Partner = "west" }, "follows another cluster"},
+		{"a lost one", func(n, s *told) { n.unseen = true }, "north is unreachable"},
 		{"strangers", func(n, s *told) { n.Partner, s.Partner, s.Writable = "", "", true }, ""},
 	} {
 		n, s := pair()

@@ -12,21 +12,21 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Task is work on two sites: a plan, and where its progress is kept. Made again from the
-// same sites it is the same, so another process goes on with it.
+// Task is an operation on two sites: a plan and the store for its progress. Building a task again
+// from the same sites gives the same plan, so another process can resume it.
 type Task struct {
 	Plan  plan.Plan
 	Store plan.Store
 }
 
-// Runner runs the task on this machine. Callers add Confirm, Report and, for sites whose
-// steps have programs on other machines, Exec.
+// Runner returns a runner that executes the task on this machine. Callers set Confirm, Report and,
+// if the steps run programs on other machines, Exec.
 func (t Task) Runner() *plan.Runner {
 	return &plan.Runner{Plan: t.Plan, Store: t.Store, Exec: plan.Local{}}
 }
 
-// Start makes the standby site a copy of the primary one, which goes on accepting writes.
-// Its own data are replaced, which the operator has to confirm.
+// Start makes the standby site a copy of the primary site, which continues to accept writes. The
+// standby site's data is replaced, which the operator must confirm.
 func Start(primary, standby Site) (Task, error) {
 	b := newBuilder("start disaster recovery from "+primary.Name()+" to "+standby.Name(), primary, standby)
 	b.check("ready", withPreflight(isPrimary(primary), primary, PartOffer, standby, PartJoin))
@@ -37,15 +37,15 @@ func Start(primary, standby Site) (Task, error) {
 	return b.task()
 }
 
-// Switchover makes the standby site the primary one and the other way round. Nothing that
-// was acknowledged is lost: writes stand still from the moment that one site has ceased to
-// accept them until the other has all of its WAL and is promoted.
+// Switchover swaps the roles of the primary and standby sites without losing any acknowledged
+// commit. Writes are blocked from the moment the old primary site stops accepting them until the
+// other site has all of its WAL and is promoted.
 func Switchover(from, to Site) (Task, error) {
 	b := newBuilder("switchover from "+from.Name()+" to "+to.Name(), from, to)
 	b.check("ready", canSwitch(from, to))
 	refuse := refusal(from, to)
 	yield := b.part(from, to, PartYield)
-	if len(yield) > 0 { // the last one: before it is done, there is nothing to take
+	if len(yield) > 0 { // only after the last step is there anything to take over
 		last := &yield[len(yield)-1]
 		last.Undo = append([]plan.Op{refuse}, last.Undo...)
 	}
@@ -61,10 +61,10 @@ func Switchover(from, to Site) (Task, error) {
 	return b.task()
 }
 
-// Failover makes the standby site the primary one without the other's word: what it has not
-// received is lost, which the operator has to confirm. From is fenced first. One that
-// cannot be seen is given as [Lost]; if it accepts writes all the same, there are two
-// databases. [Return] brings it back. A task that was under way is given up.
+// Failover promotes the standby site without the primary site's cooperation. WAL that the standby
+// site has not received is lost, which the operator must confirm. The site from is fenced first. If
+// it is unreachable, pass [Lost] instead; should it still accept writes, the two databases diverge.
+// [Return] brings the old site back. A task in progress is abandoned.
 func Failover(to, from Site) (Task, error) {
 	b := newBuilder("failover from "+from.Name()+" to "+to.Name(), to, from)
 	lost, risk := isLost(from), fmt.Sprintf("What %s has not received of %s is lost", to.Name(), from.Name())
@@ -92,9 +92,9 @@ func Failover(to, from Site) (Task, error) {
 	return b.task()
 }
 
-// Return makes the old primary site the standby of the one that has taken its place by
-// [Failover]. What it has and the other lacks is thrown away, which the operator has to
-// confirm; only what differs is copied, where the site can do that.
+// Return makes the old primary site the standby of the site that replaced it in a [Failover]. Data
+// that only the old site has is discarded, which the operator must confirm. If the site supports
+// it, only the differences are copied.
 func Return(primary, old Site) (Task, error) {
 	b := newBuilder("return of "+old.Name()+" as standby of "+primary.Name(), primary, old)
 	b.check("ready", withPreflight(isPrimary(primary), primary, PartOffer, old, PartJoin))
@@ -105,9 +105,8 @@ func Return(primary, old Site) (Task, error) {
 	return b.task()
 }
 
-// Stop ends disaster recovery: the primary site goes on alone, and the other keeps its data
-// and accepts no writes, until [Failover] or [Start] makes something of it. Either can be
-// [Lost].
+// Stop ends disaster recovery. The primary site continues alone. The standby site keeps its data
+// and accepts no writes until [Failover] or [Start] gives it a new role. Either site can be [Lost].
 func Stop(primary, standby Site) (Task, error) {
 	b := newBuilder("stop disaster recovery from "+primary.Name()+" to "+standby.Name(), primary, standby)
 	b.part(primary, standby, PartDissolve)
@@ -116,8 +115,8 @@ func Stop(primary, standby Site) (Task, error) {
 	return b.task()
 }
 
-// Unfinished gives the task that was begun on two sites and has not ended, to go on with or
-// to take back; nil when there is none.
+// Unfinished returns the task that was started on two sites and has not finished, so that it can be
+// resumed or undone. It returns nil if there is none.
 func Unfinished(ctx context.Context, a, b Site) (*Task, error) {
 	p, err := joined(a, b).newest(ctx)
 	if err != nil || p.Fingerprint == "" {
@@ -140,10 +139,10 @@ func Unfinished(ctx context.Context, a, b Site) (*Task, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("%w: %q is under way, and this version or these sites would do it otherwise", plan.ErrOtherPlan, p.Plan)
+	return nil, fmt.Errorf("%w: %q cannot be resumed: it was started by another version or with other sites", plan.ErrOtherPlan, p.Plan)
 }
 
-// builder makes a task out of the parts of two sites.
+// builder assembles a task from the parts of two sites.
 type builder struct {
 	plan  plan.Plan
 	store *joint
@@ -165,7 +164,7 @@ func (b *builder) task() (Task, error) {
 	return Task{Plan: b.plan, Store: b.store}, b.plan.Check()
 }
 
-// part adds what a site does, and gives those steps to add to.
+// part appends a site's steps for one part, and returns them so that the caller can extend them.
 func (b *builder) part(s, other Site, p Part) []plan.Step {
 	steps, err := s.Steps(p, other)
 	if err != nil {
@@ -186,12 +185,12 @@ func (b *builder) settle(sites ...Site) {
 	}
 }
 
-// check adds a step that only looks.
+// check adds a step that only has preconditions.
 func (b *builder) check(name string, checks ...plan.Check) {
 	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: name, Before: checks})
 }
 
-// consent adds a question, with the facts of the moment when it is asked.
+// consent adds a confirmation step that shows the facts current at that moment.
 func (b *builder) consent(question string, facts func(context.Context) (string, error)) {
 	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: "consent", Do: []plan.Op{plan.Consent{Question: question, Facts: facts}}})
 }

@@ -18,25 +18,25 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Token is what a program that reaches only one site has to tell the program of the other,
-// as one line that people can pass on: where the site stands. It is a [Site], too, for the
-// other program, which asks its operator for what the token cannot know.
+// Token is the state of a site in one line of text. When each program can reach only one site,
+// operators pass tokens between the two programs. For the receiving program a Token is also a
+// [Site], which asks the operator about anything that the token does not contain.
 //
 //	north yielded 0/5000148 timeline 3 at 2026-12-22T14:30:05Z by ann to south servers n1:5432,n2:5432 #9f2c31ab
 //
-// Its end is a checksum against slips, not against forgery.
+// The trailing checksum detects typing mistakes. It does not protect against forgery.
 type Token struct {
 	State State
-	By    string // who made it
+	By    string // the user or program that created the token
 }
 
-// ErrToken: the text is no token, or has a slip.
-var ErrToken = errors.New("sdr: not a token")
+// ErrToken means that the text is not a token or contains a typing mistake.
+var ErrToken = errors.New("sdr: invalid token")
 
-// String gives the token as one line.
+// String returns the token as one line.
 func (t Token) String() string {
 	s := &t.State
-	word := func(s string) string { // a blank would end it
+	word := func(s string) string { // a space would split the word
 		if s = strings.Join(strings.Fields(s), "_"); s == "" {
 			return "-"
 		}
@@ -63,7 +63,7 @@ func (t Token) String() string {
 	return text + " #" + sumOf(text)
 }
 
-// Addresses are those of the site's servers, host:port.
+// Addresses returns the addresses of the site's servers, as host:port.
 func (s State) Addresses() []string {
 	var out []string
 	for _, m := range s.Members {
@@ -74,8 +74,8 @@ func (s State) Addresses() []string {
 	return out
 }
 
-// Unknown are the addresses of another site's servers that this one has not on record, if it
-// has that site's on record at all.
+// Unknown returns the addresses of the other site's servers that this site has not recorded. It
+// returns nil if this site has recorded no addresses for that site.
 func (s State) Unknown(other State) []string {
 	if len(s.Known) == 0 || s.Partner != other.Cluster {
 		return nil
@@ -88,14 +88,14 @@ func sumOf(text string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// maxToken is more than two names and 16 servers take.
+// maxToken is more than enough for two names and 16 servers.
 const maxToken = 8 << 10
 
-// ParseToken reads what [Token.String] gives. Line ends and blanks that came in on its way
-// do not matter. The error matches [ErrToken].
+// ParseToken parses the output of [Token.String]. It ignores newlines and spaces that were added in
+// transit. The error matches [ErrToken].
 func ParseToken(text string) (Token, error) {
 	if len(text) > maxToken {
-		return Token{}, fmt.Errorf("%w: it has %d bytes", ErrToken, len(text))
+		return Token{}, fmt.Errorf("%w: too long (%d bytes)", ErrToken, len(text))
 	}
 	words := strings.Fields(text)
 	if len(words) < 10 || len(words)%2 != 0 {
@@ -103,7 +103,7 @@ func ParseToken(text string) (Token, error) {
 	}
 	last := len(words) - 1
 	if sum := sumOf(strings.Join(words[:last], " ")); !strings.EqualFold(words[last], "#"+sum) {
-		return Token{}, fmt.Errorf("%w: a character differs, or a part is missing", ErrToken)
+		return Token{}, fmt.Errorf("%w: checksum mismatch; a character is wrong or a part is missing", ErrToken)
 	}
 	role, writable := strings.CutSuffix(words[1], "+writable")
 	t := Token{State: State{Cluster: words[0], Role: Role(unless(role)), Writable: writable}}
@@ -119,7 +119,7 @@ func ParseToken(text string) (Token, error) {
 	return t, nil
 }
 
-// unless gives a word that is not the sign for none.
+// unless returns word, or "" for the placeholder "-".
 func unless(word string) string {
 	if word == "-" {
 		return ""
@@ -149,17 +149,17 @@ func (t *Token) set(key, value string) (err error) {
 			s.Members = append(s.Members, Member{Name: a, Address: a})
 		}
 	}
-	return err // a key of a later version says nothing to this one
+	return err // unknown keys from later versions are ignored
 }
 
 // Name implements [Site].
 func (t Token) Name() string { return t.State.Cluster }
 
-// Look gives what the token says.
+// Look returns the state in the token.
 func (t Token) Look(context.Context) (State, error) { return t.State, nil }
 
-// Steps are questions to the operator: has the other program done its part? What changes
-// nothing for this site is not asked.
+// Steps returns questions that ask the operator whether the other program has done its part. Parts
+// that do not affect this site need no question.
 func (t Token) Steps(p Part, other Site) ([]plan.Step, error) {
 	ask := func(question string) []plan.Step {
 		return []plan.Step{{Name: string(p), Do: []plan.Op{plan.Consent{Question: question, Facts: func(ctx context.Context) (string, error) {
@@ -167,23 +167,23 @@ func (t Token) Steps(p Part, other Site) ([]plan.Step, error) {
 			if err != nil {
 				return "", err
 			}
-			return fmt.Sprintf("Give the program of %s this token: %s", t.Name(), Token{State: st, By: t.By}), nil
+			return fmt.Sprintf("Give the program that runs for %s this token: %s", t.Name(), Token{State: st, By: t.By}), nil
 		}}}}}
 	}
 	switch p {
-	case PartYield: // the check before PartTake wants it done
+	case PartYield: // the precondition of PartTake verifies this part
 		return nil, nil
 	case PartTake, PartSeize:
 		return ask(fmt.Sprintf("Has %s taken over?", t.Name())), nil
 	case PartJoin:
-		return ask(fmt.Sprintf("Has %s begun to follow %s?", t.Name(), other.Name())), nil
+		return ask(fmt.Sprintf("Has %s started to follow %s?", t.Name(), other.Name())), nil
 	case PartFence:
-		return ask(fmt.Sprintf("Is every server of %s kept from accepting writes?", t.Name())), nil
+		return ask(fmt.Sprintf("Is every server of %s fenced, so that it cannot accept writes?", t.Name())), nil
 	}
 	return nil, nil
 }
 
-// Refuse implements [Site]: the word has to be in the token.
+// Refuse implements [Site]. The token must already contain the refusal.
 func (t Token) Refuse(_ context.Context, yielded State) error {
 	switch {
 	case t.State.Writable:
@@ -191,8 +191,8 @@ func (t Token) Refuse(_ context.Context, yielded State) error {
 	case t.State.Refused == yielded.End && yielded.End != 0:
 		return nil
 	}
-	return fmt.Errorf("%w: let the program of %s refuse %s, and go on with the token that it gives then", ErrUnseen, t.Name(), yielded.End)
+	return fmt.Errorf("%w: tell the program that runs for %s to reject the switchover at %s, then continue with the token that it prints", ErrUnseen, t.Name(), yielded.End)
 }
 
-// Progress implements [Site]: there is no place for it.
+// Progress implements [Site]. A token cannot store progress.
 func (t Token) Progress() plan.Store { return nil }

@@ -186,21 +186,21 @@ func TestSDRWhileAStoreIsAway(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 	l.away = southStore
-	if a := l.sdr("", "query"+toSouth); a.code != exitDone || !strings.Contains(a.out, "north  ") || !strings.Contains(a.out, "! south cannot be seen: ") || !strings.Contains(a.out, "etcd: open "+southStore) {
+	if a := l.sdr("", "query"+toSouth); a.code != exitDone || !strings.Contains(a.out, "north  ") || !strings.Contains(a.out, "! south is unreachable: ") || !strings.Contains(a.out, "etcd: open "+southStore) {
 		t.Errorf("query without the other store: %v", a)
 	}
-	if a := l.sdr("", "switchover -m disaster_standby --yes"+toSouth); a.code != exitRefused || !strings.Contains(a.errOut, "the site cannot be seen") {
+	if a := l.sdr("", "switchover -m disaster_standby --yes"+toSouth); a.code != exitRefused || !strings.Contains(a.errOut, "the site is unreachable") {
 		t.Errorf("switchover: %v", a)
 	}
 	l.away = northStore
-	if a := l.sdr("", "query"+toSouth); a.code != exitDone || !strings.Contains(a.out, "south  ") || !strings.Contains(a.out, "! north cannot be seen: ") {
+	if a := l.sdr("", "query"+toSouth); a.code != exitDone || !strings.Contains(a.out, "south  ") || !strings.Contains(a.out, "! north is unreachable: ") {
 		t.Errorf("query without the own store: %v", a)
 	}
 	if a := l.sdr("", "query"); a.code != exitStore {
 		t.Errorf("nobody tells of the other site: %v", a)
 	}
 	l.env["GAUSSKIT_ETCD"], l.env["GAUSSKIT_CLUSTER"] = southStore, "south"
-	if a := l.sdr("", "failover --yes --partner north --partner-etcd "+northStore); a.code != exitRefused || !strings.Contains(a.errOut, "when it is lost, order the failover without it") {
+	if a := l.sdr("", "failover --yes --partner north --partner-etcd "+northStore); a.code != exitRefused || !strings.Contains(a.errOut, "if the site is lost, request a failover without it") {
 		t.Errorf("failover: %v", a)
 	}
 }
@@ -274,7 +274,7 @@ func TestSDRMistakes(t *testing.T) {
 		"-t begin" + toSouth:              `-t "begin": want start, stop, switchover, failover or query`,
 		"query --time-out=soon":           `--time-out "soon": want seconds, as 1200, or a time, as 20m`,
 		"query --lost --token x":          "want one of them",
-		"switchover -m primary --token x": "not a token",
+		"switchover -m primary --token x": "invalid token",
 	} {
 		if a := l.sdr("", args); a.code != exitUsage || !strings.Contains(a.errOut, want) {
 			t.Errorf("%s: want %q:\n%v", args, want, a)

@@ -167,7 +167,7 @@ func TestToolSitesMistakes(t *testing.T) {
 		"-t begin -X " + north:                              `-t "begin": want start, stop, switchover, failover or query`,
 		"query --time-out=soon -X " + north:                 `--time-out "soon": want seconds, as 1200, or a time, as 20m`,
 		"query --lost --token x -X " + north:                "want one of them",
-		"query --token x -X " + north:                       "not a token",
+		"query --token x -X " + north:                       "invalid token",
 		"query --partner south -X " + north:                 "how is south reached?",
 		"start -m primary -W Secret_4U -X " + north:         "every user of this machine can read a password",
 		"query --partner-xml " + south + " --lost -X north": "want one of them",

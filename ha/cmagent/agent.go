@@ -23,44 +23,44 @@ import (
 const (
 	// DefaultAnswerLimit is how long the store may take to answer a lock request.
 	DefaultAnswerLimit = 3 * time.Second
-	// MaxAnswerLimit leaves the answer a second to arrive: the library takes
-	// whatever comes 5 s after a question for the answer to its next one. While
-	// this process stood still, or a client said nothing, time can have passed
-	// already: the store gets less then.
+	// MaxAnswerLimit leaves one second for the response to arrive. The client library treats
+	// anything that arrives 5 s after a request as the response to its next request. If this
+	// process was paused or the client was silent, part of the time may already have passed, and
+	// the store gets less.
 	MaxAnswerLimit = 4 * time.Second
-	// patience is the time after which a question gets no answer any more.
+	// patience is the age after which a request is no longer answered.
 	patience = 4500 * time.Millisecond
 
-	// silence is how long a client may say nothing; it sends a heartbeat each
-	// second. CM's agent waits a second longer. A shorter time than the library's
-	// own 5 s also ends links over which this process did not read for so long:
-	// an answer to what it finds there could be taken for one to a later question.
+	// silence is how long a client may stay silent; it sends a heartbeat every second. CM's agent
+	// waits one second longer. Because this is shorter than the library's own 5 s, it also closes
+	// connections that this process did not read for that long. A response to a request found there
+	// could be mistaken for the response to a later one.
 	silence = 4 * time.Second
-	// writeLimit is how long a client may leave an answer unread.
+	// writeLimit is how long a client may leave a response unread.
 	writeLimit = time.Second
 
-	maxSocketPath = 107 // bytes, of an address of the family unix
+	maxSocketPath = 107 // maximum bytes in a Unix socket address
 )
 
-// ErrInUse: another process serves the socket. Beside a real cm_agent there is
-// no place for this one.
-var ErrInUse = errors.New("cmagent: the socket is served by another process")
+// ErrInUse means that another process is listening on the socket. This agent cannot run alongside a
+// real cm_agent.
+var ErrInUse = errors.New("cmagent: another process is listening on the socket")
 
-// SocketPath is where the library looks for its agent.
+// SocketPath returns the path at which the client library expects its agent.
 func SocketPath(gausshome string) string { return filepath.Join(gausshome, "bin", "agent.socket") }
 
 // Local is an instance of this host that an agent serves.
 type Local struct {
 	Group *Group
-	ID    uint32 // of the instance, as the library's users give it to CmInit
+	ID    uint32 // the instance ID that the library's users pass to CmInit
 }
 
-// Config is what an agent needs.
+// Config holds the settings of an [Agent].
 type Config struct {
-	Path        string // of the socket, see SocketPath; at most 107 bytes
+	Path        string // socket path, see SocketPath; at most 107 bytes
 	Instances   []Local
 	AnswerLimit time.Duration // 0 is DefaultAnswerLimit; at most MaxAnswerLimit
-	Logger      *zap.Logger   // nil is silent
+	Logger      *zap.Logger   // nil disables logging
 }
 
 func (c *Config) check() error {
@@ -81,20 +81,19 @@ func (c *Config) check() error {
 		case slices.ContainsFunc(c.Instances[:i], func(o Local) bool {
 			return o.Group != nil && o.ID == l.ID && o.Group.resource == l.Group.resource
 		}):
-			bad = append(bad, fmt.Errorf("cmagent: %s: instance %d stands twice", l.Group.resource, l.ID))
+			bad = append(bad, fmt.Errorf("cmagent: %s: instance %d is listed twice", l.Group.resource, l.ID))
 		}
 	}
 	return errors.Join(bad...)
 }
 
-// Client is a program that has connected and said who it is.
+// Client is a program that has connected and identified itself.
 type Client struct {
 	Resource string
 	ID       uint32
 }
 
-// Agent serves the socket of one host. It is made by [Listen] and runs in
-// [Agent.Serve].
+// Agent serves the socket of one host. Create it with [Listen] and run it with [Agent.Serve].
 type Agent struct {
 	cfg    Config
 	log    *zap.Logger
@@ -108,10 +107,9 @@ type Agent struct {
 	latest map[*Group]State
 }
 
-// Listen makes the socket: from then on programs can connect, and wait to be
-// answered until Serve runs. gaussdb gives up after 5 s without an answer, so
-// listen before it is started. A socket that nobody serves any more is replaced;
-// ErrInUse when somebody does.
+// Listen creates the socket. Programs can then connect, but get no response until Serve runs.
+// gaussdb gives up after 5 s without a response, so listen before starting it. A stale socket is
+// replaced. If another process is listening, Listen returns ErrInUse.
 func Listen(cfg Config) (*Agent, error) {
 	if err := cfg.check(); err != nil {
 		return nil, err
@@ -128,7 +126,7 @@ func Listen(cfg Config) (*Agent, error) {
 		return nil, err
 	}
 	if a.socket, err = net.ListenUnix("unix", &net.UnixAddr{Name: cfg.Path, Net: "unix"}); err == nil {
-		// Who may connect can take locks: only the servers' own user.
+		// Any client can take locks, so restrict the socket to the servers' own user.
 		if err = os.Chmod(cfg.Path, 0o600); err != nil {
 			err = errors.Join(err, a.socket.Close())
 		}
@@ -139,10 +137,9 @@ func Listen(cfg Config) (*Agent, error) {
 	return a, nil
 }
 
-// claim takes the lock beside the socket, makes sure that no other program (a
-// real agent knows nothing of the lock) serves the socket, and removes what is
-// left of it. The lock's file stays: removed, it could be locked twice, once as the
-// old one and once as a new one.
+// claim takes the lock next to the socket, checks that no other program is listening (a real agent
+// ignores the lock), and removes a stale socket. The lock file is never removed, because two
+// processes could then lock the old and the new file at once.
 func claim(path string) (*os.File, error) {
 	f, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -161,9 +158,9 @@ func claim(path string) (*os.File, error) {
 	return f, nil
 }
 
-// Serve answers clients until ctx ends; then it closes their links, removes the
-// socket and returns nil. To be called once. Clients keep the list and the role
-// that they have and try again each 200 ms.
+// Serve answers clients until ctx is done. It then closes their connections, removes the socket and
+// returns nil. Call it only once. Clients keep their current list and role, and try to reconnect
+// every 200 ms.
 func (a *Agent) Serve(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -194,10 +191,10 @@ func (a *Agent) Serve(ctx context.Context) error {
 	return errors.Join(err, a.lock.Close())
 }
 
-// Close gives up a socket that is not served.
+// Close releases a socket on which Serve is not running.
 func (a *Agent) Close() error { return errors.Join(a.socket.Close(), a.lock.Close()) }
 
-// Clients are the programs that are connected and known, sorted.
+// Clients returns the connected clients that have identified themselves, sorted.
 func (a *Agent) Clients() []Client {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -248,22 +245,22 @@ func (a *Agent) accept(ctx context.Context, group *errgroup.Group, socket *net.U
 		a.mu.Lock()
 		delete(a.conns, c)
 		a.mu.Unlock()
-		a.log.Info("client is gone", zap.Stringer("client", c), zap.Error(err))
+		a.log.Info("client disconnected", zap.Stringer("client", c), zap.Error(err))
 		return nil
 	})
 }
 
-// follow keeps the newest state of a group and tells its clients of changes of
-// the list. Without news from the store they keep what they have.
+// follow tracks the latest state of a group and notifies its clients when the list changes. While
+// the store sends no updates, clients keep their current list.
 func (a *Agent) follow(ctx context.Context, g *Group) {
-	var silent time.Time // since when there is no news; told once, and once that there is again
+	var silent time.Time // when updates stopped; the interruption and the recovery are each logged once
 	for u := range g.watch(ctx) {
 		switch {
 		case u.err != nil && silent.IsZero():
 			silent = time.Now()
-			a.log.Warn("no news from the store", zap.String("resource", g.resource), zap.Error(u.err))
+			a.log.Warn("store updates were interrupted", zap.String("resource", g.resource), zap.Error(u.err))
 		case u.err == nil && !silent.IsZero():
-			a.log.Warn("news from the store again", zap.String("resource", g.resource), zap.Duration("after", time.Since(silent)))
+			a.log.Warn("store updates resumed", zap.String("resource", g.resource), zap.Duration("after", time.Since(silent)))
 			silent = time.Time{}
 		}
 		if u.err != nil {
@@ -288,7 +285,7 @@ func (a *Agent) follow(ctx context.Context, g *Group) {
 	}
 }
 
-// list is the newest list of a group that has been seen.
+// list returns the latest known list of a group.
 func (a *Agent) list(g *Group) State {
 	a.mu.Lock()
 	defer a.mu.Unlock()

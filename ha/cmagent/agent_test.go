@@ -470,7 +470,7 @@ func TestLateQuestions(t *testing.T) {
 	late := make(chan struct{}, 1)
 	encoder := zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig())
 	h.log = zap.New(zapcore.NewCore(encoder, zapcore.AddSync(io.Discard), zap.WarnLevel), zap.Hooks(func(e zapcore.Entry) error {
-		if strings.Contains(e.Message, "too late") {
+		if strings.Contains(e.Message, "deadline has passed") {
 			late <- struct{}{}
 		}
 		return nil

@@ -17,61 +17,60 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// conn is the link to one client.
+// conn is the connection to one client.
 type conn struct {
 	agent     *Agent
 	socket    *net.UnixConn
-	questions chan question // at most one waits: the library asks one at a time
+	questions chan question // at most one is pending, because the library sends one at a time
 
-	writing sync.Mutex // messages go out whole
+	writing sync.Mutex // keeps messages from interleaving
 
 	mu   sync.Mutex
 	who  Local
 	set  bool
-	over bool // the link is being ended
-	// answered is when the last answer to a question was sent: who got it had asked
-	// nothing else before.
+	over bool // the connection is being closed
+	// answered is when the last response was sent. The client that received it cannot have sent
+	// another request before then.
 	answered time.Time
 }
 
-// question is a lock message. It was asked after the time since: only so long can
-// the client have waited for its answer.
+// question is a lock request. It was sent after the time since, which bounds how long the client
+// has been waiting.
 type question struct {
 	message lockMessage
 	since   time.Time
 }
 
-// reader reads from a client's link. What comes may have waited in the socket for
-// as long as this process stood still; all that is certain is that it came after
-// the link was empty.
+// reader reads from a client's connection. Data may have waited in the socket for as long as this
+// process was paused. It is only certain to have arrived after the socket was last empty.
 type reader struct {
 	raw   syscall.RawConn
-	empty time.Time // when a read found nothing the last time
+	empty time.Time // when a read last found no data
 }
 
-// known says whom the client has said to be.
+// known returns the instance that the client identified itself as.
 func (c *conn) known() (Local, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.who, c.set
 }
 
-// served says the same of a client whose link goes on.
+// served is like known, but only while the connection is open.
 func (c *conn) served() (Local, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.who, c.set && !c.over
 }
 
-// leave takes the client off the list before its link is ended: whoever sees
-// that finds it among Clients no more.
+// leave removes the client from the list before its connection is closed, so that anyone who
+// observes the close no longer finds it in Clients.
 func (c *conn) leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.over = true
 }
 
-// late reports whether the client may have given the question up.
+// late reports whether the client may have abandoned the request.
 func (c *conn) late(q question) bool { return time.Since(q.since) > c.agent.patience }
 
 // String names the client for the log.
@@ -82,14 +81,14 @@ func (c *conn) String() string {
 	return "unknown"
 }
 
-// serve reads what the client says until it is silent for too long, says
-// something strange, or ctx ends.
+// serve reads the client's messages until the client is silent for too long, violates the protocol,
+// or ctx is done.
 func (c *conn) serve(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		<-ctx.Done()
 		c.leave()
-		c.send(frame(kindClose, []byte{1})) // a question under way ends at once
+		c.send(frame(kindClose, []byte{1})) // makes a pending request fail immediately
 		return c.socket.Close()
 	})
 	group.Go(func() error {
@@ -124,14 +123,14 @@ func (c *conn) read(ctx context.Context) error {
 		if _, err := io.ReadFull(in, text); err != nil {
 			return err
 		}
-		// A deadline does not end a read that finds something: see silence.
+		// A deadline does not interrupt a read that finds data; see silence.
 		now := time.Now()
 		if now.Sub(last) > c.agent.silence {
-			return fmt.Errorf("nothing was read for %v", now.Sub(last))
+			return fmt.Errorf("the client has read nothing for %v", now.Sub(last))
 		}
 		last = now
 		since := in.empty
-		// What comes after the answer to this message came after now.
+		// Anything sent after the response to this message arrives after now.
 		if err := in.look(); err != nil {
 			return err
 		}
@@ -141,7 +140,7 @@ func (c *conn) read(ctx context.Context) error {
 	}
 }
 
-// take deals with one message, which came after the time since.
+// take handles one message, which arrived after the time since.
 func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) error {
 	switch k {
 	case kindInit:
@@ -158,10 +157,10 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 		return err
 	}
 	if _, ok := c.known(); !ok {
-		// The library sends what it was asked while it had no link before it says
-		// who it is. Nobody may wait for this answer any more, and whoever asks
-		// something else now would take it: no answer is a timeout to both.
-		c.agent.log.Info("lock: asked before this link was there: no answer", zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
+		// The library sends requests that were queued while it was disconnected before it
+		// identifies itself. The caller may no longer be waiting, and a later request would receive
+		// this response. Sending none results in a timeout for both.
+		c.agent.log.Info("ignoring a lock request that predates this connection", zap.Uint32("operation", uint32(m.op)), zap.String("lock", m.name))
 		return nil
 	}
 	c.mu.Lock()
@@ -175,11 +174,11 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 	case <-ctx.Done():
 		return ctx.Err()
 	default:
-		return fmt.Errorf("%w: a third question before the first is answered", errProtocol)
+		return fmt.Errorf("%w: a third request arrived before the first was answered", errProtocol)
 	}
 }
 
-// introduce answers an init. A client that is told no gives up.
+// introduce answers an init message. A rejected client gives up.
 func (c *conn) introduce(m initMessage) error {
 	who, ok := c.agent.local(m)
 	if ok {
@@ -191,8 +190,8 @@ func (c *conn) introduce(m initMessage) error {
 	return c.write(initAck(ok))
 }
 
-// heartbeat answers with the list when the client has an older one, also one of
-// before this agent began. It is never given an older one than it has.
+// heartbeat responds with the list if the client has an older version, even one from before this
+// agent started. A client is never sent an older list than it has.
 func (c *conn) heartbeat(version uint64) error {
 	who, ok := c.known()
 	if ok {
@@ -203,8 +202,8 @@ func (c *conn) heartbeat(version uint64) error {
 	return c.write(frame(kindHeartbeatAck, nil))
 }
 
-// answer answers lock messages, one after the other. One that the client may have
-// given up gets none: the library would take it for the answer to its next question.
+// answer responds to lock requests in order. A request that the client may have abandoned gets no
+// response, because the library would mistake it for the response to its next request.
 func (c *conn) answer(ctx context.Context) error {
 	for q := range c.questions {
 		var ack []byte
@@ -215,7 +214,7 @@ func (c *conn) answer(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if c.late(q) {
-			c.agent.log.Warn("lock: too late for an answer", zap.Stringer("client", c), zap.String("lock", q.message.name))
+			c.agent.log.Warn("dropping a lock response: the client's deadline has passed", zap.Stringer("client", c), zap.String("lock", q.message.name))
 			continue
 		}
 		c.mu.Lock()
@@ -231,7 +230,7 @@ func (c *conn) answer(ctx context.Context) error {
 func (c *conn) do(ctx context.Context, q question) []byte {
 	who, ok := c.known()
 	if !ok {
-		return nil // the link has ended
+		return nil // the connection is closed
 	}
 	limit := min(c.agent.cfg.AnswerLimit, time.Until(q.since.Add(c.agent.patience)))
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -256,8 +255,8 @@ func (c *conn) do(ctx context.Context, q question) []byte {
 		zap.Uint32("target", m.target), zap.Stringer("code", code), zap.Error(err)}
 	switch {
 	case err != nil:
-		c.agent.log.Warn("lock: the store gave no answer", fields...)
-	case m.op == opOwner, code == CodeCannot: // asked again and again
+		c.agent.log.Warn("lock request failed: the store did not respond", fields...)
+	case m.op == opOwner, code == CodeCannot: // clients poll these constantly
 		c.agent.log.Debug("lock", fields...)
 	default:
 		c.agent.log.Info("lock", fields...)
@@ -276,8 +275,7 @@ func (c *conn) write(message []byte) error {
 	return err
 }
 
-// send is write for what nobody waits for: a link that fails is ended by its
-// reader.
+// send is write for messages that no caller waits for. The reader closes a failed connection.
 func (c *conn) send(message []byte) {
 	if err := c.write(message); err != nil {
 		c.leave()

@@ -1,38 +1,36 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cmagent stands in for CM's agent: it serves the socket through which
-// CM's own client library, inside stock dssserver and gaussdb, learns which
-// instances are members and takes its locks. Behind it stands a coordination
-// store (ha/dcs) instead of CM's servers.
+// Package cmagent replaces CM's agent. It serves the socket through which CM's client library,
+// inside unmodified dssserver and gaussdb, learns which instances are members and takes locks. It
+// is backed by a coordination store (ha/dcs) instead of CM's servers.
 //
-// Two things are kept for each resource (DSS has "dss", DMS has "dms_res"): a
-// versioned list of instances, and locks. The holder of "dms_reformer_lock" is
-// the primary of the database. A [Group] is one resource in the store; its rules
-// are those of CM (State): only members take locks, an instance that leaves
-// loses them in the same transaction, a version never stands for two contents.
-// An [Agent] serves the groups of one host at $GAUSSHOME/bin/agent.socket.
+// Each resource ("dss" for DSS, "dms_res" for DMS) has a versioned list of instances and a set of
+// locks. The holder of "dms_reformer_lock" is the database's primary. A [Group] is one resource in
+// the store, and follows CM's rules (State): only members take locks, an instance that leaves loses
+// its locks in the same transaction, and a version never identifies two different lists. An [Agent]
+// serves the groups of one host at $GAUSSHOME/bin/agent.socket.
 //
-// What the store does not answer in time is answered with "timeout", which both
-// users of the library read as "keep the role you have". "No owner" is said only
-// when the store said so: a side without quorum never frees a lock.
+// If the store does not respond in time, the agent responds with "timeout", which makes both users
+// of the library keep their current role. It responds with "no owner" only if the store says so, so
+// the side of a partition without quorum never frees a lock.
 //
-// An instance leaves the list only by [Group.Expel], which fences it first:
-// the list shows it as offline meanwhile, and while a member is offline no reform
-// begins. Who fences is the caller's choice (dss.Cmd.Fence kicks a host from the
-// storage and sees that it is unregistered).
+// An instance leaves the list only through [Group.Expel], which fences it first. During fencing the
+// list shows it as offline, and no reform starts while a member is offline. The caller chooses how
+// to fence; dss.Cmd.Fence, for example, evicts a host from the storage and verifies that it is
+// unregistered.
 //
-// Whoever keeps the lists without package ha's nodes has to know what servers do with
-// them. No database comes up beside a dssserver whose master, the owner of "dss cm lock",
-// is dead: so a dead instance leaves the list of "dss" before another one is started. A
-// database accepts no connection before its first reform has ended, and none begins while
-// a member is offline: so one that is starting becomes a member of "dms_res" when its
-// server is among [Agent.Clients], and not before. CM's library opens its log in
-// $GAUSSLOG/cm/cm_client, of which it makes the last directory only.
+// A program that maintains the lists without package ha's nodes must respect how the servers use
+// them. No database can start next to a dssserver whose master, the owner of "dss cm lock", is
+// dead, so remove a dead instance from the "dss" list before starting another. A database accepts
+// no connections until its first reform has finished, and no reform starts while a member is
+// offline, so add a starting database to "dms_res" only once its server appears in [Agent.Clients].
+// CM's library writes its log to $GAUSSLOG/cm/cm_client and creates only the last directory of that
+// path.
 //
-// For development builds of DSS and DMS, which read a file instead of asking CM,
-// [SimFile] keeps that file.
+// Development builds of DSS and DMS read a file instead of querying CM. [SimFile] maintains that
+// file.
 //
-// Source: CM d712af3, src/cm_client and src/cm_agent/cma_connect_client.cpp; how DSS and DMS
-// use the library: CBB cd67bf7, cm_res_mgr.
+// Source: CM d712af3, src/cm_client and src/cm_agent/cma_connect_client.cpp; how DSS and DMS use
+// the library: CBB cd67bf7, cm_res_mgr.
 package cmagent

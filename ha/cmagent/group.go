@@ -14,8 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The resources that openGauss's programs ask for, and the locks by which they
-// choose who leads.
+// The resources that openGauss's programs request, and the locks with which they elect a leader.
 const (
 	ResourceDSS  = ha.ResourceDSS
 	ResourceDMS  = ha.ResourceDMS
@@ -25,35 +24,34 @@ const (
 	DMSOffset = ha.DMSOffset
 )
 
-// ErrNotMember: the instance is not on the list.
-var ErrNotMember = errors.New("cmagent: not on the list")
+// ErrNotMember means that the instance is not in the list.
+var ErrNotMember = errors.New("cmagent: the instance is not in the member list")
 
-// Group is one resource in the store: its list of instances and its locks. All
-// methods may be called from several goroutines and several hosts.
+// Group is one resource in the store, with its list of instances and its locks. It is safe for
+// concurrent use by several goroutines and hosts.
 //
-// It is one entry of the store, and every change is made on top of the one that
-// was read: so two callers never both take a lock, and a lock goes with the
-// membership of its owner in one step.
+// The group is a single store entry, and every change is a compare-and-swap. Two callers therefore
+// never take the same lock, and a lock is released atomically with its owner's membership.
 type Group struct {
 	store    dcs.Store
 	key      string
 	resource string
 
-	// open is the revision of the record on which a change stands that got no
-	// answer, and may come late; anyRevision for one of a program before this one.
+	// open is the base revision of a change that got no response and may still be applied. It is
+	// anyRevision for a possible change by an earlier process.
 	mu   sync.Mutex
 	open dcs.Revision
 }
 
 const anyRevision dcs.Revision = 1<<63 - 1
 
-// NewGroup is the group of a resource of a cluster. Nothing is asked yet.
+// NewGroup returns the group for a resource of a cluster. It does not contact the store.
 func NewGroup(store dcs.Store, cluster, resource string) (*Group, error) {
 	if err := checkName("resource", resource); err != nil {
 		return nil, err
 	}
 	if store == nil || cluster == "" {
-		return nil, fmt.Errorf("cmagent: resource %s: want a store and the name of a cluster", resource)
+		return nil, fmt.Errorf("cmagent: resource %s: a store and a cluster name are required", resource)
 	}
 	return &Group{store: store, key: ha.KeysOf(cluster).Resource(resource), resource: resource, open: anyRevision}, nil
 }
@@ -61,13 +59,13 @@ func NewGroup(store dcs.Store, cluster, resource string) (*Group, error) {
 // Resource is the name of the resource.
 func (g *Group) Resource() string { return g.resource }
 
-// Load reads the state as it is now.
+// Load reads the current state.
 func (g *Group) Load(ctx context.Context) (State, error) {
 	s, _, _, err := g.load(ctx)
 	return s, err
 }
 
-// load also gives the entry's revision, 0 when there is none, and the store's.
+// load also returns the entry's revision (0 if it does not exist) and the store's.
 func (g *Group) load(ctx context.Context) (State, dcs.Revision, dcs.Revision, error) {
 	snap, err := g.store.Load(ctx, g.key)
 	if err != nil {
@@ -93,9 +91,9 @@ func (g *Group) decode(snap dcs.Snapshot) (State, error) {
 	return s, nil
 }
 
-// change changes the state by what f makes of it, again when somebody else was
-// quicker. It writes nothing when f leaves the state as it was or fails. The
-// error of a change that may have happened says so: see [dcs.Uncertain].
+// change applies f to the state, and retries after a concurrent change. It writes nothing if f
+// fails or leaves the state unchanged. If the outcome is unknown, the error says so; see
+// [dcs.Uncertain].
 func (g *Group) change(ctx context.Context, f func(*State) error) (State, error) {
 	for {
 		old, modified, now, err := g.load(ctx)
@@ -138,9 +136,9 @@ func (g *Group) change(ctx context.Context, f func(*State) error) (State, error)
 	}
 }
 
-// found writes an empty record where there is none, for changes to stand on: that
-// there is no record can be true twice, when somebody deletes it, and two changes
-// that began before would both succeed, with the same version.
+// found creates an empty record if there is none, as a base for changes. A missing record is not a
+// safe base: it can be missing twice if it is deleted, and two earlier changes would then both
+// succeed with the same version.
 func (g *Group) found(ctx context.Context) error {
 	value, err := json.Marshal(State{})
 	if err != nil {
@@ -150,17 +148,16 @@ func (g *Group) found(ctx context.Context) error {
 		If:   []dcs.Cond{{Key: g.key}},
 		Then: []dcs.Op{{Key: g.key, Value: value}},
 	})
-	if err != nil && !errors.Is(err, dcs.ErrConflict) { // else somebody else was quicker
-		return fmt.Errorf("cmagent: %s: found the record: %w", g.resource, err)
+	if err != nil && !errors.Is(err, dcs.ErrConflict) { // a conflict means that another process created it
+		return fmt.Errorf("cmagent: %s: create the record: %w", g.resource, err)
 	}
 	return nil
 }
 
-// settled reads the state when no change can come late any more that one of this
-// host's programs has asked for and got no answer to. Whoever believes that it
-// has failed to hand a lock over, and is told that it has the lock, acts on it. So
-// the record is written once more if it is still the one that the change stands
-// on: then the change fails.
+// settled reads the state after making sure that no unanswered change from this host can still be
+// applied. Otherwise a client whose lock transfer appeared to fail could be told that it still
+// holds the lock, and act on that. If the record is still at the change's base revision, settled
+// rewrites it so that the change fails.
 func (g *Group) settled(ctx context.Context) (State, error) {
 	for {
 		snap, err := g.store.Load(ctx, g.key)
@@ -197,9 +194,8 @@ func (g *Group) settled(ctx context.Context) (State, error) {
 	}
 }
 
-// Admit puts an instance on the list as a member, or changes what the list says
-// of it. The caller vouches that the instance is clean: registered at the
-// storage, and for DMS not running with an older membership.
+// Admit adds an instance to the list as a member, or updates its entry. The caller must ensure that
+// the instance is registered at the storage and, for DMS, is not running with an older membership.
 func (g *Group) Admit(ctx context.Context, x Instance) error {
 	x.Member = true
 	_, err := g.change(ctx, func(s *State) error { return s.Put(x) })
@@ -220,11 +216,10 @@ func (g *Group) Report(ctx context.Context, id uint32, status Status) error {
 	return err
 }
 
-// Expel takes an instance off the list, when fence has proven that it can write
-// to the shared storage no more. The list shows it as offline before, so that
-// no reform begins while it may still write, and so it stays when fence fails:
-// the instance keeps its locks. Call it again then. An instance that is not on
-// the list is no error, and is not fenced.
+// Expel removes an instance from the list after fence has confirmed that it can no longer write to
+// the shared storage. The instance is first marked offline, so that no reform starts while it may
+// still write. If fence fails, the instance stays offline and keeps its locks, and the caller
+// should retry. An instance that is not in the list is not fenced, and is not an error.
 func (g *Group) Expel(ctx context.Context, id uint32, fence func(context.Context) error) error {
 	s, err := g.change(ctx, func(s *State) error {
 		if x := s.Instance(id); x != nil {
@@ -238,7 +233,7 @@ func (g *Group) Expel(ctx context.Context, id uint32, fence func(context.Context
 		return err
 	}
 	if err := fence(ctx); err != nil {
-		return fmt.Errorf("cmagent: %s: instance %d is not proven to be fenced, and stays on the list: %w", g.resource, id, err)
+		return fmt.Errorf("cmagent: %s: instance %d stays in the member list because its fencing is not confirmed: %w", g.resource, id, err)
 	}
 	_, err = g.change(ctx, func(s *State) error {
 		s.Remove(id)
@@ -250,30 +245,29 @@ func (g *Group) Expel(ctx context.Context, id uint32, fence func(context.Context
 // errRefused carries a code out of change.
 type errRefused Code
 
-// Error is not shown to anybody.
+// Error implements error. The text is never shown.
 func (e errRefused) Error() string { return Code(e).String() }
 
-// Lock takes a lock for a member. The code is CodeCannot when it is held, also
-// by that member, or when the instance is not a member; CodeTimeout with the
-// cause when the store gave no answer, and then it may have been taken.
+// Lock takes a lock for a member. It returns CodeCannot if the lock is held, even by that member,
+// or if the instance is not a member. It returns CodeTimeout and the cause if the store did not
+// respond, in which case the lock may have been taken.
 func (g *Group) Lock(ctx context.Context, lock string, who uint32) (Code, error) {
 	return g.do(ctx, lock, func(s *State) Code { return codeOf(s.Take(lock, who)) })
 }
 
-// Unlock gives a lock back that the instance holds.
+// Unlock releases a lock that the instance holds.
 func (g *Group) Unlock(ctx context.Context, lock string, who uint32) (Code, error) {
 	return g.do(ctx, lock, func(s *State) Code { return codeOf(s.Free(lock, who)) })
 }
 
-// Transfer gives a lock from its owner to another member.
+// Transfer moves a lock from its owner to another member.
 func (g *Group) Transfer(ctx context.Context, lock string, from, to uint32) (Code, error) {
 	return g.do(ctx, lock, func(s *State) Code { return codeOf(s.Transfer(lock, from, to)) })
 }
 
-// Owner says who holds a lock: CodeDone with the instance, or CodeNoOwner. It is
-// CodeTimeout with the cause when the store gave no answer, and without one
-// while the owner is being fenced: whoever is primary by the lock may go on until
-// it is fenced, and nobody becomes it.
+// Owner returns the holder of a lock with CodeDone, or CodeNoOwner. It returns CodeTimeout with an
+// error if the store did not respond, and without an error while the owner is being fenced. In that
+// state the current primary may continue until it is fenced, and no other instance becomes primary.
 func (g *Group) Owner(ctx context.Context, lock string) (uint32, Code, error) {
 	s, err := g.settled(ctx)
 	if err != nil {
@@ -290,7 +284,7 @@ func (g *Group) Owner(ctx context.Context, lock string) (uint32, Code, error) {
 
 func (g *Group) do(ctx context.Context, lock string, f func(*State) Code) (Code, error) {
 	if checkName("lock", lock) != nil {
-		return CodeCannot, nil // the library refuses such names itself
+		return CodeCannot, nil // the library itself rejects such names
 	}
 	_, err := g.change(ctx, func(s *State) error {
 		if code := f(s); code != CodeDone {
@@ -308,7 +302,7 @@ func (g *Group) do(ctx context.Context, lock string, f func(*State) Code) (Code,
 	return CodeDone, nil
 }
 
-// watch delivers the state as it is and after each change, until ctx ends.
+// watch sends the current state and every change until ctx is done.
 func (g *Group) watch(ctx context.Context) <-chan groupUpdate {
 	in, out := g.store.Watch(ctx, g.key), make(chan groupUpdate)
 	go func() {

@@ -10,9 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Locals are the two instances of one host in a cluster whose nodes keep the
-// lists (ha.ArbitrationStorage): that of its dssserver and that of its gaussdb.
-// instance is their number, 0 to 63 (INST_ID, ss_instance_id).
+// Locals returns the dssserver and gaussdb instances of one host, in a cluster whose nodes maintain
+// the lists (ha.ArbitrationStorage). instance is their number, 0 to 63 (INST_ID, ss_instance_id).
 func Locals(store dcs.Store, cluster string, instance int) ([]Local, error) {
 	if instance < 0 || instance >= ha.MaxInstances {
 		return nil, fmt.Errorf("cmagent: instance %d: want 0 to %d", instance, ha.MaxInstances-1)

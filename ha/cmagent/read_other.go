@@ -7,7 +7,7 @@ package cmagent
 
 import "errors"
 
-// Read fails: CM's library is there on Unix only.
+// Read always fails, because CM's library exists only on Unix.
 func (*reader) Read([]byte) (int, error) { return 0, errors.ErrUnsupported }
 
 func (*reader) look() error { return errors.ErrUnsupported }

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Read reads what is there, and remembers when there was nothing.
+// Read reads the available data, and records when the socket was last empty.
 func (r *reader) Read(p []byte) (int, error) {
 	var n int
 	var err error
@@ -41,7 +41,7 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// look finds out whether the link is empty now, without waiting.
+// look checks whether the socket is empty now, without blocking.
 func (r *reader) look() error {
 	return r.raw.Read(func(fd uintptr) bool {
 		at := time.Now()

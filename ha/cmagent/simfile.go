@@ -14,22 +14,21 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// SimFile is the file that development builds of DSS (DebugDsstest) and DMS
-// (DMSTest) read instead of asking CM: CM_CONFIG_PATH names it. It has no
-// fencing, no locks and no quorum; a wrong value gives two primaries. Release
-// builds do not read it.
+// SimFile is the file, named by CM_CONFIG_PATH, that development builds of DSS (DebugDsstest) and
+// DMS (DMSTest) read instead of querying CM. It provides no fencing, locks or quorum, so a wrong
+// value results in two primaries. Release builds do not read it.
 //
-// Each change is made on what the file says at that moment and replaces it in
-// one step. The kernel rewrites the file as well, when it moves the primary by
-// itself: what it has written is kept. DSS reads the file each 300 ms, DMS each
-// 5 s: wait for the effect of one change before the next.
+// Each change is applied to the file's current content and replaces the file atomically. The
+// database kernel also rewrites the file when it moves the primary itself, and its changes are
+// preserved. DSS reads the file every 300 ms and DMS every 5 s, so wait for one change to take
+// effect before making the next.
 //
 // Source: CBB cd67bf7, cm_res_mgr (simulation); openGauss-server, src/test/ss.
 type SimFile struct {
 	Path string
 }
 
-// SimState is what the file says.
+// SimState is the content of a [SimFile].
 type SimState struct {
 	Reformer int    // the instance that leads, 0 to 63
 	Online   uint64 // bit n is instance n
@@ -38,7 +37,7 @@ type SimState struct {
 // Has reports whether an instance is online.
 func (s SimState) Has(id int) bool { return id >= 0 && id < 64 && s.Online&(1<<id) != 0 }
 
-// Instances are those that are online.
+// Instances returns the online instances.
 func (s SimState) Instances() []int {
 	var out []int
 	for left := s.Online; left != 0; left &= left - 1 {
@@ -47,28 +46,28 @@ func (s SimState) Instances() []int {
 	return out
 }
 
-// ErrOffline: the instance is not online.
+// ErrOffline means that the instance is not online.
 var ErrOffline = errors.New("cmagent: instance is not online")
 
-// The keys of the file. VERSION_ONLINE, which only DMS knows, makes DSS keep its
-// old values without a word, so it is an error here.
+// The keys of the file. VERSION_ONLINE, which only DMS knows, makes DSS silently keep its old
+// values, so it is an error here.
 const (
 	keyReformer = "REFORMER_ID"
 	keyOnline   = "BITMAP_ONLINE"
 )
 
-// ParseSim reads the text of the file. Both keys must be there: DSS and DMS
-// have different defaults. The error names every line that is wrong.
+// ParseSim parses the file's text. Both keys are required, because DSS and DMS have different
+// defaults. The error names every invalid line.
 func ParseSim(text string) (SimState, error) {
 	s, _, err := parseSim(text)
 	return s, err
 }
 
-// maxRewrites is how often a change is made anew because the file was rewritten
-// under it. The kernel does that once in a switchover.
+// maxRewrites is how often a change is retried after a concurrent rewrite of the file. The database
+// kernel rewrites it once per switchover.
 const maxRewrites = 10
 
-// parseSim also says in which line each key stands.
+// parseSim also returns the line of each key.
 func parseSim(text string) (SimState, map[string]int, error) {
 	var s SimState
 	var bad []error
@@ -88,7 +87,7 @@ func parseSim(text string) (SimState, map[string]int, error) {
 			continue
 		}
 		if _, twice := lines[key]; twice {
-			wrong("%s stands twice", key)
+			wrong("%s appears twice", key)
 			continue
 		}
 		var err error
@@ -102,7 +101,7 @@ func parseSim(text string) (SimState, map[string]int, error) {
 				wrong("%s = %q: want a decimal number", key, value)
 			}
 		default:
-			wrong("%s: a key that DSS does not know: it would go on with its old values", key)
+			wrong("%s: unknown key; DSS would ignore the file and keep its old values", key)
 		}
 		lines[key] = i
 	}
@@ -119,7 +118,7 @@ func (s SimState) Format() string {
 	return fmt.Sprintf("%s = %d\n%s = %d\n", keyReformer, s.Reformer, keyOnline, s.Online)
 }
 
-// Join shows an instance as online: one that was started, or is about to be.
+// Join marks an instance as online. It must be running or about to be started.
 func (f SimFile) Join(id int) error {
 	return f.change("join", id, func(s *SimState) error {
 		s.Online |= 1 << id
@@ -127,9 +126,9 @@ func (f SimFile) Join(id int) error {
 	})
 }
 
-// Leave shows an instance as gone. The caller has made sure that it is: nothing
-// fences it. When it led, say with Lead who does now, after the others have seen
-// that it is gone.
+// Leave marks an instance as offline. The caller must have made sure that it has stopped, because
+// nothing fences it. If it was the leader, call Lead once the other instances have noticed that it
+// is gone.
 func (f SimFile) Leave(id int) error {
 	return f.change("leave", id, func(s *SimState) error {
 		s.Online &^= 1 << id
@@ -137,23 +136,23 @@ func (f SimFile) Leave(id int) error {
 	})
 }
 
-// Lead lets an instance lead. The one that led must be gone, or be handed over
-// from by the kernel, which rewrites the file itself: while it is online this is
-// refused, because both would be primary until each has read the file.
+// Lead makes an instance the leader. It fails while the previous leader is online, because both
+// would be primary until each had read the file. In a switchover the database kernel rewrites the
+// file itself.
 func (f SimFile) Lead(id int) error {
 	return f.change("lead", id, func(s *SimState) error {
 		switch {
 		case !s.Has(id):
 			return ErrOffline
 		case s.Reformer != id && s.Has(s.Reformer):
-			return fmt.Errorf("instance %d leads and is online", s.Reformer)
+			return fmt.Errorf("instance %d is the leader and is still online", s.Reformer)
 		}
 		s.Reformer = id
 		return nil
 	})
 }
 
-// change edits the lines of the two keys, and leaves the others as they are.
+// change edits the lines of the two keys and preserves all others.
 func (f SimFile) change(what string, id int, do func(*SimState) error) error {
 	if id < 0 || id > 63 {
 		return fmt.Errorf("cmagent: %s: %s: instance %d: want 0 to 63", f.Path, what, id)
@@ -181,7 +180,7 @@ func (f SimFile) change(what string, id int, do func(*SimState) error) error {
 		if !errors.Is(err, atomicfile.ErrChanged) {
 			break
 		}
-		err = atomicfile.Edit(f.Path, edit) // on top of what the kernel has written
+		err = atomicfile.Edit(f.Path, edit) // retry on the content that the kernel wrote
 	}
 	if err != nil {
 		return fmt.Errorf("cmagent: %s: %s: instance %d: %w", f.Path, what, id, err)

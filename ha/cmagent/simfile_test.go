@@ -29,7 +29,7 @@ func simFile(t *testing.T, text string) cmagent.SimFile {
 // online instances first, then who leads.
 func TestSimFailover(t *testing.T) {
 	f := simFile(t, "# of the tests\nREFORMER_ID = 0\nBITMAP_ONLINE=3\n")
-	if err := f.Lead(1); err == nil || !strings.Contains(err.Error(), "instance 0 leads") {
+	if err := f.Lead(1); err == nil || !strings.Contains(err.Error(), "instance 0 is the leader") {
 		t.Errorf("a second leader: %v", err)
 	}
 	if err := f.Leave(0); err != nil {
@@ -92,7 +92,7 @@ func TestSimFilesThatAreWrong(t *testing.T) {
 		"REFORMER_ID = 64\nBITMAP_ONLINE = 1":  "line 1: REFORMER_ID",
 		"REFORMER_ID = 0\nBITMAP_ONLINE = 0x3": "line 2: BITMAP_ONLINE",
 		"REFORMER_ID = 0\nBITMAP_ONLINE = 3\nVERSION_ONLINE = 1\n": "line 3: VERSION_ONLINE",
-		"REFORMER_ID = 0\nREFORMER_ID = 0\nBITMAP_ONLINE = 3\n":    "line 2: REFORMER_ID stands twice",
+		"REFORMER_ID = 0\nREFORMER_ID = 0\nBITMAP_ONLINE = 3\n":    "line 2: REFORMER_ID appears twice",
 		"REFORMER_ID 0\nBITMAP_ONLINE = 3\n":                       "line 1:",
 	} {
 		f := simFile(t, text)

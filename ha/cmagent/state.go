@@ -9,16 +9,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The record of one resource is a value of package ha: its nodes write it, and
-// agents serve it.
+// The record of a resource is a type of package ha. Nodes write it, and agents serve it.
 type (
-	// State is all that is kept of one resource.
+	// State is the stored state of one resource.
 	State = ha.Resource
 	// Instance is one instance of a resource as the list shows it.
 	Instance = ha.ResourceInstance
-	// Lock is a lock that somebody holds.
+	// Lock is a lock that an instance holds.
 	Lock = ha.ResourceLock
-	// Status is what the list says of an instance.
+	// Status is an instance's status in the list.
 	Status = ha.ResourceStatus
 )
 
@@ -35,17 +34,17 @@ type Code uint32
 // The codes (cm_misc_res.h).
 const (
 	CodeDone       Code = iota
-	CodeCannot          // it is not the caller's to do
+	CodeCannot          // the caller may not do this
 	CodeStore           // CM's own store failed
 	CodeVersion         // wrong version
-	CodeConnection      // the link to the agent broke
-	CodeTimeout         // no answer in time: nothing is known
-	CodeNoOwner         // nobody holds the lock
+	CodeConnection      // the connection to the agent was lost
+	CodeTimeout         // no response in time; the outcome is unknown
+	CodeNoOwner         // the lock is not held
 )
 
 var codeNames = [...]string{"done", "cannot do", "store failed", "wrong version", "connection failed", "timeout", "no owner"} // read-only
 
-// String gives the meaning of the code.
+// String describes the code.
 func (c Code) String() string {
 	if int(c) < len(codeNames) {
 		return codeNames[c]
@@ -53,7 +52,7 @@ func (c Code) String() string {
 	return fmt.Sprintf("code %d", uint32(c))
 }
 
-// lockOp is what a client wants of a lock.
+// lockOp is the lock operation that a client requests.
 type lockOp uint32
 
 const (
@@ -63,7 +62,7 @@ const (
 	opTransfer
 )
 
-// codeOf turns what became of a lock into what the library is told.
+// codeOf converts the result of a lock operation into the library's code.
 func codeOf(done bool) Code {
 	if done {
 		return CodeDone

@@ -14,23 +14,23 @@ import (
 
 // Limits of CM's protocol (cm_misc_res.h).
 const (
-	MaxName      = 31              // bytes of the name of a resource or a lock
-	MaxInstances = ha.MaxInstances // of a resource
-	MaxClients   = 16              // of an agent
+	MaxName      = 31              // bytes in the name of a resource or a lock
+	MaxInstances = ha.MaxInstances // per resource
+	MaxClients   = 16              // per agent
 )
 
 // kind is the type of a message (cm_msg.h).
 type kind uint32
 
 const (
-	kindHeartbeat    kind = 136 // client: the version of the list that it has
-	kindInit         kind = 137 // client: who it is
+	kindHeartbeat    kind = 136 // from the client: the version of its list
+	kindInit         kind = 137 // from the client: its identity
 	kindHeartbeatAck kind = 141
 	kindList         kind = 142
 	kindChange       kind = 143 // a list; the client's callback is called as well
 	kindClose        kind = 144
 	kindInitAck      kind = 159
-	kindLock         kind = 160 // client: what to do with a lock
+	kindLock         kind = 160 // from the client: a lock request
 	kindLockAck      kind = 161
 )
 
@@ -42,16 +42,16 @@ const (
 	messageVersion = 1
 )
 
-// bodySizes are the bytes after the head.
+// bodySizes are the message sizes in bytes, without the header.
 var bodySizes = map[kind]int{ // read-only
 	kindHeartbeat: 8, kindInit: 40, kindHeartbeatAck: 0, kindList: listSize, kindChange: listSize, kindClose: 8,
 	kindInitAck: 8, kindLock: 40, kindLockAck: 40,
 }
 
-// errProtocol: a message that no client of CM sends.
-var errProtocol = errors.New("not CM's protocol")
+// errProtocol marks a message that no CM client would send.
+var errProtocol = errors.New("CM protocol violation")
 
-// frame writes a message: its head and its body, filled up with zeros.
+// frame encodes a message as a header and a zero-padded body.
 func frame(k kind, body []byte) []byte {
 	out := make([]byte, headSize, headSize+bodySizes[k])
 	binary.LittleEndian.PutUint32(out, uint32(k))
@@ -59,7 +59,7 @@ func frame(k kind, body []byte) []byte {
 	return append(out, append(body, make([]byte, bodySizes[k]-len(body))...)...)
 }
 
-// putName writes a name into 32 bytes that end with a zero at least.
+// putName appends a name as a NUL-terminated 32-byte field.
 func putName(out []byte, name string) []byte {
 	var field [nameSize]byte
 	copy(field[:MaxName], name)
@@ -70,25 +70,25 @@ func putName(out []byte, name string) []byte {
 func getName(field []byte) (string, error) {
 	end := bytes.IndexByte(field, 0)
 	if end < 0 {
-		return "", fmt.Errorf("%w: a name without an end", errProtocol)
+		return "", fmt.Errorf("%w: unterminated name", errProtocol)
 	}
 	return string(field[:end]), nil
 }
 
-// checkName says what is wrong with the name of a resource or a lock.
+// checkName validates the name of a resource or a lock.
 func checkName(what, name string) error {
 	switch {
 	case name == "":
 		return fmt.Errorf("cmagent: %s: empty name", what)
 	case len(name) > MaxName:
-		return fmt.Errorf("cmagent: %s %q: %d bytes, at most %d", what, name, len(name), MaxName)
+		return fmt.Errorf("cmagent: %s %q has %d bytes; the maximum is %d", what, name, len(name), MaxName)
 	case bytes.IndexByte([]byte(name), 0) >= 0:
-		return fmt.Errorf("cmagent: %s %q: a zero byte", what, name)
+		return fmt.Errorf("cmagent: %s %q contains a NUL byte", what, name)
 	}
 	return nil
 }
 
-// initMessage is what a client says first.
+// initMessage is a client's first message.
 type initMessage struct {
 	instance uint32
 	resource string
@@ -99,8 +99,8 @@ func parseInit(body []byte) (initMessage, error) {
 	return initMessage{binary.LittleEndian.Uint32(body), name}, err
 }
 
-// lockMessage asks for something to be done with a lock. The fields of the head,
-// and the target of all but a transfer, are not initialised by the library.
+// lockMessage is a lock request. The library does not initialize the header fields, or the target
+// except in a transfer.
 type lockMessage struct {
 	op     lockOp
 	target uint32
@@ -121,15 +121,15 @@ func initAck(ok bool) []byte {
 	return frame(kindInitAck, body)
 }
 
-// lockAck answers a lock message. It carries no number of the request: the
-// library takes the next answer that comes for the one to its last question.
+// lockAck encodes the response to a lock request. It carries no request ID: the library treats the
+// next response as the one to its last request.
 func lockAck(owner uint32, code Code, lock string) []byte {
 	body := binary.LittleEndian.AppendUint32(nil, owner)
 	body = binary.LittleEndian.AppendUint32(body, uint32(code))
 	return frame(kindLockAck, putName(body, lock))
 }
 
-// listMessage writes a list as the library keeps it.
+// listMessage encodes a list in the library's memory layout.
 func listMessage(k kind, resource string, s *State) []byte {
 	body := binary.LittleEndian.AppendUint64(make([]byte, 0, listSize), s.Version)
 	body = binary.LittleEndian.AppendUint32(body, uint32(len(s.Instances)))

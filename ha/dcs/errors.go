@@ -31,7 +31,7 @@ var (
 	// ErrWentBack: the store has an older state than it had, because it was restored from a
 	// backup, or is another one. A watch that says so delivers nothing any more; a new one
 	// begins with what the store has now.
-	ErrWentBack = errors.New("dcs: the store went back")
+	ErrWentBack = errors.New("dcs: the store's revision went backwards")
 
 	// ErrClosed: the store's client was closed. Final.
 	ErrClosed = errors.New("dcs: store closed")

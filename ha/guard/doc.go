@@ -1,14 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package guard closes the hole of lease mode without hardware: a node that is
-// frozen or killed while its server lives cannot stop that server when its lease
-// ends, and for a while two servers accept writes. A guard is a small process
-// beside the server. The node feeds it as long as it has its lease; when nobody
-// has in time, the guard ends the server, hard.
+// Package guard closes a gap in lease mode without watchdog hardware. A node that is frozen or
+// killed cannot stop its server when its lease expires, so two servers could accept writes for a
+// while. A guard is a small process that runs next to the server. The node feeds it while the node
+// holds its lease. If the guard is not fed in time, it kills the server.
 //
-// It is the program itself, started once more, so there is no second file to
-// install. That takes one line at the beginning of main:
+// The guard is a second instance of the program itself, so there is nothing else to install. It
+// needs one line at the beginning of main:
 //
 //	func main() {
 //		helper := guard.Helper() // in a guard it does not return
@@ -18,25 +17,23 @@
 //		err = ha.Run(ctx, ha.Config{..., Watchdog: dog})
 //	}
 //
-// A node in lease mode uses it without being told to, and its status says whether
-// it is armed. In quorum mode, where no lease has to end, it is not armed unless
-// ha.WatchdogRequired asks for it.
+// A node in lease mode uses the guard automatically, and its status shows whether the guard is
+// armed. Quorum mode does not depend on lease expiry, so the guard is armed only with
+// ha.WatchdogRequired.
 //
 // # What it promises
 //
-// The server has ended before the lease can end, whatever became of the manager:
-// killed, frozen, swapped out. The guard goes by a clock that counts the time in
-// which the machine was suspended. It outlives its manager, and the next one takes
-// it over with the server; one that comes in time finds its server alive. It ends
-// by itself when the server is no primary any more.
+// The server exits before the lease can expire, even if the manager is killed, frozen or swapped
+// out. The guard uses a clock that advances while the machine is suspended. It outlives its
+// manager, and the next manager adopts it along with the server; if that happens in time, the
+// server keeps running. The guard exits when the server is no longer a primary.
 //
 // # What it does not
 //
-// A machine that hangs as a whole takes its guard along: that is what
-// /dev/watchdog is for (package ha/watchdog). [Config].Device feeds both. Under
-// systemd the unit needs KillMode=process, as for the server itself: otherwise the
-// guard ends with the manager.
+// If the whole machine hangs, so does the guard. /dev/watchdog covers that case (package
+// ha/watchdog), and [Config].Device feeds both. Under systemd the unit needs KillMode=process, as
+// it does for the server; otherwise the guard is killed with the manager.
 //
-// Only Linux lets it find all processes of a server; elsewhere [New] returns
+// The guard can find all processes of a server only on Linux. On other systems [New] returns
 // [ErrUnsupported].
 package guard

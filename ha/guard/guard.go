@@ -22,58 +22,59 @@ import (
 )
 
 var (
-	// ErrUnsupported: this operating system does not show which processes a server has.
+	// ErrUnsupported means that the guard cannot find a server's processes on this operating
+	// system.
 	ErrUnsupported = errors.New("guard: not supported on this operating system")
-	// ErrFired: the guard was not fed in time and has ended the server.
-	ErrFired = errors.New("guard: it was not fed in time, and has ended the server")
-	// ErrLate: the time to arm or feed it was over.
+	// ErrFired means that the guard was not fed in time and killed the server.
+	ErrFired = errors.New("guard: the guard was not fed in time and killed the server")
+	// ErrLate means that the deadline for arming or feeding the guard had passed.
 	ErrLate = errors.New("guard: too late to arm or feed")
 
 	errRefused = errors.New("refused")
 )
 
-// Command starts the program as a guard. [Helper] gives it.
+// Command starts the program as a guard. [Helper] returns it.
 type Command struct {
 	path string
 }
 
-// Config says what is guarded.
+// Config holds the settings of a [Guard].
 type Config struct {
-	Helper  Command // required; what Helper has returned
+	Helper  Command // required; the result of Helper
 	DataDir string  // required; the server's data directory, absolute
-	// RunDir has the guard's socket and its log, guard.log, which says when it ended
-	// a server. Default DataDir + ".run", as engines have it.
+	// RunDir holds the guard's socket and its log, guard.log, which records when it killed a
+	// server. Default DataDir + ".run", as for the engines.
 	RunDir string
-	// Device is armed, fed and disarmed along with the guard: the watchdog of the
-	// machine. nil is none.
+	// Device is the machine's watchdog, which is armed, fed and disarmed along with the guard. May
+	// be nil.
 	Device Device
 }
 
-// Device is a watchdog as package ha wants it; see ha.Watchdog.
+// Device is a watchdog with the methods of ha.Watchdog.
 type Device interface {
-	// Arm starts it, and returns how long after its last feeding it fires at the latest.
+	// Arm starts the watchdog and returns the maximum time from the last feeding until it fires.
 	Arm(ctx context.Context, within time.Duration) (time.Duration, error)
-	// Feed lets it wait for its time once more.
+	// Feed restarts the watchdog's timer.
 	Feed(ctx context.Context) error
-	// Disarm stops it.
+	// Disarm stops the watchdog.
 	Disarm(ctx context.Context) error
 }
 
-// Guard is the node's end of a guard. It is an ha.Watchdog.
+// Guard is the node's handle on a guard process. It implements ha.Watchdog.
 type Guard struct {
 	cfg Config
 
 	mu   sync.Mutex
-	conn net.Conn      // nil while there is none
-	span time.Duration // after the last feeding it ends the server
+	conn net.Conn      // nil while disconnected
+	span time.Duration // time from the last feeding until the server is killed
 	pid  int           // the guard that was started last; 0 for none
 
-	server int // the guard that answered last, also one that an earlier manager started
+	server int // the guard that responded last, possibly one that an earlier manager started
 }
 
 var _ Device = (*Guard)(nil)
 
-// New checks the configuration. The guard is started when it is armed first.
+// New validates the configuration. The guard process starts when it is first armed.
 func New(cfg Config) (*Guard, error) {
 	if _, ok := monotime.Uptime(); !ok || !postmaster.CanScan {
 		return nil, ErrUnsupported
@@ -93,7 +94,7 @@ func New(cfg Config) (*Guard, error) {
 	}
 	g := &Guard{cfg: cfg}
 	if len(g.socket()) > maxSocket {
-		problems = append(problems, fmt.Errorf("guard: RunDir %q: too long: the path of a socket has at most %d bytes", cfg.RunDir, maxSocket))
+		problems = append(problems, fmt.Errorf("guard: RunDir %q is too long: a socket path can have at most %d bytes", cfg.RunDir, maxSocket))
 	}
 	if err := errors.Join(problems...); err != nil {
 		return nil, err
@@ -103,21 +104,21 @@ func New(cfg Config) (*Guard, error) {
 
 const maxSocket = 107 // unix(7)
 
-// endsAtOnce is for programs that were built with the race detector, which would let a
-// process sleep for a second before it ends.
+// endsAtOnce keeps programs built with the race detector from sleeping for a second before they
+// exit.
 const endsAtOnce = "GORACE=atexit_sleep_ms=0"
 
 func (g *Guard) socket() string { return filepath.Join(g.cfg.RunDir, "guard") }
 
-// slack is what remains of a span for ending the server.
+// slack returns the part of the timeout that is reserved for killing the server.
 func slack(within time.Duration) time.Duration { return max(within/10, 150*time.Millisecond) }
 
-// Arm starts the guard where there is none, and sets its time.
+// Arm starts the guard if it is not running, and sets its timeout.
 func (g *Guard) Arm(ctx context.Context, within time.Duration) (time.Duration, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if within < 2*slack(within) {
-		return 0, fmt.Errorf("guard: %v leaves no time to end a server", within)
+		return 0, fmt.Errorf("guard: %v is too short to kill a server", within)
 	}
 	if g.cfg.Device != nil {
 		span, err := g.cfg.Device.Arm(ctx, within)
@@ -130,7 +131,7 @@ func (g *Guard) Arm(ctx context.Context, within time.Duration) (time.Duration, e
 	return within, g.set(ctx, opArm)
 }
 
-// Feed sets the time anew. A guard that has gone is replaced.
+// Feed restarts the guard's timer. A guard that has exited is replaced.
 func (g *Guard) Feed(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -142,18 +143,18 @@ func (g *Guard) Feed(ctx context.Context) error {
 	return g.set(ctx, opFeed)
 }
 
-// set tells the guard until when the server may live. That is a time by the clock
-// of the machine, read before it was looked whether the caller's time is over:
-// what comes late, because this process was frozen, does no harm.
+// set sends the guard the deadline until which the server may run. The deadline is in machine
+// uptime, which is read before the caller's deadline is checked. A message that is delayed because
+// this process was frozen is therefore harmless.
 func (g *Guard) set(ctx context.Context, op string) error {
 	now, _ := monotime.Uptime()
 	if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && (time.Now().After(end) || time.Now().Round(0).After(end.Round(0))) {
-		return ErrLate // by the clock that stops while the machine sleeps, or by the other one
+		return ErrLate // by either clock, with or without time spent suspended
 	}
 	return g.ask(ctx, message{Op: op, Until: now + g.span - slack(g.span), DataDir: g.cfg.DataDir}, true)
 }
 
-// Disarm lets the server live without the guard, which then ends.
+// Disarm lets the server run unguarded. The guard then exits.
 func (g *Guard) Disarm(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -167,8 +168,8 @@ func (g *Guard) Disarm(ctx context.Context) error {
 	return err
 }
 
-// dismiss hangs up and waits a moment until the guard has ended, so that nothing is left
-// when this process ends next.
+// dismiss disconnects and waits briefly for the guard to exit, so that no process remains if this
+// one exits next.
 func (g *Guard) dismiss(ctx context.Context) {
 	const patience = time.Second
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -176,7 +177,7 @@ func (g *Guard) dismiss(ctx context.Context) {
 	if c, ok := g.conn.(*net.UnixConn); ok && c.CloseWrite() == nil {
 		end, _ := ctx.Deadline()
 		_ = c.SetReadDeadline(end)
-		_, _ = c.Read(make([]byte, 1)) // it hangs up, too
+		_, _ = c.Read(make([]byte, 1)) // wait for the guard to close its side
 	}
 	if g.server != 0 && postmaster.WaitGone(ctx, g.server) == nil {
 		g.server = 0
@@ -184,8 +185,8 @@ func (g *Guard) dismiss(ctx context.Context) {
 	g.hangUp()
 }
 
-// Close leaves the guard alone: armed, it goes on until its time is over or the
-// next manager takes it over.
+// Close disconnects without stopping the guard. An armed guard keeps running until its deadline
+// passes or the next manager adopts it.
 func (g *Guard) Close() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -201,7 +202,7 @@ func (g *Guard) hangUp() {
 	g.reap()
 }
 
-// reap collects the status of a guard that has ended.
+// reap collects the exit status of a guard that has exited.
 func (g *Guard) reap() {
 	if g.pid != 0 {
 		if ended, _ := command.Reap("guard", g.pid); ended {
@@ -210,11 +211,10 @@ func (g *Guard) reap() {
 	}
 }
 
-// ask sends a message and waits for the answer, again when the guard that was there
-// has gone.
+// ask sends a message and waits for the response. It retries if the previous guard has exited.
 func (g *Guard) ask(ctx context.Context, m message, start bool) error {
 	err := g.try(ctx, m, start)
-	for range 5 { // one that is about to end still takes connections for a moment
+	for range 5 { // an exiting guard still accepts connections for a moment
 		if err == nil || g.conn != nil || errors.Is(err, errRefused) || ctx.Err() != nil {
 			break
 		}
@@ -227,7 +227,7 @@ func (g *Guard) ask(ctx context.Context, m message, start bool) error {
 func (g *Guard) try(ctx context.Context, m message, start bool) error {
 	if g.conn == nil {
 		if err := g.connect(ctx, start); err != nil || g.conn == nil {
-			return err // nobody to disarm is no error
+			return err // it is not an error if there is no guard to disarm
 		}
 	}
 	end, ok := ctx.Deadline()
@@ -253,14 +253,14 @@ func (g *Guard) try(ctx context.Context, m message, start bool) error {
 	case a.Fired:
 		return ErrFired
 	case a.Error != "":
-		g.hangUp() // whoever comes anew is heard, also after another manager
+		g.hangUp() // a new connection takes precedence, even over another manager's
 		return fmt.Errorf("guard: %s: %w: %s", m.Op, errRefused, a.Error)
 	}
 	g.server = a.PID
 	return nil
 }
 
-// connect finds the guard that an earlier manager has left, or starts one.
+// connect connects to the guard of an earlier manager, or starts a new one.
 func (g *Guard) connect(ctx context.Context, start bool) error {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "unix", g.socket())
@@ -275,7 +275,7 @@ func (g *Guard) connect(ctx context.Context, start bool) error {
 		return nil
 	}
 	if err := g.start(); err != nil {
-		return fmt.Errorf("guard: start it: %w", err)
+		return fmt.Errorf("guard: start the guard process: %w", err)
 	}
 	if g.conn, err = d.DialContext(ctx, "unix", g.socket()); err != nil {
 		return fmt.Errorf("guard: %w", err)
@@ -283,7 +283,7 @@ func (g *Guard) connect(ctx context.Context, start bool) error {
 	return nil
 }
 
-// start starts a guard that listens already: the socket is made here.
+// start starts a guard. The socket is created here, so the guard is listening from the start.
 func (g *Guard) start() error {
 	g.reap()
 	if err := os.Remove(g.socket()); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -197,7 +197,7 @@ func TestForsakenServerIsEndedInTime(t *testing.T) {
 		t.Errorf("fed too late: %v", err)
 	}
 	log, err := os.ReadFile(s.dir + ".run/guard.log")
-	if err != nil || !strings.Contains(string(log), "Ending the server in "+s.dir) {
+	if err != nil || !strings.Contains(string(log), "killing the server in "+s.dir) {
 		t.Errorf("%v: %s", err, log)
 	}
 }

@@ -12,15 +12,16 @@ import (
 	"time"
 )
 
-// variable in the environment makes this program a guard. It names the socket.
+// variable is the environment variable that makes this program a guard. Its value is the socket's
+// path.
 const variable = "GAUSSKIT_GUARD"
 
 const (
-	fdListener = 3                     // of a guard
-	tick       = 50 * time.Millisecond // how late the end of its time can be seen
+	fdListener = 3                     // the guard's inherited listener
+	tick       = 50 * time.Millisecond // maximum delay in noticing the deadline
 )
 
-// What a manager asks for.
+// The operations that a manager can request.
 const (
 	opArm    = "arm"
 	opFeed   = "feed"
@@ -29,19 +30,19 @@ const (
 
 type message struct {
 	Op      string        `json:"op"`
-	Until   time.Duration `json:"until,omitempty"` // by the machine's uptime
+	Until   time.Duration `json:"until,omitempty"` // in machine uptime
 	DataDir string        `json:"dataDir,omitempty"`
 }
 
 type answer struct {
 	Fired bool   `json:"fired,omitempty"`
 	Error string `json:"error,omitempty"`
-	PID   int    `json:"pid,omitempty"` // of the guard, where it ends as soon as this manager hangs up
+	PID   int    `json:"pid,omitempty"` // the guard's PID, if it will exit when this manager disconnects
 }
 
-// Helper gives the command by which [New] starts this program again as a guard. In
-// a guard it does not return: it serves, and ends the process. So it has to be
-// called at the beginning of main, before anything is opened or started.
+// Helper returns the command with which [New] starts this program as a guard. In a guard process it
+// does not return: it serves and then exits. Call it at the beginning of main, before opening or
+// starting anything.
 func Helper() Command {
 	// exits: a guard's main is here
 	if os.Getenv(variable) != "" {
@@ -55,16 +56,16 @@ func Helper() Command {
 	return Command{path: "/proc/self/exe"}
 }
 
-// event is what a manager's connection brings: its begin, a message, or its end.
+// event is a connect, a message or a disconnect of a manager.
 type event struct {
 	message
 	from     int         // the connection; a later one has a higher number
-	managers int         // 1 at the begin, -1 at the end
-	reply    chan answer // to a message, or that the end of a connection is known
+	managers int         // 1 on connect, -1 on disconnect
+	reply    chan answer // the response to a message, or the acknowledgement of a disconnect
 }
 
-// serve guards until it is disarmed and no manager is there any more. The socket's
-// file stays: the next guard may have made it anew already.
+// serve runs until the guard is disarmed and no manager is connected. It leaves the socket file in
+// place, because the next guard may have re-created it.
 func serve() error {
 	file := os.NewFile(fdListener, "listener")
 	l, err := net.FileListener(file)
@@ -72,10 +73,10 @@ func serve() error {
 		return err
 	}
 	_ = file.Close()
-	_ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, -10) // only root can; it helps on a busy machine
+	_ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, -10) // requires root; it helps on a busy machine
 	events := make(chan event)
-	go accept(l, events)              // until the process ends
-	const patience = 10 * time.Second // whoever has started it is about to connect
+	go accept(l, events)              // runs until the process exits
+	const patience = 10 * time.Second // the manager that started the guard is about to connect
 	began, managers, met := time.Now(), 0, false
 	w := &watch{log: os.Stderr}
 	ticker := time.NewTicker(tick)
@@ -101,7 +102,7 @@ func serve() error {
 	return nil
 }
 
-// accept passes on what managers say.
+// accept forwards the managers' messages as events.
 func accept(l net.Listener, events chan<- event) {
 	for from := 1; ; from++ {
 		conn, err := l.Accept()
@@ -122,8 +123,8 @@ func accept(l net.Listener, events chan<- event) {
 					break
 				}
 			}
-			// When this is the end of the guard, no answer comes: the process takes the
-			// connection along, which tells the manager that waits for it.
+			// If this makes the guard exit, no reply comes. The exit closes the connection, which
+			// notifies the waiting manager.
 			events <- event{managers: -1, reply: reply}
 			<-reply
 		}()

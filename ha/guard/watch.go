@@ -18,22 +18,22 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// watch is what a guard knows. One goroutine owns it.
+// watch is the state of a guard. One goroutine owns it.
 type watch struct {
 	log     io.Writer
-	manager int // the connection of the one that decides
+	manager int // the connection of the manager in control
 	dataDir string
-	until   time.Duration // by the machine's uptime; 0: disarmed
+	until   time.Duration // deadline in machine uptime; 0: disarmed
 	fired   bool
-	last    postmaster.Last // servers that were seen, also when their directory moves
+	last    postmaster.Last // the servers seen so far, tracked even if their directory moves
 	noted   time.Duration
 }
 
-// programs are the names that the processes of a server have.
+// programs returns the process names of a server.
 func programs() []string { return []string{"postgres", "postmaster", "gaussdb"} }
 
-// take carries out what a manager wants, unless a later one has spoken: the word of one
-// that is gone or frozen can be heard last.
+// take executes a manager's request, unless a later manager has sent one. A request from a dead or
+// frozen manager can arrive last.
 func (w *watch) take(from int, m message) answer {
 	if from < w.manager {
 		return answer{Error: "another manager has taken this guard over"}
@@ -42,26 +42,26 @@ func (w *watch) take(from int, m message) answer {
 	now, ok := monotime.Uptime()
 	switch {
 	case !ok:
-		return answer{Error: "the machine has no clock that counts its sleep"}
+		return answer{Error: "the machine has no clock that advances during suspend"}
 	case m.Op == opDisarm:
 		w.until, w.fired = 0, false
 		return answer{}
 	case m.Op != opArm && m.Op != opFeed:
-		return answer{Error: fmt.Sprintf("no message %q", m.Op)}
+		return answer{Error: fmt.Sprintf("unknown operation %q", m.Op)}
 	case m.Op == opFeed && w.fired:
 		return answer{Fired: true}
 	case m.Until <= now:
 		if w.look(); m.Op == opFeed && w.fired {
-			return answer{Fired: true} // this guard was held up, and what was set before is over, too
+			return answer{Fired: true} // this guard was delayed, and the previous deadline has passed too
 		}
-		return answer{Error: "that time is over"} // what was set before still holds
+		return answer{Error: "that time is over"} // the previous deadline still applies
 	}
 	w.dataDir, w.until, w.fired = m.DataDir, m.Until, false
 	w.note(now)
 	return answer{}
 }
 
-// look ends the server when the time is over.
+// look kills the server if the deadline has passed.
 func (w *watch) look() {
 	now, _ := monotime.Uptime()
 	if w.until == 0 {
@@ -73,14 +73,14 @@ func (w *watch) look() {
 		}
 		return
 	}
-	w.say("nobody has fed this guard in time: its manager hangs, is gone, or has lost its lease. Ending the server in %s", w.dataDir)
+	w.say("the guard was not fed in time: its manager is hung, has exited, or has lost its lease; killing the server in %s", w.dataDir)
 	w.until, w.fired = 0, true
 	killed, err := w.end()
 	switch {
 	case err != nil:
-		w.say("ended %d processes; others may be left: %v", killed, err)
+		w.say("killed %d processes; others may remain: %v", killed, err)
 	default:
-		w.say("ended %d processes", killed)
+		w.say("killed %d processes", killed)
 	}
 }
 
@@ -107,7 +107,7 @@ func (w *watch) note(now time.Duration) {
 
 // end kills all processes of the server until none is left.
 func (w *watch) end() (int, error) {
-	const patience = 30 * time.Second // for what is stuck in the kernel
+	const patience = 30 * time.Second // for processes that are stuck in the kernel
 	killed := map[int]bool{}
 	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
 		pids, err := w.find()
@@ -121,7 +121,7 @@ func (w *watch) end() (int, error) {
 	}
 }
 
-// find returns the processes of the server, its postmaster among them.
+// find returns the server's processes, including the postmaster.
 func (w *watch) find() ([]int, error) {
 	dir, err := os.Stat(w.dataDir)
 	if err != nil {

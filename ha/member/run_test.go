@@ -112,7 +112,7 @@ func TestStoreIsAway(t *testing.T) {
 	eventually(t, "the store's problem", func() bool { return m.Node().Status().StoreProblem != "" })
 
 	eventually(t, "both sites, which cannot be seen", func() bool {
-		return strings.Contains(read(cfg.HTTP.Listen, "/api/v1/sites"), `"south cannot be seen: `) && strings.Contains(read(cfg.HTTP.Listen, "/metrics"), `gausskit_site_seen{cluster="south"} 0`)
+		return strings.Contains(read(cfg.HTTP.Listen, "/api/v1/sites"), `"south is unreachable: `) && strings.Contains(read(cfg.HTTP.Listen, "/metrics"), `gausskit_site_seen{cluster="south"} 0`)
 	})
 
 	must(t, os.Rename(cfg.Log.File, cfg.Log.File+".1"))

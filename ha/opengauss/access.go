@@ -30,9 +30,9 @@ func parseAccess(texts []string) (rules []conf.HBARule, err error) {
 		rule, ok, err := conf.ParseHBARule(text)
 		switch {
 		case strings.ContainsAny(text, "\x00\r\n"):
-			err = errors.New("holds a line end or zero byte")
+			err = errors.New("contains a newline or NUL byte")
 		case err == nil && !ok:
-			err = errors.New("is no rule")
+			err = errors.New("is not a valid rule")
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%q: %w", text, err))

@@ -92,7 +92,7 @@ func ParseBuildQuery(output string) (BuildQuery, error) {
 	progress, ok := take(parts, sectionBuild)
 	if !ok {
 		if q.State == BuildRunning {
-			return BuildQuery{}, fmt.Errorf("%w: gs_ctl querybuild: cut short: section %q is missing", ErrFormat, sectionBuild)
+			return BuildQuery{}, fmt.Errorf("%w: gs_ctl querybuild: truncated output: section %q is missing", ErrFormat, sectionBuild)
 		}
 		return q, nil
 	}

@@ -315,7 +315,7 @@ func (c *Client) WritePosition(ctx context.Context) (ha.LSN, error) {
 // Setting asks what value a parameter has. It says what this session sees.
 func (c *Client) Setting(ctx context.Context, name string) (string, error) {
 	if !isGucName(name) {
-		return "", fmt.Errorf("opengauss: %q is no name of a parameter", name)
+		return "", fmt.Errorf("opengauss: %q is not a valid parameter name", name)
 	}
 	row, err := c.one(ctx, "SHOW "+name)
 	if err != nil {

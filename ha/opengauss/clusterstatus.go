@@ -148,7 +148,7 @@ func (p *clusterParser) line(line string) error {
 		p.table, p.header = strings.TrimSpace(strings.Trim(text, "[]")), nil
 		return nil
 	case p.isTable() && (strings.HasPrefix(text, "cluster_name |") || strings.Contains(text, "| db_role |")):
-		return fmt.Errorf("%w: cluster status: the table of \"ptk cluster status\": ask \"gs_om -t status --detail\" or \"cm_ctl query -Cv\"", ErrFormat)
+		return fmt.Errorf("%w: cluster status: the output of \"ptk cluster status\" is not supported; use \"gs_om -t status --detail\" or \"cm_ctl query -Cv\"", ErrFormat)
 	case p.isTable():
 		titles := titlesOf(text)
 		if titles == nil && p.header == nil && (strings.HasPrefix(text, "node ") || strings.HasPrefix(text, "AZ ")) {
@@ -205,7 +205,7 @@ func (p *clusterParser) tableLine(line, text string) error {
 		return fmt.Errorf("%w: cluster status: table %q: line %q: %w", ErrFormat, p.table, text, err)
 	}
 	if p.header == nil {
-		return bad(errors.New("no header above it"))
+		return bad(errors.New("the table has no header"))
 	}
 	if p.table != tableDatanode {
 		m, err := p.manager(strings.Fields(text))
@@ -258,8 +258,8 @@ func (p *clusterParser) field(name, value string) error {
 	case "pausing":
 		p.s.IsPaused = yes
 	case "node", "instance_id":
-		return fmt.Errorf("%w: cluster status: a block for each node, as \"cm_ctl query -v\" and \"gs_om -t status --all\" print them: "+
-			"add -C to cm_ctl, or ask \"gs_om -t status --detail\"", ErrFormat)
+		return fmt.Errorf("%w: cluster status: one block per node, as \"cm_ctl query -v\" and \"gs_om -t status --all\" print it, is not supported: "+
+			"add -C to cm_ctl, or use \"gs_om -t status --detail\"", ErrFormat)
 	default:
 		p.s.Extra = append(p.s.Extra, Field{name, value})
 	}
@@ -362,7 +362,7 @@ func (p *clusterParser) datanode(w words) (d Datanode, err error) {
 		d.Detail, state = state[i+1:len(state)-1], state[:i]
 	}
 	if slices.ContainsFunc(strings.Fields(state), func(s string) bool { return strings.Trim(s, "0123456789") == "" }) {
-		return d, errors.New("another datanode follows the state: want | or a line end between them")
+		return d, errors.New("another datanode follows the state: separate datanodes with | or a newline")
 	}
 	d.State = DBState(strings.TrimSpace(state))
 	return d, nil

@@ -205,7 +205,7 @@ func (c Config) Validate() error {
 	if c.DataDir == "/" {
 		v.add("DataDir", "\"/\" cannot be a data directory")
 	} else if engine.Within(c.DataDir, c.RunDir) {
-		v.add("RunDir", "%q is inside the data directory: a copy would remove it", c.RunDir)
+		v.add("RunDir", "%q is inside the data directory, where a full copy would remove it", c.RunDir)
 	}
 	if _, err := c.Release.MarshalText(); err != nil {
 		v.add("Release", "%w", err)
@@ -214,7 +214,7 @@ func (c Config) Validate() error {
 		v.path("Home", c.Home)
 	}
 	if len(c.socketPath()) >= maxSocketPath {
-		v.add("RunDir", "%q: the path of the Unix socket in it has %d bytes, at most %d are possible", c.RunDir, len(c.socketPath()), maxSocketPath-1)
+		v.add("RunDir", "%q: the Unix socket path in this directory has %d bytes; the maximum is %d", c.RunDir, len(c.socketPath()), maxSocketPath-1)
 	}
 	if strings.ContainsAny(c.Listen, "'\\\n") {
 		v.add("Listen", "%q: want addresses, separated by commas", c.Listen)
@@ -224,7 +224,7 @@ func (c Config) Validate() error {
 		v.add("User", "%q: want 1 to 63 of a-z, 0-9 and _, a letter first", c.User)
 	}
 	if strings.ContainsAny(string(c.Password), "\x00\n\r") {
-		v.add("Password", "holds a line end or zero byte")
+		v.add("Password", "contains a newline or NUL byte")
 	}
 	c.validateParameters(v)
 	if _, err := parseAccess(c.Access); err != nil {
@@ -235,22 +235,22 @@ func (c Config) Validate() error {
 
 func (c Config) validatePeers(v *problems) {
 	if len(c.Peers) > replconn.SlotsPerKind {
-		v.add("Peers", "%d members: openGauss has %d channels", len(c.Peers), replconn.SlotsPerKind)
+		v.add("Peers", "%d members, but openGauss has only %d replication channels", len(c.Peers), replconn.SlotsPerKind)
 	}
 	seen := map[ha.MemberID]bool{c.Member: true}
 	addresses := map[string]bool{c.self().address(): true}
 	for _, p := range c.Peers {
 		v.peer("Peers", p)
 		if seen[p.Member] {
-			v.add("Peers", "member %s twice", p.Member)
+			v.add("Peers", "member %s is listed twice", p.Member)
 		}
 		if addresses[p.address()] {
-			v.add("Peers", "address %s twice", p.address())
+			v.add("Peers", "address %s is listed twice", p.address())
 		}
 		seen[p.Member], addresses[p.address()] = true, true
 	}
 	if len(c.OtherCluster) > replconn.SlotsPerKind {
-		v.add("OtherCluster", "%d members: openGauss has %d channels to another cluster", len(c.OtherCluster), replconn.SlotsPerKind)
+		v.add("OtherCluster", "%d members, but openGauss has only %d channels to another cluster", len(c.OtherCluster), replconn.SlotsPerKind)
 	}
 	for _, a := range c.OtherCluster {
 		p, err := c.peerAt(ha.Upstream{Address: a})
@@ -258,7 +258,7 @@ func (c Config) validatePeers(v *problems) {
 		case err != nil:
 			v.add("OtherCluster", "%w", err)
 		case addresses[p.address()]:
-			v.add("OtherCluster", "address %s twice, or that of a member of this cluster", a)
+			v.add("OtherCluster", "address %s is listed twice or belongs to a member of this cluster", a)
 		}
 		addresses[p.address()] = true
 	}
@@ -274,13 +274,13 @@ func (c Config) validateParameters(v *problems) {
 		value := c.Parameters[name]
 		switch {
 		case !settingName.MatchString(name):
-			v.add("Parameters", "%q is not the name of a setting in lower case", name)
+			v.add("Parameters", "%q is not a lower-case parameter name", name)
 		case isManaged(name), len(c.OtherCluster) > 0 && strings.HasPrefix(name, crossPrefix):
 			v.add("Parameters", "%s is managed by the engine", name)
 		case name == "wal_level" && value != "hot_standby" && value != "logical":
 			v.add("Parameters", "wal_level = %q: want hot_standby or logical", value)
 		case strings.ContainsAny(value, "\x00\n\r"):
-			v.add("Parameters", "%s: holds a line end or zero byte", name)
+			v.add("Parameters", "%s: contains a newline or NUL byte", name)
 		case slices.Contains(runModes[:], name) && strings.EqualFold(value, "cluster_standby"):
 			v.add("Parameters", "%s = %s: %w", name, value, ErrStandbyCluster)
 		default:
@@ -307,7 +307,7 @@ func (p *problems) path(field, path string) {
 	case !filepath.IsAbs(path):
 		p.add(field, "%q: want an absolute path", path)
 	case checkArgument(field, path) != nil || strings.ContainsAny(path, "\x00'\""):
-		p.add(field, "%q: holds a character that gs_ctl refuses", path)
+		p.add(field, "%q: contains a character that gs_ctl rejects", path)
 	}
 }
 

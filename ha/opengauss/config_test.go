@@ -28,24 +28,24 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, spoil := range map[string]func(*opengauss.Config){
-		"DataDir: missing":               func(c *opengauss.Config) { c.DataDir, c.RunDir = "", "/run/m1" },
-		"want an absolute path":          func(c *opengauss.Config) { c.DataDir = "m1" },
-		"holds a character":              func(c *opengauss.Config) { c.DataDir = "/srv/$m1" },
-		"inside the data directory":      func(c *opengauss.Config) { c.RunDir = "/srv/m1/run" },
-		"path of the Unix socket":        func(c *opengauss.Config) { c.RunDir = "/" + strings.Repeat("x", 100) },
-		"host \"db1\": want an IP":       func(c *opengauss.Config) { c.Host = "db1" },
-		"port 65531: want 1 to 65530":    func(c *opengauss.Config) { c.Port = 65531 },
-		"Member, Host, Port: \"M\"":      func(c *opengauss.Config) { c.Member = "M" },
-		"member m1 twice":                func(c *opengauss.Config) { c.Peers[0].Member = "m1" },
-		"address 10.0.0.1:5432 twice":    func(c *opengauss.Config) { c.Peers[0].Host = "10.0.0.1" },
-		"9 members: openGauss has 8":     func(c *opengauss.Config) { c.Peers = peers(9) },
-		"port is managed by the engine":  func(c *opengauss.Config) { c.Parameters = map[string]string{"port": "1"} },
-		"replconninfo8 is managed":       func(c *opengauss.Config) { c.Parameters = map[string]string{"replconninfo8": ""} },
-		"not the name of a setting":      func(c *opengauss.Config) { c.Parameters = map[string]string{"A B": ""} },
-		"want hot_standby or logical":    func(c *opengauss.Config) { c.Parameters = map[string]string{"wal_level": "minimal"} },
-		"holds a line end":               func(c *opengauss.Config) { c.Parameters = map[string]string{"x.y": "a\nb"} },
-		"want an integer without a unit": func(c *opengauss.Config) { c.Parameters = map[string]string{"max_replication_slots": "many"} },
-		"standby cluster of a disaster": func(c *opengauss.Config) {
+		"DataDir: missing":                      func(c *opengauss.Config) { c.DataDir, c.RunDir = "", "/run/m1" },
+		"want an absolute path":                 func(c *opengauss.Config) { c.DataDir = "m1" },
+		"contains a character":                  func(c *opengauss.Config) { c.DataDir = "/srv/$m1" },
+		"inside the data directory":             func(c *opengauss.Config) { c.RunDir = "/srv/m1/run" },
+		"Unix socket path":                      func(c *opengauss.Config) { c.RunDir = "/" + strings.Repeat("x", 100) },
+		"host \"db1\": want an IP":              func(c *opengauss.Config) { c.Host = "db1" },
+		"port 65531: want 1 to 65530":           func(c *opengauss.Config) { c.Port = 65531 },
+		"Member, Host, Port: \"M\"":             func(c *opengauss.Config) { c.Member = "M" },
+		"member m1 is listed twice":             func(c *opengauss.Config) { c.Peers[0].Member = "m1" },
+		"address 10.0.0.1:5432 is listed twice": func(c *opengauss.Config) { c.Peers[0].Host = "10.0.0.1" },
+		"9 members, but openGauss has only 8":   func(c *opengauss.Config) { c.Peers = peers(9) },
+		"port is managed by the engine":         func(c *opengauss.Config) { c.Parameters = map[string]string{"port": "1"} },
+		"replconninfo8 is managed":              func(c *opengauss.Config) { c.Parameters = map[string]string{"replconninfo8": ""} },
+		"not a lower-case parameter name":       func(c *opengauss.Config) { c.Parameters = map[string]string{"A B": ""} },
+		"want hot_standby or logical":           func(c *opengauss.Config) { c.Parameters = map[string]string{"wal_level": "minimal"} },
+		"contains a newline":                    func(c *opengauss.Config) { c.Parameters = map[string]string{"x.y": "a\nb"} },
+		"want an integer without a unit":        func(c *opengauss.Config) { c.Parameters = map[string]string{"max_replication_slots": "many"} },
+		"disaster recovery standby cluster": func(c *opengauss.Config) {
 			c.Parameters = map[string]string{"stream_cluster_run_mode": "cluster_standby"}
 		},
 		"OtherCluster: 9 members": func(c *opengauss.Config) {
@@ -58,7 +58,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 			c.OtherCluster, c.Parameters = []string{"10.9.0.1:5432"}, map[string]string{"cross_cluster_replconninfo2": ""}
 		},
 		"User: \"O M M\"":                 func(c *opengauss.Config) { c.User = "O M M" },
-		"Password: holds a line end":      func(c *opengauss.Config) { c.Password = "a\nb" },
+		"Password: contains a newline":    func(c *opengauss.Config) { c.Password = "a\nb" },
 		"Listen: \"a'b\": want addresses": func(c *opengauss.Config) { c.Listen = "a'b" },
 	} {
 		c := validConfig()
@@ -81,7 +81,7 @@ func TestParametersFollowTheRelease(t *testing.T) {
 	c := config("m-1", filepath.Join(shared.base, "nowhere"), 28000, nil)
 	c.Parameters = map[string]string{"no_such_parameter": "1", "shared_buffers": "1GB", "pg_stat_statements.max": "10", "cluster_run_mode": "cluster_primary"}
 	_, err := opengauss.New(c)
-	for _, want := range []string{"no_such_parameter: no release knows it", "cluster_run_mode: release "} {
+	for _, want := range []string{"no_such_parameter: not a parameter of any known release", "cluster_run_mode: release "} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", want, err)
 		}
@@ -104,8 +104,8 @@ func TestUnknownReleases(t *testing.T) {
 		err      string
 	}{
 		{"gaussdb (openGauss 7.0.0 build 2397a86f) compiled at 2026-09-23", release.Unknown, release.V700, ""},
-		{"gaussdb (openGauss 6.0.2 build 12345678)", release.V503, release.V602, "new_parameter: no release knows it"},
-		{"gaussdb (openGauss 9.9.9 build 12345678)", release.Unknown, release.Unknown, "set Release to the one that it is most like"},
+		{"gaussdb (openGauss 6.0.2 build 12345678)", release.V503, release.V602, "new_parameter: not a parameter of any known release"},
+		{"gaussdb (openGauss 9.9.9 build 12345678)", release.Unknown, release.Unknown, "set Release to the most similar known release"},
 		{"gaussdb (openGauss 9.9.9 build 12345678)", release.V700, release.V700, ""},
 		{"gaussdb (MogDB 5.0.7 build c4707384)", release.V503, release.V503, ""},
 		{"gaussdb (MogDB 5.0.7 build c4707384)", release.Release(99), release.Unknown, "Release(99)"},

@@ -248,7 +248,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 					break
 				}
 				if _, err := c.rows(ctx, "SELECT pg_reload_conf()"); err != nil && ctx.Err() == nil {
-					return fmt.Errorf("opengauss: waking recovery up: %w", err)
+					return fmt.Errorf("opengauss: wake up recovery: %w", err)
 				}
 			}
 		default: // a server without channels does not say
@@ -261,7 +261,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 			}
 		}
 		if !pauseFor(ctx, look) {
-			return ended(ctx, "the server to apply what it has")
+			return ended(ctx, "the server to replay the WAL that it has received")
 		}
 	}
 }

@@ -82,7 +82,7 @@ const (
 
 // ErrChecksum is the error for a control file whose checksum does not fit its
 // content: pg_controldata prints a warning and exits 0.
-var ErrChecksum = errors.New("opengauss: checksum of the control file does not fit")
+var ErrChecksum = errors.New("opengauss: control file checksum mismatch")
 
 func controlColumns() []column[ControlData] {
 	return []column[ControlData]{
@@ -240,7 +240,7 @@ func timeColumn(name string, at func(*ControlData) *time.Time) column[ControlDat
 	return column[ControlData]{name, func(d *ControlData, s string) error {
 		t, err := time.Parse(time.ANSIC, s)
 		if err != nil && s != "" {
-			d.Warnings = append(d.Warnings, fmt.Sprintf("%s: %q is not a time as C prints it: run pg_controldata with LC_ALL=C", name, s))
+			d.Warnings = append(d.Warnings, fmt.Sprintf("%s: %q is not a time in the C locale: run pg_controldata with LC_ALL=C", name, s))
 		}
 		*at(d) = t
 		return nil

@@ -77,18 +77,18 @@ func (e *Engine) usable() error {
 	}
 	switch state {
 	case ha.DataNone:
-		return fmt.Errorf("%w: it is empty or absent", ha.ErrNeedsRejoin)
+		return fmt.Errorf("%w: the data directory is empty or missing", ha.ErrNeedsRejoin)
 	case ha.DataBroken:
-		return fmt.Errorf("%w: an initialisation or a build was interrupted", ha.ErrNeedsRejoin)
+		return fmt.Errorf("%w: an initialization or a build was interrupted", ha.ErrNeedsRejoin)
 	case ha.DataForeign:
-		return fmt.Errorf("%w: it holds no openGauss database", ErrForeignData)
+		return fmt.Errorf("%w: it does not contain an openGauss database", ErrForeignData)
 	}
 	info, err := os.Stat(e.cfg.DataDir)
 	if err != nil {
 		return err
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && int(st.Uid) != e.owner.UID {
-		return fmt.Errorf("%w: %s belongs to uid %d, the server runs as %s (uid %d)", ErrPermission, e.cfg.DataDir, st.Uid, e.userName, e.owner.UID)
+		return fmt.Errorf("%w: %s belongs to uid %d, but the server runs as %s (uid %d)", ErrPermission, e.cfg.DataDir, st.Uid, e.userName, e.owner.UID)
 	}
 	return e.repairPermissions()
 }

@@ -244,7 +244,7 @@ func TestDCFIsAskedForByConfig(t *testing.T) {
 // so before a database is made, and beside one.
 func TestDCFSingle(t *testing.T) {
 	m := newGroup(t, 1)[0]
-	const why = "its group has one node"
+	const why = "its DCF group has only one node"
 	awaitGroup(t, "the library to run", func() bool {
 		o, err := m.engine.Observe(t.Context())
 		return err == nil && o.Group != nil && o.Group.Role == ha.GroupLeader && !o.Writable && !o.Streaming && strings.Contains(o.Problem, why)

@@ -23,7 +23,7 @@ import (
 // knows of one cluster alone promotes none of them, and tells none whom to follow: both
 // clusters would have a primary. One whose cluster follows the other by its record
 // takes the members of a streaming one over: see [ha.Upstream].TakeOver.
-var ErrStandbyCluster = errors.New("opengauss: member of the standby cluster of a disaster recovery")
+var ErrStandbyCluster = errors.New("opengauss: the server belongs to a disaster recovery standby cluster")
 
 // runModes are the parameters that say which of two clusters a member is of: by
 // streaming, and by storage that replicates itself.
@@ -43,8 +43,8 @@ func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
 		return err
 	}
 	if name, s := standbyMode(c); name != "" && !(up.TakeOver && name == streamMode && s.File == e.path(confFile)) {
-		return fmt.Errorf("%w: %s:%d says %s = %s. \"gausskit sdr\" runs such a cluster; for a manager, end the relation first, then take out that line; "+
-			"or let the managers' cluster follow the other one (ha.Config.Source, ha.Admin.FollowCluster)", ErrStandbyCluster, s.File, s.Line, name, s.Value)
+		return fmt.Errorf("%w: %s:%d sets %s = %s. Such a cluster is operated with \"gausskit sdr\". To use a manager, stop disaster recovery and remove that line, "+
+			"or configure the managed cluster to follow the other one (ha.Config.Source, ha.Admin.FollowCluster)", ErrStandbyCluster, s.File, s.Line, name, s.Value)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
 		}
 	}
 	role := e.roleBehind(ctx, up)
-	e.log.Info("taking over a server of a disaster recovery that another tool has set up", zap.Stringer("from", s.Role), zap.Stringer("as", role),
+	e.log.Info("adopting a disaster recovery server that another tool set up", zap.Stringer("from", s.Role), zap.Stringer("as", role),
 		zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
 	if err := e.halt(ctx); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 	all, err := c.rows(ctx, "SELECT setting FROM pg_settings WHERE name LIKE '%replconninfo%'")
 	e.noteRefusal(up, cfg, err)
 	if err != nil {
-		return fmt.Errorf("whether %s lets this member in: %w", up.Address, err)
+		return fmt.Errorf("check whether %s admits this member: %w", up.Address, err)
 	}
 	for _, rows := range all {
 		for _, row := range rows {
@@ -122,7 +122,7 @@ func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 			}
 		}
 	}
-	return fmt.Errorf("%s has no channel to %s: start the managers of that cluster first, with this member in Config.OtherCluster", up.Address, e.cfg.Host)
+	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member in Config.OtherCluster", up.Address, e.cfg.Host)
 }
 
 // mayChange reports whether the engine may make a running server a primary, or tell
@@ -132,7 +132,7 @@ func mayChange(s HAState) error {
 	case ha.RoleStandby, ha.RoleCascade:
 		return nil
 	case ha.RoleMainStandby:
-		return fmt.Errorf("%w: %w: it is %s", ErrStandbyCluster, ha.ErrWrongMode, FormatRole(s.Role))
+		return fmt.Errorf("%w: %w: its role is %s", ErrStandbyCluster, ha.ErrWrongMode, FormatRole(s.Role))
 	}
-	return fmt.Errorf("%w: it is %s", ha.ErrWrongMode, FormatRole(s.Role))
+	return fmt.Errorf("%w: its role is %s", ha.ErrWrongMode, FormatRole(s.Role))
 }

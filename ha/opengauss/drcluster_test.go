@@ -74,7 +74,7 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 	edit(c[1], "stream_cluster_run_mode", "cluster_standby")
 	refused := func(what string, err error) {
 		t.Helper()
-		if !errors.Is(err, opengauss.ErrStandbyCluster) || ha.Uncertain(err) || !strings.Contains(err.Error(), "end the relation first") {
+		if !errors.Is(err, opengauss.ErrStandbyCluster) || ha.Uncertain(err) || !strings.Contains(err.Error(), "stop disaster recovery") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

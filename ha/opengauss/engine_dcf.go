@@ -65,7 +65,7 @@ func (e *Engine) Group(ctx context.Context) (Group, error) {
 		return Group{}, e.failed("group", err)
 	}
 	if g.Paxos.Info == nil {
-		return Group{}, e.failed("group", fmt.Errorf("%w: DCF does not run in the server", ErrFormat))
+		return Group{}, e.failed("group", fmt.Errorf("%w: DCF is not running in the server", ErrFormat))
 	}
 	g.Leader = e.leader(*g.Paxos.Info)
 	return g, nil
@@ -142,14 +142,14 @@ func (e *Engine) ChangeGroup(ctx context.Context, change ha.GroupChange) error {
 	case ha.NodeRole:
 		err = e.native.ChangeRole(ctx, role)
 	default:
-		err = fmt.Errorf("%v is no change of a group", change.Kind)
+		err = fmt.Errorf("%v is not a valid group change", change.Kind)
 	}
 	return e.failed("change group", err)
 }
 
 // single: the library calls the only node of a group its leader from the start on,
 // without an election, and openGauss promotes a server only when one was held.
-const single = "its group has one node, and openGauss makes no primary of that: list a second one in " + dcf.ParamConfig
+const single = "its DCF group has only one node, which openGauss never makes primary: add a second node to " + dcf.ParamConfig
 
 // observeLeader adds what a member of a group knows that the database has made
 // primary.
@@ -159,7 +159,7 @@ func (e *Engine) observeLeader(ctx context.Context, o *ha.Observation) error {
 	case err != nil:
 		return err
 	case p.Info == nil: // started by hand as a primary: its writes hang
-		o.Problem, o.Writable = "DCF does not run in the server", false
+		o.Problem, o.Writable = "DCF is not running in the server", false
 		return nil
 	}
 	o.Group = e.group(p.Info)
@@ -256,7 +256,7 @@ func (e *Engine) observeFollower(ctx context.Context, o *ha.Observation) error {
 	}
 	o.LSN, o.Applied = max(o.LSN, p.LocalFlush), max(o.Applied, p.LocalReplay)
 	if p.Info == nil {
-		o.Problem = "DCF does not run in the server"
+		o.Problem = "DCF is not running in the server"
 		return nil
 	}
 	o.Group = e.group(p.Info)

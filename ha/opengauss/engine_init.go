@@ -71,17 +71,17 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := errors.Join(e.mark(brokenMarker, initMark), e.aboutToServe()); err != nil {
 		return err
 	}
-	e.log.Info("initialising a database", zap.String("data", e.cfg.DataDir)) // it can take minutes, in which nothing else happens
+	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take minutes, in which nothing else happens
 	if err := e.fill(ctx); err != nil {
 		if cerr := emptyDir(e.cfg.DataDir); cerr != nil {
-			return fmt.Errorf("%w (and cannot clear up: %w)", err, cerr)
+			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
 		}
 		return errors.Join(err, e.unmark(brokenMarker))
 	}
 	if err := e.markUnserved(ctx); err != nil {
 		return err
 	}
-	e.log.Info("initialised a database", zap.String("data", e.cfg.DataDir))
+	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
 	return errors.Join(e.unmark(builtMarker), e.unmark(brokenMarker))
 }
 
@@ -129,7 +129,7 @@ func (e *Engine) createUser(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		err = errors.New("it is not there afterwards")
+		err = errors.New("the user does not exist afterwards")
 	}
 	// The server may repeat the statement, with the password in it.
 	why := strings.ReplaceAll(whyFailed(string(out.Stderr)+string(out.Stdout)), string(e.cfg.Password), "***")
@@ -147,14 +147,14 @@ func (e *Engine) setUp(ctx context.Context) error {
 		cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", database}})
 		for _, text := range s.Statements {
 			if strings.ContainsAny(string(text), "\r\n\x00") { // a line is a statement
-				return errors.New("a statement holds a line end or zero byte")
+				return errors.New("a statement contains a newline or NUL byte")
 			}
 			cmd.Stdin = append(cmd.Stdin, text+";\n"...)
 		}
 		out, err := cmd.Run(ctx)
 		said := string(out.Stderr) + string(out.Stdout)
 		if err == nil && strings.Contains(said, "] ERROR:") {
-			err = errors.New("a statement has failed")
+			err = errors.New("a statement failed")
 		}
 		if err != nil {
 			return fmt.Errorf("database %s: %w: %s", database, err, withoutPasswords(whyFailed(said)))

@@ -12,15 +12,15 @@ import (
 
 var (
 	// ErrUnsupported: the release lacks what was asked for.
-	ErrUnsupported = errors.New("opengauss: release cannot do that")
+	ErrUnsupported = errors.New("opengauss: not supported by this release")
 	// ErrWouldDestroy: the data is, or may be, that of a primary, and what was
 	// asked for would replace it.
 	ErrWouldDestroy = errors.New("opengauss: would destroy a primary's data")
 	// ErrPasswordArgument: the tool takes the password on its command line only.
-	ErrPasswordArgument = errors.New("opengauss: password would be readable in the list of processes")
+	ErrPasswordArgument = errors.New("opengauss: the password would be visible in the process list")
 	// ErrForeignData: the directory holds something that must not be touched:
 	// no database at all, or one of another cluster.
-	ErrForeignData = errors.New("opengauss: data directory is not ours to touch")
+	ErrForeignData = errors.New("opengauss: the data directory contains foreign data")
 	// ErrPortInUse: another program listens on one of the member's ports.
 	ErrPortInUse = errors.New("opengauss: port is in use")
 	// errNoPassword: another member cannot be asked without one.

@@ -65,7 +65,7 @@ func ExampleConfig_otherCluster() {
 	fmt.Println(site.Validate())
 	// Output:
 	// <nil>
-	// opengauss: config: OtherCluster: address 10.1.0.2:5432 twice, or that of a member of this cluster
+	// opengauss: config: OtherCluster: address 10.1.0.2:5432 is listed twice or belongs to a member of this cluster
 }
 
 func ExampleParseConnLock() {

@@ -37,7 +37,7 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 				heard = time.Now()
 			}
 			if time.Since(heard) > patience && ctx.Err() == nil {
-				return false, uncertain(fmt.Errorf("the server does not answer: %w", err))
+				return false, uncertain(fmt.Errorf("the server does not respond: %w", err))
 			}
 			return false, e.lost(err)
 		}
@@ -88,5 +88,5 @@ func (e *Engine) outranks(ctx context.Context, up ha.Upstream) Detail {
 	if id, err := e.systemID(ctx); err != nil || id != p.SystemID {
 		return Detail(RebuildSystemID.String())
 	}
-	return Detail(fmt.Sprintf("its term is %d, the upstream's %d", own.Term, p.Timeline))
+	return Detail(fmt.Sprintf("its term is %d, but the upstream's is %d", own.Term, p.Timeline))
 }

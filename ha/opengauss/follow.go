@@ -74,9 +74,9 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		if role == s.Role {
 			return nil
 		}
-		why = "it is of the wrong kind"
+		why = "it is running as the wrong kind of standby"
 	}
-	e.log.Info("starting the standby again", zap.String("because", why), zap.Stringer("from", s.Role), zap.Stringer("as", role))
+	e.log.Info("restarting the standby", zap.String("because", why), zap.Stringer("from", s.Role), zap.Stringer("as", role))
 	if err := e.halt(ctx); err != nil {
 		return err
 	}
@@ -114,13 +114,13 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 //     somebody else has started has another.
 func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
 	if name, known := e.calledItself(); known && name != e.applicationName(up) {
-		return "it calls itself " + name + " to its upstream"
+		return "it connects to its upstream under the name " + name
 	}
 	if _, ok := e.isMarked(promotionMarker); ok {
-		return "a promotion was asked for"
+		return "a promotion was requested"
 	}
 	if got, err := e.client.ConnLock(ctx); s.NeedsBuild() && (err != nil || got.ConnLock != want) {
-		return "it speaks of another upstream: " + string(s.Detail)
+		return "its status refers to another upstream: " + string(s.Detail)
 	}
 	return ""
 }
@@ -155,11 +155,11 @@ func (e *Engine) wakeOnce() bool {
 
 // detach makes the standby receive from nobody, and waits until its receiver is gone.
 func (e *Engine) detach(ctx context.Context) error {
-	e.log.Info("following nobody")
+	e.log.Info("detaching the standby from its upstream")
 	if err := e.client.forbid(ctx, e.betweenReceivers, e.wakeOnce); err != nil {
 		return err
 	}
-	return poll(ctx, "the receiver to end", func() (bool, error) {
+	return poll(ctx, "the WAL receiver to exit", func() (bool, error) {
 		r, err := e.client.Receiver(ctx)
 		if err != nil && ctx.Err() == nil {
 			return false, e.lost(err)

@@ -49,7 +49,7 @@ func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	case err != nil && !missing:
 		return nil
 	case err != nil:
-		e.log.Warn("the upstream does not tell its configuration; this member gets the server's defaults and Config.Parameters",
+		e.log.Warn("cannot read the upstream's configuration; using the server's defaults and the configured parameters",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
 		f = conf.Parse(confFile, "pgxc_node_name = '"+nodeName+"'\n")
 	}

@@ -89,7 +89,7 @@ func (e *Engine) keepSettings(ctx context.Context) error {
 		}
 		defer leave()
 		if err := e.restoreSettings(ctx); err != nil {
-			e.log.Warn("the configuration is not what it was told to be", zap.Error(err))
+			e.log.Warn("cannot restore the managed configuration", zap.Error(err))
 		}
 	})
 	return nil
@@ -103,7 +103,7 @@ func (e *Engine) restoreSettings(ctx context.Context) error {
 	if want == "" || err != nil || sameSetting(silenceName, got, want) {
 		return err
 	}
-	e.log.Info("somebody has overwritten the configuration; writing it again")
+	e.log.Info("the managed configuration was overwritten; restoring it")
 	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
 		if err := f.Set("unix_socket_directory", e.cfg.RunDir); err != nil {
 			return err

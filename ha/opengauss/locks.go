@@ -44,7 +44,7 @@ func locksOf(file conf.Settings, rows []Row) (l locks) {
 func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *ha.Observation) {
 	names, l, err := e.afterRestart(ctx, pid)
 	if err != nil {
-		o.Problem = "whether a setting waits for a restart: " + err.Error()
+		o.Problem = "cannot check for settings that require a restart: " + err.Error()
 	}
 	o.PendingRestart = len(names) > 0
 	o.Capacity.Locks = l.has

@@ -129,7 +129,7 @@ type visit struct {
 // enter takes the lock and finds the server and what it is.
 func (n *Native) enter(ctx context.Context, c Command) (*visit, error) {
 	if err := ctx.Err(); err != nil {
-		return nil, uncertain(fmt.Errorf("opengauss: %s: nothing was done: %w", c, err))
+		return nil, uncertain(fmt.Errorf("opengauss: %s was not run: %w", c, err))
 	}
 	lock, err := lockCtl(n.dataDir, n.owner, c)
 	if err != nil {
@@ -148,7 +148,7 @@ func (v *visit) look(ctx context.Context) error {
 		return err
 	}
 	if srv.pid == 0 {
-		return &CommandError{Command: v.command, ExitCode: -1, Outcome: NotRunning, Line: "no server works in " + v.n.dataDir}
+		return &CommandError{Command: v.command, ExitCode: -1, Outcome: NotRunning, Line: "no server is running in " + v.n.dataDir}
 	}
 	v.pid = srv.pid
 	if v.dcf, err = isDCF(v.n.dataDir); err != nil {
@@ -162,7 +162,7 @@ func (v *visit) look(ctx context.Context) error {
 		return ended(ctx, "the server's role")
 	}
 	if err != nil {
-		return v.refuse("the server cannot be asked for its role: %v", err)
+		return v.refuse("cannot query the server's role: %v", err)
 	}
 	return nil
 }
@@ -201,7 +201,7 @@ func (v *visit) write(name string, content []byte) error {
 func (v *visit) signal() error {
 	dir, err := os.Stat(v.n.dataDir)
 	if err == nil && !worksIn(v.pid, dir) {
-		err = &CommandError{Command: v.command, ExitCode: -1, Outcome: NotRunning, Line: "the server ended"}
+		err = &CommandError{Command: v.command, ExitCode: -1, Outcome: NotRunning, Line: "the server exited"}
 	}
 	if err != nil {
 		return err
@@ -272,7 +272,7 @@ func (v *visit) until(ctx context.Context, every time.Duration, again func() err
 			}
 		}
 		if !postmaster.Alive(v.pid) {
-			return &CommandError{Command: v.command, ExitCode: -1, Outcome: Failed, Line: "the server ended"}
+			return &CommandError{Command: v.command, ExitCode: -1, Outcome: Failed, Line: "the server exited"}
 		}
 	}
 }
@@ -281,7 +281,7 @@ func (v *visit) until(ctx context.Context, every time.Duration, again func() err
 // it, or, when it was unread, that it was taken back.
 func (v *visit) timedOut(ctx context.Context, unread bool, waiting string) error {
 	if unread {
-		return uncertain(fmt.Errorf("opengauss: %s: the server has not read the request, it was taken back: %w", v.command, context.Cause(ctx)))
+		return uncertain(fmt.Errorf("opengauss: %s: the request was withdrawn because the server did not read it: %w", v.command, context.Cause(ctx)))
 	}
 	return ended(ctx, waiting)
 }

@@ -96,7 +96,7 @@ func electable(r release.Release) error {
 	if r == release.Unknown || r.Can(release.DCFElection) {
 		return nil
 	}
-	return fmt.Errorf("%w: change a DCF node's group and priority, in release %s", ErrUnsupported, r)
+	return fmt.Errorf("%w: changing a DCF node's group and priority (release %s)", ErrUnsupported, r)
 }
 
 func (n *Native) changeNode(ctx context.Context, request string) error {
@@ -131,7 +131,7 @@ func (n *Native) AddMember(ctx context.Context, m DCFMember) error {
 			}
 			has := info.Nodes[i]
 			if ip, err := netip.ParseAddr(has.IP); err == nil && netip.AddrPortFrom(ip.Unmap(), uint16(has.Port)) != at {
-				return false, fmt.Errorf("node %d is in the group, at %s:%d", m.ID, has.IP, has.Port)
+				return false, fmt.Errorf("node %d is already in the group, at %s:%d", m.ID, has.IP, has.Port)
 			}
 			return true, nil
 		},
@@ -155,7 +155,7 @@ func (n *Native) RemoveMember(ctx context.Context, id int) error {
 		file: fileRemoveMember, content: int32LE(int32(id)), after: groupSettles,
 		state: func(info dcf.StreamInfo) (bool, error) {
 			if id == info.LocalNodeID {
-				return false, errors.New("the leader cannot leave: let another node lead first")
+				return false, errors.New("the leader cannot leave the group: transfer leadership first")
 			}
 			return nodeIn(info, id) < 0, nil
 		},
@@ -207,14 +207,14 @@ func (n *Native) changeGroup(ctx context.Context, r groupRequest) error {
 	}
 	defer v.leave()
 	if v.before.Role != ha.RolePrimary {
-		return v.refuse("only the leader changes the group; this is %s", FormatRole(v.before.Role))
+		return v.refuse("only the leader can change the group, and this node is %s", FormatRole(v.before.Role))
 	}
 	done, err := v.group(ctx, r.state)
 	if done || err != nil {
 		return err
 	}
 	if !pauseFor(ctx, r.after) {
-		return ended(ctx, "the nodes to know each other")
+		return ended(ctx, "the nodes to discover each other")
 	}
 	request := func() error {
 		if err := v.write(r.file, r.content); err != nil {
@@ -229,7 +229,7 @@ func (n *Native) changeGroup(ctx context.Context, r groupRequest) error {
 	}
 	unread, terr := v.take(r.file)
 	if err != nil && limited.Err() != nil {
-		err = v.timedOut(limited, unread, "the group's change")
+		err = v.timedOut(limited, unread, "the group change")
 	}
 	return errors.Join(uncertain(err), terr)
 }
@@ -277,7 +277,7 @@ func (v *visit) requestStatus(ctx context.Context, file string, request []byte, 
 		return err
 	}
 	if ctx.Err() != nil {
-		return ended(ctx, "the answer of DCF")
+		return ended(ctx, "DCF to respond")
 	}
 	err := v.write(file, request)
 	if err == nil {
@@ -291,13 +291,13 @@ func (v *visit) requestStatus(ctx context.Context, file string, request []byte, 
 	_, serr := v.take(statusFile)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		err = v.timedOut(ctx, unread, "the answer of DCF")
+		err = v.timedOut(ctx, unread, "DCF to respond")
 	case err != nil:
 		err = uncertain(err)
 	case status == statusTimedOut:
-		err = &CommandError{Command: v.command, ExitCode: -1, Outcome: TimedOut, Line: "DCF ran out of time"}
+		err = &CommandError{Command: v.command, ExitCode: -1, Outcome: TimedOut, Line: "DCF timed out"}
 	case status != statusDone:
-		err = &CommandError{Command: v.command, ExitCode: -1, Outcome: Failed, Line: fmt.Sprintf("DCF answered %d", status)}
+		err = &CommandError{Command: v.command, ExitCode: -1, Outcome: Failed, Line: fmt.Sprintf("DCF returned status %d", status)}
 	}
 	return errors.Join(err, terr, serr)
 }
@@ -313,7 +313,7 @@ func (v *visit) status(ctx context.Context, file string) (int32, error) {
 			return int32(binary.LittleEndian.Uint32(b)), nil
 		}
 		if dir, derr := os.Stat(v.n.dataDir); derr != nil || !worksIn(v.pid, dir) {
-			return 0, &CommandError{Command: v.command, ExitCode: -1, Outcome: Failed, Line: "the server ended"}
+			return 0, &CommandError{Command: v.command, ExitCode: -1, Outcome: Failed, Line: "the server exited"}
 		}
 		select {
 		case <-ctx.Done():

@@ -26,7 +26,7 @@ func (n *Native) Failover(ctx context.Context, term ha.Term) error {
 	want := []ha.Role{ha.RolePrimary, ha.RoleNormal} // the latter without channels
 	switch role := v.before.Role; {
 	case v.dcf:
-		return v.refuse("failover is not supported in DCF mode: the group elects")
+		return v.refuse("failover is not supported in DCF mode: the group elects its leader")
 	case role == ha.RolePrimary:
 		return nil
 	case role == ha.RoleCascade:
@@ -191,7 +191,7 @@ func (n *Native) Notify(ctx context.Context, as ha.Role, term ha.Term) error {
 	}
 	file := startModes[as]
 	if ctx.Err() != nil {
-		return ended(ctx, "the notice")
+		return ended(ctx, "the server to process the notify request")
 	}
 	if err = v.write(file, nil); err == nil {
 		err = v.signal()

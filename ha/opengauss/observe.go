@@ -65,10 +65,10 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 		}
 		if answers := refusesSession(err) || hasCode(err, noDatabase); answers && e.seen.recall(srv.pid, &seen) {
 			seen.Streaming = seen.Streaming && stillReceives(srv.pid)
-			seen.Problem = "the server runs, and does not let its manager in: " + err.Error()
+			seen.Problem = "the server is running but rejects the manager's login: " + err.Error()
 			return seen, nil
 		}
-		problems = append(problems, "the server does not answer: "+err.Error())
+		problems = append(problems, "the server does not respond: "+err.Error())
 	}
 	if err := e.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())
@@ -176,10 +176,10 @@ func syncInForce(names, mostAvailable, commit, stream string) (ha.SyncSet, error
 		return ha.SyncSet{}, err
 	}
 	if stream == "off" {
-		return ha.SyncSet{}, errors.New("enable_stream_replication is off: commits wait for nobody")
+		return ha.SyncSet{}, errors.New("enable_stream_replication is off: commits do not wait for any standby")
 	}
 	if mostAvailable == "on" {
-		return ha.SyncSet{}, errors.New("most_available_sync is on: commits do not wait for standbys that are gone")
+		return ha.SyncSet{}, errors.New("most_available_sync is on: commits do not wait for disconnected standbys")
 	}
 	if commit != "on" && commit != "remote_apply" && commit != "true" {
 		return ha.SyncSet{}, fmt.Errorf("synchronous_commit is %s: commits do not wait until a standby has flushed them", commit)
@@ -220,7 +220,7 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 		o.Problem = "needs a build: " + string(s.Detail)
 	}
 	if o.Untaken = s.Role == ha.RoleMainStandby || e.restart.ofOtherTool(); o.Untaken {
-		o.Unfit = "another tool has set it up as a member of a disaster recovery's standby cluster"
+		o.Unfit = "another tool set it up as a member of a disaster recovery standby cluster"
 	}
 	if e.cfg.DCF {
 		err := e.observeFollower(ctx, o)
@@ -292,7 +292,7 @@ const firstTerm = 1
 func (e *Engine) measureStopped(d ControlData, o *ha.Observation) error {
 	r, err := e.cfg.ReadRecord(e.cfg.DataDir, d.Checkpoint)
 	if err != nil {
-		return fmt.Errorf("the end of the log is not known: %w", err)
+		return fmt.Errorf("cannot determine the end of the WAL: %w", err)
 	}
 	o.Timeline = max(uint32(r.Term), firstTerm)
 	o.LSN = max(r.End, d.MinRecovery)

@@ -54,9 +54,9 @@ func TestSetParameters(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, bad := range map[string]map[string]string{
-		"no release knows it":       {"no_such_parameter": "1"},
-		"port is managed":           {"port": "1"},
-		"want an integer without a": {"max_replication_slots": "many"},
+		"not a parameter of any known release": {"no_such_parameter": "1"},
+		"port is managed":                      {"port": "1"},
+		"want an integer without a":            {"max_replication_slots": "many"},
 	} {
 		if _, err := m.engine.SetParameters(ctx, with(bad)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", bad, err, want)

@@ -93,7 +93,7 @@ func followerColumns() []column[Follower] {
 		{"dcf_run_mode", func(f *Follower, s string) error {
 			n, err := parseDecimal(s)
 			if err != nil || n < 0 || n > int64(dcf.ElectionDisabled) {
-				return errors.New("want a mode of elections, 0 to 2")
+				return errors.New("want an election mode from 0 to 2")
 			}
 			f.Election = dcf.ElectionMode(n)
 			return nil

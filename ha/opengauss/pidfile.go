@@ -67,7 +67,7 @@ func ParsePIDFile(text string) (PIDFile, error) {
 		p.ShmKey, err = strconv.ParseUint(key, 10, 64)
 		p.ShmID, ierr = strconv.ParseUint(strings.TrimSpace(id), 10, 64)
 		if err != nil || ierr != nil {
-			return bad(6, "key and number of a shared memory")
+			return bad(6, "the key and id of a shared memory segment")
 		}
 	}
 	return p, nil

@@ -17,7 +17,7 @@ import (
 )
 
 // errAstray: the server lives, and its directory is not where it was.
-var errAstray = errors.New("its server still runs, but in a directory that was moved away or mounted over")
+var errAstray = errors.New("its server is still running in a directory that was moved or mounted over")
 
 // serverRecord is a file in the run directory that names the server for the next
 // manager: the data directory may have gone elsewhere meanwhile.
@@ -36,7 +36,7 @@ func (e *Engine) find() (server, error) {
 	}
 	srv, err := findServer(e.cfg.DataDir)
 	if err != nil {
-		return server{}, fmt.Errorf("whether a server runs: %w", err)
+		return server{}, fmt.Errorf("check whether a server is running: %w", err)
 	}
 	srv.pid, srv.astray, srv.others, err = e.server.Lost(dir, srv.pid, srv.others, serverProgram)
 	return srv, err
@@ -56,7 +56,7 @@ func (e *Engine) remember(pid int) {
 	}
 	defer func() {
 		if err := e.volume().Remember(); err != nil {
-			e.log.Warn("cannot record where the data directory is", zap.Error(err))
+			e.log.Warn("cannot record the location of the data directory", zap.Error(err))
 		}
 	}()
 	err = e.server.Remember(dir, pid, func(path, text string) error {
@@ -81,4 +81,4 @@ func (e *Engine) observeAstray(ctx context.Context, srv server, o *ha.Observatio
 	}
 }
 
-func unseenDir(why error) string { return "the data directory cannot be looked at: " + why.Error() }
+func unseenDir(why error) string { return "cannot inspect the data directory: " + why.Error() }

@@ -44,7 +44,7 @@ const forbidden = "|;&$<>`\\!\n"
 
 func checkArgument(what, value string) error {
 	if i := strings.IndexAny(value, forbidden); i >= 0 {
-		return fmt.Errorf("opengauss: %s %q: gs_ctl refuses the character %q", what, value, value[i])
+		return fmt.Errorf("opengauss: %s %q: gs_ctl rejects the character %q", what, value, value[i])
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	// A lock says nothing to a primary, but would keep one that steps down by
 	// itself from receiving. CM lifts it as well.
 	if err := e.client.Lock(ctx, ConnLock{}); err != nil {
-		e.log.Info("the lock of connections stays", zap.Error(err))
+		e.log.Info("cannot release the replication connection lock", zap.Error(err))
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (e *Engine) quieten(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if err := e.client.forbid(ctx, e.betweenReceivers, e.wakeOnce); err != nil {
-		e.log.Info("receivers may still be started", zap.Error(err))
+		e.log.Info("cannot prevent the server from starting a WAL receiver", zap.Error(err))
 	}
 }
 
@@ -154,7 +154,7 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 func (e *Engine) reload(ctx context.Context, want map[string]string, names []string) error {
 	const again = 500 * time.Millisecond
 	var asked time.Time
-	return poll(ctx, "the server to read its configuration", func() (bool, error) {
+	return poll(ctx, "the server to reload its configuration", func() (bool, error) {
 		if time.Since(asked) > again {
 			srv, err := findServer(e.cfg.DataDir)
 			if err != nil {

@@ -34,7 +34,7 @@ func ParseQuery(output string) (Query, error) {
 	paxos, hasPaxos := take(parts, SectionPaxos)
 	switch {
 	case hasPaxos && (hasSenders || hasReceiver):
-		return Query{}, fmt.Errorf("%w: gs_ctl query: section %q beside that of DCF", ErrFormat, SectionSenders)
+		return Query{}, fmt.Errorf("%w: gs_ctl query: unexpected section %q together with the DCF section", ErrFormat, SectionSenders)
 	case hasPaxos:
 		q.DCF = true
 		return q, q.readPaxos(paxos)
@@ -42,7 +42,7 @@ func ParseQuery(output string) (Query, error) {
 		q.DCF = true // display_query leaves the two sections out
 		return q, nil
 	case !hasSenders || !hasReceiver:
-		return Query{}, fmt.Errorf("%w: gs_ctl query: cut short: sections %q and %q are not both there", ErrFormat, SectionSenders, SectionReceiver)
+		return Query{}, fmt.Errorf("%w: gs_ctl query: truncated output: section %q or %q is missing", ErrFormat, SectionSenders, SectionReceiver)
 	}
 	if err := q.readSenders(senders); err != nil {
 		return Query{}, err
@@ -100,7 +100,7 @@ func (q *Query) readState(p part) error {
 }
 
 func cutShort(s Section) error {
-	return fmt.Errorf("%w: gs_ctl query: section %q is cut short", ErrFormat, s)
+	return fmt.Errorf("%w: gs_ctl query: section %q is truncated", ErrFormat, s)
 }
 
 // usable reports whether a section of the server has rows, and checks that it
@@ -112,7 +112,7 @@ func (q *Query) usable(p part) (bool, error) {
 		return false, nil
 	case p.empty:
 		if len(p.rows) > 0 {
-			return false, fmt.Errorf("%w: section %q: rows and %q", ErrFormat, p.title, noInformation)
+			return false, fmt.Errorf("%w: section %q contains both rows and %q", ErrFormat, p.title, noInformation)
 		}
 		return false, nil
 	case len(p.rows) == 0:

@@ -124,7 +124,7 @@ func TestKeepAndRedo(t *testing.T) {
 		t.Error("a slot in use was dropped")
 	}
 	for _, bad := range []string{"", "x'); DROP TABLE rows; --", strings.Repeat("x", 64)} {
-		if err := primary.DropSlot(ctx, bad); err == nil || !strings.Contains(err.Error(), "want up to 63") {
+		if err := primary.DropSlot(ctx, bad); err == nil || !strings.Contains(err.Error(), "at most 63") {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}

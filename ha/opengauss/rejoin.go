@@ -35,13 +35,13 @@ func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	up := spec.Upstream
 	if up.Address == "" || up.Member == e.cfg.Member {
-		return fmt.Errorf("upstream %q at %q: want another member", up.Member, up.Address)
+		return fmt.Errorf("upstream %q at %q: the upstream must be another member", up.Member, up.Address)
 	}
 	if _, err := e.cfg.peerAt(up); err != nil {
 		return err
 	}
 	if spec.Copy && spec.NoCopy {
-		return errors.New("a copy is asked for and forbidden")
+		return errors.New("a copy is both requested and forbidden")
 	}
 	if ctx.Err() != nil {
 		return ended(ctx, "the rejoin")
@@ -51,7 +51,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return err
 	}
 	if state == ha.DataForeign {
-		return fmt.Errorf("%w: it holds no openGauss database", ErrForeignData)
+		return fmt.Errorf("%w: it does not contain an openGauss database", ErrForeignData)
 	}
 	// An upstream that cannot be reached is found out before anything changes.
 	if err := e.reach(ctx, up); err != nil {
@@ -86,7 +86,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 // (ha does not order a copy over data of another one, docs/safeguards.md#whose-data-it-is).
 func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
-		return e.copy(ctx, spec, errors.New("a copy was asked for"))
+		return e.copy(ctx, spec, errors.New("a copy was requested"))
 	}
 	return e.start(ctx, ha.StartSpec{Mode: ha.StartStandby})
 }
@@ -103,15 +103,15 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	case err != nil:
 		return err
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID && spec.GivenUp != "" && !spec.NoCopy && e.hasSystem(ctx, spec.GivenUp):
-		return e.copy(ctx, spec, errors.New("its database was given up for the upstream's"))
+		return e.copy(ctx, spec, errors.New("its database was abandoned in favor of the upstream's"))
 	case fits == misfit && s.Detail.Rebuild() == RebuildSystemID:
-		return fmt.Errorf("%w: it is another database than that of upstream %s: %s", ErrForeignData, up.Member, s.Detail)
+		return fmt.Errorf("%w: its database differs from that of upstream %s: %s", ErrForeignData, up.Member, s.Detail)
 	case fits == unknownFit && spec.Copy && e.isKnownSystem(ctx):
-		return e.copy(ctx, spec, fmt.Errorf("a copy was asked for, and it does not send: %s, %s", s.State, s.Detail))
+		return e.copy(ctx, spec, fmt.Errorf("a copy was requested, and the upstream is not sending WAL: %s, %s", s.State, s.Detail))
 	case fits == unknownFit:
-		return fmt.Errorf("upstream %s at %s does not send: %s, %s", up.Member, up.Address, s.State, s.Detail)
+		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", up.Member, up.Address, s.State, s.Detail)
 	case spec.Copy:
-		return e.copy(ctx, spec, errors.New("a copy was asked for"))
+		return e.copy(ctx, spec, errors.New("a copy was requested"))
 	case fits == fit:
 		return nil
 	}
@@ -121,7 +121,7 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := e.haltAndSave(ctx, spec); err != nil {
 		return err
 	}
-	e.log.Info("rejoining by rewinding", zap.String("upstream", string(up.Member)), zap.String("reason", string(s.Detail)))
+	e.log.Info("rejoining with an incremental build", zap.String("upstream", string(up.Member)), zap.String("reason", string(s.Detail)))
 	failure := e.build(ctx, up, BuildIncremental)
 	switch {
 	case failure == nil:
@@ -131,7 +131,7 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	case spec.NoCopy:
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, failure)
 	}
-	e.log.Warn("rewinding did not help", zap.Error(failure))
+	e.log.Warn("the incremental build did not repair the standby", zap.Error(failure))
 	return e.copy(ctx, spec, failure)
 }
 
@@ -139,7 +139,7 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 // is lost with it.
 func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
-		return e.copy(ctx, spec, errors.New("a copy was asked for"))
+		return e.copy(ctx, spec, errors.New("a copy was requested"))
 	}
 	s, fits, err := e.tryFollow(ctx, spec.Upstream)
 	switch {
@@ -148,7 +148,7 @@ func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 	case fits == fit:
 		return nil
 	case fits == unknownFit:
-		return fmt.Errorf("upstream %s at %s does not send: %s, %s", spec.Upstream.Member, spec.Upstream.Address, s.State, s.Detail)
+		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", spec.Upstream.Member, spec.Upstream.Address, s.State, s.Detail)
 	case s.Detail.Rebuild() != RebuildSystemID: // it is the upstream's after all
 		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	case spec.NoCopy:
@@ -156,7 +156,7 @@ func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 			return err
 		}
 	}
-	return e.copyUnless(ctx, spec, errors.New("it holds a new database of its own, which nobody has written to"))
+	return e.copyUnless(ctx, spec, errors.New("it contains a separately initialized database that was never used"))
 }
 
 // copyUnless copies, unless that is forbidden.
@@ -221,7 +221,7 @@ func (e *Engine) followRunning(ctx context.Context, up ha.Upstream) (done bool, 
 	cancel()
 	switch {
 	case ctx.Err() != nil:
-		return false, ended(ctx, "the server to answer")
+		return false, ended(ctx, "the server to respond")
 	case err != nil:
 		return false, e.stop(ctx, ha.StopKill)
 	case (s.Role == ha.RoleStandby || s.Role == ha.RoleCascade) && !s.NeedsBuild():

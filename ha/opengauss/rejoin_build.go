@@ -19,7 +19,7 @@ import (
 
 // copy replaces the data by the upstream's.
 func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error {
-	e.log.Info("copying the data", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
+	e.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
 	if err := e.haltAndSave(ctx, spec); err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
 		return err
 	}
 	if werr := atomicfile.Write(e.runPath(buildLog), []byte(r.output), 0o600, e.owner); werr != nil {
-		e.log.Warn("cannot keep the output of gs_ctl build", zap.Error(werr))
+		e.log.Warn("cannot save the output of gs_ctl build", zap.Error(werr))
 	} else if err != nil {
 		return fmt.Errorf("%w (its output is in %s)", err, e.runPath(buildLog))
 	}

@@ -89,11 +89,11 @@ func (o Outcome) String() string { return enum.Name(o, outcomeNames[:]) }
 
 // What a [CommandError] is, for errors.Is.
 var (
-	ErrUnclear    = errors.New("opengauss: output says neither success nor failure")
+	ErrUnclear    = errors.New("opengauss: the output reports neither success nor failure")
 	ErrNotRunning = errors.New("opengauss: server is not running")
 	ErrRefused    = errors.New("opengauss: refused")
 	ErrBusy       = errors.New("opengauss: another command holds the lock")
-	ErrTimedOut   = errors.New("opengauss: time ran out")
+	ErrTimedOut   = errors.New("opengauss: timed out")
 	ErrFailed     = errors.New("opengauss: command failed")
 )
 

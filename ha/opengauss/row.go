@@ -51,7 +51,7 @@ fields:
 			}
 		}
 		if seen[at] {
-			return fmt.Errorf("%w: %s: field %s twice", ErrFormat, what, f.Name)
+			return fmt.Errorf("%w: %s: field %s appears twice", ErrFormat, what, f.Name)
 		}
 		seen[at] = true
 		known++
@@ -184,7 +184,7 @@ func parseEndpoint(s string) (Endpoint, error) {
 	}
 	port, err := parseDecimal(s[i+1:])
 	if err != nil || port < -1 || port > 65535 {
-		return Endpoint{}, errors.New("want a port up to 65535 behind the last colon")
+		return Endpoint{}, errors.New("want a port up to 65535 after the last colon")
 	}
 	return Endpoint{s[:i], int(port)}, nil
 }

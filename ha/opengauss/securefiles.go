@@ -51,7 +51,7 @@ func (n *Native) CopySecureFiles(ctx context.Context, o SecureFilesOptions) erro
 		return fmt.Errorf(what, err)
 	}
 	if len(files) == 0 {
-		return fmt.Errorf(what, errors.New("the other member has none"))
+		return fmt.Errorf(what, errors.New("the other member has no secure files"))
 	}
 	if err := replaceDir(filepath.Join(n.dataDir, secureDir), files, n.owner); err != nil {
 		return fmt.Errorf(what, err)
@@ -126,7 +126,7 @@ func (s *sentFiles) take(block []byte) error {
 	switch {
 	case s.left > 0:
 		if len(block) > s.left {
-			return fmt.Errorf("%w: a block of %d bytes, and %d are left of the file", ErrFormat, len(block), s.left)
+			return fmt.Errorf("%w: received a block of %d bytes, but only %d remain in the file", ErrFormat, len(block), s.left)
 		}
 		f := &s.files[len(s.files)-1]
 		f.data = append(f.data, block...)
@@ -134,12 +134,12 @@ func (s *sentFiles) take(block []byte) error {
 		return nil
 	case s.padding > 0:
 		if len(block) != s.padding {
-			return fmt.Errorf("%w: %d bytes fill a file up, want %d", ErrFormat, len(block), s.padding)
+			return fmt.Errorf("%w: a file has %d bytes of padding, want %d", ErrFormat, len(block), s.padding)
 		}
 		s.padding = 0
 		return nil
 	case len(block) <= sentKindAt:
-		return fmt.Errorf("%w: the head of a file has %d bytes", ErrFormat, len(block))
+		return fmt.Errorf("%w: a file header has %d bytes", ErrFormat, len(block))
 	}
 	return s.begin(block)
 }
@@ -149,11 +149,11 @@ func (s *sentFiles) begin(head []byte) error {
 	raw, _, _ := bytes.Cut(head[:sentNameSize], []byte{0})
 	name, ok := strings.CutPrefix(string(raw), secureDir+"/")
 	if !ok || !filepath.IsLocal(strings.TrimSuffix(name, "/")) {
-		return fmt.Errorf("%w: file %q is not below %s", ErrFormat, raw, secureDir)
+		return fmt.Errorf("%w: file %q is outside %s", ErrFormat, raw, secureDir)
 	}
 	if strings.HasSuffix(name, "/") {
 		if head[sentKindAt] != '5' {
-			return fmt.Errorf("%w: %q is no directory", ErrFormat, raw)
+			return fmt.Errorf("%w: %q is not a directory", ErrFormat, raw)
 		}
 		return nil // made with its files
 	}
@@ -173,7 +173,7 @@ func (s *sentFiles) begin(head []byte) error {
 
 func (s *sentFiles) end() error {
 	if s.left > 0 || s.padding > 0 {
-		return fmt.Errorf("%w: the files end in the middle of one", ErrFormat)
+		return fmt.Errorf("%w: the stream ends in the middle of a file", ErrFormat)
 	}
 	return nil
 }

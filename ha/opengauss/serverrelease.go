@@ -22,9 +22,9 @@ func (e *Engine) findRelease(ctx context.Context) error {
 	r, err := ReadRelease(ctx, e.in.Run)
 	if errors.Is(err, release.ErrUnknown) {
 		if e.cfg.Release == release.Unknown {
-			return fmt.Errorf("%w; set Release to the one that it is most like", err)
+			return fmt.Errorf("%w; set Release to the most similar known release", err)
 		}
-		e.log.Warn("unknown release: the server counts as another", zap.Stringer("release", e.cfg.Release), zap.Error(err))
+		e.log.Warn("unknown server release; using the configured release instead", zap.Stringer("release", e.cfg.Release), zap.Error(err))
 		e.release, e.mayKnow = e.cfg.Release, true
 		return nil
 	}
@@ -43,7 +43,7 @@ func (e *Engine) knows(name string) bool {
 // not start.
 func (e *Engine) checkKnown(v *problems) {
 	if len(e.cfg.OtherCluster) > 0 && !e.knows(crossPrefix+"1") {
-		v.add("OtherCluster", "release %s has no channels to another cluster", e.release)
+		v.add("OtherCluster", "release %s does not support channels to another cluster", e.release)
 	}
 	e.checkParameters(v, e.cfg.Parameters)
 }
@@ -53,9 +53,9 @@ func (e *Engine) checkParameters(v *problems, parameters map[string]string) {
 		switch in := conf.Known(name); {
 		case e.knows(name):
 		case in == 0:
-			v.add("Parameters", "%s: no release knows it", name)
+			v.add("Parameters", "%s: not a parameter of any known release", name)
 		default:
-			v.add("Parameters", "%s: release %s does not know it; these do: %s", name, e.release, in)
+			v.add("Parameters", "%s: not a parameter of release %s; supported by: %s", name, e.release, in)
 		}
 	}
 }

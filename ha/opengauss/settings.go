@@ -120,7 +120,7 @@ func (e *Engine) channels(d duty) (map[string]string, error) {
 		}
 	}
 	if len(peers) > replconn.SlotsPerKind {
-		return nil, fmt.Errorf("no channel is free for upstream %s at %s", d.upstream.Member, d.upstream.Address)
+		return nil, fmt.Errorf("no replication channel is free for upstream %s at %s", d.upstream.Member, d.upstream.Address)
 	}
 	return e.channelsTo(peers, ownChannel)
 }

@@ -87,7 +87,7 @@ func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 		list = append(list, fmt.Errorf("opengauss: Instance %d: want 0 to %d", cfg.Instance, ha.MaxInstances-1))
 	}
 	if cfg.Config.DCF || len(cfg.Config.Peers) > 0 || len(cfg.Config.Parameters) > 0 {
-		list = append(list, errors.New("opengauss: DCF, Peers and Parameters are not for members that share a storage"))
+		list = append(list, errors.New("opengauss: DCF, Peers and Parameters cannot be used with shared storage"))
 	}
 	var home os.FileInfo
 	if list[0] == nil {
@@ -151,7 +151,7 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 		}
 	}
 	dual, err := e.dualMode()
-	note("whether there is another cluster", err)
+	note("cannot determine the dual-cluster mode", err)
 	o.Storage.Dual = dual != dualNone
 	srv, err := findServer(e.db.cfg.DataDir)
 	if err != nil {
@@ -163,10 +163,10 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 		return o, e.db.failed("observe", err)
 	}
 	o.Running = srv.runs() && storage != 0
-	note("which database the storage holds", e.observeStorage(&o))
+	note("cannot identify the database on the storage", e.observeStorage(&o))
 	if !e.cfg.Unfenced {
 		r, err := e.cfg.DSS.Registration(ctx, e.cfg.Instance)
-		note("whether this host may write", err)
+		note("cannot determine whether this host may write", err)
 		o.Storage.Fenced = err == nil && r.State == dss.RegNone
 	}
 	if srv.pid != 0 {
@@ -174,9 +174,9 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 		if o.Answers = spoke; err == nil {
 			o.Role, o.Writable = s.Role, s.Role == ha.RolePrimary && s.State == StateNormal
 		}
-		note("the database does not answer", err)
+		note("the database does not respond", err)
 		if err == nil && o.Storage.Dual {
-			note("how far its log is", e.observeLog(ctx, &o))
+			note("cannot determine the WAL position", e.observeLog(ctx, &o))
 		}
 	}
 	o.Problem = strings.Join(problems, "; ")
@@ -305,7 +305,7 @@ func (e *SharedEngine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 // registered there kicks nobody, so a host on which no server runs is registered first.
 func (e *SharedEngine) FenceHost(ctx context.Context, instance int) error {
 	if e.cfg.Unfenced {
-		return fmt.Errorf("opengauss: fence instance %d: volumes in plain files know no hosts", instance)
+		return fmt.Errorf("opengauss: cannot fence instance %d: volumes in plain files do not support fencing", instance)
 	}
 	ctx, leave, err := e.db.ops.Enter(ctx)
 	if err != nil {

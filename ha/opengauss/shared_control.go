@@ -61,7 +61,7 @@ func (e *SharedEngine) readStored() (c storedControl, err error) {
 		return c, err
 	}
 	if c.last, err = readRecord(dir, checkpoint, segment); err != nil {
-		return c, fmt.Errorf("the end of the log is not known: %w", err)
+		return c, fmt.Errorf("cannot determine the end of the WAL: %w", err)
 	}
 	c.last.End = max(c.last.End, least)
 	return c, nil
@@ -86,11 +86,11 @@ func (e *SharedEngine) openGroup(params ...string) (*volume.Group, error) {
 		}
 		g, ok := groups.Get(strings.TrimPrefix(s.Value, "+"))
 		if !ok {
-			return nil, fmt.Errorf("%s: no volume group %s, which %s names", name, s.Value, param)
+			return nil, fmt.Errorf("%s: volume group %s, named by %s, does not exist", name, s.Value, param)
 		}
 		return volume.OpenGroup(g.Path)
 	}
-	return nil, fmt.Errorf("%s does not say %s", e.db.path(confFile), params[0])
+	return nil, fmt.Errorf("%s does not set %s", e.db.path(confFile), params[0])
 }
 
 // readSystemID reads which database the storage holds.

@@ -79,7 +79,7 @@ func (e *SharedEngine) setRunMode(following bool) (runMode, error) {
 	mode := runPrimary
 	switch {
 	case dual == dualNone && following:
-		return "", fmt.Errorf("%s does not say %s: the server would start as one of a primary cluster", e.db.path(confFile), dms.ParamDisasterMode)
+		return "", fmt.Errorf("%s does not set %s: the server would start as a member of a primary cluster", e.db.path(confFile), dms.ParamDisasterMode)
 	case dual == dualNone:
 		mode = runAlone
 	case following:
@@ -99,7 +99,7 @@ func (e *SharedEngine) tellDSS(copied bool) error {
 	file := dss.InstPath(e.cfg.DSS.Home)
 	inst, err := dss.OpenInst(file)
 	if err != nil {
-		return fmt.Errorf("configuration of dssserver: %w", err)
+		return fmt.Errorf("dssserver configuration: %w", err)
 	}
 	mark := e.db.runPath(followsFile)
 	ours, err := engine.Exists(mark)
@@ -115,7 +115,7 @@ func (e *SharedEngine) tellDSS(copied bool) error {
 	}
 	if s, _ := inst.Get(name); strings.EqualFold(s.Value, string(runStandby)) != copied {
 		if !copied && !ours {
-			return fmt.Errorf("%s has %s %s, and no manager has set that: another tool has made this storage follow another cluster. Let the managers take that over, with Config.Source, or set %s if it does not", file, name, s.Value, runPrimary)
+			return fmt.Errorf("%s has %s %s, which no manager set: another tool configured this storage to follow another cluster. Set Config.Source so that the managers take over, or set %s if the storage does not follow one", file, name, s.Value, runPrimary)
 		}
 		err := atomicfile.Edit(file, func(text string) (string, error) {
 			inst := dss.ParseInst(file, text)

@@ -23,11 +23,11 @@ import (
 func (cfg SharedConfig) checkInstance() error {
 	inst, err := dss.OpenInst(dss.InstPath(cfg.DSS.Home))
 	if err != nil {
-		return fmt.Errorf("opengauss: configuration of dssserver: %w", err)
+		return fmt.Errorf("opengauss: dssserver configuration: %w", err)
 	}
 	id, err := inst.InstanceID()
 	if err != nil {
-		return fmt.Errorf("opengauss: configuration of dssserver: %w", err)
+		return fmt.Errorf("opengauss: dssserver configuration: %w", err)
 	}
 	if id != cfg.Instance {
 		return fmt.Errorf("opengauss: Instance %d: %s has INST_ID %d", cfg.Instance, inst.Name(), id)

@@ -75,12 +75,12 @@ func (e *SharedEngine) prepare() error {
 	log := valueOf(env, "GAUSSLOG")
 	for _, dir := range []string{log, filepath.Join(log, "cm"), filepath.Join(log, "cm", "cm_client")} {
 		if err := e.db.makeDir(dir); err != nil {
-			return fmt.Errorf("log of CM's client library: %w", err)
+			return fmt.Errorf("prepare the log of the CM client library: %w", err)
 		}
 	}
 	socket := filepath.Join(valueOf(env, "GAUSSHOME"), "bin", "agent.socket") // cmagent.SocketPath
 	if ok, err := engine.Exists(socket); !ok {
-		return errors.Join(fmt.Errorf("nobody serves %s, by which both servers learn who is primary: see package ha/cmagent", socket), err)
+		return errors.Join(fmt.Errorf("no agent is listening on %s, where gaussdb and dssserver learn which instance is primary: see package ha/cmagent", socket), err)
 	}
 	return nil
 }
@@ -119,9 +119,9 @@ func (e *SharedEngine) startDSS(ctx context.Context) error {
 	e.dss.Started(pid)
 	e.db.log.Info("started dssserver", zap.Int("pid", pid))
 	var silent error // why the last question had no answer
-	err = poll(ctx, "dssserver to be open", func() (bool, error) {
+	err = poll(ctx, "dssserver to open", func() (bool, error) {
 		if ended, err := e.dss.Reap(dssProgram); ended {
-			return false, fmt.Errorf("dssserver ended, see %s: %w", log.Name(), errors.Join(err, errGone))
+			return false, fmt.Errorf("dssserver exited, see %s: %w", log.Name(), errors.Join(err, errGone))
 		}
 		s, err := e.cfg.DSS.Status(ctx)
 		if ctx.Err() == nil {
@@ -153,9 +153,9 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	}
 	e.db.child.Started(pid)
 	e.db.log.Info("started gaussdb", zap.Int("pid", pid))
-	return poll(ctx, "gaussdb to come up", func() (bool, error) {
+	return poll(ctx, "gaussdb to start", func() (bool, error) {
 		if ended, err := e.db.child.Reap(serverProgram); ended {
-			return false, fmt.Errorf("gaussdb ended, see %s: %w", log.Name(), errors.Join(err, errGone))
+			return false, fmt.Errorf("gaussdb exited, see %s: %w", log.Name(), errors.Join(err, errGone))
 		}
 		srv, err := findServer(e.db.cfg.DataDir)
 		return srv.pid != 0, err

@@ -107,7 +107,7 @@ func readAll[T any](ctx context.Context, c *Client, sql string, read func(Row) (
 func (c *Client) DropSlot(ctx context.Context, name string) error {
 	// What the server takes for a name (slot.cpp: ReplicationSlotValidateName).
 	if name == "" || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_?.-") != "" {
-		return fmt.Errorf("opengauss: drop slot %q: want up to 63 of a to z, 0 to 9, _, ?, . and -", name)
+		return fmt.Errorf("opengauss: drop slot %q: the name must have at most 63 characters from a-z, 0-9, _, ?, . and -", name)
 	}
 	fail := func(err error) error { return fmt.Errorf("opengauss: drop slot %s: %w", name, err) }
 	slots, err := c.Slots(ctx)
@@ -115,7 +115,7 @@ func (c *Client) DropSlot(ctx context.Context, name string) error {
 		return fail(err)
 	}
 	if slices.ContainsFunc(slots, func(s Slot) bool { return s.Name == name && s.Active }) {
-		return fail(errors.New("it is in use"))
+		return fail(errors.New("the slot is in use"))
 	}
 	if _, err := c.rows(ctx, "SELECT pg_drop_replication_slot('"+name+"')"); err != nil {
 		return fail(err)

@@ -34,7 +34,7 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	defer cancel()
 	owners, err := e.slotOwners(spec.Members)
 	if err != nil {
-		return fmt.Errorf("opengauss: keep slots: %w", err)
+		return fmt.Errorf("opengauss: maintain slots: %w", err)
 	}
 	slots, err := e.client.Slots(ctx)
 	if err != nil {

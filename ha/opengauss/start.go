@@ -56,7 +56,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if !errors.Is(err, errGone) {
 			return err
 		}
-		e.log.Info("the server ended while it was taken over", zap.Error(err))
+		e.log.Info("the server exited while it was being adopted", zap.Error(err))
 	}
 	if e.cfg.DCF {
 		return e.launch(ctx, duty{}, ha.StartStandby)
@@ -256,7 +256,7 @@ const recoveryGrace = time.Second
 // awaitUp waits until the server that was started answers.
 func (e *Engine) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode) error {
 	began := time.Now()
-	return poll(ctx, "the server to come up", func() (bool, error) {
+	return poll(ctx, "the server to start", func() (bool, error) {
 		if ended, err := e.child.Reap(serverProgram); ended {
 			return false, e.startFailure(err, logBegin)
 		}
@@ -303,12 +303,12 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 }
 
 // errGone: the server ended while somebody waited for it.
-var errGone = errors.New("the server is gone")
+var errGone = errors.New("the server has exited")
 
 // awaitAnswer waits until a server that runs can be asked.
 func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
 	began := time.Now()
-	return poll(ctx, "the server to answer", func() (bool, error) {
+	return poll(ctx, "the server to respond", func() (bool, error) {
 		_, err := e.client.State(ctx)
 		if err == nil || ctx.Err() != nil {
 			return err == nil, nil
@@ -332,7 +332,7 @@ func (e *Engine) lost(err error) error {
 func (e *Engine) portsFree(ctx context.Context) error {
 	const patience = 250 * time.Millisecond
 	began := time.Now()
-	return poll(ctx, "the ports", func() (bool, error) {
+	return poll(ctx, "the ports to become free", func() (bool, error) {
 		for _, port := range []int{e.cfg.Port, e.cfg.Port + 1} {
 			taken, err := engine.PortTaken(ctx, e.cfg.Host, port)
 			if taken && time.Since(began) > patience {
@@ -359,6 +359,6 @@ func (e *Engine) clear() {
 		errs = append(errs, atomicfile.Remove(e.runPath(".s.PGSQL."+strconv.Itoa(port)+".lock")))
 	}
 	if err := errors.Join(errs...); err != nil {
-		e.log.Warn("cannot remove the lock files of a server that is gone", zap.Error(err))
+		e.log.Warn("cannot remove the lock files of the previous server process", zap.Error(err))
 	}
 }

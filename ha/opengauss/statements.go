@@ -40,12 +40,12 @@ func (e *Engine) awaitStatements(ctx context.Context) error {
 		return err
 	}
 	said := false
-	return poll(ctx, "statements that were begun before the synchronous set was there", func() (bool, error) {
+	return poll(ctx, "statements that started before the synchronous set changed", func() (bool, error) {
 		if len(old) == 0 {
 			return true, nil
 		}
 		if !said {
-			e.log.Info("waiting for statements that go by the old synchronous set", zap.Int("count", len(old)))
+			e.log.Info("waiting for statements that still use the old synchronous set", zap.Int("count", len(old)))
 			said = true
 		}
 		now, err := ask()

@@ -83,6 +83,6 @@ func (e *Engine) halt(ctx context.Context) error {
 	if err == nil || ctx.Err() != nil || orderly.Err() == nil {
 		return err
 	}
-	e.log.Warn("the server does not end in order", zap.Duration("after", e.patience))
+	e.log.Warn("the server did not shut down cleanly in time", zap.Duration("after", e.patience))
 	return e.stop(ctx, ha.StopImmediate)
 }

@@ -36,7 +36,7 @@ func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
 
 func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	if e.cfg.DCF {
-		return errors.New("the DCF group decides whom commits wait for")
+		return errors.New("in DCF mode the group decides which nodes commits wait for")
 	}
 	names, err := formatSync(set)
 	if err != nil {
@@ -48,9 +48,9 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}
 	switch {
 	case !e.leads(s.Role):
-		return fmt.Errorf("%w: it is %s", ha.ErrWrongMode, FormatRole(s.Role))
+		return fmt.Errorf("%w: its role is %s", ha.ErrWrongMode, FormatRole(s.Role))
 	case s.Role == ha.RoleNormal && set.K > 0:
-		return errors.New("commits of a server without peers wait for nobody")
+		return errors.New("a server without peers cannot have synchronous standbys")
 	}
 	srv, err := findServer(e.cfg.DataDir)
 	if err != nil {
@@ -63,7 +63,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	before, err := ParseSyncNames(old)
 	unknown := err != nil // somebody else's value
 	if names != old {
-		e.log.Info("setting the synchronous set", zap.String("from", old), zap.String("to", names))
+		e.log.Info("changing the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
 	if e.assumed.written.Load() == nil { // an adopted server does not admit the members yet
 		if err := e.admit(ctx); err != nil {
@@ -131,7 +131,7 @@ func (e *Engine) applySync(ctx context.Context, names string, priority func(ha.M
 	if err := e.reconfigure(ctx, duty{sync: names}); err != nil {
 		return err
 	}
-	return poll(ctx, "the senders to read the synchronous set", func() (bool, error) {
+	return poll(ctx, "the WAL senders to load the synchronous set", func() (bool, error) {
 		senders, err := e.client.Senders(ctx)
 		if err != nil {
 			return false, uncertain(err)

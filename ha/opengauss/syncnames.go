@@ -61,7 +61,7 @@ func ParseSyncNames(value string) (ha.SyncSet, error) {
 	})
 	slices.Sort(members)
 	if n := len(members); err == nil && len(slices.Compact(members)) != n {
-		err = errors.New("a name twice")
+		err = errors.New("a name appears twice")
 	}
 	if n := len(members) + guards; err == nil && k > n {
 		err = fmt.Errorf("%d of %d names", k, n)

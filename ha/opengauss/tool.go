@@ -106,7 +106,7 @@ func (t *Tool) ctl(ctx context.Context, c Command, args ...string) (Output, erro
 		}
 	}
 	if err := ctx.Err(); err != nil {
-		return Output{}, fmt.Errorf("opengauss: gs_ctl %s: nothing was done: %w", c, err)
+		return Output{}, fmt.Errorf("opengauss: gs_ctl %s was not run: %w", c, err)
 	}
 	const pause = 50 * time.Millisecond
 	for {
@@ -167,7 +167,7 @@ func (t *Tool) become(ctx context.Context, c Command, want []ha.Role, args ...st
 	switch {
 	case qerr != nil || !q.IsLive():
 		if err == nil {
-			r.Outcome, r.Line = Unclear, "the server cannot be asked for its role afterwards"
+			r.Outcome, r.Line = Unclear, "cannot query the server's role afterwards"
 			err = r.Err()
 		}
 		return r, err

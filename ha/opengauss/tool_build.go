@@ -86,7 +86,7 @@ func (t *Tool) Build(ctx context.Context, o BuildOptions) (Result, error) {
 	}
 	stop()
 	if _, serr := os.Lstat(filepath.Join(t.dataDir, buildMarker)); err == nil && serr == nil {
-		r.Outcome, r.Line = Failed, "the data is incomplete: "+buildMarker+" is still there"
+		r.Outcome, r.Line = Failed, "the data is incomplete: "+buildMarker+" still exists"
 		err = r.Err()
 	}
 	return r, err
@@ -100,9 +100,9 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	word, ok := buildWords[o.Mode]
 	switch {
 	case o.Mode == BuildCopySecureFiles:
-		return nil, fmt.Errorf("%w: gs_ctl build -b copy_secure_files takes it with -P only; use Native.CopySecureFiles", ErrPasswordArgument)
+		return nil, fmt.Errorf("%w: gs_ctl build -b copy_secure_files accepts it only with -P; use Native.CopySecureFiles", ErrPasswordArgument)
 	case !ok:
-		return nil, fmt.Errorf("opengauss: build mode %v: not one that can be asked for", o.Mode)
+		return nil, fmt.Errorf("opengauss: build mode %v cannot be requested", o.Mode)
 	case o.As != ha.RoleStandby && o.As != ha.RoleCascade && o.As != ha.RoleMainStandby:
 		return nil, fmt.Errorf("opengauss: build as %v: want standby, cascade standby or main standby", o.As)
 	}
@@ -111,7 +111,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 		BuildCrossClusterStandbyFull: release.CrossClusterBuild, BuildCheck: release.BuildCheckMode,
 	} {
 		if o.Mode == mode && !t.release.Can(needs) {
-			return nil, fmt.Errorf("%w: build %s, in release %s", ErrUnsupported, word, t.release)
+			return nil, fmt.Errorf("%w: build %s (release %s)", ErrUnsupported, word, t.release)
 		}
 	}
 	mode, err := t.modeOption(o.As)
@@ -122,7 +122,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	if o.From != nil {
 		// gs_ctl copies WAL alone then, and takes nothing back (DoIncBuild).
 		if o.Mode == BuildAuto || o.Mode == BuildIncremental || o.Mode == BuildCrossClusterIncremental {
-			return nil, fmt.Errorf("%w: build %s from a given channel: gs_ctl does not rewind then; let the configuration name it", ErrUnsupported, word)
+			return nil, fmt.Errorf("%w: build %s from a given channel: gs_ctl would not rewind; put the channel in the configuration instead", ErrUnsupported, word)
 		}
 		v := replconn.ValueOf(*o.From)
 		if err := v.Validate(); err != nil {
@@ -142,7 +142,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	}
 	if o.VerifyCommit {
 		if !t.release.Can(release.VerifyCommit) {
-			return nil, fmt.Errorf("%w: --verify-commit, in release %s", ErrUnsupported, t.release)
+			return nil, fmt.Errorf("%w: --verify-commit (release %s)", ErrUnsupported, t.release)
 		}
 		args = append(args, "--verify-commit")
 	}
@@ -159,7 +159,7 @@ func (t *Tool) refusePrimary(ctx context.Context) error {
 		return nil // broken already
 	}
 	if q, err := t.Query(ctx); err == nil && q.HA.Role == ha.RolePrimary {
-		return fmt.Errorf("%w: the server runs as %s", ErrWouldDestroy, FormatRole(q.HA.Role))
+		return fmt.Errorf("%w: the server is running as %s", ErrWouldDestroy, FormatRole(q.HA.Role))
 	} else if err == nil && q.IsLive() {
 		return nil
 	}

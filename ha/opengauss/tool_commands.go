@@ -25,10 +25,10 @@ var startModes = map[ha.Role]string{
 func (t *Tool) modeOption(as ha.Role) ([]string, error) {
 	mode, ok := startModes[as]
 	if !ok {
-		return nil, fmt.Errorf("opengauss: role %v: no server can be started so", as)
+		return nil, fmt.Errorf("opengauss: a server cannot be started in role %v", as)
 	}
 	if as == ha.RoleMainStandby && !t.release.Can(release.MainStandby) {
-		return nil, fmt.Errorf("%w: main standby, in release %s", ErrUnsupported, t.release)
+		return nil, fmt.Errorf("%w: main standby (release %s)", ErrUnsupported, t.release)
 	}
 	return []string{"-M", mode}, nil
 }
@@ -69,7 +69,7 @@ func stopOption(how ha.StopMode) (string, error) {
 	case ha.StopImmediate:
 		return "immediate", nil
 	}
-	return "", fmt.Errorf("opengauss: gs_ctl cannot stop a server by %v", how)
+	return "", fmt.Errorf("opengauss: gs_ctl does not support stop mode %v", how)
 }
 
 // Stop stops the server, fast or at once, and waits until its process is gone.
@@ -88,7 +88,7 @@ func (t *Tool) Stop(ctx context.Context, how ha.StopMode, limit time.Duration) (
 	case serr != nil:
 		return r, errors.Join(err, uncertain(serr))
 	case running && err == nil:
-		r.Outcome, r.Line = Unclear, "the server still runs"
+		r.Outcome, r.Line = Unclear, "the server is still running"
 		return r, r.Err()
 	case !running:
 		return r, nil
@@ -221,7 +221,7 @@ func (t *Tool) FinishRedo(ctx context.Context) (Result, error) {
 // again.
 func (t *Tool) StartWalReceiver(ctx context.Context, limit time.Duration) (Result, error) {
 	if !t.release.Can(release.StartWalReceiver) {
-		return Result{Command: CommandStartWalReceiver}, fmt.Errorf("%w: startwalrcv, in release %s", ErrUnsupported, t.release)
+		return Result{Command: CommandStartWalReceiver}, fmt.Errorf("%w: startwalrcv (release %s)", ErrUnsupported, t.release)
 	}
 	return t.do(ctx, CommandStartWalReceiver, "-t", seconds(ctx, limit))
 }

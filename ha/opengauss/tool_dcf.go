@@ -66,7 +66,7 @@ func (t *Tool) RemoveMember(ctx context.Context, id int) (Result, error) {
 		return Result{Command: CommandMember}, err
 	}
 	if !pauseFor(ctx, groupSettles) {
-		return Result{Command: CommandMember, ExitCode: -1}, ended(ctx, "the nodes to know each other")
+		return Result{Command: CommandMember, ExitCode: -1}, ended(ctx, "the nodes to discover each other")
 	}
 	return t.do(ctx, CommandMember, "-O", "remove", "-u", strconv.Itoa(id))
 }
@@ -118,7 +118,7 @@ func checkRunMode(mode dcf.RunMode, votes int) error {
 	case mode == dcf.RunMinority && (votes < 1 || votes > 255):
 		return fmt.Errorf("opengauss: minority mode with %d votes: want 1 to 255", votes)
 	case mode == dcf.RunNormal && votes != 0:
-		return fmt.Errorf("opengauss: normal mode with %d votes: the majority decides, want 0", votes)
+		return fmt.Errorf("opengauss: normal mode with %d votes: want 0, because normal mode uses the majority", votes)
 	case mode != dcf.RunMinority && mode != dcf.RunNormal:
 		return fmt.Errorf("opengauss: run mode %v: want normal or minority", mode)
 	}

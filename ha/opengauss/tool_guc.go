@@ -44,7 +44,7 @@ func (t *Tool) GucUnset(ctx context.Context, reload bool, names ...string) (GucR
 	args := []string{verb, "-D", t.dataDir}
 	for _, n := range names {
 		if !isGucName(n) {
-			return GucResult{}, fmt.Errorf("opengauss: gs_guc: %q is no name of a parameter", n)
+			return GucResult{}, fmt.Errorf("opengauss: gs_guc: %q is not a valid parameter name", n)
 		}
 		args = append(args, "-c", n)
 	}
@@ -56,7 +56,7 @@ func (t *Tool) GucCheck(ctx context.Context, names ...string) (GucResult, error)
 	args := []string{"check", "-D", t.dataDir}
 	for _, n := range names {
 		if !isGucName(n) {
-			return GucResult{}, fmt.Errorf("opengauss: gs_guc: %q is no name of a parameter", n)
+			return GucResult{}, fmt.Errorf("opengauss: gs_guc: %q is not a valid parameter name", n)
 		}
 		args = append(args, "-c", n)
 	}
@@ -75,7 +75,7 @@ func (t *Tool) GucHBA(ctx context.Context, reload bool, rule conf.HBARule) (GucR
 
 func (t *Tool) guc(ctx context.Context, args []string) (GucResult, error) {
 	if err := ctx.Err(); err != nil {
-		return GucResult{}, fmt.Errorf("opengauss: gs_guc %s: nothing was done: %w", args[0], err)
+		return GucResult{}, fmt.Errorf("opengauss: gs_guc %s was not run: %w", args[0], err)
 	}
 	out, err := t.run(ctx, Program{Name: "gs_guc", Args: args})
 	if err != nil {
@@ -98,11 +98,11 @@ func isGucName(name string) bool {
 // between quotes. What it would write wrongly is refused.
 func gucArgument(s Guc) (string, error) {
 	if !isGucName(s.Name) {
-		return "", fmt.Errorf("opengauss: gs_guc: %q is no name of a parameter", s.Name)
+		return "", fmt.Errorf("opengauss: gs_guc: %q is not a valid parameter name", s.Name)
 	}
 	const longest = 1024
 	if strings.ContainsAny(s.Value, "'#\\\r\n") || len(s.Value) > longest {
-		return "", fmt.Errorf("opengauss: gs_guc: %s: a value with a quote, '#', backslash or line end, or above %d bytes, would be damaged: use package conf", s.Name, longest)
+		return "", fmt.Errorf("opengauss: gs_guc: %s: gs_guc corrupts values that contain a quote, '#', backslash or newline, or exceed %d bytes: use package conf", s.Name, longest)
 	}
 	p, known := conf.ParamByName(s.Name)
 	if known {

@@ -30,7 +30,7 @@ type InitOptions struct {
 // Init makes a new database in the data directory.
 func (t *Tool) Init(ctx context.Context, o InitOptions) error {
 	if o.Node == "" || strings.ContainsAny(o.Node, forbidden+"' \"") {
-		return fmt.Errorf("opengauss: gs_initdb: node name %q: want a name", o.Node)
+		return fmt.Errorf("opengauss: gs_initdb: invalid node name %q", o.Node)
 	}
 	for _, a := range o.Options {
 		if name, _, _ := strings.Cut(a, "="); name == "-w" || name == "--pwpasswd" || name == "-W" || name == "--pwprompt" || name == "--pwfile" {

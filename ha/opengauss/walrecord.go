@@ -50,11 +50,11 @@ func ReadRecord(dataDir string, at ha.LSN) (LogRecord, error) {
 // readRecord reads it in a directory of segments that have that size.
 func readRecord(dir fs.FS, at ha.LSN, segment uint64) (LogRecord, error) {
 	if uint64(at)%walAlign != 0 || uint64(at)%walPage < walShortHeader {
-		return LogRecord{}, fmt.Errorf("%w: log record at %v: no record can begin there", ErrFormat, at)
+		return LogRecord{}, fmt.Errorf("%w: WAL record at %v: not a valid record position", ErrFormat, at)
 	}
 	f, err := dir.Open(walName(at, segment))
 	if err != nil {
-		return LogRecord{}, fmt.Errorf("opengauss: log record at %v: %w", at, err)
+		return LogRecord{}, fmt.Errorf("opengauss: WAL record at %v: %w", at, err)
 	}
 	var head [8]byte // in the byte order of the server's machine, which is this one
 	if r, ok := f.(io.ReaderAt); ok {
@@ -63,11 +63,11 @@ func readRecord(dir fs.FS, at ha.LSN, segment uint64) (LogRecord, error) {
 		err = errors.ErrUnsupported
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
-		return LogRecord{}, fmt.Errorf("opengauss: log record at %v: %w", at, err)
+		return LogRecord{}, fmt.Errorf("opengauss: WAL record at %v: %w", at, err)
 	}
 	length, term := binary.NativeEndian.Uint32(head[:]), binary.NativeEndian.Uint32(head[4:])&walTermMask
 	if length < minRecord || length > maxRecord {
-		return LogRecord{}, fmt.Errorf("%w: log record at %v: length %d", ErrFormat, at, length)
+		return LogRecord{}, fmt.Errorf("%w: WAL record at %v: invalid length %d", ErrFormat, at, length)
 	}
 	return LogRecord{End: recordEnd(at, length, segment), Term: ha.Term(term)}, nil
 }

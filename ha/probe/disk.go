@@ -24,32 +24,30 @@ const (
 	writeSize          = 8 << 10
 )
 
-// DiskConfig says which disk is looked at, and what is thought of it.
+// DiskConfig selects the disk to check and sets the thresholds.
 type DiskConfig struct {
 	// Name of the probe, see ha.Probe. Default "disk".
 	Name string
-	// Dir is a directory on the disk, absolute, that belongs to the program:
-	// not the data directory itself, whose files belong to the server. It is
-	// made, mode 0700, when it is missing below a directory that exists. One
-	// file of 8 KiB is written in it again and again.
+	// Dir is the absolute path of a directory on the disk that belongs to the program. It must not
+	// be the data directory, whose files belong to the server. It is created with mode 0700 if it
+	// is missing and its parent exists. The probe repeatedly rewrites one file of 8 KiB in it.
 	Dir string
-	// Slow is the time for writing and fsync from which the disk is suspect,
-	// Dead that from which it is dead. Defaults 500 ms and 5 s.
+	// Slow is the duration of a write and fsync at which the disk is suspect, and Dead is the
+	// duration at which it is dead. Defaults 500 ms and 5 s.
 	Slow, Dead time.Duration
-	// SuspectFree and DeadFree are the percentages of free space below which
-	// the disk is suspect and dead. Defaults 10 and 1; negative for never. What
-	// counts is the space that a program without privileges may use.
+	// SuspectFree and DeadFree are the percentages of free space below which the disk is suspect
+	// and dead. Defaults 10 and 1; a negative value disables the check. Only space available to
+	// unprivileged programs counts.
 	SuspectFree, DeadFree float64
 }
 
-// ErrDisk is wrapped by the error of a configuration that does not hold
-// together.
+// ErrDisk is wrapped by the error for an invalid [DiskConfig].
 var ErrDisk = errors.New("probe: invalid disk probe")
 
-// Disk returns a probe that measures the disk under cfg.Dir: dead when writing
-// fails, takes too long or hardly any space is left. It has the defaults of
-// ha.Probe, a Limit of twice cfg.Dead, and no Uses: set those. Errors wrap
-// [ErrDisk] and name what is wrong.
+// Disk returns a probe of the disk that holds cfg.Dir. The disk is dead if a write fails or takes
+// too long, or if it is almost full. The probe has the defaults of ha.Probe, a Limit of twice
+// cfg.Dead, and no Uses, which the caller must set. Errors wrap [ErrDisk] and name the invalid
+// field.
 func Disk(cfg DiskConfig) (ha.Probe, error) {
 	cfg.Name = cmp.Or(cfg.Name, "disk")
 	cfg.Slow, cfg.Dead = cmp.Or(cfg.Slow, DefaultSlow), cmp.Or(cfg.Dead, DefaultDead)
@@ -61,7 +59,7 @@ func Disk(cfg DiskConfig) (ha.Probe, error) {
 		}
 	}
 	bad(!filepath.IsAbs(cfg.Dir), "Dir %q: want an absolute path", cfg.Dir)
-	bad(cfg.Slow < 0, "Slow %v: negative", cfg.Slow)
+	bad(cfg.Slow < 0, "Slow %v: must not be negative", cfg.Slow)
 	bad(cfg.Dead < cfg.Slow, "Dead %v: below Slow %v", cfg.Dead, cfg.Slow)
 	bad(cfg.SuspectFree > 100, "SuspectFree %v: above 100 percent", cfg.SuspectFree)
 	bad(cfg.DeadFree > cfg.SuspectFree, "DeadFree %v: above SuspectFree %v", cfg.DeadFree, cfg.SuspectFree)
@@ -72,15 +70,15 @@ func Disk(cfg DiskConfig) (ha.Probe, error) {
 	return ha.Probe{Name: cfg.Name, Limit: 2 * cfg.Dead, Check: d.check}, nil
 }
 
-// disk is a probe of a disk; what it asks the system for is in two functions.
+// disk probes a disk. Its system calls are behind two function fields.
 type disk struct {
 	cfg   DiskConfig
 	write func(dir string) error
 	space func(dir string) (percent float64, ok bool, err error)
 }
 
-// check looks once. It cannot be interrupted: a system call that hangs returns
-// when it returns, and the node does not wait for it.
+// check runs the probe once. A hung system call cannot be interrupted, but the node does not wait
+// for it.
 func (d disk) check(ctx context.Context) (ha.ProbeVerdict, string) {
 	if err := ctx.Err(); err != nil {
 		return ha.ProbeUnknown, err.Error()
@@ -107,7 +105,7 @@ func (d disk) check(ctx context.Context) (ha.ProbeVerdict, string) {
 	return ha.ProbeHealthy, said
 }
 
-// writeFile writes the probe's file anew and waits for the disk.
+// writeFile rewrites the probe's file and syncs it to disk.
 func writeFile(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return err

@@ -1,19 +1,17 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package probe has ready-made checks for ha.Config.Probes.
+// Package probe provides ready-made checks for ha.Config.Probes.
 //
-// [Disk] writes a small file, makes the disk confirm it (fsync), and looks how
-// much space is left:
+// [Disk] writes a small file, flushes it with fsync, and checks the free space:
 //
 //	disk, err := probe.Disk(probe.DiskConfig{Name: "data", Dir: "/srv/pg/probe"})
 //	...
-//	disk.Uses = ha.ProbeTriggers // a primary whose disk is dead gives the grant away
+//	disk.Uses = ha.ProbeTriggers // a primary whose disk is dead steps down
 //	ha.Start(ctx, ha.Config{..., Probes: []ha.Probe{disk}})
 //
-// Package ha/postgres has one that writes on the server (Engine.WriteProbe).
+// Package ha/postgres has a probe that writes through the server (Engine.WriteProbe).
 //
-// A write that never returns is a verdict too: the node calls a check dead that
-// does not return within its Limit, and waits for it on a goroutine that nothing
-// else depends on.
+// A write that never returns also yields a verdict. The node treats a check that exceeds its Limit
+// as dead, and waits for it in a goroutine that nothing else depends on.
 package probe

@@ -5,5 +5,5 @@
 
 package probe
 
-// freeSpace cannot be learned on this system.
+// freeSpace is not available on this system.
 func freeSpace(string) (percent float64, ok bool, err error) { return 0, false, nil }

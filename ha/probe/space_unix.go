@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// freeSpace is how much of the disk's space a program may still use.
+// freeSpace returns the percentage of the disk that a program can still use.
 func freeSpace(dir string) (percent float64, ok bool, err error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {

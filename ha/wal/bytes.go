@@ -45,7 +45,7 @@ func ParseBytes(s string) (Bytes, error) {
 	case "GiB", "GB":
 		unit = GiB
 	default:
-		return 0, fmt.Errorf("ha: parse bytes %q: unit %q is none of B, KiB, MiB, GiB", s, s[len(digits):])
+		return 0, fmt.Errorf("ha: parse bytes %q: unit %q is not one of B, KiB, MiB, GiB", s, s[len(digits):])
 	}
 	if n > math.MaxUint64/uint64(unit) {
 		return 0, fmt.Errorf("ha: parse bytes %q: larger than 64 bits", s)

@@ -1,8 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package wal has positions in the write-ahead log ([LSN]) and sizes ([Bytes]):
-// values that server, files and high availability have in common. It needs the
-// standard library only. Package ha knows them as ha.LSN and ha.Bytes, the same
-// types, and errors begin with "ha:" for that reason.
+// Package wal defines write-ahead log positions ([LSN]) and sizes ([Bytes]), which the packages for
+// servers, files and high availability share. It depends only on the standard library. Package ha
+// exposes the same types as ha.LSN and ha.Bytes, which is why errors start with "ha:".
 package wal

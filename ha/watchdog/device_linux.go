@@ -13,16 +13,16 @@ import (
 
 const supported = true
 
-// The requests of linux/watchdog.h, encoded as asm-generic/ioctl.h does; the
-// architectures that encode them otherwise are left out by the build tag.
+// The requests of linux/watchdog.h, encoded as in asm-generic/ioctl.h. The build tag excludes
+// architectures with another encoding.
 const (
 	wdiocKeepAlive  = 0x80045705 // _IOR('W', 5, int)
 	wdiocSetTimeout = 0xC0045706 // _IOWR('W', 6, int)
 	wdiocGetTimeout = 0x80045707 // _IOR('W', 7, int)
 )
 
-// device is the real thing. Its file is closed in programs that this one
-// starts (O_CLOEXEC): a server that inherited it would keep it open.
+// device is a real watchdog device. It is opened with O_CLOEXEC, because a server that inherited
+// the file would keep it open.
 type device struct{ *os.File }
 
 func openDevice(path string) (handle, error) {

@@ -1,35 +1,32 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package watchdog is the watchdog of Linux (/dev/watchdog) for ha.Config: a
-// device, or the kernel module softdog, that resets the machine unless it is
-// fed in time.
+// Package watchdog provides the Linux watchdog (/dev/watchdog) for ha.Config. The watchdog is a
+// device, or the kernel module softdog, that resets the machine unless it is fed in time.
 //
 //	dog, err := watchdog.New(watchdog.Config{}) // /dev/watchdog
 //	...
 //	ha.Start(ctx, ha.Config{..., Watchdog: dog, WatchdogMode: ha.WatchdogRequired})
 //
-// The device must belong to this program alone: the kernel lets one process
-// open it, so a system manager that feeds the watchdog itself (RuntimeWatchdogSec
-// of systemd) has to be given another one. The program needs the right to write
-// to the device file.
+// The program needs exclusive use of the device and write permission on its file. The kernel allows
+// only one process to open it, so a system manager that feeds a watchdog itself (systemd's
+// RuntimeWatchdogSec) must use another device.
 //
-// # What it is set to
+// # Timeout
 //
-// Devices count in whole seconds, most from 1. A node asks for about half of
-// what a renewal of its lease gives: with the default TTL of 5 s it gets 2 s. A
-// TTL below about 2 s leaves no time for a watchdog; arming fails then.
+// Devices count in whole seconds, most with a minimum of 1. A node requests about half of the time
+// that a lease renewal grants, which is 2 s with the default TTL of 5 s. A TTL below about 2 s
+// leaves no time for a watchdog, and arming fails.
 //
 // # A device that cannot be stopped
 //
-// With the kernel's or the driver's "nowayout" a device that was once opened
-// runs until the machine is reset. [Device.Disarm] then goes on feeding it, on a
-// goroutine that ends with the next Arm or with [Device.Close]: a standby's
-// machine is reset when its manager dies or freezes, and so is every machine
-// whose manager ends. Leave nowayout off unless that is wanted.
+// With the kernel's or the driver's "nowayout" option, a device that has been opened runs until the
+// machine is reset. [Device.Disarm] then keeps feeding it from a goroutine that exits at the next
+// Arm or at [Device.Close]. As a result, a standby's machine is reset when its manager dies or
+// freezes, and any machine is reset when its manager exits. Leave nowayout off unless you want
+// that.
 //
 // # Other systems
 //
-// The package compiles everywhere; where it knows no device New returns
-// [ErrUnsupported].
+// The package compiles on all systems. On unsupported ones New returns [ErrUnsupported].
 package watchdog

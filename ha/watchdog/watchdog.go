@@ -15,39 +15,38 @@ import (
 	"time"
 )
 
-// DefaultPath is the device that New takes when it is told none.
+// DefaultPath is the device that New uses if none is configured.
 const DefaultPath = "/dev/watchdog"
 
 var (
-	// ErrUnsupported: this system has no watchdog that the package knows.
+	// ErrUnsupported means that the package supports no watchdog on this system.
 	ErrUnsupported = errors.New("watchdog: not supported on this system")
-	// ErrTooShort: the device cannot fire as soon as it would have to.
-	ErrTooShort = errors.New("watchdog: device cannot be set to so short a time")
-	// ErrNotArmed: Feed without Arm.
+	// ErrTooShort means that the device does not support the required timeout.
+	ErrTooShort = errors.New("watchdog: the device does not support such a short timeout")
+	// ErrNotArmed means that Feed was called before Arm.
 	ErrNotArmed = errors.New("watchdog: not armed")
-	// ErrClosed: the device was closed.
+	// ErrClosed means that the device was closed.
 	ErrClosed = errors.New("watchdog: closed")
 )
 
-// Config says which device is used.
+// Config selects the device.
 type Config struct {
-	// Path is the device file; empty is DefaultPath, the system's first.
+	// Path is the device file. Empty means DefaultPath, the system's first watchdog.
 	Path string
 }
 
-// Device is a watchdog; it implements ha.Watchdog. Nothing is opened, and so
-// nothing armed, before Arm. Its methods may be called from any goroutine, one
-// at a time takes effect.
+// Device is a watchdog device. It implements ha.Watchdog. The device is not opened, and therefore
+// not armed, until Arm is called. Its methods are safe for concurrent use and are serialized.
 type Device struct {
 	path string
-	sys  string // folder that describes the device; empty for none
+	sys  string // the device's sysfs directory, or empty
 	open func(path string) (handle, error)
 
 	mu      sync.Mutex
 	h       handle        // nil: not open
-	span    time.Duration // what it is set to
+	span    time.Duration // the current timeout
 	closed  bool
-	stop    chan struct{} // ends the feeding on; nil: nobody does
+	stop    chan struct{} // stops the background feeding; nil if there is none
 	stopped sync.WaitGroup
 }
 
@@ -60,8 +59,8 @@ type handle interface {
 	Close() error
 }
 
-// New returns the device of cfg, not armed. The error is [ErrUnsupported], or
-// says that the path cannot be a device's.
+// New returns the configured device, disarmed. It fails with [ErrUnsupported], or if the path
+// cannot be that of a device.
 func New(cfg Config) (*Device, error) {
 	path := cmp.Or(cfg.Path, DefaultPath)
 	if !supported {
@@ -72,15 +71,15 @@ func New(cfg Config) (*Device, error) {
 	}
 	name := filepath.Base(path)
 	if name == "watchdog" {
-		name = "watchdog0" // the kernel's other name of the first
+		name = "watchdog0" // the kernel's other name for the first device
 	}
 	return &Device{path: path, sys: filepath.Join("/sys/class/watchdog", name), open: openDevice}, nil
 }
 
-// Arm opens the device, sets it to the whole seconds that within has, feeds it,
-// and returns what it is set to. [ErrTooShort] when the device's shortest time
-// is above within; the error of the system when it cannot be opened, most often
-// because another process has it (EBUSY). After an error it is disarmed.
+// Arm opens the device, sets its timeout to within rounded down to whole seconds, feeds it, and
+// returns the timeout. It returns [ErrTooShort] if the device's minimum timeout exceeds within. It
+// returns the system's error if the device cannot be opened, usually because another process has it
+// open (EBUSY). After an error the device is disarmed.
 func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -104,7 +103,7 @@ func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, 
 	}
 	span, err := d.set(seconds)
 	if err == nil {
-		err = inTime(ctx) // nobody waits for the answer any more
+		err = inTime(ctx) // the caller is no longer waiting
 	}
 	if err != nil {
 		return 0, errors.Join(fmt.Errorf("watchdog: arm %s: %w", d.path, err), d.disarm())
@@ -112,22 +111,21 @@ func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, 
 	return span, nil
 }
 
-// set makes the device fire after so many seconds, or sooner.
+// set makes the device fire after at most the given number of seconds.
 func (d *Device) set(seconds int) (time.Duration, error) {
-	serr := d.h.SetTimeout(seconds) // not all can; what counts is what they say then
+	serr := d.h.SetTimeout(seconds) // not all devices support this; the timeout read back decides
 	got, err := d.h.Timeout()
 	if err != nil {
 		return 0, errors.Join(serr, err)
 	}
 	d.span = time.Duration(got) * time.Second
 	if got < 1 || got > seconds {
-		return 0, errors.Join(fmt.Errorf("it is set to %d s, and %d s were wanted: %w", got, seconds, ErrTooShort), serr)
+		return 0, errors.Join(fmt.Errorf("the timeout is %d s, but %d s was requested: %w", got, seconds, ErrTooShort), serr)
 	}
 	return d.span, d.h.KeepAlive()
 }
 
-// Feed lets the device wait for its time once more, unless the deadline of ctx
-// has passed.
+// Feed restarts the device's timer, unless the deadline of ctx has passed.
 func (d *Device) Feed(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -146,8 +144,8 @@ func (d *Device) Feed(ctx context.Context) error {
 	return nil
 }
 
-// inTime looks at the clock: the timer behind ctx may not have run yet in a
-// process that was frozen.
+// inTime compares the deadline with the clock, because the context's timer may not have fired yet
+// in a process that was frozen.
 func inTime(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -158,8 +156,8 @@ func inTime(ctx context.Context) error {
 	return nil
 }
 
-// Disarm stops the device, also one that an earlier run of the program has left
-// running. One that cannot be stopped is fed on, see the package comment.
+// Disarm stops the device, even if an earlier run of the program left it running. A device that
+// cannot be stopped is fed in the background; see the package comment.
 func (d *Device) Disarm(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -167,7 +165,7 @@ func (d *Device) Disarm(ctx context.Context) error {
 	case d.closed:
 		return ErrClosed
 	case d.stop != nil:
-		return nil // fed on already
+		return nil // already fed in the background
 	case d.h == nil && !d.active():
 		return nil // opening it would arm it
 	}
@@ -180,8 +178,8 @@ func (d *Device) Disarm(ctx context.Context) error {
 	return nil
 }
 
-// disarm closes the device in the way that says it shall stop, and feeds it on
-// if it does not.
+// disarm closes the device with the magic close that stops it. If it keeps running, disarm feeds it
+// in the background.
 func (d *Device) disarm() error {
 	if d.h == nil {
 		h, err := d.open(d.path)
@@ -193,12 +191,12 @@ func (d *Device) disarm() error {
 	if d.describes("nowayout") == "1" {
 		return d.feedOn()
 	}
-	if _, err := d.h.Write([]byte("V")); err != nil { // "magic close": else closing lets it run
+	if _, err := d.h.Write([]byte("V")); err != nil { // "magic close": otherwise the timer keeps running
 		return err
 	}
 	err := d.h.Close()
 	d.h = nil
-	if err == nil && d.active() { // it has no way out, and does not say so
+	if err == nil && d.active() { // nowayout is in effect, although the device does not report it
 		if d.h, err = d.open(d.path); err == nil {
 			err = d.feedOn()
 		}
@@ -225,14 +223,14 @@ func (d *Device) feedOn() error {
 			case <-stop:
 				return
 			case <-tick.C:
-				_ = h.KeepAlive() // tried again soon; a device that is broken cannot be helped
+				_ = h.KeepAlive() // retried soon; nothing else can be done for a broken device
 			}
 		}
 	})
 	return nil
 }
 
-// endFeeding ends what feedOn began, and leaves the device open.
+// endFeeding stops the feeding that feedOn started, and leaves the device open.
 func (d *Device) endFeeding() {
 	if d.stop != nil {
 		close(d.stop)
@@ -241,8 +239,8 @@ func (d *Device) endFeeding() {
 	}
 }
 
-// Close gives the device up for good. One that is armed, or cannot be stopped,
-// resets the machine within its time: disarm it before.
+// Close releases the device permanently. A device that is armed or cannot be stopped resets the
+// machine within its timeout, so disarm it first.
 func (d *Device) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -256,15 +254,15 @@ func (d *Device) Close() error {
 	return err
 }
 
-// Info is what the system says of a device without opening it.
+// Info is what the system reports about a device without opening it.
 type Info struct {
-	Identity string `json:"identity,omitempty"` // of the driver, such as "Software Watchdog"
-	Active   bool   `json:"active"`             // it counts now
-	NoWayOut bool   `json:"noWayOut"`           // it cannot be stopped once it counts
+	Identity string `json:"identity,omitempty"` // the driver's name, such as "Software Watchdog"
+	Active   bool   `json:"active"`             // the timer is running
+	NoWayOut bool   `json:"noWayOut"`           // the timer cannot be stopped once started
 }
 
-// Info asks the system (sysfs) for the device. An error that wraps
-// os.ErrNotExist: there is no such device, or the kernel does not describe it.
+// Info reads the device's attributes from sysfs. The error wraps os.ErrNotExist if the device does
+// not exist or the kernel does not describe it.
 func (d *Device) Info() (Info, error) {
 	if _, err := os.Stat(d.sys); err != nil {
 		return Info{}, fmt.Errorf("watchdog: describe %s: %w", d.path, err)
@@ -274,7 +272,7 @@ func (d *Device) Info() (Info, error) {
 
 func (d *Device) active() bool { return d.describes("state") == "active" }
 
-// describes reads an attribute; empty when the kernel has none.
+// describes reads an attribute, and returns "" if the kernel does not provide it.
 func (d *Device) describes(attribute string) string {
 	text, err := os.ReadFile(filepath.Join(d.sys, attribute))
 	if err != nil {

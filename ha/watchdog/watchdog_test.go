@@ -185,8 +185,8 @@ func TestArmThatFails(t *testing.T) {
 		set    func(*dog)
 		want   string
 	}{
-		"below a second":   {999 * time.Millisecond, func(*dog) {}, "so short"},
-		"device is slower": {2 * time.Second, func(d *dog) { d.least = 10 }, "set to 60 s, and 2 s were wanted"},
+		"below a second":   {999 * time.Millisecond, func(*dog) {}, "such a short timeout"},
+		"device is slower": {2 * time.Second, func(d *dog) { d.least = 10 }, "timeout is 60 s, but 2 s was requested"},
 		"cannot be fed":    {2 * time.Second, func(d *dog) { d.fails = errors.New("input/output error") }, "input/output"},
 		"busy":             {2 * time.Second, func(d *dog) { d.open = true }, "busy"},
 	}

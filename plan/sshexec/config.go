@@ -18,24 +18,24 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 )
 
-// Config says how machines are reached.
+// Config holds the settings for connecting to machines.
 type Config struct {
-	User string // on the machines
-	// KnownHosts are files in the format of ssh's known_hosts. At least one; they are read
-	// once. As with ssh, malformed lines are ignored, and so is the case of host names.
+	User string // login name on the machines
+	// KnownHosts lists files in ssh's known_hosts format. At least one is required, and they are
+	// read once. As with ssh, malformed lines are ignored, and so is the case of host names.
 	KnownHosts []string
-	// Keys are files with private keys that have no passphrase. Others belong into an agent.
+	// Keys lists private key files without a passphrase. Use an agent for keys that have one.
 	Keys []string
-	// Agent is the socket of an ssh-agent, which is what SSH_AUTH_SOCK has. At least one of
-	// Keys and Agent.
+	// Agent is the socket of an ssh-agent, usually the value of SSH_AUTH_SOCK. At least one of Keys
+	// and Agent is required.
 	Agent string
 	Port  uint16 // 0: 22
-	// Dial makes the connections; nil: net.Dialer.
+	// Dial opens the connections. If nil, a net.Dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Timeout is for connecting and logging in; 0: 10 s.
+	// Timeout limits connecting and logging in; 0: 10 s.
 	Timeout time.Duration
-	// KeepAlive is the pause between two questions whether the machine is there. One that
-	// is not answered before the next is due ends the connection; 0: 15 s.
+	// KeepAlive is the interval between keep-alive requests. The connection is closed if a request
+	// is still unanswered when the next is due; 0: 15 s.
 	KeepAlive time.Duration
 }
 
@@ -45,7 +45,7 @@ const (
 	defaultKeepAlive = 15 * time.Second
 )
 
-// login is what a Config comes to.
+// login is a validated Config with its files loaded.
 type login struct {
 	Config
 	known knownHosts
@@ -69,20 +69,20 @@ func (c Config) login() (login, error) {
 	var errs []error
 	bad := func(field string, err error) { errs = append(errs, fmt.Errorf("%s: %w", field, err)) }
 	if c.User == "" {
-		bad("User", errors.New("want the name of a user"))
+		bad("User", errors.New("a user name is required"))
 	}
 	if l.Timeout < 0 || l.KeepAlive < 0 {
-		bad("Timeout, KeepAlive", errors.New("want no negative time"))
+		bad("Timeout, KeepAlive", errors.New("must not be negative"))
 	}
 	if len(c.KnownHosts) == 0 {
-		bad("KnownHosts", errors.New("want a file, or nobody knows whose machine answers"))
+		bad("KnownHosts", errors.New("a file is required to verify host keys"))
 	} else if known, err := readKnownHosts(c.KnownHosts); err != nil {
 		bad("KnownHosts", err)
 	} else {
 		l.known = known
 	}
 	if len(c.Keys) == 0 && c.Agent == "" {
-		bad("Keys, Agent", errors.New("want at least one"))
+		bad("Keys, Agent", errors.New("at least one is required"))
 	}
 	for _, file := range c.Keys {
 		key, err := readKey(file)
@@ -105,7 +105,7 @@ func readKey(file string) (ssh.Signer, error) {
 	}
 	key, err := ssh.ParsePrivateKey(text)
 	if locked := new(ssh.PassphraseMissingError); errors.As(err, &locked) {
-		return nil, fmt.Errorf("%s: it has a passphrase: give the key to an agent", file)
+		return nil, fmt.Errorf("%s: the key is protected by a passphrase; add it to an ssh agent", file)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
@@ -113,7 +113,7 @@ func readKey(file string) (ssh.Signer, error) {
 	return key, nil
 }
 
-// place takes a step's host apart.
+// place splits a step's host into user and address.
 func (l login) place(host string) (user, address string) {
 	user = l.User
 	if at := strings.LastIndexByte(host, '@'); at >= 0 {
@@ -125,7 +125,7 @@ func (l login) place(host string) (user, address string) {
 	return user, net.JoinHostPort(strings.Trim(host, "[]"), strconv.Itoa(int(l.Port)))
 }
 
-// connect logs in.
+// connect opens a connection and logs in.
 func (l login) connect(ctx context.Context, host string) (*ssh.Client, error) {
 	user, address := l.place(host)
 	ctx, cancel := context.WithTimeout(ctx, l.Timeout)
@@ -134,7 +134,7 @@ func (l login) connect(ctx context.Context, host string) (*ssh.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The handshake knows no context.
+	// The handshake does not take a context.
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	signers, done := l.signers(ctx)
@@ -154,7 +154,7 @@ func (l login) connect(ctx context.Context, host string) (*ssh.Client, error) {
 	return ssh.NewClient(c, channels, requests), nil
 }
 
-// signers gives the keys of the files, and those of the agent when a server asks.
+// signers returns the keys from the files, and also the agent's keys once a server asks for them.
 func (l login) signers(ctx context.Context) (get func() ([]ssh.Signer, error), done func()) {
 	var conn net.Conn
 	get = func() ([]ssh.Signer, error) {
@@ -179,7 +179,7 @@ func (l login) signers(ctx context.Context) (get func() ([]ssh.Signer, error), d
 	}
 }
 
-// withoutAgent: the files may be enough.
+// withoutAgent ignores an agent error if there are key files, which may be sufficient.
 func (l login) withoutAgent(err error) error {
 	if len(l.keys) > 0 {
 		return nil
@@ -187,14 +187,14 @@ func (l login) withoutAgent(err error) error {
 	return fmt.Errorf("agent %s: %w", l.Agent, err)
 }
 
-// explain says what to do about a key that is not the known one.
+// explain adds advice to an error about an unknown or changed host key.
 func (l login) explain(err error) error {
 	var unlike *knownhosts.KeyError
 	switch {
 	case !errors.As(err, &unlike):
 		return err
 	case len(unlike.Want) == 0:
-		return fmt.Errorf("%w: its key is not in %s: connect once by hand, and compare the key with the machine's", err, strings.Join(l.KnownHosts, " or "))
+		return fmt.Errorf("%w: the host key is not in %s; connect once with ssh and verify the key's fingerprint", err, strings.Join(l.KnownHosts, " or "))
 	}
-	return fmt.Errorf("%w: it is another machine, or was installed anew: see %s, line %d", err, l.known.original[unlike.Want[0].Filename], unlike.Want[0].Line)
+	return fmt.Errorf("%w: the host key has changed, so this is another machine or it was reinstalled; see %s, line %d", err, l.known.original[unlike.Want[0].Filename], unlike.Want[0].Line)
 }

@@ -18,15 +18,15 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// ErrBroken: the connection ended while a program ran, and nobody knows how that ended.
-var ErrBroken = errors.New("sshexec: the connection broke")
+// ErrBroken means that the connection was lost while a program was running, so its outcome is
+// unknown.
+var ErrBroken = errors.New("sshexec: connection lost")
 
-// maxSessions is how many programs run over one connection at once: sshd's MaxSessions is
-// 10, unless somebody changed it.
+// maxSessions limits the concurrent programs on one connection. The default MaxSessions of sshd is
+// 10.
 const maxSessions = 8
 
-// Executor is a [plan.Executor] for other machines. Its methods may be called at the same
-// time.
+// Executor is a [plan.Executor] for remote machines. It is safe for concurrent use.
 type Executor struct {
 	login login
 
@@ -38,8 +38,8 @@ type Executor struct {
 
 var _ plan.Executor = (*Executor)(nil)
 
-// New makes one. It reads the files, reports everything that is wrong, and connects to
-// nobody. Close it at the end.
+// New returns an Executor. It reads the files and reports every configuration error, but does not
+// connect yet. The caller must call Close.
 func New(c Config) (*Executor, error) {
 	l, err := c.login()
 	if err != nil {
@@ -48,7 +48,7 @@ func New(c Config) (*Executor, error) {
 	return &Executor{login: l, machines: map[string]*machine{}}, nil
 }
 
-// Close ends the connections, and waits until all that the Executor started has ended.
+// Close closes the connections and waits for all of the Executor's goroutines to exit.
 func (e *Executor) Close() error {
 	e.mu.Lock()
 	e.closed = true
@@ -97,7 +97,7 @@ func (e *Executor) run(ctx context.Context, s *ssh.Session, c plan.Command) (pla
 	ended := make(chan error, 1)
 	if !e.start(func() {
 		ended <- s.Run(plan.Quote(append(append([]string{"env"}, c.Env...), c.Args...)...))
-		_ = s.Close() // the program has ended, or nobody can be told
+		_ = s.Close() // the program has exited, or the connection is lost
 	}) {
 		return plan.Result{}, errors.Join(errClosed, s.Close())
 	}
@@ -105,7 +105,7 @@ func (e *Executor) run(ctx context.Context, s *ssh.Session, c plan.Command) (pla
 	case err := <-ended:
 		return outcome(plan.Result{Stdout: stdout.Bytes(), Stderr: stderr.Bytes()}, err)
 	case <-ctx.Done():
-		// Over a connection that hangs, neither arrives: keep-alive ends that.
+		// On a hung connection neither request arrives; the keep-alive then closes it.
 		e.start(func() { _ = errors.Join(s.Signal(ssh.SIGKILL), s.Close()) })
 		return plan.Result{}, context.Cause(ctx)
 	}
@@ -119,7 +119,7 @@ func outcome(r plan.Result, err error) (plan.Result, error) {
 	case !errors.As(err, &exit):
 		return plan.Result{}, fmt.Errorf("%w: %w", ErrBroken, err)
 	case exit.Signal() != "":
-		return plan.Result{}, fmt.Errorf("ended by signal %s", exit.Signal())
+		return plan.Result{}, fmt.Errorf("terminated by signal %s", exit.Signal())
 	}
 	r.Exit = exit.ExitStatus()
 	return r, nil
@@ -127,7 +127,7 @@ func outcome(r plan.Result, err error) (plan.Result, error) {
 
 var errClosed = errors.New("the executor is closed")
 
-// start runs f, and Close waits for its end; false when the Executor is closed.
+// start runs f in a goroutine that Close waits for. It returns false if the Executor is closed.
 func (e *Executor) start(f func()) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -152,20 +152,20 @@ func (e *Executor) machine(host string) (*machine, error) {
 	return m, nil
 }
 
-// machine is another machine and the connection to it, which is made when it is needed.
+// machine is a remote machine and its connection, which is opened on demand.
 type machine struct {
 	e          *Executor
 	host       string
-	free       chan struct{} // has one for each program that runs
-	connecting chan struct{} // who has put one in may connect
-	sessions   atomic.Int32  // that are open
+	free       chan struct{} // semaphore with one token per running program
+	connecting chan struct{} // mutex that is held while connecting
+	sessions   atomic.Int32  // number of open sessions
 
 	mu     sync.Mutex
 	client *ssh.Client
 }
 
-// session begins one, over the connection that is there or a new one. Nothing has run
-// before that, so a connection that turns out to be dead does no harm.
+// session opens a session on the existing connection or on a new one. No program has run yet, so it
+// is safe to reconnect if the connection turns out to be dead.
 func (m *machine) session(ctx context.Context) (*ssh.Session, error) {
 	select {
 	case m.connecting <- struct{}{}:
@@ -194,7 +194,7 @@ func (m *machine) session(ctx context.Context) (*ssh.Session, error) {
 	return client.NewSession()
 }
 
-// isRefusal reports whether the server has declined a session. It goes on serving the others.
+// isRefusal reports whether the server declined a session. Its other sessions are unaffected.
 func isRefusal(err error) bool {
 	var refused *ssh.OpenChannelError
 	return errors.As(err, &refused)
@@ -228,7 +228,7 @@ func (m *machine) current() *ssh.Client {
 	return m.client
 }
 
-// drop ends a connection, or whatever there is when client is nil.
+// drop closes client, or the current connection if client is nil.
 func (m *machine) drop(client *ssh.Client) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -243,11 +243,11 @@ func (m *machine) drop(client *ssh.Client) {
 	}
 }
 
-// keepAlive asks whether the machine is there until the connection ends, and ends it when
-// there is no answer: a program over it would never be heard of again.
+// keepAlive sends keep-alive requests until the connection closes, and closes it if one goes
+// unanswered. Otherwise callers would wait forever for the programs on that connection.
 func (m *machine) keepAlive(client *ssh.Client) {
 	gone := make(chan struct{})
-	go func() { // ends with the connection, which this function ends at the latest
+	go func() { // exits when the connection closes, at the latest when this function returns
 		defer close(gone)
 		_ = client.Wait()
 	}()
@@ -270,7 +270,7 @@ func (m *machine) keepAlive(client *ssh.Client) {
 				return
 			}
 			waiting = true
-			go func() { // ends with the answer or the connection
+			go func() { // exits when the response arrives or the connection closes
 				_, _, err := client.SendRequest("keepalive@openssh.com", true, nil)
 				answers <- err
 			}()

@@ -167,8 +167,8 @@ func TestWrongMachine(t *testing.T) {
 	s, c := start(t)
 	other, _ := start(t)
 	for name, tt := range map[string]struct{ line, want string }{
-		"unknown":    {knownhosts.Line([]string{"192.0.2.1"}, s.host), "its key is not in "},
-		"another":    {knownhosts.Line([]string{s.address}, other.host), "it is another machine, or was installed anew: see "},
+		"unknown":    {knownhosts.Line([]string{"192.0.2.1"}, s.host), "the host key is not in "},
+		"another":    {knownhosts.Line([]string{s.address}, other.host), "this is another machine or it was reinstalled; see "},
 		"same as me": {knownhosts.Line([]string{s.address}, s.host), ""},
 	} {
 		file := filepath.Join(t.TempDir(), "known")

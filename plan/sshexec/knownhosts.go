@@ -21,7 +21,7 @@ import (
 // the same line numbers.
 type knownHosts struct {
 	check       ssh.HostKeyCallback
-	original    map[string]string // the user's file, by the name that check knows
+	original    map[string]string // maps the file name passed to check to the user's file
 	authorities map[hostsLine]bool
 }
 
@@ -65,7 +65,7 @@ func usableLine(line string) string {
 	if len(fields) == 0 || strings.HasPrefix(fields[0], "#") {
 		return line
 	}
-	at := 0 // of the hosts, which the key's type and the key follow
+	at := 0 // index of the hosts field, which precedes the key type and the key
 	if fields[0] == "@cert-authority" || fields[0] == "@revoked" {
 		at = 1
 	}
@@ -114,22 +114,22 @@ func writeTemp(text string) (name string, err error) {
 	return f.Name(), nil
 }
 
-// noKey is a key that no machine has.
+// noKey is a key that matches no host.
 type noKey struct{}
 
 func (noKey) Type() string                        { return "none" }
 func (noKey) Marshal() []byte                     { return nil }
 func (noKey) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
 
-// algorithms returns those of the keys that are known for a machine, followed by those of
-// certificates if an authority covers it. Asked for any, the machine would present the key that
-// it prefers, which may not be a known one.
+// algorithms returns the algorithms of the keys known for a machine, followed by the certificate
+// algorithms if an authority covers it. Without this list the machine would present its preferred
+// key, which may not be a known one.
 func (k knownHosts) algorithms(address string) []string {
 	var unlike *knownhosts.KeyError
 	if !errors.As(k.check(address, new(net.TCPAddr), noKey{}), &unlike) {
 		return nil
 	}
-	if len(unlike.Want) == 0 { // the login fails; with a plain key the error says why
+	if len(unlike.Want) == 0 { // the login will fail, and a plain key gives the clearer error
 		return []string{ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512}
 	}
 	var plain, certificates []string

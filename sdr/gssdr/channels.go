@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// Mesh is the servers of both clusters with the channels among them, named by their
-// addresses. Its settings are what a tool gives each server: replconninfo1 to 8 for
-// gs_sdr, cross_cluster_replconninfo1 to 8 for gs_ddr.
+// Mesh returns the servers of both clusters, named by their addresses, and the channels between
+// them. Its settings are those that the tool gives each server: replconninfo1 to 8 for gs_sdr, and
+// cross_cluster_replconninfo1 to 8 for gs_ddr.
 func (r Relation) Mesh(t Tool) (replconn.Mesh, error) {
 	if err := r.Check(); err != nil {
 		return replconn.Mesh{}, err
@@ -32,28 +32,28 @@ func (r Relation) Mesh(t Tool) (replconn.Mesh, error) {
 	return m, nil
 }
 
-// endpoint is where a server listens for others: gs_ddr's clusters use the port of SQL
-// clients.
+// endpoint returns the address at which a server listens for other servers. With gs_ddr this is the
+// SQL port.
 func (c Cluster) endpoint(t Tool, ip netip.Addr) replconn.Endpoint {
 	host := replconn.HostFrom(ip)
 	if t == DDR {
 		return replconn.Endpoint{Host: host, Port: c.Port}
 	}
-	e, _ := replconn.DeriveEndpoint(host, c.Port) // Check has looked at the port
+	e, _ := replconn.DeriveEndpoint(host, c.Port) // Check has validated the port
 	return e
 }
 
-// Connect gives the settings that a server of the local cluster gets for the relation. self
-// is one of its addresses, now what it has. Channels inside the cluster stay as they are,
-// fields that this package does not know included, and are marked as such; those to the
-// other cluster stand behind them, and replace what was there of an earlier relation.
+// Connect returns the settings that a server of the local cluster needs for the relation. self is
+// one of the server's addresses, and now holds its current settings. Channels inside the cluster
+// are marked as such and otherwise preserved, including fields unknown to this package. Channels to
+// the other cluster follow them and replace those of any earlier relation.
 func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replconn.Settings, error) {
 	if err := r.Check(); err != nil {
 		return now, err
 	}
 	node, ok := r.Local.node(self)
 	if !ok {
-		return now, fmt.Errorf("%w: %s is no address of the local cluster", ErrInvalid, self)
+		return now, fmt.Errorf("%w: %s is not an address of the local cluster", ErrInvalid, self)
 	}
 	inside, across, err := channels(t, now)
 	if err != nil {
@@ -70,13 +70,13 @@ func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replc
 		last = inside[n-1].slot.Number()
 	}
 	if last+len(r.Remote.Nodes) > replconn.SlotsPerKind {
-		for i := range inside { // gs_sdr counts from the last one, so no gap can be filled behind it
+		for i := range inside { // gs_sdr numbers from the last channel, so it never fills a gap
 			inside[i].slot = replconn.Own(i + 1)
 		}
 		last = len(inside)
 	}
 	if last+len(r.Remote.Nodes) > replconn.SlotsPerKind {
-		return now, fmt.Errorf("%w: the server has %d channels in its own cluster, and %d more do not fit: a server has %d",
+		return now, fmt.Errorf("%w: the server has %d channels in its own cluster and needs %d more, but the maximum is %d",
 			ErrInvalid, last, len(r.Remote.Nodes), replconn.SlotsPerKind)
 	}
 	for _, x := range inside {
@@ -100,10 +100,9 @@ func (r Relation) Connect(t Tool, self netip.Addr, now replconn.Settings) (replc
 	return next, nil
 }
 
-// Disconnect gives the settings that a server gets when the relation ends: without the
-// channels to the other cluster, and with those inside unmarked. It does not end a
-// connection that is there, nor keep the other cluster from connecting again; see
-// [Relation.Bar].
+// Disconnect returns the settings that a server needs when the relation ends: the channels to the
+// other cluster are removed, and the local ones are unmarked. This neither closes an existing
+// connection nor prevents the other cluster from reconnecting; see [Relation.Bar].
 func Disconnect(t Tool, now replconn.Settings) (replconn.Settings, error) {
 	inside, _, err := channels(t, now)
 	if err != nil {
@@ -112,7 +111,7 @@ func Disconnect(t Tool, now replconn.Settings) (replconn.Settings, error) {
 	next := cleared(t, now)
 	for _, x := range inside {
 		flags := [2]replconn.Flag{x.channel.IsCascade, x.channel.IsCrossRegion}
-		if flags[1] == replconn.False { // gs_sdr's mark: iscascade meant nothing, then
+		if flags[1] == replconn.False { // marked by gs_sdr, so iscascade carried no meaning
 			flags = [2]replconn.Flag{}
 		}
 		next = next.With(x.slot, x.marked(flags[0], flags[1]))
@@ -136,7 +135,7 @@ type entry struct {
 	channel replconn.Channel
 }
 
-// marked gives the text with other flags, and the same text when it has them.
+// marked returns the entry's text with the given flags, or unchanged if it already has them.
 func (e entry) marked(cascade, crossRegion replconn.Flag) string {
 	c := e.channel
 	if c.IsCascade == cascade && c.IsCrossRegion == crossRegion {
@@ -146,7 +145,8 @@ func (e entry) marked(cascade, crossRegion replconn.Flag) string {
 	return c.String()
 }
 
-// channels sorts what a server has. gs_ddr's relation does not touch those inside.
+// channels splits a server's channels into local and cross-cluster ones. A gs_ddr relation does not
+// touch the local ones.
 func channels(t Tool, now replconn.Settings) (inside, across []entry, err error) {
 	var errs []error
 	for slot, text := range now.All() {
@@ -160,7 +160,7 @@ func channels(t Tool, now replconn.Settings) (inside, across []entry, err error)
 		}
 		c, ok := v.Channel()
 		switch {
-		case !ok: // blanks
+		case !ok: // only whitespace
 		case t == DDR || c.IsCrossRegion.Bool():
 			across = append(across, entry{slot, text, c})
 		default:
@@ -170,7 +170,7 @@ func channels(t Tool, now replconn.Settings) (inside, across []entry, err error)
 	return inside, across, errors.Join(errs...)
 }
 
-// cleared is now without the settings that the tool writes.
+// cleared returns now without the settings that the tool writes.
 func cleared(t Tool, now replconn.Settings) replconn.Settings {
 	for slot := range replconn.Slots() {
 		if slot.IsCrossCluster() == (t == DDR) {

@@ -16,8 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// PARAMs of a cluster's XML file. The tools read them from the DEVICE of the node with the
-// primary.
+// PARAM names in a cluster's XML file. The tools read them from the DEVICE of the primary's node.
 const (
 	paramLocalMap   = "localStreamIpmap1"
 	paramRemoteMap  = "remoteStreamIpmap1"
@@ -25,10 +24,10 @@ const (
 	paramPort       = "dataPortBase"
 	paramData       = "dataNode1"
 
-	defaultPort = "40000" // of the tools, where dataPortBase is missing
+	defaultPort = "40000" // the tools' default when dataPortBase is missing
 )
 
-// device is a DEVICE element: its PARAMs by their names in lower case.
+// device is a DEVICE element. Its PARAMs are keyed by lower-case name.
 type device struct {
 	value
 	params map[string]value
@@ -43,15 +42,15 @@ func (d device) get(name string) value {
 
 func (d device) has(name string) bool { return d.get(name).text != "" }
 
-// ParseXML reads the two clusters from the XML file with which the local one was
-// installed. It needs these PARAMs in the DEVICE that has dataNode1:
+// ParseXML reads both clusters from the XML file that was used to install the local cluster. The
+// DEVICE that has dataNode1 must have these PARAMs:
 //
 //	<PARAM name="localStreamIpmap1" value="(10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2)"/>
 //	<PARAM name="remoteStreamIpmap1" value="(10.2.0.1,10.9.1.1),(10.2.0.2,10.9.1.2)"/>
 //	<PARAM name="remotedataPortBase" value="26000"/>
 //
-// Each pair is a node: the address for its own cluster's tools, and the one for
-// replication between the clusters. name is for messages. The error is an [*InputError].
+// Each pair describes a node: the address used by its own cluster's tools, and the address used for
+// replication between the clusters. name is used in messages. The error is an [*InputError].
 func ParseXML(name string, text []byte) (Relation, error) {
 	in := reading{file: name}
 	_, devices, ok := in.xml(text)
@@ -77,7 +76,7 @@ func (r *reading) xml(text []byte) (cluster device, devices []device, ok bool) {
 		typed := plaintext.Typed(r.text)
 		mended, _, again := readDevices(typed)
 		if again != nil {
-			r.add(value{at: at}, "it is not XML: "+err.Error(), "")
+			r.add(value{at: at}, "invalid XML: "+err.Error(), "")
 			return cluster, nil, false
 		}
 		all, r.text = mended, typed
@@ -85,7 +84,7 @@ func (r *reading) xml(text []byte) (cluster device, devices []device, ok bool) {
 	return all[0], all[1:], true
 }
 
-// device finds the one that describes the relation.
+// device finds the DEVICE that describes the relation.
 func (r *reading) device(all []device) (device, bool) {
 	with := slices.DeleteFunc(slices.Clone(all), func(d device) bool { return !d.has(paramLocalMap) && !d.has(paramRemoteMap) })
 	if len(with) > 1 {
@@ -95,13 +94,13 @@ func (r *reading) device(all []device) (device, bool) {
 	}
 	const mend = "put " + paramLocalMap + ", " + paramRemoteMap + " and " + paramRemotePort + " into the DEVICE that has " + paramData
 	if len(with) == 0 {
-		r.add(value{field: paramLocalMap, at: -1}, "no DEVICE has it", mend)
+		r.add(value{field: paramLocalMap, at: -1}, "no DEVICE has this parameter", mend)
 		return device{}, false
 	}
 	for _, d := range with[1:] {
 		for _, name := range []string{paramLocalMap, paramRemoteMap, paramRemotePort, paramPort} {
 			if tidy(d.get(name).text) != tidy(with[0].get(name).text) {
-				r.add(d.get(name), "another DEVICE says otherwise", mend+", and only there")
+				r.add(d.get(name), "another DEVICE has a different value", mend+", and only there")
 				return device{}, false
 			}
 		}
@@ -117,7 +116,7 @@ func (r *reading) xmlCluster(d device, mapName, portName string) rawCluster {
 	pairs := c.value
 	c.text = ""
 	if pairs.text == "" {
-		return c // that it has no node is said for all
+		return c // an empty cluster is reported later
 	}
 	text := strings.Trim(tidy(pairs.text), ",; ")
 	for i, pair := range strings.Split(text, "(") {
@@ -128,7 +127,7 @@ func (r *reading) xmlCluster(d device, mapName, portName string) rawCluster {
 		field := mapName + ", pair " + strconv.Itoa(len(c.nodes)+1)
 		ip, dataIP, ok := strings.Cut(pair, ",")
 		if !ok || strings.ContainsAny(dataIP, ",") {
-			r.add(value{field, pair, pairs.at}, "it is not a pair of addresses", "write (10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2)")
+			r.add(value{field, pair, pairs.at}, "not a pair of addresses", "write (10.1.0.1,10.9.0.1),(10.1.0.2,10.9.0.2)")
 			continue
 		}
 		c.nodes = append(c.nodes, rawNode{value{field, strings.TrimSpace(ip), pairs.at}, value{field, strings.TrimSpace(dataIP), pairs.at}, value{}})
@@ -136,11 +135,11 @@ func (r *reading) xmlCluster(d device, mapName, portName string) rawCluster {
 	return c
 }
 
-// readDevices gives the PARAMs that are in no DEVICE element, and then each of those
-// elements. at is where an error is.
+// readDevices returns the PARAMs outside any DEVICE element, followed by each DEVICE element. at is
+// the offset of the error, if any.
 func readDevices(text string) (all []device, at int, err error) {
 	d := xml.NewDecoder(strings.NewReader(text))
-	// The text is decoded already, whatever its first line says.
+	// The text is already decoded, so ignore the declared encoding.
 	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 	depth := 0
 	all = []device{{params: map[string]value{}}}
@@ -188,7 +187,7 @@ func element(all []device, t xml.StartElement, at int) []device {
 	return all
 }
 
-// Params gives the three lines that a cluster's XML file needs for the relation.
+// Params returns the three lines that a cluster's XML file needs for the relation.
 func (r Relation) Params() string {
 	pairs := func(c Cluster) string {
 		all := make([]string, len(c.Nodes))

@@ -1,27 +1,27 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gssdr reads and writes what openGauss's tools for disaster recovery keep:
-// gs_sdr between two clusters that stream, gs_ddr between two on shared storage.
+// Package gssdr reads and writes the files of openGauss's disaster recovery tools: gs_sdr for two
+// clusters with streaming replication, and gs_ddr for two clusters on shared storage.
 //
 //	r, err := gssdr.ParseXML("cluster.xml", text) // or ParseJSON, ParseRecord
 //	fmt.Print(r.Record())                          // what the tool writes into cluster_conf_record
 //
-// A [Relation] is the two clusters. [Step], [Status], [Percent], [Lock], [Saved] and
-// [Keep] are the tools' files in their directory, whose names [Tool] has. [Keys] seal and
-// open hadr_user_info, the login with which the standby cluster streams. [Answer] is what
-// the query prints. [Relation.Connect] and [Relation.Admit] change a server's replconninfo
-// settings and its pg_hba.conf for the relation; [Disconnect] and [Relation.Bar] end it.
+// A [Relation] describes the two clusters. [Step], [Status], [Percent], [Lock], [Saved] and [Keep]
+// represent the files in the tools' directory, and [Tool] provides their names. [Keys] encrypt and
+// decrypt hadr_user_info, the login that the standby cluster uses for streaming. [Answer] is the
+// output of a query. [Relation.Connect] and [Relation.Admit] set up a server's replconninfo
+// settings and pg_hba.conf for the relation; [Disconnect] and [Relation.Bar] end the relation.
 //
 // # Promised
 //
-// What a function writes, the tools read, and the other way round. Users' files are read as
-// editors save them: UTF-8 or UTF-16, any line ends, letter case and blanks. All that is
-// wrong with one is in its error, each with place and remedy. No error and no print of a
-// value has a password.
+// The tools can read what this package writes, and vice versa. Users' files are accepted as editors
+// save them: UTF-8 or UTF-16, with any line endings, letter case and whitespace. An error lists
+// every problem in a file, each with its position and a remedy. Passwords never appear in errors or
+// printed values.
 //
 // # Not promised
 //
-// The package touches no file and no server. It knows the tools of openGauss 3.1 to 7.0,
-// and centralized clusters only: those of one shard.
+// The package does not access files or servers. It supports the tools of openGauss 3.1 to 7.0, and
+// only centralized (single-shard) clusters.
 package gssdr

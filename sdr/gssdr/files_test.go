@@ -148,10 +148,10 @@ func TestLock(t *testing.T) {
 		stale   bool
 		why     string
 	}{
-		{time.Hour, false, true, "it is from 2023-07-27T01:49:19Z, and no gs_sdr is running"},
+		{time.Hour, false, true, "the lock is dated 2023-07-27T01:49:19Z, and no gs_sdr is running"},
 		{time.Hour, true, false, "gs_sdr is running"},
 		{2 * time.Second, false, false, "it is 2s old"},
-		{-time.Hour, false, false, "it is from 2023-07-27T01:49:19Z, which is yet to come: compare the machines' clocks"},
+		{-time.Hour, false, false, "the lock is dated 2023-07-27T01:49:19Z, which is in the future: compare the machines' clocks"},
 	} {
 		if stale, why := l.IsStale(at.Add(tt.after), tt.running); stale != tt.stale || why != tt.why {
 			t.Errorf("after %v, running %v: stale %v, %s", tt.after, tt.running, stale, why)

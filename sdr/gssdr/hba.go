@@ -12,20 +12,19 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// For a connection between the clusters, openGauss looks for the first line of pg_hba.conf
-// that is for replication over the network, and takes its method, whatever user and
-// address the line names (hba.cpp: check_hba_replication). When that says trust, any
-// password gets in. For replication inside a cluster no line's method counts. So the lines
-// for the other cluster come before all others for replication.
+// For a connection between the clusters, openGauss uses the method of the first network replication
+// rule in pg_hba.conf, regardless of the rule's user and address (hba.cpp: check_hba_replication).
+// If that method is trust, any password is accepted. For replication inside a cluster, the methods
+// are ignored. The rules for the other cluster therefore come before all other replication rules.
 
 const (
 	methodPassword = "sha256"
 	methodReject   = "reject"
 )
 
-// Decides gives the line that decides about all connections between clusters, and whether
-// it keeps out who has no password. Without such a line everybody gets in. Look at it
-// again later: gs_guc sorts the file when it adds a line.
+// Decides returns the rule that governs all connections between clusters, and whether it rejects
+// clients without a password. If there is no such rule, every client is admitted. Check again after
+// changes, because gs_guc sorts the file when it adds a rule.
 func Decides(h *conf.HBA) (rule conf.HBARule, guarded bool) {
 	for _, r := range h.Rules() {
 		if forReplication(r) {
@@ -39,14 +38,14 @@ func forReplication(r conf.HBARule) bool {
 	return r.Type != "local" && slices.Contains(r.Databases, conf.HBAToken{Text: "replication"})
 }
 
-// Admit lets the other cluster in with the password of a user: a line for each of its
-// servers, before all others for replication. Done again, it changes nothing.
+// Admit lets the other cluster connect with the password of user. It adds a rule for each of that
+// cluster's servers before all other replication rules. It is idempotent.
 func (r Relation) Admit(h *conf.HBA, user string) error { return r.lead(h, user, methodPassword) }
 
-// Bar keeps the other cluster out, at the end of the relation: the lines of [Relation.Admit]
-// refuse now, and those of gs_sdr for the other cluster's servers are gone. They refuse every
-// other cluster, too, until one is let in. osUser is who runs the local servers. A
-// connection that is there stays.
+// Bar locks the other cluster out when the relation ends. It turns the rules of [Relation.Admit]
+// into reject rules, and removes the rules that gs_sdr wrote for the other cluster's servers. The
+// reject rules also apply to every other cluster until one is admitted. osUser is the system user
+// that runs the local servers. Existing connections stay open.
 func (r Relation) Bar(h *conf.HBA, user, osUser string) error {
 	for _, rule := range r.toolRules(osUser) {
 		h.Remove(rule)
@@ -54,8 +53,8 @@ func (r Relation) Bar(h *conf.HBA, user, osUser string) error {
 	return r.lead(h, user, methodReject)
 }
 
-// Withdraw takes out the lines of [Relation.Admit] and [Relation.Bar], when a relation that was
-// being made is given up. What decides then is what did before.
+// Withdraw removes the rules of [Relation.Admit] and [Relation.Bar] when setting up a relation is
+// abandoned. The previously governing rule applies again.
 func (r Relation) Withdraw(h *conf.HBA, user string) {
 	for _, method := range []string{methodPassword, methodReject} {
 		for _, rule := range r.rules(user, method) {
@@ -64,10 +63,10 @@ func (r Relation) Withdraw(h *conf.HBA, user string) {
 	}
 }
 
-// RewindRules are the lines that an incremental build of the other cluster's servers needs
-// besides, and a full one does not: gs_ctl then reads as osUser, who runs the servers, and
-// without a password. Whoever is root on one of those machines can do so, too: take the lines
-// out after the build.
+// RewindRules returns the additional rules that the other cluster's servers need for an incremental
+// build, but not for a full one. In that build gs_ctl connects without a password as osUser, the
+// system user that runs the servers. Root on any of those machines can do the same, so remove the
+// rules after the build.
 func (r Relation) RewindRules(osUser string) []conf.HBARule {
 	all := make([]conf.HBARule, len(r.Remote.Nodes))
 	for i, n := range r.Remote.Nodes {
@@ -78,7 +77,7 @@ func (r Relation) RewindRules(osUser string) []conf.HBARule {
 
 func (r Relation) lead(h *conf.HBA, user, method string) error {
 	if user == "" || len(r.Remote.Nodes) == 0 {
-		return fmt.Errorf("%w: lines of pg_hba.conf need a user and the other cluster's servers", ErrInvalid)
+		return fmt.Errorf("%w: pg_hba.conf rules require a user and the other cluster's servers", ErrInvalid)
 	}
 	ours := r.rules(user, method)
 	other := func(x conf.HBARule) bool {
@@ -104,9 +103,9 @@ func single(ip netip.Addr) conf.HBAToken {
 	return conf.HBAToken{Text: netip.PrefixFrom(ip, ip.BitLen()).String()}
 }
 
-// toolRules are the lines that gs_sdr writes for the other cluster's servers. It also lets
-// in the whole network of each, which stays when the local cluster is in it: gs_sdr takes
-// it away all the same.
+// toolRules returns the rules that gs_sdr writes for the other cluster's servers. gs_sdr also
+// admits each server's whole network. That rule is kept if the local cluster is in the network,
+// although gs_sdr would remove it.
 func (r Relation) toolRules(osUser string) []conf.HBARule {
 	line := func(database, user string, address conf.HBAToken, method string) conf.HBARule {
 		return conf.HBARule{Type: "host", Databases: conf.Words(database), Users: conf.Words(user), Address: address, Method: method}
@@ -126,9 +125,9 @@ func (r Relation) toolRules(osUser string) []conf.HBARule {
 	return all
 }
 
-// wide is the network of an address as gs_sdr guesses it.
+// wide returns the network of an address, as gs_sdr guesses it.
 func wide(ip netip.Addr) netip.Prefix {
-	const bits4, bits6 = 16, 32 // of an IPv6 address it keeps two groups, and writes /64
+	const bits4, bits6 = 16, 32 // for IPv6, gs_sdr keeps two groups and writes /64
 	if ip.Is4() {
 		return netip.PrefixFrom(ip, bits4).Masked()
 	}

@@ -12,28 +12,28 @@ import (
 	"strings"
 )
 
-// Installation is what the XML file of an openGauss cluster says of it.
+// Installation is an openGauss cluster as its XML file describes it.
 type Installation struct {
 	Name    string // clusterName
 	App     string // gaussdbAppPath, which is $GAUSSHOME
 	Temp    string // tmpMppdbPath, which is $PGHOST; empty if the file has none, see [Installation.Env]
 	Tools   string // gaussdbToolPath, which is $GPHOME
 	Log     string // gaussdbLogPath, the parent of $GAUSSLOG
-	HasCM   bool   // the cluster manager runs it
-	Port    uint16 // of SQL clients
-	DSSHome string // dss_home, where enable_dss says that the servers share one storage; else empty
+	HasCM   bool   // the cluster is managed by CM
+	Port    uint16 // port for SQL clients
+	DSSHome string // dss_home if enable_dss turns on shared storage; otherwise empty
 	Servers []Server
 }
 
 // Server is a database server of an [Installation].
 type Server struct {
 	Name   string     // "dn_6001"
-	Host   string     // its machine's name, which counts within the cluster only
+	Host   string     // the machine's name, which is valid only within the cluster
 	IP     netip.Addr // backIp1
-	DataIP netip.Addr // for the other cluster, where localStreamIpmap1 has one for IP; else IP
+	DataIP netip.Addr // address for the other cluster, if localStreamIpmap1 maps IP to one; otherwise IP
 	Dir    string     // its data directory
 
-	SSHIP   netip.Addr // sshIp1, or else IP: where its machine is reached
+	SSHIP   netip.Addr // address for SSH: sshIp1, or else IP
 	SSHPort uint16     // sshPort; 0 if the file has none
 	Cascade bool       // cascadeRole: in a primary cluster it follows a standby
 }
@@ -44,8 +44,8 @@ const (
 	defaultLog   = "/var/log/gaussdb"
 )
 
-// Env returns, as NAME=value, the variables that OM sets in the profile of the system user that
-// owns the cluster, as far as openGauss's tools need them.
+// Env returns, as NAME=value, the variables that openGauss's tools need from the profile that OM
+// writes for the cluster's system user.
 func (x Installation) Env(user string) []string {
 	env := []string{
 		"GAUSSHOME=" + x.App,
@@ -65,9 +65,8 @@ func (x Installation) Env(user string) []string {
 // firstInstance is the number of a cluster's first database server.
 const firstInstance = 6001
 
-// ParseInstallation reads the XML file with which a centralized cluster was installed. It
-// need not have the PARAMs of [ParseXML]. name is for messages. The error is an
-// [*InputError].
+// ParseInstallation reads the XML file that was used to install a centralized cluster. The PARAMs
+// of [ParseXML] are optional. name is used in messages. The error is an [*InputError].
 func ParseInstallation(name string, text []byte) (Installation, error) {
 	in := reading{file: name}
 	cluster, devices, ok := in.xml(text)
@@ -76,13 +75,13 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 	}
 	at := slices.IndexFunc(devices, func(d device) bool { return d.has(paramData) })
 	if at < 0 {
-		in.add(value{field: paramData, at: -1}, "no DEVICE has it", "give the file with which the cluster was installed")
+		in.add(value{field: paramData, at: -1}, "no DEVICE has this parameter", "use the file with which the cluster was installed")
 		return Installation{}, in.err()
 	}
 	main := devices[at]
 	x := Installation{Name: tidy(cluster.get("clusterName").text), HasCM: slices.ContainsFunc(devices, hasCMServers)}
 	if x.Name == "" {
-		in.add(cluster.get("clusterName"), "it is missing", "give the cluster a name")
+		in.add(cluster.get("clusterName"), "missing", "give the cluster a name")
 	}
 	x.App, x.Temp = in.directory(cluster.get("gaussdbAppPath")), in.directoryOr(cluster.get("tmpMppdbPath"), "")
 	x.Tools, x.Log = in.directoryOr(cluster.get("gaussdbToolPath"), defaultTools), in.directoryOr(cluster.get("gaussdbLogPath"), defaultLog)
@@ -95,7 +94,7 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 	}
 	x.Port = in.port(port)
 
-	// The first directory is on the DEVICE's own node; then nodes and directories follow.
+	// The first directory is on the DEVICE's own node. Pairs of node and directory follow.
 	data := main.get(paramData)
 	words := strings.Split(tidy(data.text), ",")
 	dataIPs := in.dataIPs(main)
@@ -129,7 +128,7 @@ func ParseInstallation(name string, text []byte) (Installation, error) {
 // hasCMServers reports whether the DEVICE describes CM. It need not be the one with dataNode1.
 func hasCMServers(d device) bool { return d.has("cmsNum") && tidy(d.get("cmsNum").text) != "0" }
 
-// machine reads what a server's own DEVICE says.
+// machine reads the settings from a server's own DEVICE.
 func (r *reading) machine(s *Server, d device) {
 	s.IP = r.address(d.get("backIp1"), map[netip.Addr]bool{})
 	if s.SSHIP = s.IP; d.has("sshIp1") {
@@ -138,7 +137,7 @@ func (r *reading) machine(s *Server, d device) {
 	if port := d.get("sshPort"); port.text != "" {
 		n, err := strconv.ParseUint(tidy(port.text), 10, 16)
 		if err != nil || n == 0 {
-			r.add(port, "it is not a port", "write a number from 1 to 65535")
+			r.add(port, "not a valid port", "write a number from 1 to 65535")
 		}
 		s.SSHPort = uint16(n)
 	}
@@ -149,7 +148,7 @@ func (r *reading) machine(s *Server, d device) {
 func (r *reading) isOn(v value) bool {
 	word := strings.ToLower(tidy(v.text))
 	if word != "" && word != "on" && word != "off" {
-		r.add(v, "it is neither on nor off", "")
+		r.add(v, "must be on or off", "")
 	}
 	return word == "on"
 }
@@ -164,12 +163,12 @@ func (r *reading) directoryOr(v value, fallback string) string {
 func (r *reading) directory(v value) string {
 	dir := tidy(v.text)
 	if !path.IsAbs(dir) {
-		r.add(v, "it is no absolute path", "")
+		r.add(v, "not an absolute path", "")
 	}
 	return path.Clean(dir)
 }
 
-// dataIPs gives the second address of each pair of localStreamIpmap1 by the first one.
+// dataIPs maps the first address of each pair in localStreamIpmap1 to the second.
 func (r *reading) dataIPs(d device) map[netip.Addr]netip.Addr {
 	all := map[netip.Addr]netip.Addr{}
 	if !d.has(paramLocalMap) {

@@ -26,15 +26,15 @@ func TestInstallation(t *testing.T) {
 		t.Errorf("read %+v, %v, want %+v", got, err, want)
 	}
 	for change, wants := range map[[2]string]string{
-		{`name="dataNum"`, `name="cascadeRole"`}:                   `cascadeRole: "1": it is neither on nor off`,
-		{`name="dataNum" value="1"`, `name="sshPort" value="ssh"`}: `sshPort: "ssh": it is not a port`,
-		{"dataNode1", "dataNode"}:                                  "dataNode1: no DEVICE has it",
-		{`value="/opt/omm/tmp"`, `value="tmp"`}:                    `tmpMppdbPath: "tmp": it is no absolute path`,
-		{`name="gaussdbAppPath"`, `name="x"`}:                      `gaussdbAppPath: it is no absolute path`,
+		{`name="dataNum"`, `name="cascadeRole"`}:                   `cascadeRole: "1": must be on or off`,
+		{`name="dataNum" value="1"`, `name="sshPort" value="ssh"`}: `sshPort: "ssh": not a valid port`,
+		{"dataNode1", "dataNode"}:                                  "dataNode1: no DEVICE has this parameter",
+		{`value="/opt/omm/tmp"`, `value="tmp"`}:                    `tmpMppdbPath: "tmp": not an absolute path`,
+		{`name="gaussdbAppPath"`, `name="x"`}:                      `gaussdbAppPath: not an absolute path`,
 		{",node2,/data/dn", ",node2"}:                              `a directory is missing`,
 		{",node2,/data/dn", ",node9,/data/dn"}:                     `dataNode1: "node9": no DEVICE has this name`,
-		{`value="192.168.0.2"`, `value="node2"`}:                   `backIp1: "node2": it is not an IP address`,
-		{`name="clusterName"`, `name="theCluster"`}:                `clusterName: it is missing`,
+		{`value="192.168.0.2"`, `value="node2"`}:                   `backIp1: "node2": not an IP address`,
+		{`name="clusterName"`, `name="theCluster"`}:                `clusterName: missing`,
 	} {
 		_, err := gssdr.ParseInstallation("x", []byte(strings.Replace(text, change[0], change[1], 1)))
 		if !errors.Is(err, gssdr.ErrInvalid) || !strings.Contains(err.Error(), wants) {

@@ -24,11 +24,10 @@ const (
 )
 
 func (k jsonKind) String() string {
-	return [...]string{"nothing", "a text or number", "an object in {}", "a list in []"}[k]
+	return [...]string{"nothing", "a string or number", "an object in {}", "a list in []"}[k]
 }
 
-// jsonNode is a value and where it begins. encoding/json tells no places of what is well
-// formed.
+// jsonNode is a JSON value with its offset. encoding/json reports offsets only for errors.
 type jsonNode struct {
 	kind jsonKind
 	at   int
@@ -39,7 +38,7 @@ type jsonNode struct {
 
 func (n jsonNode) value(field string) value { return value{field, n.text, n.at} }
 
-// get finds a key in any letter case; the last one counts, as for the tools.
+// get finds a key, ignoring case. As in the tools, the last occurrence wins.
 func (n jsonNode) get(key string) (found jsonNode) {
 	for i, k := range n.keys {
 		if strings.EqualFold(tidy(k), key) {
@@ -49,7 +48,7 @@ func (n jsonNode) get(key string) (found jsonNode) {
 	return found
 }
 
-// near says which key was perhaps meant to be the missing one.
+// near suggests an existing key that may be a misspelling of the missing one.
 func (n jsonNode) near(key string) string {
 	if k := spell.Nearest(key, n.keys); k != "" {
 		return "write " + key + " for " + k
@@ -57,29 +56,29 @@ func (n jsonNode) near(key string) string {
 	return ""
 }
 
-// maxDepth is more than a description needs; what is in keys that nobody asks for counts.
+// maxDepth is deeper than any valid description. The values of ignored keys count, too.
 const maxDepth = 64
 
-var errDeep = errors.New("it is nested too deeply")
+var errDeep = errors.New("nested too deeply")
 
-// What people write into JSON although it has no such thing.
+// Common additions that are not valid JSON.
 var (
 	remarks   = regexp.MustCompile("(?m)^[ \t]*(//|#|```).*$") // read-only
 	lastComma = regexp.MustCompile(`,(\s*[}\]])`)              // read-only
 )
 
-// json reads the text as JSON, and when it is none, as what typesetting and people made of
-// JSON.
+// json parses the text as JSON. If that fails, it retries after removing comments, trailing commas
+// and typographic characters.
 func (r *reading) json() (jsonNode, bool) {
 	root, at, err := parseJSON(r.text)
 	if err != nil {
-		// Each character that counts stays in its line and column.
+		// Every significant character keeps its line and column.
 		typed := lastComma.ReplaceAllString(remarks.ReplaceAllString(plaintext.Typed(r.text), ""), " $1")
 		if mended, _, again := parseJSON(typed); again == nil {
 			r.text = typed
 			return mended, true
 		}
-		r.add(value{at: at}, "it is not JSON: "+err.Error(), "look at the characters before this place, too")
+		r.add(value{at: at}, "invalid JSON: "+err.Error(), "the mistake may be before this position")
 		return root, false
 	}
 	return root, true
@@ -94,20 +93,20 @@ func parseJSON(text string) (root jsonNode, at int, err error) {
 			return root, 0, nil
 		}
 		at = skipTo(text, int(d.InputOffset()))
-		return root, at, errors.New("something follows its end")
+		return root, at, errors.New("unexpected text after the top-level value")
 	}
 	at = int(d.InputOffset())
 	var syntax *json.SyntaxError
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		at, err = len(text), errors.New("it ends too early")
+		at, err = len(text), errors.New("unexpected end of input")
 	case errors.As(err, &syntax):
 		at = max(at, int(syntax.Offset)-1)
 	}
 	return root, min(at, len(text)), err
 }
 
-// skipTo gives where the next value begins.
+// skipTo returns the offset of the next value.
 func skipTo(text string, at int) int {
 	return len(text) - len(strings.TrimLeft(text[at:], " \t\r\n,:"))
 }

@@ -18,23 +18,23 @@ import (
 	"strings"
 )
 
-// The names of the key files, below bin of the installation on every node of both clusters.
-// Their mode is 0600.
+// The names of the key files, which are in the installation's bin directory on every node of both
+// clusters. Their mode is 0600.
 const (
 	KeyCipherName = "hadr.key.cipher"
 	KeyRandName   = "hadr.key.rand"
 )
 
-// UserInfo is the name under which the sealed login is in gs_global_config:
+// UserInfo is the name of the encrypted login in gs_global_config:
 //
 //	ALTER GLOBAL CONFIGURATION with(hadr_user_info = '...');
 const UserInfo = "hadr_user_info"
 
-// ErrOtherKeys: a text was sealed with other key files.
-var ErrOtherKeys = errors.New("gssdr: hadr_user_info was sealed with other key files")
+// ErrOtherKeys means that a text was encrypted with different key files.
+var ErrOtherKeys = errors.New("gssdr: hadr_user_info was encrypted with different key files")
 
-// Layout of the key files, little endian (gs_guc generate). Bytes between the parts mean
-// nothing, but the checksum covers them.
+// Layout of the key files, little endian (gs_guc generate). The bytes between the parts are unused,
+// but the checksum covers them.
 const (
 	block      = aes.BlockSize
 	saltAt     = 17
@@ -42,23 +42,23 @@ const (
 	cipherSize = 56
 	randSize   = 24
 	sumSize    = 4
-	keyLetters = 13 // of base64
+	keyLetters = 13 // base64 characters
 	rounds     = 10000
 )
 
-// Keys are the two files with whose help a [Login] is kept in the database. Both clusters
-// must have the same. No way to print Keys shows the key.
+// Keys holds the two key files that encrypt a [Login] in the database. Both clusters must have the
+// same files. Printing Keys never reveals the key.
 type Keys struct {
 	cipher, rand []byte // the files
 	key          []byte
 }
 
-// NewKeys makes new ones, as "gs_guc generate -S default -o hadr" does. random is
-// crypto/rand.Reader outside of tests.
+// NewKeys generates keys, like "gs_guc generate -S default -o hadr". Outside tests, random should
+// be crypto/rand.Reader.
 func NewKeys(random io.Reader) (Keys, error) {
 	var chance [4 * block]byte
 	if _, err := io.ReadFull(random, chance[:]); err != nil {
-		return Keys{}, fmt.Errorf("gssdr: make keys: %w", err)
+		return Keys{}, fmt.Errorf("gssdr: generate keys: %w", err)
 	}
 	secret, salt, iv, seed := chance[:block], chance[block:2*block], chance[2*block:3*block], chance[3*block:]
 	key := []byte(base64.StdEncoding.EncodeToString(append(bytes.Clone(seed), 0)))[:keyLetters]
@@ -89,7 +89,7 @@ func ParseKeys(cipher, rand []byte) (Keys, error) {
 		if len(f.text) != f.size {
 			errs = append(errs, fmt.Errorf("%s has %d bytes, want %d", f.name, len(f.text), f.size))
 		} else if binary.LittleEndian.Uint32(f.text[f.size-sumSize:]) != checksum(f.text[:f.size-sumSize]) {
-			errs = append(errs, fmt.Errorf("%s is damaged: its checksum is wrong", f.name))
+			errs = append(errs, fmt.Errorf("%s is damaged: checksum mismatch", f.name))
 		}
 	}
 	if errs != nil {
@@ -97,33 +97,33 @@ func ParseKeys(cipher, rand []byte) (Keys, error) {
 	}
 	key, err := decrypt(rand[:block], cipher[saltAt:saltAt+block], cipher[ivAt:ivAt+block], cipher[:block])
 	key = bytes.TrimRight(key, "\x00")
-	if err != nil || len(key) == 0 || bytes.ContainsFunc(key, isNoLetter) { // one of 500 strange files has an end of a text
+	if err != nil || len(key) == 0 || bytes.ContainsFunc(key, isNoLetter) { // about 1 in 500 mismatched files decrypts to valid padding
 		return Keys{}, fmt.Errorf("%w keys: %s and %s do not belong together", ErrInvalid, KeyCipherName, KeyRandName)
 	}
 	return Keys{bytes.Clone(cipher), bytes.Clone(rand), key}, nil
 }
 
-// isNoLetter reports whether base64 has no such letter.
+// isNoLetter reports whether r is outside the base64 alphabet.
 func isNoLetter(r rune) bool {
 	return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '+' || r == '/' || r == '=')
 }
 
-// Files gives the contents of hadr.key.cipher and hadr.key.rand. They are secret.
+// Files returns the contents of hadr.key.cipher and hadr.key.rand, which are secret.
 func (k Keys) Files() (cipher, rand []byte) { return bytes.Clone(k.cipher), bytes.Clone(k.rand) }
 
-// Format prints stars, whatever the verb.
+// Format prints asterisks for every verb.
 func (k Keys) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 
-// Seal makes the text for [UserInfo], as "gs_encrypt -f hadr" does, each time another one.
-// random is crypto/rand.Reader outside of tests. Who has the text knows a part of the key
-// files, so keep it to the database.
+// Seal encrypts a login for [UserInfo], like "gs_encrypt -f hadr". The result differs on each call.
+// Outside tests, random should be crypto/rand.Reader. The result reveals part of the key files, so
+// store it only in the database.
 func (k Keys) Seal(l Login, random io.Reader) (string, error) {
 	if k.key == nil {
 		return "", fmt.Errorf("%w: no keys", ErrInvalid)
 	}
 	iv := make([]byte, block)
 	if _, err := io.ReadFull(random, iv); err != nil {
-		return "", fmt.Errorf("gssdr: seal the login: %w", err)
+		return "", fmt.Errorf("gssdr: encrypt the login: %w", err)
 	}
 	secret := k.rand[:block]
 	sealed, err := encrypt(k.key, secret, iv, []byte(l.Name+"|"+l.password))
@@ -133,8 +133,8 @@ func (k Keys) Seal(l Login, random io.Reader) (string, error) {
 	return base64.StdEncoding.EncodeToString(append(append(sealed, iv...), secret...)), nil
 }
 
-// Open reads a text of [UserInfo]. The error matches [ErrOtherKeys] when only other key
-// files can, and [ErrInvalid] when none can.
+// Open decrypts a [UserInfo] value. The error matches [ErrOtherKeys] if the value needs different
+// key files, and [ErrInvalid] if it is malformed.
 func (k Keys) Open(text string) (Login, error) {
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	if err != nil || len(raw) < 3*block || len(raw)%block != 0 {
@@ -146,7 +146,7 @@ func (k Keys) Open(text string) (Login, error) {
 	}
 	plain, err := decrypt(k.key, raw[end+block:], raw[end:end+block], raw[:end])
 	if err != nil {
-		return Login{}, ErrOtherKeys // of the same chance, but with another cipher file
+		return Login{}, ErrOtherKeys // same random bytes, but a different cipher file
 	}
 	l, err := splitLogin(string(plain))
 	if err != nil {
@@ -155,8 +155,7 @@ func (k Keys) Open(text string) (Login, error) {
 	return l, nil
 }
 
-// padding ends a plain text, with zeros behind it up to the end of the block (ISO/IEC
-// 7816-4).
+// padding terminates a plaintext. Zeros fill the rest of the block (ISO/IEC 7816-4).
 const padding = 0x80
 
 func blockMode(password, salt []byte) (cipher.Block, error) {
@@ -188,13 +187,13 @@ func decrypt(password, salt, iv, sealed []byte) ([]byte, error) {
 	cipher.NewCBCDecrypter(b, iv).CryptBlocks(plain, sealed)
 	end := bytes.LastIndexByte(plain, padding)
 	if end < len(plain)-block || end < 0 || len(bytes.Trim(plain[end+1:], "\x00")) > 0 {
-		return nil, errors.New("no end of a text")
+		return nil, errors.New("the text has no terminator")
 	}
 	return plain[:end], nil
 }
 
-// checksum is the one of the key files: the table of the common CRC-32, which is made for
-// bytes that come in from the right, with bytes that come in from the left.
+// checksum computes the checksum of the key files. It uses the table of the standard, reflected
+// CRC-32, but shifts in the opposite direction.
 func checksum(text []byte) uint32 {
 	sum := ^uint32(0)
 	for _, b := range text {

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/quick"
@@ -149,7 +150,7 @@ func TestPasswordsAreNeverPrinted(t *testing.T) {
 	slog.New(slog.NewTextHandler(&b, nil)).Info("", "login", l, "keys", k)
 	for _, bad := range []string{password + " ", password + "|", password + "ä", strings.Repeat(password, 100)} {
 		_, err := gssdr.NewLogin("a b", bad)
-		if !errors.Is(err, gssdr.ErrInvalid) || !strings.Contains(err.Error(), "user's name") || !strings.Contains(err.Error(), "password has") {
+		if !errors.Is(err, gssdr.ErrInvalid) || !strings.Contains(err.Error(), "user name") || !regexp.MustCompile("password (contains|is longer)").MatchString(err.Error()) {
 			t.Errorf("error %v", err)
 		}
 		b.WriteString(fmt.Sprint(err))

@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// TraceID names one run of a tool, in its lock's name and on its console. It is a UUID of
-// version 1 (RFC 9562) without dashes, so it tells when the run began, and where.
+// TraceID identifies one run of a tool, in the name of its lock and in its console output. It is a
+// version 1 UUID (RFC 9562) without dashes, so it encodes when and where the run started.
 type TraceID [16]byte
 
-// uuidEpoch is where the time of a UUID begins, in units of 100 ns before 1970.
+// uuidEpoch is the UUID epoch, in units of 100 ns before 1970.
 const uuidEpoch = 0x01b21dd213814000
 
-// NewTraceID makes one for a run that begins now on the machine with a network address.
-// clock tells runs of one moment apart: take it by chance.
+// NewTraceID returns the ID of a run that starts at now on the machine with the hardware address
+// node. clock distinguishes simultaneous runs and should be random.
 func NewTraceID(now time.Time, node [6]byte, clock uint16) (id TraceID) {
 	t := uint64(now.UnixNano()/100) + uuidEpoch
 	binary.BigEndian.PutUint32(id[0:], uint32(t))
@@ -30,9 +30,9 @@ func NewTraceID(now time.Time, node [6]byte, clock uint16) (id TraceID) {
 	return id
 }
 
-// MadeUp marks the network address as none of a machine, where none is to be told.
+// MadeUp marks the hardware address as synthetic, for IDs that should not identify a machine.
 func (id TraceID) MadeUp() TraceID {
-	id[10] |= 1 // the bit of addresses for groups
+	id[10] |= 1 // the multicast bit
 	return id
 }
 
@@ -44,11 +44,10 @@ func ParseTraceID(text string) (id TraceID, err error) {
 	return id, nil
 }
 
-// String gives the 32 digits.
+// String returns the 32 hexadecimal digits.
 func (id TraceID) String() string { return hex.EncodeToString(id[:]) }
 
-// Time is when the run began, by the clock of its machine; false when the id does not
-// tell.
+// Time returns the start of the run, by its machine's clock, or false if the ID has no time.
 func (id TraceID) Time() (time.Time, bool) {
 	t := uint64(binary.BigEndian.Uint16(id[6:])&0x0fff)<<48 | uint64(binary.BigEndian.Uint16(id[4:]))<<32 | uint64(binary.BigEndian.Uint32(id[0:]))
 	if id[6]>>4 != 1 || id[8]>>6 != 2 {
@@ -59,8 +58,8 @@ func (id TraceID) Time() (time.Time, bool) {
 	return time.Unix(ticks/second, ticks%second*100).UTC(), true
 }
 
-// Node is the network address of the run's machine, "08:00:27:16:c9:6f"; empty when the
-// id does not tell, or made one up.
+// Node returns the hardware address of the run's machine, such as "08:00:27:16:c9:6f". It is empty
+// if the ID has no address or a synthetic one.
 func (id TraceID) Node() string {
 	if _, ok := id.Time(); !ok || id[10]&1 == 1 {
 		return ""
@@ -72,19 +71,18 @@ func (id TraceID) Node() string {
 	return strings.Join(parts, ":")
 }
 
-// Lock is a lock file of a tool: empty, in the cluster's temporary directory on the node
-// where the run was started. As long as one is there, on any node, the tool starts no
-// other task.
+// Lock is a tool's lock file: an empty file in the cluster's temporary directory on the node where
+// the run started. While one exists on any node, the tool starts no other task.
 type Lock struct {
 	Tool Tool
 	Run  TraceID
 }
 
-// Name is the file's name.
+// Name returns the file name.
 func (l Lock) Name() string { return l.Tool.Names().LockPrefix + l.Run.String() }
 
-// ParseLock reads the name of a file, with or without its folder; ok is false for one that
-// is no lock.
+// ParseLock parses a file name, with or without its directory. ok is false if it is not a lock
+// file.
 func ParseLock(name string) (l Lock, ok bool) {
 	name = name[strings.LastIndexByte(name, '/')+1:]
 	for _, tool := range []Tool{SDR, DDR} {
@@ -96,14 +94,13 @@ func ParseLock(name string) (l Lock, ok bool) {
 	return Lock{}, false
 }
 
-// LockSettles is how long a lock is young: its run may not yet be seen among the
-// processes.
+// LockSettles is the grace period in which a new lock's run may not yet appear in the process list.
 const LockSettles = time.Minute
 
-// IsStale reports whether the run that made the lock has ended without removing it, as a
-// killed one does. running says whether the machine on which the file is runs a process of
-// the tool; of a machine that nobody can look at, nothing is known and this must not be
-// asked. why says it for people.
+// IsStale reports whether the run that created the lock exited without removing it, for example
+// because it was killed. running states whether a process of the tool is running on the machine
+// that has the file. Do not call IsStale if that machine cannot be inspected. why is a
+// human-readable explanation.
 func (l Lock) IsStale(now time.Time, running bool) (stale bool, why string) {
 	at, known := l.Run.Time()
 	age := now.Sub(at).Round(time.Second)
@@ -113,9 +110,9 @@ func (l Lock) IsStale(now time.Time, running bool) (stale bool, why string) {
 	case !known:
 		return true, "no " + l.Tool.String() + " is running"
 	case age < -LockSettles:
-		return false, "it is from " + at.Format(time.RFC3339) + ", which is yet to come: compare the machines' clocks"
+		return false, "the lock is dated " + at.Format(time.RFC3339) + ", which is in the future: compare the machines' clocks"
 	case age < LockSettles:
-		return false, "it is " + age.String() + " old"
+		return false, "the lock is " + age.String() + " old"
 	}
-	return true, "it is from " + at.Format(time.RFC3339) + ", and no " + l.Tool.String() + " is running"
+	return true, "the lock is dated " + at.Format(time.RFC3339) + ", and no " + l.Tool.String() + " is running"
 }

@@ -12,24 +12,23 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is matched by the errors of all that read or check a text or value.
+// ErrInvalid is matched by the errors of all functions that parse or validate input.
 var ErrInvalid = errors.New("gssdr: invalid")
 
-// MaxInput is the size of the largest file that is read, in bytes. One of a cluster has a
-// few thousand.
+// MaxInput is the maximum size of an input file, in bytes. A typical file has a few thousand.
 const MaxInput = 1 << 20
 
-// Problem is one thing that is wrong with a description of two clusters.
+// Problem is one mistake in a description of two clusters.
 type Problem struct {
-	File         string // as it was given; empty for none
-	Line, Column int    // from 1, the column in characters; 0: of no place
-	Field        string // what it is about: "remoteClusterConf.port", "localStreamIpmap1"
-	Got          string // what stands there
+	File         string // the name passed by the caller; may be empty
+	Line, Column int    // 1-based, with the column in characters; 0: no position
+	Field        string // the affected field, such as "remoteClusterConf.port" or "localStreamIpmap1"
+	Got          string // the value found
 	What         string // what is wrong
-	Mend         string // what to do
+	Mend         string // how to fix it
 }
 
-// Error says it in one line.
+// Error describes the problem in one line.
 func (p Problem) Error() string {
 	at := p.File
 	if p.Line > 0 {
@@ -47,7 +46,7 @@ func (p Problem) Error() string {
 // Is makes a Problem match [ErrInvalid].
 func (p Problem) Is(target error) bool { return target == ErrInvalid }
 
-// InputError is everything that is wrong with a description. It matches [ErrInvalid].
+// InputError lists all mistakes in a description. It matches [ErrInvalid].
 type InputError struct {
 	Problems []Problem // never empty, in the order of the text
 }
@@ -58,22 +57,22 @@ func (e *InputError) Error() string { return problem.Join(ErrInvalid, e.Problems
 // Is makes the error match [ErrInvalid].
 func (e *InputError) Is(target error) bool { return target == ErrInvalid }
 
-// Unwrap returns the problems one by one.
+// Unwrap returns the individual problems.
 func (e *InputError) Unwrap() []error { return problem.Errors(e.Problems) }
 
-// reading is a text that is being read, and what was found wrong with it.
+// reading holds a text being parsed and the problems found in it.
 type reading struct {
 	file, text string
 	found      []Problem
 }
 
-// value is a part of a description, and where it stands.
+// value is a part of a description, with its position.
 type value struct {
 	field, text string
-	at          int // offset in the text; negative: it is not from there
+	at          int // offset in the text; negative if the value is not from the text
 }
 
-// maxProblems is how many are listed: more help nobody, and each costs a look at the text.
+// maxProblems limits the problems listed. More would not help, and each costs a scan of the text.
 const maxProblems = 50
 
 func (r *reading) add(v value, what, mend string) {
@@ -81,7 +80,7 @@ func (r *reading) add(v value, what, mend string) {
 		return
 	}
 	if len(r.found) == maxProblems {
-		v, what, mend = value{at: -1}, "more is wrong", "mend these first"
+		v, what, mend = value{at: -1}, "too many problems", "fix the ones above first"
 	}
 	p := Problem{File: r.file, Field: v.field, Got: v.text, What: what, Mend: mend}
 	if v.at >= 0 && r.text != "" {
@@ -100,7 +99,7 @@ func (r *reading) err() error {
 // open decodes a file.
 func (r *reading) open(raw []byte) {
 	if len(raw) > MaxInput {
-		r.add(value{at: -1}, "the file is larger than "+strconv.Itoa(MaxInput)+" bytes", "it is not the description of a cluster")
+		r.add(value{at: -1}, "the file is larger than "+strconv.Itoa(MaxInput)+" bytes", "check that it is a cluster description")
 		return
 	}
 	text, err := plaintext.Decode(raw)

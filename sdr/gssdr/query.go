@@ -11,16 +11,15 @@ import (
 	"time"
 )
 
-// Seconds is a whole number of seconds in digits, as the query prints it; empty when it is
-// not known.
+// Seconds is a whole number of seconds in decimal, as a query prints it, or empty if unknown.
 type Seconds string
 
-// SecondsOf rounds up: a loss is not made smaller than it is.
+// SecondsOf converts d, rounding up so that a loss is never understated.
 func SecondsOf(d time.Duration) Seconds {
 	return Seconds(strconv.FormatInt(int64((max(d, 0)+time.Second-1)/time.Second), 10))
 }
 
-// Duration gives the time; false when it is not known.
+// Duration returns the duration, or false if it is unknown.
 func (s Seconds) Duration() (time.Duration, bool) {
 	const century = 100 * 365 * 24 * 3600
 	n, err := strconv.ParseUint(string(s), 10, 63)
@@ -30,20 +29,20 @@ func (s Seconds) Duration() (time.Duration, bool) {
 	return time.Duration(n) * time.Second, true
 }
 
-// Answer is what a tool's task query tells. RPO and RTO are of the primary of gs_sdr: how
-// much time of writes a failover would lose, and how long the standby would take to apply
-// what it has.
+// Answer is the result of a tool's query task. RPO and RTO are reported by the primary cluster of
+// gs_sdr: how many seconds of writes a failover would lose, and how long the standby would need to
+// replay the WAL that it has.
 type Answer struct {
 	Tool       Tool
 	Status     Status
 	Failover   Percent // while the status is promote
-	Switchover Percent // while it is switchover
+	Switchover Percent // while the status is switchover
 	RPO, RTO   Seconds
-	// Storage is of gs_ddr, which prints it outside the answer's line; empty: [Dorado].
+	// Storage applies to gs_ddr, which prints it outside the answer line. Empty means [Dorado].
 	Storage Storage
 }
 
-// keys gives those of the printed answer, in order.
+// keys returns the keys of the printed answer, in order.
 func (t Tool) keys() []string {
 	if t == DDR {
 		return []string{"ddr_cluster_stat", "ddr_failover_stat", "ddr_switchover_stat"}
@@ -51,7 +50,7 @@ func (t Tool) keys() []string {
 	return []string{"hadr_cluster_stat", "hadr_failover_stat", "hadr_switchover_stat", "RPO", "RTO"}
 }
 
-// String is the answer's line, byte for byte.
+// String returns the answer line exactly as the tool prints it.
 func (a Answer) String() string {
 	values := []string{string(a.Status), string(a.Failover), string(a.Switchover), string(a.RPO), string(a.RTO)}
 	keys := a.Tool.keys()
@@ -62,7 +61,7 @@ func (a Answer) String() string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// Console is all that the tool's query prints, with the id of its run in the banner.
+// Console returns the whole output of the tool's query, with the run's ID in the banner.
 func (a Answer) Console(run TraceID) string {
 	if a.Tool == DDR {
 		return cmp.Or(a.Storage, Dorado).console(a.String(), run)
@@ -75,7 +74,7 @@ Successfully executed streaming disaster recovery query, result:
 ` + a.String() + "\n"
 }
 
-// Banner is what gs_sdr prints first. task is the word behind its option -t.
+// Banner returns the banner that gs_sdr prints first. task is the argument of its -t option.
 func Banner(task string, run TraceID) string {
 	return framed("Streaming disaster recovery " + task + " " + run.String())
 }
@@ -86,11 +85,11 @@ func framed(text string) string {
 	return line + text + "\n" + line
 }
 
-// ParseAnswer finds the answer in what a tool's query printed. The error matches
+// ParseAnswer extracts the answer from the output of a tool's query. The error matches
 // [ErrInvalid].
 func ParseAnswer(text string) (Answer, error) {
 	if len(text) > MaxInput {
-		return Answer{}, fmt.Errorf("%w answer: it is larger than %d bytes", ErrInvalid, MaxInput)
+		return Answer{}, fmt.Errorf("%w answer: larger than %d bytes", ErrInvalid, MaxInput)
 	}
 	for line := range strings.Lines(text) {
 		if inner, ok := strings.CutPrefix(strings.TrimSpace(line), "{"); ok {
@@ -133,7 +132,7 @@ func parseAnswer(inner string) (a Answer, err error) {
 	a.RPO, a.RTO = Seconds(values["RPO"]), Seconds(values["RTO"])
 	for _, s := range []Seconds{a.RPO, a.RTO} {
 		if _, ok := s.Duration(); !ok && s != "" {
-			return bad(fmt.Sprintf("%q is no number of seconds", string(s)))
+			return bad(fmt.Sprintf("%q is not a number of seconds", string(s)))
 		}
 	}
 	return a, nil
@@ -141,29 +140,29 @@ func parseAnswer(inner string) (a Answer, err error) {
 
 func unquote(s string) string { return strings.Trim(strings.TrimSpace(s), `'"`) }
 
-// Link is the connection between the clusters, as the one that is asked sees it.
+// Link is the state of the connection between the clusters, as the queried cluster sees it.
 type Link uint8
 
-// What can be known of it.
+// The link states.
 const (
 	LinkUnknown Link = iota
 	LinkUp
 	LinkDown
 )
 
-// Seen is what a query finds on a cluster.
+// Seen is the state that a query observes on a cluster.
 type Seen struct {
 	Word       Status // in the file [Names].Status
 	Failover   Percent
 	Switchover Percent
-	Healthy    bool // CM calls the cluster Normal or Degraded
-	Primary    bool // it has a primary
-	Main       bool // it has a main standby
+	Healthy    bool // CM reports the cluster as Normal or Degraded
+	Primary    bool // the cluster has a primary
+	Main       bool // the cluster has a main standby
 	Link       Link
 	RPO, RTO   Seconds
 }
 
-// Answer gives what the tool answers to what was seen.
+// Answer returns the answer that the tool gives for the observed state.
 func (s Seen) Answer(t Tool) Answer {
 	a := Answer{Tool: t, Status: s.Word}
 	switch s.Word {

@@ -20,9 +20,8 @@ const (
 	keyShard  = "shardNum"
 )
 
-// Record is the text that the tools write into the file cluster_conf_record, byte for
-// byte, without a line end. IPv6 addresses have all eight groups, because the tools refuse
-// shorter ones.
+// Record returns the exact text that the tools write to cluster_conf_record, without a trailing
+// newline. IPv6 addresses have all eight groups, because the tools reject shorter forms.
 func (r Relation) Record() string {
 	var b strings.Builder
 	b.WriteString(`{"` + keyRemote + `": `)
@@ -48,7 +47,7 @@ func (c Cluster) record(b *strings.Builder) {
 	b.WriteString("]]}")
 }
 
-// eightGroups writes an address as the tools accept it.
+// eightGroups formats an address in the form that the tools accept.
 func eightGroups(a netip.Addr) string {
 	if !a.Is6() {
 		return addressText(a)
@@ -61,13 +60,13 @@ func eightGroups(a netip.Addr) string {
 	return strings.Join(groups, ":")
 }
 
-// ParseRecord reads the text of a cluster_conf_record. name is for messages. The error is
-// an [*InputError].
+// ParseRecord parses a cluster_conf_record file. name is used in messages. The error is an
+// [*InputError].
 func ParseRecord(name string, text []byte) (Relation, error) { return ParseJSON(name, text) }
 
-// ParseJSON reads a file for the tools' option --json, which has the shape of
-// cluster_conf_record. name is for messages. Other keys than those of the two clusters are
-// passed over, as the tools do. The error is an [*InputError].
+// ParseJSON parses a file for the tools' --json option, which has the format of
+// cluster_conf_record. Like the tools, it ignores keys other than those of the two clusters. name
+// is used in messages. The error is an [*InputError].
 func ParseJSON(name string, text []byte) (Relation, error) {
 	in := reading{file: name}
 	in.open(text)
@@ -79,7 +78,7 @@ func ParseJSON(name string, text []byte) (Relation, error) {
 		return Relation{}, in.err()
 	}
 	if root.kind != jsonObject {
-		in.add(root.value(""), "it is not a JSON object", `write {"`+keyRemote+`": {...}, "`+keyLocal+`": {...}}`)
+		in.add(root.value(""), "not a JSON object", `write {"`+keyRemote+`": {...}, "`+keyLocal+`": {...}}`)
 		return Relation{}, in.err()
 	}
 	local, okLocal := in.rawCluster(root, keyLocal)
@@ -114,14 +113,14 @@ func (r *reading) rawCluster(root jsonNode, key string) (c rawCluster, ok bool) 
 	nodes := shards.list
 	if len(nodes) > 0 && nodes[0].kind == jsonList {
 		if len(nodes) > 1 {
-			r.add(value{field: field, at: shards.at}, "it has "+strconv.Itoa(len(nodes))+" shards", "put all nodes into one list: openGauss's clusters have one shard")
+			r.add(value{field: field, at: shards.at}, "found "+strconv.Itoa(len(nodes))+" shards", "put all nodes into one list: an openGauss cluster has one shard")
 		}
 		field, nodes = field+"[0]", nodes[0].list
 	}
 	for i, n := range nodes {
 		at := field + "[" + strconv.Itoa(i) + "]"
 		if n.kind != jsonObject {
-			r.add(n.value(at), "it is not a node", `write {"`+keyIP+`": "10.0.0.1", "`+keyDataIP+`": "10.0.0.1"}`)
+			r.add(n.value(at), "not a node", `write {"`+keyIP+`": "10.0.0.1", "`+keyDataIP+`": "10.0.0.1"}`)
 			continue
 		}
 		ip, _ := r.member(n, at, keyIP, jsonScalar)
@@ -134,18 +133,18 @@ func (r *reading) rawCluster(root jsonNode, key string) (c rawCluster, ok bool) 
 	return c, true
 }
 
-// member gives what an object has under a key, in any letter case.
+// member returns the value of a key in an object, ignoring case.
 func (r *reading) member(n jsonNode, path, key string, kind jsonKind) (jsonNode, bool) {
 	field := strings.TrimPrefix(path+"."+key, ".")
 	v := n.get(key)
 	switch {
 	case v.kind == jsonNone && kind == jsonScalar:
-		v.at = n.at // that it is missing is said with what else can be wrong with it
+		v.at = n.at // a missing value is reported later, when it is validated
 		return v, false
 	case v.kind == jsonNone:
-		r.add(value{field: field, at: n.at}, "it is missing", n.near(key))
+		r.add(value{field: field, at: n.at}, "missing", n.near(key))
 	case v.kind != kind:
-		r.add(v.value(field), "it is "+v.kind.String(), "want "+kind.String())
+		r.add(v.value(field), "found "+v.kind.String(), "want "+kind.String())
 	default:
 		return v, true
 	}

@@ -12,46 +12,46 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// Relation is two clusters as one of them describes them: itself and the other.
+// Relation describes two clusters from the point of view of one of them.
 type Relation struct {
 	Local, Remote Cluster
 }
 
-// Cluster is one of the two.
+// Cluster is one of the two clusters of a [Relation].
 type Cluster struct {
-	// Port is that of SQL clients, the same on all nodes, 1 to [MaxPort].
+	// Port is the port for SQL clients, 1 to [MaxPort]. It is the same on all nodes.
 	Port  uint16
 	Nodes []Node // one for each database server
 }
 
 // Node is a machine with a database server.
 type Node struct {
-	IP     netip.Addr // by which its own cluster's tools reach it
-	DataIP netip.Addr // by which the other cluster replicates; often the same
-	// Shard is the tools' "shardNum", and empty where they leave it out.
+	IP     netip.Addr // address used by its own cluster's tools
+	DataIP netip.Addr // address used by the other cluster for replication; often equal to IP
+	// Shard is the tools' "shardNum", or empty if they omit it.
 	Shard string
 }
 
-// MaxPort is the highest port of a cluster: its servers use the five above it, too.
+// MaxPort is the highest port of a cluster, because its servers also use the next five.
 const MaxPort = 65530
 
-// maxNodes is how many both clusters have at most: a server has an entry for each other.
+// maxNodes is the maximum number of servers in both clusters together, because each server needs a
+// channel to every other one.
 const maxNodes = replconn.SlotsPerKind + 1
 
-// Mirror is the relation as the other cluster describes it.
+// Mirror returns the relation from the other cluster's point of view.
 func (r Relation) Mirror() Relation { return Relation{Local: r.Remote, Remote: r.Local} }
 
-// Check says what is wrong with a relation, as the functions that read one do. The error
-// is an [*InputError].
+// Check validates a relation in the same way as the parsers. The error is an [*InputError].
 func (r Relation) Check() error {
 	var in reading
 	in.relation(r.Local.raw("local"), r.Remote.raw("remote"))
 	return in.err()
 }
 
-// rawCluster is a cluster whose values nobody has looked at.
+// rawCluster is a cluster whose values have not been validated.
 type rawCluster struct {
-	value // of the whole
+	value // the cluster as a whole
 	port  value
 	nodes []rawNode
 }
@@ -75,12 +75,12 @@ func addressText(a netip.Addr) string {
 	return a.String()
 }
 
-// relation reads the values of two clusters, and finds everything that is wrong with them.
+// relation parses the values of two clusters and reports every problem.
 func (r *reading) relation(local, remote rawCluster) Relation {
 	rel := Relation{r.cluster(local), r.cluster(remote)}
 	if n := len(rel.Local.Nodes) + len(rel.Remote.Nodes); n > maxNodes {
 		r.add(remote.value, "the two clusters have "+strconv.Itoa(n)+" servers, and a server can name "+
-			strconv.Itoa(replconn.SlotsPerKind)+" others", "leave some of the other cluster out: its main standby finds one that is there")
+			strconv.Itoa(replconn.SlotsPerKind)+" others", "omit some servers of the other cluster; its main standby connects to one of those that are listed")
 	}
 	const ports = 5 // above the first
 	if p, q := int(rel.Local.Port), int(rel.Remote.Port); p == 0 || q == 0 || p > q+ports || q > p+ports {
@@ -92,7 +92,7 @@ func (r *reading) relation(local, remote rawCluster) Relation {
 	}
 	for i, n := range rel.Remote.Nodes {
 		if n.DataIP.IsValid() && ours[n.DataIP] {
-			r.add(remote.nodes[i].dataIP, "the local cluster has this address, with ports that overlap", "give the addresses of the other cluster")
+			r.add(remote.nodes[i].dataIP, "the local cluster has this address, with ports that overlap", "use the addresses of the other cluster")
 		}
 	}
 	return rel
@@ -101,13 +101,13 @@ func (r *reading) relation(local, remote rawCluster) Relation {
 func (r *reading) cluster(raw rawCluster) Cluster {
 	c := Cluster{Port: r.port(raw.port)}
 	if len(raw.nodes) == 0 {
-		r.add(raw.value, "it has no node", "name the addresses of its servers")
+		r.add(raw.value, "the cluster has no nodes", "list the addresses of its servers")
 	}
 	ips, dataIPs := map[netip.Addr]bool{}, map[netip.Addr]bool{}
 	for _, n := range raw.nodes {
 		node := Node{IP: r.address(n.ip, ips), DataIP: r.address(n.dataIP, dataIPs), Shard: n.shard.text}
 		if strings.Trim(node.Shard, "0123456789") != "" {
-			r.add(n.shard, "it is not a number", "")
+			r.add(n.shard, "not a number", "")
 		}
 		c.Nodes = append(c.Nodes, node)
 	}
@@ -123,19 +123,19 @@ func (r *reading) port(v value) uint16 {
 	if err == nil && n > 0 && n <= MaxPort {
 		return uint16(n)
 	}
-	mend := "write the port of its SQL clients, 1 to " + strconv.Itoa(MaxPort)
+	mend := "write the port for SQL clients, 1 to " + strconv.Itoa(MaxPort)
 	switch {
 	case text == "":
 		r.add(v, "the port is missing", mend)
 	case err != nil && strings.Trim(text, "0123456789") != "":
-		r.add(v, "it is not a port", mend)
+		r.add(v, "not a valid port", mend)
 	default:
-		r.add(v, "no server can have this port, with the five above it", mend)
+		r.add(v, "a server cannot use this port together with the five above it", mend)
 	}
 	return 0
 }
 
-// address reads an address that is none of those seen.
+// address parses an address, which must not be in seen.
 func (r *reading) address(v value, seen map[netip.Addr]bool) netip.Addr {
 	text := strings.Trim(tidy(v.text), "[]")
 	a, err := netip.ParseAddr(text)
@@ -144,15 +144,15 @@ func (r *reading) address(v value, seen map[netip.Addr]bool) netip.Addr {
 	case text == "":
 		r.add(v, "the address is missing", "")
 	case err != nil && strings.Contains(text, "/"):
-		r.add(v, "it is a network", "write the server's address, without the length")
+		r.add(v, "this is a network address", "write the server's address without the prefix length")
 	case err != nil && strings.Count(text, ":") == 1:
-		r.add(v, "it is not an IP address", "leave the port out")
+		r.add(v, "not an IP address", "omit the port")
 	case err != nil:
-		r.add(v, "it is not an IP address", "host names cannot be used here")
+		r.add(v, "not an IP address", "host names cannot be used here")
 	case a.Zone() != "" || a.IsUnspecified() || a.IsMulticast():
-		r.add(v, "no other machine reaches a server by it", "write the server's own address")
+		r.add(v, "other machines cannot reach a server at this address", "write the server's own address")
 	case seen[a]:
-		r.add(v, "another node of the cluster has this address", "each server has a machine of its own")
+		r.add(v, "another node of the cluster has this address", "each server needs its own machine")
 	default:
 		seen[a] = true
 		return a
@@ -160,5 +160,5 @@ func (r *reading) address(v value, seen map[netip.Addr]bool) netip.Addr {
 	return netip.Addr{}
 }
 
-// tidy takes off a value what people and their programs put around and into it.
+// tidy replaces typographic characters in a value and trims whitespace.
 func tidy(text string) string { return strings.TrimSpace(plaintext.Typed(text)) }

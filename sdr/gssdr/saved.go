@@ -17,13 +17,13 @@ type Setting struct {
 	Run         TraceID
 }
 
-// Saved is the content of the file [Names].Saved: what is to be put back at the end of the
-// relation. The tools add lines and never take one out, so of several for one parameter
-// the first has the value from before the relation.
+// Saved is the content of the file [Names].Saved: the values to restore when the relation ends. The
+// tools only append lines, so the first line for a parameter has its value from before the
+// relation.
 type Saved []Setting
 
-// ParseSaved reads the file's text. A last line that was not written to its end is left
-// out. The error matches [ErrInvalid]; what could be read comes with it.
+// ParseSaved parses the file's text, ignoring an incomplete last line. An error matches
+// [ErrInvalid] and is returned along with the lines that could be parsed.
 func ParseSaved(text string) (Saved, error) {
 	var all Saved
 	err := eachLine(text, func(line string) bool {
@@ -42,7 +42,7 @@ func ParseSaved(text string) (Saved, error) {
 	return all, err
 }
 
-// Get gives the value that a parameter had before the relation.
+// Get returns the value that a parameter had before the relation.
 func (s Saved) Get(name string) (value string, ok bool) {
 	i := slices.IndexFunc(s, func(x Setting) bool { return x.Name == name })
 	if i < 0 {
@@ -51,7 +51,7 @@ func (s Saved) Get(name string) (value string, ok bool) {
 	return s[i].Value, true
 }
 
-// With adds a value, unless there is one for the parameter already.
+// With adds a value, unless the parameter already has one.
 func (s Saved) With(x Setting) Saved {
 	if _, ok := s.Get(x.Name); ok {
 		return s
@@ -59,8 +59,8 @@ func (s Saved) With(x Setting) Saved {
 	return append(slices.Clip(s), x)
 }
 
-// String is the file's text, with the first line of each parameter only: gs_sdr puts back
-// any one of several.
+// String returns the file's text with only the first line of each parameter, because gs_sdr
+// restores an arbitrary one of several.
 func (s Saved) String() string {
 	var b strings.Builder
 	seen := map[string]bool{}
@@ -75,12 +75,12 @@ func (s Saved) String() string {
 
 // Kept is the wal_keep_segments that a server had before a start raised it.
 type Kept struct {
-	Instance int // 6001 for instance
+	Instance int // for example 6001
 	Segments int
 }
 
-// Keep is the content of the file [Names].Keep. As with [Saved], the first line of an
-// instance has the value from before.
+// Keep is the content of the file [Names].Keep. As with [Saved], the first line of an instance has
+// the original value.
 type Keep []Kept
 
 // ParseKeep reads the file's text as [ParseSaved] does.
@@ -100,7 +100,7 @@ func ParseKeep(text string) (Keep, error) {
 	return all, err
 }
 
-// Get gives the value of an instance before the start.
+// Get returns the value that an instance had before the start.
 func (k Keep) Get(instance int) (segments int, ok bool) {
 	i := slices.IndexFunc(k, func(x Kept) bool { return x.Instance == instance })
 	if i < 0 {
@@ -109,7 +109,7 @@ func (k Keep) Get(instance int) (segments int, ok bool) {
 	return k[i].Segments, true
 }
 
-// With adds a value, unless there is one for the instance already.
+// With adds a value, unless the instance already has one.
 func (k Keep) With(x Kept) Keep {
 	if _, ok := k.Get(x.Instance); ok {
 		return k
@@ -117,8 +117,8 @@ func (k Keep) With(x Kept) Keep {
 	return append(slices.Clip(k), x)
 }
 
-// String is the file's text, with the first line of each instance only: gs_sdr puts back
-// the last.
+// String returns the file's text with only the first line of each instance, because gs_sdr restores
+// the last one.
 func (k Keep) String() string {
 	var b strings.Builder
 	seen := map[int]bool{}
@@ -131,8 +131,8 @@ func (k Keep) String() string {
 	return b.String()
 }
 
-// eachLine reads lines that are not empty. The tools end each; what follows the last line
-// end was not written whole, and half a number is a number, too.
+// eachLine calls read for each non-empty line. The tools terminate every line, so text after the
+// last newline is a partial write. It is skipped because a truncated number would still parse.
 func eachLine(text string, read func(string) bool, form string) error {
 	number := 0
 	for line := range strings.Lines(text) {

@@ -94,8 +94,8 @@ func TestConnectRefuses(t *testing.T) {
 		now  replconn.Settings
 		want string
 	}{
-		"another machine": {"10.9.9.9", replconn.Settings{}, "10.9.9.9 is no address of the local cluster"},
-		"no room":         {"10.0.0.1", full, "2 channels in its own cluster, and 7 more do not fit"},
+		"another machine": {"10.9.9.9", replconn.Settings{}, "10.9.9.9 is not an address of the local cluster"},
+		"no room":         {"10.0.0.1", full, "2 channels in its own cluster and needs 7 more"},
 		"a bad entry":     {"10.0.0.1", replconn.Settings{}.With(replconn.Own(2), "localhost=1"), "replconninfo2"},
 	} {
 		got, err := r.Connect(gssdr.SDR, netip.MustParseAddr(tt.self), tt.now)

@@ -12,27 +12,27 @@ import (
 	"github.com/gausskit/gausskit/internal/spell"
 )
 
-// Status is what a tool says of a cluster, in the file [Names].Status. The word alone is
-// no proof of what the cluster is: it stays when a machine dies.
+// Status is the cluster status that a tool records in the file [Names].Status. It does not prove
+// the cluster's actual state, because the file does not change when a machine fails.
 type Status string
 
-// The words. Those of a failure come in place of the one before them.
+// The statuses. A failure status replaces the status listed before it.
 const (
 	StatusNormal       Status = "normal"        // no relation
 	StatusFullBackup   Status = "full_backup"   // primary: waits for the other cluster's copy
 	StatusBackupFail   Status = "backup_fail"   //
 	StatusArchive      Status = "archive"       // primary of a relation
-	StatusArchiveFail  Status = "archive_fail"  // it has no standby connected; only the query says so
+	StatusArchiveFail  Status = "archive_fail"  // no standby is connected; reported only by a query
 	StatusRestore      Status = "restore"       // standby: is being copied
 	StatusRestoreFail  Status = "restore_fail"  //
 	StatusRecovery     Status = "recovery"      // standby of a relation
 	StatusRecoveryFail Status = "recovery_fail" //
-	StatusSwitchover   Status = "switchover"    // either, while the roles change
-	StatusPromote      Status = "promote"       // standby: becomes the primary by a failover
+	StatusSwitchover   Status = "switchover"    // either cluster, while the roles change
+	StatusPromote      Status = "promote"       // standby: being promoted by a failover
 	StatusPromoteFail  Status = "promote_fail"  //
 )
 
-// Statuses gives all.
+// Statuses returns all statuses.
 func Statuses() []Status {
 	return []Status{
 		StatusNormal, StatusFullBackup, StatusBackupFail, StatusArchive, StatusArchiveFail, StatusRestore, StatusRestoreFail,
@@ -40,8 +40,8 @@ func Statuses() []Status {
 	}
 }
 
-// ParseStatus reads the text of the file. That of an empty or missing one is
-// [StatusNormal]. The error matches [ErrInvalid].
+// ParseStatus parses the file's text. An empty or missing file means [StatusNormal]. The error
+// matches [ErrInvalid].
 func ParseStatus(text string) (Status, error) {
 	s := Status(strings.TrimSpace(text))
 	if s == "" {
@@ -59,17 +59,17 @@ func ParseStatus(text string) (Status, error) {
 	if w := spell.Nearest(string(s), words); w != "" {
 		hint = ": perhaps " + w
 	}
-	return "", fmt.Errorf("%w: status %q is none of %s%s", ErrInvalid, text, strings.Join(words, ", "), hint)
+	return "", fmt.Errorf("%w: status %q is not one of %s%s", ErrInvalid, text, strings.Join(words, ", "), hint)
 }
 
-// Failed reports whether the word is one of a failure.
+// Failed reports whether s is a failure status.
 func (s Status) Failed() bool { return strings.HasSuffix(string(s), "_fail") }
 
-// Percent is how far a switchover or failover is: "30%". The tools write 10%, 30%, 50%,
-// 70%, 80% and 100%. The empty Percent is none.
+// Percent is the progress of a switchover or failover, such as "30%". The tools write 10%, 30%,
+// 50%, 70%, 80% and 100%. An empty Percent means that there is no value.
 type Percent string
 
-// PercentOf makes one of a number from 0 to 100.
+// PercentOf converts a number from 0 to 100.
 func PercentOf(n int) Percent { return Percent(strconv.Itoa(min(max(n, 0), 100)) + "%") }
 
 // ParsePercent reads the text of the files [Names].Failover and Switchover. Empty text is
@@ -82,7 +82,7 @@ func ParsePercent(text string) (Percent, error) {
 	return p, nil
 }
 
-// Number gives 0 to 100; false when there is none.
+// Number returns the value, 0 to 100, or false if there is none.
 func (p Percent) Number() (int, bool) {
 	digits, ok := strings.CutSuffix(string(p), "%")
 	n, err := strconv.ParseUint(digits, 10, 8)

@@ -9,18 +9,18 @@ import (
 	"strings"
 )
 
-// Step is the content of a step file: everything up to this step has been done. The zero
-// Step is that of an empty or missing file: nothing has been.
+// Step is the content of a step file, which names the last completed step. The zero Step stands for
+// an empty or missing file: no step has completed.
 type Step struct {
 	Number int
 	Name   string
-	Type   string // of gs_ddr's start: the [Storage]
+	Type   string // the [Storage], for the start task of gs_ddr
 }
 
-// IsZero reports whether nothing has been done.
+// IsZero reports whether no step has completed.
 func (s Step) IsZero() bool { return s == Step{} }
 
-// String is the text of the file, without a line end: "2_check_cluster_step".
+// String returns the file's text without a newline, such as "2_check_cluster_step".
 func (s Step) String() string {
 	if s.IsZero() {
 		return ""
@@ -49,8 +49,8 @@ func ParseStep(text string) (Step, error) {
 	return Step{int(n), name, kind}, nil
 }
 
-// Steps are what a tool writes into a task's step file, in order. Of gs_ddr's start each
-// has the type of the storage besides. A file can be missing while the first is being done.
+// Steps returns the steps that a tool writes to a task's step file, in order. For the start task of
+// gs_ddr, each also carries the storage type. The file can be missing during the first step.
 func (t Tool) Steps(task Task) []Step {
 	promote := []Step{
 		{Number: 0, Name: "check_cluster_status_done_for_failover"}, {Number: 1, Name: "start_etcd_done_for_failover"},

@@ -3,23 +3,23 @@
 
 package gssdr
 
-// Storage is how the log of a cluster on shared storage reaches the other one: the words
-// of gs_ddr's option --disaster_type, and of the parameter ss_disaster_mode.
+// Storage is the way in which the WAL of a cluster on shared storage reaches the other cluster. The
+// values are those of gs_ddr's --disaster_type option and of the parameter ss_disaster_mode.
 type Storage string
 
 // The types.
 const (
-	Dorado Storage = "dorado" // the storage array replicates the volumes of the log
+	Dorado Storage = "dorado" // the storage array replicates the WAL volumes
 	Stream Storage = "stream" // over a replication connection
 )
 
-// Done is the last line that gs_ddr prints for a task that ended well, without a line end.
-// task is the word behind its option -t.
+// Done returns the last line that gs_ddr prints for a successful task, without a newline. task is
+// the argument of its -t option.
 func (s Storage) Done(task string) string {
 	return "Successfully do [" + string(s) + "] disaster recovery [" + task + "]."
 }
 
-// console is all that gs_ddr's query prints.
+// console returns the whole output of gs_ddr's query.
 func (s Storage) console(answer string, run TraceID) string {
 	const task = "query"
 	return framed("SS DUAL-CLUSTER ["+string(s)+"] disaster recovery "+task+" "+run.String()) +

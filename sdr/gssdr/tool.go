@@ -10,11 +10,11 @@ type Tool uint8
 
 // The tools.
 const (
-	SDR Tool = iota // gs_sdr: the clusters stream
-	DDR             // gs_ddr: they are on shared storage
+	SDR Tool = iota // gs_sdr: clusters with streaming replication
+	DDR             // gs_ddr: clusters on shared storage
 )
 
-// String gives the program's name.
+// String returns the program's name.
 func (t Tool) String() string {
 	if t == DDR {
 		return "gs_ddr"
@@ -22,12 +22,12 @@ func (t Tool) String() string {
 	return "gs_sdr"
 }
 
-// Names are a tool's files. Dir and those whose names begin with LockPrefix are in the
-// cluster's temporary directory ($PGHOST), all others in Dir. Dir's mode is 0755, that of
-// files 0600.
+// Names holds the names of a tool's files. Dir and the lock files are in the cluster's temporary
+// directory ($PGHOST), and all other files are in Dir. Dir has mode 0755, and the files have mode
+// 0600.
 type Names struct {
-	Dir          string // its existence tells openGauss's tools that there is a relation
-	LockPrefix   string // before a [TraceID]
+	Dir          string // openGauss's tools assume that there is a relation if it exists
+	LockPrefix   string // followed by a [TraceID]
 	Record       string // [Relation.Record], on all nodes
 	Status       string // [Status], on all nodes
 	Failover     string // [Percent], on all nodes
@@ -39,7 +39,7 @@ type Names struct {
 	Config       string // the cluster's XML file, on all nodes
 }
 
-// Names gives the tool's.
+// Names returns the names of the tool's files.
 func (t Tool) Names() Names {
 	if t == DDR {
 		return Names{
@@ -55,10 +55,10 @@ func (t Tool) Names() Names {
 	}
 }
 
-// Task is what a tool does on one cluster: its words -t and -m.
+// Task is an operation of a tool on one cluster, as selected by the options -t and -m.
 type Task string
 
-// The tasks. What a switchover's says is the role that the cluster gets.
+// The tasks. A switchover task is named after the role that the cluster gets.
 const (
 	TaskStartPrimary      Task = "start_primary"
 	TaskStartStandby      Task = "start_standby"
@@ -68,7 +68,7 @@ const (
 	TaskFailover          Task = "failover"
 )
 
-// Tasks gives all.
+// Tasks returns all tasks.
 func Tasks() []Task {
 	return []Task{TaskStartPrimary, TaskStartStandby, TaskStop, TaskSwitchoverPrimary, TaskSwitchoverStandby, TaskFailover}
 }
@@ -79,8 +79,8 @@ const (
 	ModeStandby = "disaster_standby"
 )
 
-// Words gives the task as the tool's options -t and -m say it; mode is empty for a task
-// without one.
+// Words returns the arguments of the options -t and -m for the task. mode is empty if the task has
+// none.
 func (t Task) Words() (task, mode string) {
 	word, role, _ := strings.Cut(string(t), "_")
 	switch role {
@@ -92,9 +92,9 @@ func (t Task) Words() (task, mode string) {
 	return word, mode
 }
 
-// StepFile is the name of the file in which a tool keeps how far a task is, in the tool's
-// directory on the node where it was called. One that is there keeps the tool from every
-// other task.
+// StepFile returns the name of the file in which a tool records the progress of a task. The file is
+// in the tool's directory on the node where the tool was invoked. While it exists, the tool rejects
+// every other task.
 func (t Tool) StepFile(task Task) string {
 	if t == DDR {
 		return ".ddr_" + string(task) + ".step"

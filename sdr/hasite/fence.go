@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// A fence stops writes and must not permit replacing data. A cluster that has a source rewinds
-// itself to it, so a fenced cluster gets none: only a return, after its question, sets one.
+// A fence stops writes but must not allow data to be replaced. A cluster that has a source rewinds
+// itself to that source, so a fenced cluster gets none. Only a return sets one, after the operator
+// has confirmed it.
 
 // fenceReason is stored with the request. It distinguishes a fenced cluster from one that has
 // left its relation.

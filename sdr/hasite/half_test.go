@@ -119,10 +119,10 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		for l.seen(l.north, primary) { // until its session has ended nobody knows
 			<-time.After(10 * time.Millisecond)
 		}
-		if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "was not fenced: stop it by hand") {
+		if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "was not fenced; stop it manually") {
 			t.Errorf("with a server that writes on: %v", err)
 		}
-		if !strings.Contains(asked, "nothing is known of "+string(primary)) {
+		if !strings.Contains(asked, "the state of "+string(primary)) {
 			t.Errorf("asked %q", asked)
 		}
 		if l.writable(l.south) {

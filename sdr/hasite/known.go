@@ -14,12 +14,12 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// A cluster finds the other one of the two at the addresses that it has on record. Members
-// come and go there, and move, while a relation lasts for years.
+// A cluster finds its partner at the recorded addresses. A relation can last for years, during
+// which the partner's members are added, removed and moved.
 
-// Learn puts the addresses of the other site's servers on record at this one when they have
-// changed, and reports whether it did. It changes no relation: each site has to have the other
-// one on record, and both the same database.
+// Learn records the addresses of the other site's servers at this site if they have changed, and
+// reports whether it did. It never changes a relation: each site must already have the other
+// recorded, and both must have the same database.
 func (s *Site) Learn(ctx context.Context, other *Site) (bool, error) {
 	st, err := s.status(ctx)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Site) Learn(ctx context.Context, other *Site) (bool, error) {
 	return s.learn(ctx, ha.Source{Cluster: other.cluster, Addresses: there.Addresses()})
 }
 
-// known is what a cluster has on record of the other one.
+// known returns what a cluster has recorded about the other cluster.
 func known(st *ha.ClusterStatus) *ha.Source {
 	switch {
 	case st.Source != nil:
@@ -50,21 +50,21 @@ func known(st *ha.ClusterStatus) *ha.Source {
 	return nil
 }
 
-// told reports whether all members that run have told their addresses: those that have just
-// been started have not.
+// told reports whether all running members have published their addresses. Members that have just
+// started have not.
 func told(st *sdr.State) bool {
 	return len(st.Addresses()) > 0 && !slices.ContainsFunc(st.Members, func(m sdr.Member) bool { return m.Seen && m.Address == "" })
 }
 
-// same compares addresses, each of which is there once.
+// same compares two sets of addresses without duplicates.
 func same(a, b []string) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(one string) bool { return !slices.Contains(b, one) })
 }
 
-// learnTries is how often the cluster may change while the addresses are put on record.
+// learnTries is how often the cluster may change while the addresses are being recorded.
 const learnTries = 20
 
-// learn puts the addresses of a cluster on record, where it is the other one of the two.
+// learn records the addresses of src, if it is this cluster's partner.
 func (s *Site) learn(ctx context.Context, src ha.Source) (bool, error) {
 	for try := 1; ; try++ {
 		st, err := s.status(ctx)
@@ -83,8 +83,9 @@ func (s *Site) learn(ctx context.Context, src ha.Source) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		// A cluster that was promoted meanwhile would take the order to follow for one to give
-		// up writing. The plan holds for the records as they are, so it is looked at them once more.
+		// A cluster that was promoted in the meantime would take the follow request as a request to
+		// stop accepting writes. The plan is valid only for the current records, so check them once
+		// more.
 		again, err := s.status(ctx)
 		if err != nil {
 			return false, err
@@ -95,11 +96,11 @@ func (s *Site) learn(ctx context.Context, src ha.Source) (bool, error) {
 				return true, nil
 			}
 			if !errors.Is(err, ha.ErrPlanStale) {
-				return false, fmt.Errorf("hasite: the addresses of %s: %w", src.Cluster, err)
+				return false, fmt.Errorf("hasite: update the addresses of %s: %w", src.Cluster, err)
 			}
 		}
 		if try == learnTries {
-			return false, fmt.Errorf("hasite: the addresses of %s: %s changes all the time: %w", src.Cluster, s.cluster, ha.ErrPlanStale)
+			return false, fmt.Errorf("hasite: update the addresses of %s: %s keeps changing: %w", src.Cluster, s.cluster, ha.ErrPlanStale)
 		}
 	}
 }

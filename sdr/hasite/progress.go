@@ -16,27 +16,27 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// progress keeps how far a task is in the cluster's store: one record for that, and one
-// with a lease for who works on it.
+// progress saves the progress of a task in the cluster's store. One record holds the progress, and
+// another, with a lease, names the lock holder.
 type progress struct {
 	store  dcs.Store
 	prefix string
 	actor  string
-	run    string // of the Site: a name for one run of a program
+	run    string // from the Site; identifies one run of a program
 
 	mu   sync.Mutex
-	lock dcs.Revision // of the record that says that this one works on it; 0 for none
+	lock dcs.Revision // revision of the lock record while this run holds it; otherwise 0
 }
 
 const (
-	// lockTTL is how soon another program can go on when this one was killed.
+	// lockTTL is how soon another program can resume a task after this one was killed.
 	lockTTL = 10 * time.Second
-	// lockPatience is a little more, so that who goes on at once needs one call.
+	// lockPatience is slightly longer, so that an immediate resume succeeds on the first call.
 	lockPatience = lockTTL + 3*time.Second
 	saveLimit    = 15 * time.Second
 )
 
-// holder says who works on a task.
+// holder identifies the process that is running a task.
 type holder struct {
 	By   string    `json:"by"`
 	Run  string    `json:"run,omitempty"`
@@ -47,7 +47,7 @@ type holder struct {
 
 // Lock implements [plan.Store].
 func (p *progress) Lock(ctx context.Context) (func() error, error) {
-	host, _ := os.Hostname() // for people
+	host, _ := os.Hostname() // informational only
 	text, err := json.Marshal(holder{By: p.actor, Run: p.run, Host: host, PID: os.Getpid(), At: time.Now().Round(0)})
 	if err != nil {
 		return nil, fmt.Errorf("hasite: lock: %w", err)
@@ -60,7 +60,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	}
 	alive, stop := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan struct{})
-	go func() { // from now on: the lock may have to be waited for
+	go func() { // renew the lease from now on, because acquiring the lock may take a while
 		defer close(ended)
 		p.keep(alive, lease)
 	}()
@@ -82,7 +82,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	return unlock, nil
 }
 
-// acquire waits for a holder that may have died.
+// acquire takes the lock, waiting for the lease of a dead holder to expire.
 func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	ctx, cancel := context.WithTimeout(ctx, lockPatience)
 	defer cancel()
@@ -91,8 +91,8 @@ func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 			return 0, fmt.Errorf("hasite: lock: %w", u.Err)
 		}
 		if e, held := u.Snapshot.Get(txn.If[0].Key); held {
-			// This very program is at work for certain. A process number would not tell: in a
-			// container the next run has the same.
+			// The holder is this same run, so it is certainly alive. A PID could not prove that,
+			// because in a container the next run has the same one.
 			if other := new(holder); json.Unmarshal(e.Value, other) == nil && other.Run == p.run {
 				return 0, busy(e.Value)
 			}
@@ -118,11 +118,11 @@ func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 
 func busy(text []byte) error {
 	h := holder{By: "somebody"}
-	_ = json.Unmarshal(text, &h) // who it is is for people
+	_ = json.Unmarshal(text, &h) // the holder's identity is informational only
 	return fmt.Errorf("%w: %s (process %d on %s), since %s", plan.ErrBusy, h.By, h.PID, h.Host, h.At.Format(time.DateTime))
 }
 
-// keep holds the lock until ctx ends. When the lease ends first, the next Save says so.
+// keep renews the lock until ctx is done. If the lease expires first, the next Save reports it.
 func (p *progress) keep(ctx context.Context, lease dcs.LeaseID) {
 	tick := time.NewTicker(lockTTL / 4)
 	defer tick.Stop()
@@ -157,8 +157,8 @@ func (p *progress) Load(ctx context.Context) (plan.Progress, error) {
 	return plan.ParseProgress(e.Value)
 }
 
-// Save implements [plan.Store]. It matches [plan.ErrBusy] when somebody else may work on the
-// task by now.
+// Save implements [plan.Store]. The error matches [plan.ErrBusy] if another process may have taken
+// over the task.
 func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 	text, err := json.Marshal(now)
 	if err != nil {
@@ -175,7 +175,7 @@ func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 		_, err = p.store.Commit(one, txn)
 		cancel()
 		if !errors.Is(err, dcs.ErrUnavailable) || ctx.Err() != nil {
-			break // what may have happened can be done again: the lock is the same
+			break // retrying is safe after an unknown outcome, because the lock is unchanged
 		}
 		pause := time.NewTimer(time.Second)
 		select {
@@ -185,7 +185,7 @@ func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 		}
 	}
 	if errors.Is(err, dcs.ErrConflict) {
-		return fmt.Errorf("%w: the lock has run out", plan.ErrBusy)
+		return fmt.Errorf("%w: the lock has expired", plan.ErrBusy)
 	}
 	if err != nil {
 		return fmt.Errorf("hasite: save progress: %w", err)

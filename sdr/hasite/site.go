@@ -18,24 +18,24 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// Site is a cluster that nodes of package ha run.
+// Site is a cluster managed by nodes of package ha.
 type Site struct {
 	store   dcs.Store
 	cluster string
 	actor   string
-	run     string // its own, for locks
+	run     string // identifies this Site in locks
 	admin   *ha.Admin
 }
 
 var _ sdr.Site = (*Site)(nil)
 
-// New returns the site of a cluster. The actor is written into what an order leaves on
-// record: a person's or a program's name.
+// New returns the site for a cluster. actor is the name of a person or program, and is recorded
+// with each request.
 func New(store dcs.Store, cluster, actor string) *Site {
 	return &Site{store: store, cluster: cluster, actor: actor, run: rand.Text(), admin: ha.NewAdmin(store, cluster, actor)}
 }
 
-// lookLimit is how long the store may take. One that needs longer is not to be seen.
+// lookLimit is the timeout for reading the store. After it, the site counts as unreachable.
 const lookLimit = 5 * time.Second
 
 // Name implements [sdr.Site].
@@ -46,7 +46,7 @@ func (s *Site) Progress() plan.Store {
 	return &progress{store: s.store, prefix: s.cluster + "/sdr/", actor: s.actor, run: s.run}
 }
 
-// Look implements [sdr.Site]. What the servers do is as fresh as their managers' last word.
+// Look implements [sdr.Site]. The servers' states are as recent as their managers' last reports.
 func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	st, err := s.status(ctx)
 	if err != nil {
@@ -70,13 +70,13 @@ func (s *Site) status(ctx context.Context) (ha.ClusterStatus, error) {
 	return st, nil
 }
 
-// causePromoted is the cause of the term in which a standby cluster became a primary one.
+// causePromoted is the cause recorded for the term in which a standby cluster was promoted.
 const causePromoted = "cluster promoted"
 
-// logPage is how far a standby's WAL may seem to go on after the end of what there is.
+// logPage is how far a standby's reported position may exceed the real end of the WAL.
 const logPage = 8 * wal.KiB
 
-// stateOf says what the status of a cluster means for its relation. It is pure.
+// stateOf derives the site's state from the cluster's status. It is pure.
 func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 	out := sdr.State{Cluster: st.Cluster, At: now, Role: sdr.RoleAlone, Term: uint64(st.Term), Open: st.Alarms()}
 	var first ha.MemberReport // the primary, or the main standby
@@ -94,7 +94,7 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 	if on := known(st); on != nil {
 		out.Known = on.Addresses
 	}
-	out.Age = st.Settings.Heartbeat + st.Settings.StoreLimit // positions are told once in a heartbeat
+	out.Age = st.Settings.Heartbeat + st.Settings.StoreLimit // positions are published once per heartbeat
 	if f := st.Source; f != nil {
 		out.Refused = f.Refused
 		switch {
@@ -103,9 +103,9 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 		case len(f.Addresses) == 0 && f.Why == fenceReason:
 			out.Role, out.Partner = sdr.RoleOld, f.Cluster
 			out.End, out.Timeline = max(out.End, f.End), max(out.Timeline, f.Timeline)
-		case len(f.Addresses) == 0: // it was told to follow nobody
+		case len(f.Addresses) == 0: // the cluster was detached from its source
 		case f.End != 0 && f.Has <= f.End+wal.LSN(logPage) && first.Status.Timeline <= f.Timeline && !f.Status.Writable:
-			// It has got nothing from another primary yet.
+			// The cluster has not received WAL from another primary yet.
 			out.Role, out.Partner, out.End, out.Timeline = sdr.RoleYielded, f.Cluster, f.End, f.Timeline
 		default:
 			out.Role, out.Partner = sdr.RoleStandby, f.Cluster
@@ -136,13 +136,13 @@ func lastReported(st *ha.ClusterStatus) (end wal.LSN, timeline uint32) {
 	return end, timeline
 }
 
-// unfit says why no server of a standby cluster could be promoted; "" when one could.
+// unfit explains why no server of a standby cluster could be promoted, or returns "" if one could.
 func unfit(st *ha.ClusterStatus) string {
 	var why []string
 	for _, m := range st.Members {
 		switch {
 		case !m.Alive:
-		case m.Status.Unfit == "", m.Status.Untaken: // that one is set up for its new role first
+		case m.Status.Unfit == "", m.Status.Untaken: // an untaken server is set up for its new role first
 			return ""
 		default:
 			why = append(why, fmt.Sprintf("%s: %s", m.Name, m.Status.Unfit))
@@ -151,18 +151,19 @@ func unfit(st *ha.ClusterStatus) string {
 	return strings.Join(why, "; ")
 }
 
-// safe is up to when a standby cluster has all that its source acknowledged, by the word of
-// the main standby alone. It looks at the source once in a heartbeat, and that may take as
-// long as [ha.Settings].StoreLimit and a second; what it tells may be another heartbeat old.
+// safe returns the time up to which a standby cluster has every commit that its source
+// acknowledged, based only on the main standby's report. The main standby polls the source once per
+// heartbeat, a poll can take [ha.Settings].StoreLimit plus a second, and the report can be another
+// heartbeat old.
 func safe(st *ha.ClusterStatus, now time.Time) time.Time {
 	f, set := st.Source, &st.Settings
 	told, look := set.Heartbeat+set.StoreLimit, set.Heartbeat+set.StoreLimit+time.Second
 	switch {
-	case f.Status.LSN == 0: // it has never seen the primary
+	case f.Status.LSN == 0: // the main standby has never seen the primary
 		return time.Time{}
 	case f.Lag > 0:
 		return now.Add(-time.Duration(f.LagTime) - time.Second - told) // in whole seconds
-	case f.Status.Lost != 0: // that was said when a look had failed: the one before was the last
+	case f.Status.Lost != 0: // set when a poll failed, so the previous poll was the last successful one
 		return time.Unix(0, f.Status.Lost).Add(-look - set.StoreLimit - time.Second)
 	}
 	return now.Add(-told - look)

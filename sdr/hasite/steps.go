@@ -16,15 +16,15 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// settleTime is how long after an order its effect may take to be seen.
+// settleTime is how long the effect of a request may take to become visible.
 const settleTime = 15 * time.Second
 
-// work makes the steps of one part.
+// work builds the steps of one part.
 type work struct {
 	*Site
 	other sdr.Site
-	// told: the other site's servers were put on record as they were then. A member that comes
-	// a moment later is no reason for the step to fail.
+	// told is set once the other site's current servers have been recorded. A member that joins a
+	// moment later must not make the step fail.
 	told *atomic.Bool
 }
 
@@ -67,11 +67,11 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 			}),
 			undo("let "+s.cluster+" follow "+there+" again", w.join)), nil
 	}
-	return nil, nil // nothing was changed for the time of the task
+	return nil, nil // the task made no temporary changes
 }
 
-// proof looks at the site's state, and gives managers the time to tell.
-// Also is what has to hold besides, and says what is missing.
+// proof returns a check on the site's state that gives the managers time to report. Each function
+// in also is a further condition, and returns what is missing.
 func (w work) proof(what string, holds func(sdr.State) bool, also ...func(context.Context, sdr.State) string) plan.Check {
 	return plan.Check{What: what, Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
 		st, err := w.Look(ctx)
@@ -90,8 +90,8 @@ func (w work) proof(what string, holds func(sdr.State) bool, also ...func(contex
 	}}}
 }
 
-// knows says which of the other site's servers are not on record here; "" for none, and while
-// that site cannot be seen.
+// knows names the other site's servers that are not recorded here. It returns "" if there are none
+// or that site is unreachable.
 func (w work) knows(ctx context.Context, st sdr.State) string {
 	there, err := w.other.Look(ctx)
 	if err != nil || w.told.Load() || len(st.Unknown(there)) == 0 {
@@ -100,8 +100,8 @@ func (w work) knows(ctx context.Context, st sdr.State) string {
 	return fmt.Sprintf("%s does not know the servers of %s at %v", w.cluster, w.other.Name(), st.Unknown(there))
 }
 
-// learn puts the other site's servers on record as they are now, before this cluster is to go
-// by them for long. What hinders it hinders nothing else: the ones on record may do.
+// learn records the other site's current servers before this cluster starts to depend on them.
+// Errors are ignored, because the recorded addresses may be sufficient.
 func (w work) learn(ctx context.Context) {
 	if there, err := w.other.Look(ctx); err == nil && told(&there) {
 		_, _ = w.Site.learn(ctx, ha.Source{Cluster: w.other.Name(), Addresses: there.Addresses()})
@@ -133,14 +133,15 @@ func (w work) follows() plan.Check {
 	}}}
 }
 
-// whole says how many of the running members have the other cluster's WAL, and what is
-// missing; "" for nothing.
+// whole counts the running members that stream the other cluster's WAL. why describes what is
+// missing, or is empty.
 func whole(st *ha.ClusterStatus, source string) (have, of int, why string) {
 	for _, m := range st.Members {
 		if !m.Alive {
 			continue
 		}
-		// Who has not heard yet that its data are to be replaced streams as before.
+		// A member that has not yet learned that its data must be replaced is still streaming the
+		// old database.
 		if of++; m.Status.Streaming && m.Status.State != ha.StateRebuilding && m.Status.SystemID == st.SystemID {
 			have++
 		}
@@ -149,15 +150,15 @@ func whole(st *ha.ClusterStatus, source string) (have, of int, why string) {
 	case f == nil || f.Cluster != source || len(f.Addresses) == 0:
 		return have, of, st.Cluster + " does not follow " + source
 	case f.Main == "" || !f.Streams || !f.Status.Writable:
-		return have, of, "it does not stream from the primary of " + source
+		return have, of, "it is not streaming from the primary of " + source
 	case have < of:
-		return have, of, fmt.Sprintf("%d of %d servers stream", have, of)
+		return have, of, fmt.Sprintf("%d of %d servers are streaming", have, of)
 	}
 	return have, of, ""
 }
 
-// source is the other cluster, with its servers as they are told now. Managers that have
-// just been started have not told theirs, and are waited for.
+// source describes the other cluster with the current addresses of its servers. It waits for
+// managers that have just started to publish theirs.
 func (w work) source(ctx context.Context) (ha.Source, error) {
 	late := time.NewTimer(settleTime)
 	defer late.Stop()
@@ -178,18 +179,18 @@ func (w work) source(ctx context.Context) (ha.Source, error) {
 		case <-late.C:
 			again.Stop()
 			if len(src.Addresses) > 0 {
-				return src, nil // standbys there lead to the others
+				return src, nil // the standbys there point to the remaining servers
 			}
-			return ha.Source{}, fmt.Errorf("hasite: %s does not tell the addresses of its servers", w.other.Name())
+			return ha.Source{}, fmt.Errorf("hasite: %s does not report the addresses of its servers", w.other.Name())
 		case <-again.C:
 		}
 	}
 }
 
-// order gives an order unless what it is for holds already, also when an earlier run gave
-// it: then its end is awaited. A cluster may see meanwhile that its partner was promoted in its
-// place, and refuse what it was asked for as a primary one: then it is asked once more.
-// A store that is away is not waited for: the operator may have to do without the site.
+// order submits a request unless its goal is already met. If an earlier run submitted it, order
+// waits for it to finish. If the cluster meanwhile discovers that its partner was promoted, it may
+// reject a request meant for a primary cluster, and the request is submitted once more. An
+// unreachable store fails immediately, because the operator may have to proceed without the site.
 func (w work) order(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
@@ -216,8 +217,8 @@ func (w work) order(ctx context.Context, done func(*ha.ClusterStatus) bool, give
 	return fmt.Errorf("hasite: %s: %w", w.cluster, context.Cause(ctx))
 }
 
-// led waits until somebody leads the cluster who can carry out an order: when the last one has
-// just died there is nobody for a moment. Without one the order says so.
+// led waits until the cluster has a leader that can carry out a request. There is briefly none
+// after the leader has failed. If none appears, the request itself reports that.
 func (w work) led(ctx context.Context) {
 	late, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
@@ -228,7 +229,7 @@ func (w work) led(ctx context.Context) {
 	}
 }
 
-// promote orders that the cluster be one of its own, unless done holds.
+// promote requests the promotion of the cluster, unless done already reports true.
 func (w work) promote(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
@@ -270,8 +271,8 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 	return w.awaitWhole(ctx, say)
 }
 
-// awaitWhole waits until all running members stream, however long they copy, and says how
-// many do.
+// awaitWhole waits until all running members are streaming, however long their copies take, and
+// reports how many are.
 func (w work) awaitWhole(ctx context.Context, say func(plan.Advance)) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
@@ -307,8 +308,8 @@ func (w work) yield(ctx context.Context, _ func(plan.Advance)) error {
 	})
 }
 
-// back makes a cluster that has yielded the primary one again. The other one has given its
-// word not to take over.
+// back makes a cluster that has stepped down the primary again. The other cluster has already
+// rejected the switchover.
 func (w work) back(ctx context.Context, _ func(plan.Advance)) error {
 	st, err := w.Look(ctx)
 	if err != nil {
@@ -336,36 +337,36 @@ func (w work) take(ctx context.Context, _ func(plan.Advance)) error {
 	}
 	st, err := w.other.Look(ctx)
 	if err != nil {
-		return fmt.Errorf("hasite: where the WAL of %s ends: %w", w.other.Name(), err)
+		return fmt.Errorf("hasite: get the end of the WAL of %s: %w", w.other.Name(), err)
 	}
 	if st.Role != sdr.RoleYielded || st.End == 0 {
-		return fmt.Errorf("hasite: %s has not yielded: its role is %q", w.other.Name(), st.Role)
+		return fmt.Errorf("hasite: %s has not stepped down: its role is %q", w.other.Name(), st.Role)
 	}
-	w.learn(ctx) // as the partner of a primary cluster
+	w.learn(ctx) // record it as the partner of this primary cluster
 	return w.promote(ctx, func(st *ha.ClusterStatus) bool { return st.Source == nil && st.Writable }, func() error {
 		_, err := w.admin.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, UpTo: st.End, Reason: "switchover of sites"})
 		return err
 	})
 }
 
-// seize promotes the cluster with what it has. First it gets what the other site's servers
-// still give.
+// seize promotes the cluster with the WAL that it has, after fetching whatever the other site's
+// servers can still send.
 func (w work) seize(ctx context.Context, _ func(plan.Advance)) error {
 	if promoted, err := w.isPromoted(ctx); promoted || err != nil {
 		return err
 	}
-	w.learn(ctx) // it is the only way to see that site when it comes back
+	w.learn(ctx) // needed to detect that site when it returns
 	return w.promote(ctx, func(st *ha.ClusterStatus) bool { return st.Source == nil && st.Writable }, func() error {
 		const why = "failover of sites"
 		_, err := w.admin.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, Reason: why})
 		if !errors.Is(err, ha.ErrRefused) {
 			return err
 		}
-		// The operator has confirmed that WAL may be lost. That there may be two databases
-		// was said only of a site that is given up as lost: a fenced one can have a server
-		// that no manager stops.
+		// The operator has confirmed that WAL may be lost, but was warned of two diverging
+		// databases only for a site declared lost. A fenced site can still have a server that no
+		// manager stops.
 		if _, lerr := w.other.Look(ctx); lerr == nil && errors.Is(err, ha.ErrOtherWrites) {
-			return fmt.Errorf("hasite: a server of %s was not fenced: stop it by hand and go on, or fail over without that site: %w", w.other.Name(), err)
+			return fmt.Errorf("hasite: a server of %s was not fenced; stop it manually and resume, or fail over without that site: %w", w.other.Name(), err)
 		}
 		_, err = w.admin.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, Force: true, Reason: why})
 		return err

@@ -15,23 +15,23 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Copying a database can take days. So a build runs on its node by itself, whatever becomes
-// of who has ordered it, and is waited for by whoever comes next.
+// Copying a database can take days. A build therefore runs detached on its node and survives the
+// process that started it. The next run waits for it.
 
 const (
-	// $1 file of the job, then the command. Its end is noted in one step.
+	// $1 is the job's file, followed by the command. The exit status is recorded atomically.
 	startJob = `job=$1; shift; mkdir -p -- "$(dirname -- "$job")"; rm -f -- "$job.exit"
 setsid sh -c 'job=$1; shift; s=0; "$@" >"$job.log" 2>&1 </dev/null || s=$?; echo $s >"$job.new"; mv -f -- "$job.new" "$job.exit"' sh "$job" "$@" >/dev/null 2>&1 </dev/null &
 echo $! >"$job.pid"`
-	// Prints the exit status, "running", or nothing for a job that is gone.
+	// Prints the exit status, "running", or nothing if the job has disappeared.
 	askJob = `if [ -e "$1.exit" ]; then cat -- "$1.exit"; elif [ -e "$1.pid" ] && kill -0 "$(cat -- "$1.pid")" 2>/dev/null; then echo running; fi`
 	endJob = `tail -n 1 -- "$1.log" 2>/dev/null || true; rm -f -- "$1.exit" "$1.pid"`
 )
 
-// errGone: a job has ended and did not note how.
-var errGone = errors.New("it was killed")
+// errGone means that a job ended without recording its exit status.
+var errGone = errors.New("the build process was killed")
 
-// build runs a command that copies a database, or waits for the one that runs.
+// build runs a command that copies a database, or waits for one that is already running.
 func (s *Site) build(ctx context.Context, n *Node, say func(plan.Advance), args ...string) error {
 	job := path.Join(s.files(n), "build")
 	ask := func(script string, args ...string) (string, error) {
@@ -59,7 +59,7 @@ func (s *Site) build(ctx context.Context, n *Node, say func(plan.Advance), args 
 		case <-pause.C:
 		case <-ctx.Done():
 			pause.Stop()
-			return context.Cause(ctx) // the build goes on
+			return context.Cause(ctx) // the build continues
 		}
 	}
 	last, err := ask(endJob)
@@ -69,20 +69,20 @@ func (s *Site) build(ctx context.Context, n *Node, say func(plan.Advance), args 
 	case state == "":
 		return fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), errGone)
 	case state != "0":
-		code, _ := strconv.Atoi(state) // 0 for what is no number: the line tells
+		code, _ := strconv.Atoi(state) // 0 if it is not a number; the output line decides
 		return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(args[0]), Exit: code, Line: last})
 	}
 	return nil
 }
 
-// tell passes on how far "gs_ctl querybuild" says that a build is. It says "completed" of
-// one that has not begun, which is passed over.
+// tell reports the progress of a build from "gs_ctl querybuild". It ignores "completed", which
+// gs_ctl also prints for a build that has not started.
 func (s *Site) tell(ctx context.Context, n *Node, say func(plan.Advance)) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	r, err := s.run(ctx, n, nil, "gs_ctl", "querybuild", "-D", n.Dir)
 	if err != nil {
-		return // the next time
+		return // try again at the next poll
 	}
 	if a, ok := advance(string(r.Stdout)); ok {
 		a.Text = n.Name + ": " + a.Text

@@ -13,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// A cluster of CM can be in a relation that gs_sdr or gs_ddr has made, or be given to that tool again. So the
-// files from which that tool knows a relation are kept as it keeps them, and are believed where
-// there is no record of this package. gs_sdr takes a relation for one as long as its directory
-// is there.
+// A CM cluster may be in a relation that gs_sdr or gs_ddr created, or may later be operated with
+// that tool again. This package therefore maintains the tool's files in the tool's format, and
+// relies on them when it has no record of its own. gs_sdr assumes that a relation exists as long as
+// its directory does.
 
-// tool is the one of openGauss's for clusters of this kind.
+// tool returns the openGauss tool for this kind of cluster.
 func (s *Site) tool() gssdr.Tool {
 	if s.c.Storage != "" {
 		return gssdr.DDR
@@ -28,7 +28,7 @@ func (s *Site) tool() gssdr.Tool {
 
 func (s *Site) cabin(n *Node) string { return path.Join(s.runDir(n), s.tool().Names().Dir) }
 
-// word is what gs_sdr says of a site.
+// word returns the status that gs_sdr would record for a site.
 func word(r record) gssdr.Status {
 	switch r.Role {
 	case sdr.RolePrimary:
@@ -41,8 +41,8 @@ func word(r record) gssdr.Status {
 	return gssdr.StatusNormal
 }
 
-// tellTool writes the tool's files when something has changed that they tell, or when they
-// were written for a change that did not come on record.
+// tellTool writes the tool's files if their content has changed, or if they were written for a
+// change that was never recorded.
 func (s *Site) tellTool(ctx context.Context, old, new record) error {
 	same := old.Partner == new.Partner && old.Role == new.Role && old.PeerPort == new.PeerPort && slices.Equal(old.Peers, new.Peers)
 	if !s.c.HasCM || same && s.isTold(ctx, new) {
@@ -60,7 +60,8 @@ func (s *Site) tellTool(ctx context.Context, old, new record) error {
 	})
 }
 
-// isTold reports whether each node that answers has the word of the record. It is written last.
+// isTold reports whether the status file of each responding node matches the record. That file is
+// written last.
 func (s *Site) isTold(ctx context.Context, r record) bool {
 	if r.Partner == "" {
 		return true
@@ -73,8 +74,8 @@ func (s *Site) isTold(ctx context.Context, r record) bool {
 	return !slices.Contains(other, true)
 }
 
-// adopt reads a relation that gs_sdr has made; none gives the zero record. The tool has no names
-// for the clusters.
+// adopt reads a relation that gs_sdr created, and returns the zero record if there is none. The
+// tool does not name the clusters.
 func (s *Site) adopt(ctx context.Context) (r record, err error) {
 	if !s.c.HasCM || s.c.Partner == "" {
 		return r, nil
@@ -83,7 +84,7 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 	for _, n := range s.nodes() {
 		text, ok, err := s.read(ctx, n, path.Join(s.cabin(n), names.Record))
 		if err != nil || !ok {
-			continue // another node can have it
+			continue // another node may have the file
 		}
 		p, err := gssdr.ParseRecord(names.Record, text)
 		if err != nil {
@@ -112,8 +113,8 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 	return r, nil
 }
 
-// endTool takes away what a task of the tool has left that was begun and not ended: it would
-// refuse all others.
+// endTool removes the files of an unfinished task of the tool, which would otherwise reject all
+// other tasks.
 func (s *Site) endTool(ctx context.Context) error {
 	if !s.c.HasCM {
 		return nil

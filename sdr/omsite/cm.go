@@ -16,12 +16,12 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// A cluster that CM runs is stopped and started as a whole. Which of the two it is then, CM
-// reads from three places: backup_open in its store, which counts for the elections, the same
-// in cm_server.conf, and agent_backup_open in cm_agent.conf, as which servers are started. The
-// store can only be written while CM runs, and is read when it starts.
+// A cluster managed by CM is stopped and started as a whole. CM reads the cluster's role from three
+// places: backup_open in its store, which governs elections; backup_open in cm_server.conf; and
+// agent_backup_open in cm_agent.conf, which determines the mode in which servers start. The store
+// can be written only while CM is running, and is read when CM starts.
 
-// backupMode is the value for all three.
+// backupMode returns the value for all three settings.
 func backupMode(as roles) string {
 	if as == asStandby {
 		return "2"
@@ -29,13 +29,13 @@ func backupMode(as roles) string {
 	return "0"
 }
 
-// cmCommands are what halt and startAs do there, for people.
+// cmCommands describes, for the printed plan, what halt and startAs do under CM.
 func cmCommands(as roles) string {
 	return "cm_ctl ddb --put /<user>/CMServer/backup_open " + backupMode(as) + "; cm_ctl stop -m i; gs_guc set backup_open=" + backupMode(as) +
 		" for cmserver and agent_backup_open=" + backupMode(as) + " for cmagent, -N all -I all"
 }
 
-// cm runs cm_ctl and gives what it prints. Its exit status says little.
+// cm runs cm_ctl and returns its output. Its exit status is unreliable.
 func (s *Site) cm(ctx context.Context, args ...string) (string, error) {
 	r, err := s.runCM(ctx, args...)
 	return string(r.Stdout) + string(r.Stderr), err
@@ -46,8 +46,8 @@ func (s *Site) runCM(ctx context.Context, args ...string) (plan.Result, error) {
 	return r, err
 }
 
-// isManaged says whether a cm_server answers. A cm_ctl that did not get as far as asking is no
-// answer.
+// isManaged reports whether a cm_server responds. It returns an error if cm_ctl failed before it
+// could send the query.
 func (s *Site) isManaged(ctx context.Context) (bool, error) {
 	text, err := s.cm(ctx, "query")
 	switch {
@@ -61,11 +61,11 @@ func (s *Site) isManaged(ctx context.Context) (bool, error) {
 	return false, fmt.Errorf("%s: cm_ctl query: %s", s.c.Name, cmp.Or(lastLine(text), "no output"))
 }
 
-// stopFile is what "cm_ctl stop" leaves in $GAUSSHOME/bin. As long as a node has it, CM starts
-// nothing there.
+// stopFile is the file that "cm_ctl stop" creates in $GAUSSHOME/bin. CM starts nothing on a node
+// that has it.
 const stopFile = "cluster_manual_start"
 
-// hasStopFiles reports whether all nodes that answer have it.
+// hasStopFiles reports whether every responding node has stopFile.
 func (s *Site) hasStopFiles(ctx context.Context) (bool, error) {
 	var lacks atomic.Bool
 	err := s.onSeen(ctx, func(ctx context.Context, n *Node) error {
@@ -78,11 +78,11 @@ func (s *Site) hasStopFiles(ctx context.Context) (bool, error) {
 	return err == nil && !lacks.Load(), err
 }
 
-// stopCM stops CM and its servers; up is what isManaged has said. That no cm_server answers is
-// not enough: without a majority none does, and the agents go on starting servers.
+// stopCM stops CM and its servers; up is the result of isManaged. It is not enough that no
+// cm_server responds: without a majority none does, yet the agents continue to start servers.
 func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 	if !up {
-		// It is not told twice: it would wait for servers that gs_ctl has started since.
+		// Do not stop CM twice: it would wait for servers that gs_ctl has started since.
 		if stopped, err := s.hasStopFiles(ctx); err != nil || stopped {
 			return err
 		}
@@ -101,28 +101,28 @@ func (s *Site) stopCM(ctx context.Context, how string, up bool) error {
 		}
 	}
 	if !stopped {
-		return fmt.Errorf("%s: cm_ctl stop has not stopped CM: %s", s.c.Name, cmp.Or(lastLine(string(r.Stderr), string(r.Stdout)), "no output"))
+		return fmt.Errorf("%s: cm_ctl stop did not stop CM: %s", s.c.Name, cmp.Or(lastLine(string(r.Stderr), string(r.Stdout)), "no output"))
 	}
 	return nil
 }
 
-// findCM asks CM, where there is one.
+// findCM queries CM, if it is installed.
 const findCM = `command -v cm_ctl >/dev/null || exit 9; exec cm_ctl query`
 
-// isOurs is what must hold before servers are stopped and started: CM would start what gs_ctl
-// has stopped.
+// isOurs is a precondition for stopping and starting servers. If CM runs the cluster unexpectedly,
+// it restarts the servers that gs_ctl stops.
 func (s *Site) isOurs() plan.Check {
 	return s.condition("the configuration says whether CM runs "+s.c.Name, func(ctx context.Context) (string, error) {
 		r, err := s.shell(ctx, s.nodes()[0], nil, findCM)
 		found := r.Exit != notThere && strings.Contains(string(r.Stdout), "cluster_state")
 		if err == nil && found && !s.c.HasCM {
-			return "CM runs it: set HasCM", nil
+			return "the cluster is managed by CM: set HasCM", nil
 		}
 		return "", err
 	})
 }
 
-// tellStore writes backup_open, and notes what CM has read or will read.
+// tellStore writes backup_open to CM's store, and records the value that CM has read or will read.
 func (s *Site) tellStore(ctx context.Context, value string) error {
 	name, err := s.mustAny(ctx, "id", "-un")
 	if err != nil {
@@ -138,7 +138,7 @@ func (s *Site) tellStore(ctx context.Context, value string) error {
 	return s.note(ctx, func(r *record) error { r.Store = value; return nil })
 }
 
-// halt stops all servers. With CM it also says what they are when it starts them again.
+// halt stops all servers. With CM it also sets the role in which CM will restart them.
 func (s *Site) halt(ctx context.Context, next roles) error {
 	if !s.c.HasCM {
 		return s.onEach(ctx, s.stopNow)
@@ -162,7 +162,7 @@ func (s *Site) agentsHave(ctx context.Context, next roles, failure error) error 
 	return err
 }
 
-// stopManaged stops CM and the servers, and tells CM's store before, where that can be done.
+// stopManaged stops CM and the servers. If possible, it first updates CM's store.
 func (s *Site) stopManaged(ctx context.Context, next roles) error {
 	up, err := s.isManaged(ctx)
 	if err != nil {
@@ -176,7 +176,7 @@ func (s *Site) stopManaged(ctx context.Context, next roles) error {
 	if err := s.stopCM(ctx, stopAtOnce, up); err != nil {
 		return err
 	}
-	return s.onEach(ctx, s.stopNow) // what gs_ctl has started
+	return s.onEach(ctx, s.stopNow) // servers that gs_ctl started
 }
 
 // tellFiles writes backup_open and agent_backup_open on all nodes.
@@ -196,8 +196,8 @@ func (s *Site) tellFiles(ctx context.Context, next roles) error {
 	return s.note(ctx, func(r *record) error { r.Mode = backupMode(next); return nil })
 }
 
-// startsAs proves that CM, where there is one, starts the servers as that the next time: that
-// they are stopped does not.
+// startsAs returns checks that CM, if present, will next start the servers in the given roles.
+// Stopped servers alone do not prove that.
 func (s *Site) startsAs(as roles) []plan.Check {
 	if !s.c.HasCM {
 		return nil
@@ -205,7 +205,7 @@ func (s *Site) startsAs(as roles) []plan.Check {
 	return []plan.Check{check("CM has backup_open="+backupMode(as), func(ctx context.Context) (string, error) { return s.hasBackupMode(ctx, as) })}
 }
 
-// startsAsSeen proves the halt of a fence. With a node that cannot be told, all that can be known is that CM
+// startsAsSeen verifies the halt of a fence. If a node is unreachable, it can only verify that CM
 // is stopped on the others.
 func (s *Site) startsAsSeen(as roles) []plan.Check {
 	if !s.c.HasCM {
@@ -217,7 +217,7 @@ func (s *Site) startsAsSeen(as roles) []plan.Check {
 			return why, err
 		}
 		if stopped, err := s.hasStopFiles(ctx); err != nil || !stopped {
-			return "it is not stopped", err
+			return "CM is not stopped", err
 		}
 		return "", nil
 	})}
@@ -226,12 +226,13 @@ func (s *Site) startsAsSeen(as roles) []plan.Check {
 func (s *Site) hasBackupMode(ctx context.Context, as roles) (string, error) {
 	r, err := s.load(ctx)
 	if err == nil && r.Mode != backupMode(as) {
-		return "it has not", nil
+		return "CM has a different backup mode", nil
 	}
 	return "", err
 }
 
-// startCM repeats "cm_ctl start" until a cm_server answers: it can refuse and start nothing.
+// startCM repeats "cm_ctl start" until a cm_server responds, because the command can fail without
+// starting anything.
 func (s *Site) startCM(ctx context.Context) error {
 	return s.until(ctx, func(ctx context.Context) (string, error) {
 		said, err := s.cm(ctx, "start", "-t", "300")
@@ -241,12 +242,12 @@ func (s *Site) startCM(ctx context.Context) error {
 		if up, err := s.isManaged(ctx); up || err != nil {
 			return "", err
 		}
-		return "CM does not run: cm_ctl start: " + cmp.Or(lastLine(said), "no output"), nil
+		return "CM is not running: cm_ctl start: " + cmp.Or(lastLine(said), "no output"), nil
 	})
 }
 
-// rise has CM start the cluster. Where its store could not be told before, it is told now, and
-// CM starts once more.
+// rise starts the cluster through CM. If CM's store could not be updated earlier, it is updated now
+// and CM is restarted.
 func (s *Site) rise(ctx context.Context, as roles) error {
 	for {
 		if err := s.startCM(ctx); err != nil {
@@ -262,13 +263,13 @@ func (s *Site) rise(ctx context.Context, as roles) error {
 	}
 }
 
-// managed is the step that hands servers to CM which gs_ctl has started.
+// managed returns the step that hands the servers that gs_ctl started over to CM.
 func (s *Site) managed() plan.Step {
 	return plan.Step{Name: "cluster manager", Do: []plan.Op{do("cm_ctl start", func(ctx context.Context) error { return s.rise(ctx, asStandby) })},
 		After: []plan.Check{
 			check("CM runs", func(ctx context.Context) (string, error) {
 				up, err := s.isManaged(ctx)
-				return map[bool]string{false: "it does not"}[up], err
+				return map[bool]string{false: "CM is not running"}[up], err
 			}),
 			check("one server is Main Standby, and the others follow it", func(ctx context.Context) (string, error) { return s.areAll(ctx, asStandby) }),
 		}}

@@ -160,7 +160,7 @@ func TestCMThatCannotBeStopped(t *testing.T) {
 				w.cm["north"].headless = headless
 				w.fail = func(args []string) bool { return args[0] == "cm_ctl" && args[1] == "stop" }
 				err := w.runner(switchover).Run(t.Context())
-				if err == nil || !strings.Contains(err.Error(), "north: cm_ctl stop has not stopped CM: no space left on device") {
+				if err == nil || !strings.Contains(err.Error(), "north: cm_ctl stop did not stop CM: no space left on device") {
 					t.Errorf("got %v", err)
 				}
 				if w.hosts["s1"].role == rolePrimary {

@@ -16,14 +16,13 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// How long programs that do little may take. One that has not ended then is of a server
-// that hangs.
+// Timeouts for short commands. A command that exceeds them is assumed to be stuck on a hung server.
 const (
 	askTime  = 15 * time.Second
 	toolTime = 2 * time.Minute
 )
 
-// run runs a program on a node. One that ends with another status than 0 is no error.
+// run runs a program on a node. A non-zero exit status is not an error.
 func (s *Site) run(ctx context.Context, n *Node, stdin []byte, args ...string) (plan.Result, error) {
 	if err := s.reach(ctx, n); err != nil {
 		return plan.Result{}, fmt.Errorf("%s: %w", n.Name, err)
@@ -58,7 +57,7 @@ func (s *Site) runWithin(ctx context.Context, timeout time.Duration, n *Node, ar
 	return s.run(ctx, n, nil, args...)
 }
 
-// must is run for a program that has to end with 0.
+// must is like run, but a non-zero exit status is an error.
 func (s *Site) must(ctx context.Context, n *Node, stdin []byte, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
@@ -85,7 +84,7 @@ func (s *Site) runAny(ctx context.Context, timeout time.Duration, args ...string
 	return nil, plan.Result{}, errors.Join(errs...)
 }
 
-// mustAny is runAny for a program that has to end with 0.
+// mustAny is like runAny, but a non-zero exit status is an error.
 func (s *Site) mustAny(ctx context.Context, args ...string) (string, error) {
 	n, r, err := s.runAny(ctx, toolTime, args...)
 	if err == nil && r.Exit != 0 {
@@ -98,8 +97,8 @@ func exitError(n *Node, program string, r plan.Result) error {
 	return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(program), Exit: r.Exit, Line: lastLine(string(r.Stderr), string(r.Stdout))})
 }
 
-// lastLine gives the last line of the first text that says something. What gs_guc prints
-// whatever happens, or whatever was wrong, does not.
+// lastLine returns the last informative line of the first text that has one. It skips the
+// boilerplate that gs_guc prints on every run or every failure.
 func lastLine(texts ...string) string {
 	for _, t := range texts {
 		for _, line := range slices.Backward(strings.Split(t, "\n")) {
@@ -114,19 +113,19 @@ func lastLine(texts ...string) string {
 	return ""
 }
 
-// phrases begin lines that say nothing of a failure.
+// phrases returns the prefixes of lines that do not explain a failure.
 func phrases() []string {
 	return []string{"The gs_guc run with the following arguments", `Try "gs_`, "Failure to perform gs_guc", "Failed instance information", "Total instances:"}
 }
 
-// sqlArgs is how gsql is called: as the cluster's user, over the Unix socket, with
-// statements on standard input, where nobody else on the machine sees them. It refuses "-f -".
+// sqlArgs returns the gsql command line. gsql connects as the cluster's user over the Unix socket
+// and reads statements from standard input, where other users cannot see them. It rejects "-f -".
 func (s *Site) sqlArgs(n *Node) []string {
 	return []string{"gsql", "-p", strconv.Itoa(s.c.Port), "-d", "postgres", "-X", "-q", "-t", "-A"}
 }
 
-// sql runs statements on a server, and gives the rows that begin with a mark, without it:
-// gsql prints other lines, too, and goes on after an error.
+// sql runs statements on a server and returns the rows that start with mark, without the mark. gsql
+// also prints other lines, and continues after an error.
 func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
@@ -148,10 +147,10 @@ func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]st
 	return rows, nil
 }
 
-// mark begins each row that is read.
+// mark is the first column of every row that sql returns.
 const mark = "gk"
 
-// sqlError finds the first error in what gsql says.
+// sqlError returns the first error in the output of gsql.
 func sqlError(text string) string {
 	for line := range strings.Lines(text) {
 		if _, message, ok := strings.Cut(line, "ERROR:"); ok {
@@ -164,7 +163,7 @@ func sqlError(text string) string {
 	return ""
 }
 
-// one runs a query that gives one row of one value.
+// one runs a query that returns a single value.
 func (s *Site) one(ctx context.Context, n *Node, query string) (string, error) {
 	rows, err := s.sql(ctx, n, query)
 	if err != nil {
@@ -176,7 +175,8 @@ func (s *Site) one(ctx context.Context, n *Node, query string) (string, error) {
 	return rows[0][0], nil
 }
 
-// isDown says whether no server runs in the node's directory. An error is no answer.
+// isDown reports whether no server is running in the node's directory. After an error the state is
+// unknown.
 func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
 	r, err := s.runWithin(ctx, askTime, n, "gs_ctl", "status", "-D", n.Dir)
 	if err != nil {
@@ -192,8 +192,7 @@ func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
 	return false, fmt.Errorf("%s: gs_ctl status: %s", n.Name, lastLine(text))
 }
 
-// until waits for what servers bring about, and asks until it holds. why says what is
-// still missing.
+// until polls a condition until it holds. why describes what is still missing.
 func (s *Site) until(ctx context.Context, holds func(context.Context) (why string, err error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.patience())
 	defer cancel()
@@ -203,7 +202,7 @@ func (s *Site) until(ctx context.Context, holds func(context.Context) (why strin
 		if err == nil {
 			return nil
 		}
-		if missing == nil || ctx.Err() == nil { // a look that the timeout cut short says nothing
+		if missing == nil || ctx.Err() == nil { // ignore a poll that the timeout interrupted
 			missing = err
 		}
 		pause := time.NewTimer(s.poll())

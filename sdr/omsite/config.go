@@ -22,56 +22,57 @@ import (
 
 // Config describes a cluster.
 type Config struct {
-	Name  string // unique among the two sites
+	Name  string // must differ from the other site's name
 	Nodes []Node // all database servers of the cluster
-	Port  int    // of SQL clients, the same on all nodes; tools and replication use the next one
-	// Exec runs programs on the nodes, as the system's user whose the cluster is.
+	Port  int    // SQL port, the same on all nodes; tools and replication use the next one
+	// Exec runs programs on the nodes, as the system user that owns the cluster.
 	Exec plan.Executor
-	// Parallel is how many programs Exec may be asked to run at once, on different nodes; 0 is
-	// one. The time without writes in a switchover depends on it: see that it is the number of
-	// nodes with an Exec that can.
+	// Parallel is the maximum number of programs that Exec runs concurrently, on different nodes; 0
+	// means one. It affects how long a switchover blocks writes, so set it to the number of nodes
+	// if Exec supports concurrent calls.
 	Parallel int
-	// Env is their environment, as NAME=value: GAUSSHOME and PGHOST are needed, PATH and
-	// LD_LIBRARY_PATH as the tools need them.
+	// Env is the programs' environment, as NAME=value. GAUSSHOME and PGHOST are required; set PATH
+	// and LD_LIBRARY_PATH as the tools need them.
 	Env []string
-	// Login gives the database user with the attribute REPLICATION as whom a main standby logs
-	// in to the other cluster, the same for both sites. It is asked for when a step needs it;
-	// only a start does. The user must be there before.
+	// Login returns the database account that a main standby uses to connect to the other cluster.
+	// The account must already exist, have the REPLICATION attribute, and be the same for both
+	// sites. Login is called only when a step of a start needs it.
 	Login func(context.Context) (gssdr.Login, error)
-	// HasCM says that CM and OM run the cluster (cm_ctl, gs_om).
+	// HasCM states that CM and OM manage the cluster (cm_ctl, gs_om).
 	HasCM bool
-	// Storage says that the servers of the cluster share one storage, and how the log reaches
-	// the other site, which has the same. They need DSS_HOME in Env, and no Login. Empty: each
-	// server has its own data, and the sites stream.
+	// Storage states that the cluster's servers share one storage, and how the WAL reaches the
+	// other site, which must be of the same kind. Such a cluster needs DSS_HOME in Env, and no
+	// Login. If Storage is empty, each server has its own data and the sites use streaming
+	// replication.
 	Storage gssdr.Storage
-	// Partner is the name of the other site, for a relation that gs_sdr has made, which knows
-	// no names. Empty: such a relation is not looked for.
+	// Partner is the name of the other site in a relation created by gs_sdr, which stores no names.
+	// If it is empty, such relations are not detected.
 	Partner string
-	// Patience is how long servers may take to become what they are told to be; 0 is
-	// [DefaultPatience]. Copying data has no limit.
+	// Patience is the timeout for servers to reach a requested state; 0 is [DefaultPatience].
+	// Copying data has no timeout.
 	Patience time.Duration
-	// Poll is the pause between two looks at servers; 0 is a second.
+	// Poll is the interval between checks of the servers; 0 is one second.
 	Poll time.Duration
 }
 
-// DefaultPatience is more than a large server needs for its start after a crash.
+// DefaultPatience is longer than a large server needs for crash recovery.
 const DefaultPatience = 20 * time.Minute
 
 // Node is a database server.
 type Node struct {
 	Name    string   // pgxc_node_name: "dn_6001"
-	Host    string   // its machine, for Exec; empty: where Exec is at home
-	Address string   // by which the servers of the other cluster reach it: an IP address
-	IP      string   // by which those of its own do; empty: the same
+	Host    string   // the machine name for Exec; empty: the executor's own machine
+	Address string   // IP address used by the other cluster's servers
+	IP      string   // address used within its own cluster; empty: Address
 	Dir     string   // its data directory
-	Env     []string // what differs from Config.Env on this node
-	Cascade bool     // in a primary cluster it follows a standby, not the primary
+	Env     []string // overrides Config.Env on this node
+	Cascade bool     // in a primary cluster, follows a standby instead of the primary
 }
 
-// Site is a cluster. Its methods may be called from several goroutines.
+// Site is an openGauss cluster. It is safe for concurrent use.
 type Site struct {
 	c    Config
-	turn chan struct{} // full when no more programs may run
+	turn chan struct{} // semaphore that limits concurrent programs
 
 	machines *machines
 	view     view
@@ -80,24 +81,24 @@ type Site struct {
 // ErrConfig is matched by the errors of [New].
 var ErrConfig = errors.New("omsite: invalid configuration")
 
-// New checks a configuration. It asks no server. The error tells all that is wrong.
+// New validates a configuration without contacting any server. The error lists every problem.
 func New(c Config) (*Site, error) {
 	var errs []error
 	bad := func(format string, args ...any) {
 		errs = append(errs, fmt.Errorf("%w: "+format, append([]any{ErrConfig}, args...)...))
 	}
 	if c.Name == "" || strings.ContainsAny(c.Name, " \t\n\r\x00") {
-		bad("Name %q: want a word", c.Name)
+		bad("Name %q: must be a single word", c.Name)
 	}
 	if c.Exec == nil {
-		bad("Exec: want one")
+		bad("Exec: required")
 	}
 	if len(c.Nodes) == 0 {
-		bad("Nodes: want at least one")
+		bad("Nodes: at least one is required")
 	}
 	s := &Site{c: c, turn: make(chan struct{}, max(1, c.Parallel))}
 	s.machines = newMachines(s.nodes())
-	const last = 65530 // the servers use the five ports above theirs, too
+	const last = 65530 // the servers also use the next five ports
 	if c.Port < 1 || c.Port > last {
 		bad("Port %d: want 1 to %d", c.Port, last)
 	}
@@ -107,7 +108,7 @@ func New(c Config) (*Site, error) {
 	case gssdr.Dorado, gssdr.Stream:
 		needed, s.c.Login = append(needed, "DSS_HOME"), nil
 	default:
-		bad("Storage %q: want %s, %s or nothing", c.Storage, gssdr.Dorado, gssdr.Stream)
+		bad("Storage %q: must be %s, %s or empty", c.Storage, gssdr.Dorado, gssdr.Stream)
 	}
 	names, places := map[string]bool{}, map[string]bool{}
 	for i, n := range c.Nodes {
@@ -117,11 +118,11 @@ func New(c Config) (*Site, error) {
 		}
 		switch {
 		case n.Name == "" || names[n.Name]:
-			bad("Nodes[%d].Name %q: want a name of its own", i, n.Name)
+			bad("Nodes[%d].Name %q: must be a valid, unique name", i, n.Name)
 		case err != nil:
 			bad("Nodes[%d].Address %q, IP %q: want IP addresses", i, n.Address, n.IP)
 		case places[n.Address]:
-			bad("Nodes[%d].Address %s: another node has it, too", i, n.Address)
+			bad("Nodes[%d].Address %s: already used by another node", i, n.Address)
 		case !path.IsAbs(n.Dir):
 			bad("Nodes[%d].Dir %q: want an absolute path", i, n.Dir)
 		}
@@ -138,10 +139,10 @@ func New(c Config) (*Site, error) {
 	return s, nil
 }
 
-// FindStorage asks the nodes of a cluster on shared storage for [Config.Storage], which stands in
-// their servers' files. It is empty when there is none.
+// FindStorage reads the value for [Config.Storage] from the server configuration on the nodes of a
+// cluster on shared storage. It is empty if none is set.
 func FindStorage(ctx context.Context, c Config) (gssdr.Storage, error) {
-	c.Storage = gssdr.Dorado // any
+	c.Storage = gssdr.Dorado // any value will do
 	s, err := New(c)
 	if err != nil {
 		return "", err
@@ -161,7 +162,7 @@ func FindStorage(ctx context.Context, c Config) (gssdr.Storage, error) {
 	return "", fmt.Errorf("%w: %s: %w", sdr.ErrUnseen, c.Name, errors.Join(errs...))
 }
 
-// dataAddress and address are those of a node that New has checked.
+// dataAddress and address return the addresses of a node that New has validated.
 func (n *Node) dataAddress() netip.Addr { return parsed(n.Address) }
 func (n *Node) address() netip.Addr     { return parsed(cmp.Or(n.IP, n.Address)) }
 
@@ -173,12 +174,12 @@ func parsed(text string) netip.Addr {
 // env is the environment of programs on a node.
 func (s *Site) env(n *Node) []string { return slices.Concat(s.c.Env, n.Env) }
 
-// Where things are on a node.
+// Paths on a node.
 func (s *Site) bin(n *Node) string    { return path.Join(s.value(n, "GAUSSHOME"), "bin") }
 func (s *Site) runDir(n *Node) string { return s.value(n, "PGHOST") }
 func (s *Site) files(n *Node) string  { return path.Join(s.runDir(n), recordDir) }
 
-// value gives the last value of a name in that.
+// value returns the last value of a variable in a node's environment.
 func (s *Site) value(n *Node, name string) string {
 	text := ""
 	for _, e := range s.env(n) {
@@ -195,7 +196,7 @@ func (s *Site) Name() string { return s.c.Name }
 func (s *Site) patience() time.Duration { return cmp.Or(s.c.Patience, DefaultPatience) }
 func (s *Site) poll() time.Duration     { return cmp.Or(s.c.Poll, time.Second) }
 
-// each calls f for each node, at once for as many as Exec takes.
+// each calls f for each node, with as much concurrency as Exec allows.
 func (s *Site) each(f func(i int, n *Node)) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -208,7 +209,7 @@ func (s *Site) each(f func(i int, n *Node)) {
 	}
 }
 
-// nodes gives all nodes.
+// nodes returns all nodes.
 func (s *Site) nodes() []*Node {
 	all := make([]*Node, len(s.c.Nodes))
 	for i := range s.c.Nodes {

@@ -154,7 +154,7 @@ func TestTasksThatCannotFinishAreRefused(t *testing.T) {
 			for _, h := range w.at("south") {
 				h.runs = false
 			}
-			w.wantRefusal(failover, "none of its servers answers")
+			w.wantRefusal(failover, "none of its servers responds")
 		}
 		if w = begin.copy(t); w.cm != nil {
 			w.before = func(_ *fakeHost, args []string) (plan.Result, bool) {

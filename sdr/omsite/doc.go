@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package omsite is a [sdr.Site] for an openGauss cluster that its own tools run: gs_ctl,
-// gs_guc and gsql on its nodes, with CM and OM or without.
+// Package omsite implements [sdr.Site] for an openGauss cluster that is operated with openGauss's
+// own tools: gs_ctl, gs_guc and gsql on its nodes, with or without CM and OM.
 //
 //	north, err := omsite.New(omsite.Config{
 //		Name:  "north",
@@ -14,56 +14,55 @@
 //	})
 //	task, err := sdr.Start(north, south)
 //
-// # What a step believes
+// # How steps are verified
 //
-// Exit statuses and last lines of these tools mislead: "gs_ctl failover" says that it timed
-// out when it has succeeded. So a step is done when the servers say what they are, over SQL,
-// and a server that cannot be asked is not what it should be.
+// The exit statuses and final messages of these tools are unreliable. For example, "gs_ctl
+// failover" can report a timeout after it has succeeded. A step is therefore done only when the
+// servers report the expected state over SQL. A server that cannot be queried fails the check.
 //
 // # Passwords
 //
-// The password for the other cluster is in no argument and no environment. It is encrypted
-// here and given to the database on a program's standard input. A main standby is built
-// without it: the primary takes a connection from an address that its own channels name for
-// one of its cluster. One thing is left: where only a program of its own reaches the other
-// site, gs_ctl alone can fetch the keys from there, and takes the password as an argument,
-// which it wipes at once. The plan says so in that step.
+// The password for the other cluster does not appear in arguments or the environment. This package
+// encrypts it and passes it to the database on a program's standard input. A main standby is built
+// without it, because the primary treats a connection from an address in its own channels as coming
+// from its own cluster. There is one exception. If the other site is reachable only by its own
+// program, the keys must be fetched by gs_ctl, which takes the password as an argument and erases
+// it immediately. The plan notes this in that step.
 //
-// # Clusters of CM
+// # Clusters managed by CM
 //
-// With [Config.HasCM], servers are stopped and started by cm_ctl, in the order in which gs_sdr
-// does it, and backup_open and agent_backup_open say what they are. A CM without a majority
-// answers as little as a stopped one, so it is told to stop unless all nodes that answer have
-// $GAUSSHOME/bin/cluster_manual_start. This was tried on a stand-in of CM, not on a real one: go
-// through a switchover on a test system first.
+// With [Config.HasCM], cm_ctl stops and starts the servers in the same order as gs_sdr, and
+// backup_open and agent_backup_open determine their roles. A CM without a majority is as
+// unresponsive as a stopped one, so CM is always stopped unless every responding node has
+// $GAUSSHOME/bin/cluster_manual_start. This was tested with a stand-in for CM, not with a real one,
+// so rehearse a switchover on a test system first.
 //
 // # Clusters on shared storage
 //
-// With [Config.Storage] the servers of each cluster share one storage, as gs_ddr has it. CM
-// starts them, or their programs do. A switchover stops the old primary cluster in order, and
-// promotes the other one only when that has applied the checkpoint at the end of the log. What
-// only the storage array's console does and shows, a step asks for. With [gssdr.Stream] this was
-// tried on real servers, with a stand-in of CM; no array was tried.
+// With [Config.Storage], the servers of each cluster share one storage, as with gs_ddr. They are
+// started by CM or directly. A switchover shuts the old primary cluster down cleanly, and promotes
+// the other only after it has replayed the checkpoint at the end of the WAL. For actions that
+// require the storage array's console, a step asks the operator. [gssdr.Stream] was tested on real
+// servers with a stand-in for CM. No storage array was tested.
 //
-// # Relations of openGauss's tools
+// # Relations created by openGauss's tools
 //
-// Relations that gs_sdr or gs_ddr has made on clusters of CM can be gone on with
-// ([Config.Partner]), and the tool finds its files there: the record of the two clusters, the
-// word for the state, locks. What it does is not noted here: after a failover by it, stop the
+// On clusters managed by CM, the package can continue a relation that gs_sdr or gs_ddr created
+// ([Config.Partner]). It maintains the tool's files: the record of the two clusters, the status and
+// the locks. It does not track what the tool does, so after a failover with the tool, stop the
 // relation on both sites.
 //
 // # Unreachable machines
 //
-// A machine that runs no program within 10 s counts as unreachable. A failover skips such machines
-// on both sites, and needs half of each site's. Every other task needs all machines. [Site.Ready]
-// refuses a task that could not finish before anything is stopped.
+// A machine that cannot run a program within 10 s counts as unreachable. A failover skips such
+// machines on both sites, and needs half of each site's machines. Every other task needs all
+// machines. [Site.Ready] rejects a task that could not finish, before anything is stopped.
 //
 // # Not promised
 //
-// Without CM nothing but its roles keeps a service of the machine from starting a server of a site
-// that has yielded as a primary. A machine that is unreachable during a failover is not fenced, and
-// CM starts it by itself when it comes back, see [Site.FenceAdvice]. Start nothing on the old site
-// but by [sdr.Return]. What openGauss
-// itself does not guard, such as the first line for replication in pg_hba.conf, is set and proven,
-// and not watched afterwards.
+// Without CM, only the configured roles prevent a system service from starting a server as a
+// primary on a site that has stepped down. A machine that is unreachable during a failover is not
+// fenced, and CM restarts its server when it returns; see [Site.FenceAdvice]. Start servers on the
+// old site only through [sdr.Return]. Settings that openGauss does not protect, such as the first
+// replication rule in pg_hba.conf, are set and verified but not monitored afterwards.
 package omsite

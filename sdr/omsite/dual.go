@@ -18,10 +18,10 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// Two clusters that have shared storage each, as gs_ddr has them. The servers of one are
-// started as a whole in a run mode, and decide among themselves who is the primary or the
-// main standby. The log of one reaches the other by the storage array, whose console only
-// people see, or by a replication connection.
+// This file handles two clusters that each use shared storage, as with gs_ddr. A cluster's servers
+// are started together in a run mode, and elect the primary or main standby among themselves. The
+// WAL reaches the other cluster either through the storage array, whose console only operators can
+// use, or over a replication connection.
 
 func (s *Site) dualPart(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	switch p {
@@ -49,14 +49,14 @@ func (s *Site) dualPart(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	return nil, fmt.Errorf("omsite: unknown part %q", p)
 }
 
-// What the servers of a cluster on shared storage are.
+// The roles of the servers of a cluster on shared storage.
 var (
 	dualPrimary = roles{modePrimary, modeStandby} // read-only
 	dualStandby = roles{modeMain, modeStandby}    // read-only
 )
 
-// settingsFor are the parameters that a server needs besides its channels. A name tells the
-// slots of main standbys from others.
+// settingsFor returns the parameters that a server needs in addition to its channels. The name
+// distinguishes the slots of main standbys from other slots.
 func (s *Site) settingsFor(n *Node, role sdr.Role) map[string]*string {
 	kind, storage, off := slotPrimary, string(s.c.Storage), "off"
 	if role == sdr.RoleStandby {
@@ -65,7 +65,8 @@ func (s *Site) settingsFor(n *Node, role sdr.Role) map[string]*string {
 	name := kind + strings.TrimPrefix(n.Name, "dn_")
 	all := map[string]*string{"ss_disaster_mode": &storage, "application_name": &name, "ha_module_debug": &off}
 	if s.c.Storage == gssdr.Stream {
-		// Else commits wait for the other site: also before it has its copy, and when it is lost.
+		// Otherwise commits would wait for the other site, even before it has its copy or after it
+		// is lost.
 		all[syncNames] = new(string)
 	}
 	return all
@@ -73,13 +74,13 @@ func (s *Site) settingsFor(n *Node, role sdr.Role) map[string]*string {
 
 const syncNames = "synchronous_standby_names"
 
-// Slots of main standbys begin with one of these, as in gs_ddr's clusters.
+// The slot names of main standbys start with one of these prefixes, as with gs_ddr.
 const (
 	slotPrimary = "dn_master_"
 	slotStandby = "dn_standby_"
 )
 
-// missingSettings gives what a server lacks of its parameters and channels.
+// missingSettings returns the parameters and channels that a server lacks.
 func (s *Site) missingSettings(ctx context.Context, n *Node, role sdr.Role) (map[string]*string, error) {
 	missing, err := s.missingChannels(ctx, n)
 	if err != nil {
@@ -90,7 +91,7 @@ func (s *Site) missingSettings(ctx context.Context, n *Node, role sdr.Role) (map
 		return nil, err
 	}
 	for name, want := range s.settingsFor(n, role) {
-		// A site that has changed places keeps its servers' names.
+		// After a switchover, a site keeps its servers' names.
 		if was := written(text, name); !same(was, want) && (name != "application_name" || was == nil || !isMainSlot(*was)) {
 			missing[name] = want
 		}
@@ -102,7 +103,7 @@ func isMainSlot(name string) bool {
 	return strings.HasPrefix(name, slotPrimary) || strings.HasPrefix(name, slotStandby)
 }
 
-// settings is the step that writes them.
+// settings returns the step that writes the missing settings.
 func (s *Site) settings(name string, other sdr.Site, role sdr.Role) plan.Step {
 	why, async := "the servers find those of "+other.Name()+" by them", ""
 	if s.c.Storage == gssdr.Stream {
@@ -132,9 +133,9 @@ func (s *Site) settings(name string, other sdr.Site, role sdr.Role) plan.Step {
 	}
 }
 
-// admitMain lets a main standby of the other site in. A server trusts whom its own channels name,
-// but drops every connection from an address of which no line of pg_hba.conf tells. For others
-// than main standbys the line asks for a password.
+// admitMain admits a main standby of the other site. A server trusts the peers in its own channels,
+// but drops every connection from an address that pg_hba.conf does not mention. For clients other
+// than main standbys, the rule requires a password.
 func (s *Site) admitMain(other sdr.Site) plan.Step {
 	return plan.Step{Name: "admission", Why: "a server hangs up on addresses of which " + hbaFile + " says nothing",
 		Do: s.forEach(func(n *Node) string {
@@ -150,7 +151,7 @@ func (s *Site) admitMain(other sdr.Site) plan.Step {
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
 				if err == nil && linesFor(string(text), r.Peers, "replication", "sha256") < len(r.Peers) {
-					return "lines are missing", nil
+					return "rules are missing", nil
 				}
 				return "", err
 			})
@@ -159,7 +160,7 @@ func (s *Site) admitMain(other sdr.Site) plan.Step {
 	}
 }
 
-// dismissMain ends that, where the other site is on record.
+// dismissMain reverts admitMain, if the other site is recorded.
 func (s *Site) dismissMain(ctx context.Context, n *Node) error {
 	if r, err := s.load(ctx); err != nil || len(r.Peers) == 0 {
 		return err
@@ -170,7 +171,7 @@ func (s *Site) dismissMain(ctx context.Context, n *Node) error {
 	})
 }
 
-// admitsMain says so when dismissMain has still to be done.
+// admitsMain returns a reason if dismissMain has not been done yet.
 func (s *Site) admitsMain(ctx context.Context, n *Node) (string, error) {
 	if r, err := s.load(ctx); err != nil || len(r.Peers) == 0 {
 		return "", err
@@ -190,12 +191,12 @@ func (s *Site) admitsMain(ctx context.Context, n *Node) (string, error) {
 	h := conf.ParseHBA(hbaFile, string(text))
 	had := len(h.Rules())
 	if p.Withdraw(h, strings.TrimSpace(name)); len(h.Rules()) < had {
-		return hbaFile + " lets the other site in", nil
+		return hbaFile + " admits the other site", nil
 	}
 	return "", nil
 }
 
-// openForBuild lets gs_ctl of the other site read this one while it is copied.
+// openForBuild allows gs_ctl on the other site to read this site during the copy.
 func (s *Site) openForBuild(other sdr.Site) plan.Step {
 	open := func(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 		ours := p.RewindRules(osUser)
@@ -220,7 +221,7 @@ func (s *Site) openForBuild(other sdr.Site) plan.Step {
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
 				if err == nil && linesFor(string(text), r.Peers, "all", "trust") < len(r.Peers) {
-					return "lines are missing", nil
+					return "rules are missing", nil
 				}
 				return "", err
 			})
@@ -230,7 +231,7 @@ func (s *Site) openForBuild(other sdr.Site) plan.Step {
 	}
 }
 
-// linesFor counts the lines for the other site's servers with a database and a method.
+// linesFor counts the rules for the other site's servers with the given database and method.
 func linesFor(text string, peers []netip.Addr, database, method string) (n int) {
 	for _, rule := range conf.ParseHBA(hbaFile, text).Rules() {
 		if rule.Method == method && slices.ContainsFunc(peers, func(a netip.Addr) bool { return rule.Address.Text == netip.PrefixFrom(a, a.BitLen()).String() }) && rule.Databases[0].Text == database {
@@ -240,9 +241,9 @@ func linesFor(text string, peers []netip.Addr, database, method string) (n int) 
 	return n
 }
 
-// array asks people for what only the storage array's console does and shows. With a log that
-// is streamed there is nothing to ask. Once the replication pair has been changed, a task can
-// only go on, which isTurned sees to.
+// array asks the operator for an action in the storage array's console. With streamed WAL there is
+// nothing to ask. Once the replication pair has been changed, the task can no longer be undone;
+// isTurned enforces that.
 func (s *Site) array(question string, turned bool) []plan.Step {
 	if s.c.Storage != gssdr.Dorado {
 		return nil
@@ -262,7 +263,8 @@ func (s *Site) errTurned() error {
 	return fmt.Errorf("%w: the log's replication pair has been changed, so only %s can write the log", sdr.ErrTaken, s.c.Name)
 }
 
-// isTurned reports whether the answer to that question was yes in the task that is under way.
+// isTurned reports whether the operator confirmed changing the replication pair in the current
+// task.
 func (s *Site) isTurned(ctx context.Context) (bool, error) {
 	if s.c.Storage != gssdr.Dorado {
 		return false, nil
@@ -271,7 +273,7 @@ func (s *Site) isTurned(ctx context.Context) (bool, error) {
 	return !p.Ended && p.Steps[s.c.Name+": "+arrayStep].State != "", err
 }
 
-// dualOffer makes this cluster one that another can copy and follow.
+// dualOffer prepares this cluster to be copied and followed by another.
 func (s *Site) dualOffer(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		s.relation(other, sdr.RolePrimary),
@@ -297,7 +299,7 @@ func (s *Site) dualOffer(other sdr.Site) []plan.Step {
 	}
 }
 
-// becomes starts all servers in another run mode.
+// becomes restarts all servers in another run mode.
 func (s *Site) becomes(ctx context.Context, m runMode) error {
 	if err := s.quit(ctx, stopInOrder); err != nil {
 		return err
@@ -308,7 +310,7 @@ func (s *Site) becomes(ctx context.Context, m runMode) error {
 	return s.rises(ctx, m)
 }
 
-// aloneAgain makes the cluster what it was before the relation.
+// aloneAgain restores the cluster to its state before the relation.
 func (s *Site) aloneAgain(ctx context.Context) error {
 	if err := s.quit(ctx, stopInOrder); err != nil {
 		return err
@@ -325,24 +327,24 @@ func (s *Site) aloneAgain(ctx context.Context) error {
 	return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) })
 }
 
-// runsWith says which running server has another ss_disaster_mode than is written.
+// runsWith names the running servers whose ss_disaster_mode differs from the configured one.
 func (s *Site) runsWith(ctx context.Context, storage string) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 		has, err := s.one(ctx, n, "select 'gk', setting from pg_settings where name = 'ss_disaster_mode';")
 		if err == nil && has != storage {
-			return "it runs with " + has, nil
+			return "the server is running with " + has, nil
 		}
 		return "", err
 	})
 }
 
-// dualJoin makes this cluster the copy of the other one. It is a whole one before, whose data
-// are replaced.
+// dualJoin makes this cluster a copy of the other. It must be a complete cluster already, and its
+// data is replaced.
 func (s *Site) dualJoin(other sdr.Site) []plan.Step {
 	steps := []plan.Step{
 		s.relation(other, sdr.RoleStandby),
 		s.settings("settings", other, sdr.RoleStandby),
-		s.admitMain(other), // for the day on which they change places
+		s.admitMain(other), // needed after a later switchover
 		{Name: "stop", Why: "from here on this site accepts no writes",
 			Do: []plan.Op{do(s.stopCommands(), func(ctx context.Context) error {
 				if why, err := s.allDownOrMain(ctx); err == nil && why == "" {
@@ -381,7 +383,7 @@ func (s *Site) dualJoin(other sdr.Site) []plan.Step {
 	return append(steps, s.dualFollows(other))
 }
 
-// allDownOrMain is allDown, and holds for servers that follow the other site already.
+// allDownOrMain is like allDown, but also passes if the servers already follow the other site.
 func (s *Site) allDownOrMain(ctx context.Context) (string, error) {
 	why, err := s.allDown(ctx)
 	if err != nil || why == "" {
@@ -414,13 +416,13 @@ func (s *Site) copyAll(ctx context.Context, say func(plan.Advance)) error {
 	return s.note(ctx, func(r *record) error { r.Whole = true; return nil })
 }
 
-// dualFollows is the step that starts the servers as the standby of the other site.
+// dualFollows returns the step that starts the servers as the standby of the other site.
 func (s *Site) dualFollows(other sdr.Site) plan.Step {
 	return plan.Step{Name: "standbys",
 		Before: []plan.Check{s.condition(other.Name()+" accepts writes", func(ctx context.Context) (string, error) {
 			st, err := other.Look(ctx)
 			if err == nil && !st.Writable {
-				return fmt.Sprintf("it is %s", st.Role), nil
+				return fmt.Sprintf("its role is %s", st.Role), nil
 			}
 			return "", err
 		})},
@@ -438,7 +440,7 @@ func (s *Site) dualFollows(other sdr.Site) plan.Step {
 	}
 }
 
-// dualSettle takes away what was there for the time of a task.
+// dualSettle reverts the temporary changes of a task.
 func (s *Site) dualSettle() []plan.Step {
 	return []plan.Step{{Name: "settle", Why: "what was changed for the time of the task",
 		Do: []plan.Op{do("take the lines for builds out of "+hbaFile, func(ctx context.Context) error {

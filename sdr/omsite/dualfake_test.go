@@ -433,7 +433,7 @@ func TestDualChangesPlaces(t *testing.T) {
 			t.Errorf("%s: %d rows are lost", storage, n)
 		}
 		w.run(failover)
-		is(`superseded of "south", writable false, open: [n1: no server runs n2: no server runs]`, `primary of "north", writable true, open: []`)
+		is(`superseded of "south", writable false, open: [n1: the server is not running n2: the server is not running]`, `primary of "north", writable true, open: []`)
 		w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Return(s, n) })
 		is(`standby of "south", writable false, open: []`, `primary of "north", writable true, open: []`)
 		w.run(func(n, s *Site) (sdr.Task, error) { return sdr.Stop(s, n) })
@@ -476,7 +476,7 @@ func TestDualWithoutTheEnd(t *testing.T) {
 			}
 		}
 	}
-	if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "has applied the log up to") {
+	if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "has replayed the WAL up to") {
 		t.Fatalf("%v", err)
 	}
 	w.stop = nil
@@ -540,8 +540,8 @@ func TestCheckpointIn(t *testing.T) {
 	for text, want := range map[string]string{
 		fmt.Sprintf(part, "shut down", "1/3049568"):                                                       "1/3049568",
 		fmt.Sprintf(part, "shut down", "1/3049568") + fmt.Sprintf(part, "shut down in recovery", "0/5C8"): "1/3049568",
-		fmt.Sprintf(part, "shut down", "0/5C8") + fmt.Sprintf(part, "in production", "1/3049568"):         "not stopped in order",
-		"failed to init dss device": "does not tell",
+		fmt.Sprintf(part, "shut down", "0/5C8") + fmt.Sprintf(part, "in production", "1/3049568"):         "not shut down cleanly",
+		"failed to init dss device": "no latest checkpoint",
 	} {
 		end, err := checkpointIn(text)
 		if got := fmt.Sprint(end, err); !strings.Contains(got, want) {

@@ -16,27 +16,27 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// How two clusters on shared storage change places. gs_ddr stops the old primary cluster at
-// once and promotes the other one, whatever that has. Here the servers are stopped in order,
-// which writes a checkpoint as the last record of the log, and nobody is promoted who has not
-// applied that.
+// This file switches the roles of two clusters on shared storage. gs_ddr stops the old primary
+// cluster immediately and promotes the other regardless of how much WAL it has. This package shuts
+// the servers down cleanly, which writes a checkpoint as the last WAL record, and promotes only a
+// server that has replayed that checkpoint.
 
-// dualSenders tells the main standby of the other site, the only one that receives from a
-// primary on shared storage.
+// dualSenders finds the other site's main standby, which is the only receiver of a primary on
+// shared storage.
 const dualSenders = "select 'gk', peer_role, peer_state, sender_flush_location, receiver_flush_location, pid from pg_stat_get_wal_senders();"
 
-// mostBehind is what a main standby may lack when the primary is stopped: it gets that while
-// the clients are sent away.
+// mostBehind is the maximum lag of a main standby when the primary is stopped. It catches up while
+// the clients are disconnected.
 const mostBehind = wal.Bytes(16 << 20)
 
-// isDualFollowed says why no main standby has nearly all of this site's log.
+// isDualFollowed returns a reason unless a main standby has nearly all of this site's WAL.
 func (s *Site) isDualFollowed(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return "", err
 	}
 	rows, err := s.sql(ctx, n, dualSenders)
-	why := "none does"
+	why := "no main standby is receiving WAL"
 	for _, row := range rows {
 		if len(row) < 4 || row[0] != s.peerRole() {
 			continue
@@ -52,7 +52,7 @@ func (s *Site) isDualFollowed(ctx context.Context) (string, error) {
 		case row[1] != stateNormal:
 			why = "its state is " + row[1]
 		case has.Behind(sent) > mostBehind:
-			why = fmt.Sprintf("it lacks %s", has.Behind(sent))
+			why = fmt.Sprintf("it is %s behind", has.Behind(sent))
 		default:
 			return "", nil
 		}
@@ -60,7 +60,7 @@ func (s *Site) isDualFollowed(ctx context.Context) (string, error) {
 	return why, err
 }
 
-// peerRole is what a primary calls the main standby of the other site.
+// peerRole returns the role that a primary reports for the other site's main standby.
 func (s *Site) peerRole() string {
 	if s.c.Storage == gssdr.Dorado {
 		return "StandbyCluster_Standby"
@@ -68,7 +68,7 @@ func (s *Site) peerRole() string {
 	return roleStandby
 }
 
-// dualYield ends writing on the primary site, and tells where its log ends.
+// dualYield stops writes on the primary site and records where its WAL ends.
 func (s *Site) dualYield(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		{Name: "ready", Before: []plan.Check{s.isOurs(), s.condition("the main standby of "+other.Name()+" receives", s.isDualFollowed)}},
@@ -90,7 +90,7 @@ func (s *Site) dualYield(other sdr.Site) []plan.Step {
 				check("it is on record", func(ctx context.Context) (string, error) {
 					r, err := s.load(ctx)
 					if err == nil && r.Role != sdr.RoleYielded {
-						return "it is not", nil
+						return "the end of the WAL is not recorded", nil
 					}
 					return "", err
 				}),
@@ -110,7 +110,7 @@ func (s *Site) dualYield(other sdr.Site) []plan.Step {
 	}
 }
 
-// dualTake makes this site the primary, with everything that the other one has yielded.
+// dualTake makes this site the primary, with all WAL of the site that stepped down.
 func (s *Site) dualTake(other sdr.Site) []plan.Step {
 	accept := s.noted("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
@@ -130,8 +130,8 @@ func (s *Site) dualTake(other sdr.Site) []plan.Step {
 	return append(steps, s.dualPromote(other)...)
 }
 
-// hasApplied says why this site lacks something of what the other one has yielded, or must not
-// take it. Main is the server that has it.
+// hasApplied returns a reason if this site lacks WAL of the site that stepped down, or must not
+// take over. main is the server that has the WAL.
 func (s *Site) hasApplied(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
@@ -142,15 +142,15 @@ func (s *Site) hasApplied(ctx context.Context, other sdr.Site) (main, why string
 		if v.role != roleMain {
 			continue
 		}
-		if v.replay > end { // that is where the last record begins
+		if v.replay > end { // end is the start of the last record
 			return v.node.Name, "", nil
 		}
-		why = fmt.Sprintf("%s has applied the log up to %s, and the last record is at %s", v.node.Name, v.replay, end)
+		why = fmt.Sprintf("%s has replayed the WAL up to %s, but the last record is at %s", v.node.Name, v.replay, end)
 	}
 	return "", why, nil
 }
 
-// dualPromote makes the main standby the primary, while all servers run.
+// dualPromote promotes the main standby while all servers keep running.
 func (s *Site) dualPromote(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		{Name: "run mode", Do: []plan.Op{do(s.modeCommands(runPrimary), func(ctx context.Context) error { return s.setMode(ctx, runPrimary) })},
@@ -161,14 +161,14 @@ func (s *Site) dualPromote(other sdr.Site) []plan.Step {
 			Do: []plan.Op{do("on the main standby, when it applies nothing any more: gs_ctl failover -D <its directory>", s.promoteMain)},
 			After: []plan.Check{check("one server is Primary", func(ctx context.Context) (string, error) {
 				if names := writable(s.servers(ctx)); len(names) != 1 {
-					return fmt.Sprintf("%d servers are", len(names)), nil
+					return fmt.Sprintf("%d servers accept writes", len(names)), nil
 				}
 				return "", nil
 			})},
 			Undo: []plan.Op{do("see that no server accepts writes", func(ctx context.Context) error {
 				for _, v := range s.servers(ctx) {
 					switch {
-					case v.err != nil: // it can be the primary
+					case v.err != nil: // it may be the primary
 						return v.err
 					case v.isWritable():
 						return fmt.Errorf("%w: %s accepts writes", sdr.ErrTaken, v.node.Name)
@@ -179,13 +179,13 @@ func (s *Site) dualPromote(other sdr.Site) []plan.Step {
 		},
 		{Name: "standbys", Do: []plan.Op{do(s.startCommands(runPrimary), func(ctx context.Context) error { return s.rises(ctx, runPrimary) })},
 			After: []plan.Check{check("the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) })}},
-		s.admitMain(other), // a start has done it, but not each earlier release's
+		s.admitMain(other), // a start does this too, but not in every earlier release
 	}
 }
 
-// promoteMain promotes the main standby, which may be another one each time, when it applies
-// nothing any more. What gs_ctl says is not believed: it is told again until a server is the
-// primary.
+// promoteMain promotes the main standby once its replay has stopped advancing. The main standby can
+// change between attempts. The output of gs_ctl is unreliable, so the command is repeated until a
+// server is the primary.
 func (s *Site) promoteMain(ctx context.Context) error {
 	var last wal.LSN
 	return s.until(ctx, func(ctx context.Context) (string, error) {
@@ -199,7 +199,7 @@ func (s *Site) promoteMain(ctx context.Context) error {
 			}
 			if v.replay != last {
 				last = v.replay
-				return v.node.Name + " still applies the log", nil
+				return v.node.Name + " is still replaying WAL", nil
 			}
 			r, err := s.run(ctx, v.node, nil, "gs_ctl", "failover", "-D", v.node.Dir)
 			return v.node.Name + ": gs_ctl failover: " + lastLine(string(r.Stderr), string(r.Stdout)), err
@@ -208,7 +208,7 @@ func (s *Site) promoteMain(ctx context.Context) error {
 	})
 }
 
-// dualFollow makes the site that has yielded the standby of the other one.
+// dualFollow makes the site that stepped down the standby of the other.
 func (s *Site) dualFollow(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		s.noted("follow", "", func(r record) bool { return r.Role == sdr.RoleStandby }, func(r *record) error { r.Role = sdr.RoleStandby; return nil },
@@ -217,7 +217,7 @@ func (s *Site) dualFollow(other sdr.Site) []plan.Step {
 	}
 }
 
-// dualFence keeps the old primary site from accepting writes, as far as its nodes answer.
+// dualFence stops the responding nodes of the old primary site from accepting writes.
 func (s *Site) dualFence() []plan.Step {
 	return []plan.Step{
 		s.noted("fence", "so that nobody takes it for the primary when it comes back", func(r record) bool { return r.Role == sdr.RoleOld },
@@ -238,7 +238,7 @@ func (s *Site) dualFence() []plan.Step {
 	}
 }
 
-// dualSeize makes the main standby the primary without the other site's word.
+// dualSeize promotes the main standby without the other site's cooperation.
 func (s *Site) dualSeize(other sdr.Site) []plan.Step {
 	grab := s.noted("seize", "from here on "+other.Name()+" is the old primary", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
 		func(r *record) error { r.Role, r.Seized = sdr.RolePrimary, true; return nil },
@@ -251,15 +251,15 @@ func (s *Site) dualSeize(other sdr.Site) []plan.Step {
 					return "", nil
 				}
 			}
-			return "none is", nil
+			return "no server is Main Standby", nil
 		})}}}
 	steps = append(steps, s.array(fmt.Sprintf("In the storage array's console, split the log's replication pair and end the protection of the secondary resource. Can %s write its log now?", s.c.Name), true)...)
 	return append(append(steps, grab), s.dualPromote(other)...)
 }
 
-// dualDissolve lets the other site in no longer, and forgets it. A server trusts main standbys
-// whom its own channels name, and no others. What takes a start of all servers stays: the run
-// mode and ss_disaster_mode mean nothing without channels.
+// dualDissolve stops admitting the other site and forgets it. A server trusts only the main
+// standbys in its own channels. The run mode and ss_disaster_mode are left unchanged, because
+// changing them requires a restart of all servers and they have no effect without channels.
 func (s *Site) dualDissolve() []plan.Step {
 	return []plan.Step{
 		{Name: "channels", Why: "a server trusts whom they name",
@@ -279,7 +279,7 @@ func (s *Site) dualDissolve() []plan.Step {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 					left, err := s.channelsAcross(ctx, n)
 					if err != nil || len(left) > 0 {
-						return "it has one", err
+						return "a channel to the other site remains", err
 					}
 					return s.admitsMain(ctx, n)
 				})
@@ -297,14 +297,15 @@ func (s *Site) dualDissolve() []plan.Step {
 	}
 }
 
-// dualLeave ends following. The servers go on as a main standby without a primary, and its standbys.
+// dualLeave stops following. The servers keep running as a main standby without a primary, and its
+// standbys.
 func (s *Site) dualLeave() []plan.Step {
 	steps := s.leaveManaged()
 	steps[0].Do = append(s.forEach(func(n *Node) string { return "take the lines for the other site out of " + path.Join(n.Dir, hbaFile) }, s.dismissMain), steps[0].Do...)
 	return steps
 }
 
-// channelsAcross gives the settings that name the other site's servers, to be taken out.
+// channelsAcross returns the settings that refer to the other site's servers, for removal.
 func (s *Site) channelsAcross(ctx context.Context, n *Node) (map[string]*string, error) {
 	text, err := s.configuration(ctx, n)
 	if err != nil {
@@ -319,7 +320,7 @@ func (s *Site) channelsAcross(ctx context.Context, n *Node) (map[string]*string,
 	return gone, nil
 }
 
-// ofMains gives the senders to main standbys, and their slots.
+// ofMains returns the WAL senders and slots of main standbys.
 func (s *Site) ofMains(ctx context.Context) (senders, slots []string, err error) {
 	n, err := s.primary(ctx)
 	if err != nil {

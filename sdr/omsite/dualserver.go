@@ -18,10 +18,9 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// What starts and stops the servers of a cluster on shared storage: CM, or their programs.
+// This file starts and stops the servers of a cluster on shared storage, through CM or directly.
 
-// runMode is which of two clusters a cluster is, in the word with which its databases are
-// started.
+// runMode is a cluster's role in the pair, spelled as in the command that starts its databases.
 type runMode string
 
 const (
@@ -30,12 +29,12 @@ const (
 	runStandby runMode = "cluster_standby"
 )
 
-// double is what CM's programs call it, in their parameter ss_double_cluster_mode.
+// double returns the value for CM's parameter ss_double_cluster_mode.
 func (m runMode) double() string {
 	return map[runMode]string{runAlone: "0", runPrimary: "1", runStandby: "2"}[m]
 }
 
-// storage is what dssserver calls it.
+// storage returns the value for dssserver.
 func (m runMode) storage() string {
 	if m == runStandby {
 		return string(runStandby)
@@ -51,7 +50,7 @@ const (
 	stopAtOnce  = "immediate"
 )
 
-// What the functions below do, for people.
+// Descriptions of the functions below, for the printed plan.
 
 func (s *Site) stopCommands() string {
 	if s.c.HasCM {
@@ -82,8 +81,8 @@ func (s *Site) dualCommands(m runMode) string {
 	return s.stopCommands() + "; " + s.modeCommands(m) + "; " + s.startCommands(m)
 }
 
-// quit stops all databases, the primary last: another one would begin to take over, and leave
-// the end of the log without a checkpoint.
+// quit stops all databases, the primary last. Otherwise another server would start to take over,
+// and the WAL would not end with a checkpoint.
 func (s *Site) quit(ctx context.Context, how string) error {
 	if err := s.noteFirst(ctx); err != nil {
 		return err
@@ -97,7 +96,7 @@ func (s *Site) quit(ctx context.Context, how string) error {
 	}
 	before := ""
 	if how == stopInOrder && len(s.c.Nodes) > 1 {
-		before, _ = s.one(ctx, last, lastReform) // none when it does not answer
+		before, _ = s.one(ctx, last, lastReform) // empty if the server does not respond
 	}
 	err = s.onEach(ctx, func(ctx context.Context, n *Node) error {
 		if n == last {
@@ -114,11 +113,11 @@ func (s *Site) quit(ctx context.Context, how string) error {
 	return s.quitServer(ctx, last, how)
 }
 
-// lastReform asks when servers have last agreed on who is there.
+// lastReform queries when the servers last agreed on their membership.
 const lastReform = "select 'gk', max(reform_end_time) from query_node_reform_info() where is_reform_success;"
 
-// reformed waits until a server knows that it is alone: one that is stopped while it finds out
-// ends by force. Where nobody tells it, it is stopped after a while all the same.
+// reformed waits until a server knows that it is alone, because a server stopped during a reform
+// exits uncleanly. If the reform does not happen, the server is stopped anyway after a while.
 func (s *Site) reformed(ctx context.Context, n *Node, before string) {
 	const looks = 20
 	tick := time.NewTicker(s.poll())
@@ -135,7 +134,7 @@ func (s *Site) reformed(ctx context.Context, n *Node, before string) {
 	}
 }
 
-// quitAs stops all servers at once, and says what they are from then on.
+// quitAs stops all servers immediately and sets their next run mode.
 func (s *Site) quitAs(ctx context.Context, m runMode) error {
 	if err := s.quitCM(ctx, stopAtOnce); err != nil {
 		return err
@@ -152,7 +151,7 @@ func (s *Site) quitServer(ctx context.Context, n *Node, how string) error {
 		return err
 	}
 	limit := toolTime
-	if how == stopInOrder { // before it ends, a primary can make files for its log: 10 GB by default
+	if how == stopInOrder { // before exiting, a primary may preallocate WAL files: 10 GB by default
 		limit = max(limit, s.patience())
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -161,7 +160,7 @@ func (s *Site) quitServer(ctx context.Context, n *Node, how string) error {
 	if err != nil || r.Exit == 0 {
 		return err
 	}
-	if down, err := s.isDown(ctx, n); err != nil || down { // it has ended by force
+	if down, err := s.isDown(ctx, n); err != nil || down { // it exited uncleanly
 		return err
 	}
 	return exitError(n, "gs_ctl", r)
@@ -178,8 +177,8 @@ func (s *Site) quitCM(ctx context.Context, how string) error {
 	return s.stopCM(ctx, how, up)
 }
 
-// setMode says what the cluster is from its next start on. A running CM and running dssservers
-// are told at once.
+// setMode sets the cluster's run mode for its next start. A running CM and running dssservers are
+// updated immediately.
 func (s *Site) setMode(ctx context.Context, m runMode) error {
 	if s.c.HasCM {
 		up, err := s.isManaged(ctx)
@@ -206,8 +205,8 @@ func (s *Site) setMode(ctx context.Context, m runMode) error {
 	return s.note(ctx, func(r *record) error { r.Mode = string(m); return nil })
 }
 
-// setStorageMode says to a node's dssserver whether the log is another cluster's, which it does
-// not lock or write then.
+// setStorageMode tells a node's dssserver whether the WAL belongs to another cluster, in which case
+// dssserver neither locks nor writes it.
 func (s *Site) setStorageMode(ctx context.Context, n *Node, m runMode) error {
 	up, err := s.storage(ctx, n)
 	if err != nil {
@@ -229,18 +228,18 @@ func (s *Site) setStorageMode(ctx context.Context, n *Node, m runMode) error {
 	})
 }
 
-// hasMode proves setMode.
+// hasMode verifies setMode.
 func (s *Site) hasMode(m runMode) plan.Check {
 	return check("the servers are started as "+string(m), func(ctx context.Context) (string, error) {
 		if r, err := s.load(ctx); err != nil || r.Mode != string(m) {
-			return "that is not on record", err
+			return "the run mode is not recorded", err
 		}
 		return s.isMode(ctx, m)
 	})
 }
 
-// isMode says which file has another run mode. What CM's programs say of a change is not
-// believed: it is that of the last node.
+// isMode names the files that have a different run mode. The result that CM's tools report for a
+// change is unreliable, because it covers only the last node.
 func (s *Site) isMode(ctx context.Context, m runMode) (string, error) {
 	if s.c.HasCM {
 		for _, kind := range []string{"--agent", "--server"} {
@@ -272,7 +271,7 @@ func (s *Site) isMode(ctx context.Context, m runMode) (string, error) {
 			return err
 		}
 		if set, ok := dss.ParseInst(file, string(text)).Get(clusterMode); ok && set.Value != m.storage() || !ok && m == runStandby {
-			other <- n.Name + ": " + file + " says otherwise"
+			other <- n.Name + ": " + file + " has a different value"
 		}
 		return nil
 	})
@@ -280,8 +279,7 @@ func (s *Site) isMode(ctx context.Context, m runMode) (string, error) {
 	return <-other, err
 }
 
-// listed gives the values of a parameter in what "cm_ctl list --param" prints: one for each
-// node.
+// listed returns the values of a parameter in the output of "cm_ctl list --param", one per node.
 func listed(text, name string) (values []string) {
 	for line := range strings.Lines(text) {
 		if key, value, ok := strings.Cut(line, "="); ok && strings.TrimSpace(key) == name {
@@ -291,10 +289,10 @@ func listed(text, name string) (values []string) {
 	return values
 }
 
-// rises starts all servers that do not run.
+// rises starts all servers that are not running.
 func (s *Site) rises(ctx context.Context, m runMode) error {
 	if s.c.HasCM {
-		if err := s.inTurn(ctx, s.endMaintenance); err != nil { // CM starts its own, and takes one that is there for it
+		if err := s.inTurn(ctx, s.endMaintenance); err != nil { // CM starts its own dssserver, and would mistake a running one for it
 			return err
 		}
 		return s.startCM(ctx)
@@ -311,7 +309,7 @@ func (s *Site) rises(ctx context.Context, m runMode) error {
 	})
 }
 
-// startFree starts a program that runs on by itself. $1 is its log.
+// startFree starts a detached program. $1 is its log file.
 const startFree = `log=$1; shift; mkdir -p -- "$(dirname -- "$log")"; setsid "$@" >>"$log" 2>&1 </dev/null &`
 
 func (s *Site) free(ctx context.Context, n *Node, log string, args ...string) error {
@@ -319,13 +317,13 @@ func (s *Site) free(ctx context.Context, n *Node, log string, args ...string) er
 	return err
 }
 
-// stopTries is how often a cluster is started again to be stopped in order. CM kills a primary that
-// has not ended after a minute, and stops all servers at the same time, so that another one can
-// begin to take over.
+// stopTries is how often a cluster is restarted to get a clean shutdown. CM kills a primary that
+// has not exited after a minute, and it stops all servers at the same time, so another server can
+// start to take over.
 const stopTries = 3
 
-// orderlyEnd is logEnd for a primary cluster, which is started and stopped once more as long as
-// that does not tell.
+// orderlyEnd is logEnd for a primary cluster. It starts and stops the cluster again as long as the
+// shutdown was not clean.
 func (s *Site) orderlyEnd(ctx context.Context) (end wal.LSN, err error) {
 	for try := 1; ; try++ {
 		if end, err = s.logEnd(ctx); !errors.Is(err, errDisorder) || try == stopTries {
@@ -343,8 +341,8 @@ func (s *Site) orderlyEnd(ctx context.Context) (end wal.LSN, err error) {
 	}
 }
 
-// logEnd gives where the last record of the log begins: the checkpoint with which the databases
-// were stopped. All that was ever acknowledged is before it.
+// logEnd returns the start of the last WAL record, which is the shutdown checkpoint. Every
+// acknowledged commit precedes it.
 func (s *Site) logEnd(ctx context.Context) (wal.LSN, error) {
 	n, err := s.first(ctx)
 	if err != nil {
@@ -356,7 +354,7 @@ func (s *Site) logEnd(ctx context.Context) (wal.LSN, error) {
 	}
 	group := written(text, "ss_dss_data_vg_name")
 	if group == nil {
-		return 0, fmt.Errorf("%s: %s does not tell ss_dss_data_vg_name", n.Name, confFile)
+		return 0, fmt.Errorf("%s: %s does not set ss_dss_data_vg_name", n.Name, confFile)
 	}
 	if err := s.maintainStorage(ctx, n); err != nil {
 		return 0, err
@@ -375,8 +373,8 @@ func (s *Site) logEnd(ctx context.Context) (wal.LSN, error) {
 	return end, nil
 }
 
-// checkpointIn reads what pg_controldata prints. Earlier releases print a part for each
-// instance: that with the newest checkpoint is the primary's.
+// checkpointIn parses the output of pg_controldata. Earlier releases print one section per
+// instance, and the section with the newest checkpoint is the primary's.
 func checkpointIn(text string) (end wal.LSN, err error) {
 	state, last := "", ""
 	for line := range strings.Lines(text) {
@@ -396,7 +394,7 @@ func checkpointIn(text string) (end wal.LSN, err error) {
 		}
 	}
 	if end == 0 {
-		return 0, errors.New("it does not tell the latest checkpoint")
+		return 0, errors.New("the output has no latest checkpoint location")
 	}
 	if last != "shut down" {
 		return 0, fmt.Errorf("%w (%s)", errDisorder, last)

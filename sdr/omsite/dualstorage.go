@@ -12,15 +12,15 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// The dssservers of a cluster on shared storage: what each says of itself, its start, its
-// maintenance and its stop.
+// This file queries, starts and stops the dssservers of a cluster on shared storage, and handles
+// their maintenance mode.
 
 func (s *Site) socket(n *Node) string { return "UDS:" + dss.SocketPath(s.value(n, "DSS_HOME")) }
 
-// silent is the status with which dsscmd ends when no dssserver answers.
+// silent is the exit status of dsscmd when no dssserver responds.
 const silent = 255
 
-// storage says what a node's dssserver is; nil when none answers.
+// storage returns the status of a node's dssserver, or nil if none responds.
 func (s *Site) storage(ctx context.Context, n *Node) (*dss.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
@@ -35,7 +35,7 @@ func (s *Site) storage(ctx context.Context, n *Node) (*dss.Status, error) {
 	return &st, nil
 }
 
-// startStorage starts a node's dssserver, unless it serves the cluster already.
+// startStorage starts a node's dssserver, unless it is already serving the cluster.
 func (s *Site) startStorage(ctx context.Context, n *Node) error {
 	if err := s.endMaintenance(ctx, n); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (s *Site) startStorage(ctx context.Context, n *Node) error {
 	})
 }
 
-// maintainStorage has one dssserver maintain the volumes alone. All databases are stopped.
+// maintainStorage runs a single dssserver in maintenance mode. All databases must be stopped.
 func (s *Site) maintainStorage(ctx context.Context, n *Node) error {
 	for _, other := range s.nodes() {
 		up, err := s.storage(ctx, other)
@@ -85,11 +85,11 @@ func (s *Site) maintainStorage(ctx context.Context, n *Node) error {
 		if err != nil || st != nil && st.IsMaster() && st.Maintenance {
 			return "", err
 		}
-		return n.Name + ": dssserver does not maintain the volumes", nil
+		return n.Name + ": dssserver is not in maintenance mode", nil
 	})
 }
 
-// endMaintenance stops a dssserver that maintains the volumes: it serves no cluster.
+// endMaintenance stops a dssserver that is in maintenance mode, in which it cannot serve a cluster.
 func (s *Site) endMaintenance(ctx context.Context, n *Node) error {
 	up, err := s.storage(ctx, n)
 	if err != nil || up == nil || !up.Maintenance {
@@ -99,26 +99,26 @@ func (s *Site) endMaintenance(ctx context.Context, n *Node) error {
 }
 
 func (s *Site) stopStorage(ctx context.Context, n *Node) error {
-	if _, err := s.run(ctx, n, nil, "dsscmd", "stopdss", "-U", s.socket(n)); err != nil { // it also ends with 1 when it has stopped it
+	if _, err := s.run(ctx, n, nil, "dsscmd", "stopdss", "-U", s.socket(n)); err != nil { // dsscmd can exit with 1 even when it succeeds
 		return err
 	}
 	return s.until(ctx, func(ctx context.Context) (string, error) {
 		up, err := s.storage(ctx, n)
 		if up != nil || err != nil {
-			return n.Name + ": dssserver still answers", err
+			return n.Name + ": dssserver is still responding", err
 		}
 		r, err := s.shell(ctx, n, nil, findStorage, s.value(n, "DSS_HOME"))
 		if strings.TrimSpace(string(r.Stdout)) != "" {
-			return n.Name + ": dssserver has not ended", err
+			return n.Name + ": dssserver has not exited", err
 		}
 		return "", err
 	})
 }
 
-// findStorage prints the process of the dssserver whose home is $1. It lives on for a moment when
-// it answers no more, and no other one starts meanwhile.
+// findStorage prints the process of the dssserver whose home is $1. The process lingers briefly
+// after it stops responding, and no other dssserver can start in that time.
 const findStorage = `pid=$(tr -cd 0-9 <"$1/process/dss.process" 2>/dev/null) || true
 [ -z "$pid" ] || ps -p "$pid" -o pid=,comm= | grep dssserver || true`
 
-// errDisorder: the end of the log is not known.
-var errDisorder = errors.New("the databases were not stopped in order")
+// errDisorder means that the end of the WAL is unknown.
+var errDisorder = errors.New("the databases were not shut down cleanly")

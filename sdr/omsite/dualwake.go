@@ -10,14 +10,15 @@ import (
 	"time"
 )
 
-// Where a copied log ends with the end of a file, as it does after a backup, a main standby takes
-// what it then gets for more of the log of a crash. It applies all of that, and lets nobody log in
-// until the stream breaks. When it is started again, the file that has been begun shows it the end.
+// If the copied WAL ends at a segment boundary, as it does after a backup, a main standby treats
+// the WAL that it then receives as part of crash recovery. It replays all of it and rejects logins
+// until the stream breaks. After a restart, the partly filled segment shows it where the WAL ends.
 
-// silence is how many looks at servers may find a main standby that streams and does not answer.
+// silence is the number of polls for which a main standby may stream without responding.
 const silence = 60
 
-// wake waits until a server answers, and starts all again when a main standby streams and does not.
+// wake waits until a server responds. It restarts all servers if a main standby is streaming but
+// does not respond.
 func (s *Site) wake(ctx context.Context, m runMode) error {
 	var since time.Time
 	return s.until(ctx, func(ctx context.Context) (string, error) {
@@ -38,7 +39,7 @@ func (s *Site) wake(ctx context.Context, m runMode) error {
 		switch {
 		case silent == "":
 			since = time.Time{}
-			return "no server of " + s.c.Name + " answers", nil
+			return "no server of " + s.c.Name + " responds", nil
 		case since.IsZero():
 			since = time.Now()
 		case time.Since(since) > silence*s.poll():
@@ -50,19 +51,19 @@ func (s *Site) wake(ctx context.Context, m runMode) error {
 				return "", err
 			}
 		}
-		return silent + " streams, and lets nobody log in", nil
+		return silent + " is streaming but rejects logins", nil
 	})
 }
 
-// streamsByFile reports whether a server has written that it is connected. It calls itself a
-// standby until the servers of its cluster have agreed on who leads.
+// streamsByFile reports whether a server's state file says that it is connected. The server reports
+// itself as a standby until its cluster has agreed on a leader.
 func (s *Site) streamsByFile(ctx context.Context, n *Node) (bool, error) {
 	const (
 		roleAt, stateAt, least       = 0, 8, 12
 		standby, mainStandby, normal = 3, 8, 1
 	)
 	b, _, err := s.read(ctx, n, path.Join(n.Dir, stateFile))
-	if err != nil || len(b) < least { // it is being replaced
+	if err != nil || len(b) < least { // the file is being replaced
 		return false, err
 	}
 	role, state := binary.LittleEndian.Uint32(b[roleAt:]), binary.LittleEndian.Uint32(b[stateAt:])

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// fence keeps the old primary site from accepting writes, as far as its machines are reachable. It
-// needs no login: a server that refuses gsql still commits for the clients that it has.
+// fence stops the reachable machines of the old primary site from accepting writes. It does not
+// depend on a login, because a server that rejects gsql still commits for its existing clients.
 func (s *Site) fence() []plan.Step {
 	return []plan.Step{
 		s.noted("fence", "so that nobody takes it for the primary when it comes back", func(r record) bool { return r.Role == sdr.RoleOld },
@@ -31,7 +31,7 @@ func (s *Site) fence() []plan.Step {
 	}
 }
 
-// seize makes the server with the most WAL the primary without the other site's word.
+// seize promotes the server with the most WAL, without the other site's cooperation.
 func (s *Site) seize(other sdr.Site) []plan.Step {
 	grab := s.noted("seize", "from here on "+other.Name()+" is the old primary", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized }, nil,
 		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
@@ -44,7 +44,7 @@ func (s *Site) seize(other sdr.Site) []plan.Step {
 			}
 		}
 		if best == nil {
-			return fmt.Errorf("no server of %s answers", s.c.Name)
+			return fmt.Errorf("no server of %s responds", s.c.Name)
 		}
 		return s.note(ctx, func(r *record) error {
 			r.Role, r.Seized, r.Main = sdr.RolePrimary, true, best.node.Name
@@ -54,8 +54,8 @@ func (s *Site) seize(other sdr.Site) []plan.Step {
 	return append([]plan.Step{grab}, s.promote()...)
 }
 
-// dissolve lets the other site in no longer, and forgets it. Taking its channels away would
-// not end the stream: only a rule keeps a main standby out.
+// dissolve stops admitting the other site and forgets it. Removing the channels would not end the
+// stream; only a pg_hba.conf rule keeps a main standby out.
 func (s *Site) dissolve() []plan.Step {
 	return []plan.Step{
 		s.barred(),
@@ -77,12 +77,12 @@ func (s *Site) dissolve() []plan.Step {
 func (s *Site) isForgotten(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err == nil && r.Partner != "" {
-		return "it is " + string(r.Role) + " to " + r.Partner, nil
+		return "the site is still " + string(r.Role) + " to " + r.Partner, nil
 	}
 	return "", err
 }
 
-// mainSlots gives the slots and senders of main standbys.
+// mainSlots returns the slots and WAL senders of main standbys.
 func (s *Site) mainSlots(ctx context.Context) ([]string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
@@ -120,7 +120,7 @@ func (s *Site) endStream(ctx context.Context) error {
 			return "", err
 		}
 		for _, name := range left {
-			if strings.HasSuffix(name, "_hadr") { // one that is in use comes back: the next round
+			if strings.HasSuffix(name, "_hadr") { // a slot that is in use is retried in the next round
 				if _, err := s.sql(ctx, n, "select pg_drop_replication_slot('"+name+"');"); err != nil {
 					return "", err
 				}
@@ -130,8 +130,8 @@ func (s *Site) endStream(ctx context.Context) error {
 	})
 }
 
-// leave ends following. The servers keep their data and accept no writes: each waits for a
-// primary of its own cluster, which gs_ctl failover would make of it.
+// leave stops following. The servers keep their data and accept no writes. Each waits for a primary
+// in its own cluster, and gs_ctl failover can promote it.
 func (s *Site) leave() []plan.Step {
 	if s.c.HasCM {
 		return s.leaveManaged()
@@ -165,9 +165,9 @@ func (s *Site) leave() []plan.Step {
 	}
 }
 
-// leaveManaged is leave where CM would make one of the servers a primary if it was told that
-// they are an ordinary cluster: it goes on taking them for the standby of a site that lets
-// them in no longer.
+// leaveManaged is leave for a cluster managed by CM. CM would promote a server if the cluster were
+// configured as an ordinary one, so it remains configured as the standby of a site that no longer
+// admits it.
 func (s *Site) leaveManaged() []plan.Step {
 	return []plan.Step{{Name: "leave", Do: []plan.Op{do("write "+relationFile+" on all nodes: no relation", s.forget)}, After: []plan.Check{
 		check("no relation is on record", s.isForgotten),

@@ -13,14 +13,14 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Shell functions for files. A file is replaced in one step, and is on disk then. Exit
-// statuses that mean something are below.
+// Shell functions for files. Files are replaced atomically and durably. The meaningful exit
+// statuses are listed below.
 const (
 	readFile = `[ -e "$1" ] || exit 9; exec cat -- "$1"`
-	// $1 file, $2 a file that must be there, or nothing. Only the user can read the new one.
+	// $1 is the file; $2 is empty or a file that must exist. Only the user can read the new file.
 	writeFile = `[ -z "$2" ] || [ -e "$2" ] || exit 9; umask 077; d=${1%/*}; [ -d "$d" ] || mkdir -p -- "$d"
 dd of="$1.new" conv=fsync status=none; mv -f -- "$1.new" "$1"; exec sync "$d"`
-	// $1 file, $2 sum of what it must hold. Mode and owner stay.
+	// $1 is the file; $2 is the checksum of its expected content. Mode and owner are preserved.
 	replaceFile = `[ "$(sha256sum <"$1" | cut -c1-64)" = "$2" ] || exit 9
 cp -p -- "$1" "$1.new"; dd of="$1.new" conv=fsync status=none; mv -f -- "$1.new" "$1"; exec sync "${1%/*}"`
 	removeFiles = `rm -rf -- "$@"`
@@ -28,8 +28,8 @@ cp -p -- "$1" "$1.new"; dd of="$1.new" conv=fsync status=none; mv -f -- "$1.new"
 	notThere    = 9
 )
 
-// errChanged: somebody else changed the file meanwhile.
-var errChanged = errors.New("somebody else has changed it")
+// errChanged means that another process modified the file concurrently.
+var errChanged = errors.New("the file was modified concurrently")
 
 func (s *Site) shell(ctx context.Context, n *Node, stdin []byte, script string, args ...string) (plan.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
@@ -41,7 +41,7 @@ func (s *Site) shell(ctx context.Context, n *Node, stdin []byte, script string, 
 	return r, err
 }
 
-// read gives the content of a file on a node; ok is false when there is none.
+// read returns the content of a file on a node. ok is false if the file does not exist.
 func (s *Site) read(ctx context.Context, n *Node, path string) (text []byte, ok bool, err error) {
 	r, err := s.shell(ctx, n, nil, readFile, path)
 	if err != nil {
@@ -50,7 +50,7 @@ func (s *Site) read(ctx context.Context, n *Node, path string) (text []byte, ok 
 	return r.Stdout, r.Exit == 0, nil
 }
 
-// write puts a file on a node, which only its user can read.
+// write writes a file on a node, readable only by its owner.
 func (s *Site) write(ctx context.Context, n *Node, path string, text []byte) error {
 	if _, err := s.shell(ctx, n, text, writeFile, path, ""); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
@@ -64,7 +64,7 @@ func (s *Site) remove(ctx context.Context, n *Node, paths ...string) error {
 	return err
 }
 
-// edit changes a file that is there.
+// edit changes an existing file.
 func (s *Site) edit(ctx context.Context, n *Node, path string, change func(text string) (string, error)) error {
 	old, ok, err := s.read(ctx, n, path)
 	if err != nil {

@@ -12,13 +12,14 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// receiveLimit is how many seconds a source may send nothing: what gs_sdr gives gs_ctl.
+// receiveLimit is how many seconds a source may stay silent. gs_sdr passes the same value to
+// gs_ctl.
 const receiveLimit = "7200"
 
-// buildCascade copies only what differs, if that can be done.
+// buildCascade tries an incremental build and falls back to a full one.
 const buildCascade = `gs_ctl build -b incremental "$@" || gs_ctl build -b standby_full "$@"`
 
-// join makes this site the copy of the other one.
+// join makes this site a copy of the other.
 func (s *Site) join(other sdr.Site) ([]plan.Step, error) {
 	if s.c.Login == nil {
 		return nil, errNoLogin()
@@ -84,7 +85,7 @@ func (s *Site) join(other sdr.Site) ([]plan.Step, error) {
 	return steps, nil
 }
 
-// allDownOrStandby is allDown, and holds for servers that follow the other site already.
+// allDownOrStandby is like allDown, but also passes if the servers already follow the other site.
 func (s *Site) allDownOrStandby(ctx context.Context) (string, error) {
 	for _, v := range s.servers(ctx) {
 		if v.err != nil || !v.down && v.role != roleMain && v.role != roleCascade {
@@ -94,7 +95,7 @@ func (s *Site) allDownOrStandby(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-// mainStreams says why there is no main standby that receives from a primary.
+// mainStreams returns a reason unless a main standby is streaming from a primary.
 func (s *Site) mainStreams(ctx context.Context) (string, error) {
 	why := s.c.Name + " has no main standby"
 	for _, v := range s.servers(ctx) {
@@ -109,11 +110,10 @@ func (s *Site) mainStreams(ctx context.Context) (string, error) {
 	return why, nil
 }
 
-// errCopied: a site cannot be again what it was.
-var errCopied = errors.New("the data are replaced, or partly")
+// errCopied means that a site cannot be restored to its previous state.
+var errCopied = errors.New("the data has already been replaced, fully or in part")
 
-// startOwn starts the site again as the ordinary cluster that it was, if it still has its
-// own data.
+// startOwn restarts the site as the ordinary cluster that it was, if it still has its own data.
 func (s *Site) startOwn(ctx context.Context) error {
 	r, err := s.load(ctx)
 	if err != nil {

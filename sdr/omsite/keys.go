@@ -22,7 +22,7 @@ const bothKeys = gssdr.KeyCipherName + " and " + gssdr.KeyRandName
 
 var errNoKeys = errors.New("no node has " + bothKeys)
 
-// keys reads them from the first node that has them.
+// keys reads the key files from the first node that has them.
 func (s *Site) keys(ctx context.Context) (gssdr.Keys, error) {
 	for _, n := range s.nodes() {
 		if k, ok, err := s.keysIn(ctx, n, s.bin(n)); err != nil || ok {
@@ -55,7 +55,7 @@ func (s *Site) shareKeys(ctx context.Context, k gssdr.Keys) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.putKeys(ctx, n, s.bin(n), k) })
 }
 
-// sameKeys says which nodes have no keys, or others than the first one, or than of.
+// sameKeys names the nodes whose keys are missing or differ from those of the site of.
 func (s *Site) sameKeys(ctx context.Context, of *Site) (string, error) {
 	want, err := of.keys(ctx)
 	if errors.Is(err, errNoKeys) {
@@ -67,7 +67,7 @@ func (s *Site) sameKeys(ctx context.Context, of *Site) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 		k, ok, err := s.keysIn(ctx, n, s.bin(n))
 		if err == nil && (!ok || !sameFiles(k, want)) {
-			return "it has no keys, or others", nil
+			return "the keys are missing or different", nil
 		}
 		return "", err
 	})
@@ -79,7 +79,7 @@ func sameFiles(a, b gssdr.Keys) bool {
 	return string(ac) == string(bc) && string(ar) == string(br)
 }
 
-// makeKeys is the step that makes the keys of a relation where there are none.
+// makeKeys returns the step that generates the keys of a relation, unless they exist.
 func (s *Site) makeKeys() plan.Step {
 	return plan.Step{Name: "keys", Why: "the login of main standbys is encrypted with them",
 		Do: []plan.Op{do("write "+bothKeys+" to $GAUSSHOME/bin on all nodes: those of the first that has them, else new ones", func(ctx context.Context) error {
@@ -96,7 +96,7 @@ func (s *Site) makeKeys() plan.Step {
 	}
 }
 
-// fetchKeys is the step that takes over the other site's.
+// fetchKeys returns the step that copies the other site's keys.
 func (s *Site) fetchKeys(other sdr.Site) plan.Step {
 	step := plan.Step{Name: "keys", Why: "the login of main standbys is encrypted with them"}
 	if o, near := other.(*Site); near {
@@ -114,14 +114,15 @@ func (s *Site) fetchKeys(other sdr.Site) plan.Step {
 	step.Why += "; gs_ctl takes the password as an argument, and wipes it there at once"
 	step.Do = []plan.Op{do(first.Name+": gs_ctl build -b copy_secure_files -M standby -D "+plan.Quote(first.Dir)+
 		" -U <user> -P <password> -C 'localhost=... remotehost=<a server of "+other.Name()+"> ...', and write the keys to $GAUSSHOME/bin on all nodes", s.copySecureFiles)}
-	return step // the keys that were there prove nothing
+	return step // existing keys prove nothing, so there is no postcondition
 }
 
-// passPassword runs a program with the password of standard input as its last argument.
+// passPassword reads a password from standard input and runs a program with it as the last
+// argument.
 const passPassword = `IFS= read -r password; exec "$@" -P "$password"`
 
-// copySecureFiles gets the keys from a server of the other site that offers them. The
-// password is on a shell's standard input, and an argument of gs_ctl alone.
+// copySecureFiles fetches the keys from a server of the other site. The password is passed to a
+// shell on standard input, and appears only in the arguments of gs_ctl.
 func (s *Site) copySecureFiles(ctx context.Context) error {
 	pair, _, err := s.pair(ctx)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 
 const loginQuery = "select 'gk', value from gs_global_config where name='" + gssdr.UserInfo + "';"
 
-// stored gives the login that the database has for main standbys, sealed; nil for none.
+// stored returns the encrypted login for main standbys from the database, or nil if there is none.
 func (s *Site) stored(ctx context.Context, n *Node) (*string, error) {
 	rows, err := s.sql(ctx, n, loginQuery)
 	if err != nil || len(rows) == 0 {
@@ -25,7 +25,7 @@ func (s *Site) stored(ctx context.Context, n *Node) (*string, error) {
 	return &rows[0][0], nil
 }
 
-// login is the step that leaves the login for main standbys in the database.
+// login returns the step that stores the login for main standbys in the database.
 func (s *Site) login() plan.Step {
 	return plan.Step{Name: "login", Why: "main standbys of the other site log in with it",
 		Before: []plan.Check{check("the user has the attribute REPLICATION", s.mayReplicate)},
@@ -60,7 +60,7 @@ func (s *Site) hasLogin(ctx context.Context) (string, error) {
 	}
 	value, err := s.stored(ctx, n)
 	if err != nil || value == nil {
-		return "there is none", err
+		return "no login is stored", err
 	}
 	k, err := s.keys(ctx)
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *Site) hasLogin(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if has, err := k.Open(*value); err != nil || has != want {
-		return "it is another", nil
+		return "a different login is stored", nil
 	}
 	return "", nil
 }
@@ -108,7 +108,7 @@ func (s *Site) leaveLogin(ctx context.Context) error {
 	return s.configure(ctx, n, &value)
 }
 
-// configure gives the database a login for main standbys, or takes it away.
+// configure sets or removes the login for main standbys in the database.
 func (s *Site) configure(ctx context.Context, n *Node, value *string) error {
 	text := "DROP GLOBAL CONFIGURATION " + gssdr.UserInfo + ";"
 	if value != nil {
@@ -118,7 +118,7 @@ func (s *Site) configure(ctx context.Context, n *Node, value *string) error {
 	return err
 }
 
-// forgetLogin puts back what the database had.
+// forgetLogin restores the database's previous login.
 func (s *Site) forgetLogin(ctx context.Context) error {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -144,15 +144,16 @@ func (s *Site) forgetLogin(ctx context.Context) error {
 	return s.note(ctx, func(r *record) error { r.Login = nil; return nil })
 }
 
-// reachesItself says which server could not be a main standby: one reads the login in its own
-// database, over a connection to local_bind_address, and without it says "Connecting..." for ever.
+// reachesItself names the servers that could not be a main standby. A main standby reads the login
+// from its own database over a connection to local_bind_address; if that fails, it stays in
+// "Connecting..." forever.
 func (s *Site) reachesItself(ctx context.Context) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 		text, err := s.configuration(ctx, n)
 		if err != nil {
 			return "", err
 		}
-		bound, listens := "0.0.0.0", "localhost" // what the server takes
+		bound, listens := "0.0.0.0", "localhost" // the server's defaults
 		if v := written(text, "local_bind_address"); v != nil {
 			bound = *v
 		}
@@ -162,12 +163,12 @@ func (s *Site) reachesItself(ctx context.Context) (string, error) {
 		if covers(listens, bound) {
 			return "", nil
 		}
-		return fmt.Sprintf("local_bind_address is '%s', where its server does not listen: listen_addresses is '%s'", bound, listens), nil
+		return fmt.Sprintf("local_bind_address is '%s', but the server does not listen there: listen_addresses is '%s'", bound, listens), nil
 	})
 }
 
-// covers reports whether a server that listens there can be reached at an address. Names other
-// than localhost may mean any.
+// covers reports whether a server with the given listen_addresses is reachable at address. Names
+// other than localhost are assumed to match.
 func covers(listens, address string) bool {
 	at, err := netip.ParseAddr(address)
 	for name := range strings.SplitSeq(listens, ",") {
@@ -188,7 +189,7 @@ func covers(listens, address string) bool {
 	return false
 }
 
-// primary gives the node whose server accepts writes.
+// primary returns the node whose server accepts writes.
 func (s *Site) primary(ctx context.Context) (*Node, error) {
 	all := s.servers(ctx)
 	for _, v := range all {

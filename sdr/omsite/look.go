@@ -16,11 +16,11 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// Roles in the words of openGauss.
+// Roles as openGauss reports them.
 const (
 	rolePrimary = "Primary"
 	roleNormal  = "Normal"  // a primary without channels
-	roleUnknown = "Unknown" // the same on shared storage, in a cluster that could have another site
+	roleUnknown = "Unknown" // the same on shared storage, in a cluster that is set up for a second site
 	roleStandby = "Standby"
 	roleMain    = "Main Standby"
 	roleCascade = "Cascade Standby"
@@ -28,42 +28,41 @@ const (
 	stateNormal = "Normal"
 )
 
-// status asks a server what it is. The last statement is refused by a standby, which is
-// no harm.
+// status queries a server's state. A standby rejects the last statement, which is harmless.
 const status = `select 'gk', 'role', local_role, db_state, detail_information from pg_stat_get_stream_replications();
 select 'gk', 'replay', term, lsn from pg_last_xlog_replay_location();
 select 'gk', 'receiver', state, peer_role, sender_flush_location, receiver_flush_location from pg_stat_get_wal_receiver();
 select 'gk', 'system', system_identifier from pg_control_system();
 select 'gk', 'current', pg_current_xlog_location();`
 
-// server is what a node says of its server.
+// server is the observed state of a node's server.
 type server struct {
 	node   *Node
-	err    error // nobody could ask; nothing is known
-	down   bool  // none runs
+	err    error // the query failed, so the state is unknown
+	down   bool  // no server is running
 	role   string
 	state  string // db_state
 	detail string
 	term   uint64
 	flush  wal.LSN // where its WAL ends
 	replay wal.LSN
-	upper  wal.LSN // what its upstream has flushed, as far as it has been told
+	upper  wal.LSN // the last flush position that its upstream reported
 	peer   string  // role of its upstream; empty without one
-	system string  // of which database it is a copy
+	system string  // system identifier of its database
 }
 
 func (v server) isWritable() bool { return v.role == rolePrimary || v.role == roleNormal }
 
-// is reports whether the server has a role, and works in it.
+// is reports whether the server has the role and is in state Normal.
 func (v server) is(role string) bool { return v.role == role && v.state == stateNormal }
 
-// String says what the server is.
+// String describes the server's state.
 func (v server) String() string {
 	switch {
 	case v.err != nil:
-		return fmt.Sprintf("%s does not answer: %v", v.node.Name, v.err)
+		return fmt.Sprintf("%s does not respond: %v", v.node.Name, v.err)
 	case v.down:
-		return v.node.Name + ": no server runs"
+		return v.node.Name + ": the server is not running"
 	}
 	text := fmt.Sprintf("%s is %s, %s", v.node.Name, v.role, v.state)
 	if v.detail != "" && v.detail != v.state {
@@ -72,7 +71,7 @@ func (v server) String() string {
 	return text
 }
 
-// ask asks the server of a node.
+// ask queries the server of a node.
 func (s *Site) ask(ctx context.Context, n *Node) server {
 	v := server{node: n}
 	rows, err := s.sql(ctx, n, status)
@@ -83,7 +82,7 @@ func (s *Site) ask(ctx context.Context, n *Node) server {
 		return v
 	}
 	if err == nil {
-		err = fmt.Errorf("it does not tell its role")
+		err = fmt.Errorf("the server does not report its role")
 	}
 	if down, derr := s.isDown(ctx, n); derr == nil && down {
 		v.down = true
@@ -97,7 +96,7 @@ func (v *server) take(row []string) {
 	lsn := func(text string) wal.LSN {
 		l, err := wal.ParseLSN(text)
 		if err != nil {
-			return 0 // empty: it has none
+			return 0 // empty: no such position
 		}
 		return l
 	}
@@ -115,13 +114,13 @@ func (v *server) take(row []string) {
 		v.system = row[1]
 	case row[0] == "current" && len(row) == 2:
 		v.flush = max(v.flush, lsn(row[1]))
-		if v.role == roleUnknown { // one that is starting does not know it either, and has no row
+		if v.role == roleUnknown { // a starting server also reports Unknown, but has no row
 			v.role = roleNormal
 		}
 	}
 }
 
-// servers asks all.
+// servers queries all servers.
 func (s *Site) servers(ctx context.Context) []server {
 	all := make([]server, len(s.c.Nodes))
 	s.each(func(i int, n *Node) { all[i] = s.ask(ctx, n) })
@@ -156,8 +155,8 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 	return st, nil
 }
 
-// judge finds the role of a site in what its servers say and what is on record. What was
-// not seen is never taken for stopped.
+// judge derives a site's role from its servers' states and the record. A server that could not be
+// observed is never assumed to be stopped.
 func judge(st *sdr.State, all []server, r record) {
 	has := func(is func(server) bool) *server {
 		if i := slices.IndexFunc(all, is); i >= 0 {
@@ -177,15 +176,15 @@ func judge(st *sdr.State, all []server, r record) {
 		}
 		if r.Role == sdr.RoleYielded || r.Role == sdr.RoleStandby || r.Role == sdr.RoleOld {
 			st.Role = r.Role
-			contradicts("%s accepts writes, and %s is %s", primary.node.Name, st.Cluster, r.Role)
+			contradicts("%s accepts writes, but %s is %s", primary.node.Name, st.Cluster, r.Role)
 		}
 	case main != nil:
 		st.Role, st.End, st.Applied, st.Lag = sdr.RoleStandby, main.flush, main.replay, main.flush.Behind(main.upper)
 		if r.Partner == "" {
-			contradicts("%s is the standby of a cluster that is not on record", st.Cluster)
+			contradicts("%s is the standby of a cluster that is not recorded", st.Cluster)
 		}
 	case unseen != nil:
-		contradicts("it is not known whether a server of %s accepts writes", st.Cluster)
+		contradicts("cannot determine whether a server of %s accepts writes", st.Cluster)
 	case r.Role == sdr.RoleYielded || r.Role == sdr.RoleOld:
 		st.Role, st.End, st.Term = r.Role, r.End, max(st.Term, r.Term)
 	case r.Role != "":

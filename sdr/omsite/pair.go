@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// peersOf gives the servers that a site tells of: their addresses, and the port of all.
+// peersOf returns the addresses of the servers that a site reports, and their common port.
 func peersOf(st sdr.State) (all []netip.Addr, port uint16, err error) {
 	for _, m := range st.Members {
 		a, err := netip.ParseAddrPort(m.Address)
@@ -27,13 +27,13 @@ func peersOf(st sdr.State) (all []netip.Addr, port uint16, err error) {
 			return nil, 0, fmt.Errorf("%s: server %s: address %q: want an IP address and a port", st.Cluster, m.Name, m.Address)
 		}
 		if port != 0 && a.Port() != port {
-			return nil, 0, fmt.Errorf("%s: servers on ports %d and %d: want one port for all", st.Cluster, port, a.Port())
+			return nil, 0, fmt.Errorf("%s: servers use ports %d and %d, but all must use the same port", st.Cluster, port, a.Port())
 		}
 		port = a.Port()
 		all = append(all, a.Addr().Unmap())
 	}
 	if len(all) == 0 {
-		return nil, 0, fmt.Errorf("%s does not tell its servers", st.Cluster)
+		return nil, 0, fmt.Errorf("%s does not report its servers", st.Cluster)
 	}
 	return all, port, nil
 }
@@ -47,11 +47,11 @@ func (s *Site) cluster() gssdr.Cluster {
 	return c
 }
 
-// pair gives both clusters as they are on record.
+// pair returns both clusters as they are recorded.
 func (s *Site) pair(ctx context.Context) (gssdr.Relation, record, error) {
 	r, err := s.load(ctx)
 	if err == nil && len(r.Peers) == 0 {
-		err = errors.New("no server of the other site is on record")
+		err = errors.New("no server of the other site is recorded")
 	}
 	return s.pairOf(r), r, err
 }
@@ -76,7 +76,7 @@ func channelsIn(text string) replconn.Settings {
 	return all
 }
 
-// missingChannels gives the settings that a server of this relation lacks.
+// missingChannels returns the channel settings that a server lacks for this relation.
 func (s *Site) missingChannels(ctx context.Context, n *Node) (map[string]*string, error) {
 	p, _, err := s.pair(ctx)
 	if err != nil {
@@ -103,8 +103,8 @@ func (s *Site) missingChannels(ctx context.Context, n *Node) (map[string]*string
 	return changes, nil
 }
 
-// channels is the step that tells the servers of the other site's, and marks those of
-// their own.
+// channels returns the step that adds channels to the other site's servers and marks the local
+// ones.
 func (s *Site) channels(other sdr.Site) plan.Step {
 	return plan.Step{Name: "channels", Why: "a main standby finds the other site by them, and the others their own cluster",
 		Do: s.forEach(func(n *Node) string {
@@ -120,7 +120,7 @@ func (s *Site) channels(other sdr.Site) plan.Step {
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				changes, err := s.missingChannels(ctx, n)
 				if err == nil && len(changes) > 0 {
-					return "channels are missing", nil
+					return "replication channels are missing", nil
 				}
 				return "", err
 			})
@@ -135,7 +135,7 @@ func (s *Site) rules(ctx context.Context, n *Node, change func(p gssdr.Relation,
 	if err != nil {
 		return err
 	}
-	if r.User == "" && s.c.Login != nil { // gs_sdr's relation
+	if r.User == "" && s.c.Login != nil { // a relation created by gs_sdr
 		l, err := s.loginFor(ctx)
 		if err != nil {
 			return err
@@ -159,7 +159,7 @@ func (s *Site) rules(ctx context.Context, n *Node, change func(p gssdr.Relation,
 	return s.reload(ctx, n)
 }
 
-// decides gives the method that counts for everybody from other clusters.
+// decides returns the authentication method that applies to all connections from other clusters.
 func (s *Site) decides(ctx context.Context, n *Node) (string, error) {
 	text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
 	rule, _ := gssdr.Decides(conf.ParseHBA(hbaFile, string(text)))
@@ -184,7 +184,7 @@ func withdraw(p gssdr.Relation, h *conf.HBA, user, osUser string) error {
 	return endRewind(p, h, user, osUser)
 }
 
-// endRewind takes out what only builds need.
+// endRewind removes the rules that only builds need.
 func endRewind(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 	for _, rule := range p.RewindRules(osUser) {
 		h.Remove(rule)
@@ -192,7 +192,7 @@ func endRewind(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 	return nil
 }
 
-// forBuilds says where those lines are still there.
+// forBuilds names the nodes that still have the rules for builds.
 func (s *Site) forBuilds(ctx context.Context, r record) (string, error) {
 	if len(r.Peers) == 0 {
 		return "", nil
@@ -204,7 +204,7 @@ func (s *Site) forBuilds(ctx context.Context, r record) (string, error) {
 		}
 		for _, rule := range conf.ParseHBA(hbaFile, string(text)).Rules() {
 			if rule.Method == "trust" && slices.ContainsFunc(r.Peers, func(a netip.Addr) bool { return rule.Address.Text == netip.PrefixFrom(a, a.BitLen()).String() }) && rule.Databases[0].Text == "all" {
-				return hbaFile + " has a line for builds: " + rule.String(), nil
+				return hbaFile + " still has a rule for builds: " + rule.String(), nil
 			}
 		}
 		return "", nil
@@ -213,7 +213,7 @@ func (s *Site) forBuilds(ctx context.Context, r record) (string, error) {
 
 func bar(p gssdr.Relation, h *conf.HBA, user, osUser string) error { return p.Bar(h, user, osUser) }
 
-// admitted is the step that lets the other site's servers in, with a password.
+// admitted returns the step that admits the other site's servers with a password.
 func (s *Site) admitted(other sdr.Site) plan.Step {
 	return plan.Step{Name: "rules", Why: "the first line for replication counts for everybody from the other site",
 		Do: s.forEach(func(n *Node) string {
@@ -225,7 +225,7 @@ func (s *Site) admitted(other sdr.Site) plan.Step {
 	}
 }
 
-// isAdmitted says on which node a line is missing, or stands too low.
+// isAdmitted names the nodes on which a rule is missing or is not first.
 func (s *Site) isAdmitted(ctx context.Context) (string, error) {
 	p, r, err := s.pair(ctx)
 	if err != nil {
@@ -242,13 +242,13 @@ func (s *Site) isAdmitted(ctx context.Context) (string, error) {
 		}
 		h := conf.ParseHBA(hbaFile, string(text))
 		if err := admit(p, h, r.User, strings.TrimSpace(name)); err != nil || h.String() != string(text) {
-			return "it is not there", err
+			return "the rule is missing", err
 		}
 		return "", nil
 	})
 }
 
-// barred is the step that keeps the other site's servers out.
+// barred returns the step that locks the other site's servers out.
 func (s *Site) barred() plan.Step {
 	return plan.Step{Name: "rules", Why: "only a rule keeps a main standby out; the first one for replication counts for all",
 		Do: s.forEach(func(n *Node) string {
@@ -257,7 +257,7 @@ func (s *Site) barred() plan.Step {
 		After: []plan.Check{check("the first line for replication rejects", func(ctx context.Context) (string, error) {
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				if method, err := s.decides(ctx, n); err != nil || method != "reject" {
-					return "it says " + method, err
+					return "its method is " + method, err
 				}
 				return "", nil
 			})

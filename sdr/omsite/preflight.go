@@ -21,7 +21,7 @@ func (s *Site) Ready(ctx context.Context, p sdr.Part) error {
 	switch p {
 	case sdr.PartFence:
 		if err = s.with(view{partial: true, eager: true}).readyToFence(ctx); err != nil {
-			err = fmt.Errorf("%s cannot be fenced: %w; stop its servers by hand, and fail over without it (--lost)", s.c.Name, err)
+			err = fmt.Errorf("%s cannot be fenced: %w; stop its servers manually and fail over without it (--lost)", s.c.Name, err)
 		}
 	case sdr.PartSeize:
 		if err = s.with(view{partial: true}).readyToSeize(ctx); err != nil {
@@ -41,7 +41,7 @@ func (s *Site) FenceAdvice() string {
 	if !s.c.HasCM {
 		return ""
 	}
-	return "CM starts a primary there by itself when they come back, unless each has the file $GAUSSHOME/bin/" + stopFile
+	return "CM will start a primary there when the machines return, unless each has the file $GAUSSHOME/bin/" + stopFile
 }
 
 // findProgram fails with notThere unless $1 is in the PATH.
@@ -71,13 +71,13 @@ func (s *Site) readyToFence(ctx context.Context) error {
 	return s.hasTools(ctx)
 }
 
-// lostSinceReady fails once for each machine that has become unreachable after the operator
-// confirmed the failover: the question did not say that its server may go on accepting writes.
+// lostSinceReady fails once for each machine that became unreachable after the operator confirmed
+// the failover, because the question did not warn that its server may continue to accept writes.
 func (s *Site) lostSinceReady(ctx context.Context) error {
 	var errs []error
 	for _, n := range s.survey(ctx) {
 		if s.isUnreachable(ctx, n) && s.machines.of[n].announced.Swap(false) {
-			errs = append(errs, fmt.Errorf("%s became unreachable after the failover was confirmed: make sure that its server accepts no writes before you go on", n.Name))
+			errs = append(errs, fmt.Errorf("%s became unreachable after the failover was confirmed: make sure that its server accepts no writes before you resume", n.Name))
 		}
 	}
 	return errors.Join(errs...)
@@ -93,7 +93,7 @@ func (s *Site) readyToSeize(ctx context.Context) error {
 	// On shared storage the task starts the servers itself.
 	answers := func(v server) bool { return v.err == nil && !v.down }
 	if s.c.Storage == "" && !slices.ContainsFunc(s.servers(ctx), answers) {
-		return errors.New("none of its servers answers: start one as a standby first")
+		return errors.New("none of its servers responds: start one as a standby first")
 	}
 	if left := len(s.present(ctx)); s.c.HasCM && 2*left <= len(s.c.Nodes) {
 		up, err := s.isManaged(ctx) // two nodes can have a tie-breaker

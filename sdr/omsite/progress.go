@@ -20,37 +20,39 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Progress implements [sdr.Site]: it is kept on the nodes. The lock is one that gs_sdr
-// or gs_ddr respects, too. One that a killed process has left is recognised: at once on its own
-// machine, elsewhere when it has not been renewed for half a minute.
+// Progress implements [sdr.Site]. The progress is stored on the nodes, and gs_sdr and gs_ddr
+// respect its lock. The lock of a killed process is recognized as stale immediately on its own
+// machine, and elsewhere after half a minute without renewal.
 func (s *Site) Progress() plan.Store { return &progress{s: s} }
 
-// Times of locks.
+// Lock timing.
 const (
 	renewEvery = 5 * time.Second
-	staleAfter = 30 // seconds, of ours
-	settled    = 60 // seconds, of the tool's: until then its process may not be seen yet
+	staleAfter = 30 // seconds, for this package's locks
+	settled    = 60 // seconds, for the tool's locks; until then its process may not be visible
 )
 
-// lockPrefix is that of openGauss's tool: it refuses to begin when such a file is on any node.
+// lockPrefix returns the lock prefix of openGauss's tool, which refuses to start if any node has
+// such a file.
 func (s *Site) lockPrefix() string { return s.tool().Names().LockPrefix }
 
 type progress struct {
 	s *Site
 
 	mu    sync.Mutex
-	locks map[string]string // the file, by node; empty without a lock
+	locks map[string]string // lock file by node; empty when unlocked
 	left  []string          // names of own locks that could not be removed
 }
 
-// holder is the content of a lock: whose it is.
+// holder is the content of a lock file, which identifies its owner.
 type holder struct {
-	Machine string `json:"machine"` // a name for one run of its kernel
+	Machine string `json:"machine"` // the kernel's boot ID
 	PID     int    `json:"pid"`
-	Began   string `json:"began"` // of the process, in the kernel's words
+	Began   string `json:"began"` // the process's start time, as the kernel reports it
 }
 
-// self says who this process is; a kernel that does not tell leaves it to the lock's age.
+// self identifies this process. If the kernel does not provide the details, only the lock's age
+// decides whether it is stale.
 func self() holder {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -59,13 +61,13 @@ func self() holder {
 	return holder{strings.TrimSpace(string(boot)), os.Getpid(), began(os.Getpid())}
 }
 
-// began gives when a process of this machine began, "" when there is none.
+// began returns the start time of a local process, or "" if it does not exist.
 func began(pid int) string {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
 		return ""
 	}
-	const fromState = 19 // starttime(22) counted from the state(3) behind the name
+	const fromState = 19 // index of starttime(22), counted from state(3), which follows the name
 	_, rest, _ := strings.Cut(string(text[strings.LastIndexByte(string(text), ')')+1:]), " ")
 	if fields := strings.Fields(rest); len(fields) > fromState && fields[0] != "Z" {
 		return fields[fromState]
@@ -73,7 +75,7 @@ func began(pid int) string {
 	return ""
 }
 
-// isGone reports whether the holder was a process of this machine that has ended.
+// isGone reports whether the holder was a local process that has exited.
 func (h holder) isGone(me holder) bool {
 	return h.Machine != "" && h.Machine == me.Machine && began(h.PID) != h.Began
 }
@@ -85,7 +87,7 @@ for f in "$1"/"$2"*; do [ -e "$f" ] || continue
 echo "$((now - $(stat -c %Y -- "$f"))) ${f##*/} $(tr -d '\n' <"$f")"; done
 ps -u "$(id -u)" -o args= 2>/dev/null | grep -q "[g]s_$3" && echo running || true`
 
-// touchFile makes no new one: who has removed a lock means it.
+// touchFile does not create the file, because a removed lock was removed on purpose.
 const touchFile = `touch -c -- "$1"`
 
 // Lock implements [plan.Store].
@@ -103,14 +105,14 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		var errs []error
 		for _, n := range p.s.survey(ctx) {
 			err := p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
-			if err != nil { // once more: as long as this process lives, a lock that is left is respected
+			if err != nil { // retry, because a leftover lock is respected as long as this process runs
 				err = p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
 			}
 			if err == nil {
 				continue
 			}
 			left = true
-			if !p.s.isUnreachable(ctx, n) { // else its lock is stale when it comes back
+			if !p.s.isUnreachable(ctx, n) { // otherwise its lock is stale by the time it returns
 				errs = append(errs, err)
 			}
 		}
@@ -120,7 +122,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		m.doubt()
 	}
 	seen, errs, locks := 0, []error(nil), map[string]string{}
-	for _, n := range p.s.survey(ctx) { // first one's own, then the others': two that begin at once both see it
+	for _, n := range p.s.survey(ctx) { // create the lock before listing others, so that two competing runs see each other
 		if err := p.s.write(ctx, n, path.Join(p.s.runDir(n), name), content); err != nil {
 			errs = append(errs, err)
 			continue
@@ -148,7 +150,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		}
 	}
 	if err := p.s.enough(seen, errs); err != nil {
-		_, _ = release(context.WithoutCancel(ctx)) // as far as nodes answer
+		_, _ = release(context.WithoutCancel(ctx)) // best effort
 		return nil, fmt.Errorf("%s: lock: %w", p.s.c.Name, err)
 	}
 	p.set(locks)
@@ -175,8 +177,8 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	}, nil
 }
 
-// leave notes a lock that nobody renews and that could not be removed: this program need
-// not wait until it is stale.
+// leave remembers an abandoned lock that could not be removed, so that this program need not wait
+// for it to become stale.
 func (p *progress) leave(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -195,7 +197,7 @@ func (p *progress) set(locks map[string]string) {
 	p.locks = locks
 }
 
-// renew makes the lock young again and again.
+// renew periodically refreshes the lock's modification time.
 func (p *progress) renew(ctx context.Context, locks map[string]string) {
 	tick := time.NewTicker(renewEvery)
 	defer tick.Stop()
@@ -206,17 +208,17 @@ func (p *progress) renew(ctx context.Context, locks map[string]string) {
 			return
 		}
 		for _, n := range p.s.survey(ctx) {
-			_, _ = p.s.shell(ctx, n, nil, touchFile, locks[n.Name]) // Save finds out when it is gone
+			_, _ = p.s.shell(ctx, n, nil, touchFile, locks[n.Name]) // Save detects a lost lock
 		}
 	}
 }
 
-// found is a lock that somebody has.
+// found is a lock file found on a node.
 type found struct {
 	age     int // seconds
 	name    string
 	holder  holder
-	running bool // the tool runs on its node
+	running bool // the tool is running on the lock's node
 }
 
 func parseLocks(text string) []found {
@@ -231,7 +233,7 @@ func parseLocks(text string) []found {
 		}
 		f := found{age: age, name: words[1]}
 		if len(words) > 2 {
-			_ = json.Unmarshal([]byte(words[2]), &f.holder) // else it is not ours
+			_ = json.Unmarshal([]byte(words[2]), &f.holder) // on failure, the lock is not from this package
 		}
 		all = append(all, f)
 	}
@@ -241,7 +243,7 @@ func parseLocks(text string) []found {
 	return all
 }
 
-// isStale reports whether who made the lock has ended without removing it.
+// isStale reports whether the lock's owner exited without removing it.
 func (f found) isStale(me holder) bool {
 	if f.holder.PID == 0 {
 		return !f.running && f.age > settled
@@ -273,7 +275,7 @@ func (p *progress) Load(ctx context.Context) (newest plan.Progress, err error) {
 	return newest, nil
 }
 
-// Save implements [plan.Store]. It saves nothing when the lock is gone.
+// Save implements [plan.Store]. It saves nothing if the lock was lost.
 func (p *progress) Save(ctx context.Context, new plan.Progress) error {
 	text, err := json.MarshalIndent(new, "", "  ")
 	if err != nil {
@@ -292,7 +294,7 @@ func (p *progress) Save(ctx context.Context, new plan.Progress) error {
 		case err != nil:
 			errs = append(errs, err)
 		case r.Exit == notThere:
-			return fmt.Errorf("%w: the lock of %s on %s is gone", plan.ErrBusy, p.s.c.Name, n.Name)
+			return fmt.Errorf("%w: the lock of %s on %s was lost", plan.ErrBusy, p.s.c.Name, n.Name)
 		default:
 			done++
 		}

@@ -30,19 +30,20 @@ var errUnreachable = errors.New("the machine is unreachable")
 // machines is what all views of a Site know about its machines.
 type machines struct {
 	of    map[*Node]*machine
-	tasks atomic.Int32 // that hold the site's lock
+	tasks atomic.Int32 // number of tasks that hold the site's lock
 }
 
 type machine struct {
 	probing chan struct{} // full during a probe
-	// announced: it was reachable when the operator was told which machines cannot be fenced.
+	// announced is set if the machine was reachable when the operator was told which machines
+	// cannot be fenced.
 	announced atomic.Bool
 
 	mu   sync.Mutex
 	last probe
 }
 
-// probe is the result of one; the zero value stands for none.
+// probe is the result of a probe. The zero value means that none has run.
 type probe struct {
 	ended time.Time
 	took  time.Duration
@@ -80,8 +81,8 @@ func (m *machine) doubt() {
 
 // view says how the steps of one part treat unreachable machines.
 type view struct {
-	partial bool // they are skipped: a failover works with the machines that are left
-	eager   bool // they are probed again soon: the steps need them, or must stop them if they return
+	partial bool // skip them: a failover works with the remaining machines
+	eager   bool // probe them again soon: the steps need them, or must stop them if they return
 }
 
 // with returns the same site under another view.
@@ -121,7 +122,7 @@ func (s *Site) reach(ctx context.Context, n *Node) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case limited.Err() != nil:
-		err = fmt.Errorf("%w: no answer within %v", errUnreachable, probeTimeout)
+		err = fmt.Errorf("%w: no response within %v", errUnreachable, probeTimeout)
 	default:
 		err = fmt.Errorf("%w: %w", errUnreachable, err)
 	}
@@ -133,7 +134,7 @@ func (s *Site) isUnreachable(ctx context.Context, n *Node) bool {
 	return errors.Is(s.reach(ctx, n), errUnreachable)
 }
 
-// skips reports whether the view does without the node.
+// skips reports whether the view skips the node.
 func (s *Site) skips(ctx context.Context, n *Node) bool {
 	return s.view.partial && s.isUnreachable(ctx, n)
 }

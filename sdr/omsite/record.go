@@ -16,53 +16,52 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// What this package keeps on the nodes of the cluster, below $PGHOST. Nodes that do not
-// answer are left out, as long as half of them do; the copy that was written most often
-// counts.
+// The files that this package keeps on the cluster's nodes, under $PGHOST. Unresponsive nodes are
+// skipped as long as half of the nodes respond. The copy with the highest save count wins.
 const (
 	recordDir    = "gausskit_sdr"
 	relationFile = "relation.json"
 	progressFile = "progress.json"
 )
 
-// record is what a site knows of its relation by its own deeds. Servers that are stopped
-// tell nothing.
+// record is the state of a site's relation, as this package's own steps left it. It is needed
+// because stopped servers cannot be queried.
 type record struct {
-	Saved   uint64   `json:"saved"` // how often
+	Saved   uint64   `json:"saved"` // number of saves
 	Partner string   `json:"partner,omitempty"`
 	Role    sdr.Role `json:"role,omitempty"`
-	// End and Term are those of what it yielded.
+	// End and Term are the WAL end and the term at which the site stepped down.
 	End     wal.LSN `json:"end,omitempty"`
 	Term    uint64  `json:"term,omitempty"`
 	Barred  bool    `json:"barred,omitempty"` // a barrier may be in the WAL of the running primary
-	Copied  bool    `json:"copied,omitempty"` // the data may be those of the other site
-	Whole   bool    `json:"whole,omitempty"`  // on shared storage: the data are a whole copy of the other site's
+	Copied  bool    `json:"copied,omitempty"` // the data may be from the other site
+	Whole   bool    `json:"whole,omitempty"`  // on shared storage: the data is a complete copy of the other site's
 	Refused wal.LSN `json:"refused,omitempty"`
 	Seized  bool    `json:"seized,omitempty"`
-	Main    string  `json:"main,omitempty"` // the node that leads the cluster, or did last
-	User    string  `json:"user,omitempty"` // as whom main standbys log in
+	Main    string  `json:"main,omitempty"` // the node that leads the cluster, or led it last
+	User    string  `json:"user,omitempty"` // the user that main standbys log in as
 	// Peers are the other site's servers.
 	Peers    []netip.Addr `json:"peers,omitempty"`
 	PeerPort uint16       `json:"peerPort,omitempty"`
-	// Settings are what stood in postgresql.conf before the relation, by node and name;
-	// null: nothing.
+	// Settings holds the postgresql.conf values from before the relation, by node and name. null
+	// means that the parameter was not set.
 	Settings map[string]map[string]*string `json:"settings,omitempty"`
-	// Moment is the same for what was changed for the time of a task.
+	// Moment holds the original values of settings that a task changed temporarily.
 	Moment map[string]map[string]*string `json:"moment,omitempty"`
 	Store  string                        `json:"store,omitempty"` // backup_open in CM's store
-	Mode   string                        `json:"mode,omitempty"`  // the same in the files of CM's programs; on shared storage the run mode
+	Mode   string                        `json:"mode,omitempty"`  // backup_open in CM's configuration files; on shared storage, the run mode
 	Login  *oldLogin                     `json:"login,omitempty"`
 }
 
-// oldLogin is hadr_user_info as it was before the relation, sealed; nil for none.
+// oldLogin is the encrypted hadr_user_info from before the relation, or nil if there was none.
 type oldLogin struct {
 	Value *string `json:"value"`
 }
 
-// errFew: fewer than half of the nodes answer.
-var errFew = errors.New("fewer than half of the nodes answer")
+// errFew means that fewer than half of the nodes respond.
+var errFew = errors.New("fewer than half of the nodes respond")
 
-// enough judges how many nodes answered.
+// enough returns an error unless at least half of the nodes responded.
 func (s *Site) enough(answered int, errs []error) error {
 	if answered > 0 && 2*answered >= len(s.c.Nodes) {
 		return nil
@@ -103,13 +102,13 @@ func (s *Site) load(ctx context.Context) (newest record, err error) {
 func (s *Site) note(ctx context.Context, change func(*record) error) error {
 	r, err := s.load(ctx)
 	if err != nil {
-		return fmt.Errorf("%s: read the record of the relation: %w", s.c.Name, err)
+		return fmt.Errorf("%s: read the relation record: %w", s.c.Name, err)
 	}
 	old := r
 	if err := change(&r); err != nil {
 		return err
 	}
-	if err := s.tellTool(ctx, old, r); err != nil { // first: what is on record is not done again
+	if err := s.tellTool(ctx, old, r); err != nil { // first, because a recorded change is not repeated
 		return err
 	}
 	r.Saved++
@@ -122,12 +121,12 @@ func (s *Site) note(ctx context.Context, change func(*record) error) error {
 	s.each(func(i int, n *Node) { failed[i] = s.write(ctx, n, path.Join(s.files(n), relationFile), text) })
 	errs := slices.DeleteFunc(failed, func(err error) bool { return err == nil })
 	if err := s.enough(len(s.c.Nodes)-len(errs), errs); err != nil {
-		return fmt.Errorf("%s: write the record of the relation: %w", s.c.Name, err)
+		return fmt.Errorf("%s: write the relation record: %w", s.c.Name, err)
 	}
 	return nil
 }
 
-// keepOld notes what a parameter was, unless that is on record already.
+// keepOld records a parameter's original value, unless one is already recorded.
 func keepOld(all *map[string]map[string]*string, node, name string, old *string) {
 	if *all == nil {
 		*all = map[string]map[string]*string{}

@@ -10,17 +10,17 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// A build without a password on its command line replaces pg_hba.conf by that of the server that
-// is copied, as within a cluster: it lets this site in there, not the other one here, and knows
-// none of its own servers. So the file is kept meanwhile.
+// A build without a password on its command line replaces pg_hba.conf with the source server's
+// file, as it does within a cluster. That file admits this site instead of the other one, and has
+// no rules for the local servers. The original file is therefore saved during the build.
 
 func (s *Site) keptRules(n *Node) string { return path.Join(s.files(n), hbaFile) }
 
-// replace is build for a server whose data are replaced.
+// replace is like build, for a server whose data is replaced.
 func (s *Site) replace(ctx context.Context, n *Node, say func(plan.Advance), args ...string) error {
 	if _, ok, err := s.read(ctx, n, s.keptRules(n)); err != nil {
 		return err
-	} else if !ok { // else a build was broken off, and the other file may be that of any server
+	} else if !ok { // otherwise a build was interrupted, and the current file may be from any server
 		text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
 		if err != nil {
 			return err
@@ -35,7 +35,7 @@ func (s *Site) replace(ctx context.Context, n *Node, say func(plan.Advance), arg
 	return s.restoreRules(ctx, n)
 }
 
-// restoreRules gives a node its own pg_hba.conf again.
+// restoreRules restores a node's own pg_hba.conf.
 func (s *Site) restoreRules(ctx context.Context, n *Node) error {
 	kept, ok, err := s.read(ctx, n, s.keptRules(n))
 	if err != nil || !ok {
@@ -50,7 +50,8 @@ func (s *Site) restoreRules(ctx context.Context, n *Node) error {
 	return s.remove(ctx, n, s.keptRules(n))
 }
 
-// ownRules is the step that proves it, and does it where a process has ended in between.
+// ownRules returns the step that verifies that pg_hba.conf is restored, and restores it if an
+// earlier process was interrupted.
 func (s *Site) ownRules() plan.Step {
 	return plan.Step{Name: "own rules", Why: "a copy brings the other site's " + hbaFile,
 		Do: s.forEach(func(n *Node) string { return "put back " + path.Join(n.Dir, hbaFile) + " as it was before the copy" }, s.restoreRules),
@@ -58,7 +59,7 @@ func (s *Site) ownRules() plan.Step {
 			check("none is left to be put back", func(ctx context.Context) (string, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 					_, ok, err := s.read(ctx, n, s.keptRules(n))
-					return map[bool]string{true: s.keptRules(n) + " is still there"}[ok], err
+					return map[bool]string{true: s.keptRules(n) + " still exists"}[ok], err
 				})
 			}),
 			check("the first line for replication asks for a password, and is for the other site", s.isAdmitted),

@@ -15,10 +15,10 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// What starts and stops servers. What gs_ctl says about it is not believed.
+// This file starts and stops servers. It does not rely on the results that gs_ctl reports.
 
-// stopNow ends a server, with what it has not sent: an orderly stop would write a
-// checkpoint, and hang behind a barrier.
+// stopNow stops a server immediately, even with unsent WAL. A clean shutdown would write a
+// checkpoint, and would hang after a barrier.
 func (s *Site) stopNow(ctx context.Context, n *Node) error {
 	down, err := s.isDown(ctx, n)
 	if err != nil || down {
@@ -28,7 +28,7 @@ func (s *Site) stopNow(ctx context.Context, n *Node) error {
 	return err
 }
 
-// start starts a server in a role, unless one runs.
+// start starts a server in a role, unless one is running.
 func (s *Site) start(ctx context.Context, n *Node, mode string) error {
 	down, err := s.isDown(ctx, n)
 	if err != nil || !down {
@@ -63,16 +63,16 @@ const (
 	modePending = "pending"
 )
 
-// roles are what the servers of a cluster are started as: one, and the others.
+// roles are the start modes of a cluster's leading server and of the others.
 type roles struct{ one, others string }
 
-// What a cluster is in a relation.
+// The roles of a cluster in a relation.
 var (
 	asPrimary = roles{modePrimary, modeStandby} // read-only
 	asStandby = roles{modeMain, modeCascade}    // read-only
 )
 
-// roleOf is what a server started in a mode says of itself.
+// roleOf returns the role that a server started in mode reports.
 func roleOf(mode string) string {
 	return map[string]string{modePrimary: rolePrimary, modeStandby: roleStandby, modeMain: roleMain, modeCascade: roleCascade}[mode]
 }
@@ -81,7 +81,7 @@ func (r roles) String() string {
 	return fmt.Sprintf("gs_ctl start -M %s on the first, gs_ctl start -M %s on the others", r.one, r.others)
 }
 
-// first gives the node that leads the cluster, or did last.
+// first returns the node that leads the cluster, or led it last.
 func (s *Site) first(ctx context.Context) (*Node, error) {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -95,10 +95,10 @@ func (s *Site) first(ctx context.Context) (*Node, error) {
 	if r.Main == "" {
 		return s.nodes()[0], nil
 	}
-	return nil, errors.New("the server that led is no longer one of the cluster: " + r.Main)
+	return nil, errors.New("the last leading server is no longer part of the cluster: " + r.Main)
 }
 
-// noteFirst keeps which server leads, as long as one does.
+// noteFirst records the leading server, if there is one.
 func (s *Site) noteFirst(ctx context.Context) error {
 	name := ""
 	for _, v := range s.servers(ctx) {
@@ -113,7 +113,7 @@ func (s *Site) noteFirst(ctx context.Context) error {
 	return s.note(ctx, func(r *record) error { r.Main = name; return nil })
 }
 
-// startAs starts all servers that do not run, the first one first.
+// startAs starts all servers that are not running, beginning with the leading one.
 func (s *Site) startAs(ctx context.Context, as roles) error {
 	if s.c.HasCM {
 		return s.rise(ctx, as)
@@ -143,7 +143,7 @@ func (s *Site) followerMode(ctx context.Context, as roles, n, first *Node) strin
 	return as.others
 }
 
-// areAll says why the servers are not what they should be.
+// areAll returns a reason unless all servers have the expected roles.
 func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 	var wrong []string
 	ones := 0
@@ -152,7 +152,7 @@ func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 		case v.err != nil && s.skips(ctx, v.node):
 		case v.err != nil:
 			return "", v.err
-		case v.is(roleCascade) && (v.node.Cascade || s.c.HasCM): // CM can pass the role on to another node
+		case v.is(roleCascade) && (v.node.Cascade || s.c.HasCM): // CM can move the role to another node
 		case v.role == roleCascade && v.node.Cascade && s.lacksANode(ctx): // its standby may be the missing one
 		case v.is(roleOf(as.one)), as.one == modePrimary && v.role == roleNormal:
 			ones++
@@ -166,14 +166,14 @@ func (s *Site) areAll(ctx context.Context, as roles) (string, error) {
 	return strings.Join(wrong, "; "), nil
 }
 
-// allDown says which servers run.
+// allDown names the servers that are still running.
 func (s *Site) allDown(ctx context.Context) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 		down, err := s.isDown(ctx, n)
 		if err != nil || down {
 			return "", err
 		}
-		return "its server runs", nil
+		return "the server is running", nil
 	})
 }
 
@@ -184,12 +184,12 @@ func (s *Site) stopAll(next roles) []plan.Op {
 	return s.forEach(func(n *Node) string { return plan.Quote("gs_ctl", "stop", "-D", n.Dir, "-m", "immediate") }, s.stopNow)
 }
 
-// maintenanceFile makes a server that is started with it refuse what does not say that it
-// writes. openGauss spells it like that.
+// maintenanceFile makes a server that starts with it read-only, unless a client explicitly requests
+// writes. The spelling is openGauss's.
 const maintenanceFile = "cluster_maintance"
 
-// maintenanceFiles are its places on a node. CM reads the one in $GAUSSHOME/bin: it then starts
-// no build, and promotes no server but the last primary.
+// maintenanceFiles returns the file's paths on a node. CM reads the one in $GAUSSHOME/bin, and then
+// starts no build and promotes only the last primary.
 func (s *Site) maintenanceFiles(n *Node) []string {
 	files := []string{path.Join(n.Dir, maintenanceFile)}
 	if s.c.HasCM {

@@ -30,7 +30,7 @@ func (s *Site) configuration(ctx context.Context, n *Node) (string, error) {
 	return string(text), err
 }
 
-// written gives what a configuration says of a parameter, nil for nothing.
+// written returns a parameter's value in a configuration, or nil if it is not set.
 func written(text, name string) *string {
 	if set, ok := conf.Parse(confFile, text).Get(name); ok {
 		return &set.Value
@@ -40,8 +40,8 @@ func written(text, name string) *string {
 
 func same(a, b *string) bool { return a == b || a != nil && b != nil && *a == *b }
 
-// set changes settings of a node by gs_guc, and has its server read them; nil removes one.
-// What stood there before is noted first, unless it is already.
+// set changes a node's settings with gs_guc and reloads its server. A nil value removes a setting.
+// The original values are recorded first, unless they already are.
 func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string]map[string]*string, changes map[string]*string) error {
 	text, err := s.configuration(ctx, n)
 	if err != nil {
@@ -81,7 +81,7 @@ func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string
 	return s.reload(ctx, n)
 }
 
-// guc runs gs_guc, which refuses to write while a server reads its file.
+// guc runs gs_guc, which refuses to write while a server is reading its configuration.
 func (s *Site) guc(ctx context.Context, n *Node, args ...string) error {
 	var failed error
 	err := s.until(ctx, func(ctx context.Context) (string, error) {
@@ -100,11 +100,11 @@ func (s *Site) guc(ctx context.Context, n *Node, args ...string) error {
 	return cmp.Or(failed, err)
 }
 
-// Which of the old values are meant.
+// Selectors for the two sets of original values.
 func beforeRelation(r *record) *map[string]map[string]*string { return &r.Settings }
 func beforeTask(r *record) *map[string]map[string]*string     { return &r.Moment }
 
-// putBack gives the parameters the values on record again, and forgets these.
+// putBack restores the recorded values of the parameters, and then forgets them.
 func (s *Site) putBack(ctx context.Context, where func(*record) *map[string]map[string]*string) error {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -117,7 +117,7 @@ func (s *Site) putBack(ctx context.Context, where func(*record) *map[string]map[
 	return s.note(ctx, func(r *record) error { *where(r) = nil; return nil })
 }
 
-// reload has a server read its files, if one runs.
+// reload makes the server reload its configuration, if it is running.
 func (s *Site) reload(ctx context.Context, n *Node) error {
 	down, err := s.isDown(ctx, n)
 	if err != nil || down {
@@ -127,7 +127,7 @@ func (s *Site) reload(ctx context.Context, n *Node) error {
 	return err
 }
 
-// hasSettings says which parameter is not what is wanted.
+// hasSettings names a parameter that does not have the wanted value.
 func (s *Site) hasSettings(ctx context.Context, n *Node, want map[string]*string) (string, error) {
 	text, err := s.configuration(ctx, n)
 	if err != nil {
@@ -141,18 +141,19 @@ func (s *Site) hasSettings(ctx context.Context, n *Node, want map[string]*string
 	return "", nil
 }
 
-// runModeSetting says to which of the two clusters a server belongs. It is read at the start only.
+// runModeSetting returns the setting that assigns a server to the primary or standby cluster. It is
+// read only at startup.
 func runModeSetting(m runMode) map[string]*string {
 	text := string(m)
 	return map[string]*string{"stream_cluster_run_mode": &text}
 }
 
-// writeRunMode writes that setting on the nodes.
+// writeRunMode writes the run mode setting on all nodes.
 func (s *Site) writeRunMode(ctx context.Context, m runMode) error {
 	return s.inTurn(ctx, func(ctx context.Context, n *Node) error { return s.set(ctx, n, beforeRelation, runModeSetting(m)) })
 }
 
-// mode is the step that writes it.
+// mode returns the step that writes the run mode.
 func (s *Site) mode(standby bool) plan.Step {
 	m, other := runPrimary, runStandby
 	if standby {

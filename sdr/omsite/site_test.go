@@ -130,7 +130,7 @@ func TestRoundTrip(t *testing.T) {
 		w.p.Kill(m)
 	}
 	w.run(sdr.Failover(w.south, w.north))
-	is(`south primary of "north" writable=true, `+primary, `north superseded of "south" writable=false, dn_6001  stopped, dn_6002  stopped; open: dn_6001: no server runs; dn_6002: no server runs`)
+	is(`south primary of "north" writable=true, `+primary, `north superseded of "south" writable=false, dn_6001  stopped, dn_6002  stopped; open: dn_6001: the server is not running; dn_6002: the server is not running`)
 	w.run(sdr.Return(w.south, w.north))
 	is(`north standby of "south" writable=false, ` + standby)
 

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// relation is the step that keeps whom this site belongs to.
+// relation returns the step that records this site's partner.
 func (s *Site) relation(other sdr.Site, role sdr.Role) plan.Step {
 	find := func(ctx context.Context) ([]netip.Addr, uint16, error) {
 		st, err := other.Look(ctx)
@@ -27,7 +27,7 @@ func (s *Site) relation(other sdr.Site, role sdr.Role) plan.Step {
 		Before: []plan.Check{s.isOurs(), {What: s.c.Name + " belongs to no third site", Look: plan.Holds{What: relationFile, Ask: func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err == nil && r.Partner != "" && r.Partner != other.Name() {
-				return fmt.Sprintf("it is %s to %s: stop that first", r.Role, r.Partner), nil
+				return fmt.Sprintf("the site is %s to %s: stop that relation first", r.Role, r.Partner), nil
 			}
 			return "", err
 		}}}},
@@ -60,9 +60,9 @@ func (s *Site) relation(other sdr.Site, role sdr.Role) plan.Step {
 				return "", err
 			}
 			all, port, err := find(ctx)
-			// What is read of gs_sdr's files, which are written first, is no record.
+			// State read from gs_sdr's files, which are written first, does not count as a record.
 			if r.Saved == 0 || err == nil && !sameRelation(r, other.Name(), role, all, port) {
-				return "it is not", nil
+				return "the relation is not recorded", nil
 			}
 			return "", err
 		})},
@@ -74,8 +74,8 @@ func (s *Site) relation(other sdr.Site, role sdr.Role) plan.Step {
 	return step
 }
 
-// forget ends the relation on record, and for openGauss's tool, whose files may tell of one that
-// never came on record.
+// forget removes the relation from the record and from the files of openGauss's tool, which may
+// describe a relation that was never recorded.
 func (s *Site) forget(ctx context.Context) error {
 	if s.c.HasCM {
 		if err := s.onSeen(ctx, func(ctx context.Context, n *Node) error { return s.remove(ctx, n, s.cabin(n)) }); err != nil {
@@ -88,9 +88,12 @@ func (s *Site) forget(ctx context.Context) error {
 	})
 }
 
-func errNoLogin() error { return fmt.Errorf("%w: Login: a start needs it", ErrConfig) }
+func errNoLogin() error {
+	return fmt.Errorf("%w: Login: required to start disaster recovery", ErrConfig)
+}
 
-// keptSegments is how much WAL a primary keeps while it is copied: gs_sdr takes as many.
+// keptSegments is the number of WAL segments that a primary retains while it is copied. gs_sdr uses
+// the same value.
 const keptSegments = "16384"
 
 // offer lets the other site copy this one and stream from it.
@@ -125,7 +128,7 @@ func (s *Site) offer(other sdr.Site) ([]plan.Step, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 					_, ok, err := s.keysIn(ctx, n, path.Join(n.Dir, secureDir))
 					if err == nil && !ok {
-						return "it has none", nil
+						return "the key files are missing", nil
 					}
 					return "", err
 				})
@@ -143,12 +146,13 @@ func (s *Site) offerKeys(ctx context.Context, n *Node) error {
 	return s.putKeys(ctx, n, path.Join(n.Dir, secureDir), k)
 }
 
-// hideKeys takes them out of the data directories, where a full build copies them to, too.
+// hideKeys removes the keys from all data directories, including those that a full build copied
+// them to.
 func (s *Site) hideKeys(ctx context.Context) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.remove(ctx, n, path.Join(n.Dir, secureDir)) })
 }
 
-// settle puts back what was changed for the time of a task.
+// settle reverts the temporary changes of a task.
 func (s *Site) settle() []plan.Step {
 	return []plan.Step{{Name: "settle", Why: "what was changed for the time of the task",
 		Do: []plan.Op{
@@ -170,7 +174,7 @@ func (s *Site) settle() []plan.Step {
 				return "", err
 			}
 			if len(r.Moment) > 0 {
-				return "settings are not put back", nil
+				return "the settings are not restored", nil
 			}
 			if why, err := s.forBuilds(ctx, r); err != nil || why != "" {
 				return why, err
@@ -179,7 +183,7 @@ func (s *Site) settle() []plan.Step {
 				for _, name := range append(s.maintenanceFiles(n), path.Join(n.Dir, secureDir)) {
 					r, err := s.shell(ctx, n, nil, isMissing, name)
 					if err != nil || r.Exit == notThere {
-						return name + " is still there", err
+						return name + " still exists", err
 					}
 				}
 				return "", nil

@@ -25,8 +25,8 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 		if len(step.Do) == 0 {
 			continue
 		}
-		// The work waits for its proof. Whoever goes on after a crash only looks, and does it
-		// again at once.
+		// The operations wait for the postconditions themselves. A run that resumes after a crash
+		// therefore checks once and repeats the step immediately.
 		step.After = slices.Clone(step.After)
 		for j, c := range step.After {
 			step.Do = append(step.Do, do("wait until "+c.What, func(ctx context.Context) error { return s.until(ctx, c.Look.(plan.Holds).Ask) }))
@@ -70,8 +70,8 @@ func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
 	return steps
 }
 
-// blip is the part of the patience that a proof may be away for: replication that connects
-// again.
+// blip sets the share of the timeout (1/100) for which a postcondition may fail briefly, as when
+// replication reconnects.
 const blip = 100
 
 func (s *Site) part(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
@@ -103,18 +103,18 @@ func (s *Site) part(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	return nil, fmt.Errorf("omsite: unknown part %q", p)
 }
 
-// do is an operation of a step. what is what a person would type.
+// do returns an operation of a step. what is the equivalent manual command.
 func do(what string, f func(context.Context) error) plan.Op {
 	return plan.Call{What: what, Do: func(ctx context.Context, _ func(plan.Advance)) error { return f(ctx) }}
 }
 
-// check is something that servers or files tell.
+// check returns a check on the state of servers or files.
 func check(what string, why func(context.Context) (string, error)) plan.Check {
 	return plan.Check{What: what, Look: plan.Holds{What: what, Ask: why}}
 }
 
-// unmet is the error of an operation that must not go on: it could not ask, or the answer is
-// why not. It is nil when nothing speaks against it.
+// unmet converts the result of a check into an error. It returns nil only if the check ran and
+// passed.
 func unmet(why string, err error) error {
 	if err == nil && why != "" {
 		return errors.New(why)
@@ -122,25 +122,25 @@ func unmet(why string, err error) error {
 	return err
 }
 
-// condition is what must hold before a step, and may take a while.
+// condition returns a precondition that may take a while to pass.
 func (s *Site) condition(what string, why func(context.Context) (string, error)) plan.Check {
 	c := check(what, why)
 	c.Within = s.patience()
 	return c
 }
 
-// on does something on a node, unless the view skips it.
+// on runs f on a node, unless the view skips it.
 func (s *Site) on(ctx context.Context, n *Node, f func(context.Context, *Node) error) error {
 	if s.skips(ctx, n) {
 		return nil
 	}
-	if err := f(ctx, n); err != nil && !s.skips(ctx, n) { // it may have died meanwhile
+	if err := f(ctx, n); err != nil && !s.skips(ctx, n) { // the machine may have failed in the meantime
 		return err
 	}
 	return nil
 }
 
-// inTurn does something on one node after the other, and stops at the first failure.
+// inTurn runs f on the nodes sequentially, and stops at the first failure.
 func (s *Site) inTurn(ctx context.Context, f func(context.Context, *Node) error) error {
 	for _, n := range s.survey(ctx) {
 		if err := s.on(ctx, n, f); err != nil {
@@ -150,7 +150,7 @@ func (s *Site) inTurn(ctx context.Context, f func(context.Context, *Node) error)
 	return nil
 }
 
-// onEach does something on each node, on all even where it fails on some.
+// onEach runs f on every node, even if it fails on some.
 func (s *Site) onEach(ctx context.Context, f func(context.Context, *Node) error) error {
 	errs := make([]error, len(s.c.Nodes))
 	s.each(func(i int, n *Node) { errs[i] = s.on(ctx, n, f) })
@@ -162,7 +162,8 @@ func (s *Site) onSeen(ctx context.Context, f func(context.Context, *Node) error)
 	return s.with(view{partial: true, eager: s.view.eager}).onEach(ctx, f)
 }
 
-// forEach makes an operation of the commands that f gives for the nodes, in words.
+// forEach returns the operations that run f on the nodes. words describes the command for each
+// node.
 func (s *Site) forEach(words func(*Node) string, f func(context.Context, *Node) error) []plan.Op {
 	var ops []plan.Op
 	for _, n := range s.nodes() {
@@ -171,7 +172,7 @@ func (s *Site) forEach(words func(*Node) string, f func(context.Context, *Node) 
 	return ops
 }
 
-// every says of which nodes something does not hold.
+// every names the nodes on which a condition fails.
 func (s *Site) every(ctx context.Context, why func(context.Context, *Node) (string, error)) (string, error) {
 	missing := make([]string, len(s.c.Nodes))
 	err := s.onEach(ctx, func(ctx context.Context, n *Node) error {
@@ -187,14 +188,14 @@ func (s *Site) every(ctx context.Context, why func(context.Context, *Node) (stri
 	return strings.Join(slices.DeleteFunc(missing, func(text string) bool { return text == "" }), "; "), nil
 }
 
-// noted is a step that changes the record, and back.
+// noted returns a step that changes the record and can undo the change.
 func (s *Site) noted(name, why string, is func(record) bool, change, back func(*record) error) plan.Step {
 	return plan.Step{Name: name, Why: why,
 		Do: []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error { return s.note(ctx, change) })},
 		After: []plan.Check{check("it is on record", func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err == nil && !is(r) {
-				return "it is not", nil
+				return "the change is not recorded", nil
 			}
 			return "", err
 		})},

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// yield ends writing on the primary site, so that not one commit more can be in its WAL
-// than the other site has.
+// yield stops writes on the primary site, so that its WAL contains no commit that the other site
+// lacks.
 func (s *Site) yield(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		{Name: "ready", Before: []plan.Check{s.isOurs(), s.condition("the main standby of "+other.Name()+" streams", s.isFollowed)}},
@@ -57,7 +57,7 @@ func (s *Site) yield(other sdr.Site) []plan.Step {
 				check("it is on record", func(ctx context.Context) (string, error) {
 					r, err := s.load(ctx)
 					if err == nil && r.Role != sdr.RoleYielded {
-						return "it is not", nil
+						return "the end of the WAL is not recorded", nil
 					}
 					return "", err
 				}),
@@ -70,7 +70,7 @@ func (s *Site) yield(other sdr.Site) []plan.Step {
 	}
 }
 
-// restartAs stops all servers at once and starts them.
+// restartAs stops all servers immediately and starts them again.
 func (s *Site) restartAs(ctx context.Context, as roles) error {
 	if err := s.halt(ctx, as); err != nil {
 		return err
@@ -78,7 +78,7 @@ func (s *Site) restartAs(ctx context.Context, as roles) error {
 	return s.startAs(ctx, as)
 }
 
-// isFollowed says why no main standby receives from the primary.
+// isFollowed returns a reason unless a main standby is streaming from the primary.
 func (s *Site) isFollowed(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
@@ -90,14 +90,14 @@ func (s *Site) isFollowed(ctx context.Context) (string, error) {
 			return "", nil
 		}
 	}
-	return "none does", err
+	return "no main standby is streaming", err
 }
 
-// senders tells the main standby by its name; nothing else does.
+// senders includes the application name, which is the only way to recognize the main standby.
 const senders = "select 'gk', application_name, receiver_flush_location, receiver_replay_location, pid from pg_stat_replication;"
 
-// isReadOnly says why a client could write without saying so. It tries what would change
-// nothing.
+// isReadOnly returns a reason if clients can write by default. It tests with a statement that
+// changes nothing.
 func (s *Site) isReadOnly(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
@@ -110,8 +110,9 @@ func (s *Site) isReadOnly(ctx context.Context) (string, error) {
 	return n.Name + " accepts writes", err
 }
 
-// putBarrier puts the barrier into the WAL and notes its end. The function hangs when it is
-// called twice in the life of a server, so one that may have been called is started anew.
+// putBarrier writes the barrier to the WAL and records its end. The SQL function hangs if it is
+// called twice in one server process, so a server on which it may have been called is restarted
+// first.
 func (s *Site) putBarrier(ctx context.Context) error {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -152,9 +153,8 @@ func (s *Site) putBarrier(ctx context.Context) error {
 	return s.note(ctx, func(r *record) error { r.End, r.Term = end, max(r.Term, v.term); return nil })
 }
 
-// hasParted says why the main standby is not known to have all WAL up to the barrier. It
-// also lets the servers agree on that by themselves, which a gs_sdr on the other site
-// waits for.
+// hasParted returns a reason unless the main standby is known to have all WAL up to the barrier. It
+// also triggers the servers' own handshake on that, which a gs_sdr on the other site waits for.
 func (s *Site) hasParted(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -171,7 +171,7 @@ func (s *Site) hasParted(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	why := "no main standby streams"
+	why := "no main standby is streaming"
 	for _, row := range rows {
 		if !strings.Contains(row[0], "[hadr_") {
 			continue
@@ -179,13 +179,13 @@ func (s *Site) hasParted(ctx context.Context) (string, error) {
 		if row[1] == r.End.String() && row[2] == r.End.String() {
 			return "", nil
 		}
-		why = fmt.Sprintf("it has %s and has applied %s, the WAL ends at %s", row[1], row[2], r.End)
+		why = fmt.Sprintf("the main standby has received %s and replayed %s, but the WAL ends at %s", row[1], row[2], r.End)
 	}
 	return why, nil
 }
 
-// endsAtBarrier says which stopped server has WAL behind the barrier: a client may write
-// again when a server is started once more. The tool names the start of the last record.
+// endsAtBarrier names the stopped servers that have WAL after the barrier, which can happen because
+// clients may write again after a restart. gs_ctl reports the start of the last record.
 func (s *Site) endsAtBarrier(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err != nil {
@@ -203,13 +203,13 @@ func (s *Site) endsAtBarrier(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%s: gs_ctl query -L: %w", n.Name, err)
 		}
 		if r.End == 0 || last >= r.End {
-			return fmt.Sprintf("a record at %s is behind the barrier, which ends at %s", last, r.End), nil
+			return fmt.Sprintf("a record at %s follows the barrier, which ends at %s", last, r.End), nil
 		}
 		return "", nil
 	})
 }
 
-// take makes this site the primary, with everything that the other one has yielded.
+// take makes this site the primary, with all WAL of the site that stepped down.
 func (s *Site) take(other sdr.Site) []plan.Step {
 	accept := s.noted("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
@@ -227,28 +227,28 @@ func (s *Site) take(other sdr.Site) []plan.Step {
 	return append([]plan.Step{accept}, s.promote()...)
 }
 
-// yieldedEnd is where the log ends that the other site has yielded, or why this one must not
-// take it.
+// yieldedEnd returns the WAL end of the site that stepped down, or the reason why this site must
+// not take over.
 func (s *Site) yieldedEnd(ctx context.Context, other sdr.Site) (end wal.LSN, why string, err error) {
 	st, err := other.Look(ctx)
 	if err != nil {
 		return 0, "", err
 	}
 	if st.Writable || st.Role != sdr.RoleYielded || st.End == 0 {
-		return 0, fmt.Sprintf("%s has not yielded: it is %s", other.Name(), st.Role), nil
+		return 0, fmt.Sprintf("%s has not stepped down: its role is %s", other.Name(), st.Role), nil
 	}
 	r, err := s.load(ctx)
 	if err != nil {
 		return 0, "", err
 	}
 	if r.Refused == st.End {
-		return 0, fmt.Sprintf("%s has given its word not to take %s", s.c.Name, st.End), nil
+		return 0, fmt.Sprintf("%s has rejected the switchover at %s", s.c.Name, st.End), nil
 	}
 	return st.End, "", nil
 }
 
-// hasAll says why this site lacks something of what the other one has yielded, or must not
-// take it. Main is the server that has it.
+// hasAll returns a reason if this site lacks WAL of the site that stepped down, or must not take
+// over. main is the server that has the WAL.
 func (s *Site) hasAll(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
@@ -260,22 +260,22 @@ func (s *Site) hasAll(ctx context.Context, other sdr.Site) (main, why string, er
 			return v.node.Name, "", nil
 		}
 		if v.role == roleMain {
-			why = fmt.Sprintf("%s has %s and has applied %s, want %s", v.node.Name, v.flush, v.replay, end)
+			why = fmt.Sprintf("%s has received %s and replayed %s, but needs %s", v.node.Name, v.flush, v.replay, end)
 		}
 	}
 	return "", why, nil
 }
 
-// termStep is how much a promotion raises the term: gs_sdr takes as much.
+// termStep is the amount by which a promotion raises the term. gs_sdr uses the same value.
 const termStep = 100
 
-// promote makes the first server the primary. A main standby refuses gs_ctl failover, so it
-// is started without a role and given one.
+// promote makes the leading server the primary. A main standby rejects gs_ctl failover, so it is
+// restarted without a role and then assigned one.
 func (s *Site) promote() []plan.Step {
 	back := do("gs_ctl stop -m immediate on all, then "+asStandby.String(), func(ctx context.Context) error {
 		for _, v := range s.servers(ctx) {
 			switch {
-			case v.err != nil: // it can be the primary
+			case v.err != nil: // it may be the primary
 				return v.err
 			case v.isWritable():
 				return fmt.Errorf("%w: %s accepts writes", sdr.ErrTaken, v.node.Name)
@@ -291,11 +291,11 @@ func (s *Site) promote() []plan.Step {
 			Do: []plan.Op{do("on the first: gs_ctl stop -m immediate, gs_ctl start -M pending, gs_ctl notify -M primary -T <the highest term of all servers + 100>", s.promoteFirst)},
 			After: []plan.Check{check("one server is Primary and accepts writes", func(ctx context.Context) (string, error) {
 				if names := writable(s.servers(ctx)); len(names) != 1 {
-					return fmt.Sprintf("%d servers are", len(names)), nil
+					return fmt.Sprintf("%d servers accept writes", len(names)), nil
 				}
 				why, err := s.isReadOnly(ctx)
 				if err == nil && why == "" {
-					return "it is read-only", nil
+					return "the primary is read-only", nil
 				}
 				return "", err
 			})},
@@ -313,7 +313,7 @@ func (s *Site) promote() []plan.Step {
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error {
 					v := s.ask(ctx, n)
 					if v.err != nil || v.isWritable() || v.role == roleStandby {
-						return v.err // one that does not answer can be the primary
+						return v.err // an unresponsive server may be the primary
 					}
 					return s.restart(ctx, n, s.followerMode(ctx, asPrimary, n, first))
 				})
@@ -336,7 +336,7 @@ func (s *Site) promoteFirst(ctx context.Context) error {
 		}
 		term = max(term, v.term)
 	}
-	if err := s.reach(ctx, n); err != nil { // before the other servers are stopped for it
+	if err := s.reach(ctx, n); err != nil { // check before the other servers are stopped
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
 	if err := s.writeRunMode(ctx, runPrimary); err != nil {
@@ -386,7 +386,7 @@ func (s *Site) notifyPrimary(ctx context.Context, n *Node, term uint64) error {
 	return err
 }
 
-// follow makes the site that has yielded the standby of the other one.
+// follow makes the site that stepped down the standby of the other.
 func (s *Site) follow(other sdr.Site) []plan.Step {
 	is := func(r record) bool { return r.Role == sdr.RoleStandby }
 	return []plan.Step{
@@ -397,7 +397,7 @@ func (s *Site) follow(other sdr.Site) []plan.Step {
 			Before: []plan.Check{s.condition(other.Name()+" accepts writes", func(ctx context.Context) (string, error) {
 				st, err := other.Look(ctx)
 				if err == nil && !st.Writable {
-					return fmt.Sprintf("it is %s", st.Role), nil
+					return fmt.Sprintf("its role is %s", st.Role), nil
 				}
 				return "", err
 			})},

@@ -141,4 +141,4 @@ func pause(ctx context.Context, pauses *backoff.ExponentialBackOff) bool {
 }
 
 // errEmpty is an answer without what it must have.
-func errEmpty(what string) error { return fmt.Errorf("etcd: answer without %s", what) }
+func errEmpty(what string) error { return fmt.Errorf("etcd: response without %s", what) }

@@ -94,7 +94,7 @@ func (c Config) Validate() error {
 	var problems []error
 	add := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
 	if len(c.Endpoints) == 0 {
-		add("Endpoints: want at least one address")
+		add("Endpoints: at least one address is required")
 	}
 	schemes := map[string]string{}
 	for i, e := range c.Endpoints {
@@ -104,23 +104,23 @@ func (c Config) Validate() error {
 			add("Endpoints[%d]: %w", i, err)
 			continue
 		case slices.Contains(c.Endpoints[:i], e):
-			add("Endpoints[%d]: %q is there twice", i, e)
+			add("Endpoints[%d]: %q is listed twice", i, e)
 		case scheme == "http" && c.TLS != nil:
-			add("Endpoints[%d]: %q would not use the given TLS: want https", i, e)
+			add("Endpoints[%d]: %q would ignore the TLS settings: use https", i, e)
 		}
 		schemes[scheme] = e
 	}
 	if len(schemes) > 1 {
-		add("Endpoints: http, https and addresses without a scheme are mixed: want one of them")
+		add("Endpoints: http, https and addresses without a scheme cannot be mixed")
 	}
 	if (c.User == "") != (c.Password == "") {
-		add("User and Password: want both or neither")
+		add("User and Password: set both or neither")
 	}
 	if c.DialTimeout < 0 {
 		add("DialTimeout: %v is negative", c.DialTimeout)
 	}
 	if strings.TrimSpace(c.Prefix) != c.Prefix || strings.ContainsRune(c.Prefix, 0) {
-		add("Prefix: %q has a blank at an end or a zero byte", c.Prefix)
+		add("Prefix: %q has leading or trailing whitespace, or a NUL byte", c.Prefix)
 	}
 	if len(problems) == 0 {
 		return nil
@@ -139,7 +139,7 @@ func checkEndpoint(endpoint string) (string, error) {
 		case u.Scheme != "http" && u.Scheme != "https":
 			return "", fmt.Errorf("scheme %q: want http or https", u.Scheme)
 		case u.User != nil:
-			return "", fmt.Errorf("user in the address of %q: use User and Password", u.Host)
+			return "", fmt.Errorf("the address of %q contains a user name: use User and Password", u.Host)
 		case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
 			return "", fmt.Errorf("%q: want scheme, host and port only", endpoint)
 		}

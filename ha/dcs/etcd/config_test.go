@@ -34,17 +34,17 @@ func TestValidateNamesAllProblems(t *testing.T) {
 		`Endpoints[0]: "etcd1": want host:port`,
 		`Endpoints[1]: "etcd2:0": port "0": want 1 to 65535`,
 		`Endpoints[2]: scheme "ftp": want http or https`,
-		`Endpoints[3]: user in the address of "etcd4:2379"`,
+		`Endpoints[3]: the address of "etcd4:2379" contains a user name`,
 		`Endpoints[4]: "http://etcd5:2379/v3": want scheme, host and port only`,
-		`Endpoints[5]: "http://etcd6:2379" would not use the given TLS`,
-		`Endpoints[7]: "etcd7:2379" is there twice`,
+		`Endpoints[5]: "http://etcd6:2379" would ignore the TLS settings`,
+		`Endpoints[7]: "etcd7:2379" is listed twice`,
 		`Endpoints[8]: ":2379": want host:port`,
 		`Endpoints[9]: "https://etcd8:99999": port "99999"`,
 		`Endpoints[10]: not a URL`,
-		`Endpoints: http, https and addresses without a scheme are mixed`,
-		`User and Password: want both or neither`,
+		`Endpoints: http, https and addresses without a scheme cannot be mixed`,
+		`User and Password: set both or neither`,
 		`DialTimeout: -1s is negative`,
-		`Prefix: " c1" has a blank`,
+		`Prefix: " c1" has leading or trailing whitespace`,
 	} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("missing: %s", want)
@@ -56,7 +56,7 @@ func TestValidateNamesAllProblems(t *testing.T) {
 	if _, openErr := etcd.Open(t.Context(), cfg); openErr == nil || openErr.Error() != err.Error() {
 		t.Errorf("Open: %v, want the same error", openErr)
 	}
-	if _, err := etcd.Open(t.Context(), etcd.Config{}); err == nil || !strings.Contains(err.Error(), "Endpoints: want at least one") {
+	if _, err := etcd.Open(t.Context(), etcd.Config{}); err == nil || !strings.Contains(err.Error(), "Endpoints: at least one address is required") {
 		t.Errorf("empty Config: %v", err)
 	}
 }

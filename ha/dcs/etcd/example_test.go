@@ -25,7 +25,7 @@ func ExampleConfig_Validate() {
 	fmt.Println(cfg.Validate())
 	// Output:
 	// etcd: config: Endpoints[1]: "https://etcd2.example": want host:port
-	// User and Password: want both or neither
+	// User and Password: set both or neither
 }
 
 // A store with a connection of its own.

@@ -104,7 +104,7 @@ func (r *renewal) ask(ctx context.Context, id dcs.LeaseID) (ttl int64, healthy b
 		return 0, false, err
 	}
 	if resp.GetID() != int64(id) {
-		return 0, false, fmt.Errorf("etcd: asked to renew lease %d, answer for lease %d", id, resp.GetID())
+		return 0, false, fmt.Errorf("etcd: requested renewal of lease %d, but the response is for lease %d", id, resp.GetID())
 	}
 	return resp.GetTTL(), healthy, nil
 }

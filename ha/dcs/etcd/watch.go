@@ -84,7 +84,7 @@ func (w *watch) follow(ctx context.Context, patience time.Duration) (followed bo
 	life := newPulse(patience, cancel)
 	defer func() {
 		if life.stop() && err != nil && classify(err) == lost {
-			err = status.Error(codes.DeadlineExceeded, "no answer in time: "+err.Error())
+			err = status.Error(codes.DeadlineExceeded, "no response in time: "+err.Error())
 		}
 	}()
 
@@ -96,7 +96,7 @@ func (w *watch) follow(ctx context.Context, patience time.Duration) (followed bo
 	}
 	snap := w.store.snapshot(resp)
 	if snap.Revision < w.last.Revision {
-		return false, fmt.Errorf("%w from revision %d to %d: another cluster, or restored from a backup", dcs.ErrWentBack, w.last.Revision, snap.Revision)
+		return false, fmt.Errorf("%w from %d to %d: it is another etcd cluster, or was restored from a backup", dcs.ErrWentBack, w.last.Revision, snap.Revision)
 	}
 	w.deliver(snap)
 

@@ -324,7 +324,7 @@ func TestTwoSites(t *testing.T) {
 	b.picture("sites-dark-phone")
 
 	gone.Store(true)
-	b.shows(".alarms", "south cannot be seen")
+	b.shows(".alarms", "south is unreachable")
 	b.shows(".alarms", "When the site is lost") // what to do about it
 	b.picture("sites-trouble")
 }
