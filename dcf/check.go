@@ -9,19 +9,17 @@ import (
 	"strconv"
 )
 
-// MinVoters is how many nodes of a group must vote: fewer do not survive the
-// loss of one, and openGauss's tools refuse them.
+// MinVoters is the minimum number of voting nodes in a group. A smaller group does not survive the
+// loss of a node, and openGauss's tools reject it.
 const MinVoters = 3
 
-// Check reports what is wrong between the nodes of one configuration: ids used
-// twice, more than one LEADER, fewer than three voters, addresses that clash,
-// more nodes than the server holds, streams that it does not use. The library
-// starts with most of these (measured: two leaders, no leader, one port for
-// two nodes) and then does not work as meant.
+// Check reports conflicts between the nodes of one configuration: duplicate IDs, more than one
+// LEADER, fewer than three voters, clashing addresses, more nodes than the server supports, and
+// streams that the server does not use. The library starts despite most of these (measured: two
+// leaders, no leader, one port for two nodes) but then misbehaves.
 //
-// Whether each value is in its range is not repeated here; see
-// [Config.Validate] for both. For a value of type error take [Problems.Err] of the
-// result: the list itself is not nil there, even when it is empty.
+// Check does not validate the range of each value; [Config.Validate] does both. To get an error,
+// call [Problems.Err] on the result, because an empty list stored in an error variable is not nil.
 func (c Config) Check() Problems {
 	k := checker{config: c}
 	if len(c.Nodes) == 0 {
@@ -44,8 +42,8 @@ func (k *checker) add(r Reason, index int, key, text, detail string) {
 	k.found = append(k.found, Problem{Reason: r, Index: index, Key: key, Text: text, Offset: k.config.offset(index, key), Detail: detail})
 }
 
-// offset finds the value of a key of an element in the configuration's text,
-// the element itself when the key is not there.
+// offset returns the position of an element's value for key in the configuration text, or the
+// position of the element if the key is absent.
 func (c Config) offset(index int, key string) int {
 	if index < 0 {
 		return -1
@@ -64,7 +62,7 @@ func (c Config) offset(index int, key string) int {
 	return at + within
 }
 
-// ids finds ids that a stream has twice, and streams that the server ignores.
+// ids finds duplicate IDs within a stream, and streams that the server ignores.
 func (k *checker) ids() {
 	type key struct{ stream, id int }
 	seen := map[key]int{}
@@ -72,7 +70,7 @@ func (k *checker) ids() {
 		n = n.normal()
 		at := key{n.Stream, n.ID}
 		if first, ok := seen[at]; ok {
-			k.add(ReasonDuplicateNode, i, keyNode, strconv.Itoa(n.ID), fmt.Sprintf("element %d has it", first))
+			k.add(ReasonDuplicateNode, i, keyNode, strconv.Itoa(n.ID), fmt.Sprintf("already used by element %d", first))
 		} else {
 			seen[at] = i
 		}
@@ -82,13 +80,13 @@ func (k *checker) ids() {
 	}
 }
 
-// addresses finds two nodes on one address, and one node on two.
+// addresses finds nodes that share an address, and nodes that have two addresses.
 func (k *checker) addresses() {
 	owner := map[netip.AddrPort]int{}
 	home := map[int]int{}
 	for i, n := range k.config.Nodes {
 		if !n.Addr.IsValid() || n.Addr.Port() == 0 {
-			continue // no address: Parse has the word
+			continue // Parse reports a missing address
 		}
 		if first, ok := owner[n.Addr]; !ok {
 			owner[n.Addr] = i
@@ -103,7 +101,7 @@ func (k *checker) addresses() {
 	}
 }
 
-// roles judges each stream: at most one leader, enough voters.
+// roles checks that each stream has at most one leader and enough voters.
 func (k *checker) roles() {
 	leader := map[int]int{}
 	for i, n := range k.config.Nodes {
@@ -137,7 +135,7 @@ func (k *checker) roles() {
 	}
 }
 
-// counts finds streams with more nodes than the server or the library holds.
+// counts finds streams with more nodes than the server or the library supports.
 func (k *checker) counts() {
 	for _, s := range k.config.Streams() {
 		nodes := 0

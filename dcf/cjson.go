@@ -9,10 +9,9 @@ import (
 	"strings"
 )
 
-// cjson reads JSON as the library's parser does, cJSON 1.7, which is more
-// lenient than RFC 8259: every byte up to the blank is a space, numbers are
-// whatever strtod takes, texts may hold control characters, and what follows
-// the value is not looked at.
+// cjson parses JSON like the library's parser, cJSON 1.7, which is more lenient than RFC 8259.
+// Every byte up to 0x20 is white space, a number is whatever strtod accepts, strings may contain
+// control characters, and text after the value is ignored.
 type cjson struct {
 	s     string // ends at the first NUL
 	i     int
@@ -22,8 +21,8 @@ type cjson struct {
 // cvalue is one value as cJSON holds it.
 type cvalue struct {
 	kind     kind
-	text     string // of a text, cut at a NUL as C would
-	number   int32  // of a number: valueint
+	text     string // for a string; truncated at a NUL, as in C
+	number   int32  // for a number: valueint
 	elements []cvalue
 	members  []cmember
 	at       int // where the value begins
@@ -34,8 +33,7 @@ type cmember struct {
 	value cvalue
 }
 
-// get finds a key in any letter case; the first one counts
-// (cJSON_GetObjectItem).
+// get returns the first member that matches key, ignoring case (cJSON_GetObjectItem).
 func (v *cvalue) get(key string) *cvalue {
 	for i := range v.members {
 		if equalFoldASCII(v.members[i].key, key) {
@@ -64,8 +62,8 @@ func lower(c byte) byte {
 	return c
 }
 
-// parseC reads text; ok is false where cJSON_Parse returns NULL, and i then
-// says how far it came.
+// parseC parses text. ok is false if cJSON_Parse would return NULL, and i is then the offset at
+// which parsing stopped.
 func parseC(text string) (v cvalue, i int, ok bool) {
 	if nul := strings.IndexByte(text, 0); nul >= 0 {
 		text = text[:nul]
@@ -141,7 +139,7 @@ func (p *cjson) member(v *cvalue) bool {
 	return ok
 }
 
-// list reads elements between commas up to the closing bracket.
+// list reads comma-separated elements up to the closing bracket.
 func (p *cjson) list(closing byte, element func() bool) bool {
 	if p.depth >= maxDepth {
 		return false
@@ -173,8 +171,8 @@ func (p *cjson) list(closing byte, element func() bool) bool {
 	}
 }
 
-// number takes the longest beginning that strtod understands and turns it into
-// cJSON's valueint: the fraction cut off, the ends of int32 as limits.
+// number converts the longest prefix that strtod accepts to cJSON's valueint: the fraction is
+// truncated, and the result is clamped to int32.
 func (p *cjson) number() (int32, bool) {
 	const longest = 63 // parse_number copies that many characters
 	end := p.i
@@ -196,7 +194,7 @@ func (p *cjson) number() (int32, bool) {
 	return int32(f), true
 }
 
-// strtodPrefix returns how many bytes of s are a decimal number for strtod.
+// strtodPrefix returns the length of the prefix of s that strtod accepts as a decimal number.
 func strtodPrefix(s string) int {
 	i := 0
 	if i < len(s) && (s[i] == '-' || s[i] == '+') {
@@ -231,7 +229,7 @@ func strtodPrefix(s string) int {
 	return i
 }
 
-// text reads a string, decodes its escapes and cuts it at a NUL.
+// text reads a string, decodes its escapes and truncates it at a NUL.
 func (p *cjson) text() (string, bool) {
 	from := p.i + 1
 	end := from
@@ -266,10 +264,10 @@ func (p *cjson) text() (string, bool) {
 	return s, true
 }
 
-// unescape decodes one escape and returns its length, 0 for a wrong one.
+// unescape decodes one escape and returns its length, or 0 if it is invalid.
 func (p *cjson) unescape(b *strings.Builder, s string) int {
 	if len(s) == 1 {
-		// The digits of a \u took the first half of an escape: cJSON reads on
+		// The digits of a \u escape consumed the first half of another escape, so cJSON reads on
 		// into the closing quote.
 		b.WriteByte('"')
 		return 2
@@ -295,8 +293,7 @@ func (p *cjson) unescape(b *strings.Builder, s string) int {
 	return 2
 }
 
-// unescapeUTF16 decodes \uXXXX or a pair of them. Digits that are none make a
-// zero, as in cJSON.
+// unescapeUTF16 decodes \uXXXX or a surrogate pair. Invalid digits decode to zero, as in cJSON.
 func unescapeUTF16(b *strings.Builder, s string) int {
 	const one, pair = 6, 12
 	if len(s) < one {

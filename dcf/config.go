@@ -9,25 +9,23 @@ import (
 	"strings"
 )
 
-// Config is a dcf_config: the nodes of a DCF group, one element per node and
-// stream. Every node of the group has the same one.
+// Config is a dcf_config: the nodes of a DCF group, with one element per node and stream. All nodes
+// of a group have the same Config.
 //
-// A parsed Config remembers its text: [Config.String] gives it back byte for
-// byte, and after a change only what was changed is different. The zero Config
-// has no nodes.
+// A parsed Config keeps its text. [Config.String] reproduces it byte for byte, except for the
+// values that were changed. The zero Config has no nodes.
 type Config struct {
 	Nodes []Node
 
-	head string   // up to the first element: "["
+	head string   // text before the first element: "["
 	gaps []string // between elements: ","
-	tail string   // behind the last element: "]"
+	tail string   // text after the last element: "]"
 }
 
 // ConfigOf returns a configuration with these nodes.
 func ConfigOf(nodes ...Node) Config { return Config{Nodes: nodes} }
 
-// Node returns the node with this id in the server's stream, and whether it is
-// there.
+// Node returns the node with this ID in the server's stream, and whether it exists.
 func (c Config) Node(id int) (Node, bool) {
 	i := c.index(ServerStream, id)
 	if i < 0 {
@@ -42,20 +40,19 @@ func (c Config) index(stream, id int) int {
 	})
 }
 
-// Equal reports whether two configurations mean the same: equal nodes in the
-// same order, however they are spelled.
+// Equal reports whether two configurations have equal nodes in the same order, ignoring formatting.
 func (c Config) Equal(o Config) bool {
 	return slices.EqualFunc(c.Nodes, o.Nodes, Node.Equal)
 }
 
-// Clone returns a copy that shares no memory with c that could be changed.
+// Clone returns a copy that shares no mutable memory with c.
 func (c Config) Clone() Config {
 	c.Nodes, c.gaps = slices.Clone(c.Nodes), slices.Clone(c.gaps)
 	return c
 }
 
-// String returns the configuration as JSON, a parsed one in its own spelling,
-// a built one in the canonical form.
+// String returns the configuration as JSON. A parsed configuration keeps its formatting, and any
+// other is in canonical form.
 func (c Config) String() string {
 	var b strings.Builder
 	b.WriteString(c.opening())
@@ -72,7 +69,7 @@ func (c Config) String() string {
 	return b.String()
 }
 
-// opening returns what stands before the first element.
+// opening returns the text before the first element.
 func (c Config) opening() string {
 	if c.head == "" {
 		return "["
@@ -80,7 +77,7 @@ func (c Config) opening() string {
 	return c.head
 }
 
-// gap returns what stands behind element i when another follows.
+// gap returns the text between element i and the next element.
 func (c Config) gap(i int) string {
 	switch {
 	case i < len(c.gaps):
@@ -92,10 +89,10 @@ func (c Config) gap(i int) string {
 	}
 }
 
-// Canonical returns the configuration in the canonical form: no spaces, keys in
-// the order stream_id, node_id, ip, port, role, weight, group, priority, then
-// unknown keys; default weights, groups and priorities left out; roles in upper
-// case. It is the form in openGauss's documents.
+// Canonical returns the configuration in canonical form, which is the form used in the openGauss
+// documentation. It has no spaces, and the keys are in the order stream_id, node_id, ip, port,
+// role, weight, group, priority, followed by unknown keys. Default weights, groups and priorities
+// are omitted, and roles are in upper case.
 func (c Config) Canonical() string {
 	b := make([]byte, 0, 2+96*len(c.Nodes))
 	b = append(b, '[')
@@ -108,9 +105,8 @@ func (c Config) Canonical() string {
 	return string(append(b, ']'))
 }
 
-// Validate reports everything that is wrong with the configuration, as
-// [Parse] and [Config.Check] would; nil when a group can be started with it.
-// The error is [Problems].
+// Validate reports all problems that [Parse] and [Config.Check] would find, as [Problems]. It
+// returns nil if a group can be started with the configuration.
 func (c Config) Validate() error {
 	got, err := Parse(c.String())
 	if err != nil {
@@ -122,8 +118,8 @@ func (c Config) Validate() error {
 	return c.Check().Err()
 }
 
-// AppendText implements [encoding.TextAppender] with [Config.String]. A
-// configuration that [Parse] would refuse is an error, and nothing is appended.
+// AppendText implements [encoding.TextAppender] with [Config.String]. If [Parse] would reject the
+// configuration, it returns an error and appends nothing.
 func (c Config) AppendText(b []byte) ([]byte, error) {
 	text := c.String()
 	if _, err := Parse(text); err != nil {
@@ -146,7 +142,7 @@ func (c *Config) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// MarshalJSON implements json.Marshaler: the configuration is JSON already.
+// MarshalJSON implements json.Marshaler. The configuration is already JSON.
 func (c Config) MarshalJSON() ([]byte, error) { return c.MarshalText() }
 
 // UnmarshalJSON implements json.Unmarshaler with [Parse].

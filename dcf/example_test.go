@@ -69,9 +69,9 @@ func ExampleConfig_Check() {
 		fmt.Println(p)
 	}
 	// Output:
-	// offset 124: element 1: port: "10.0.0.1:16683": address and port belong to another node already: node 1 listens there (address-clash)
+	// offset 124: element 1: port: "10.0.0.1:16683": address and port are already used by another node: node 1 listens there (address-clash)
 	// offset 137: element 1: role: "LEADER": at most one node may have role LEADER: node 1 is LEADER (two-leaders)
-	// role: "2": at least three nodes must not be PASSIVE: stream 1 (few-voters)
+	// role: "2": at least three voting (non-PASSIVE) nodes are required: stream 1 (few-voters)
 }
 
 // The number of votes to name when a majority is lost for good.
@@ -142,7 +142,7 @@ func ExampleSettings() {
 	fmt.Println(err)
 	// Output:
 	// 3s 4096
-	// dcf: invalid value: dcf_election_timeout: "5s": must be decimal digits, units are not accepted (not-a-number)
+	// dcf: invalid value: dcf_election_timeout: "5s": must be decimal digits; units are not accepted (not-a-number)
 }
 
 func ExampleParamByName() {

@@ -71,7 +71,7 @@ func FuzzParse(f *testing.F) {
 		}
 		for i, n := range reading.Nodes {
 			if n.ID != uint32(c.Nodes[i].ID) || n.Listens() != c.Nodes[i].Addr.Port() || n.Role != c.Nodes[i].Role {
-				t.Errorf("the library takes %+v for %+v", n, c.Nodes[i])
+				t.Errorf("the library reads %+v for %+v", n, c.Nodes[i])
 			}
 		}
 	})

@@ -10,22 +10,21 @@ import (
 	"strings"
 )
 
-// Limits on the way of a value into and between configuration files, in bytes.
+// Length limits, in bytes, of the tools that write and copy configuration files.
 const (
 	gsGucMaxValue = 1024 // gs_guc: MAX_VALUE_LEN, quotes included
-	syncMaxLine   = 1023 // configuration sync gives up on longer lines ("is out of 1024")
+	syncMaxLine   = 1023 // configuration sync fails on longer lines ("is out of 1024")
 )
 
-// confLine is how the setting stands in postgresql.conf around its value.
+// confLine is the setting's line in postgresql.conf without its value.
 const confLine = "dcf_config = ''"
 
-// Lint reports what [Parse] refuses, what the library makes of that, where it
-// reads a text differently although Parse accepts it, and what will go wrong on
-// the value's way through configuration files. A canonical configuration of up
-// to ten nodes with short addresses has no findings.
+// Lint reports what [Parse] rejects and how the library treats it, where the library reads an
+// accepted text differently, and what would go wrong when the value is stored in configuration
+// files. A canonical configuration of up to ten nodes with short addresses has no findings.
 //
-// When there are none, [Parse] and [ParseServer] accept the text and agree on
-// every node. Rules between nodes are the matter of [Config.Check].
+// If there are no findings, [Parse] and [ParseServer] accept the text and agree on every node. Use
+// [Config.Check] for the rules that span nodes.
 func Lint(text string) Problems {
 	config, err := Parse(text)
 	reading := ParseServer(text)
@@ -39,7 +38,7 @@ func Lint(text string) Problems {
 	return append(found, transport(text)...)
 }
 
-// explain adds to each problem what the library does with it.
+// explain adds the library's behavior to each problem.
 func explain(problems Problems, reading Reading) Problems {
 	found := make(Problems, len(problems))
 	for i, p := range problems {
@@ -65,7 +64,7 @@ func explain(problems Problems, reading Reading) Problems {
 	return found
 }
 
-// reads says how the library holds the value that a problem is about.
+// reads describes how the library stores the value that a problem concerns.
 func reads(n ServerNode, p Problem) string {
 	at, _ := knownKey(p.Key)
 	if at < 0 {
@@ -73,24 +72,24 @@ func reads(n ServerNode, p Problem) string {
 	}
 	switch knownKeys[at] {
 	case keyStream:
-		return fmt.Sprintf("the library takes stream %d", n.Stream)
+		return fmt.Sprintf("the library uses stream %d", n.Stream)
 	case keyNode:
-		return fmt.Sprintf("the library takes node %d", n.ID)
+		return fmt.Sprintf("the library uses node %d", n.ID)
 	case keyIP:
 		return "the library stores it and fails when it connects (error 202)"
 	case keyPort:
 		if n.Listens() == 0 {
-			return "the library takes port 0 and hangs"
+			return "the library uses port 0 and hangs"
 		}
 		return fmt.Sprintf("the library listens on port %d", n.Listens())
 	case keyRole:
-		return "the library takes " + n.Role.String()
+		return "the library uses " + n.Role.String()
 	case keyWeight:
-		return fmt.Sprintf("the library takes weight %d", n.Weight)
+		return fmt.Sprintf("the library uses weight %d", n.Weight)
 	case keyGroup:
-		return fmt.Sprintf("the library takes group %d", n.Group)
+		return fmt.Sprintf("the library uses group %d", n.Group)
 	default:
-		return fmt.Sprintf("the library takes priority %d", n.Priority)
+		return fmt.Sprintf("the library uses priority %d", n.Priority)
 	}
 }
 
@@ -108,7 +107,7 @@ func compare(config Config, reading Reading) Problems {
 		ip, err := netip.ParseAddr(got.IP)
 		got.IP = ""
 		if got != want || err != nil || ip != n.Addr.Addr() {
-			found = append(found, Problem{Reason: ReasonServerDiffers, Index: i, Offset: config.offset(i, ""), Detail: fmt.Sprintf("the library takes %+v", reading.Nodes[i])})
+			found = append(found, Problem{Reason: ReasonServerDiffers, Index: i, Offset: config.offset(i, ""), Detail: fmt.Sprintf("the library reads %+v", reading.Nodes[i])})
 		}
 	}
 	return found
@@ -131,7 +130,7 @@ func spelling(text string, config Config) Problems {
 	return found
 }
 
-// transport finds what tools and configuration sync cannot carry.
+// transport finds values that gs_guc or configuration sync cannot handle.
 func transport(text string) Problems {
 	var found Problems
 	add := func(r Reason, length int, detail string) {
@@ -144,7 +143,7 @@ func transport(text string) Problems {
 		add(ReasonValueTooLong, n, "")
 	}
 	if i := strings.IndexByte(text, '\n'); i >= 0 {
-		found = append(found, Problem{Reason: ReasonNeedsEscape, Index: -1, Text: "\n", Offset: i, Detail: "a setting is one line"})
+		found = append(found, Problem{Reason: ReasonNeedsEscape, Index: -1, Text: "\n", Offset: i, Detail: "a setting must fit on one line"})
 	}
 	return found
 }

@@ -14,22 +14,21 @@ import (
 
 // Member is one server of a DCF cluster. It is comparable.
 type Member struct {
-	Name     string // name of the server for people, unique; not in any setting
-	Node     Node   // its entry in dcf_config; the stream is the server's
-	DataPath string // dcf_data_path, absolute, of this server alone
+	Name     string // unique display name of the server; not part of any setting
+	Node     Node   // its entry in dcf_config, in the server's stream
+	DataPath string // dcf_data_path; absolute and not shared with another server
 	LogPath  string // dcf_log_path, absolute
 }
 
-// Mesh is a whole DCF cluster: what all servers share and what each has for
-// itself.
+// Mesh is a whole DCF cluster, with both the shared and the per-server settings.
 type Mesh struct {
 	Members []Member // in the order in which dcf_config lists them
-	Params  Settings // what is set on all servers alike; dcf_config and the local parameters are not in it
+	Params  Settings // parameters common to all servers, excluding dcf_config and the local parameters
 }
 
 // NodeSettings are the settings of one server.
 type NodeSettings struct {
-	Name     string   // of the server, for reports
+	Name     string   // name of the server, used in reports
 	Settings Settings // its parameters
 }
 
@@ -42,10 +41,9 @@ func (m Mesh) Config() Config {
 	return ConfigOf(nodes...)
 }
 
-// Settings returns the settings of every member, in the order of the members:
-// enable_dcf, dcf_node_id, dcf_config, both paths, and the parameters that all
-// share. When anything is wrong, nothing is returned but the error, which is
-// [Problems] with all of it.
+// Settings returns the settings of every member, in member order: enable_dcf, dcf_node_id,
+// dcf_config, both paths, and the shared parameters. If anything is invalid, it returns only an
+// error of type [Problems] that lists every problem.
 func (m Mesh) Settings() ([]NodeSettings, error) {
 	text := m.Config().Canonical()
 	found := m.check()
@@ -70,8 +68,7 @@ func (m Mesh) Settings() ([]NodeSettings, error) {
 	return all, nil
 }
 
-// check finds names that are missing or used twice, and parameters that do not
-// belong to all members.
+// check finds missing or duplicate names, and parameters that must not be set for all members.
 func (m Mesh) check() Problems {
 	var found Problems
 	add := func(r Reason, node, key, text, detail string) {
@@ -88,7 +85,7 @@ func (m Mesh) check() Problems {
 	return append(found, sharedPaths(m.Members)...)
 }
 
-// sharedPaths finds members of one machine that use the same folder.
+// sharedPaths finds members on the same machine that use the same data directory.
 func sharedPaths(members []Member) Problems {
 	var found Problems
 	for i, a := range members {
@@ -105,8 +102,8 @@ func sharedPaths(members []Member) Problems {
 	return found
 }
 
-// checkEach checks the settings of every node by themselves. What is wrong with
-// the list that all share is reported once, with the first node.
+// checkEach checks the settings of each node separately. Problems in the shared node list are
+// reported only once, for the first node.
 func checkEach(nodes []NodeSettings) Problems {
 	return problem.OfEach(nodes, func(n NodeSettings) []Problem { return n.Settings.Check() },
 		func(p Problem) bool { return p.Index >= 0 || p.Offset >= 0 || p.Key == keyRole },

@@ -9,30 +9,30 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// RunMode says who decides in a group: its majority, or an operator who lets
-// the survivors of a lost majority decide. gs_ctl calls it run mode ("setrunmode
-// -x minority -v votes"), the library and its reports work mode, 0 or 1.
+// RunMode determines how many votes a decision needs: a majority, or a number that an operator sets
+// so that the survivors can continue after the majority is lost. gs_ctl calls it run mode
+// ("setrunmode -x minority -v votes"). The library and its reports call it work mode, 0 or 1.
 //
-// Minority is local to the node it is set on and has no guard: set on one side
-// of a partition while the other side still has a majority it makes two
-// leaders. Fence the others first.
+// Minority mode applies only to the node on which it is set, and has no safety check. Setting it on
+// one side of a partition while the other side still has a majority results in two leaders. Fence
+// the other nodes first.
 type RunMode uint8
 
 // The run modes, with the library's numbers (dcf_work_mode_t).
 const (
-	RunNormal   RunMode = iota // more than half of the votes decide
-	RunMinority                // a number of votes that the operator names decides
+	RunNormal   RunMode = iota // a decision needs more than half of the votes
+	RunMinority                // a decision needs the number of votes that the operator sets
 )
 
-// ElectionMode says how a group finds its leader: parameter dcf_run_mode.
+// ElectionMode determines how a group chooses its leader (parameter dcf_run_mode).
 type ElectionMode uint8
 
 // The election modes, with the library's numbers. openGauss allows auto and
 // disabled only.
 const (
-	ElectionAuto     ElectionMode = iota // nodes elect
-	ElectionManual                       // the node configured as LEADER leads; nobody is elected when it is gone
-	ElectionDisabled                     // nobody becomes leader
+	ElectionAuto     ElectionMode = iota // the nodes elect a leader
+	ElectionManual                       // the node configured as LEADER leads; no election is held if it fails
+	ElectionDisabled                     // no node becomes leader
 )
 
 var (
@@ -40,8 +40,7 @@ var (
 	electionModeNames = [...]string{ElectionAuto: "auto", ElectionManual: "manual", ElectionDisabled: "disabled"}
 )
 
-// ParseRunMode reads "normal" or "minority", as gs_ctl wants it, or the
-// library's number.
+// ParseRunMode parses "normal" or "minority", as used by gs_ctl, or the library's number.
 func ParseRunMode(s string) (RunMode, error) {
 	i, ok := parseMode(s, runModeNames[:])
 	if !ok {
@@ -50,8 +49,7 @@ func ParseRunMode(s string) (RunMode, error) {
 	return RunMode(i), nil
 }
 
-// ParseElectionMode reads "auto", "manual" or "disabled", or the number that
-// dcf_run_mode holds.
+// ParseElectionMode parses "auto", "manual" or "disabled", or the numeric value of dcf_run_mode.
 func ParseElectionMode(s string) (ElectionMode, error) {
 	i, ok := parseMode(s, electionModeNames[:])
 	if !ok {
@@ -60,7 +58,7 @@ func ParseElectionMode(s string) (ElectionMode, error) {
 	return ElectionMode(i), nil
 }
 
-// parseMode finds s among names, or as the index of one.
+// parseMode returns the index of s in names. s may also be the index itself.
 func parseMode(s string, names []string) (int, bool) {
 	for i, name := range names {
 		if s == name || len(s) == 1 && s[0] == byte('0'+i) {

@@ -17,31 +17,30 @@ import (
 const (
 	MaxStream         = 63         // highest stream number; 0 means no stream
 	MaxNodeID         = 255        // highest node id; 0 means no node
-	MaxNodesPerStream = 32         // nodes that the library holds in a stream
-	MaxServerNodes    = 10         // nodes that an openGauss server keeps track of
+	MaxNodesPerStream = 32         // maximum number of nodes in a stream of the library
+	MaxServerNodes    = 10         // maximum number of nodes that an openGauss server tracks
 	MaxWeight         = 255        // highest weight of a vote
 	MaxNumber         = 2147483647 // highest group and priority
-	ServerStream      = 1          // the stream that openGauss works with
+	ServerStream      = 1          // the stream that openGauss uses
 )
 
 // DefaultWeight is the weight of a vote when none is given.
 const DefaultWeight = 1
 
-// Node is one element of dcf_config: a node's part in one stream.
+// Node is one element of dcf_config: a node's membership in one stream.
 //
-// A Node is comparable; == also compares how a parsed node was spelled, [Node.Equal]
-// compares what it means. The zero values of Stream, Weight, Group and Priority
-// mean their defaults.
+// Node is comparable, but == also compares the formatting of a parsed node. Use [Node.Equal] to
+// compare only the values. A zero Stream, Weight, Group or Priority means the default.
 type Node struct {
 	Stream   int            // "stream_id", 1..63, 0 means 1; openGauss uses 1 only
 	ID       int            // "node_id", 1..255, unique in the stream
 	Addr     netip.AddrPort // "ip" and "port" of the node's own listener; not the database's port
-	Role     Role           // "role"; LEADER is a preference, elections may decide otherwise
+	Role     Role           // "role"; LEADER is only a preference in elections
 	Weight   int            // "weight" of the vote, 1..255, 0 means 1
-	Group    int            // "group", 0..2147483647: place for dcf_majority_groups and priorities
-	Priority int            // "priority", 0..2147483647: the higher one leads if elections are equal
+	Group    int            // "group", 0..2147483647; used by dcf_majority_groups and priorities
+	Priority int            // "priority", 0..2147483647; the higher one wins a tied election
 
-	form string // the element as it was parsed, for its order, spacing and unknown keys
+	form string // the parsed text, which preserves order, spacing and unknown keys
 }
 
 // The keys of an element, in the canonical order.
@@ -61,7 +60,7 @@ var (
 	knownKeys    = [...]string{keyStream, keyNode, keyIP, keyPort, keyRole, keyWeight, keyGroup, keyPriority}
 )
 
-// normal returns n with the defaults filled in and without its spelling.
+// normal returns n with the defaults filled in and the original text dropped.
 func (n Node) normal() Node {
 	if n.Stream == 0 {
 		n.Stream = ServerStream
@@ -73,7 +72,7 @@ func (n Node) normal() Node {
 	return n
 }
 
-// Votes returns the weight of the node's vote, 0 for a node that has none.
+// Votes returns the weight of the node's vote, or 0 for a non-voting node.
 func (n Node) Votes() int {
 	if !n.Role.IsVoter() {
 		return 0
@@ -81,8 +80,8 @@ func (n Node) Votes() int {
 	return n.normal().Weight
 }
 
-// Equal reports whether two nodes mean the same: the same values, defaults
-// filled in, and the same unknown keys in the same order.
+// Equal reports whether two nodes have the same values after defaults are applied, and the same
+// unknown keys in the same order.
 func (n Node) Equal(o Node) bool {
 	return n.normal() == o.normal() && n.extras() == o.extras()
 }
@@ -100,7 +99,7 @@ func (n Node) Extras() iter.Seq2[string, string] {
 	}
 }
 
-// Extra returns the JSON value of an unknown key, and whether it is there.
+// Extra returns the JSON value of an unknown key, and whether the key is present.
 func (n Node) Extra(key string) (string, bool) {
 	for k, v := range n.Extras() {
 		if k == key {
@@ -110,17 +109,17 @@ func (n Node) Extra(key string) (string, bool) {
 	return "", false
 }
 
-// WithExtra returns the node with an unknown key set to a JSON value, in its
-// old place or at the end; an empty value takes the key out. A key that the
-// library knows, and a value that is not JSON, are refused.
+// WithExtra returns the node with an unknown key set to a JSON value. An existing key keeps its
+// position, a new key is appended, and an empty value removes the key. It returns an error if the
+// library knows the key or if the value is not valid JSON.
 func (n Node) WithExtra(key, value string) (Node, error) {
 	for _, known := range knownKeys {
 		if strings.EqualFold(key, known) {
-			return Node{}, fmt.Errorf("dcf: set extra key %q: it is a key of the library, use the field", key)
+			return Node{}, fmt.Errorf("dcf: cannot set extra key %q: the library uses this key; set the Node field instead", key)
 		}
 	}
 	if value != "" && !json.Valid([]byte(value)) {
-		return Node{}, fmt.Errorf("dcf: set extra key %q: %s is not JSON", key, quoteShort(value))
+		return Node{}, fmt.Errorf("dcf: cannot set extra key %q: %s is not JSON", key, quoteShort(value))
 	}
 	text, found := n.String(), false
 	sc := scanner{s: text}
@@ -149,7 +148,7 @@ func (n Node) WithExtra(key, value string) (Node, error) {
 	return n, nil
 }
 
-// members calls each for every member of the node's form.
+// members calls each for every JSON member of the node's parsed text.
 func (n Node) members(each func(member)) {
 	if n.form != "" {
 		sc := scanner{s: n.form}
@@ -167,7 +166,7 @@ func (n Node) extras() string {
 	return b.String()
 }
 
-// compact takes the spaces between tokens out of a JSON value.
+// compact removes the white space between the tokens of a JSON value.
 func compact(raw string) string {
 	if !strings.ContainsAny(raw, " \t\r\n") {
 		return raw
@@ -179,7 +178,7 @@ func compact(raw string) string {
 		switch {
 		case inText && c == '\\':
 			b.WriteByte(c)
-			i++ // the scanner has seen that something follows
+			i++ // the scanner has checked that another byte follows
 			b.WriteByte(raw[i])
 			continue
 		case c == '"':
@@ -240,14 +239,13 @@ func (n Node) canonical() string {
 	return string(append(b, '}'))
 }
 
-// String returns the element as JSON. A parsed node keeps its order, spacing,
-// spelling and unknown keys; only values that were changed are written anew,
-// and values that were not there are added at the end.
+// String returns the element as JSON. A parsed node keeps its order, spacing, spelling and unknown
+// keys. Only changed values are rewritten, and new values are appended.
 func (n Node) String() string {
 	if n.form == "" {
 		return n.canonical()
 	}
-	old, _ := parseNode(n.form) // the form was parsed before
+	old, _ := parseNode(n.form) // the text has already been validated
 	if old == n {
 		return n.form
 	}
@@ -273,8 +271,8 @@ func (n Node) String() string {
 	return b.String()
 }
 
-// style returns what stands between the first two members of the form and
-// between the first key and its value.
+// style returns the separators of the parsed text: the one between the first two members, and the
+// one between the first key and its value.
 func (n Node) style() (comma, colon string) {
 	comma, colon = ",", ":"
 	end, count := 0, 0

@@ -21,12 +21,12 @@ type ParamKind uint8
 
 // The types of parameters.
 const (
-	KindBool   ParamKind = iota // on or off; true, yes, 1 and their like are understood
-	KindInt                     // a whole number in decimal digits; no units
+	KindBool   ParamKind = iota // on or off; true, yes, 1 and similar are also accepted
+	KindInt                     // a decimal integer without a unit
 	KindEnum                    // one of a few words
 	KindText                    // any text
 	KindPath                    // an absolute path
-	KindLevels                  // log levels between '|'
+	KindLevels                  // log levels separated by '|'
 	KindGroups                  // [Groups]
 	KindConfig                  // [Config]
 )
@@ -36,8 +36,8 @@ var paramKindNames = [...]string{"bool", "integer", "enum", "text", "path", "lev
 // String returns the type's name, for example "integer".
 func (k ParamKind) String() string { return enum.Name(k, paramKindNames[:]) }
 
-// Unit is what a parameter's number counts. The server knows no units here: it
-// refuses "32MB", the number stands alone.
+// Unit is the implicit unit of a numeric parameter. The server accepts only plain numbers for these
+// parameters and rejects "32MB".
 type Unit uint8
 
 // The units of parameters.
@@ -51,7 +51,7 @@ const (
 	UnitPercent                 // hundredths
 )
 
-// units gives each unit its name and its size, in nanoseconds or in bytes.
+// units holds the name and size of each unit, in nanoseconds or bytes.
 var units = [...]struct {
 	name  string
 	time  time.Duration
@@ -61,7 +61,7 @@ var units = [...]struct {
 	UnitSecond: {"s", time.Second, 0}, UnitKB: {"kB", 0, 1 << 10}, UnitMB: {"MB", 0, 1 << 20}, UnitPercent: {"%", 0, 0},
 }
 
-// String returns the unit as one writes it, "" for a plain number.
+// String returns the unit's symbol, or "" for a plain number.
 func (u Unit) String() string {
 	if int(u) < len(units) {
 		return units[u].name
@@ -69,13 +69,13 @@ func (u Unit) String() string {
 	return fmt.Sprintf("Unit(%d)", uint8(u))
 }
 
-// Apply says when a changed parameter takes effect.
+// Apply specifies when a changed parameter takes effect.
 type Apply uint8
 
 // When a change takes effect.
 const (
-	ApplyReload     Apply = iota // with the next reload (SIGHUP)
-	ApplyRestart                 // when the server is started again
+	ApplyReload     Apply = iota // at the next reload (SIGHUP)
+	ApplyRestart                 // at the next server restart
 	ApplyFirstStart              // never, once dcf_data_path holds metadata: change the running group instead
 )
 
@@ -92,13 +92,13 @@ func (a Apply) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 type Param struct {
 	Name     string    // "dcf_election_timeout"
 	Kind     ParamKind // its type
-	Unit     Unit      // of an integer
+	Unit     Unit      // for an integer
 	Default  string    // as pg_settings shows it
-	Min, Max int64     // of an integer
-	Values   string    // of an enum, between '|': "600|640"
+	Min, Max int64     // for an integer
+	Values   string    // for an enum, separated by '|': "600|640"
 	Apply    Apply     // when a change takes effect
-	Local    bool      // differs from node to node; every other is copied from the primary by configuration sync
-	Library  string    // its name in dcf_set_param; "" when it is not handed to the library
+	Local    bool      // differs between nodes; configuration sync copies all other parameters from the primary
+	Library  string    // its name in dcf_set_param; "" if it is not passed to the library
 }
 
 // params is the table of parameters, by name.
@@ -140,7 +140,7 @@ var params = [...]Param{
 	// The library has a third mode, 1 (manual), which openGauss does not offer.
 	{Name: "dcf_run_mode", Kind: KindEnum, Default: "0", Values: "0|2", Library: "RUN_MODE"},
 	{Name: "dcf_socket_timeout", Kind: KindInt, Unit: UnitMillisecond, Default: "5000", Min: 10, Max: 600000, Apply: ApplyRestart, Library: "SOCKET_TIMEOUT"},
-	// On by default: without the server's certificates DCF does not come up.
+	// On by default. DCF does not start without the server's certificates.
 	{Name: "dcf_ssl", Kind: KindBool, Default: "on", Apply: ApplyRestart},
 	{Name: "dcf_stg_pool_init_size", Kind: KindInt, Unit: UnitMB, Default: "32", Min: 32, Max: math.MaxInt32, Apply: ApplyRestart, Library: "STG_POOL_INIT_SIZE"},
 	{Name: "dcf_stg_pool_max_size", Kind: KindInt, Unit: UnitMB, Default: "2048", Min: 32, Max: math.MaxInt32, Apply: ApplyRestart, Library: "STG_POOL_MAX_SIZE"},
@@ -148,7 +148,7 @@ var params = [...]Param{
 	{Name: "enable_dcf", Kind: KindBool, Default: "off", Apply: ApplyRestart},
 }
 
-// Params yields the description of every parameter, in the order of the names.
+// Params yields the description of every parameter, sorted by name.
 func Params() iter.Seq[Param] {
 	return func(yield func(Param) bool) {
 		for _, p := range params {
@@ -168,9 +168,9 @@ func ParamByName(name string) (Param, bool) {
 	return params[i], true
 }
 
-// Check reports what is wrong with a value for the parameter, as [Problems];
-// nil when the server and the library take it as it is meant. A [KindConfig]
-// value is parsed, but not checked across its nodes.
+// Check validates a value for the parameter and returns any errors as [Problems]. It returns nil if
+// the server and the library interpret the value as intended. A [KindConfig] value is parsed, but
+// the rules that span nodes are not checked.
 func (p Param) Check(text string) error { return p.check(text).Err() }
 
 func (p Param) check(text string) Problems {
@@ -235,7 +235,7 @@ func (p Param) checkLevels(text string, bad func(Reason, string) Problems) Probl
 	}
 	for word := range strings.SplitSeq(text, "|") {
 		if !slices.ContainsFunc(strings.Split(p.Values, "|"), func(v string) bool { return equalFoldASCII(v, word) }) {
-			return bad(ReasonBadValue, fmt.Sprintf("%q is none of NONE, %s", word, p.Values))
+			return bad(ReasonBadValue, fmt.Sprintf("%q is not one of NONE, %s", word, p.Values))
 		}
 	}
 	return nil

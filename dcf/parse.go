@@ -9,13 +9,11 @@ import (
 	"strings"
 )
 
-// Parse reads a dcf_config as a careful person writes it. It refuses what is
-// not JSON by the letter, unknown spellings of keys, wrong types and values out
-// of range, and reports all of that at once, as [Problems]. Rules between nodes
-// are the matter of [Config.Check]; what the library itself makes of a text,
-// that of [ParseServer].
+// Parse parses a dcf_config strictly. It rejects invalid JSON, keys in the wrong case, wrong types
+// and out-of-range values, and reports them all at once as [Problems]. Use [Config.Check] for the
+// rules that span nodes, and [ParseServer] to see how the library reads a text.
 //
-// The format is that of the library: metadata.c, parse_stream_cfg_single.
+// The format is that of the library (parse_stream_cfg_single in metadata.c).
 func Parse(text string) (Config, error) {
 	p := parser{sc: scanner{s: text}, index: -1}
 	c := p.config()
@@ -25,7 +23,7 @@ func Parse(text string) (Config, error) {
 	return c, nil
 }
 
-// parseNode reads one element. Its offsets count from the element's start.
+// parseNode parses one element. Offsets are relative to the start of the element.
 func parseNode(form string) (Node, Problems) {
 	p := parser{sc: scanner{s: form}}
 	return p.node(), p.problems
@@ -33,7 +31,7 @@ func parseNode(form string) (Node, Problems) {
 
 type parser struct {
 	sc       scanner
-	index    int // of the element being read
+	index    int // index of the current element
 	problems Problems
 }
 
@@ -41,12 +39,12 @@ func (p *parser) add(r Reason, key, text string, offset int, detail string) {
 	p.problems = append(p.problems, Problem{Reason: r, Index: p.index, Key: key, Text: text, Offset: offset, Detail: detail})
 }
 
-// syntax reports what the scanner stumbled over. Nothing behind it is read.
+// syntax reports the scanner's error. Parsing stops there.
 func (p *parser) syntax() {
 	p.add(ReasonSyntax, "", first(p.sc.s[p.sc.i:], 12), p.sc.i, p.sc.fault)
 }
 
-// first returns the first n bytes of s, fewer if that would cut a character.
+// first returns the first n bytes of s, or fewer to avoid splitting a character.
 func first(s string, n int) string {
 	if len(s) <= n {
 		return s
@@ -68,7 +66,7 @@ func (p *parser) config() Config {
 		return Config{}
 	}
 	var c Config
-	end := 0 // of what has been read as elements
+	end := 0 // end of the last element read
 	ok := sc.array(func() bool {
 		p.index++
 		from := sc.i
@@ -97,7 +95,7 @@ func (p *parser) config() Config {
 		return Config{}
 	}
 	p.index = -1
-	if len(c.Nodes) == 0 { // all of "[ ]" is before the first element but its bracket
+	if len(c.Nodes) == 0 { // for an empty array, everything before the closing bracket is the head
 		end = sc.i - 1
 		c.head = sc.s[:end]
 	}
@@ -171,7 +169,7 @@ func (p *parser) node() Node {
 	return n
 }
 
-// knownKey finds a key, in any letter case as the library does.
+// knownKey looks up a key, ignoring case as the library does.
 func knownKey(key string) (at int, exact bool) {
 	for i, known := range knownKeys {
 		if key == known {
@@ -186,7 +184,7 @@ func knownKey(key string) (at int, exact bool) {
 	return -1, false
 }
 
-// number reads a whole number within lo..hi; 0 when it is none.
+// number reads an integer in lo..hi. It returns 0 for any other value.
 func (p *parser) number(m member, lo, hi int, outside Reason) int {
 	raw := p.sc.s[m.valueAt:m.valEnd]
 	if m.kind != kindNumber {
@@ -205,7 +203,7 @@ func (p *parser) number(m member, lo, hi int, outside Reason) int {
 	return n
 }
 
-// word reads a text.
+// word reads a string.
 func (p *parser) word(m member) (string, bool) {
 	raw := p.sc.s[m.valueAt:m.valEnd]
 	if m.kind != kindText {
@@ -215,8 +213,8 @@ func (p *parser) word(m member) (string, bool) {
 	return unquote(raw), true
 }
 
-// maxIP is how many bytes of an address the library can hold (cm_defs.h,
-// CM_MAX_IP_LEN, with the closing NUL).
+// maxIP is the maximum length of an address in the library (CM_MAX_IP_LEN in cm_defs.h, which
+// includes the terminating NUL).
 const maxIP = 63
 
 func (p *parser) ip(m member) netip.Addr {

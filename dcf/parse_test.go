@@ -305,13 +305,13 @@ func TestParseReportsEverythingAtOnce(t *testing.T) {
 	_, err := dcf.Parse(text)
 	want := `dcf: invalid value: offset 14: element 0: stream_id: "0": stream is not between 1 and 63 (stream-range); ` +
 		`offset 26: element 0: node_id: "\"1\"": wrong JSON type: want a number, it is text (wrong-type); ` +
-		`offset 35: element 0: ip: "db1": not a numeric IPv4 or IPv6 address, host names are refused (bad-ip); ` +
+		`offset 35: element 0: ip: "db1": not a numeric IPv4 or IPv6 address; host names are not supported (bad-ip); ` +
 		`offset 48: element 0: port: "70000": port is not between 1 and 65535 (port-range); ` +
 		`offset 61: element 0: role: "BOSS": role must be LEADER, FOLLOWER, LOGGER or PASSIVE (bad-role); ` +
 		`offset 68: element 0: Group: "Group": key must be written in lower case: it is group (key-case); ` +
 		`offset 79: element 1: "7": must be a JSON object: it is a number (not-an-object); ` +
 		`offset 92: element 2: node_id: "2.5": must be a whole number without fraction or exponent (not-an-integer); ` +
-		`offset 112: element 2: ip: "\"x\"": key is given twice, the library takes the first (duplicate-key); ` +
+		`offset 112: element 2: ip: "\"x\"": key appears twice; the library uses the first (duplicate-key); ` +
 		`offset 81: element 2: stream_id: required key is missing (missing-key); ` +
 		`offset 81: element 2: port: required key is missing (missing-key); ` +
 		`offset 81: element 2: role: required key is missing (missing-key)`

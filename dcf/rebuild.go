@@ -11,15 +11,13 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// Rebuild is the reverse of [Mesh.Settings]: from the settings of all servers
-// it makes the cluster, and it lists what is wrong with the settings of each
-// and where they contradict each other: the same id on two servers, a server
-// that another's list lacks, lists that disagree about a node, parameters that
-// differ. No problems means that the settings describe one cluster.
+// Rebuild is the inverse of [Mesh.Settings]. It reconstructs the cluster from the settings of all
+// servers, and lists the problems in each server's settings and the conflicts between them: the
+// same ID on two servers, a server missing from another's list, lists that disagree about a node,
+// and parameters that differ. If there are no problems, the settings describe one cluster.
 //
-// Where lists differ, the one that most servers have is taken for right, the
-// earlier one when none has more. A node of that list whose settings are not
-// given becomes a member without name and paths.
+// If the lists differ, Rebuild uses the most common one, or the earliest in a tie. A listed node
+// whose settings were not provided becomes a member without a name or paths.
 func Rebuild(nodes []NodeSettings) (Mesh, Problems) {
 	r := rebuilder{nodes: nodes}
 	r.found = checkEach(nodes)
@@ -33,19 +31,19 @@ func Rebuild(nodes []NodeSettings) (Mesh, Problems) {
 	return mesh, r.found
 }
 
-// opinion is what one server says.
+// opinion is one server's view of the cluster.
 type opinion struct {
 	NodeSettings
-	id     int // dcf_node_id, 0 when it is no valid id
+	id     int // dcf_node_id; 0 if it is invalid
 	text   string
 	config Config
-	ok     bool // config could be read
+	ok     bool // config was parsed successfully
 }
 
 type rebuilder struct {
 	nodes    []NodeSettings
 	opinions []opinion
-	chosen   int // index of the opinion whose list counts; -1 for none
+	chosen   int // index of the opinion whose list is used; -1 if none
 	found    Problems
 }
 
@@ -73,12 +71,12 @@ func (r *rebuilder) parse() {
 	}
 }
 
-// choose takes the list that most servers have.
+// choose selects the list that most servers have.
 func (r *rebuilder) choose() {
 	r.chosen = problem.Most(r.opinions, func(a, b opinion) bool { return a.ok && b.ok && a.config.Equal(b.config) })
 }
 
-// ids finds servers that say they are the same node.
+// ids finds servers that have the same dcf_node_id.
 func (r *rebuilder) ids() {
 	for o, before := range problem.Repeated(r.opinions, func(o, before opinion) bool { return o.id != 0 && o.id == before.id }) {
 		r.add(ReasonSameID, o.Name, ParamNodeID, strconv.Itoa(o.id), "node "+before.Name)
@@ -105,7 +103,7 @@ func (r *rebuilder) lists() {
 			func(a, b Node) bool { return a.normal().Stream == b.normal().Stream && a.ID == b.ID },
 			func(want, got Node) { r.compare(o, ref, got, want) }, missing(o.Name, ref.Name), missing(ref.Name, o.Name))
 		if len(r.found) == before {
-			r.add(ReasonTextDiffers, o.Name, ParamConfig, "", "other than on "+ref.Name)
+			r.add(ReasonTextDiffers, o.Name, ParamConfig, "", "differs from "+ref.Name)
 		}
 	}
 	for _, want := range ref.config.Nodes {
@@ -127,8 +125,8 @@ func (r *rebuilder) compare(o, ref opinion, got, want Node) {
 	}
 }
 
-// params compares what all servers should share. Configuration sync would
-// overwrite a difference with the primary's value, whoever that is then.
+// params compares the parameters that all servers should share. Configuration sync would overwrite
+// a difference with the value of whichever server is primary.
 func (r *rebuilder) params() {
 	for p := range Params() {
 		if p.Local || p.Kind == KindConfig || p.Name == ParamEnable || len(r.opinions) == 0 {
@@ -150,7 +148,7 @@ func (r *rebuilder) common(p Param) opinion {
 	})]
 }
 
-// mesh puts the members together.
+// mesh assembles the members.
 func (r *rebuilder) mesh() Mesh {
 	var m Mesh
 	if r.chosen < 0 {

@@ -10,20 +10,20 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// Role is what a node is in a DCF group. The numbers are those of the library
-// (dcf_interface.h, dcf_role_t).
+// Role is the role of a node in a DCF group. The numbers are those of the library (dcf_role_t in
+// dcf_interface.h).
 type Role uint8
 
-// The roles. The first four can stand in a configuration; the last two are
-// states on the way to being leader, seen in reports only.
+// The roles. LEADER, FOLLOWER, LOGGER and PASSIVE can be configured. The last two are transient
+// election states that appear only in reports.
 const (
 	RoleUnknown      Role = iota // not known
-	RoleLeader                   // accepts writes; in a configuration: is preferred as leader
+	RoleLeader                   // accepts writes; in a configuration, the preferred leader
 	RoleFollower                 // has the log and the data, votes, can become leader
-	RoleLogger                   // has the log and votes, has no data, can not become leader
-	RolePassive                  // has the log and the data, has no vote
-	RolePreCandidate             // asks whether it could win an election
-	RoleCandidate                // asks for votes
+	RoleLogger                   // has the log but no data, votes, cannot become leader
+	RolePassive                  // has the log and the data, does not vote
+	RolePreCandidate             // checks whether it could win an election
+	RoleCandidate                // requests votes
 )
 
 var roleNames = [...]string{
@@ -31,8 +31,8 @@ var roleNames = [...]string{
 	RolePassive: "PASSIVE", RolePreCandidate: "PRE_CANDIDATE", RoleCandidate: "CANDIDATE",
 }
 
-// ParseRole reads a role's name in any letter case, as the library does
-// (metadata.c, md_get_roletype_by_name).
+// ParseRole parses a role name, ignoring case as the library does (md_get_roletype_by_name in
+// metadata.c).
 func ParseRole(s string) (Role, error) {
 	for r, name := range roleNames {
 		if strings.EqualFold(s, name) && len(s) == len(name) {
@@ -45,11 +45,11 @@ func ParseRole(s string) (Role, error) {
 // String returns the name that the library writes: "FOLLOWER".
 func (r Role) String() string { return enum.Name(r, roleNames[:]) }
 
-// IsConfigurable reports whether the role can stand in dcf_config.
+// IsConfigurable reports whether the role is allowed in dcf_config.
 func (r Role) IsConfigurable() bool { return r >= RoleLeader && r <= RolePassive }
 
-// IsVoter reports whether a node with this role votes and counts for a
-// majority: all but passive and unknown nodes.
+// IsVoter reports whether a node with this role votes and counts toward a majority. All roles do
+// except passive and unknown.
 func (r Role) IsVoter() bool {
 	return r >= RoleLeader && r <= RoleCandidate && r != RolePassive
 }
@@ -57,8 +57,8 @@ func (r Role) IsVoter() bool {
 // IsElectable reports whether a node with this role can become leader.
 func (r Role) IsElectable() bool { return r.IsVoter() && r != RoleLogger }
 
-// MarshalText implements [encoding.TextMarshaler] with the name. A number that
-// is no role is an error.
+// MarshalText implements [encoding.TextMarshaler] with the name. It returns an error for an invalid
+// role.
 func (r Role) MarshalText() ([]byte, error) {
 	if int(r) >= len(roleNames) {
 		return nil, fmt.Errorf("dcf: write role: %s is not a role", r)

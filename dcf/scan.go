@@ -28,13 +28,13 @@ var kindNames = [...]string{"nothing", "text", "a number", "an array", "an objec
 
 func (k kind) String() string { return kindNames[k] }
 
-// scanner reads JSON by the letter of RFC 8259 and remembers where it is.
-// encoding/json would do the reading, but hides duplicate keys and offsets.
+// scanner reads JSON strictly according to RFC 8259 and tracks its position. encoding/json is not
+// used because it hides duplicate keys and offsets.
 type scanner struct {
 	s     string
 	i     int
 	depth int
-	fault string // what is wrong at i; empty while nothing is
+	fault string // the error at i; empty if there is none
 }
 
 // member is one key of an object with its value.
@@ -71,7 +71,7 @@ func (sc *scanner) peek() byte {
 	return 0
 }
 
-// take steps over c, or fails.
+// take consumes c, or fails.
 func (sc *scanner) take(c byte) bool {
 	if sc.peek() != c || sc.i >= len(sc.s) {
 		return sc.fail("want '" + string(rune(c)) + "'")
@@ -80,7 +80,7 @@ func (sc *scanner) take(c byte) bool {
 	return true
 }
 
-// value steps over one value of any kind.
+// value consumes one value of any kind.
 func (sc *scanner) value() (kind, bool) {
 	switch c := sc.peek(); {
 	case c == '"':
@@ -104,8 +104,8 @@ func (sc *scanner) value() (kind, bool) {
 	return kindNone, sc.fail("want a value")
 }
 
-// array steps over an array; element is called where each element begins and
-// steps over it.
+// array consumes an array. It calls element at the start of each element, and element must consume
+// it.
 func (sc *scanner) array(element func() bool) bool {
 	if !sc.enter('[') {
 		return false
@@ -129,7 +129,7 @@ func (sc *scanner) array(element func() bool) bool {
 	}
 }
 
-// object steps over an object and calls each for every member.
+// object consumes an object and calls each for every member.
 func (sc *scanner) object(each func(member)) bool {
 	if !sc.enter('{') {
 		return false
@@ -183,7 +183,7 @@ func (sc *scanner) leave() bool {
 	return true
 }
 
-// text steps over a string.
+// text consumes a string.
 func (sc *scanner) text() bool {
 	sc.i++
 	for sc.i < len(sc.s) {
@@ -192,7 +192,7 @@ func (sc *scanner) text() bool {
 			sc.i++
 			return true
 		case c < ' ':
-			return sc.fail("control character in a text")
+			return sc.fail("control character in a string")
 		case c == '\\':
 			if !sc.escape() {
 				return false
@@ -207,7 +207,7 @@ func (sc *scanner) text() bool {
 			sc.i += size
 		}
 	}
-	return sc.fail("the text has no closing quote")
+	return sc.fail("the string has no closing quote")
 }
 
 func (sc *scanner) escape() bool {
@@ -223,7 +223,7 @@ func (sc *scanner) escape() bool {
 			}
 		}
 		if sc.s[sc.i+1:sc.i+5] == "0000" {
-			return sc.fail("a text must not hold a NUL, which ends it in C")
+			return sc.fail("a string must not contain a NUL, which terminates it in C")
 		}
 		sc.i += 5
 		return true
@@ -235,7 +235,7 @@ func isHex(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'f' || c >= 'A' && c <= 'F'
 }
 
-// number steps over a number.
+// number consumes a number.
 func (sc *scanner) number() bool {
 	if sc.peek() == '-' {
 		sc.i++
@@ -275,7 +275,7 @@ func (sc *scanner) digits() bool {
 	return true
 }
 
-// unquote decodes a string that the scanner has stepped over.
+// unquote decodes a string that the scanner has validated.
 func unquote(raw string) string {
 	for i := range len(raw) {
 		if raw[i] == '\\' {
@@ -291,7 +291,7 @@ func unquote(raw string) string {
 func quote(s string) string {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c >= utf8.RuneSelf {
-			b, _ := json.Marshal(s) // a string has always a JSON form
+			b, _ := json.Marshal(s) // marshaling a string never fails
 			return string(b)
 		}
 	}

@@ -5,14 +5,14 @@ package dcf
 
 import "github.com/gausskit/gausskit/internal/enum"
 
-// Outcome says how far the library gets with a dcf_config.
+// Outcome is the result of parsing a dcf_config in the library.
 type Outcome uint8
 
 // The outcomes of a [Reading].
 const (
-	OutcomeNodes   Outcome = iota // accepted, with the nodes of the Reading
-	OutcomeRefused                // dcf_start fails with error 800; the server does not come up
-	OutcomeEmpty                  // accepted, but no node is listed: dcf_start fails, without saying why
+	OutcomeNodes   Outcome = iota // accepted; the Reading holds the nodes
+	OutcomeRefused                // dcf_start fails with error 800, and the server does not start
+	OutcomeEmpty                  // accepted, but no node is listed; dcf_start fails without a message
 )
 
 var outcomes = [...]string{"nodes", "refused", "empty"}
@@ -23,40 +23,40 @@ func (o Outcome) String() string { return enum.Name(o, outcomes[:]) }
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
-// ServerNode is a node as the library holds it (md_defs.h, dcf_node_t): almost
-// nothing checked. It is comparable.
+// ServerNode is a node as the library stores it (dcf_node_t in md_defs.h), with almost no
+// validation. It is comparable.
 type ServerNode struct {
 	Stream   uint32 // 0..63; stream 0 is accepted and means no stream elsewhere
 	ID       uint32 // 0..255; dcf_start fails on node 0
-	IP       string // any text of up to 63 bytes; other texts than numeric addresses fail later, error 202
+	IP       string // any text of up to 63 bytes; a non-numeric address fails later with error 202
 	Port     uint32 // as given; see Listens
 	Role     Role
-	Weight   uint32 // 0..255; 0 is a voter without a vote
+	Weight   uint32 // 0..255; 0 is a voter whose vote has no weight
 	Group    uint32
 	Priority uint64
 }
 
-// Listens returns the port that the node really opens and connects to: the
-// library hands 16 bits of it to the socket layer. With 0 dcf_start hangs.
+// Listens returns the port that the node actually uses. The library passes only the low 16 bits to
+// the socket layer. If they are 0, dcf_start hangs.
 func (n ServerNode) Listens() uint16 { return uint16(n.Port) }
 
-// Reading is what the library makes of a dcf_config.
+// Reading is the library's interpretation of a dcf_config.
 type Reading struct {
 	Outcome Outcome
-	Nodes   []ServerNode // all that were read, in order; for OutcomeRefused those before the fault
+	Nodes   []ServerNode // the nodes read, in order; for OutcomeRefused, those before the error
 	Index   int          // element at which the value was refused; -1 for the value as a whole
 	Key     string       // key at which it was refused; may be empty
-	Offset  int          // where it was refused, or how far was read; in bytes
+	Offset  int          // byte offset at which the value was refused or parsing ended
 }
 
-// ParseServer reads a dcf_config as the library does, which the server hands it
-// to unread (DCF commit 8ad714e8: metadata.c, parse_streams_cfg; md_stream.c,
-// add_stream_member). The library takes the first of two equal keys and any
-// letter case, cuts fractions off, takes negative groups and priorities for 0,
-// stops behind the array, and checks neither addresses nor ports.
+// ParseServer parses a dcf_config as the library does; the server passes the value on without
+// reading it (DCF commit 8ad714e8: parse_streams_cfg in metadata.c, add_stream_member in
+// md_stream.c). The library matches keys in any case, uses the first of duplicate keys, truncates
+// fractions, treats negative groups and priorities as 0, ignores text after the array, and checks
+// neither addresses nor ports.
 //
-// It reads the value on the first start only: once dcf_data_path holds
-// metadata, that counts, and dcf_config is ignored (metadata.c, md_init).
+// The library reads the value only at the first start. Once dcf_data_path contains metadata,
+// dcf_config is ignored (md_init in metadata.c).
 func ParseServer(text string) Reading {
 	root, end, ok := parseC(text)
 	if !ok || root.kind != kindArray {
@@ -81,7 +81,7 @@ func ParseServer(text string) Reading {
 	return r
 }
 
-// clashes reports whether the stream has a node with this id already.
+// clashes reports whether the stream already has a node with this ID.
 func (r Reading) clashes(n ServerNode) bool {
 	for _, o := range r.Nodes {
 		if o.Stream == n.Stream && o.ID == n.ID {
@@ -91,8 +91,8 @@ func (r Reading) clashes(n ServerNode) bool {
 	return false
 }
 
-// serverNode reads one element in the library's order, and stops at the first
-// thing that it refuses.
+// serverNode reads one element in the library's key order and stops at the first value that the
+// library rejects.
 func serverNode(e *cvalue) (n ServerNode, key string, at int, ok bool) {
 	if e.kind != kindObject {
 		return n, "", e.at, false
@@ -118,7 +118,7 @@ func serverNode(e *cvalue) (n ServerNode, key string, at int, ok bool) {
 			return n, key, refused(v), false
 		}
 	}
-	// These are looked at when the element has been read (add_stream_member).
+	// The library checks these after it has read the whole element (add_stream_member).
 	switch {
 	case n.Stream > MaxStream:
 		return n, keyStream, e.get(keyStream).at, false
@@ -160,7 +160,7 @@ func (n *ServerNode) set(key string, v *cvalue) bool {
 	return true
 }
 
-// means returns how the library would hold a node that was read carefully.
+// means returns the ServerNode that corresponds to a strictly parsed node.
 func (n Node) means() ServerNode {
 	n = n.normal()
 	return ServerNode{

@@ -14,13 +14,12 @@ import (
 	"github.com/gausskit/gausskit/internal/guc"
 )
 
-// Settings holds parameters of one node by name, as postgresql.conf or
-// pg_settings gives them: names in lower case, values without quotes. A
-// parameter that is missing has its default. Names that do not concern DCF may
-// be there and are left alone.
+// Settings holds the parameters of one node by name, as in postgresql.conf or pg_settings: names
+// are in lower case and values are unquoted. A missing parameter has its default value. Names
+// unrelated to DCF are allowed and ignored.
 type Settings map[string]string
 
-// The names of parameters that this package treats by name.
+// The names of the parameters that this package handles specially.
 const (
 	ParamEnable         = "enable_dcf"
 	ParamConfig         = "dcf_config"
@@ -32,8 +31,8 @@ const (
 	ParamMajorityGroups = "dcf_majority_groups"
 )
 
-// Text returns the value of a parameter, its default when it is not set, "" for
-// a name that is no parameter.
+// Text returns the value of a parameter, or its default if it is not set. An unknown parameter has
+// the default "".
 func (s Settings) Text(name string) string {
 	if text, ok := s[name]; ok {
 		return text
@@ -42,20 +41,21 @@ func (s Settings) Text(name string) string {
 	return p.Default
 }
 
-// param returns a parameter of one of these kinds and its valid value.
+// param returns the description and validated value of a parameter, which must be of one of the
+// given kinds.
 func (s Settings) param(name string, kinds ...ParamKind) (Param, string, error) {
 	p, ok := ParamByName(name)
 	if !ok {
 		return p, "", Problems{{Reason: ReasonUnknownParam, Index: -1, Key: name, Offset: -1}}
 	}
 	if !slices.Contains(kinds, p.Kind) {
-		return p, "", fmt.Errorf("dcf: read %s: it is of type %s", name, p.Kind)
+		return p, "", fmt.Errorf("dcf: cannot read %s: the parameter is of type %s", name, p.Kind)
 	}
 	text := s.Text(name)
 	return p, text, p.Check(text)
 }
 
-// Int returns the value of an integer, in the unit of the parameter.
+// Int returns the value of an integer parameter, in the parameter's unit.
 func (s Settings) Int(name string) (int64, error) {
 	_, text, err := s.param(name, KindInt)
 	if err != nil {
@@ -64,7 +64,7 @@ func (s Settings) Int(name string) (int64, error) {
 	return strconv.ParseInt(text, 10, 64)
 }
 
-// Bool returns a truth value.
+// Bool returns the value of a boolean parameter.
 func (s Settings) Bool(name string) (bool, error) {
 	_, text, err := s.param(name, KindBool)
 	if err != nil {
@@ -74,12 +74,11 @@ func (s Settings) Bool(name string) (bool, error) {
 	return value, nil
 }
 
-// Duration returns the value of an integer that counts seconds, milliseconds or
-// microseconds.
+// Duration returns the value of a parameter measured in seconds, milliseconds or microseconds.
 func (s Settings) Duration(name string) (time.Duration, error) {
 	p, _, err := s.param(name, KindInt)
 	if err == nil && units[p.Unit].time == 0 {
-		err = fmt.Errorf("dcf: read %s: it is no time", name)
+		err = fmt.Errorf("dcf: cannot read %s: the parameter is not a duration", name)
 	}
 	if err != nil {
 		return 0, err
@@ -88,11 +87,11 @@ func (s Settings) Duration(name string) (time.Duration, error) {
 	return time.Duration(n) * units[p.Unit].time, err
 }
 
-// Bytes returns the value of an integer that counts kB or MB, in bytes.
+// Bytes returns the value of a parameter measured in kB or MB, converted to bytes.
 func (s Settings) Bytes(name string) (int64, error) {
 	p, _, err := s.param(name, KindInt)
 	if err == nil && units[p.Unit].bytes == 0 {
-		err = fmt.Errorf("dcf: read %s: it is no size", name)
+		err = fmt.Errorf("dcf: cannot read %s: the parameter is not a size", name)
 	}
 	if err != nil {
 		return 0, err
@@ -133,10 +132,10 @@ func isOurs(name string) bool {
 	return name == ParamEnable || strings.HasPrefix(name, "dcf_")
 }
 
-// Check reports everything that is wrong with the settings of one node: values
-// that the server or the library refuses, and when enable_dcf is on also what
-// must fit together: the own id in the list, both paths, pool sizes, majority
-// groups, and the rules between the nodes of dcf_config.
+// Check reports all problems in the settings of one node, such as values that the server or the
+// library rejects and inconsistent pool sizes. If enable_dcf is on, it also checks that the node's
+// ID is in the list, and validates both paths, the majority groups, and the rules that span the
+// nodes of dcf_config.
 func (s Settings) Check() Problems {
 	var found Problems
 	wrong := map[string]bool{}
@@ -164,8 +163,8 @@ func (s Settings) Check() Problems {
 	return append(found, k.found...)
 }
 
-// settingsChecker looks at parameters together, leaving out those whose value
-// is wrong by itself.
+// settingsChecker checks combinations of parameters. It skips parameters that are already invalid
+// on their own.
 type settingsChecker struct {
 	Settings
 	wrong map[string]bool
@@ -176,8 +175,8 @@ func (k *settingsChecker) add(r Reason, name, detail string) {
 	k.found = append(k.found, Problem{Reason: r, Index: -1, Key: name, Text: k.Text(name), Offset: -1, Detail: detail})
 }
 
-// required finds what DCF cannot do without. With an empty data path the
-// library uses the root of the file system.
+// required finds missing parameters that DCF needs. With an empty data path, the library would use
+// the root of the file system.
 func (k *settingsChecker) required() {
 	for _, name := range [...]string{ParamConfig, ParamDataPath, ParamLogPath} {
 		if k.Text(name) == "" {
@@ -189,7 +188,7 @@ func (k *settingsChecker) required() {
 	}
 }
 
-// nodes checks dcf_config and what refers to it.
+// nodes checks dcf_config and the parameters that refer to it.
 func (k *settingsChecker) nodes() {
 	if k.Text(ParamConfig) == "" || k.wrong[ParamConfig] {
 		return
@@ -241,9 +240,9 @@ type Change struct {
 	Old, New string
 }
 
-// Changes lists the parameters of DCF that differ, in the order of their names;
-// [Param.Apply] says when each takes effect. Spellings of the same value are no
-// change: "on" and "true", or a dcf_config with other spaces.
+// Changes lists the DCF parameters that differ, sorted by name. [Param.Apply] specifies when each
+// takes effect. Different spellings of the same value, such as "on" and "true" or a dcf_config with
+// different spacing, do not count as changes.
 func Changes(old, new Settings) []Change {
 	var changes []Change
 	for p := range Params() {
@@ -254,7 +253,7 @@ func Changes(old, new Settings) []Change {
 	return changes
 }
 
-// same reports whether two values of the parameter mean the same.
+// same reports whether two values of the parameter are equivalent.
 func (p Param) same(a, b string) bool {
 	if a == b {
 		return true
@@ -275,7 +274,7 @@ func (p Param) same(a, b string) bool {
 	return false
 }
 
-// ApplyOf returns the latest moment at which one of the changes takes effect.
+// ApplyOf returns the latest point at which any of the changes takes effect.
 func ApplyOf(changes []Change) Apply {
 	latest := ApplyReload
 	for _, c := range changes {

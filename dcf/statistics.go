@@ -9,21 +9,21 @@ import (
 	"fmt"
 )
 
-// Statistic is one item of the library's dcf_query_statistics_info: what was
-// measured in its last period of two seconds or so. The library measures while the
-// log level has PROFILE. A number that the item does not have is nil.
+// Statistic is one item of the library's dcf_query_statistics_info, measured over the last period
+// of about two seconds. The library collects statistics while the log level includes PROFILE.
+// Values that the item lacks are nil.
 type Statistic struct {
 	Name  string   `json:"-"`         // "DCFWriteCount"
 	Unit  string   `json:"unit"`      // "us", "ms", "MB", ...; "default" for a plain number
 	Value *float64 `json:"value"`     // the sum
 	Avg   *float64 `json:"avg value"` // the mean
-	Max   *float64 `json:"max value"` // the highest
-	Min   *float64 `json:"min value"` // the lowest
+	Max   *float64 `json:"max value"` // the maximum
+	Min   *float64 `json:"min value"` // the minimum
 	Known bool     `json:"-"`         // whether anything was measured
 }
 
-// ParseStatistics reads the answer, one JSON object (append_stat_info_item in
-// util_profile_stat.c), in the library's order. Errors match [ErrInvalid].
+// ParseStatistics parses the library's response, a JSON object (append_stat_info_item in
+// util_profile_stat.c), and returns the items in the library's order. Errors match [ErrInvalid].
 func ParseStatistics(text string) ([]Statistic, error) {
 	var all struct {
 		Items []map[string]*Statistic `json:"statistics_info"`

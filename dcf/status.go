@@ -11,19 +11,19 @@ import (
 	"time"
 )
 
-// StreamInfo is what a node of a group knows of it: the answer of the library's
-// dcf_query_stream_info, which openGauss shows as dcf_replication_info.
-// Positions are entry numbers of the group's log, from 1.
+// StreamInfo is a node's view of its group. It is the response of the library's
+// dcf_query_stream_info, which openGauss shows as dcf_replication_info. Positions are entry numbers
+// in the group's log, starting at 1.
 type StreamInfo struct {
 	StreamID          int
 	LocalNodeID       int
-	Role              Role   // what this node is
-	Term              uint64 // of DCF; it is not the term of gs_ctl failover
+	Role              Role   // the role of this node
+	Term              uint64 // the DCF term, not the term of gs_ctl failover
 	ElectionMode      ElectionMode
 	RunMode           RunMode // "work_mode"
 	HeartbeatInterval time.Duration
 	ElectionTimeout   time.Duration
-	AutoPriority      bool // the library sets priorities by itself
+	AutoPriority      bool // the library sets priorities automatically
 	SwitchThreshold   int  // seconds, dcf_election_switch_threshold
 	Group             int
 	Priority          int64
@@ -33,33 +33,33 @@ type StreamInfo struct {
 	Commit            uint64
 	First             uint64
 	Last              uint64
-	ClusterMinApplied *uint64    // only the leader knows it
-	Leader            *Leader    // nil while none is known
-	Nodes             []NodeInfo // dead ones, too: what they are is known by Match alone
+	ClusterMinApplied *uint64    // known only to the leader
+	Leader            *Leader    // nil if no leader is known
+	Nodes             []NodeInfo // includes failed nodes, which only Match reveals
 	Extra             map[string]json.RawMessage
 }
 
-// Leader is where the leader is.
+// Leader identifies the leader and its address.
 type Leader struct {
 	ID   int
 	IP   string
-	Port int // of DCF, not of the database
+	Port int // the DCF port, not the database port
 }
 
-// NodeInfo is one node of the group as another knows it.
+// NodeInfo is one node of the group as seen by the reporting node.
 type NodeInfo struct {
 	ID   int    `json:"node_id"`
 	IP   string `json:"ip"`
-	Port int    `json:"port"` // of DCF
+	Port int    `json:"port"` // the DCF port
 	Role Role   `json:"role"`
-	// How far the node is; only the leader knows.
+	// The node's replication progress. Only the leader reports it.
 	Next    *uint64 `json:"next_index,omitempty"`
 	Match   *uint64 `json:"match_index,omitempty"`
 	Applied *uint64 `json:"apply_index,omitempty"`
 }
 
-// wireInfo has the members in the order in which the library writes them
-// (append_stream_info in dcf_interface.c).
+// wireInfo lists the JSON members in the order in which the library writes them (append_stream_info
+// in dcf_interface.c).
 type wireInfo struct {
 	StreamID          int        `json:"stream_id"`
 	LocalNodeID       int        `json:"local_node_id"`
@@ -87,18 +87,18 @@ type wireInfo struct {
 }
 
 var (
-	// requiredInfo are the members without which nothing should be decided.
+	// requiredInfo lists the members without which a report cannot be used for decisions.
 	requiredInfo = [...]string{"local_node_id", "role", "term", "work_mode", "nodes"}
 
-	// knownInfo are all members of wireInfo.
+	// knownInfo lists all members of wireInfo.
 	knownInfo = [...]string{"stream_id", "local_node_id", "role", "term", "run_mode", "work_mode", "hb_interval",
 		"elc_timeout", "auto_elc_pri_en", "elc_switch_thd", "group", "priority", "leader_group", "is_in_major",
 		"applied_index", "commit_index", "first_index", "last_index", "cluster_min_apply_idx", "leader_id", "leader_ip",
 		"leader_port", "nodes"}
 )
 
-// ParseStreamInfo reads one JSON object of dcf_query_stream_info. Members that
-// it does not know are kept in Extra. Errors match [ErrInvalid].
+// ParseStreamInfo parses one JSON object from dcf_query_stream_info. Unknown members are kept in
+// Extra. Errors match [ErrInvalid].
 func ParseStreamInfo(text string) (StreamInfo, error) {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(text), &all); err != nil {
@@ -122,9 +122,9 @@ func ParseStreamInfo(text string) (StreamInfo, error) {
 		delete(all, name)
 	}
 	for name := range all {
-		// encoding/json takes "ROLE" for "role": refuse what it has mixed up.
+		// encoding/json matches "ROLE" to "role", so reject names that it may have confused.
 		if slices.ContainsFunc(knownInfo[:], func(m string) bool { return strings.EqualFold(m, name) }) {
-			return StreamInfo{}, badInfo("stream info", fmt.Errorf("member %q in other letters than the library writes", name))
+			return StreamInfo{}, badInfo("stream info", fmt.Errorf("member %q differs in case from the library's spelling", name))
 		}
 		s.Extra = all
 	}
@@ -150,7 +150,7 @@ func (w wireInfo) info() StreamInfo {
 	return s
 }
 
-// String writes the object as the library does, with Extra behind.
+// String formats the object as the library does, followed by the members in Extra.
 func (s StreamInfo) String() string {
 	w := wireInfo{
 		StreamID: s.StreamID, LocalNodeID: s.LocalNodeID, Role: s.Role, Term: s.Term,
@@ -173,7 +173,7 @@ func (s StreamInfo) String() string {
 	return text
 }
 
-// Node returns what is known of the node with this id, and whether it is there.
+// Node returns the information about the node with this ID, and whether it is listed.
 func (s StreamInfo) Node(id int) (NodeInfo, bool) {
 	i := slices.IndexFunc(s.Nodes, func(n NodeInfo) bool { return n.ID == id })
 	if i < 0 {
@@ -182,8 +182,8 @@ func (s StreamInfo) Node(id int) (NodeInfo, bool) {
 	return s.Nodes[i], true
 }
 
-// ClusterInfo is the answer of the library's dcf_query_cluster_info: what a node
-// knows of each of its streams.
+// ClusterInfo is a node's view of each of its streams. It is the response of the library's
+// dcf_query_cluster_info.
 type ClusterInfo struct {
 	LocalNodeID int // 0 before the node was started
 	Streams     []StreamInfo
@@ -194,7 +194,7 @@ type wireCluster struct {
 	Streams     []json.RawMessage `json:"stream_list"`
 }
 
-// ParseClusterInfo reads the answer, one JSON object (append_cluster_info in
+// ParseClusterInfo parses the library's response, a JSON object (append_cluster_info in
 // dcf_interface.c). Errors match [ErrInvalid].
 func ParseClusterInfo(text string) (ClusterInfo, error) {
 	var w wireCluster
@@ -240,9 +240,8 @@ func bit(b bool) uint8 {
 	return 0
 }
 
-// marshalInfo writes JSON without the escapes that are meant for HTML. What it
-// is given can always be written, but for a role that is none: then the error's
-// text is better than nothing.
+// marshalInfo encodes JSON without HTML escaping. Encoding fails only for an invalid role, in which
+// case the result holds the error text.
 func marshalInfo(v any) string {
 	var b strings.Builder
 	e := json.NewEncoder(&b)

@@ -18,7 +18,7 @@ type StepKind uint8
 const (
 	StepAdd    StepKind = iota // a node joins, as PASSIVE: "gs_ctl member -O add"
 	StepChange                 // role, group or priority change: "gs_ctl changerole"
-	StepRemove                 // a node leaves: "gs_ctl member -O remove"; its server must be stopped by hand
+	StepRemove                 // a node leaves: "gs_ctl member -O remove"; its server must be stopped manually
 )
 
 var stepNames = [...]string{"add", "change", "remove"}
@@ -29,16 +29,16 @@ func (k StepKind) String() string { return enum.Name(k, stepNames[:]) }
 // MarshalText implements [encoding.TextMarshaler] with the name.
 func (k StepKind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Step is one change of the members of a running group. It is comparable.
+// Step is one membership change in a running group. It is comparable.
 type Step struct {
 	Kind     StepKind
-	Node     Node // as it is after the step; for StepRemove as it was
+	Node     Node // the node after the step; for StepRemove, before it
 	Role     bool // StepChange alters the role
 	Group    bool // StepChange alters the group
 	Priority bool // StepChange alters the priority
 }
 
-// String tells the step in a line: "change node 4: role FOLLOWER, group 2".
+// String describes the step in one line, for example "change node 4: role FOLLOWER, group 2".
 func (s Step) String() string {
 	text := fmt.Sprintf("%s node %d", s.Kind, s.Node.ID)
 	switch s.Kind {
@@ -59,8 +59,8 @@ func (s Step) String() string {
 	return text
 }
 
-// ChangeJSON returns a [StepChange] as the library's dcf_change_member wants it
-// (metadata.c, parse_change_member_single); "" for other steps.
+// ChangeJSON returns a [StepChange] in the format of the library's dcf_change_member
+// (parse_change_member_single in metadata.c). It returns "" for other steps.
 func (s Step) ChangeJSON() string {
 	if s.Kind != StepChange {
 		return ""
@@ -78,7 +78,7 @@ func (s Step) ChangeJSON() string {
 	return text + "}]"
 }
 
-// Apply returns the configuration as it is after the step.
+// Apply returns the configuration that results from the step.
 func (s Step) Apply(c Config) Config {
 	c = c.Clone()
 	i := c.index(s.Node.normal().Stream, s.Node.ID)
@@ -102,22 +102,21 @@ func (s Step) Apply(c Config) Config {
 	return c
 }
 
-// Steps says how the members of a running group of the server's stream are
-// changed from one configuration to another, because an edited dcf_config has no
-// effect once a group has been started. Nodes join first, then roles, groups and
-// priorities change, then nodes leave, so that the group never has fewer voters
-// than it must; nodes that get another address leave and join at the end.
+// Steps plans the membership changes that take a running group from one configuration to another,
+// for the server's stream. They are needed because editing dcf_config has no effect once a group
+// has been started. Nodes join first, then roles, groups and priorities change, and then nodes
+// leave, so that the group never has too few voters. Nodes whose address changes leave and rejoin
+// at the end.
 //
-// Each step needs the one before to be in effect on all nodes, and a node that leaves
-// makes the library crash on those that have no connection to it yet: leave a new
-// node some seconds. The leader can neither leave nor become passive: make another
-// node leader before. That one node is LEADER and another FOLLOWER is a preference
-// and needs no step.
+// Each step must be in effect on all nodes before the next begins. Removing a node crashes the
+// library on nodes that have not yet connected to it, so wait a few seconds after adding a node.
+// The leader can neither leave nor become passive; make another node the leader first. LEADER
+// versus FOLLOWER is only a preference and needs no step.
 //
-// The problems list what a running group cannot be made to do: another weight
-// (a node that joins has weight 1), a node that is or becomes LOGGER, a passive
-// node where the votes do not permit it, too many nodes on the way. The steps
-// are complete only if there are none.
+// The problems list the changes that a running group cannot apply: changing a weight (a joining
+// node has weight 1), changing to or from LOGGER, making a node passive when too few votes would
+// remain, and exceeding the node limit at an intermediate step. The steps are complete only if
+// there are no problems.
 func Steps(from, to Config) ([]Step, Problems) {
 	p := stepPlanner{from: from, to: to, now: from}
 	p.each(to, func(n Node) { p.join(n) })
@@ -161,18 +160,18 @@ func (p *stepPlanner) do(s Step) {
 	p.now = s.Apply(p.now)
 	p.steps = append(p.steps, s)
 	if s.Kind == StepAdd && len(p.now.Nodes) > MaxServerNodes {
-		p.refuse(ReasonTooManyNodes, s.Node, keyNode, fmt.Sprintf("%d on the way: change the group in two parts", len(p.now.Nodes)))
+		p.refuse(ReasonTooManyNodes, s.Node, keyNode, fmt.Sprintf("an intermediate step needs %d nodes; change the group in two stages", len(p.now.Nodes)))
 	}
 }
 
-// join adds a node that was not there.
+// join adds n if it is a new node.
 func (p *stepPlanner) join(n Node) {
 	if p.from.index(ServerStream, n.ID) < 0 {
 		p.add(n)
 	}
 }
 
-// add adds a node and makes it what it is to be.
+// add adds a node and then gives it its target role, group and priority.
 func (p *stepPlanner) add(n Node) {
 	if n.Weight != DefaultWeight {
 		p.refuse(ReasonNotOnline, n, keyWeight, "a node that joins has weight 1")
@@ -188,8 +187,8 @@ func (p *stepPlanner) add(n Node) {
 	p.alter(joined, n)
 }
 
-// change alters a node that stays where it is: those that gain a vote, or those
-// that lose one.
+// change alters a node whose address is unchanged. gains selects the pass: false for the nodes that
+// lose their vote, true for all others.
 func (p *stepPlanner) change(n Node, gains bool) {
 	i := p.from.index(ServerStream, n.ID)
 	if i < 0 {
@@ -211,7 +210,7 @@ func (p *stepPlanner) change(n Node, gains bool) {
 	}
 }
 
-// alter makes one step of what differs between two states of a node.
+// alter adds one step for the differences between two states of a node.
 func (p *stepPlanner) alter(old, n Node) {
 	s := Step{Kind: StepChange, Node: n, Group: old.Group != n.Group, Priority: old.Priority != n.Priority}
 	if s.Role = (old.Role == RolePassive) != (n.Role == RolePassive); s.Role && n.Role == RoleLeader {
@@ -222,7 +221,7 @@ func (p *stepPlanner) alter(old, n Node) {
 	}
 }
 
-// move takes a node away and adds it at its new address.
+// move removes a node and adds it again at its new address.
 func (p *stepPlanner) move(n Node) {
 	i := p.from.index(ServerStream, n.ID)
 	if i < 0 || p.from.Nodes[i].Addr == n.Addr {

@@ -10,16 +10,15 @@ import (
 	"strings"
 )
 
-// Votes is the arithmetic of a group's decisions. Votes have weights: the
-// quorum is a matter of their sum, not of the number of nodes (elc_stream.c,
-// elc_stream_get_quorum).
+// Votes holds the quorum arithmetic of a group. Votes are weighted, so the quorum depends on the
+// sum of the weights and not on the number of nodes (elc_stream_get_quorum in elc_stream.c).
 type Votes struct {
 	Voters []Node // the nodes that vote, in the order of the configuration
 	Total  int    // the sum of all weights
-	Quorum int    // the sum that decides: more than half of Total
+	Quorum int    // the weight that a decision needs: more than half of Total
 }
 
-// Votes returns the arithmetic of a stream; openGauss uses [ServerStream].
+// Votes returns the quorum arithmetic of a stream. openGauss uses [ServerStream].
 func (c Config) Votes(stream int) Votes {
 	var v Votes
 	for _, n := range c.Nodes {
@@ -32,8 +31,7 @@ func (c Config) Votes(stream int) Votes {
 	return v
 }
 
-// Sum returns the weight of those of the nodes that vote. An id that is named
-// twice counts once.
+// Sum returns the total weight of the voters among the given nodes. A repeated ID counts once.
 func (v Votes) Sum(ids ...int) int {
 	sum := 0
 	for _, n := range v.Voters {
@@ -44,18 +42,17 @@ func (v Votes) Sum(ids ...int) int {
 	return sum
 }
 
-// IsMajority reports whether these nodes together can elect a leader among
-// them and keep it: enough weight, and one that can be leader.
+// IsMajority reports whether these nodes can elect and keep a leader on their own. They need enough
+// weight and at least one electable node.
 func (v Votes) IsMajority(ids ...int) bool {
 	return v.Sum(ids...) >= v.Quorum && slices.ContainsFunc(v.Voters, func(n Node) bool {
 		return n.Role.IsElectable() && slices.Contains(ids, n.ID)
 	})
 }
 
-// CanCommit reports whether a write that these nodes hold is acknowledged: they
-// have the quorum, and each majority group that has voters is among them
-// (rep_leader.c, rep_cal_commit_index). Groups without voters are ignored, as
-// the library does, with a line in its log.
+// CanCommit reports whether a write stored on these nodes is acknowledged. The nodes must reach the
+// quorum and include a voter of every majority group (rep_cal_commit_index in rep_leader.c). Groups
+// without voters are ignored, as in the library, which logs a message about them.
 func (v Votes) CanCommit(groups Groups, ids ...int) bool {
 	if v.Sum(ids...) < v.Quorum {
 		return false
@@ -75,10 +72,9 @@ func (v Votes) CanCommit(groups Groups, ids ...int) bool {
 	return true
 }
 
-// MaxFailures returns how many nodes may fail, whichever they are, so that the
-// rest can still elect a leader. With three voters of equal weight it is 1,
-// with five 2; one heavy vote, or loggers in place of followers, make it less.
-// It is -1 when not even all nodes together can.
+// MaxFailures returns how many arbitrary nodes may fail while the rest can still elect a leader. It
+// is 1 for three voters of equal weight and 2 for five. A heavy vote, or loggers in place of
+// followers, reduces it. It is -1 if even all nodes together cannot elect a leader.
 func (v Votes) MaxFailures() int {
 	weights := make([]int, 0, len(v.Voters))
 	electable := 0
@@ -91,8 +87,8 @@ func (v Votes) MaxFailures() int {
 	if v.Total < v.Quorum || electable == 0 {
 		return -1
 	}
-	// The worst that n failures can do to the sum is to take the heaviest; the
-	// worst that they can do to the candidates is to hit only those.
+	// In the worst case for the quorum, the heaviest nodes fail. In the worst case for the
+	// candidates, only electable nodes fail.
 	slices.Sort(weights)
 	slices.Reverse(weights)
 	failures, left := 0, v.Total
@@ -105,8 +101,8 @@ func (v Votes) MaxFailures() int {
 	return failures
 }
 
-// Essential returns the ids of the nodes whose failure alone takes the majority
-// away: weights that are too heavy, or the only node that can be leader.
+// Essential returns the IDs of the nodes whose failure alone prevents an election, because their
+// weight is too large or because they are the only electable node.
 func (v Votes) Essential() []int {
 	var ids []int
 	for _, n := range v.Voters {
@@ -127,13 +123,12 @@ func (v Votes) others(id int) []int {
 	return ids
 }
 
-// MinorityVotes returns the number to name when these survivors are set to
-// [RunMinority]: the weight of all of them, so that they decide together and a
-// part of them cannot. An error says why minority mode is not the way: they
-// still are a majority, none of them can lead, or none has a vote.
+// MinorityVotes returns the number of votes to use when these survivors are set to [RunMinority].
+// It is their total weight, so that all of them together can decide but a subset cannot. It returns
+// an error if minority mode does not apply: the survivors are still a majority, none of them can
+// lead, or none has a vote.
 //
-// The number is no protection against the nodes that are not among the
-// survivors: they must be fenced first.
+// The number gives no protection against the other nodes, which must be fenced first.
 func (v Votes) MinorityVotes(survivors ...int) (int, error) {
 	sum := v.Sum(survivors...)
 	names := idList(survivors)
@@ -148,9 +143,8 @@ func (v Votes) MinorityVotes(survivors ...int) (int, error) {
 	return sum, nil
 }
 
-// CheckMinorityVotes says whether the library would accept this number of votes
-// for [RunMinority]: 1 up to the sum of all weights (elc_stream.c,
-// elc_stream_set_work_mode).
+// CheckMinorityVotes returns an error unless the library accepts this number of votes for
+// [RunMinority]: 1 up to the sum of all weights (elc_stream_set_work_mode in elc_stream.c).
 func (v Votes) CheckMinorityVotes(votes int) error {
 	if votes < 1 || votes > v.Total {
 		return fmt.Errorf("dcf: minority votes: %d is not between 1 and %d, the sum of all weights", votes, v.Total)
@@ -158,11 +152,11 @@ func (v Votes) CheckMinorityVotes(votes int) error {
 	return nil
 }
 
-// CanSplit reports whether two separate sets of nodes could each reach this
-// number of votes and lead at the same time: what a minority number of half
-// the votes or less permits while the other nodes are not fenced.
+// CanSplit reports whether two disjoint sets of nodes could each reach this number of votes and
+// have a leader at the same time. That can happen if the number is at most half of the votes and
+// the other nodes are not fenced.
 func (v Votes) CanSplit(votes int) bool {
-	// Which sums can a subset have? Then its complement has the rest.
+	// Compute the sums that a subset can have. Its complement has the remaining votes.
 	reach := make([]bool, v.Total+1)
 	reach[0] = true
 	for _, n := range v.Voters {
@@ -178,30 +172,29 @@ func (v Votes) CanSplit(votes int) bool {
 	return false
 }
 
-// CanBecomePassive says whether a node may be changed from FOLLOWER to PASSIVE
-// in a running group: the library wants the weights of all voters to sum up to
-// more than three (dcf_interface.c, leader_change_member_nowait).
+// CanBecomePassive returns an error unless a node may change from FOLLOWER to PASSIVE in a running
+// group. The library requires the total weight of the voters to exceed three
+// (leader_change_member_nowait in dcf_interface.c).
 func (v Votes) CanBecomePassive(id int) error {
 	i := slices.IndexFunc(v.Voters, func(n Node) bool { return n.ID == id })
 	if i < 0 {
-		return fmt.Errorf("dcf: make node %d passive: it is not a voting node", id)
+		return fmt.Errorf("dcf: cannot make node %d passive: it is not a voting node", id)
 	}
 	if v.Voters[i].Role == RoleLogger {
-		return fmt.Errorf("dcf: make node %d passive: it is a LOGGER, only a FOLLOWER can change", id)
+		return fmt.Errorf("dcf: cannot make node %d passive: it is a LOGGER, only a FOLLOWER can change", id)
 	}
 	if v.Total <= MinVoters {
-		return fmt.Errorf("dcf: make node %d passive: the group has %d votes, more than %d are needed", id, v.Total, MinVoters)
+		return fmt.Errorf("dcf: cannot make node %d passive: the group has %d votes, more than %d are needed", id, v.Total, MinVoters)
 	}
 	return nil
 }
 
-// Groups is a list of groups of which each must hold a write before it is
-// acknowledged: parameter dcf_majority_groups, for example "1,2". Empty means
-// that groups do not matter.
+// Groups lists the groups that must each store a write before it is acknowledged (parameter
+// dcf_majority_groups, for example "1,2"). If it is empty, groups are ignored.
 type Groups []int
 
-// ParseGroups reads a list of groups: numbers between commas. As the library,
-// it accepts no spaces, no empty entry and no group twice.
+// ParseGroups parses a comma-separated list of group numbers. Like the library, it rejects spaces,
+// empty entries and duplicates.
 func ParseGroups(s string) (Groups, error) {
 	if s == "" {
 		return nil, nil
@@ -220,7 +213,7 @@ func ParseGroups(s string) (Groups, error) {
 	return groups, nil
 }
 
-// String returns the list as the parameter holds it: "1,2".
+// String returns the list in the parameter's format: "1,2".
 func (g Groups) String() string { return join(g, ",") }
 
 func idList(ids []int) string { return "[" + join(ids, " ") + "]" }

@@ -9,9 +9,9 @@ type Change struct {
 	Old, New string
 }
 
-// Changes lists the parameters that differ, in the order of their names;
-// [Param.Apply] says when each takes effect. Spellings of the same value are no
-// change: "on" and "true", 64MB and 65536, or a URL with blanks.
+// Changes lists the parameters that differ, sorted by name. [Param.Apply] specifies when each takes
+// effect. Different spellings of the same value, such as "on" and "true", 64MB and 65536, or a URL
+// with extra spaces, do not count as changes.
 func Changes(old, new Settings, r Release) []Change {
 	var changes []Change
 	for p := range Params(r) {
@@ -22,7 +22,7 @@ func Changes(old, new Settings, r Release) []Change {
 	return changes
 }
 
-// ApplyOf returns the latest moment at which one of the changes takes effect.
+// ApplyOf returns the latest point at which any of the changes takes effect.
 func ApplyOf(changes []Change) Apply {
 	latest := ApplyReload
 	for _, c := range changes {

@@ -9,9 +9,9 @@ import (
 	"strconv"
 )
 
-// maxServerInstances is for how many addresses a server has room since 5.1.0
-// (knl_instance.h: dmsInstAddr; replicainternal.h: MAX_REPLNODE_NUM). It does
-// not look, and writes the tenth and following over what stands behind.
+// maxServerInstances is the size of the server's address table since 5.1.0 (dmsInstAddr in
+// knl_instance.h; MAX_REPLNODE_NUM in replicainternal.h). The server does not check the bound, so a
+// tenth address overwrites adjacent memory.
 const maxServerInstances = 9
 
 // maxInstances returns how many instances a cluster of the release can have.
@@ -22,14 +22,12 @@ func (r Release) maxInstances() int {
 	return MaxInstances
 }
 
-// Check reports what is wrong between the entries of one URL, for a release:
-// ids that are not 0, 1, 2 and so on in this order, addresses that clash or
-// cannot be reached, more instances than the server has room for. The server
-// starts with all of these and then does not work as meant.
+// Check reports conflicts between the entries of one URL for a release: IDs that are not 0, 1, 2
+// and so on in order, clashing or unreachable addresses, and more instances than the server
+// supports. The server starts despite all of these but then misbehaves.
 //
-// Whether each value is in its range is not repeated here; see [URL.Validate]
-// for both. For a value of type error take [Problems.Err] of the result: the list
-// itself is not nil there, even when it is empty.
+// Check does not validate the range of each value; [URL.Validate] does both. To get an error, call
+// [Problems.Err] on the result, because an empty list stored in an error variable is not nil.
 func (u URL) Check(r Release) Problems {
 	k := checker{url: u}
 	if len(u.Instances) == 0 {
@@ -39,7 +37,7 @@ func (u URL) Check(r Release) Problems {
 	k.ids()
 	k.addresses()
 	if n := len(u.Instances); n > r.maxInstances() {
-		detail := fmt.Sprintf("a server of release %s has room for %d", r.real(), r.maxInstances())
+		detail := fmt.Sprintf("release %s supports at most %d", r.real(), r.maxInstances())
 		k.add(ReasonTooManyInstances, -1, "", strconv.Itoa(n), detail)
 	}
 	return k.found
@@ -54,7 +52,7 @@ func (k *checker) add(r Reason, index int, key, text, detail string) {
 	k.found = append(k.found, Problem{Reason: r, Index: index, Key: key, Text: text, Offset: k.url.offset(index, key), Detail: detail})
 }
 
-// offset finds a part of an entry in the URL's canonical text.
+// offset returns the position of a part of an entry in the URL's canonical text.
 func (u URL) offset(index int, key string) int {
 	if index < 0 {
 		return -1
@@ -77,7 +75,7 @@ func (k *checker) ids() {
 	first := map[int]int{}
 	for i, x := range k.url.Instances {
 		if before, ok := first[x.ID]; ok {
-			k.add(ReasonDuplicateID, i, keyID, strconv.Itoa(x.ID), fmt.Sprintf("entry %d has it", before))
+			k.add(ReasonDuplicateID, i, keyID, strconv.Itoa(x.ID), fmt.Sprintf("already used by entry %d", before))
 			continue
 		}
 		first[x.ID] = i
@@ -93,7 +91,7 @@ func (k *checker) addresses() {
 	for i, x := range k.url.Instances {
 		a := x.Addr.Addr()
 		if !a.IsValid() || x.Addr.Port() == 0 {
-			continue // no address: Parse has the word
+			continue // Parse reports a missing address
 		}
 		if before, ok := owner[x.Addr]; ok {
 			k.add(ReasonAddressClash, i, keyPort, x.Addr.String(), fmt.Sprintf("instance %d listens there", k.url.Instances[before].ID))

@@ -12,15 +12,14 @@ import (
 	"strings"
 )
 
-// Code is an error number of DMS. It is an error, for [errors.Is]:
+// Code is a DMS error number. It implements error, so it works with [errors.Is]:
 //
 //	errors.Is(err, dms.CodeReformInProcess)
 //
-// Numbers below 10000 come from the base library beneath DMS and have no name
-// here.
+// Numbers below 10000 come from the base library that DMS uses and have no name here.
 type Code int
 
-// Codes yields all numbers of DMS in their order.
+// Codes yields all DMS error numbers in ascending order.
 func Codes() iter.Seq[Code] {
 	return func(yield func(Code) bool) {
 		for _, c := range codes {
@@ -35,8 +34,8 @@ func (c Code) row() (int, bool) {
 	return slices.BinarySearchFunc(codes[:], c, func(row codeRow, c Code) int { return cmp.Compare(row.code, c) })
 }
 
-// ParseCode reads a number in decimal digits, or a name such as
-// "ERRNO_DMS_REFORM_FAIL". The error wraps [ErrFormat].
+// ParseCode parses a decimal number or a name such as "ERRNO_DMS_REFORM_FAIL". The error wraps
+// [ErrFormat].
 func ParseCode(s string) (Code, error) {
 	for _, row := range codes {
 		if row.name == s {
@@ -50,13 +49,13 @@ func ParseCode(s string) (Code, error) {
 	return Code(n), nil
 }
 
-// IsKnown reports whether the number is one of DMS.
+// IsKnown reports whether the number is a DMS error number.
 func (c Code) IsKnown() bool {
 	_, ok := c.row()
 	return ok
 }
 
-// Name returns the library's name of the number, "" when it has none.
+// Name returns the library's symbolic name for the number, or "" if it has none.
 func (c Code) Name() string {
 	if i, ok := c.row(); ok {
 		return codes[i].name
@@ -64,7 +63,7 @@ func (c Code) Name() string {
 	return ""
 }
 
-// Text says in a few words what the number means, "" when it is not known.
+// Text returns a short description of the error, or "" if the number is unknown.
 func (c Code) Text() string {
 	if i, ok := c.row(); ok {
 		return codes[i].text
@@ -72,7 +71,7 @@ func (c Code) Text() string {
 	return ""
 }
 
-// Area is the part of DMS from which an error comes.
+// Area is the DMS component that an error comes from.
 type Area uint8
 
 // The areas.
@@ -80,9 +79,9 @@ const (
 	AreaUnknown   Area = iota // not DMS
 	AreaCommon                // messages, memory, parameters
 	AreaData                  // pages and transactions between instances
-	AreaDirectory             // who owns which page and lock
+	AreaDirectory             // the directory of page and lock owners
 	AreaLock                  // distributed locks
-	AreaCallback              // what the database itself answered
+	AreaCallback              // errors returned by the database's callbacks
 	AreaReform                // membership and change of the primary
 )
 
@@ -94,8 +93,7 @@ func (a Area) String() string { return areaWords.name("Area", int(a)) }
 // MarshalText implements [encoding.TextMarshaler] with the name.
 func (a Area) MarshalText() ([]byte, error) { return areaWords.marshal("area", int(a)) }
 
-// Area returns the part of DMS that the number belongs to, by its range
-// (dms_error.h).
+// Area returns the DMS component that the number belongs to, based on its range (dms_error.h).
 func (c Code) Area() Area {
 	switch {
 	case c <= 10000 || c > 18000:
@@ -115,7 +113,7 @@ func (c Code) Area() Area {
 	}
 }
 
-// Error says number, name and meaning.
+// Error returns the number, description and name.
 func (c Code) Error() string {
 	if i, ok := c.row(); ok {
 		return fmt.Sprintf("dms: error %d: %s (%s)", int(c), codes[i].text, codes[i].name)
@@ -126,19 +124,18 @@ func (c Code) Error() string {
 // Cause is one line of an [Error].
 type Cause struct {
 	Code Code
-	Text string // the library's
+	Text string // the library's message
 }
 
-// Error is an error of the library with its texts. Beneath the first can stand
-// others, that came of it. It matches the [Code] of each.
+// Error is a library error with its messages. The first cause may be followed by others that
+// resulted from it. The error matches the [Code] of each cause.
 type Error struct {
 	Causes []Cause // never empty
 }
 
-// ParseError makes an error of what dms_get_error gives, or of what a server
-// logs when it cannot start: "failed to initialize dms, errno: 10006, reason:
-// ...". The first line of the text belongs to the number, each further one
-// begins with its own: "ERR-10006, ...".
+// ParseError builds an error from the result of dms_get_error, or from what a server logs when it
+// cannot start: "failed to initialize dms, errno: 10006, reason: ...". The first line of the text
+// belongs to code. Each further line begins with its own number: "ERR-10006, ...".
 func ParseError(code Code, text string) *Error {
 	e := &Error{}
 	for i, line := range strings.Split(strings.TrimRight(text, "\n"), "\n") {
@@ -149,7 +146,7 @@ func ParseError(code Code, text string) *Error {
 			e.Causes = append(e.Causes, Cause{code, line})
 		case ok && err == nil && strings.HasPrefix(line, "ERR-"):
 			e.Causes = append(e.Causes, Cause{Code(n), rest})
-		default: // a text of several lines
+		default: // continuation of a multi-line message
 			last := &e.Causes[len(e.Causes)-1]
 			last.Text += "\n" + line
 		}
@@ -157,8 +154,8 @@ func ParseError(code Code, text string) *Error {
 	return e
 }
 
-// ParseServerError reads the line that a server logs when DMS cannot start.
-// False means that the line is another.
+// ParseServerError parses the line that a server logs when DMS cannot start. It returns false for
+// any other line.
 func ParseServerError(line string) (*Error, bool) {
 	_, rest, ok := strings.Cut(line, "failed to initialize dms, errno: ")
 	number, reason, cut := strings.Cut(rest, ", reason: ")
@@ -169,7 +166,7 @@ func ParseServerError(line string) (*Error, bool) {
 	return ParseError(Code(n), reason), true
 }
 
-// Error says everything that the library said.
+// Error returns all of the library's messages.
 func (e *Error) Error() string {
 	var b strings.Builder
 	b.WriteString("dms: ")

@@ -52,9 +52,9 @@ func TestCode(t *testing.T) {
 		area dms.Area
 		text string
 	}{
-		{dms.CodeReformInProcess, dms.AreaReform, "dms: error 17007: a reform is under way (ERRNO_DMS_REFORM_IN_PROCESS)"},
+		{dms.CodeReformInProcess, dms.AreaReform, "dms: error 17007: a reform is in progress (ERRNO_DMS_REFORM_IN_PROCESS)"},
 		{dms.CodeParamInvalid, dms.AreaCommon, "dms: error 10006: a parameter is not valid (ERRNO_DMS_PARAM_INVALID)"},
-		{dms.CodeDCSReformVisitRes, dms.AreaData, "dms: error 11014: a reform works on the page or lock (ERRNO_DMS_DCS_REFORM_VISIT_RES)"},
+		{dms.CodeDCSReformVisitRes, dms.AreaData, "dms: error 11014: the page or lock is in use by a reform (ERRNO_DMS_DCS_REFORM_VISIT_RES)"},
 		{dms.CodeDRCRecoveryPage, dms.AreaDirectory, "dms: error 13010: the page is in recovery, try again (ERRNO_DMS_DRC_RECOVERY_PAGE)"},
 		{dms.CodeDLSTryLockFailed, dms.AreaLock, "dms: error 15002: a lock could not be taken (ERRNO_DMS_DLS_TRY_LOCK_FAILED)"},
 		{dms.CodeCallbackReadPage, dms.AreaCallback, "dms: error 16006: the database could not read a page (ERRNO_DMS_CALLBACK_READ_PAGE)"},

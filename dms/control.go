@@ -12,31 +12,29 @@ import (
 	"io"
 )
 
-// Where the reform page is in the control file of a cluster with shared
-// storage: files pg_control and pg_control.backup at the root of the data
-// volume group.
+// Location of the reform page in the control file of a shared-storage cluster. The files are
+// pg_control and pg_control.backup, at the root of the data volume group.
 const (
 	ControlOffset = 64 * ControlSize // page 64, in bytes
 	ControlSize   = 8192             // of the page, in bytes
 )
 
-// Lengths of what has a meaning in the page, checksum included.
+// Lengths of the used part of the page, including the checksum.
 const (
 	controlLength    = 36
 	oldControlLength = 16
 	controlVersion   = 1
 )
 
-// ErrChecksum is the error for a reform page whose checksum does not fit its
-// content: it was read while the server wrote it, is damaged, or was never
-// written.
-var ErrChecksum = errors.New("dms: checksum of the reform page does not fit")
+// ErrChecksum means that a reform page's checksum does not match its content. The page was read
+// while the server was writing it, is corrupt, or was never written.
+var ErrChecksum = errors.New("dms: checksum mismatch in the reform page")
 
-// Control is the reform page: which instances are stable members of the
-// cluster, and which of them is primary. The primary writes it at the end of
-// each reform, and reads it at the start. It is comparable.
+// Control is the reform page, which records the stable members of the cluster and which of them is
+// primary. The primary writes it at the end of each reform and reads it at the start. It is
+// comparable.
 type Control struct {
-	Version  uint32       // of the page's layout: 1, and 0 for that of 3.1.1 and 5.0.0, which has no number
+	Version  uint32       // page layout: 1, or 0 for the unnumbered layout of 3.1.1 and 5.0.0
 	Stable   InstanceSet  // the members after the last reform
 	Primary  int          // instance id; -1 before the first reform
 	Recovery int          // instance id; no longer used, and not in layout 0
@@ -56,12 +54,11 @@ func ReadControl(r io.ReaderAt) (Control, error) {
 	return ParseControl(b)
 }
 
-// ReadControlPair reads the reform page as the server does: from pg_control,
-// and where that cannot be read or its checksum does not fit, from
-// pg_control.backup (ss_reform_common.cpp, SSReadReformerCtrl). fromBackup says
-// which it was. The server writes the backup first: when both are good and
-// differ, a write was cut short, and the older page counts until the next
-// reform.
+// ReadControlPair reads the reform page as the server does. It reads pg_control, and falls back to
+// pg_control.backup on a read error or checksum mismatch (SSReadReformerCtrl in
+// ss_reform_common.cpp). fromBackup reports which file was used. The server writes the backup
+// first, so if both are valid but differ, a write was interrupted and the older page applies until
+// the next reform.
 func ReadControlPair(control, backup io.ReaderAt) (c Control, fromBackup bool, err error) {
 	c, err = ReadControl(control)
 	if err == nil {
@@ -69,14 +66,14 @@ func ReadControlPair(control, backup io.ReaderAt) (c Control, fromBackup bool, e
 	}
 	c, second := ReadControl(backup)
 	if second != nil {
-		return Control{}, false, fmt.Errorf("dms: neither copy of the control file has a good reform page: %w", errors.Join(err, second))
+		return Control{}, false, fmt.Errorf("dms: neither copy of the control file has a valid reform page: %w", errors.Join(err, second))
 	}
 	return c, true, nil
 }
 
-// ParseControl reads the bytes of the page, at least 36 of them, or 16 of a page
-// in layout 0. The layout is the one whose checksum fits; when none does, the
-// error wraps [ErrChecksum]. For a value that cannot be it wraps [ErrFormat].
+// ParseControl parses the page. It needs at least 36 bytes, or 16 for layout 0, and detects the
+// layout by its checksum. The error wraps [ErrChecksum] if neither layout matches, and [ErrFormat]
+// for an invalid value.
 func ParseControl(page []byte) (Control, error) {
 	if len(page) < oldControlLength {
 		return Control{}, fmt.Errorf("%w: reform page: %d bytes, want at least %d", ErrFormat, len(page), controlLength)
@@ -97,9 +94,9 @@ func ParseControl(page []byte) (Control, error) {
 		return Control{Stable: stable(0), Primary: int(int32(u32(8))), State: ClusterNormal}, nil
 	}
 	if len(bytes.Trim(page, "\x00")) == 0 {
-		return Control{}, fmt.Errorf("%w: the page is empty: no reform page was ever written, or the file is no control file of shared storage", ErrChecksum)
+		return Control{}, fmt.Errorf("%w: the page is empty: no reform page was ever written, or this is not a shared-storage control file", ErrChecksum)
 	}
-	return Control{}, fmt.Errorf("%w: neither in the layout since 5.0.1 nor in the one before", ErrChecksum)
+	return Control{}, fmt.Errorf("%w: the page matches neither the layout used since 5.0.1 nor the earlier one", ErrChecksum)
 }
 
 func castagnoli(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
@@ -116,19 +113,17 @@ func (c Control) check() error {
 	return nil
 }
 
-// IsPrimary reports whether the instance is the primary, as far as the last
-// reform knew.
+// IsPrimary reports whether the instance was the primary as of the last reform.
 func (c Control) IsPrimary(id int) bool { return id >= 0 && c.Primary == id }
 
-// MarshalBinary gives the whole page with its checksum, zeros behind. It
-// implements [encoding.BinaryMarshaler]. Do not write it under a running
-// server.
+// MarshalBinary implements [encoding.BinaryMarshaler]. It returns the whole page with its checksum,
+// padded with zeros. Do not write the page while a server is running.
 func (c Control) MarshalBinary() ([]byte, error) {
 	b := make([]byte, ControlSize)
 	u32 := func(at int, v uint32) { binary.LittleEndian.PutUint32(b[at:], v) }
 	if c.Version == 0 {
 		if c.Recovery != 0 || c.State != ClusterNormal || c.RunMode != RunModePrimary {
-			return nil, fmt.Errorf("%w: reform page: layout 0 has members and primary only", ErrInvalid)
+			return nil, fmt.Errorf("%w: reform page: layout 0 stores only the members and the primary", ErrInvalid)
 		}
 		binary.LittleEndian.PutUint64(b, uint64(c.Stable))
 		u32(8, uint32(c.Primary))

@@ -9,11 +9,11 @@ import (
 	"strings"
 )
 
-// ResourceKind says what an entry of the directory is about. The numbers are
-// those of the library (dms_api.h, drc_res_type_e).
+// ResourceKind is the type of a directory entry. The numbers are those of the library
+// (drc_res_type_e in dms_api.h).
 type ResourceKind uint8
 
-// The kinds that can be asked for.
+// The kinds that can be queried.
 const (
 	ResourcePage ResourceKind = 1 // a page of the database
 	ResourceLock ResourceKind = 2 // a lock between instances
@@ -29,8 +29,8 @@ func (k ResourceKind) MarshalText() ([]byte, error) {
 	return resourceKindWords.marshal("kind of resource", int(k))
 }
 
-// Resource is an entry of the directory (DRC) in which DMS keeps who holds a
-// page or lock. Instances that are none are -1.
+// Resource is an entry of the directory (DRC) in which DMS tracks the holders of each page and
+// lock. An instance ID of -1 means none.
 type Resource struct {
 	ID           string // page: relation, fork and block; lock: its numbers
 	Master       int    // instance that keeps the entry
@@ -39,7 +39,7 @@ type Resource struct {
 	Lock         LockMode
 	LastEDP      int         // instance with the newest older copy of the page
 	Kind         int         // number of the kind; see [ResourceKind]
-	InRecovery   bool        // not usable until the recovery is over
+	InRecovery   bool        // unusable until recovery has finished
 	CopyPromote  bool        // a copy became the owner and may have to be written
 	Partition    int         // of the directory
 	EDPs         InstanceSet // instances with an older copy of the page
@@ -48,23 +48,23 @@ type Resource struct {
 	RecoverySkip bool
 	Recycling    bool
 	Converting   int      // instance whose request is being served
-	Current      LockMode // of that request: what it holds
-	Requested    LockMode // and what it wants
+	Current      LockMode // the mode that the converting instance holds
+	Requested    LockMode // the mode that it requests
 }
 
-// ResourceQuery asks for the whole directory of one kind: on a large buffer that
-// is a large answer. An instance gives the entries that it keeps; with
-// ss_enable_catalog_centralized the primary keeps all. A standby warns.
+// ResourceQuery returns the query for all directory entries of one kind. With a large buffer pool,
+// the result is large. An instance returns only the entries that it keeps; with
+// ss_enable_catalog_centralized the primary keeps all of them. A standby issues a warning.
 //
-// The answer has one column, each entry a record in SQL's own form: since 6.0.2
-// the declared types of the function's columns do not fit what it returns, so
-// that it cannot stand in a from clause.
+// The result has one column, which holds each entry as an SQL record literal. Since 6.0.2 the
+// function's declared column types do not match what it returns, so it cannot be used in a FROM
+// clause.
 func ResourceQuery(kind ResourceKind, r Release) (Query[Resource], error) {
 	switch {
 	case !r.since(V600RC1):
 		return Query[Resource]{}, unsupported("query_all_drc_info", r, V600RC1)
 	case kind != ResourcePage && kind != ResourceLock:
-		return Query[Resource]{}, fmt.Errorf("%w: ask for resources: %s: want page or lock", ErrInvalid, kind)
+		return Query[Resource]{}, fmt.Errorf("%w: cannot query resources of kind %s: want page or lock", ErrInvalid, kind)
 	}
 	return Query[Resource]{
 		SQL: fmt.Sprintf("select coalesce(r::text, '%s') as resource from (select query_all_drc_info(%d) as r) as t", null, kind-ResourcePage),
@@ -101,8 +101,8 @@ func resourceColumns() []column[Resource] {
 	}
 }
 
-// parseRecord splits a record as SQL writes it: "(1,\"a b\",)". NULL becomes the
-// empty text (rowtypes.cpp, record_out).
+// parseRecord splits an SQL record literal such as "(1,\"a b\",)". NULL becomes the empty string
+// (record_out in rowtypes.cpp).
 func parseRecord(text string) ([]string, error) {
 	inner, ok := strings.CutPrefix(text, "(")
 	if !ok || !strings.HasSuffix(inner, ")") {
@@ -130,7 +130,7 @@ func parseRecord(text string) ([]string, error) {
 		}
 	}
 	if quoted {
-		return nil, errors.New("a quote without its end")
+		return nil, errors.New("unterminated quote")
 	}
 	return append(values, b.String()), nil
 }

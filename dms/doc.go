@@ -1,74 +1,71 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dms reads, writes and checks what has to do with DMS, the layer that
-// lets several instances of openGauss work on one shared storage: the
-// interconnect URL, the parameters ss_..., the facts of a reform, error
-// numbers. Values in, values out: it opens no file and no connection, and
-// imports the standard library only.
+// Package dms parses, formats and checks the data of DMS, the layer that lets several openGauss
+// instances share one storage: the interconnect URL, the ss_... parameters, reform information and
+// error numbers. The package works only on values. It opens no files or connections and imports
+// only the standard library.
 //
 // # The interconnect URL
 //
-// Parameter ss_interconnect_url, and gs_initdb's option --dms_url, list every
-// instance with its address, the same text on every instance:
+// The parameter ss_interconnect_url and gs_initdb's option --dms_url list every instance with its
+// address. The text is the same on every instance:
 //
 //	0:192.168.0.21:1611,1:192.168.0.22:1611
 //
-// [Parse] reads it strictly and reports all problems at once, each with entry,
-// part, offset and reason. [URL.Check] holds the rules between entries. The
-// server is lenient where it should not be: it takes the first character of an
-// entry for the id, so that 10 is instance 1; it opens port 4464 for 70000; it
-// writes past a table when there are more than nine instances. [ParseServer]
-// reads a text as the server of a release does, and [Lint] lists where the two
-// readings differ and what the value meets in gs_initdb and configuration files.
+// [Parse] is strict and reports all problems at once, each with its entry, part, offset and reason.
+// [URL.Check] checks the rules that span entries. The server itself is too lenient. It uses only
+// the first character of an entry as the ID, so 10 becomes instance 1. It opens port 4464 when
+// given 70000, and it overruns a table if there are more than nine instances. [ParseServer] parses
+// a text as the server of a given release does. [Lint] reports where the two parsers disagree, and
+// where gs_initdb or the configuration files would alter or reject the value.
 //
 // # Parameters
 //
-// [Params] describes every parameter in a release: type, unit, range, default,
-// whether a change needs a restart, whether it must be equal on all nodes, and
-// whether configuration sync copies it from the primary. A name that the
-// release does not know keeps a server from starting; [Settings.Check] says in
-// which releases it is known. A [Mesh] makes the settings of all members of a
-// cluster, [Rebuild] goes the other way and lists the contradictions.
+// [Params] describes every parameter of a release: its type, unit, range and default, whether a
+// change needs a restart, whether it must be equal on all nodes, and whether configuration sync
+// copies it from the primary. An unknown parameter prevents a server from starting, so
+// [Settings.Check] reports which releases support it. A [Mesh] generates the settings of all
+// members of a cluster, and [Rebuild] reconstructs a mesh from settings and lists their conflicts.
 //
 // # Reform
 //
-// A reform is DMS's change of membership or primary. Its roles, states, types
-// and steps are enumerations with texts: [Role], [Status], [ReformType],
-// [Phase], [Step]. Three sources say what happened:
-//   - the control file on the shared volume, without any server: [ReadControl];
-//   - SQL: [NodeReformQuery] and the other queries, each with the reader of its
-//     rows. They work on any driver: all columns are text, none is NULL;
-//   - what the library says of itself, by SQL or as JSON: [ParseInfo],
-//     [ParseInfoJSON], and its log: [ParseJudgement].
+// A reform is the procedure by which DMS changes the membership or the primary. [Role], [Status],
+// [ReformType], [Phase] and [Step] enumerate its roles, states, types and steps. Information about
+// reforms has three sources:
+//   - The control file on the shared volume, which needs no running server:
+//     [ReadControl].
+//   - SQL: [NodeReformQuery] and the other queries, each with a parser for its
+//     rows. They work with any driver, because all columns are non-NULL text.
+//   - The library's own status, through SQL or as JSON ([ParseInfo],
+//     [ParseInfoJSON]), and its log ([ParseJudgement]).
 //
 // # Errors
 //
-// [Code] names DMS's error numbers. It is an error itself, for [errors.Is];
-// [ParseError] reads the text that the library keeps with a number.
+// [Code] names DMS's error numbers and can be used with [errors.Is]. [ParseError] parses the
+// message that the library stores with a number.
 //
-// # What makes sense outside of the database, and what does not
+// # Using DMS outside the database
 //
-// libdms is the engine inside of a database process, not a client library.
-// There is no protocol by which another program could ask or command a running
-// instance through it: every call acts on the process that makes it. So:
+// libdms is an engine inside the database process, not a client library. It has no protocol through
+// which another program could query or control a running instance; every call acts on the calling
+// process. Therefore:
 //
-//   - To know who is primary and who is member, read the control file, ask with
-//     SQL, or look at the owner of CM's lock. Do not load the library.
-//   - To switch over, use gs_ctl or CM: DMS makes the holder of CM's lock
-//     primary at the next reform. Calling the library's dms_switchover in
+//   - To find the primary and the members, read the control file, use SQL, or
+//     check the owner of CM's lock. Do not load the library.
+//   - To switch over, use gs_ctl or CM. DMS makes the holder of CM's lock the
+//     primary at the next reform. A call to the library's dms_switchover in
 //     another process never returns.
-//   - Never initialise the library next to a live cluster: it joins under an
-//     instance id, takes part in reforms and owns pages, and has no data behind
-//     it.
-//   - What of the library works without a database: its version, the texts of
-//     its errors, and the estimate of its memory. Package dms/dmsapi has them;
-//     it calls C, and this one does not.
+//   - Never initialize the library next to a live cluster. It would join under an
+//     instance ID, take part in reforms and own pages without any database
+//     behind it.
+//   - Only the library's version, error messages and memory estimate work without
+//     a database. Package dms/dmsapi provides them. It uses cgo; this package
+//     does not.
 //
-// # What it does not know
+// # Limitations
 //
-// It does not know whether an address belongs to a machine, a volume group
-// exists, or certificates are there. The tables were read from the sources of
-// openGauss-server 3.1.1 to 7.0.0-RC2 and of DMS with version number 179;
-// vendors' builds may differ.
+// The package cannot check whether an address belongs to a machine, whether a volume group exists,
+// or whether certificates are installed. Its tables are based on the sources of openGauss-server
+// 3.1.1 to 7.0.0-RC2 and of DMS version 179. Vendor builds may differ.
 package dms

@@ -57,8 +57,8 @@ func ExampleLint() {
 		fmt.Println(p)
 	}
 	// Output:
-	// offset 11: entry 0: port: "70000": port is not between 1024 and 65535: the server takes port 4464 (port-range)
-	// offset 0: entry 0: id: "10": the server takes the first character of an entry for its id: the server takes instance 1 (first-digit)
+	// offset 11: entry 0: port: "70000": port is not between 1024 and 65535: the server uses port 4464 (port-range)
+	// offset 0: entry 0: id: "10": the server uses only the first character of an entry as its id: the server uses instance 1 (first-digit)
 }
 
 // What a server holds after it has read a text.

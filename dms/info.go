@@ -14,54 +14,52 @@ import (
 	"time"
 )
 
-// Fact is a name and its value, one row of [InfoQuery] and one member of the
-// library's JSON.
+// Fact is a name and its value: one row of [InfoQuery], or one member of the library's JSON.
 type Fact struct{ Name, Value string }
 
-// Info is what the library says of the reforms of its instance: of the last one
-// that is over, or of the one under way (dms_info.c, dms_info_reform). Every
-// instance can be asked.
+// Info is the library's report on the last completed or the current reform of its instance
+// (dms_info_reform in dms_info.c). Every instance provides it.
 //
-// The fields behind Progress have a meaning only when HasReform.
+// The fields after Progress are meaningful only if HasReform is true.
 type Info struct {
 	Instance  int
-	Role      Role     // RolePartner for every instance that is not the reformer, also one that is no member
-	Current   bool     // says what is; false: what was last
-	InProcess bool     // a reform is under way; current form only
-	Progress  Progress // of the reform
+	Role      Role     // RolePartner for every instance but the reformer, including non-members
+	Current   bool     // describes the current reform; if false, the last completed one
+	InProcess bool     // a reform is in progress; set only if Current
+	Progress  Progress // the progress of the reform
 
-	Start     time.Time // wall clock of the machine, taken as UTC: the text names no zone
+	Start     time.Time // the machine's wall-clock time, treated as UTC because the text has no zone
 	Type      ReformType
 	FullClean bool
 	Promote   int           // instance that becomes primary in a switchover, -1 otherwise
 	Demote    int           // instance that was primary, -1 otherwise
-	LastStep  Step          // before the one under way
-	Step      Step          // under way, or the last that was
-	NextStep  Step          // StepNone behind the last
-	InStep    time.Duration // how long the step has taken; current form only
+	LastStep  Step          // the step before the current one
+	Step      Step          // the current or most recent step
+	NextStep  Step          // StepNone after the last step
+	InStep    time.Duration // time spent in the step; set only if Current
 	DDL       bool          // DDL is allowed
 	Files     bool          // files may be created and dropped
 
 	Reached    InstanceSet // instances that answered the reformer (MES)
 	Connected  InstanceSet // instances with an open connection
 	Stable     InstanceSet // members before the reform, from the control file
-	Online     InstanceSet // instances that run, from CM
+	Online     InstanceSet // running instances, according to CM
 	Reconnect  InstanceSet // connections to open
 	Disconnect InstanceSet // connections to close
 	Clean      InstanceSet // instances whose entries in the directory are dropped
 	Recovery   InstanceSet // instances whose log is replayed
 	In         InstanceSet // instances that had the status "in"
-	Rebuild    InstanceSet // instances that build the directory again
+	Rebuild    InstanceSet // instances that rebuild the directory
 	Withdraw   InstanceSet // instances whose lost transactions are taken over
 	Rollback   InstanceSet // instances whose lost transactions are rolled back
 
-	Extra []Fact // facts that this package does not know or understand, in their order
+	Extra []Fact // unknown or unrecognized facts, in their original order
 }
 
-// HasReform reports whether there is a reform to speak of.
+// HasReform reports whether the report describes a reform.
 func (i Info) HasReform() bool { return !i.Start.IsZero() }
 
-// infoTime is how the library writes a time.
+// infoTime is the library's time format.
 const infoTime = "2006-01-02 15:04:05.000"
 
 // infoField reads and writes one fact.
@@ -71,7 +69,7 @@ type infoField struct {
 	get  func(*Info) (value string, there bool)
 }
 
-// part says in which form of an Info a fact stands.
+// part reports whether a fact is present in a given Info.
 type part func(*Info) bool
 
 func always(*Info) bool      { return true }
@@ -113,7 +111,7 @@ func truthField(name string, when part, yes, no string, at func(*Info) *bool) in
 }
 
 func upper[T interface{ MarshalText() ([]byte, error) }](v T) string {
-	text, _ := v.MarshalText() // a value that is none is left empty
+	text, _ := v.MarshalText() // an invalid value yields empty text
 	return string(bytes.ToUpper(text))
 }
 
@@ -122,12 +120,12 @@ const (
 	factElapsed = "CURR_STEP_ELASPED(us)" // the library's own spelling
 )
 
-// hasType reports whether Type says it: a type that is not known is among Extra.
+// hasType reports whether Type holds the reform type. An unknown type is kept in Extra instead.
 func hasType(i *Info) bool {
 	return i.HasReform() && !slices.ContainsFunc(i.Extra, func(f Fact) bool { return f.Name == factType })
 }
 
-// infoFields are the facts in the library's order.
+// infoFields returns the facts in the library's order.
 func infoFields() []infoField {
 	return []infoField{
 		field("INSTANCE_ID", always, func(i *Info) *int { return &i.Instance }, parseInt, strconv.Itoa),
@@ -178,10 +176,9 @@ func parseMicroseconds(s string) (time.Duration, error) {
 	return time.Duration(n) * time.Microsecond, nil
 }
 
-// ParseInfo reads the facts by their names, in any order. A fact that is not
-// known, or a type of reform that is not, goes to Extra; a fact that is there
-// twice, does not fit, or is missing although every version gives it, is an
-// error that wraps [ErrFormat].
+// ParseInfo parses facts by name, in any order. Unknown facts and unknown reform types are kept in
+// Extra. It returns an error that wraps [ErrFormat] if a fact is duplicated or malformed, or if a
+// fact that every version reports is missing.
 func ParseInfo(facts []Fact) (Info, error) {
 	i := Info{Promote: -1, Demote: -1}
 	fields := infoFields()
@@ -189,7 +186,7 @@ func ParseInfo(facts []Fact) (Info, error) {
 	for _, f := range facts {
 		at := slices.IndexFunc(fields, func(x infoField) bool { return x.name == f.Name })
 		if seen[f.Name] && at >= 0 {
-			return Info{}, fmt.Errorf("%w: reform info: %s is there twice", ErrFormat, f.Name)
+			return Info{}, fmt.Errorf("%w: reform info: %s appears twice", ErrFormat, f.Name)
 		}
 		seen[f.Name] = true
 		if at < 0 {
@@ -212,8 +209,8 @@ func ParseInfo(facts []Fact) (Info, error) {
 	return i, nil
 }
 
-// ParseInfoJSON reads the JSON that the library's dms_info writes. An empty text,
-// which it writes before it is initialised, is an error that wraps [ErrFormat].
+// ParseInfoJSON parses the JSON that the library's dms_info writes. The library writes an empty
+// text before it is initialized, which results in an error that wraps [ErrFormat].
 func ParseInfoJSON(text []byte) (Info, error) {
 	facts, err := parseFacts(text)
 	if err != nil {
@@ -222,7 +219,7 @@ func ParseInfoJSON(text []byte) (Info, error) {
 	return ParseInfo(facts)
 }
 
-// parseFacts reads an object whose values are all strings, in its order.
+// parseFacts parses an object whose values are all strings, preserving their order.
 func parseFacts(text []byte) ([]Fact, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
@@ -248,12 +245,12 @@ func parseFacts(text []byte) ([]Fact, error) {
 		return nil, err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("text behind the object")
+		return nil, errors.New("unexpected text after the object")
 	}
 	return facts, nil
 }
 
-// Facts returns the facts in the library's order, Extra behind them.
+// Facts returns the facts in the library's order, followed by Extra.
 func (i Info) Facts() []Fact {
 	var facts []Fact
 	for _, f := range infoFields() {
@@ -264,7 +261,7 @@ func (i Info) Facts() []Fact {
 	return append(facts, i.Extra...)
 }
 
-// MarshalJSON implements [json.Marshaler]: the object that the library writes.
+// MarshalJSON implements [json.Marshaler] in the library's format.
 func (i Info) MarshalJSON() ([]byte, error) {
 	b := []byte{'{'}
 	for n, f := range i.Facts() {

@@ -9,23 +9,22 @@ import (
 	"strings"
 )
 
-// Limits on the way of a value into and between configuration files, in bytes.
+// Length limits, in bytes, of the tools that write and copy configuration files.
 const (
 	gsGucMaxValue = 1024 // gs_guc: MAX_VALUE_LEN, quotes included
-	syncMaxLine   = 1023 // configuration sync gives up on longer lines ("is out of 1024")
+	syncMaxLine   = 1023 // configuration sync fails on longer lines ("is out of 1024")
 	initdbMaxLine = 354  // ss_initdb.cpp, ss_addnodeparmater: a buffer of TZ_STRLEN_MAX + 100, with its NUL
 )
 
-// confLine is how the setting stands in postgresql.conf around its value.
+// confLine is the setting's line in postgresql.conf without its value.
 const confLine = ParamURL + " = ''"
 
-// Lint reports what [Parse] refuses in an interconnect URL and what the server
-// of a release makes of that, where it reads a text differently although Parse
-// accepts it, and what will go wrong on the value's way through gs_initdb and
-// configuration files. A canonical URL with ids below 10 has no findings.
+// Lint reports what [Parse] rejects in an interconnect URL and how the server of a release treats
+// it, where the server reads an accepted text differently, and what would go wrong in gs_initdb and
+// configuration files. A canonical URL with IDs below 10 has no findings.
 //
-// When there are none, Parse and [ParseServer] accept the text and agree on
-// every instance. Rules between entries are the matter of [URL.Check].
+// If there are no findings, Parse and [ParseServer] accept the text and agree on every instance.
+// Use [URL.Check] for the rules that span entries.
 func Lint(text string, r Release) Problems {
 	u, err := Parse(text)
 	reading := ParseServer(text, r)
@@ -38,7 +37,7 @@ func Lint(text string, r Release) Problems {
 	return append(found, transport(text)...)
 }
 
-// explain adds to each problem what the server does with it.
+// explain adds the server's behavior to each problem.
 func explain(problems Problems, reading Reading) Problems {
 	found := make(Problems, len(problems))
 	for i, p := range problems {
@@ -48,27 +47,27 @@ func explain(problems Problems, reading Reading) Problems {
 		case reading.Outcome == OutcomeFatal:
 			p.Detail = "the server does not start"
 		case p.Index >= 0 && p.Index < len(reading.Instances):
-			p.Detail = "the server takes " + reading.Instances[p.Index].part(p.Key)
+			p.Detail = "the server uses " + reading.Instances[p.Index].part(p.Key)
 		}
 		found[i] = p
 	}
 	return found
 }
 
-// part says how the server holds a part of an entry.
+// part describes how the server stores a part of an entry.
 func (i ServerInstance) part(key string) string {
 	switch key {
 	case keyID:
 		return fmt.Sprintf("instance %d", i.ID)
 	case keyIP:
-		return fmt.Sprintf("%s for an address", quoteShort(i.IP))
+		return fmt.Sprintf("%s as the address", quoteShort(i.IP))
 	case keyPort:
 		return fmt.Sprintf("port %d", i.Port)
 	}
 	return quoteShort(i.String())
 }
 
-// means returns how the server should hold an instance.
+// means returns the ServerInstance that the server should store for i.
 func (i Instance) means() ServerInstance {
 	return ServerInstance{ID: uint32(i.ID), IP: i.Addr.Addr().String(), Port: i.Addr.Port()}
 }
@@ -89,21 +88,21 @@ func compare(text string, u URL, reading Reading) Problems {
 		if got == x.means() {
 			continue
 		}
-		reason, key, detail := ReasonServerDiffers, keyID, fmt.Sprintf("the server takes instance %d", got.ID)
+		reason, key, detail := ReasonServerDiffers, keyID, fmt.Sprintf("the server uses instance %d", got.ID)
 		switch {
 		case x.ID > 9 && got.ID == uint32(strconv.Itoa(x.ID)[0]-'0'):
 			reason = ReasonFirstDigit
 		case got.ID != uint32(x.ID):
-			detail = fmt.Sprintf("for its position it takes instance %d", got.ID)
-		default: // Parse is so strict that the parts can differ in the id only
-			key, detail = "", "the server takes "+quoteShort(got.String())
+			detail = fmt.Sprintf("the server goes by position and uses instance %d", got.ID)
+		default: // Parse is strict enough that only the ID can differ
+			key, detail = "", "the server uses "+quoteShort(got.String())
 		}
 		found = append(found, Problem{Reason: reason, Index: i, Key: key, Text: strconv.Itoa(x.ID), Offset: at, Detail: detail})
 	}
 	return found
 }
 
-// spaces finds the first blank. Around an entry the server does not mind it.
+// spaces finds the first space. The server accepts spaces around an entry.
 func spaces(text string) Problems {
 	i := strings.IndexAny(text, blanks)
 	if i < 0 {
@@ -112,7 +111,7 @@ func spaces(text string) Problems {
 	return Problems{{Reason: ReasonBlanks, Index: -1, Text: text[i : i+1], Offset: i}}
 }
 
-// transport finds what tools and configuration sync cannot carry.
+// transport finds values that gs_initdb, gs_guc or configuration sync cannot handle.
 func transport(text string) Problems {
 	var found Problems
 	add := func(r Reason, length, most int) {

@@ -15,17 +15,17 @@ type ParamKind uint8
 
 // The types of parameters.
 const (
-	KindBool        ParamKind = iota // on or off; true, yes, 1 and their like are understood
-	KindInt                          // a whole number, with a unit behind it where the parameter has one
-	KindEnum                         // one of a few words, in any letter case
-	KindWord                         // one of a few words, in exactly this letter case
+	KindBool        ParamKind = iota // on or off; true, yes, 1 and similar are also accepted
+	KindInt                          // an integer, with an optional unit suffix if the parameter has a unit
+	KindEnum                         // one of a few words, case-insensitive
+	KindWord                         // one of a few words, case-sensitive
 	KindText                         // any text
 	KindURL                          // [URL]
 	KindVolumeGroup                  // a volume group of DSS: '+' and a name without '/'
 	KindSocket                       // "UDS:" and the absolute path of a dssserver's socket
-	KindCores                        // two numbers of processor cores, first and last, between blanks; may be empty
-	KindCount                        // a whole number in a text; may be empty
-	KindList                         // whole numbers between commas; may be empty
+	KindCores                        // the first and last CPU core number, separated by spaces; may be empty
+	KindCount                        // an integer stored as a string; may be empty
+	KindList                         // comma-separated integers; may be empty
 )
 
 var kindWords = words{ // read-only
@@ -35,28 +35,28 @@ var kindWords = words{ // read-only
 // String returns the type's name, for example "integer".
 func (k ParamKind) String() string { return kindWords.name("ParamKind", int(k)) }
 
-// Unit is what a parameter's bare number counts.
+// Unit is the unit of a parameter's value when it has no suffix.
 type Unit uint8
 
 // The units of parameters.
 const (
-	UnitNone Unit = iota // a plain number, no unit may stand behind it
-	UnitKB               // 1024 bytes; kB, MB and GB may stand behind the number
+	UnitNone Unit = iota // a plain number; no unit suffix is allowed
+	UnitKB               // 1024 bytes; the suffixes kB, MB and GB are allowed
 )
 
 var unitWords = words{{""}, {"kB"}} // read-only
 
-// String returns the unit as pg_settings shows it, "" for a plain number.
+// String returns the unit as pg_settings shows it, or "" for a plain number.
 func (u Unit) String() string { return unitWords.name("Unit", int(u)) }
 
-// Apply says when a changed parameter takes effect.
+// Apply specifies when a changed parameter takes effect.
 type Apply uint8
 
 // When a change takes effect.
 const (
-	ApplyReload  Apply = iota // with the next reload (SIGHUP)
+	ApplyReload  Apply = iota // at the next reload (SIGHUP)
 	ApplySession              // in sessions that begin after the next reload
-	ApplyRestart              // when the server is started again
+	ApplyRestart              // at the next server restart
 )
 
 var applyWords = words{{"reload"}, {"session"}, {"restart"}} // read-only
@@ -67,7 +67,7 @@ func (a Apply) String() string { return applyWords.name("Apply", int(a)) }
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (a Apply) MarshalText() ([]byte, error) { return applyWords.marshal("Apply", int(a)) }
 
-// Scope says what holds for a parameter across the nodes of a cluster.
+// Scope is the constraint on a parameter's values across the nodes of a cluster.
 type Scope uint8
 
 // The scopes.
@@ -87,14 +87,14 @@ func (s Scope) String() string { return scopeWords.name("Scope", int(s)) }
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (s Scope) MarshalText() ([]byte, error) { return scopeWords.marshal("Scope", int(s)) }
 
-// Build says which servers know a parameter.
+// Build specifies which server builds support a parameter.
 type Build uint8
 
 // The builds.
 const (
-	BuildAny   Build = iota // all
-	BuildDebug              // those with assertions, not what is delivered
-	BuildHTAP               // those with the in-memory column store
+	BuildAny   Build = iota // all builds
+	BuildDebug              // builds with assertions, not release builds
+	BuildHTAP               // builds with the in-memory column store
 )
 
 var buildWords = words{{"any"}, {"debug"}, {"htap"}} // read-only
@@ -107,14 +107,14 @@ func (b Build) String() string { return buildWords.name("Build", int(b)) }
 type Param struct {
 	Name     string    // "ss_work_thread_count"
 	Kind     ParamKind // its type
-	Unit     Unit      // of an integer
+	Unit     Unit      // for an integer
 	Default  string    // as pg_settings shows it
-	Min, Max int64     // of an integer or count, in the unit
-	Values   string    // of an enum or word, between '|'
+	Min, Max int64     // for an integer or count, in Unit
+	Values   string    // for an enum or word, separated by '|'
 	Apply    Apply     // when a change takes effect
-	Scope    Scope     // what holds across nodes
-	Kept     bool      // configuration sync leaves each node its own value; all others are copied from the primary
-	Build    Build     // which servers know it
+	Scope    Scope     // the constraint across nodes
+	Kept     bool      // configuration sync keeps each node's value instead of copying the primary's
+	Build    Build     // which builds support it
 	Since    Release   // first release to which this description applies
 	Until    Release   // last release to which it applies; Newest when it still does
 }
@@ -125,9 +125,8 @@ func (p Param) isOf(r Release) bool {
 	return p.Since <= r && r <= p.Until.real()
 }
 
-// Params yields the description of every parameter that the release knows, in
-// the order of the names: those of shared storage, and the few others that
-// have to do with it.
+// Params yields the description of every shared-storage parameter of the release, and of the few
+// related ones, sorted by name.
 func Params(r Release) iter.Seq[Param] {
 	return func(yield func(Param) bool) {
 		for _, p := range params {
@@ -162,7 +161,7 @@ func rowsOf(name string) []Param {
 	return params[from:to]
 }
 
-// known says in which releases there is a parameter, for people.
+// known describes the releases that have a parameter, for use in messages.
 func known(name string) string {
 	rows := rowsOf(name)
 	if len(rows) == 0 {

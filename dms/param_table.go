@@ -5,12 +5,12 @@ package dms
 
 import "math"
 
-// params is the table of parameters, by name and release.
+// params is the table of parameters, sorted by name and release.
 //
-// Source: guc.cpp and guc_*.cpp of openGauss-server at the tag of each release,
-// single-node build, for types, defaults, ranges and builds; walreceiver.cpp
-// (g_reserve_param) of 7.0.0-RC2 for what configuration sync leaves alone. The
-// scopes are this package's judgement from what the parameters do.
+// Source: types, defaults, ranges and builds are from guc.cpp and guc_*.cpp of openGauss-server at
+// each release tag, single-node build. The parameters that configuration sync does not copy are
+// from g_reserve_param in walreceiver.cpp of 7.0.0-RC2. The scopes are this package's judgment,
+// based on what the parameters do.
 var params = [...]Param{
 	{Name: "enable_double_write", Default: "on", Apply: ApplyRestart, Since: V311},
 	{Name: "enable_segment", Default: "off", Build: BuildDebug, Since: V311, Until: V500},
@@ -26,7 +26,7 @@ var params = [...]Param{
 	{Name: "ss_enable_bcast_getoldestxmin", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V600},
 	{Name: "ss_enable_bcast_snapshot", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V510},
 	{Name: "ss_enable_catalog_centralized", Default: "on", Apply: ApplyRestart, Scope: ScopeAlike, Kept: true, Since: V311},
-	// The server spells it so.
+	// The misspelling is the server's.
 	{Name: "ss_enable_distirbution_storage", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V700RC2},
 	{Name: "ss_enable_dms", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Kept: true, Since: V311},
 	{Name: "ss_enable_dorado", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V510, Until: V602},
@@ -75,7 +75,7 @@ var params = [...]Param{
 	{Name: "ss_scrlock_worker_bind_core", Kind: KindCores, Apply: ApplyRestart, Since: V311},
 	{Name: "ss_scrlock_worker_count", Kind: KindInt, Default: "2", Min: 2, Max: 16, Apply: ApplyRestart, Since: V311},
 	{Name: "ss_stream_cluster", Default: "off", Apply: ApplyRestart, Scope: ScopeEqual, Since: V600RC1, Until: V602},
-	// Besides its range: 0, or at least 8192 and a multiple of 256.
+	// In addition to its range, the value must be 0, or a multiple of 256 that is at least 8192.
 	{Name: "ss_txnstatus_cache_size", Kind: KindInt, Default: "131072", Min: 0, Max: 524288, Apply: ApplyRestart, Since: V510},
 	{Name: "ss_work_thread_count", Kind: KindInt, Default: "32", Min: 16, Max: 128, Apply: ApplyRestart, Scope: ScopeAlike, Since: V311},
 	{Name: "ss_work_thread_pool_attr", Kind: KindCount, Min: 16, Max: 128, Apply: ApplyRestart, Scope: ScopeAlike, Since: V600RC1},

@@ -12,14 +12,13 @@ import (
 // Limits of a URL's parts.
 const (
 	MaxID   = MaxInstances - 1 // largest instance id
-	MinPort = 1024             // smallest port: CBB's own reader refuses smaller ones (cm_ip.c, cm_split_mes_single_url)
+	MinPort = 1024             // smallest port that CBB's parser accepts (cm_split_mes_single_url in cm_ip.c)
 )
 
-// Parse reads an interconnect URL as a careful person writes it:
-// "0:10.0.0.1:1611,1:10.0.0.2:1611", blanks around the entries allowed. It
-// reports everything that is wrong with the text at once, as [Problems]; only
-// what stands behind 64 entries is not looked at. Rules between entries are the
-// matter of [URL.Check]; what a server makes of a text, that of [ParseServer].
+// Parse parses an interconnect URL strictly, for example "0:10.0.0.1:1611,1:10.0.0.2:1611". Spaces
+// around entries are allowed. It reports all problems at once as [Problems], but does not examine
+// entries after the 64th. Use [URL.Check] for the rules that span entries, and [ParseServer] to see
+// how a server reads a text.
 func Parse(text string) (URL, error) {
 	p := parser{index: -1}
 	u := p.url(text)
@@ -30,7 +29,7 @@ func Parse(text string) (URL, error) {
 }
 
 type parser struct {
-	index    int // of the entry being read
+	index    int // index of the current entry
 	problems Problems
 }
 
@@ -57,7 +56,7 @@ func (p *parser) url(text string) URL {
 	offset := 0
 	for entry := range strings.SplitSeq(text, ",") {
 		if p.index++; p.index == MaxInstances {
-			break // what follows does not matter any more
+			break // the URL is rejected anyway
 		}
 		inner := strings.TrimLeft(entry, blanks)
 		at := offset + len(entry) - len(inner)
@@ -96,7 +95,7 @@ func (p *parser) entry(text string, at int) Instance {
 	return Instance{id, netip.AddrPortFrom(ip, uint16(port))}
 }
 
-// number reads decimal digits within lo..hi; 0 when they are not.
+// number reads a decimal number in lo..hi. It returns 0 for any other text.
 func (p *parser) number(key, text string, at, lo, hi int, outside Reason) int {
 	if text == "" || strings.Trim(text, "0123456789") != "" {
 		p.add(ReasonNotNumber, key, text, at)

@@ -127,7 +127,7 @@ func TestSixtyFourEntriesAreRead(t *testing.T) {
 
 func TestProblemsAreOneError(t *testing.T) {
 	_, err := dms.Parse("0:db1:1,1:10.0.0.2:1611")
-	const want = `dms: invalid value: offset 2: entry 0: ip: "db1": not a numeric IPv4 address, host names are refused (bad-ip); ` +
+	const want = `dms: invalid value: offset 2: entry 0: ip: "db1": not a numeric IPv4 address; host names are not supported (bad-ip); ` +
 		`offset 6: entry 0: port: "1": port is not between 1024 and 65535 (port-range)`
 	if err == nil || err.Error() != want {
 		t.Errorf("\n got %v\nwant %s", err, want)

@@ -10,26 +10,26 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is matched by every [Problem] and by every error of this package
-// that is made of problems.
+// ErrInvalid is matched by every [Problem] and by every error of this package that consists of
+// problems.
 var ErrInvalid = errors.New("dms: invalid value")
 
-// ErrFormat is the error for what a server, a tool or a file says and this
-// package does not understand: cut short, damaged, or of another release.
+// ErrFormat means that the output of a server or tool, or the content of a file, cannot be parsed.
+// It may be truncated, corrupt, or from a different release.
 var ErrFormat = errors.New("dms: unexpected format")
 
-// Problem is one thing that is wrong with a value, a setting or a cluster.
+// Problem is one error in a value, a setting or a cluster.
 type Problem struct {
 	Reason Reason
-	Node   string // name of the cluster's node whose settings it concerns; empty for a value alone
-	Index  int    // which entry of the URL, from 0; -1 when it concerns none or all
-	Key    string // the part of the entry, or the parameter; empty when it concerns the whole
-	Text   string // what is there
-	Offset int    // of Text in the URL, in bytes from 0; -1 when it has no place there
-	Detail string // what would be right, or what contradicts; may be empty
+	Node   string // name of the node whose settings are affected; empty for a standalone value
+	Index  int    // zero-based entry of the URL; -1 if no single entry is affected
+	Key    string // the part of the entry, or the parameter; empty if the whole value is affected
+	Text   string // the offending text
+	Offset int    // zero-based byte offset of Text in the URL; -1 if not applicable
+	Detail string // the expected or conflicting value; may be empty
 }
 
-// Error says where, what, and the reason's code.
+// Error returns the location, description and reason code of the problem.
 func (p Problem) Error() string {
 	return problem.Text(p.Reason, p.Reason.text(), p.Detail, problem.Place(p.Node, p.Offset, "entry", p.Index, p.Key, p.Text)...)
 }
@@ -37,28 +37,26 @@ func (p Problem) Error() string {
 // Is makes every Problem match [ErrInvalid].
 func (p Problem) Is(target error) bool { return target == ErrInvalid }
 
-// quoteShort quotes s, cut to what a line of a log can carry.
+// quoteShort quotes s, truncated to fit in a log line.
 func quoteShort(s string) string { return problem.Quote(s, problem.Short) }
 
-// Problems is everything that is wrong, in a stable order: entry by entry in the
-// order of the text, then by the order of the rules. As an error it matches
-// [ErrInvalid], and [errors.As] finds the first [Problem].
+// Problems is a list of problems in a stable order: by entry in text order, and then by rule. As an
+// error it matches [ErrInvalid], and [errors.As] finds the first [Problem].
 //
-// A variable of type error that was given an empty list is not nil: that is what
-// [Problems.Err] is for.
+// An error variable that holds an empty list is not nil. Use [Problems.Err] to convert the list to
+// an error.
 type Problems []Problem
 
 // Error lists all problems.
 func (ps Problems) Error() string { return problem.Join(ErrInvalid, ps) }
 
-// Is makes the error match [ErrInvalid], when there is a problem.
+// Is makes a non-empty list match [ErrInvalid].
 func (ps Problems) Is(target error) bool { return target == ErrInvalid && len(ps) > 0 }
 
-// Unwrap returns the problems one by one.
+// Unwrap returns the individual problems.
 func (ps Problems) Unwrap() []error { return problem.Errors(ps) }
 
-// Err returns the problems that are more than advice as an error, nil when
-// there are none.
+// Err returns the problems other than advice as an error, or nil if there are none.
 func (ps Problems) Err() error {
 	if hard := ps.filter(false); len(hard) > 0 {
 		return hard
@@ -66,7 +64,7 @@ func (ps Problems) Err() error {
 	return nil
 }
 
-// Advice returns the problems that a cluster works in spite of.
+// Advice returns the problems that do not prevent the cluster from working.
 func (ps Problems) Advice() Problems { return ps.filter(true) }
 
 func (ps Problems) filter(advice bool) Problems {

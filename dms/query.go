@@ -11,12 +11,11 @@ import (
 	"time"
 )
 
-// ErrUnsupported is the error for a question that a release cannot answer.
+// ErrUnsupported means that a release does not support a query.
 var ErrUnsupported = errors.New("dms: not supported by this release")
 
-// Query is a question to a server and the reader of its answers. All columns of
-// the answer are text and none is NULL ("-" stands for it), so that it can be
-// asked through any driver:
+// Query is an SQL statement together with the parser for its rows. All result columns are non-NULL
+// text ("-" represents NULL), so the query works with any driver:
 //
 //	rows, err := conn.Query(ctx, q.SQL, q.Args...)
 //	...
@@ -27,8 +26,8 @@ type Query[T any] struct {
 	columns []column[T]
 }
 
-// null is what stands for NULL. The empty text would not do: a database of
-// compatibility A, the default, takes ” for NULL.
+// null represents NULL. The empty string would not work, because a database in the default
+// compatibility mode A treats it as NULL.
 const null = "-"
 
 // isNull reports whether a column has no value.
@@ -40,7 +39,7 @@ type column[T any] struct {
 	set  func(*T, string) error
 }
 
-// Columns returns the names of the answer's columns, in their order.
+// Columns returns the names of the result columns, in order.
 func (q Query[T]) Columns() []string {
 	names := make([]string, len(q.columns))
 	for i, c := range q.columns {
@@ -49,7 +48,7 @@ func (q Query[T]) Columns() []string {
 	return names
 }
 
-// Row reads one row of the answer. The error wraps [ErrFormat].
+// Row parses one result row. The error wraps [ErrFormat].
 func (q Query[T]) Row(values []string) (T, error) {
 	var row T
 	if len(values) != len(q.columns) {
@@ -64,7 +63,7 @@ func (q Query[T]) Row(values []string) (T, error) {
 	return row, nil
 }
 
-// Rows reads all rows of the answer, and stops at the first that does not fit.
+// Rows parses all result rows and stops at the first invalid one.
 func (q Query[T]) Rows(rows [][]string) ([]T, error) {
 	all := make([]T, 0, len(rows))
 	for n, values := range rows {
@@ -77,9 +76,8 @@ func (q Query[T]) Rows(rows [][]string) ([]T, error) {
 	return all, nil
 }
 
-// ask makes the query over a function: each of its columns by position, so that
-// the names, which moved between releases, do not matter. times are columns with
-// a time and its zone.
+// ask builds the query for a function call. It selects the columns by position, because their names
+// changed between releases. times names the columns of type timestamp with time zone.
 func ask[T any](call string, columns []column[T], times ...string) Query[T] {
 	var list, names strings.Builder
 	for i, c := range columns {
@@ -99,15 +97,15 @@ func ask[T any](call string, columns []column[T], times ...string) Query[T] {
 	return Query[T]{SQL: fmt.Sprintf("select %s from %s as t(%s)", &list, call, &names), columns: columns}
 }
 
-// sqlTime and goTime are one layout for the server and for here.
+// sqlTime and goTime are the same time layout in SQL and Go notation.
 const (
 	sqlTime = "YYYY-MM-DD HH24:MI:SS.US"
 	goTime  = "2006-01-02 15:04:05.000000"
 )
 
-// unsupported says since when a question can be asked.
+// unsupported returns an error that names the first release that supports a query.
 func unsupported(what string, r, since Release) error {
-	return fmt.Errorf("%w: %s in %s: it is there since %s", ErrUnsupported, what, r.real(), since)
+	return fmt.Errorf("%w: %s is not available in %s; it requires %s or later", ErrUnsupported, what, r.real(), since)
 }
 
 func intColumn[T any](name string, at func(*T) *int) column[T] {
@@ -124,7 +122,7 @@ func assign[T any](at *T) func(T, error) error {
 	}
 }
 
-// idColumn is an instance id of 8 bits, 255 for none, which becomes -1.
+// idColumn reads an 8-bit instance ID. 255 means none and becomes -1.
 func idColumn[T any](name string, at func(*T) *int) column[T] {
 	return column[T]{name, func(row *T, s string) error {
 		n, err := parseInt(s)
@@ -135,13 +133,13 @@ func idColumn[T any](name string, at func(*T) *int) column[T] {
 	}}
 }
 
-// uintColumn is a number of 64 bits without sign. SQL has none, and shows the
-// upper half as negative.
+// uintColumn reads an unsigned 64-bit number. SQL has no such type and shows the upper half of the
+// range as negative.
 func uintColumn[T any, U ~uint64](name string, at func(*T) *U) column[T] {
 	return column[T]{name, func(row *T, s string) error {
 		n, err := strconv.ParseInt(s, 10, 64)
 		if err != nil {
-			return errors.New("want a number of 64 bits")
+			return errors.New("want a 64-bit number")
 		}
 		*at(row) = U(n)
 		return nil
@@ -166,7 +164,7 @@ func textColumn[T any](name string, at func(*T) *string) column[T] {
 	}}
 }
 
-// boolColumn is a truth value of SQL.
+// boolColumn reads an SQL boolean.
 func boolColumn[T any](name string, at func(*T) *bool) column[T] {
 	return column[T]{name, func(row *T, s string) error {
 		switch s {
@@ -181,7 +179,7 @@ func boolColumn[T any](name string, at func(*T) *bool) column[T] {
 	}}
 }
 
-// flagColumn is a truth value in C: a number that is 0 or not.
+// flagColumn reads a C boolean: a number that is zero or nonzero.
 func flagColumn[T any](name string, at func(*T) *bool) column[T] {
 	return column[T]{name, func(row *T, s string) error {
 		n, err := parseInt(s)
@@ -194,7 +192,7 @@ func wordColumn[T, E any](name string, at func(*T) *E, parse func(string) (E, er
 	return column[T]{name, func(row *T, s string) error { return assign(at(row))(parse(s)) }}
 }
 
-// lockColumn is a lock mode by its number.
+// lockColumn reads a numeric lock mode.
 func lockColumn[T any](name string, at func(*T) *LockMode) column[T] {
 	return column[T]{name, func(row *T, s string) error {
 		n, err := parseInt(s)
@@ -205,7 +203,7 @@ func lockColumn[T any](name string, at func(*T) *LockMode) column[T] {
 	}}
 }
 
-// timeColumn is a time in UTC, or none.
+// timeColumn reads an optional time in UTC.
 func timeColumn[T any](name string, at func(*T) *time.Time) column[T] {
 	return column[T]{name, func(row *T, s string) error {
 		if isNull(s) {
@@ -216,9 +214,8 @@ func timeColumn[T any](name string, at func(*T) *time.Time) column[T] {
 	}}
 }
 
-// localTimeColumn is a time as 5.1.0 writes it: without zone, and with the
-// milliseconds behind the point without leading zeros
-// (pgstatfuncs.cpp, timeval_to_string); or none.
+// localTimeColumn reads an optional time in the format of 5.1.0, which has no zone and prints the
+// milliseconds after the point without leading zeros (timeval_to_string in pgstatfuncs.cpp).
 func localTimeColumn[T any](name string, at func(*T) *time.Time) column[T] {
 	return column[T]{name, func(row *T, s string) error {
 		s = strings.TrimSpace(s)

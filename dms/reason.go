@@ -5,75 +5,75 @@ package dms
 
 import "fmt"
 
-// Reason says what is wrong. Its text is stable and made for programs:
-// "port-range".
+// Reason identifies the kind of a problem. Its text form, such as "port-range", is stable and
+// intended for programs.
 type Reason uint8
 
-// What [Parse] refuses in an interconnect URL.
+// Reasons for which [Parse] rejects an interconnect URL.
 const (
 	ReasonNoInstances      Reason = iota + 1 // the list is empty
 	ReasonEmptyEntry                         // nothing between two commas
 	ReasonNotThreeParts                      // an entry that is not id:ip:port
-	ReasonBlankInside                        // a blank inside of an entry
-	ReasonQuoted                             // a double quote: the server's splitter takes it away
+	ReasonBlankInside                        // a space inside an entry
+	ReasonQuoted                             // a double quote, which the server's splitter would strip
 	ReasonIPv6                               // an IPv6 address: IPv4 only
 	ReasonBadIP                              // not a numeric IPv4 address; names are refused
 	ReasonNotNumber                          // not decimal digits
 	ReasonLeadingZero                        // a number with a leading zero
 	ReasonIDRange                            // an id outside 0..63
 	ReasonPortRange                          // a port outside 1024..65535
-	ReasonTooManyInstances                   // more instances than DMS or the server has room for
+	ReasonTooManyInstances                   // more instances than DMS or the server supports
 
-	// What [URL.Check] refuses across the entries of one value.
+	// Reasons that [URL.Check] reports for rules that span entries.
 	ReasonDuplicateID  // two entries have the same id
 	ReasonIDOrder      // ids are not 0, 1, 2 and so on, in this order
 	ReasonAddressClash // two entries have the same address and port
-	ReasonBadAddress   // an address at which nobody can be reached
-	ReasonLoopback     // a loopback address among others (advice)
+	ReasonBadAddress   // an unspecified, multicast or broadcast address
+	ReasonLoopback     // a loopback address mixed with other addresses (advice)
 
-	// What [Lint] adds: legal, and still a trap.
-	ReasonServerDiffers // the server understands something else, or refuses
-	ReasonFirstDigit    // only the first digit of an id counts
-	ReasonBlanks        // blanks around entries, which DSS_NODES_LIST must not have (advice)
-	ReasonInitdbTooLong // longer than gs_initdb has room for
-	ReasonLineTooLong   // the setting's line is longer than configuration sync can carry
+	// Reasons that [Lint] adds for values that are legal but likely to cause trouble.
+	ReasonServerDiffers // the server reads the value differently or rejects it
+	ReasonFirstDigit    // the server reads only the first digit of an ID
+	ReasonBlanks        // spaces around entries, which DSS_NODES_LIST does not allow (advice)
+	ReasonInitdbTooLong // too long for gs_initdb's buffer
+	ReasonLineTooLong   // the setting's line is too long for configuration sync
 	ReasonValueTooLong  // longer than gs_guc accepts
 	ReasonNeedsEscape   // a quote, backslash or line end, which postgresql.conf would change
 
-	// What [Param.Check] and [Settings.Check] refuse in parameters.
+	// Reasons that [Param.Check] and [Settings.Check] report for parameters.
 	ReasonUnknownParam // no such parameter in any release
 	ReasonOtherRelease // the release does not know the parameter: the server does not start
-	ReasonOtherBuild   // only servers that were built differently know it (advice)
+	ReasonOtherBuild   // the parameter exists only in special builds (advice)
 	ReasonBadUnit      // a unit that the parameter does not have
 	ReasonOctal        // a leading zero makes the server read it as octal
 	ReasonParamRange   // a number outside the parameter's range
 	ReasonBadValue     // not one of the parameter's values
 	ReasonMissingParam // must be set with shared storage
 	ReasonNotEnabled   // ss_enable_dss and ss_enable_dms are not both on
-	ReasonNeedsParam   // works only when another parameter has another value
+	ReasonNeedsParam   // requires a different value of another parameter
 	ReasonSelfUnlisted // ss_instance_id is not in ss_interconnect_url
-	ReasonPathTooLong  // a socket's path that does not fit its address
+	ReasonPathTooLong  // a socket path that is too long for a Unix socket address
 	ReasonNotEncrypted // the interconnect is not encrypted (advice)
-	ReasonNoEffect     // set, and without effect here (advice)
+	ReasonNoEffect     // set, but has no effect in this configuration (advice)
 
-	// What [Mesh.Settings] adds.
-	ReasonBadName     // a member without a name, or two with one
-	ReasonMemberParam // a parameter that belongs to one member, or that the mesh makes itself
+	// Reasons that [Mesh.Settings] adds.
+	ReasonBadName     // a member's name is empty or not unique
+	ReasonMemberParam // a shared parameter that is per-member or generated by the mesh
 
-	// Contradictions between nodes, found by [Rebuild].
-	ReasonNoSettings    // a node without ss_interconnect_url: nothing can be said of it
-	ReasonSameID        // two nodes say they are the same instance
-	ReasonUnseen        // a listed instance whose settings are not among those given
+	// Conflicts between nodes, found by [Rebuild].
+	ReasonNoSettings    // a node has no ss_interconnect_url and cannot be checked
+	ReasonSameID        // two nodes have the same ss_instance_id
+	ReasonUnseen        // a listed instance whose settings were not provided
 	ReasonNotListed     // an instance that is not in the other nodes' lists
 	ReasonURLsDiffer    // two lists disagree about an instance
-	ReasonTextDiffers   // the lists mean the same and are spelled differently (advice)
-	ReasonParamDiffers  // a parameter that must be equal everywhere is not
-	ReasonParamUneven   // a parameter that should be equal everywhere is not (advice)
-	ReasonParamRepeated // a parameter that must differ on one machine does not
+	ReasonTextDiffers   // the lists are equivalent but formatted differently (advice)
+	ReasonParamDiffers  // a parameter that must be equal on all nodes differs
+	ReasonParamUneven   // a parameter that should be equal on all nodes differs (advice)
+	ReasonParamRepeated // a parameter that must be unique on a machine is repeated
 	numReasons
 )
 
-// reasons has the code, the text, and whether it is an advice only.
+// reasons holds each reason's code and text, and whether it is only advice.
 var reasons = [numReasons]struct {
 	code, text string
 	advice     bool
@@ -81,10 +81,10 @@ var reasons = [numReasons]struct {
 	ReasonNoInstances:      {"no-instances", "the list has no instances", false},
 	ReasonEmptyEntry:       {"empty-entry", "an entry between commas is empty", false},
 	ReasonNotThreeParts:    {"not-three-parts", "an entry must be id:ip:port", false},
-	ReasonBlankInside:      {"blank-inside", "blanks may stand around an entry, not in it", false},
-	ReasonQuoted:           {"quoted", "double quotes do not belong here", false},
-	ReasonIPv6:             {"ipv6", "IPv6 is refused, the address must be IPv4", false},
-	ReasonBadIP:            {"bad-ip", "not a numeric IPv4 address, host names are refused", false},
+	ReasonBlankInside:      {"blank-inside", "spaces are allowed around an entry but not inside it", false},
+	ReasonQuoted:           {"quoted", "double quotes are not allowed", false},
+	ReasonIPv6:             {"ipv6", "IPv6 is not supported; the address must be IPv4", false},
+	ReasonBadIP:            {"bad-ip", "not a numeric IPv4 address; host names are not supported", false},
 	ReasonNotNumber:        {"not-a-number", "must be decimal digits", false},
 	ReasonLeadingZero:      {"leading-zero", "must not begin with a zero", false},
 	ReasonIDRange:          {"id-range", "instance id is not between 0 and 63", false},
@@ -92,19 +92,19 @@ var reasons = [numReasons]struct {
 	ReasonTooManyInstances: {"too-many-instances", "too many instances", false},
 	ReasonDuplicateID:      {"duplicate-id", "instance id is used twice", false},
 	ReasonIDOrder:          {"id-order", "ids must be 0, 1, 2 and so on, in this order", false},
-	ReasonAddressClash:     {"address-clash", "address and port belong to another instance already", false},
-	ReasonBadAddress:       {"bad-address", "nobody can be reached at this address", false},
+	ReasonAddressClash:     {"address-clash", "address and port are already used by another instance", false},
+	ReasonBadAddress:       {"bad-address", "other instances cannot connect to this address", false},
 	ReasonLoopback:         {"loopback", "a loopback address works only when all instances are on one machine", true},
 	ReasonServerDiffers:    {"server-differs", "the server reads this differently", false},
-	ReasonFirstDigit:       {"first-digit", "the server takes the first character of an entry for its id", false},
-	ReasonBlanks:           {"blanks", "leave out the blanks, DSS_NODES_LIST must not have them", true},
-	ReasonInitdbTooLong:    {"initdb-too-long", "gs_initdb has room for 330 bytes, and fails", false},
-	ReasonLineTooLong:      {"line-too-long", "configuration sync gives up on lines of 1024 bytes and more", false},
+	ReasonFirstDigit:       {"first-digit", "the server uses only the first character of an entry as its id", false},
+	ReasonBlanks:           {"blanks", "remove the spaces; DSS_NODES_LIST does not allow them", true},
+	ReasonInitdbTooLong:    {"initdb-too-long", "gs_initdb fails on values longer than 330 bytes", false},
+	ReasonLineTooLong:      {"line-too-long", "configuration sync fails on lines of 1024 bytes or more", false},
 	ReasonValueTooLong:     {"value-too-long", "gs_guc accepts values of up to 1024 bytes, quotes included", false},
-	ReasonNeedsEscape:      {"needs-escape", "quotes, backslashes and line ends change on the way through postgresql.conf", false},
+	ReasonNeedsEscape:      {"needs-escape", "quotes, backslashes and line breaks are not preserved in postgresql.conf", false},
 	ReasonUnknownParam:     {"unknown-parameter", "no such parameter", false},
 	ReasonOtherRelease:     {"other-release", "the server does not start: this release does not know the parameter", false},
-	ReasonOtherBuild:       {"other-build", "only servers that were built differently know the parameter", true},
+	ReasonOtherBuild:       {"other-build", "the parameter exists only in special builds of the server", true},
 	ReasonBadUnit:          {"bad-unit", "not a unit of this parameter", false},
 	ReasonOctal:            {"octal", "a leading zero makes the server read the number as octal", false},
 	ReasonParamRange:       {"out-of-range", "out of range", false},
@@ -113,17 +113,17 @@ var reasons = [numReasons]struct {
 	ReasonNotEnabled:       {"not-enabled", "ss_enable_dss and ss_enable_dms must both be on", false},
 	ReasonNeedsParam:       {"needs-parameter", "needs another parameter", false},
 	ReasonSelfUnlisted:     {"self-not-listed", "ss_interconnect_url has no instance with the id in ss_instance_id", false},
-	ReasonPathTooLong:      {"path-too-long", "the path of a socket has up to 107 bytes", false},
+	ReasonPathTooLong:      {"path-too-long", "a socket path must not exceed 107 bytes", false},
 	ReasonNotEncrypted:     {"not-encrypted", "the interconnect is not encrypted", true},
 	ReasonNoEffect:         {"no-effect", "has no effect", true},
-	ReasonBadName:          {"bad-name", "members need names of their own", false},
-	ReasonMemberParam:      {"member-parameter", "is made by the mesh or set per member, not for all", false},
+	ReasonBadName:          {"bad-name", "member names must be unique and not empty", false},
+	ReasonMemberParam:      {"member-parameter", "is generated or set per member and cannot be a shared parameter", false},
 	ReasonNoSettings:       {"no-settings", "no ss_interconnect_url to compare", false},
 	ReasonSameID:           {"same-id", "another node has the same ss_instance_id", false},
-	ReasonUnseen:           {"instance-unseen", "listed, but its settings are not among those given", false},
-	ReasonNotListed:        {"not-listed", "missing in the list of another node", false},
-	ReasonURLsDiffer:       {"urls-differ", "another node's list says otherwise", false},
-	ReasonTextDiffers:      {"text-differs", "same meaning, other spelling than on another node", true},
+	ReasonUnseen:           {"instance-unseen", "instance is listed, but its settings were not provided", false},
+	ReasonNotListed:        {"not-listed", "missing from the list of another node", false},
+	ReasonURLsDiffer:       {"urls-differ", "differs from another node's list", false},
+	ReasonTextDiffers:      {"text-differs", "equivalent to another node's value, but formatted differently", true},
 	ReasonParamDiffers:     {"parameter-differs", "must be equal on all nodes", false},
 	ReasonParamUneven:      {"parameter-uneven", "should be equal on all nodes", true},
 	ReasonParamRepeated:    {"parameter-repeated", "must differ between the nodes of one machine", false},
@@ -140,8 +140,7 @@ func (r Reason) String() string {
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// IsAdvice reports whether a cluster works in spite of it: [Problems.Err] leaves
-// advice out.
+// IsAdvice reports whether a cluster works despite the problem. [Problems.Err] omits advice.
 func (r Reason) IsAdvice() bool { return r < numReasons && reasons[r].advice }
 
 func (r Reason) text() string {

@@ -11,16 +11,14 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// Rebuild is the reverse of [Mesh.Settings]: from the settings of all servers
-// it makes the cluster, and it lists what is wrong with the settings of each
-// for a release and where they contradict each other: the same id on two
-// servers, a server that another's URL lacks, URLs that disagree about an
-// instance, parameters that must or should be equal and are not. No problems
-// but advice means that the settings describe one cluster.
+// Rebuild is the inverse of [Mesh.Settings]. It reconstructs the cluster from the settings of all
+// servers, and lists the problems in each server's settings for a release and the conflicts between
+// them: the same ID on two servers, a server missing from another's URL, URLs that disagree about
+// an instance, and differing parameters that must or should be equal. If there is nothing but
+// advice, the settings describe one cluster.
 //
-// Where URLs differ, the one that most servers have is taken for right, the
-// earlier one when none has more. An instance of that URL whose settings are
-// not given becomes a member without name and socket.
+// If the URLs differ, Rebuild uses the most common one, or the earliest in a tie. A listed instance
+// whose settings were not provided becomes a member without a name or socket.
 func Rebuild(nodes []NodeSettings, r Release) (Mesh, Problems) {
 	b := rebuilder{release: r}
 	b.found = checkEach(nodes, r)
@@ -35,19 +33,19 @@ func Rebuild(nodes []NodeSettings, r Release) (Mesh, Problems) {
 	return mesh, b.found
 }
 
-// opinion is what one server says.
+// opinion is one server's view of the cluster.
 type opinion struct {
 	NodeSettings
-	id   int // ss_instance_id, -1 when it is no valid id
+	id   int // ss_instance_id; -1 if it is invalid
 	text string
 	url  URL
-	ok   bool // url could be read
+	ok   bool // url was parsed successfully
 }
 
 type rebuilder struct {
 	release  Release
 	opinions []opinion
-	chosen   int // index of the opinion whose URL counts; -1 for none
+	chosen   int // index of the opinion whose URL is used; -1 if none
 	found    Problems
 }
 
@@ -73,12 +71,12 @@ func (b *rebuilder) parse(nodes []NodeSettings) {
 	}
 }
 
-// choose takes the URL that most servers have.
+// choose selects the URL that most servers have.
 func (b *rebuilder) choose() {
 	b.chosen = problem.Most(b.opinions, func(a, b opinion) bool { return a.ok && b.ok && a.url.Equal(b.url) })
 }
 
-// ids finds servers that say they are the same instance.
+// ids finds servers that have the same ss_instance_id.
 func (b *rebuilder) ids() {
 	for o, before := range problem.Repeated(b.opinions, func(o, before opinion) bool { return o.id >= 0 && o.id == before.id }) {
 		b.add(ReasonSameID, o.Name, ParamInstanceID, strconv.Itoa(o.id), "node "+before.Name)
@@ -117,7 +115,7 @@ func (b *rebuilder) urls() {
 	}
 }
 
-// unseen finds listed instances that no server says it is.
+// unseen finds listed instances whose ID no server has.
 func (b *rebuilder) unseen() {
 	if b.chosen < 0 {
 		return
@@ -129,8 +127,8 @@ func (b *rebuilder) unseen() {
 	}
 }
 
-// params finds parameters that must or should be equal and are not. The value
-// that most nodes have is taken for right.
+// params finds differing parameters that must or should be equal. The most common value is the
+// reference.
 func (b *rebuilder) params() {
 	for p := range Params(b.release) {
 		if p.Scope != ScopeEqual && p.Scope != ScopeAlike || p.Kind == KindURL || len(b.opinions) == 0 {
@@ -152,13 +150,13 @@ func (b *rebuilder) params() {
 	}
 }
 
-// common returns the node whose value for the parameter most nodes have.
+// common returns a node that has the most common value of the parameter.
 func (b *rebuilder) common(p Param) opinion {
 	text := func(o opinion) string { return o.Settings.Text(p.Name, b.release) }
 	return b.opinions[problem.Most(b.opinions, func(x, y opinion) bool { return p.same(text(x), text(y)) })]
 }
 
-// mesh puts the cluster together.
+// mesh assembles the cluster.
 func (b *rebuilder) mesh() Mesh {
 	var m Mesh
 	if b.chosen < 0 {

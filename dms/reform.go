@@ -3,11 +3,11 @@
 
 package dms
 
-// ReformType is why there is a reform.
+// ReformType is the cause of a reform.
 type ReformType uint8
 
-// The types. openGauss has those with OpenGauss in their name and
-// ReformFullClean; the others belong to other products that use the library.
+// The reform types. openGauss uses ReformFullClean and the types with OpenGauss in their name. The
+// others belong to other products that use the library.
 const (
 	ReformUnknown             ReformType = iota // not known
 	ReformNormal                                // instances join or leave
@@ -15,9 +15,9 @@ const (
 	ReformFailover                              // the primary is gone
 	ReformSwitchover                            // the primary hands over
 	ReformOpenGaussNormal                       // openGauss: instances join or leave, the primary stays
-	ReformOpenGaussFailover                     // openGauss: the control file names another primary than the holder of CM's lock
-	ReformOpenGaussSwitchover                   // openGauss: a standby asked to become primary, and nobody joins or leaves
-	ReformFullClean                             // nobody joins or leaves, and the last reform of some instance failed
+	ReformOpenGaussFailover                     // openGauss: the primary in the control file is not the holder of CM's lock
+	ReformOpenGaussSwitchover                   // openGauss: a standby requested promotion, and the membership is unchanged
+	ReformFullClean                             // the membership is unchanged, and an instance's last reform failed
 	ReformMaintain                              // an instance starts without CM
 	ReformRestoreRecover                        // recovery from a backup
 	ReformNewJoin                               // instances join
@@ -26,12 +26,12 @@ const (
 	ReformStandbyMaintain                       // a standby instance starts without CM
 	ReformStandbyNormal                         // instances of a standby database join or leave
 	ReformAZSwitchoverDemote                    // the database becomes standby of another site
-	ReformAZSwitchoverPromote                   // the database becomes primary among sites
-	ReformAZFailover                            // the database becomes primary, the other site is gone
+	ReformAZSwitchoverPromote                   // the database becomes the primary site in a switchover
+	ReformAZFailover                            // the database becomes the primary site because the other site is lost
 )
 
-// reformTypeWords has the names of the types, then the texts of the library
-// (dms_reform_judge.c, dms_reform_get_type_desc) and its identifiers.
+// reformTypeWords holds each type's name, followed by the library's text (dms_reform_get_type_desc
+// in dms_reform_judge.c) and identifier.
 var reformTypeWords = words{ // read-only
 	ReformUnknown:             {"unknown", "UNKNOWN TYPE"},
 	ReformNormal:              {"normal", "DMS_REFORM_TYPE_FOR_NORMAL"},
@@ -54,8 +54,8 @@ var reformTypeWords = words{ // read-only
 	ReformAZFailover:          {"az-failover", "AZ FAILOVER", "DMS_REFORM_TYPE_FOR_AZ_FAILOVER"},
 }
 
-// ReformTypeOf returns the type with a number of the library
-// (dms_api.h, dms_reform_type_t), ReformUnknown for a number that has none.
+// ReformTypeOf converts a library number (dms_reform_type_t in dms_api.h) to its type. It returns
+// ReformUnknown for an unknown number.
 func ReformTypeOf(number int) ReformType {
 	if number < 0 || number >= len(reformTypeWords)-1 {
 		return ReformUnknown
@@ -74,8 +74,8 @@ func (t ReformType) Number() (int, bool) {
 // IsOpenGauss reports whether openGauss has reforms of this type.
 func (t ReformType) IsOpenGauss() bool { return t >= ReformOpenGaussNormal && t <= ReformFullClean }
 
-// ParseReformType reads a type by its name, or as the library writes it in its
-// log and in [Info]. Letter case does not matter. The error wraps [ErrFormat].
+// ParseReformType parses a type by its name, or as the library writes it in its log and in [Info].
+// The match is case-insensitive. The error wraps [ErrFormat].
 func ParseReformType(s string) (ReformType, error) {
 	return parseWord[ReformType](reformTypeWords, "type of reform", s)
 }

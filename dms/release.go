@@ -12,12 +12,11 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// Release is a release of openGauss that has shared storage. The zero Release
-// stands for the newest that this package describes. Their texts are those of
-// opengauss_version().
+// Release is an openGauss release that supports shared storage. The zero Release means the newest
+// one that this package describes. The text forms are those of opengauss_version().
 type Release uint8
 
-// The releases, in the order in which parameters came and went.
+// The releases, in the order in which parameters were added and removed.
 const (
 	Newest  Release = iota // the last one below
 	V311                   // 3.1.1, the first with shared storage
@@ -39,8 +38,8 @@ var releaseNames = [numReleases]string{
 	"newest", "3.1.1", "5.0.0", "5.0.1", "5.0.2", "5.0.3", "5.1.0", "6.0.0-RC1", "6.0.0", "6.0.1", "6.0.2", "7.0.0-RC1", "7.0.0-RC2",
 }
 
-// ParseRelease reads a version, "6.0.0" for instance. Nothing is guessed from
-// its neighbours: a version that is not in the table is an error.
+// ParseRelease parses a version such as "6.0.0". A version that is not in the table is an error;
+// the nearest release is not substituted.
 func ParseRelease(s string) (Release, error) {
 	i := slices.Index(releaseNames[:], s)
 	if i < 0 {

@@ -3,12 +3,12 @@
 
 package dms
 
-// Role is what an instance does in reforms. The numbers are those of the library
-// (dms_api.h, dms_role_t).
+// Role is the role of an instance in reforms. The numbers are those of the library (dms_role_t in
+// dms_api.h).
 type Role uint8
 
-// The roles. What the library says of itself knows only the last two: an
-// instance that is not the reformer calls itself partner, whatever it is.
+// The roles. The library reports only the last two: every instance other than the reformer calls
+// itself a partner.
 const (
 	RoleUnknown  Role = iota // not known
 	RoleReformer             // leads reforms; it holds CM's lock, and is or will be the primary
@@ -21,7 +21,7 @@ var roleWords = words{ // read-only
 	RolePartner:  {"partner"},
 }
 
-// ParseRole reads a role as [Role.String] or the library writes it. Letter case
+// ParseRole parses a role as [Role.String] or the library writes it. Letter case
 // does not matter. The error wraps [ErrFormat].
 func ParseRole(s string) (Role, error) { return parseWord[Role](roleWords, "role", s) }
 
@@ -36,15 +36,15 @@ func (r *Role) UnmarshalText(text []byte) error {
 	return unmarshalWord(r, roleWords, "role", text)
 }
 
-// Status is how far an instance has come into the cluster. The numbers are those
-// of the library (dms_api.h, dms_status_t).
+// Status is an instance's progress in joining the cluster. The numbers are those of the library
+// (dms_status_t in dms_api.h).
 type Status uint8
 
 // The statuses.
 const (
 	StatusOut    Status = iota // does not take part
-	StatusJoin                 // waits for a reform to take it in
-	StatusReform               // is in its reform
+	StatusJoin                 // is waiting to be admitted by a reform
+	StatusReform               // is being admitted by a reform
 	StatusIn                   // is a member
 )
 
@@ -55,7 +55,7 @@ var statusWords = words{ // read-only
 	StatusIn:     {"in"},
 }
 
-// ParseStatus reads a status by its name. Letter case does not matter. The
+// ParseStatus parses a status by its name. The match is case-insensitive. The
 // error wraps [ErrFormat].
 func ParseStatus(s string) (Status, error) { return parseWord[Status](statusWords, "status", s) }
 
@@ -70,14 +70,14 @@ func (s *Status) UnmarshalText(text []byte) error {
 	return unmarshalWord(s, statusWords, "status", text)
 }
 
-// MemberStatus is what CM says of an instance. The numbers are those of CM's list.
+// MemberStatus is the status of an instance according to CM. The numbers are those of CM's list.
 type MemberStatus uint8
 
 // The statuses.
 const (
-	MemberUnknown MemberStatus = iota // not known: no reform begins while any member is
-	MemberOnline                      // runs
-	MemberOffline                     // does not run: no reform begins while any member is, it must leave the membership first
+	MemberUnknown MemberStatus = iota // unknown; blocks any reform from starting
+	MemberOnline                      // running
+	MemberOffline                     // not running; blocks any reform from starting until it leaves the membership
 )
 
 var memberStatusWords = words{ // read-only
@@ -86,7 +86,7 @@ var memberStatusWords = words{ // read-only
 	MemberOffline: {"offline"},
 }
 
-// ParseMemberStatus reads a status by its name. Letter case does not matter.
+// ParseMemberStatus parses a status by its name. The match is case-insensitive.
 // The error wraps [ErrFormat].
 func ParseMemberStatus(s string) (MemberStatus, error) {
 	return parseWord[MemberStatus](memberStatusWords, "member status", s)
@@ -105,18 +105,18 @@ func (m *MemberStatus) UnmarshalText(text []byte) error {
 	return unmarshalWord(m, memberStatusWords, "member status", text)
 }
 
-// Phase is the part of a reform that is over. The numbers are those of the
-// library (dms_api.h, reform_phase_t). openGauss does not use them.
+// Phase is the last completed part of a reform. The numbers are those of the library
+// (reform_phase_t in dms_api.h). openGauss does not use them.
 type Phase uint8
 
 // The phases.
 const (
-	PhaseStart           Phase = iota // nothing yet
+	PhaseStart           Phase = iota // nothing is completed yet
 	PhaseAfterDRCAccess               // the directory of pages and locks can be used
 	PhaseAfterRecovery                // the log is replayed
-	PhaseAfterTxnDeposit              // lost instances' transactions have a keeper
-	PhaseBeforeRollback               // they are about to be rolled back
-	PhaseEnd                          // everything
+	PhaseAfterTxnDeposit              // another instance has taken over the transactions of lost instances
+	PhaseBeforeRollback               // those transactions are about to be rolled back
+	PhaseEnd                          // the reform is complete
 )
 
 var phaseWords = words{ // read-only
@@ -128,7 +128,7 @@ var phaseWords = words{ // read-only
 	PhaseEnd:             {"end", "DMS_PHASE_END"},
 }
 
-// ParsePhase reads a phase by its name. Letter case does not matter. The error
+// ParsePhase parses a phase by its name. The match is case-insensitive. The error
 // wraps [ErrFormat].
 func ParsePhase(s string) (Phase, error) { return parseWord[Phase](phaseWords, "phase", s) }
 
@@ -143,14 +143,14 @@ func (p *Phase) UnmarshalText(text []byte) error {
 	return unmarshalWord(p, phaseWords, "phase", text)
 }
 
-// Progress is where a reform stands (dms_info.c: REFORM_STATUS).
+// Progress is the state of a reform (REFORM_STATUS in dms_info.c).
 type Progress uint8
 
 // The states.
 const (
-	ProgressWaiting  Progress = iota // there was none yet
-	ProgressRunning                  // it is under way
-	ProgressFinished                 // it is over; whether well, is not said
+	ProgressWaiting  Progress = iota // no reform has run yet
+	ProgressRunning                  // a reform is in progress
+	ProgressFinished                 // the reform has ended, successfully or not
 )
 
 var progressWords = words{ // read-only
@@ -159,7 +159,7 @@ var progressWords = words{ // read-only
 	ProgressFinished: {"finished"},
 }
 
-// ParseProgress reads a state as the library writes it. Letter case does not
+// ParseProgress parses a state as the library writes it. Letter case does not
 // matter. The error wraps [ErrFormat].
 func ParseProgress(s string) (Progress, error) {
 	return parseWord[Progress](progressWords, "progress", s)
@@ -182,10 +182,10 @@ type Action uint8
 
 // The actions.
 const (
-	ActionUnknown Action = iota // the server did not say
+	ActionUnknown Action = iota // not reported by the server
 	ActionStable                // stayed a member
 	ActionJoined                // became a member
-	ActionRemoved               // is a member no longer
+	ActionRemoved               // is no longer a member
 )
 
 var actionWords = words{ // read-only
@@ -195,8 +195,8 @@ var actionWords = words{ // read-only
 	ActionRemoved: {"removed", "kick off"},
 }
 
-// ParseAction reads an action as the server writes it. "" and "-" are unknown.
-// Letter case does not matter. The error wraps [ErrFormat].
+// ParseAction parses an action as the server writes it. "" and "-" are unknown.
+// The match is case-insensitive. The error wraps [ErrFormat].
 func ParseAction(s string) (Action, error) { return parseWord[Action](actionWords, "action", s) }
 
 // String returns the name, for example "stable".

@@ -9,15 +9,14 @@ import (
 	"strings"
 )
 
-// Outcome is what becomes of a text when a server with ss_enable_dms = on
-// starts with it.
+// Outcome is the result of starting a server with a given URL and ss_enable_dms = on.
 type Outcome uint8
 
 // The outcomes.
 const (
 	OutcomeInstances Outcome = iota // the server starts and uses the instances
 	OutcomeRefused                  // the setting is refused as invalid: the server does not start
-	OutcomeFatal                    // the setting is accepted, and the start ends when it is used
+	OutcomeFatal                    // the setting is accepted, but startup fails when it is used
 )
 
 var outcomeWords = words{{"instances"}, {"refused"}, {"fatal"}} // read-only
@@ -28,43 +27,41 @@ func (o Outcome) String() string { return outcomeWords.name("Outcome", int(o)) }
 // MarshalText implements [encoding.TextMarshaler] with the name.
 func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
-// ServerInstance is an instance as a server holds it. It is comparable.
+// ServerInstance is an instance as a server stores it. It is comparable.
 type ServerInstance struct {
-	ID   uint32 // what the others call it; above 63 the server writes outside of its tables
-	IP   string // any text of up to 63 bytes; what is no address fails when the others connect
-	Port uint16 // what is left of the number in 16 bits
+	ID   uint32 // the instance ID; above 63, the server writes outside its tables
+	IP   string // any text of up to 63 bytes; an invalid address fails when other instances connect
+	Port uint16 // the port, truncated to 16 bits
 }
 
 // String returns the instance as an entry of a URL.
 func (i ServerInstance) String() string { return fmt.Sprintf("%d:%s:%d", i.ID, i.IP, i.Port) }
 
-// Reading is what a server makes of a text.
+// Reading is a server's interpretation of a text.
 type Reading struct {
 	Outcome   Outcome
 	Instances []ServerInstance // in their order; nil unless the outcome is OutcomeInstances
 	Index     int              // entry at which the text was refused; -1 for the text as a whole
 	Key       string           // part at which it was refused: "id", "ip", "port"; may be empty
-	Offset    int              // where it was refused, in bytes; 0 when no place can be named
+	Offset    int              // byte offset at which it was refused; 0 if unknown
 }
 
-// checksURL and takesID say what releases do. Before 6.0.0 the id in an entry is
-// not looked at, the position counts. Before 5.1.0 nothing is checked when the
-// setting is read.
+// checksURL and takesID describe differences between releases. Before 6.0.0, the ID in an entry is
+// ignored and its position is used instead. Before 5.1.0, nothing is checked when the setting is
+// read.
 func (r Release) checksURL() bool { return r.since(V510) }
 func (r Release) takesID() bool   { return r.since(V600) }
 
-// ParseServer reads an interconnect URL as the server of a release does with
-// ss_enable_dms = on (guc_storage.cpp, check_ss_interconnect_url; ss_init.cpp,
-// parseInternalURL). It takes the first character of an entry for the id,
-// whatever follows, cuts the port to 16 bits, and checks an address for four
-// groups of digits, no more.
+// ParseServer parses an interconnect URL as the server of a release does with ss_enable_dms = on
+// (check_ss_interconnect_url in guc_storage.cpp; parseInternalURL in ss_init.cpp). The server uses
+// only the first character of an entry as the ID, truncates the port to 16 bits, and checks only
+// that an address has four groups of digits.
 //
-// Where ss_interconnect_url stands before ss_enable_dms in postgresql.conf, the
-// check when the setting is read does not happen, and the text is read like
-// 5.0.0 would, only that ids count since 6.0.0.
+// If ss_interconnect_url precedes ss_enable_dms in postgresql.conf, the server skips the check when
+// it reads the setting. The text is then parsed as in 5.0.0, except that IDs are used since 6.0.0.
 func ParseServer(text string, r Release) Reading {
 	if i := strings.IndexByte(text, 0); i >= 0 {
-		text = text[:i] // where a text ends in C
+		text = text[:i] // a C string ends at the NUL
 	}
 	entries, ok := names(text, ',')
 	refused := OutcomeFatal
@@ -96,7 +93,7 @@ func ParseServer(text string, r Release) Reading {
 	return reading
 }
 
-// keyEntry is the entry as a whole, where a key is wanted.
+// keyEntry is the key that refers to the entry as a whole.
 const keyEntry = "entry"
 
 func partOf(key string) string {
@@ -140,7 +137,7 @@ func isDotted(ip string) bool {
 	return true
 }
 
-// scanEntry is scanURL, but for the id.
+// scanEntry mirrors scanURL, except for the ID.
 func scanEntry(text string) (i ServerInstance, key string, at int) {
 	parts, ok := names(text, ':')
 	if !ok || len(parts) != 3 {

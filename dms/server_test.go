@@ -83,25 +83,25 @@ func TestLint(t *testing.T) {
 		{"clean", two, dms.Newest, ""},
 		{"clean everywhere", urlOf(9).String(), dms.V311, ""},
 		{"two digits", "0:10.0.0.1:1611, 10:10.0.0.2:1611", dms.Newest,
-			`offset 17: entry 1: id: "10": the server takes the first character of an entry for its id: the server takes instance 1 (first-digit)` + "\n" +
-				`offset 16: " ": leave out the blanks, DSS_NODES_LIST must not have them (blanks)`},
-		{"blank in front", " " + two, dms.Newest, `offset 0: " ": leave out the blanks, DSS_NODES_LIST must not have them (blanks)`},
+			`offset 17: entry 1: id: "10": the server uses only the first character of an entry as its id: the server uses instance 1 (first-digit)` + "\n" +
+				`offset 16: " ": remove the spaces; DSS_NODES_LIST does not allow them (blanks)`},
+		{"blank in front", " " + two, dms.Newest, `offset 0: " ": remove the spaces; DSS_NODES_LIST does not allow them (blanks)`},
 		{"position", "1:10.0.0.1:1611", dms.V510,
-			`offset 0: entry 0: id: "1": the server reads this differently: for its position it takes instance 0 (server-differs)`},
+			`offset 0: entry 0: id: "1": the server reads this differently: the server goes by position and uses instance 0 (server-differs)`},
 		{"same in 6.0.0", "1:10.0.0.1:1611", dms.V600, ""},
 		{"port", "0:10.0.0.1:70000", dms.Newest,
-			`offset 11: entry 0: port: "70000": port is not between 1024 and 65535: the server takes port 4464 (port-range)`},
+			`offset 11: entry 0: port: "70000": port is not between 1024 and 65535: the server uses port 4464 (port-range)`},
 		{"name", "0:db1:1611", dms.Newest,
-			`offset 2: entry 0: ip: "db1": not a numeric IPv4 address, host names are refused: the server refuses the value (bad-ip)`},
+			`offset 2: entry 0: ip: "db1": not a numeric IPv4 address; host names are not supported: the server refuses the value (bad-ip)`},
 		{"name in 5.0.0", "0:db1:1611", dms.V500,
-			`offset 2: entry 0: ip: "db1": not a numeric IPv4 address, host names are refused: the server takes "db1" for an address (bad-ip)`},
+			`offset 2: entry 0: ip: "db1": not a numeric IPv4 address; host names are not supported: the server uses "db1" as the address (bad-ip)`},
 		{"port that is no number in 5.0.0", "0:10.0.0.1:x", dms.V500,
 			`offset 11: entry 0: port: "x": must be decimal digits: the server does not start (not-a-number)`},
 		{"quote", "0:10.0.0.1:1611'", dms.Newest,
 			`offset 11: entry 0: port: "1611'": must be decimal digits: the server refuses the value (not-a-number)` + "\n" +
-				`offset 15: "'": quotes, backslashes and line ends change on the way through postgresql.conf (needs-escape)`},
+				`offset 15: "'": quotes, backslashes and line breaks are not preserved in postgresql.conf (needs-escape)`},
 		{"gs_initdb", fifteen.String(), dms.Newest,
-			`"359 bytes": gs_initdb has room for 330 bytes, and fails (initdb-too-long)`},
+			`"359 bytes": gs_initdb fails on values longer than 330 bytes (initdb-too-long)`},
 	} {
 		var got []string
 		for _, p := range dms.Lint(tt.text, tt.release) {

@@ -11,15 +11,15 @@ import (
 	"strings"
 )
 
-// MaxInstances is how many instances DMS can tell apart: ids 0 to 63
-// (dms_api.h, DMS_MAX_INSTANCES).
+// MaxInstances is the maximum number of DMS instances, with IDs 0 to 63 (DMS_MAX_INSTANCES in
+// dms_api.h).
 const MaxInstances = 64
 
 // InstanceSet is a set of instance ids, 0 to 63. Bit n is instance n, as in the
 // library's bitmaps.
 type InstanceSet uint64
 
-// SetOf returns the set of these ids. Ids outside 0 to 63 are left out.
+// SetOf returns the set of these IDs. IDs outside 0 to 63 are ignored.
 func SetOf(ids ...int) InstanceSet {
 	var s InstanceSet
 	for _, id := range ids {
@@ -35,12 +35,12 @@ func SetOf(ids ...int) InstanceSet {
 func ParseBitmap(text string) (InstanceSet, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("%w: bitmap of instances %s: want a decimal number of 64 bits", ErrFormat, quoteShort(text))
+		return 0, fmt.Errorf("%w: bitmap of instances %s: want a 64-bit decimal number", ErrFormat, quoteShort(text))
 	}
 	return InstanceSet(n), nil
 }
 
-// ParseInstanceSet reads ids between commas, the form of [InstanceSet.String].
+// ParseInstanceSet parses comma-separated IDs, the format of [InstanceSet.String].
 func ParseInstanceSet(text string) (InstanceSet, error) {
 	var s InstanceSet
 	if text == "" {
@@ -49,7 +49,7 @@ func ParseInstanceSet(text string) (InstanceSet, error) {
 	for word := range strings.SplitSeq(text, ",") {
 		id, err := strconv.ParseUint(word, 10, 8)
 		if err != nil || id >= MaxInstances || s.Has(int(id)) || strconv.Itoa(int(id)) != word {
-			return 0, fmt.Errorf("%w: set of instances %s: want ids from 0 to 63 between commas, each once", ErrFormat, quoteShort(text))
+			return 0, fmt.Errorf("%w: set of instances %s: want distinct comma-separated ids from 0 to 63", ErrFormat, quoteShort(text))
 		}
 		s |= 1 << id
 	}
@@ -73,7 +73,7 @@ func (s InstanceSet) All() iter.Seq[int] {
 	}
 }
 
-// String returns the ids between commas, "0,1,3"; "" for the empty set.
+// String returns the comma-separated IDs, such as "0,1,3", or "" for the empty set.
 func (s InstanceSet) String() string {
 	var b []byte
 	for id := range s.All() {

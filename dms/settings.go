@@ -12,13 +12,12 @@ import (
 	"github.com/gausskit/gausskit/internal/guc"
 )
 
-// Settings holds parameters of one node by name, as postgresql.conf or
-// pg_settings gives them: names in lower case, values without quotes. A
-// parameter that is missing has its default. Names that do not concern shared
-// storage may be there and are left alone.
+// Settings holds the parameters of one node by name, as in postgresql.conf or pg_settings: names
+// are in lower case and values are unquoted. A missing parameter has its default value. Names
+// unrelated to shared storage are allowed and ignored.
 type Settings map[string]string
 
-// The names of parameters that this package treats by name.
+// The names of the parameters that this package handles specially.
 const (
 	ParamEnableDSS    = "ss_enable_dss"
 	ParamEnableDMS    = "ss_enable_dms"
@@ -28,14 +27,14 @@ const (
 	ParamSocket       = "ss_dss_conn_path"
 	ParamDataVG       = "ss_dss_data_vg_name"
 	ParamXLogVG       = "ss_dss_xlog_vg_name"
-	ParamVG           = "ss_dss_vg_name" // one for both, up to 6.0.0-RC1
+	ParamVG           = "ss_dss_vg_name" // for both data and WAL, up to 6.0.0-RC1
 	ParamSSL          = "ss_enable_ssl"
 	ParamDisasterMode = "ss_disaster_mode"
 	ParamOnDemand     = "ss_enable_ondemand_recovery"
 	ParamRealtime     = "ss_enable_ondemand_realtime_build"
 )
 
-// Parameters outside of shared storage that have to do with it.
+// General server parameters that affect shared storage.
 const (
 	paramServerSSL    = "ssl"
 	paramSegment      = "enable_segment"
@@ -47,8 +46,8 @@ const (
 	paramRDMA         = "ss_rdma_work_config"
 )
 
-// Text returns the value of a parameter in a release, its default when it is
-// not set, "" for a name that the release does not know.
+// Text returns the value of a parameter, or its default in the release if it is not set. A
+// parameter unknown to the release has the default "".
 func (s Settings) Text(name string, r Release) string {
 	if text, ok := s[name]; ok {
 		return text
@@ -57,20 +56,21 @@ func (s Settings) Text(name string, r Release) string {
 	return p.Default
 }
 
-// param returns a parameter of one of these types and its valid value.
+// param returns the description and validated value of a parameter, which must be of one of the
+// given kinds.
 func (s Settings) param(name string, r Release, kinds ...ParamKind) (Param, string, error) {
 	p, ok := ParamByName(name, r)
 	if !ok {
 		return p, "", Problems{unknownParam(name, s[name], r)}
 	}
 	if !slices.Contains(kinds, p.Kind) {
-		return p, "", fmt.Errorf("dms: read %s: it is of type %s", name, p.Kind)
+		return p, "", fmt.Errorf("dms: cannot read %s: the parameter is of type %s", name, p.Kind)
 	}
 	text := s.Text(name, r)
 	return p, text, p.Check(text)
 }
 
-// Int returns the value of an integer, in the unit of the parameter.
+// Int returns the value of an integer parameter, in the parameter's unit.
 func (s Settings) Int(name string, r Release) (int64, error) {
 	p, text, err := s.param(name, r, KindInt)
 	if err != nil {
@@ -80,7 +80,7 @@ func (s Settings) Int(name string, r Release) (int64, error) {
 	return n, nil
 }
 
-// Bool returns a truth value.
+// Bool returns the value of a boolean parameter.
 func (s Settings) Bool(name string, r Release) (bool, error) {
 	_, text, err := s.param(name, r, KindBool)
 	if err != nil {
@@ -90,11 +90,11 @@ func (s Settings) Bool(name string, r Release) (bool, error) {
 	return value, nil
 }
 
-// Bytes returns the value of an integer that counts kB, in bytes.
+// Bytes returns the value of a parameter measured in kB, converted to bytes.
 func (s Settings) Bytes(name string, r Release) (int64, error) {
 	n, err := s.Int(name, r)
 	if p, _ := ParamByName(name, r); err == nil && p.Unit != UnitKB {
-		return 0, fmt.Errorf("dms: read %s: it is no size", name)
+		return 0, fmt.Errorf("dms: cannot read %s: the parameter is not a size", name)
 	}
 	return n << 10, err
 }
@@ -123,7 +123,7 @@ func isOurs(name string) bool {
 	return strings.HasPrefix(name, "ss_") || len(rowsOf(name)) > 0
 }
 
-// unknownParam says why a parameter is unknown to a release.
+// unknownParam returns the problem for a parameter that a release does not know.
 func unknownParam(name, text string, r Release) Problem {
 	p := Problem{Reason: ReasonUnknownParam, Index: -1, Key: name, Text: text, Offset: -1}
 	if when := known(name); when != "" {
@@ -132,11 +132,10 @@ func unknownParam(name, text string, r Release) Problem {
 	return p
 }
 
-// Check reports everything that is wrong with the settings of one node for a
-// release: names that it does not know, values that it refuses, and when shared
-// storage is on also what must fit together: the own id in the URL, volume
-// groups, what other parameters need, and the rules between the entries of the
-// URL. [Problems.Err] leaves out what is advice only.
+// Check reports all problems in the settings of one node for a release, such as unknown names and
+// rejected values. If shared storage is on, it also checks that the instance ID is in the URL, and
+// validates the volume groups, the dependencies between parameters, and the rules that span the
+// URL's entries. [Problems.Err] omits problems that are only advice.
 func (s Settings) Check(r Release) Problems {
 	var found Problems
 	for _, name := range slices.Sorted(maps.Keys(s)) {
@@ -169,7 +168,7 @@ func (s Settings) Check(r Release) Problems {
 	return append(found, k.found...)
 }
 
-// settingsChecker looks at parameters together.
+// settingsChecker checks combinations of parameters.
 type settingsChecker struct {
 	Settings
 	release Release
@@ -182,8 +181,8 @@ func (k *settingsChecker) add(r Reason, name, detail string) {
 
 func (k *settingsChecker) is(name string) bool { return k.on(name, k.release) }
 
-// enabled finds one of the two switches on and the other off
-// (postmaster.cpp, CheckShareStorageConfigConflicts).
+// enabled checks that ss_enable_dss and ss_enable_dms are both on or both off
+// (CheckShareStorageConfigConflicts in postmaster.cpp).
 func (k *settingsChecker) enabled() {
 	if dss, dms := k.is(ParamEnableDSS), k.is(ParamEnableDMS); dss != dms {
 		name := ParamEnableDSS
@@ -194,7 +193,7 @@ func (k *settingsChecker) enabled() {
 	}
 }
 
-// required finds what shared storage cannot do without.
+// required finds missing parameters that shared storage needs.
 func (k *settingsChecker) required() {
 	groups := []string{ParamVG}
 	if k.release.since(V600) {
@@ -207,7 +206,7 @@ func (k *settingsChecker) required() {
 	}
 }
 
-// url checks the URL and what refers to it.
+// url checks the URL and the parameters that refer to it.
 func (k *settingsChecker) url() {
 	u, err := k.URL(k.release)
 	if err != nil {
@@ -221,23 +220,22 @@ func (k *settingsChecker) url() {
 	}
 }
 
-// fixed finds parameters that have one value with shared storage. gs_initdb
-// sets them, and a server refuses to start with temp_tablespaces.
+// fixed checks the parameters that must have a specific value with shared storage. gs_initdb sets
+// them, and a server refuses to start if temp_tablespaces is set.
 func (k *settingsChecker) fixed() {
 	if p, ok := ParamByName(paramSegment, k.release); ok && p.Build == BuildAny && !k.is(paramSegment) {
-		k.add(ReasonNeedsParam, paramSegment, "want on with shared storage")
+		k.add(ReasonNeedsParam, paramSegment, "must be on with shared storage")
 	}
 	if k.is(paramDoubleWrite) {
-		k.add(ReasonNeedsParam, paramDoubleWrite, "want off with shared storage")
+		k.add(ReasonNeedsParam, paramDoubleWrite, "must be off with shared storage")
 	}
 	if k.Text(paramTempSpaces, k.release) != "" {
-		k.add(ReasonNeedsParam, paramTempSpaces, "want nothing with shared storage, the server does not start")
+		k.add(ReasonNeedsParam, paramTempSpaces, "must be empty with shared storage, or the server does not start")
 	}
 }
 
-// interconnect judges encryption and transport. DMS encrypts when both
-// ss_enable_ssl and ssl are on, and says nothing when only one is
-// (ss_init.cpp, setDMSProfile).
+// interconnect checks encryption and transport. DMS encrypts only if both ss_enable_ssl and ssl are
+// on, and gives no warning if just one is (setDMSProfile in ss_init.cpp).
 func (k *settingsChecker) interconnect() {
 	switch {
 	case !k.is(ParamSSL):
@@ -250,8 +248,8 @@ func (k *settingsChecker) interconnect() {
 	}
 }
 
-// disaster finds what disaster recovery switches off
-// (ss_common_attr.h: ENABLE_SS_BCAST_SNAPSHOT).
+// disaster finds parameters that disaster recovery disables (ENABLE_SS_BCAST_SNAPSHOT in
+// ss_common_attr.h).
 func (k *settingsChecker) disaster() {
 	mode := lowerASCII(k.Text(ParamDisasterMode, k.release))
 	if mode == "" || mode == "single" {

@@ -11,14 +11,13 @@ const maxName = 63
 // isSpace is isspace of the C locale.
 func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
 
-// names splits a text at a separator as the server's SplitIdentifierString does
-// (varlena.cpp): blanks around a name are passed over, a name in double quotes
-// loses them, any other ends at a blank and becomes lower case, and what is
-// longer than 63 bytes is cut. A text of blanks has no names. If ok is false,
-// the server refuses the text.
+// names splits a text at a separator as the server's SplitIdentifierString does (varlena.cpp).
+// White space around a name is skipped. A double-quoted name loses its quotes, and any other name
+// ends at white space and is converted to lower case. Names are truncated to 63 bytes. A blank text
+// has no names. ok is false if the server rejects the text.
 //
-// The texts that come back begin where at says, counted in the text; a doubled
-// quote before that makes it a little less exact.
+// Each name's at is its offset in the text. Positions computed from it are slightly off after a
+// doubled quote.
 func names(text string, separator byte) (list []name, ok bool) {
 	i := skipSpace(text, 0)
 	if i == len(text) {
@@ -45,7 +44,7 @@ func names(text string, separator byte) (list []name, ok bool) {
 		}
 		i = skipSpace(text, i+1)
 		if i == len(text) {
-			return nil, false // nothing behind the separator
+			return nil, false // nothing follows the separator
 		}
 	}
 }
@@ -92,8 +91,8 @@ func quotedName(text string, i int) (name, int, bool) {
 	return name{}, i, false
 }
 
-// lowerASCII is what the server does to bytes of a locale without upper and
-// lower case beyond ASCII.
+// lowerASCII converts to lower case as the server does in a locale that has no case mappings beyond
+// ASCII.
 func lowerASCII(s string) string {
 	for i := range len(s) {
 		if s[i] >= 'A' && s[i] <= 'Z' {
@@ -109,7 +108,7 @@ func lowerASCII(s string) string {
 	return s
 }
 
-// clip cuts a name to the server's length, between characters.
+// clip truncates a name to the server's limit at a character boundary.
 func clip(s string) string {
 	if len(s) <= maxName {
 		return s

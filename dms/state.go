@@ -3,23 +3,23 @@
 
 package dms
 
-// NodeState is what a server does about its role. The numbers are those of the
-// server (replicainternal.h, ClusterNodeState).
+// NodeState is a server's progress in a role change. The numbers are those of the server
+// (ClusterNodeState in replicainternal.h).
 type NodeState uint8
 
 // The states.
 const (
-	NodeNormal                 NodeState = iota // nothing: it keeps its role
+	NodeNormal                 NodeState = iota // no role change is in progress
 	NodeSmartDemoteRequested                    // asked to demote when its clients are gone
 	NodeFastDemoteRequested                     // asked to demote at once
 	NodeExtremeDemoteRequested                  // asked to demote without waiting for anything
-	NodeStandbyWaiting                          // a standby asked for a switchover and waits
-	NodePrimaryDemoting                         // the primary demotes
-	NodePromoteApproved                         // the primary has demoted and lets the standby go on
-	NodeStandbyRedirected                       // another standby is promoted, this one turns to it
-	NodeStandbyPromoting                        // a standby promotes in a switchover
-	NodeFailoverPromoting                       // a standby promotes in a failover
-	NodeDemotingCatchUp                         // the primary demotes and waits for a standby to catch up
+	NodeStandbyWaiting                          // a standby has requested a switchover and is waiting
+	NodePrimaryDemoting                         // the primary is being demoted
+	NodePromoteApproved                         // the primary is demoted and has approved the standby's promotion
+	NodeStandbyRedirected                       // this standby is switching to another standby that is being promoted
+	NodeStandbyPromoting                        // a standby is being promoted in a switchover
+	NodeFailoverPromoting                       // a standby is being promoted in a failover
+	NodeDemotingCatchUp                         // the primary is being demoted and is waiting for a standby to catch up
 	NodeDemoteFailed                            // demoting failed
 	NodeStandbyPromoted                         // a standby has been promoted
 )
@@ -40,7 +40,7 @@ var nodeStateWords = words{ // read-only
 	NodeStandbyPromoted:        {"standby-promoted", "NODESTATE_STANDBY_PROMOTED"},
 }
 
-// ParseNodeState reads a state by its name or the server's identifier. Letter
+// ParseNodeState parses a state by its name or the server's identifier. Letter
 // case does not matter. The error wraps [ErrFormat].
 func ParseNodeState(s string) (NodeState, error) {
 	return parseWord[NodeState](nodeStateWords, "node state", s)
@@ -57,15 +57,15 @@ func (n *NodeState) UnmarshalText(text []byte) error {
 	return unmarshalWord(n, nodeStateWords, "node state", text)
 }
 
-// ClusterState says how far the recovery of a cluster is. The numbers are those
-// in the control file (ss_common_attr.h, SSGlobalClusterState).
+// ClusterState is the recovery state of a cluster. The numbers are those in the control file
+// (SSGlobalClusterState in ss_common_attr.h).
 type ClusterState uint8
 
 // The states.
 const (
 	ClusterOnDemandBuild ClusterState = iota // on-demand recovery reads the log; no writes yet
 	ClusterOnDemandRedo                      // pages are replayed when they are needed; clients are served
-	ClusterNormal                            // no recovery is under way
+	ClusterNormal                            // no recovery is in progress
 )
 
 var clusterStateWords = words{ // read-only
@@ -74,8 +74,8 @@ var clusterStateWords = words{ // read-only
 	ClusterNormal:        {"normal"},
 }
 
-// ParseClusterState reads a state by its name, or as pg_controldata or SQL
-// writes it. Letter case does not matter. The error wraps [ErrFormat].
+// ParseClusterState parses a state by its name, or as pg_controldata or SQL
+// writes it. The match is case-insensitive. The error wraps [ErrFormat].
 func ParseClusterState(s string) (ClusterState, error) {
 	return parseWord[ClusterState](clusterStateWords, "cluster state", s)
 }
@@ -93,13 +93,13 @@ func (c *ClusterState) UnmarshalText(text []byte) error {
 	return unmarshalWord(c, clusterStateWords, "cluster state", text)
 }
 
-// RunMode says which part a cluster plays in a pair of clusters. The numbers are
-// those in the control file.
+// RunMode is the role of a cluster in a pair of clusters. The numbers are those in the control
+// file.
 type RunMode uint8
 
-// The parts.
+// The run modes.
 const (
-	RunModePrimary RunMode = iota // accepts writes, or stands alone
+	RunModePrimary RunMode = iota // accepts writes, or is a standalone cluster
 	RunModeStandby                // follows the other cluster
 )
 
@@ -108,8 +108,8 @@ var runModeWords = words{ // read-only
 	RunModeStandby: {"standby", "standby cluster", "cluster_standby"},
 }
 
-// ParseRunMode reads a part by its name, as pg_controldata or "gaussdb -z"
-// writes it. Letter case does not matter. The error wraps [ErrFormat].
+// ParseRunMode parses a run mode by its name, or as pg_controldata or "gaussdb -z" writes it. The
+// match is case-insensitive. The error wraps [ErrFormat].
 func ParseRunMode(s string) (RunMode, error) { return parseWord[RunMode](runModeWords, "run mode", s) }
 
 // String returns the name, for example "standby".
@@ -129,9 +129,9 @@ type LockMode uint8
 
 // The modes.
 const (
-	LockNone      LockMode = iota // not at all
-	LockShare                     // to read
-	LockExclusive                 // to write
+	LockNone      LockMode = iota // not held
+	LockShare                     // held for reading
+	LockExclusive                 // held for writing
 )
 
 var lockModeWords = words{ // read-only
@@ -140,7 +140,7 @@ var lockModeWords = words{ // read-only
 	LockExclusive: {"exclusive", "Exclusive lock"},
 }
 
-// ParseLockMode reads a mode by its name or as SQL writes it. Letter case does
+// ParseLockMode parses a mode by its name or as SQL writes it. Letter case does
 // not matter. The error wraps [ErrFormat].
 func ParseLockMode(s string) (LockMode, error) {
 	return parseWord[LockMode](lockModeWords, "lock mode", s)
@@ -157,17 +157,17 @@ func (l *LockMode) UnmarshalText(text []byte) error {
 	return unmarshalWord(l, lockModeWords, "lock mode", text)
 }
 
-// BuildState is what a standby's realtime build does, which keeps the log ready
-// for a failover (ss_dms_recovery.h, ondemand_realtime_build_status_t).
+// BuildState is the state of a standby's realtime build, which preprocesses the WAL for a failover
+// (ondemand_realtime_build_status_t in ss_dms_recovery.h).
 type BuildState uint8
 
 // The states.
 const (
 	BuildDisabled   BuildState = iota // off
 	BuildNormal                       // follows the primary's log
-	BuildReady                        // may begin
+	BuildReady                        // ready to start
 	BuildToDisabled                   // is being switched off
-	BuildToRedo                       // goes over to replay in a failover
+	BuildToRedo                       // is switching to replay in a failover
 )
 
 var buildStateWords = words{ // read-only
@@ -178,7 +178,7 @@ var buildStateWords = words{ // read-only
 	BuildToRedo:     {"to-redo", "BUILD_TO_REDO"},
 }
 
-// ParseBuildState reads a state by its name or as SQL writes it. Letter case
+// ParseBuildState parses a state by its name or as SQL writes it. Letter case
 // does not matter. The error wraps [ErrFormat].
 func ParseBuildState(s string) (BuildState, error) {
 	return parseWord[BuildState](buildStateWords, "build state", s)
@@ -203,8 +203,8 @@ type PauseState uint8
 
 // The states.
 const (
-	PauseNone      PauseState = iota // it does not
-	PauseSync                        // for a record that needs the others to be done
+	PauseNone      PauseState = iota // not paused
+	PauseSync                        // a record must wait until all earlier records are done
 	PauseHashmap                     // the map of pages is full
 	PauseSegQueue                    // the queue of segment records is full
 	PauseTrxnQueue                   // the queue of transactions is full
@@ -218,7 +218,7 @@ var pauseStateWords = words{ // read-only
 	PauseTrxnQueue: {"trxn-queue-full", "PAUSE(for trxn queue full)"},
 }
 
-// ParsePauseState reads a state by its name or as SQL writes it. Letter case
+// ParsePauseState parses a state by its name or as SQL writes it. Letter case
 // does not matter. The error wraps [ErrFormat].
 func ParsePauseState(s string) (PauseState, error) {
 	return parseWord[PauseState](pauseStateWords, "pause state", s)

@@ -11,46 +11,45 @@ import (
 	"strings"
 )
 
-// Step is a step of a reform, by the library's name: "DRC_ACCESS". Numbers of
-// steps move between versions of the library, names hardly do, so that a step
-// of another version keeps its name. All instances go through the steps
-// together.
+// Step is a step of a reform, identified by the library's name for it, such as "DRC_ACCESS". Step
+// numbers change between library versions, but names rarely do, so steps of other versions remain
+// recognizable. All instances go through the steps together.
 type Step string
 
 // The steps of openGauss's reforms, roughly in their order.
 const (
-	StepPrepare         Step = "PREPARE"            // begin together
-	StepDisconnect      Step = "DISCONN"            // close connections to those who left
-	StepReconnect       Step = "RECONN"             // open connections to those who came
-	StepStart           Step = "START"              // the database learns of the reform
+	StepPrepare         Step = "PREPARE"            // all instances synchronize at the start
+	StepDisconnect      Step = "DISCONN"            // close the connections to departed instances
+	StepReconnect       Step = "RECONN"             // open connections to new instances
+	StepStart           Step = "START"              // the database is notified of the reform
 	StepDRCInaccess     Step = "DRC_INACCESS"       // the directory of pages and locks is closed
-	StepLockInstance    Step = "LOCK_INSTANCE"      // nobody changes the directory any more
+	StepLockInstance    Step = "LOCK_INSTANCE"      // further changes to the directory are blocked
 	StepFullClean       Step = "FULL_CLEAN"         // the directory is emptied
 	StepDemote          Step = "DEMOTE"             // switchover: the primary becomes standby
-	StepMigrate         Step = "MIGRATE"            // parts of the directory move to their new keepers
-	StepRebuild         Step = "REBUILD"            // the directory is built again from what each instance holds
-	StepRemaster        Step = "REMASTER"           // parts of the directory get new keepers
-	StepRepair          Step = "REPAIR"             // entries that contradict each other are put right
+	StepMigrate         Step = "MIGRATE"            // directory partitions move to their new masters
+	StepRebuild         Step = "REBUILD"            // the directory is rebuilt from what each instance holds
+	StepRemaster        Step = "REMASTER"           // directory partitions are assigned new masters
+	StepRepair          Step = "REPAIR"             // inconsistent entries are repaired
 	StepFailoverPromote Step = "F_PROMOTE"          // failover: a standby becomes primary
 	StepStartup         Step = "STARTUP"            // the database begins its recovery
 	StepDRCAccess       Step = "DRC_ACCESS"         // the directory is open again
 	StepRecovery        Step = "RECOVERY_OPENGAUSS" // the log is replayed
-	StepDRCRcyClean     Step = "DRC_RCY_CLEAN"      // marks of the recovery are taken off the directory
+	StepDRCRcyClean     Step = "DRC_RCY_CLEAN"      // recovery marks are removed from the directory
 	StepPageAccess      Step = "PAGE_ACCESS"        // pages can be used again
-	StepSwitchLock      Step = "SWITCH_LOCK"        // switchover: CM's lock moves; from here on there is no way back
+	StepSwitchLock      Step = "SWITCH_LOCK"        // switchover: CM's lock is transferred; this is the point of no return
 	StepSwitchPromote   Step = "S_PROMOTE"          // switchover: the standby becomes primary
 	StepDRCValidate     Step = "DRC_VALIDATE"       // the directory is checked
-	StepSuccess         Step = "SUCCESS"            // the new members are written down
-	StepDone            Step = "DONE"               // the database learns that it is over
-	StepDoneCheck       Step = "DONE_CHECK"         // all wait until the database is ready
-	StepSyncWait        Step = "SYNC_WAIT"          // wait for the others, between steps
+	StepSuccess         Step = "SUCCESS"            // the new membership is saved
+	StepDone            Step = "DONE"               // the database is notified that the reform has finished
+	StepDoneCheck       Step = "DONE_CHECK"         // all instances wait until the database is ready
+	StepSyncWait        Step = "SYNC_WAIT"          // wait for the other instances between steps
 	StepSelfFail        Step = "SELF_FAIL"          // this instance failed
-	StepReformFail      Step = "REFORM_FAIL"        // the reformer said that the reform failed
-	StepNone            Step = "N/A"                // behind the last
+	StepReformFail      Step = "REFORM_FAIL"        // the reformer reported that the reform failed
+	StepNone            Step = "N/A"                // after the last step
 )
 
-// stepNames are all steps of the library by number, version 179 (dms_reform.h,
-// reform_step_t; dms_reform_proc.c, g_dms_reform_procs).
+// stepNames lists all steps of library version 179 by number (reform_step_t in dms_reform.h;
+// g_dms_reform_procs in dms_reform_proc.c).
 var stepNames = [...]Step{
 	"DONE", "PREPARE", "START", "DISCONN", "RECONN", "DRC_CLEAN", "FULL_CLEAN", "MIGRATE", "REBUILD", "REMASTER",
 	"REPAIR", "SWITCH_LOCK", "DEMOTE", "RECOVERY", "RECOVERY_OPENGAUSS", "DRC_RCY_CLEAN", "CTL_RCY_CLEAN", "TXN_DEPOSIT", "ROLLBACK_PREPARE", "ROLLBACK_START",
@@ -62,8 +61,7 @@ var stepNames = [...]Step{
 	"AZ_FAILOVER_PROMOTE_PHASE1", "AZ_FAILOVER_PROMOTE_RESETLOG", "AZ_FAILOVER_PROMOTE_PHASE2", "RELOAD_TXN", "SYNC_NODE_LFN", "AZ_SWITCH_PROMOTE_SWITCH_LOG", "AZ_PROMOTE_SUCCESS",
 }
 
-// Steps yields the steps that version 179 of the library knows, with their
-// numbers there.
+// Steps yields the steps of library version 179 with their numbers.
 func Steps() iter.Seq2[int, Step] {
 	return func(yield func(int, Step) bool) {
 		for i, s := range stepNames {
@@ -77,11 +75,11 @@ func Steps() iter.Seq2[int, Step] {
 // IsKnown reports whether version 179 of the library has the step.
 func (s Step) IsKnown() bool { return slices.Contains(stepNames[:], s) }
 
-// IsFailure reports whether a reform that is at the step has failed.
+// IsFailure reports whether the step indicates a failed reform.
 func (s Step) IsFailure() bool { return s == StepSelfFail || s == StepReformFail }
 
-// Judgement is what an instance was told to do in a reform: the line that it
-// writes into its log pg_log/DMS/run/dms.rlog when the reformer has decided.
+// Judgement is the plan that an instance receives for a reform. The instance logs it as one line in
+// pg_log/DMS/run/dms.rlog once the reformer has decided.
 type Judgement struct {
 	Instance    int
 	Role        Role
@@ -96,9 +94,8 @@ type Judgement struct {
 // (dms_reform_judge.c, dms_reform_judgement_step_log).
 var judgementKeys = [...]string{"inst_id", "role", "catalog", "reform_type", "full_clean", "ddl_2phase", "step"}
 
-// ParseJudgement reads the line. False means that a line is none, which is no
-// error; older versions of the library write fewer fields. The error wraps
-// [ErrFormat].
+// ParseJudgement parses a judgement line. It returns false and no error for any other line. Older
+// versions of the library write fewer fields, which is accepted. The error wraps [ErrFormat].
 func ParseJudgement(line string) (Judgement, bool, error) {
 	_, body, ok := strings.Cut(line, "[DMS REFORM]"+judgementKeys[0]+":")
 	if !ok || !strings.Contains(body, ", step:") {
@@ -119,7 +116,7 @@ func ParseJudgement(line string) (Judgement, bool, error) {
 	return j, true, nil
 }
 
-// set stores a field. One that is not known is left alone.
+// set stores a field. Unknown fields are ignored.
 func (j *Judgement) set(key, value string) (err error) {
 	switch key {
 	case "inst_id":
@@ -142,8 +139,7 @@ func (j *Judgement) set(key, value string) (err error) {
 	return err
 }
 
-// String returns the line as the library writes it, without what its log puts
-// in front.
+// String returns the line as the library writes it, without the log line prefix.
 func (j Judgement) String() string {
 	number, catalog := map[bool]int{true: 1}, "distributed"
 	if j.Centralized {
@@ -170,7 +166,7 @@ func (t ReformType) library() string {
 	return strings.ToUpper(reformTypeWords[t][0])
 }
 
-// parseInt reads a number as C's %d or %u prints it, of 31 bits.
+// parseInt parses a number of up to 31 bits as C's %d or %u prints it.
 func parseInt(s string) (int, error) {
 	n, err := strconv.ParseInt(s, 10, 32)
 	if err != nil || strconv.FormatInt(n, 10) != s {

@@ -10,26 +10,25 @@ import (
 	"strconv"
 )
 
-// Instance is one entry of an interconnect URL: where an instance of the
-// database listens for the others. It is comparable.
+// Instance is one entry of an interconnect URL: the address at which a database instance listens
+// for the other instances. It is comparable.
 type Instance struct {
 	ID   int            // ss_instance_id of the instance, 0 to 63
 	Addr netip.AddrPort // IPv4 address and port, 1024 to 65535
 }
 
-// String returns the entry as it stands in a URL: "0:10.0.0.1:1611".
+// String returns the entry as it appears in a URL: "0:10.0.0.1:1611".
 func (i Instance) String() string {
 	return strconv.Itoa(i.ID) + ":" + i.Addr.Addr().String() + ":" + strconv.Itoa(int(i.Addr.Port()))
 }
 
-// URL is the value of parameter ss_interconnect_url and of gs_initdb's option
-// --dms_url: every instance of the cluster with its address, in the order of
-// the ids. Every instance of the cluster has the same one. The zero URL has no
-// instances.
+// URL is the value of the parameter ss_interconnect_url and of gs_initdb's option --dms_url. It
+// lists every instance of the cluster with its address, in ID order, and is the same on every
+// instance. The zero URL has no instances.
 //
-// A standby that passes writes on finds its way to the primary by comparing the
-// primary's address here, as text, with remotehost of its replconninfoN
-// (ss_reform_common.cpp, SSStandbySetLibpqswConninfo): spell both alike.
+// A standby that forwards writes finds the primary by comparing the primary's address in the URL,
+// as text, with remotehost in its replconninfoN (SSStandbySetLibpqswConninfo in
+// ss_reform_common.cpp). Spell the two identically.
 type URL struct {
 	Instances []Instance
 }
@@ -47,7 +46,7 @@ func URLOfAddrs(addrs ...netip.AddrPort) URL {
 	return u
 }
 
-// Instance returns the instance with this id, and whether it is there.
+// Instance returns the instance with this ID, and whether it exists.
 func (u URL) Instance(id int) (Instance, bool) {
 	i := slices.IndexFunc(u.Instances, func(x Instance) bool { return x.ID == id })
 	if i < 0 {
@@ -84,9 +83,8 @@ func (u URL) String() string {
 	return string(b)
 }
 
-// Validate reports everything that is wrong with the URL for a release, as
-// [Parse] and [URL.Check] would; nil when a cluster can be started with it. The
-// error is [Problems].
+// Validate reports all problems that [Parse] and [URL.Check] would find for a release, as
+// [Problems]. It returns nil if a cluster can be started with the URL.
 func (u URL) Validate(r Release) error {
 	got, err := Parse(u.String())
 	if err != nil {
@@ -98,8 +96,8 @@ func (u URL) Validate(r Release) error {
 	return u.Check(r).Err()
 }
 
-// AppendText implements [encoding.TextAppender] with [URL.String]. A URL that
-// [Parse] would refuse is an error, and nothing is appended.
+// AppendText implements [encoding.TextAppender] with [URL.String]. If [Parse] would reject the URL,
+// it returns an error and appends nothing.
 func (u URL) AppendText(b []byte) ([]byte, error) {
 	text := u.String()
 	if _, err := Parse(text); err != nil {

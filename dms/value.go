@@ -12,13 +12,12 @@ import (
 	"github.com/gausskit/gausskit/internal/guc"
 )
 
-// maxSocketPath is how many bytes the address of a Unix socket has for its
-// path, without the NUL.
+// maxSocketPath is the maximum length of a Unix socket path in bytes, excluding the NUL.
 const maxSocketPath = 107
 
-// Check reports what is wrong with a value for the parameter, as [Problems];
-// nil when the server takes it as it is meant. A [KindURL] value is parsed, but
-// not checked across its entries.
+// Check validates a value for the parameter and returns any errors as [Problems]. It returns nil if
+// the server interprets the value as intended. A [KindURL] value is parsed, but the rules that span
+// entries are not checked.
 func (p Param) Check(text string) error { return p.check(text).Err() }
 
 func (p Param) check(text string) Problems {
@@ -34,7 +33,7 @@ func (p Param) check(text string) Problems {
 	return Problems{{Reason: reason, Index: -1, Key: p.Name, Text: text, Offset: -1, Detail: detail}}
 }
 
-// judge returns why the value is wrong, the reason 0 when it is not.
+// judge returns the reason why the value is invalid, or 0 if it is valid.
 func (p Param) judge(text string) (Reason, string) {
 	switch p.Kind {
 	case KindBool:
@@ -68,7 +67,7 @@ func (p Param) judge(text string) (Reason, string) {
 		}
 	case KindList:
 		if strings.Trim(text, "0123456789,") != "" {
-			return ReasonBadValue, "want numbers between commas"
+			return ReasonBadValue, "want comma-separated numbers"
 		}
 	}
 	return 0, ""
@@ -85,8 +84,8 @@ func judgeSocket(text string) (Reason, string) {
 	return 0, ""
 }
 
-// judgeCores accepts what setBindCoreConfig (ss_init.cpp) uses. It keeps eight
-// bits of each number, and ignores a pair in the wrong order without a word.
+// judgeCores accepts the values that setBindCoreConfig (ss_init.cpp) can use. The server truncates
+// each number to eight bits and silently ignores a pair in the wrong order.
 func judgeCores(text string) (Reason, string) {
 	if text == "" {
 		return 0, ""
@@ -95,20 +94,20 @@ func judgeCores(text string) (Reason, string) {
 	for word := range strings.FieldsSeq(text) {
 		n, err := strconv.ParseUint(word, 10, 8)
 		if err != nil {
-			return ReasonBadValue, "want two numbers from 0 to 255 between blanks"
+			return ReasonBadValue, "want two numbers from 0 to 255, separated by spaces"
 		}
 		cores = append(cores, n)
 	}
 	switch {
 	case len(cores) != 2 || strings.Trim(text, "0123456789 ") != "":
-		return ReasonBadValue, "want two numbers from 0 to 255 between blanks"
+		return ReasonBadValue, "want two numbers from 0 to 255, separated by spaces"
 	case cores[0] > cores[1]:
-		return ReasonBadValue, "want the first core not above the last, the server ignores the pair otherwise"
+		return ReasonBadValue, "the first core must not exceed the last, or the server ignores the pair"
 	}
 	return 0, ""
 }
 
-// memoryUnit is a unit that may stand behind a number that counts kB.
+// memoryUnit is a unit suffix for a parameter measured in kB.
 type memoryUnit struct {
 	name string
 	kB   int64
@@ -116,8 +115,8 @@ type memoryUnit struct {
 
 var memoryUnits = [...]memoryUnit{{"kB", 1}, {"MB", 1 << 10}, {"GB", 1 << 20}}
 
-// number reads a whole number in the parameter's unit (guc.cpp, parse_int). The
-// reason is 0 when it is good.
+// number parses an integer in the parameter's unit (parse_int in guc.cpp). The reason is 0 if the
+// value is valid.
 func (p Param) number(text string) (n int64, reason Reason, detail string) {
 	s := strings.TrimSpace(text)
 	unit := strings.TrimLeft(s, "-0123456789")
@@ -134,7 +133,7 @@ func (p Param) number(text string) (n int64, reason Reason, detail string) {
 		i := slices.IndexFunc(memoryUnits[:], func(u memoryUnit) bool { return u.name == unit })
 		switch {
 		case p.Unit != UnitKB:
-			return 0, ReasonBadUnit, "want a number alone"
+			return 0, ReasonBadUnit, "want a number without a unit"
 		case i < 0:
 			return 0, ReasonBadUnit, "want kB, MB or GB"
 		}
@@ -150,11 +149,11 @@ func (p Param) number(text string) (n int64, reason Reason, detail string) {
 	return n, 0, ""
 }
 
-// paramTxnCache has a rule besides its range
-// (guc_storage.cpp, check_ss_txnstatus_cache_size).
+// paramTxnCache has a constraint in addition to its range (check_ss_txnstatus_cache_size in
+// guc_storage.cpp).
 const paramTxnCache = "ss_txnstatus_cache_size"
 
-// same reports whether two values of the parameter mean the same.
+// same reports whether two values of the parameter are equivalent.
 func (p Param) same(a, b string) bool {
 	if a == b {
 		return true

@@ -9,28 +9,27 @@ import (
 	"time"
 )
 
-// NodeReform says what the last reform did to one instance, as the primary knows
-// it. Of the times and the type it knows only its own.
+// NodeReform is the effect of the last reform on one instance, as reported by the primary. The
+// primary reports the times and the type only for itself.
 type NodeReform struct {
 	Instance     int
-	Own          bool       // the row of the primary itself; without it, there are no times and no type
-	Type         ReformType // ReformUnknown also for the types of which the server has no text
+	Own          bool       // the primary's own row, the only one that has times and a type
+	Type         ReformType // also ReformUnknown for types that the server has no text for
 	Start, End   time.Time
-	Success      bool      // the reform as a whole
-	RedoStart    time.Time // after a failover only, as are the next three
+	Success      bool      // the outcome of the reform as a whole
+	RedoStart    time.Time // set only after a failover, like the next three
 	RedoEnd      time.Time
-	HashmapBuilt time.Time // when on-demand recovery had its map of pages
-	XLogBytes    int64     // log that was replayed, -1 when it is not known
-	Action       Action    // not reliable for ids above 30: the server shifts a number of 32 bits
+	HashmapBuilt time.Time // when on-demand recovery finished building its page map
+	XLogBytes    int64     // amount of WAL replayed; -1 if unknown
+	Action       Action    // unreliable for IDs above 30, because the server shifts a 32-bit number
 }
 
-// NodeReformQuery asks for one [NodeReform] for each instance that was member
-// before or after the last reform. It works on the primary; a standby answers
-// with an error.
+// NodeReformQuery returns the query for one [NodeReform] per instance that was a member before or
+// after the last reform. It works only on the primary; a standby returns an error.
 //
-// Release 5.1.0 gives the times in the server's zone without naming it: they
-// are taken as UTC. It repeats a time of the column before where it has none,
-// and rows where lower ids are not in use.
+// Release 5.1.0 reports the times in the server's zone without naming it, so they are treated as
+// UTC. That release also repeats the previous column's time where a time is missing, and repeats
+// rows if lower IDs are unused.
 func NodeReformQuery(r Release) (Query[NodeReform], error) {
 	if !r.since(V510) {
 		return Query[NodeReform]{}, unsupported("query_node_reform_info", r, V510)
@@ -58,8 +57,8 @@ func NodeReformQuery(r Release) (Query[NodeReform], error) {
 	return ask(call, columns, "reform_start_time", "reform_end_time", "redo_start_time", "redo_end_time", "hashmap_construct_time"), nil
 }
 
-// setType reads the server's own texts (pgstatfuncs.cpp, query_node_reform_info),
-// which are not those of the library.
+// setType parses the server's texts (query_node_reform_info in pgstatfuncs.cpp), which differ from
+// the library's.
 func (n *NodeReform) setType(s string) error {
 	n.Own = s != null // the server's own text
 	switch s {
@@ -88,9 +87,9 @@ func (n *NodeReform) setBytes(s string) error {
 	return err
 }
 
-// InfoQuery asks what the library says of the reform under way, or of the last
-// that is over. Each row is one [Fact]; [ParseInfo] makes an [Info] of all.
-// Every instance answers.
+// InfoQuery returns the query for the library's report on the current reform or the last completed
+// one. Each row is one [Fact], and [ParseInfo] combines them into an [Info]. It works on every
+// instance.
 func InfoQuery(current bool, r Release) (Query[Fact], error) {
 	if !r.since(V600RC1) {
 		return Query[Fact]{}, unsupported("query_node_reform_info_from_dms", r, V600RC1)
@@ -105,22 +104,23 @@ func InfoQuery(current bool, r Release) (Query[Fact], error) {
 	}), nil
 }
 
-// PageHolder is an instance that has something to do with a page. It is
+// PageHolder is an instance that is the master, the owner or a copy holder of a page. It is
 // comparable.
 type PageHolder struct {
 	Instance int
 	Master   bool // keeps the page's entry in the directory
-	Owner    bool // has the page and gives it away
-	Copy     bool // has a copy to read
+	Owner    bool // holds the page and serves it to other instances
+	Copy     bool // holds a read-only copy
 	Lock     LockMode
-	MemLSN   uint32 // position of the page in memory: the lower 32 bits, the server drops the others
-	DiskLSN  uint32 // position of the page on disk, likewise
+	MemLSN   uint32 // the page's LSN in memory; the server reports only the low 32 bits
+	DiskLSN  uint32 // the page's LSN on disk; also the low 32 bits
 	Dirty    bool   // the page in memory is newer than on disk
 }
 
-// PageHolderQuery asks who holds a page: of a relation, by its name as SQL
-// writes it, a fork (0 main, 1 free space, 2 visibility, 3 initial), and a block.
-// It works on the primary; a standby answers with an error. No rows: nobody.
+// PageHolderQuery returns the query for the holders of a page. The page is identified by the
+// relation's SQL name, a fork (0 main, 1 free space, 2 visibility, 3 init) and a block. It works
+// only on the primary; a standby returns an error. The result is empty if no instance holds the
+// page.
 func PageHolderQuery(relation string, fork int, block uint32, r Release) (Query[PageHolder], error) {
 	if !r.since(V510) {
 		return Query[PageHolder]{}, unsupported("query_page_distribution_info", r, V510)
@@ -130,7 +130,7 @@ func PageHolderQuery(relation string, fork int, block uint32, r Release) (Query[
 			var u uint64
 			err := uintColumn("", func(*PageHolder) *uint64 { return &u }).set(nil, s)
 			if err == nil && u > 1<<32-1 {
-				err = errors.New("want a number of 32 bits")
+				err = errors.New("want a 32-bit number")
 			}
 			return assign(at(p))(uint32(u), err)
 		}}
@@ -151,8 +151,8 @@ func PageHolderQuery(relation string, fork int, block uint32, r Release) (Query[
 
 // OnDemand is the state of on-demand recovery on an instance.
 type OnDemand struct {
-	Redo          string // where the primary's last checkpoint begins, "X/Y"
-	Replayed      string // up to where the realtime build has read, "X/Y"
+	Redo          string // redo LSN of the primary's last checkpoint, "X/Y"
+	Replayed      string // LSN up to which the realtime build has read, "X/Y"
 	HashmapUsed   uint64 // blocks of the map of pages
 	HashmapTotal  uint64
 	TrxnQueue     uint64 // blocks in the queue of transactions
@@ -162,11 +162,11 @@ type OnDemand struct {
 	Build         BuildState
 	Pause         PauseState
 	RecordItems   uint64 // 0 in 6.0.0-RC1, which does not count them
-	RecordItemsMB uint64 // memory of these
+	RecordItemsMB uint64 // memory used by the record items
 }
 
-// OnDemandQuery asks for the state of on-demand recovery: one row. An instance
-// without ss_enable_ondemand_recovery answers with an error.
+// OnDemandQuery returns the query for the state of on-demand recovery, which has one row. An
+// instance without ss_enable_ondemand_recovery returns an error.
 func OnDemandQuery(r Release) (Query[OnDemand], error) {
 	if !r.since(V600RC1) {
 		return Query[OnDemand]{}, unsupported("ondemand_recovery_status", r, V600RC1)
@@ -191,10 +191,9 @@ func OnDemandQuery(r Release) (Query[OnDemand], error) {
 	return ask("ondemand_recovery_status()", columns), nil
 }
 
-// TxnCache counts how an instance finds the status of transactions. It is
-// comparable.
+// TxnCache counts an instance's transaction status lookups by source. It is comparable.
 type TxnCache struct {
-	VarCacheGets  uint64  // from the last one asked for
+	VarCacheGets  uint64  // from the most recently requested transaction
 	HashCacheGets uint64  // from the cache (ss_txnstatus_cache_size)
 	NetworkGets   uint64  // from another instance
 	HashCacheTime float64 // average, microseconds
@@ -204,7 +203,7 @@ type TxnCache struct {
 	EvictionRefs  float64 // average number of uses of an entry before it was dropped
 }
 
-// TxnCacheQuery asks for the counters of the instance: one row.
+// TxnCacheQuery returns the query for the instance's counters, which has one row.
 func TxnCacheQuery(r Release) (Query[TxnCache], error) {
 	if !r.since(V510) {
 		return Query[TxnCache]{}, unsupported("ss_txnstatus_cache_stat", r, V510)
@@ -221,15 +220,15 @@ func TxnCacheQuery(r Release) (Query[TxnCache], error) {
 	}), nil
 }
 
-// StorageIO is what an instance reads and writes through DSS. It is comparable.
+// StorageIO is an instance's I/O activity through DSS. It is comparable.
 type StorageIO struct {
 	ReadKB  uint64 // per second
 	WriteKB uint64 // per second
-	IOs     int    // in all
+	IOs     int    // total count
 }
 
-// StorageIOQuery asks an instance to measure for some seconds, 1 to 60; so long
-// the answer takes: one row.
+// StorageIOQuery returns a query that measures I/O for 1 to 60 seconds. The query takes that long
+// and returns one row.
 func StorageIOQuery(seconds int, r Release) (Query[StorageIO], error) {
 	const most = 60
 	switch {

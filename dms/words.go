@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// words names the values of an enumeration by number: each value's own name
-// first, then other spellings of it, as the library, SQL or pg_controldata
-// write it. An entry without a name is no value.
+// words holds the names of an enumeration, indexed by value. Each entry has the canonical name
+// first, followed by the spellings that the library, SQL or pg_controldata use. An empty entry
+// marks an invalid value.
 type words [][]string
 
-// name returns the name of a value, "Kind(i)" for what is no value.
+// name returns the name of value i, or "Kind(i)" if it is invalid.
 func (w words) name(kind string, i int) string {
 	if w.has(i) {
 		return w[i][0]
@@ -23,15 +23,15 @@ func (w words) name(kind string, i int) string {
 
 func (w words) has(i int) bool { return i >= 0 && i < len(w) && len(w[i]) > 0 }
 
-// marshal returns the name of a value, an error for what is no value.
+// marshal returns the name of value i, or an error if it is invalid.
 func (w words) marshal(kind string, i int) ([]byte, error) {
 	if !w.has(i) {
-		return nil, fmt.Errorf("dms: write %s: %d is none", kind, i)
+		return nil, fmt.Errorf("dms: write %s: invalid value %d", kind, i)
 	}
 	return []byte(w[i][0]), nil
 }
 
-// find returns the value with a spelling. Letter case does not matter.
+// find returns the value that has the given spelling, ignoring case.
 func (w words) find(kind, text string) (int, error) {
 	var known []string
 	for i, spellings := range w {
@@ -47,14 +47,13 @@ func (w words) find(kind, text string) (int, error) {
 	return 0, fmt.Errorf("%w: %s %s: want one of %s", ErrFormat, kind, quoteShort(text), strings.Join(known, ", "))
 }
 
-// parseWord returns the value of an enumeration with a spelling.
+// parseWord returns the enumeration value that has the given spelling.
 func parseWord[E ~uint8](w words, kind, text string) (E, error) {
 	i, err := w.find(kind, text)
 	return E(i), err
 }
 
-// unmarshalWord sets *e to the value with a spelling. On an error it is
-// unchanged.
+// unmarshalWord sets *e to the value that has the given spelling. On an error *e is unchanged.
 func unmarshalWord[E ~uint8](e *E, w words, kind string, text []byte) error {
 	i, err := w.find(kind, string(text))
 	if err == nil {

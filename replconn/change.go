@@ -5,31 +5,31 @@ package replconn
 
 import "strings"
 
-// Change is what a server takes the difference between two texts of a setting
-// for, when its configuration is reloaded.
+// Change is how a server classifies the difference between the old and new text of a setting when
+// it reloads its configuration.
 type Change uint8
 
 // The kinds of change; the first six are those of ReplConnInfoChangeType in
 // knl_thread.h.
 const (
-	// Unchanged: nothing is restarted. The text may differ all the same: when
-	// the old one contains iscascade and the new one is the beginning of it, the
-	// server sees no change, but uses the new channel.
+	// Unchanged means that nothing is restarted. The text may still differ: if the old text
+	// contains iscascade and the new text is a prefix of it, the server detects no change but uses
+	// the new channel.
 	Unchanged Change = iota
-	// ChangedAddress: any other difference.
+	// ChangedAddress is any difference that no other kind covers.
 	ChangedAddress
-	// AddedOldLocal: was empty, and the local side is that of replconninfo1, so
-	// no listener is opened. When replconninfo1 itself is added, the server
-	// compares it with itself: it is always AddedOldLocal.
+	// AddedOldLocal means that the setting was empty and its new local endpoint equals that of
+	// replconninfo1, so no listener is opened. Adding replconninfo1 itself is always AddedOldLocal,
+	// because the server compares the setting with itself.
 	AddedOldLocal
-	// AddedNewLocal: was empty, with a local side of its own.
+	// AddedNewLocal means that the setting was empty and now has a different local endpoint.
 	AddedNewLocal
-	// AddedRecovery: iscascade and iscrossregion appear; nothing is restarted.
+	// AddedRecovery means that iscascade and iscrossregion were added. Nothing is restarted.
 	AddedRecovery
-	// RemovedRecovery: had iscascade and becomes empty; the channel goes, its
-	// connections and listener stay.
+	// RemovedRecovery means that the setting contained iscascade and is now empty. The channel is
+	// removed, but its connections and listener remain.
 	RemovedRecovery
-	// ChangedCross: a cross_cluster_replconninfo setting has another text.
+	// ChangedCross means that the text of a cross_cluster_replconninfo setting changed.
 	ChangedCross
 )
 
@@ -49,9 +49,9 @@ func (c Change) String() string { return changes.code("Change", uint8(c)) }
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (c Change) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
-// classify is IsReplConnInfoChanged (guc_storage.cpp), and the comparison in
-// assign_cross_cluster_replconninfo. channel is what the server reads in the
-// new text, first the channel of replconninfo1 at that moment; nil is none.
+// classify mirrors IsReplConnInfoChanged (guc_storage.cpp) and the comparison in
+// assign_cross_cluster_replconninfo. channel is what the server parses from the new text, and first
+// is the current channel of replconninfo1. Either is nil if there is no such channel.
 func classify(slot Slot, old, text string, channel, first *ServerChannel) Change {
 	switch {
 	case slot.IsCrossCluster():

@@ -9,7 +9,7 @@ import (
 	"strconv"
 )
 
-// The keys of a channel, as they are written.
+// The keys of a channel, as spelled in a setting.
 const (
 	KeyLocalHost           = "localhost"
 	KeyLocalPort           = "localport"
@@ -27,23 +27,22 @@ const (
 	KeySSLMode             = "sslmode"
 )
 
-// Endpoint is one side of a channel. Host and Port are required; a port of 0
-// is "not given".
+// Endpoint is one side of a channel. Host and Port are required. A port of 0 means unset.
 type Endpoint struct {
 	Host Host
 	// Port is the HA port ("localport", "remoteport"): WAL senders listen on it.
 	Port uint16
-	// HeartbeatPort is the port of the heartbeat thread, which runs only when
-	// both sides of some channel have one.
+	// HeartbeatPort is the port of the heartbeat thread. The thread runs only if at least one
+	// channel has a heartbeat port on both sides.
 	HeartbeatPort uint16
-	// ServicePort is "localservice", "remoteservice". This server ignores it,
-	// the cluster tools write it and gs_sdr requires it.
+	// ServicePort is "localservice" or "remoteservice". The server ignores it, but the cluster
+	// tools write it and gs_sdr requires it.
 	ServicePort uint16
 }
 
-// Distances from the port that SQL clients use, by the convention of the
-// cluster tools (gspylib/common/Common.py and gs_mergecluster in openGauss-OM;
-// the server itself always listens on port+1).
+// Offsets from the SQL client port, by the convention of the cluster tools
+// (gspylib/common/Common.py and gs_mergecluster in openGauss-OM). The server itself always listens
+// on port+1.
 const (
 	haPortOffset        = 1
 	servicePortOffset   = 4
@@ -54,7 +53,7 @@ const (
 // "port", 1 to 65530): HA port+1, service port+4, heartbeat port+5.
 func DeriveEndpoint(host Host, port uint16) (Endpoint, error) {
 	if port == 0 || port > 65535-heartbeatPortOffset {
-		return Endpoint{}, fmt.Errorf("replconn: derive endpoint of %s: port %d is not between 1 and %d, three more ports up to port+%d are needed",
+		return Endpoint{}, fmt.Errorf("replconn: cannot derive the endpoint of %s: port %d is not between 1 and %d (three more ports, up to port+%d, are needed)",
 			host, port, 65535-heartbeatPortOffset, heartbeatPortOffset)
 	}
 	return Endpoint{
@@ -74,33 +73,29 @@ func (e Endpoint) String() string {
 	return host + ":" + strconv.Itoa(int(e.Port))
 }
 
-// Uwal is what a channel says of the peer's UWAL service. Host and Port are
-// given together or not at all.
+// Uwal describes the peer's UWAL service. Host and Port must be both set or both unset.
 type Uwal struct {
-	NodeID int32 // 0 or more; 0 is "not given"
+	NodeID int32 // 0 or more; 0 means unset
 	Host   Host
 	Port   uint16
 }
 
-// Channel is one connection between this server and a peer. It is comparable:
-// two channels are == when they say the same.
+// Channel is one connection between this server and a peer. Channels can be compared with ==.
 type Channel struct {
 	Local  Endpoint // where this server listens
 	Remote Endpoint // where the peer listens
-	Uwal   Uwal     // of the peer
-	// IsCascade says that the peer is a cascade standby; in streaming disaster
-	// recovery, that the channel stays inside the cluster.
+	Uwal   Uwal     // the peer's UWAL service
+	// IsCascade marks the peer as a cascade standby. In streaming disaster recovery, it marks a
+	// channel within the cluster instead.
 	IsCascade Flag
-	// IsCrossRegion says that the channel crosses to the other cluster of
-	// streaming disaster recovery.
+	// IsCrossRegion marks a channel to the other cluster in streaming disaster recovery.
 	IsCrossRegion Flag
 	SSLMode       SSLMode
 	Extra         Extras
 }
 
-// Mirror returns the channel as the peer has it: the sides change places.
-// What it says of the peer alone (Uwal, IsCascade) is not known for this side
-// and left out; SSLMode and Extra are kept.
+// Mirror returns the channel as seen from the peer, with the local and remote sides swapped. Uwal
+// and IsCascade describe only the peer, so they are cleared. SSLMode and Extra are kept.
 func (c Channel) Mirror() Channel {
 	c.Local, c.Remote = c.Remote, c.Local
 	c.Uwal = Uwal{}
@@ -111,9 +106,9 @@ func (c Channel) Mirror() Channel {
 // String returns the channel in canonical form; see [Value.String].
 func (c Channel) String() string { return string(c.appendTo(nil)) }
 
-// appendTo writes the canonical form. The order is that of the cluster tools:
-// CM's poll needs localhost and localport first, gs_sdr the eight fields up to
-// remoteservice in this order, and no host may be the last token.
+// appendTo writes the canonical form, with the keys in the order that the cluster tools use. CM's
+// poll needs localhost and localport first, gs_sdr needs the eight fields up to remoteservice in
+// this order, and a host must not be the last token.
 func (c Channel) appendTo(b []byte) []byte {
 	b = c.Local.appendTo(b, KeyLocalHost, KeyLocalPort, KeyLocalHeartbeatPort, KeyLocalService)
 	b = c.Remote.appendTo(b, KeyRemoteHost, KeyRemotePort, KeyRemoteHeartbeatPort, KeyRemoteService)
@@ -171,7 +166,7 @@ func (c *Channel) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// pairs yields key and value of everything the canonical form writes.
+// pairs yields every key and value of the canonical form.
 func (c Channel) pairs() iter.Seq2[string, string] {
 	return Extras{c.String()}.All()
 }

@@ -5,11 +5,11 @@ package replconn
 
 import "slices"
 
-// clusters sorts the members into two clusters: links inside hold a cluster
-// together, links across lead to the other one. The first member is in
-// cluster 0, and so is whoever cannot be reached from it.
+// clusters divides the members into two clusters. An internal link joins members of the same
+// cluster, and a crossing link joins members of different clusters. Cluster 0 holds the first
+// member and any member that is not reachable from it.
 func (r *rebuilding) clusters() {
-	side := make([]int, len(r.mesh.Members)) // 0 not yet, 1 or 2
+	side := make([]int, len(r.mesh.Members)) // 1 or 2; 0 if not yet assigned
 	for start := range side {
 		if side[start] != 0 {
 			continue
@@ -39,7 +39,7 @@ func (r *rebuilding) clusters() {
 	}
 }
 
-// sideOf returns the cluster of j by its links with i, which is in cluster s.
+// sideOf infers the cluster of member j from its links with member i, which is in cluster s.
 func (r *rebuilding) sideOf(i, j, s int) (side int, linked bool) {
 	l, ok := r.links[[2]int{i, j}]
 	if !ok {
@@ -51,8 +51,8 @@ func (r *rebuilding) sideOf(i, j, s int) (side int, linked bool) {
 	return s, ok
 }
 
-// compare checks the link from member i to member j against the way back and
-// against what is known of j.
+// compare checks the link from member i to member j against the reverse link and against the known
+// properties of j.
 func (r *rebuilding) compare(i, j int) {
 	l, there := r.links[[2]int{i, j}]
 	back, returns := r.links[[2]int{j, i}]
@@ -81,7 +81,7 @@ func (r *rebuilding) compare(i, j int) {
 	r.uwal(l, j)
 }
 
-// needed reports whether there has to be a channel from member i to member j.
+// needed reports whether member i requires a channel to member j.
 func (r *rebuilding) needed(i, j int) bool {
 	if r.mesh.Members[i].Cluster == r.mesh.Members[j].Cluster {
 		return i != j && !r.mesh.SharedStorage
@@ -89,9 +89,8 @@ func (r *rebuilding) needed(i, j int) bool {
 	return r.mesh.Recovery != RecoveryNone
 }
 
-// explained reports whether a member misses channels because none of its settings
-// can be read, which was told: then that is the cause, and not one more for each
-// peer.
+// explained reports whether a member lacks channels only because none of its settings parse. The
+// parse errors are already reported, so no further conflict is needed for each peer.
 func (r *rebuilding) explained(i int) bool {
 	broken, missing := r.unread(i), 0
 	for j := range r.mesh.Members {
@@ -104,9 +103,9 @@ func (r *rebuilding) explained(i int) bool {
 	return broken > 0 && missing <= broken
 }
 
-// flags checks iscascade. Without streaming disaster recovery it says that the
-// peer is a cascade standby, and all channels to the peer must agree; with it,
-// that the channel stays inside the cluster.
+// flags checks iscascade. Without streaming disaster recovery, the flag marks the peer as a cascade
+// standby, and all channels to that peer must agree. With streaming disaster recovery, it marks a
+// channel within the cluster.
 func (r *rebuilding) flags(l link, to int) {
 	b := &r.mesh.Members[to]
 	got := l.channel.IsCascade.Bool()
@@ -125,7 +124,8 @@ func (r *rebuilding) flags(l link, to int) {
 	}
 }
 
-// firstTo reports whether no earlier member has a link of full form to a peer.
+// firstTo reports whether no earlier member has a replconninfo (not cross-cluster) link to the
+// peer.
 func (r *rebuilding) firstTo(l link, to int) bool {
 	for i := range l.from {
 		if first, ok := r.links[[2]int{i, to}]; ok && !first.slot.IsCrossCluster() {
@@ -135,7 +135,7 @@ func (r *rebuilding) firstTo(l link, to int) bool {
 	return true
 }
 
-// uwal checks that all channels to a peer say the same of its UWAL service.
+// uwal checks that all channels to a peer agree on its UWAL service.
 func (r *rebuilding) uwal(l link, to int) {
 	b, got := &r.mesh.Members[to], l.channel.Uwal
 	if l.slot.IsCrossCluster() {
@@ -160,8 +160,8 @@ func (r *rebuilding) uwal(l link, to int) {
 	}
 }
 
-// checkMesh adds what is wrong with the members themselves. A member without
-// any channel has no endpoint: that is reported as missing links already.
+// checkMesh adds the conflicts among the members themselves. A member without channels has no
+// endpoint, but that is already reported as missing links.
 func (r *rebuilding) checkMesh() {
 	for _, c := range r.mesh.Check() {
 		if c.Kind == ConflictName || c.Kind == ConflictPort {

@@ -11,47 +11,47 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ConflictKind says what contradicts what in a [Conflict]. Its text is stable
-// and made for programs: "one-sided".
+// ConflictKind classifies a [Conflict]. Its text form, such as "one-sided", is stable and intended
+// for programs.
 type ConflictKind uint8
 
-// The kinds of conflict. The first group is about the members of a [Mesh], the
-// second about the values from which [Rebuild] makes one.
+// The kinds of conflict. The first group concerns the members of a [Mesh], and the second concerns
+// the values from which [Rebuild] reconstructs a mesh.
 const (
-	ConflictName        ConflictKind = iota + 1 // a member has no name, or that of another
-	ConflictEndpoint                            // a member has no host or port, or one that no value can carry
-	ConflictCluster                             // members do not fall into one cluster, or two with disaster recovery
-	ConflictRecovery                            // both kinds of disaster recovery, or none between two clusters
+	ConflictName        ConflictKind = iota + 1 // a member's name is empty or not unique
+	ConflictEndpoint                            // a member's host or port is missing or invalid
+	ConflictCluster                             // members do not form one cluster, or two with disaster recovery
+	ConflictRecovery                            // both kinds of disaster recovery are used, or two clusters have none
 	ConflictTooMany                             // a member needs more than eight settings of a kind
 	ConflictPort                                // two listeners on the same address and port
-	ConflictInvalid                             // a value does not parse; Err says why
-	ConflictSeveral                             // a value has several channels, the server uses the first
-	ConflictSelf                                // a channel leads to its own member
-	ConflictDuplicate                           // two settings of a member lead to the same peer
-	ConflictUnknownPeer                         // no member listens where a channel leads
-	ConflictOneSided                            // the peer has no channel back
-	ConflictUnlinked                            // two members that need a channel have none, in neither direction
-	ConflictLocal                               // settings of one member disagree on its own side
-	ConflictRemote                              // a channel says of the peer what the peer does not say of itself
+	ConflictInvalid                             // a value does not parse; Err holds the cause
+	ConflictSeveral                             // a value has several channels; the server uses the first
+	ConflictSelf                                // a channel points to its own member
+	ConflictDuplicate                           // two settings of a member point to the same peer
+	ConflictUnknownPeer                         // no member listens at a channel's remote endpoint
+	ConflictOneSided                            // the peer has no reverse channel
+	ConflictUnlinked                            // two members need a channel but have none in either direction
+	ConflictLocal                               // a member's settings disagree on its local endpoint
+	ConflictRemote                              // a channel's remote endpoint differs from the peer's local endpoint
 	ConflictFlags                               // flags disagree with those of other channels
 )
 
 var conflictKinds = labels{ // read-only
-	ConflictName:        {"name", "member names must be given and different"},
-	ConflictEndpoint:    {"endpoint", "host and port must be given and valid"},
-	ConflictCluster:     {"cluster", "cluster must be 0 or 1, linked as such"},
-	ConflictRecovery:    {"recovery", "disaster recovery of one kind needs two clusters, two clusters need it"},
-	ConflictTooMany:     {"too-many", "more channels than settings"},
+	ConflictName:        {"name", "member names must be unique and not empty"},
+	ConflictEndpoint:    {"endpoint", "host or port is missing or invalid"},
+	ConflictCluster:     {"cluster", "member must be in cluster 0 or 1, and its channels must match that cluster"},
+	ConflictRecovery:    {"recovery", "disaster recovery requires two clusters, and two clusters require exactly one kind of disaster recovery"},
+	ConflictTooMany:     {"too-many", "member needs more channels than there are settings"},
 	ConflictPort:        {"port", "address and port are used twice"},
 	ConflictInvalid:     {"invalid", "value is not valid"},
 	ConflictSeveral:     {"several", "several channels in one value"},
-	ConflictSelf:        {"self", "channel leads to its own member"},
-	ConflictDuplicate:   {"duplicate", "another setting leads to the same peer"},
+	ConflictSelf:        {"self", "channel points to its own member"},
+	ConflictDuplicate:   {"duplicate", "another setting points to the same peer"},
 	ConflictUnknownPeer: {"unknown-peer", "no member listens there"},
 	ConflictOneSided:    {"one-sided", "the peer has no channel back"},
 	ConflictUnlinked:    {"unlinked", "no channel in either direction"},
 	ConflictLocal:       {"local", "differs from the member's other settings"},
-	ConflictRemote:      {"remote", "differs from what the peer says of itself"},
+	ConflictRemote:      {"remote", "differs from the peer's own settings"},
 	ConflictFlags:       {"flags", "differs from what other channels imply"},
 }
 
@@ -61,20 +61,20 @@ func (k ConflictKind) String() string { return conflictKinds.code("ConflictKind"
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (k ConflictKind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Conflict is one contradiction in a mesh or between the values of its
-// members. Fields that do not matter for the kind are zero.
+// Conflict is one inconsistency in a mesh or between the values of its members. Fields that do not
+// apply to the kind are zero.
 type Conflict struct {
 	Kind      ConflictKind
 	Member    string
-	Slot      Slot   // of the member
+	Slot      Slot   // the member's setting
 	Peer      string // the other member
-	OtherSlot Slot   // the other setting: of the member for ConflictDuplicate, else of the peer
-	Key       string // the key on which they disagree
+	OtherSlot Slot   // the other setting: the member's for ConflictDuplicate, otherwise the peer's
+	Key       string // the key whose values disagree
 	Got, Want string
-	Err       error // of ConflictInvalid
+	Err       error // the cause, for ConflictInvalid
 }
 
-// Error says it in one line.
+// Error describes the conflict in one line.
 func (c Conflict) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "member %q: ", c.Member)
@@ -116,5 +116,5 @@ func (e *MeshError) Error() string {
 	return problem.Join(errors.New("replconn: invalid mesh"), e.Conflicts)
 }
 
-// Unwrap returns the conflicts one by one.
+// Unwrap returns the individual conflicts.
 func (e *MeshError) Unwrap() []error { return problem.Errors(e.Conflicts) }

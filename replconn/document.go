@@ -8,16 +8,15 @@ import (
 	"strings"
 )
 
-// Document is a value together with the text it was read from: the lossless
-// form. It prints back byte for byte, and a change through [Document.With]
-// touches only what changes. The zero Document is the empty text.
+// Document is a value together with the text it was parsed from. It reproduces that text byte for
+// byte, and [Document.With] edits only the pairs that change. The zero Document is the empty text.
 type Document struct {
 	text  string
 	value Value
 	spans []span
 }
 
-// ParseDocument is [Parse], keeping the text.
+// ParseDocument is like [Parse] but also keeps the text.
 func ParseDocument(text string) (Document, error) {
 	d := Document{text: text}
 	p := parser{text: text, spans: &d.spans}
@@ -28,11 +27,10 @@ func ParseDocument(text string) (Document, error) {
 	return d, nil
 }
 
-// Value returns a copy of what the text says.
+// Value returns a copy of the parsed value.
 func (d Document) Value() Value { return d.value.Clone() }
 
-// String returns the text, byte for byte as it was read where it was not
-// changed.
+// String returns the text. Unedited parts are identical to the input.
 func (d Document) String() string { return d.text }
 
 // MarshalText implements [encoding.TextMarshaler] with the text.
@@ -49,12 +47,11 @@ func (d *Document) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// With returns a document that says v: pairs that say the same keep their
-// spelling, place and blanks, changed ones get a new value in place, new ones
-// go to the end of their channel. When the number of channels changes, the
-// text becomes the canonical form.
+// With returns a document whose value is v. Unchanged pairs keep their spelling, position and
+// spacing. Changed pairs are updated in place, and new pairs are appended to their channel. If the
+// number of channels changes, the text is replaced by the canonical form.
 //
-// The error is that of [Value.Validate]; d does not change in any case.
+// Any error comes from [Value.Validate]. With never modifies d.
 func (d Document) With(v Value) (Document, error) {
 	if err := v.Validate(); err != nil {
 		return Document{}, err
@@ -64,7 +61,7 @@ func (d Document) With(v Value) (Document, error) {
 	}
 	text := v.String()
 	if n := len(v.Channels); n > 0 && n == len(d.value.Channels) {
-		parts := strings.Split(d.text, ",") // Parse lets no comma into a pair
+		parts := strings.Split(d.text, ",") // Parse allows no comma inside a pair
 		start := 0
 		for i := range parts {
 			end := start + len(parts[i])
@@ -75,13 +72,13 @@ func (d Document) With(v Value) (Document, error) {
 	}
 	got, err := ParseDocument(text)
 	if err != nil || !got.value.Equal(v) {
-		// A spelling that cannot be kept, such as extras in another order.
+		// The original spelling cannot be kept, for example because the extras were reordered.
 		return ParseDocument(v.String())
 	}
 	return got, nil
 }
 
-// rewrite returns channel number i, which is text[start:end], saying c.
+// rewrite returns the text of channel i, text[start:end], edited to match c.
 func (d Document) rewrite(i, start, end int, c Channel) string {
 	old, want := collect(d.value.Channels[i]), collect(c)
 	var b strings.Builder
@@ -93,11 +90,11 @@ func (d Document) rewrite(i, start, end int, c Channel) string {
 		now, keep := want.get(s.key)
 		was, had := old.get(s.key)
 		switch {
-		case keep && was == now, !keep && !had: // as it was, or said nothing
+		case keep && was == now, !keep && !had: // unchanged, or equivalent to unset
 			b.WriteString(d.text[at:s.valueTo])
 		case keep:
 			b.WriteString(d.text[at:s.valueAt] + now)
-		default: // gone, with the blanks before it
+		default: // removed, along with the preceding spaces
 			b.WriteString(strings.TrimRight(d.text[at:s.start], " "))
 		}
 		at = s.valueTo
@@ -131,7 +128,7 @@ func (l pairList) get(key string) (string, bool) {
 	return "", false
 }
 
-// offset returns where the value of a key stands, -1 if the key is not there.
+// offset returns the position of a key's value, or -1 if the key is absent.
 func (d Document) offset(channel int, key string) int {
 	for _, s := range d.spans {
 		if s.channel == channel && s.key == key {

@@ -8,15 +8,14 @@ import (
 	"strings"
 )
 
-// Extras holds the pairs of a channel whose keys this package does not know:
-// keys of other releases (disable_repl, uuid, ...). They are kept in their
-// order, and the server ignores them. Extras is comparable and immutable; the
-// zero Extras is empty.
+// Extras holds the pairs of a channel whose keys are unknown to this package, such as keys of other
+// releases (disable_repl, uuid, ...). Their order is preserved, and the server ignores them. Extras
+// is comparable and immutable. The zero Extras is empty.
 type Extras struct {
-	text string // "key=value key=value", one blank between
+	text string // "key=value key=value", separated by single spaces
 }
 
-// Get returns the value of a key, and whether it is there.
+// Get returns the value of a key and whether the key is present.
 func (e Extras) Get(key string) (string, bool) {
 	for k, v := range e.All() {
 		if k == key {
@@ -37,9 +36,9 @@ func (e Extras) All() iter.Seq2[string, string] {
 	}
 }
 
-// With returns the extras with key set to value, in its old place or at the
-// end. An empty value takes the key out. Whether key and value can be written
-// is found out by [Value.Validate].
+// With returns the extras with key set to value. An existing key keeps its position, and a new key
+// is appended. An empty value removes the key. With does not check its arguments; use
+// [Value.Validate] for that.
 func (e Extras) With(key, value string) Extras {
 	var b []byte
 	found := false
@@ -61,7 +60,7 @@ func (e Extras) With(key, value string) Extras {
 // IsEmpty reports whether there are no pairs.
 func (e Extras) IsEmpty() bool { return e.text == "" }
 
-// String returns the pairs as a value writes them: "key=value key=value".
+// String returns the pairs as they appear in a value: "key=value key=value".
 func (e Extras) String() string { return e.text }
 
 func appendPair(b []byte, key, value string) []byte {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// known numbers the keys that this package knows, the required ones first.
+// known enumerates the recognized keys, starting with the required ones.
 type known uint8
 
 const (
@@ -125,8 +125,8 @@ func (p *parser) host(key, value string, at, limit int) Host {
 	return h
 }
 
-// number reads decimal digits up to limit; false when it is not a number, and
-// limit+1 when it is larger.
+// number parses decimal digits. It returns false if s is not a number, and limit+1 if the number
+// exceeds limit.
 func number(s string, limit uint64) (uint64, bool) {
 	var n uint64
 	for i := 0; i < len(s); i++ {

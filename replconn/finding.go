@@ -9,58 +9,57 @@ import (
 	"strings"
 )
 
-// Code says what a [Finding] is about. Its text is stable and made for
-// programs: "reads-other".
+// Code classifies a [Finding]. Its text form, such as "reads-other", is stable and intended for
+// programs.
 type Code uint8
 
 // The codes of [Lint].
 const (
-	// CodeProblem: Parse refuses the value; Finding.Reason says why.
+	// CodeProblem: Parse rejects the value. Finding.Reason holds the cause.
 	CodeProblem Code = iota + 1
-	// CodeRefuses: the reader refuses the whole value.
+	// CodeRefuses: the reader rejects the whole value.
 	CodeRefuses
 	// CodeRaises: the reader fails with an error while it copies a host.
 	CodeRaises
-	// CodeOverrun: the reader leaves its buffer at a host without a blank.
+	// CodeOverrun: the reader overruns its buffer at a host that is not followed by a space.
 	CodeOverrun
-	// CodeReadsOther: the reader understands another value for the key.
+	// CodeReadsOther: the reader parses a different value for the key.
 	CodeReadsOther
 	// CodeOnlyFirst: the reader uses the first channel and drops the others.
 	CodeOnlyFirst
-	// CodeOnlyLast: the reader uses the last channel, with flags of all.
+	// CodeOnlyLast: the reader uses the last channel, with the flags of all channels combined.
 	CodeOnlyLast
 	// CodeIgnored: the reader does not know the key.
 	CodeIgnored
-	// CodeSpelling: an address is not spelled as the server prints it, so that
-	// comparisons as text fail.
+	// CodeSpelling: an address is not spelled as the server prints it, so text comparisons fail.
 	CodeSpelling
-	// CodeHostName: a name stands where the reader works with addresses only.
+	// CodeHostName: a host name is used where the reader supports only IP addresses.
 	CodeHostName
-	// CodeDropsRest: the reader loses what stands behind its last field.
+	// CodeDropsRest: the reader discards the text after its last field.
 	CodeDropsRest
 	// CodeOneSided: only one of the two heartbeat ports is given.
 	CodeOneSided
-	// CodeTooLong: the value or its line is longer than the reader takes.
+	// CodeTooLong: the value or its line exceeds the reader's length limit.
 	CodeTooLong
-	// CodeQuoting: the value holds a quote, '\', '#' or a line end.
+	// CodeQuoting: the value contains a quote, '\', '#' or a line break.
 	CodeQuoting
 )
 
 var codes = labels{ // read-only
 	CodeProblem:    {"problem", "is not valid"},
 	CodeRefuses:    {"refuses", "is refused"},
-	CodeRaises:     {"raises", "raises an error, the host is too long"},
-	CodeOverrun:    {"overrun", "makes the reader run past the end of its buffer, put a blank behind the host"},
+	CodeRaises:     {"raises", "raises an error because the host is too long"},
+	CodeOverrun:    {"overrun", "causes a buffer overrun; add a space after the host"},
 	CodeReadsOther: {"reads-other", "is understood differently"},
-	CodeOnlyFirst:  {"only-first", "has several channels, only the first is used"},
-	CodeOnlyLast:   {"only-last", "has several channels, only the last is used"},
+	CodeOnlyFirst:  {"only-first", "has several channels; only the first is used"},
+	CodeOnlyLast:   {"only-last", "has several channels; only the last is used"},
 	CodeIgnored:    {"ignored", "is ignored"},
 	CodeSpelling:   {"spelling", "is spelled differently from how the server prints this address"},
-	CodeHostName:   {"host-name", "is a name, only IP addresses work here"},
+	CodeHostName:   {"host-name", "is a host name, but only IP addresses work here"},
 	CodeDropsRest:  {"drops-rest", "loses what follows the eight fields"},
-	CodeOneSided:   {"one-sided", "has one heartbeat port only, the heartbeat is not started for it"},
+	CodeOneSided:   {"one-sided", "is the only heartbeat port set, so this channel has no heartbeat"},
 	CodeTooLong:    {"too-long", "is too long"},
-	CodeQuoting:    {"quoting", "has a character that does not survive the configuration file"},
+	CodeQuoting:    {"quoting", "contains a character that is not preserved in the configuration file"},
 }
 
 // String returns the code, for example "reads-other".
@@ -69,19 +68,19 @@ func (c Code) String() string { return codes.code("Code", uint8(c)) }
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (c Code) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
-// Finding is one thing that [Lint] found. It is comparable.
+// Finding is one result of [Lint]. It is comparable.
 type Finding struct {
 	Slot   Slot
 	Reader Reader
 	Code   Code
-	Reason Reason // of CodeProblem
-	Key    string // empty when the value as a whole is meant
-	Want   string // what Parse reads, where that matters
-	Got    string // what the reader reads, loses or stumbles over
-	Offset int    // in the text; -1 when no place can be named
+	Reason Reason // set for CodeProblem
+	Key    string // empty if the finding concerns the whole value
+	Want   string // what Parse reads, if relevant
+	Got    string // what the reader reads, discards or fails on
+	Offset int    // position in the text; -1 if there is none
 }
 
-// String says it in one line.
+// String describes the finding in one line.
 func (f Finding) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s: ", f.Slot, f.Reader)
@@ -108,10 +107,10 @@ func (f Finding) String() string {
 	return b.String()
 }
 
-// Findings is what [Lint] returns.
+// Findings is the result of [Lint].
 type Findings []Finding
 
-// Of returns the findings of some readers.
+// Of returns the findings for the given readers.
 func (f Findings) Of(readers ...Reader) Findings {
 	return slices.DeleteFunc(slices.Clone(f), func(x Finding) bool { return !slices.Contains(readers, x.Reader) })
 }

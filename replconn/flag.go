@@ -5,10 +5,9 @@ package replconn
 
 import "fmt"
 
-// Flag is iscascade or iscrossregion: not given, false or true. Not given and
-// false mean the same to the server; gs_sdr looks for the written text
-// "iscrossregion=false" when it takes a relation apart, so the difference is
-// kept.
+// Flag is the value of iscascade or iscrossregion: unset, false or true. The server treats unset as
+// false. The two are kept distinct because gs_sdr searches for the literal text
+// "iscrossregion=false" when it removes a disaster recovery relationship.
 type Flag uint8
 
 // The three states of a [Flag].
@@ -40,12 +39,11 @@ func (f Flag) String() string {
 	return ""
 }
 
-// SSLMode is sslmode, a key that only the lite build of the server knows. The
-// zero SSLMode is "not given".
+// SSLMode is the value of sslmode, a key that only the lite build of the server supports. The zero
+// SSLMode means unset.
 type SSLMode uint8
 
-// The modes that ParseReplConnInfo accepts; it turns every other text into
-// "prefer".
+// The modes that ParseReplConnInfo accepts. It treats any other text as "prefer".
 const (
 	SSLUnset SSLMode = iota
 	SSLDisable
@@ -65,7 +63,7 @@ var sslModes = labels{ // read-only
 	SSLVerifyFull: {code: "verify-full"},
 }
 
-// ParseSSLMode reads one of the six modes, in lower case.
+// ParseSSLMode parses one of the six modes, which must be in lower case.
 func ParseSSLMode(s string) (SSLMode, error) {
 	if m, ok := parseSSLMode(s); ok {
 		return m, nil
@@ -82,7 +80,7 @@ func parseSSLMode(s string) (SSLMode, bool) {
 	return 0, false
 }
 
-// String returns the mode as it is written, or "" for SSLUnset.
+// String returns the mode as spelled in a setting, or "" for SSLUnset.
 func (m SSLMode) String() string {
 	if m == SSLUnset {
 		return ""

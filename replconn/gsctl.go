@@ -3,22 +3,21 @@
 
 package replconn
 
-// gsCtlMaxLen is how much of a value gs_ctl reads, in bytes (MAX_VALUE_LEN - 1
-// in tool_common.h).
+// gsCtlMaxLen is the maximum number of bytes that gs_ctl reads from a value (MAX_VALUE_LEN - 1 in
+// tool_common.h).
 const gsCtlMaxLen = 1023
 
-// ParseGsCtl reads a value as gs_ctl does when it looks for a server to build
-// from, or takes a connection text with -C (ParseReplConnInfo and
-// BuildCheckReplChannel in bin/pg_ctl/pg_build.cpp, same commit). It differs
-// from the server:
-//   - a channel that is wrong is passed over, unless all are;
-//   - of several channels it keeps the last, but flags, node id and UWAL port
-//     stay set once some channel had them;
-//   - a host of 64 bytes or more ends the program, also a remote one;
-//   - heartbeat ports are not read, and no more than 1023 bytes.
+// ParseGsCtl parses a value as gs_ctl does when it searches for a server to build from or receives
+// a connection string with -C (ParseReplConnInfo and BuildCheckReplChannel in
+// bin/pg_ctl/pg_build.cpp, same commit). gs_ctl differs from the server as follows:
+//   - It skips invalid channels, and fails only if all are invalid.
+//   - It keeps the last of several channels, but the flags, node ID and UWAL
+//     port of earlier channels remain set.
+//   - It exits if any host, local or remote, has 64 bytes or more.
+//   - It ignores heartbeat ports and reads at most 1023 bytes.
 //
-// gs_ctl takes the value from postgresql.conf without its first and last
-// character and without looking at them, so there it must be quoted.
+// gs_ctl unconditionally strips the first and last character of the value in postgresql.conf, so
+// the value must be quoted there.
 func ParseGsCtl(text string) Reading {
 	s := newScanner(text[:min(len(text), gsCtlMaxLen)])
 	if s.blank() {
@@ -37,8 +36,8 @@ func ParseGsCtl(text string) Reading {
 		return first
 	}
 	s.rewind()
-	// Flags, node id and UWAL port live outside the loop there, hosts and
-	// ports of a finished round are copied over those of the one before.
+	// In gs_ctl, the flags, node ID and UWAL port are declared outside the loop. The hosts and
+	// ports of each completed iteration overwrite those of the previous one.
 	var last, state ServerChannel
 	for s.next() {
 		outcome, done := s.gsCtlChannel(&state)
@@ -52,8 +51,7 @@ func ParseGsCtl(text string) Reading {
 	return Reading{Outcome: OutcomeChannels, Channels: []ServerChannel{last}}
 }
 
-// gsCtlChannel is one round of gs_ctl's loop; done is false when the round
-// passes the channel over.
+// gsCtlChannel runs one iteration of gs_ctl's loop. done is false if the channel is skipped.
 func (s *scanner) gsCtlChannel(c *ServerChannel) (o Outcome, done bool) {
 	c.RemoteUwalHost = ""
 	if o, done = s.gsCtlSide(&c.LocalHost, &c.LocalPort, KeyLocalHost, KeyLocalPort); !done {

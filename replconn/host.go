@@ -10,24 +10,23 @@ import (
 	"strings"
 )
 
-// Limits on the text of a host, in bytes. The server copies localhost into a
-// buffer with a bound of 62 and raises an error above it; it cuts the other
-// hosts after 63 (ParseReplConnInfo in guc_storage.cpp).
+// Maximum host lengths, in bytes. The server raises an error if localhost exceeds 62 bytes, and
+// truncates the other hosts to 63 (ParseReplConnInfo in guc_storage.cpp).
 const (
 	MaxLocalHostLen  = 62
 	MaxRemoteHostLen = 63
 )
 
-// ErrBadHost says that a text is neither an IP address nor a host name that a
-// channel can carry.
+// ErrBadHost indicates that a text is neither an IP address nor a host name that is valid in a
+// channel.
 var ErrBadHost = errors.New("replconn: bad host")
 
-// Host is one end of a channel: an IP address, with a zone where IPv6 needs
-// one, or a host name. It is comparable; the zero Host is "not given".
+// Host is one end of a channel: an IP address, with an IPv6 zone if needed, or a host name. It is
+// comparable. The zero Host means unset.
 //
-// openGauss compares hosts as text in several places (the heartbeat's list of
-// permitted peers, the channel of a WAL sender, pg_hba's internal check), so a
-// name works less well than an address; [Lint] says where.
+// openGauss compares hosts as text in several places (the heartbeat's list of permitted peers, the
+// channel of a WAL sender, pg_hba's internal check), so addresses are more reliable than names.
+// [Lint] reports the affected readers.
 type Host struct {
 	addr netip.Addr
 	name string // empty when addr is valid
@@ -36,10 +35,9 @@ type Host struct {
 // HostFrom returns the host with this address.
 func HostFrom(addr netip.Addr) Host { return Host{addr: addr} }
 
-// ParseHost reads an IP address or a host name. IPv6 is written bare, without
-// brackets, optionally with a zone ("fe80::1%eth0"). A name consists of
-// letters, digits, '-', '_' and '.', begins with a letter or digit, and does
-// not look like a number: "10.0.0.300" is an error, not a name.
+// ParseHost parses an IP address or a host name. An IPv6 address is written without brackets and
+// may have a zone ("fe80::1%eth0"). A name consists of letters, digits, '-', '_' and '.', begins
+// with a letter or digit, and must not look like a number: "10.0.0.300" is an error, not a name.
 //
 // The error matches [ErrBadHost].
 func ParseHost(s string) (Host, error) {
@@ -62,8 +60,8 @@ func parseHost(s string) (Host, bool) {
 	return Host{name: s}, validName(s)
 }
 
-// validZone limits zones to what interfaces are called, because a blank, a
-// comma or a quote would end the host for some reader.
+// validZone restricts zones to the characters of interface names, because some readers treat a
+// space, comma or quote as the end of the host.
 func validZone(zone string) bool {
 	for i := 0; i < len(zone); i++ {
 		if !isNameByte(zone[i]) {
@@ -85,7 +83,7 @@ func validName(s string) bool {
 	if strings.HasSuffix(s, ".") || strings.Contains(s, "..") {
 		return false
 	}
-	// A last label of digits only is a mistyped IPv4 address (RFC 3696, 2).
+	// An all-numeric last label indicates a mistyped IPv4 address (RFC 3696, 2).
 	last := s[strings.LastIndexByte(s, '.')+1:]
 	return strings.TrimLeft(last, "0123456789") != ""
 }
@@ -100,17 +98,17 @@ func isNameByte(c byte) bool {
 // Addr returns the IP address, and false for a name or the zero Host.
 func (h Host) Addr() (netip.Addr, bool) { return h.addr, h.addr.IsValid() }
 
-// IsZero reports whether the host is not given.
+// IsZero reports whether the host is unset.
 func (h Host) IsZero() bool { return h == Host{} }
 
-// SameMachine reports whether two hosts are the same address when zones are
-// left out of account: a zone names an interface of the machine that writes
-// the value, so two members spell the same address with different zones.
+// SameMachine reports whether two hosts are equal, ignoring zones. A zone names an interface of the
+// machine whose setting contains it, so two members may write the same address with different
+// zones.
 func (h Host) SameMachine(o Host) bool { return h.unzoned() == o.unzoned() }
 
 func (h Host) unzoned() Host { return Host{addr: h.addr.WithZone(""), name: h.name} }
 
-// String returns the host as a value spells it; "" for the zero Host.
+// String returns the host as spelled in a value, or "" for the zero Host.
 func (h Host) String() string {
 	if h.addr.IsValid() {
 		return h.addr.String()
@@ -131,8 +129,8 @@ func (h Host) AppendText(b []byte) ([]byte, error) { return h.appendTo(b), nil }
 // MarshalText implements [encoding.TextMarshaler]. It never fails.
 func (h Host) MarshalText() ([]byte, error) { return h.appendTo(nil), nil }
 
-// UnmarshalText implements [encoding.TextUnmarshaler]. Empty text gives the
-// zero Host; everything else is read as by [ParseHost].
+// UnmarshalText implements [encoding.TextUnmarshaler]. Empty text yields the zero Host. Any other
+// text is parsed with [ParseHost].
 func (h *Host) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		*h = Host{}

@@ -9,19 +9,18 @@ import (
 	"strings"
 )
 
-// maxLine is the longest line, in bytes with its line end, that survives
-// postgresql.conf: gs_guc cuts what it writes at MAX_VALUE_LEN - 1 (pg_guc.cpp),
-// and the synchronisation of the configuration gives up above it.
+// maxLine is the maximum length of a postgresql.conf line in bytes, including the line break.
+// gs_guc truncates what it writes at MAX_VALUE_LEN - 1 (pg_guc.cpp), and configuration
+// synchronization fails on longer lines.
 const maxLine = 1023
 
-// Lint lists where the careful reading of a value and the server's differ, and
-// what stricter readers would refuse or misunderstand. The slot matters: the
-// cluster manager polls replconninfo1 only, and gs_sdr rewrites replconninfo
-// settings only. A text in canonical form with all eight fields, IPv4
-// addresses and ports of four or five digits has no findings.
+// Lint reports where [Parse] and the server read a value differently, and what stricter readers
+// would reject or misread. The result depends on the slot: the cluster manager polls only
+// replconninfo1, and gs_sdr rewrites only replconninfo settings. A text in canonical form with all
+// eight fields, IPv4 addresses and ports of four or five digits has no findings.
 //
-// If there are no findings at all, [Parse], [ParseServer] and [ParseGsCtl]
-// accept the value and agree on every field.
+// If there are no findings, [Parse], [ParseServer] and [ParseGsCtl] accept the value and agree on
+// every field.
 func Lint(slot Slot, text string) Findings {
 	l := linter{slot: slot, text: text}
 	doc, err := ParseDocument(text)
@@ -62,7 +61,7 @@ func (l *linter) add(r Reader, c Code, key, want, got string, offset int) {
 	l.found = append(l.found, Finding{Slot: l.slot, Reader: r, Code: c, Key: key, Want: want, Got: got, Offset: offset})
 }
 
-// reading compares what a scanner of openGauss reads with the careful reading.
+// reading compares the result of an openGauss scanner with that of Parse.
 func (l *linter) reading(r Reader, got Reading, doc Document) {
 	switch got.Outcome {
 	case OutcomeRefused:
@@ -77,7 +76,7 @@ func (l *linter) reading(r Reader, got Reading, doc Document) {
 	}
 	channels := doc.value.Channels
 	if len(channels) == 0 {
-		return // nothing to compare: no channel, or not valid
+		return // nothing to compare: the value is empty or invalid
 	}
 	used, code := 0, CodeOnlyFirst
 	if r == ReaderGsCtl {
@@ -97,7 +96,7 @@ func (l *linter) reading(r Reader, got Reading, doc Document) {
 	}
 }
 
-// instead says what a scanner takes a field for that Parse refuses.
+// instead reports how a scanner interprets the fields that Parse rejects.
 func (l *linter) instead(r Reader, got Reading, problems []Problem) {
 	sc, ok := got.Effective()
 	if !ok {
@@ -118,12 +117,13 @@ func (l *linter) instead(r Reader, got Reading, problems []Problem) {
 	}
 }
 
-// isHeartbeat reports whether gs_ctl leaves the key out.
+// isHeartbeat reports whether key is a heartbeat port, which gs_ctl ignores.
 func isHeartbeat(key string) bool {
 	return key == KeyLocalHeartbeatPort || key == KeyRemoteHeartbeatPort
 }
 
-// compared are the fields that the scanners store, as text of equal form.
+// compared lists the fields that the scanners store, formatted so that they can be compared as
+// text.
 var compared = [...]struct {
 	key  string
 	want func(Channel) string
@@ -144,8 +144,8 @@ var compared = [...]struct {
 
 func digits[T int32 | uint16](n T) string { return strconv.FormatInt(int64(n), 10) }
 
-// respell gives an address the spelling of [Host.String]; CodeSpelling reports
-// the difference where it matters.
+// respell normalizes an address to the spelling of [Host.String]. CodeSpelling reports the
+// difference where it matters.
 func respell(s string) string {
 	if h, ok := parseHost(s); ok {
 		return h.String()
@@ -153,7 +153,7 @@ func respell(s string) string {
 	return s
 }
 
-// channel looks at one channel that Parse accepts.
+// channel checks one channel that Parse accepts.
 func (l *linter) channel(doc Document, i int, c Channel) {
 	l.host(doc, i, KeyLocalHost, c.Local.Host)
 	l.host(doc, i, KeyRemoteHost, c.Remote.Host)
@@ -185,7 +185,7 @@ func (l *linter) host(doc Document, i int, key string, h Host) {
 	}
 }
 
-// poll looks at replconninfo1 with the eyes of the cluster manager.
+// poll checks replconninfo1 as the cluster manager reads it.
 func (l *linter) poll(doc Document) {
 	if l.slot != Own(1) {
 		return
@@ -214,8 +214,7 @@ func (l *linter) sdr() {
 	if l.slot.IsCrossCluster() {
 		return
 	}
-	// An entry that crosses to the other cluster is gs_sdr's own; it is not
-	// matched but reset.
+	// gs_sdr creates the cross-region entries itself, and resets them instead of matching them.
 	if strings.Contains(strings.ToLower(l.text), KeyIsCrossRegion+"=true") {
 		return
 	}
@@ -232,7 +231,7 @@ func (l *linter) sdr() {
 	}
 }
 
-// file looks at the way through postgresql.conf.
+// file checks that the value can be stored in postgresql.conf.
 func (l *linter) file() {
 	if n := len(l.slot.String()) + len(" = ''\n") + len(l.text); n > maxLine {
 		l.add(ReaderFile, CodeTooLong, "", strconv.Itoa(maxLine), strconv.Itoa(n), -1)

@@ -10,20 +10,19 @@ import (
 	"strconv"
 )
 
-// Recovery is how two clusters follow each other.
+// Recovery is the kind of disaster recovery between two clusters.
 type Recovery uint8
 
 // The kinds of disaster recovery that need channels between clusters.
 const (
-	// RecoveryNone: one cluster.
+	// RecoveryNone means a single cluster.
 	RecoveryNone Recovery = iota
-	// RecoveryStreaming: gs_sdr. Channels to the other cluster stand behind
-	// those inside it among replconninfo1 to 8 and have iscrossregion=true; the
-	// ones inside have iscascade=true.
+	// RecoveryStreaming is used by gs_sdr. Among replconninfo1 to 8, the channels within the
+	// cluster come first and have iscascade=true. The channels to the other cluster follow and have
+	// iscrossregion=true.
 	RecoveryStreaming
-	// RecoveryShared: gs_ddr and dual clusters over shared storage. Channels to
-	// the other cluster are cross_cluster_replconninfo1 to 8 and have the four
-	// required fields only.
+	// RecoveryShared is used by gs_ddr and by dual clusters on shared storage. Channels to the
+	// other cluster are in cross_cluster_replconninfo1 to 8 and have only the four required fields.
 	RecoveryShared
 )
 
@@ -52,16 +51,15 @@ func (r *Recovery) UnmarshalText(text []byte) error {
 type Member struct {
 	Name    string
 	Cluster int // 0 or 1
-	// Endpoint is where the member listens; [DeriveEndpoint] makes one from
-	// the port of SQL clients.
+	// Endpoint is where the member listens. [DeriveEndpoint] computes it from the SQL client port.
 	Endpoint Endpoint
-	// CrossHost is the address for the other cluster (gs_sdr: dataIp), when it
-	// is not that of Endpoint. The ports are the same.
+	// CrossHost is the address that the other cluster uses (dataIp in gs_sdr), if it differs from
+	// that of Endpoint. The ports are the same.
 	CrossHost Host
-	// Cascade says that the member is a cascade standby. In streaming disaster
-	// recovery the flag means something else and this is not written.
+	// Cascade marks the member as a cascade standby. It is not written in streaming disaster
+	// recovery, where iscascade has a different meaning.
 	Cascade bool
-	// Uwal is written into the channels that lead to the member.
+	// Uwal is written into the channels that point to the member.
 	Uwal Uwal
 }
 
@@ -72,14 +70,13 @@ func (m Member) cross() Endpoint {
 	return e
 }
 
-// Mesh is a cluster, or two with disaster recovery between them, in which
-// every member has a channel to every other: the way the cluster tools set
-// openGauss up.
+// Mesh is one cluster, or two clusters linked by disaster recovery, in which every member has a
+// channel to every other member. This is how the cluster tools configure openGauss.
 type Mesh struct {
 	Members  []Member
 	Recovery Recovery
-	// SharedStorage says that the members of a cluster share their storage and
-	// have no channels among themselves.
+	// SharedStorage indicates that the members of a cluster share their storage and have no
+	// channels to each other.
 	SharedStorage bool
 }
 
@@ -89,8 +86,8 @@ type MemberSettings struct {
 	Settings Settings
 }
 
-// Check returns everything because of which the mesh cannot be written as
-// values, or would not work: all conflicts, in the order of the members.
+// Check returns all conflicts that prevent the mesh from being written as values or from working,
+// in member order.
 func (m Mesh) Check() []Conflict {
 	var found []Conflict
 	clusters := [2]int{}
@@ -120,8 +117,8 @@ func (m Mesh) Check() []Conflict {
 	return append(found, m.portConflicts()...)
 }
 
-// once leaves each problem in an error of [Value.Validate] once: a member's host
-// and ports stand in several places of the value that was tried.
+// once removes duplicate problems from an error of [Value.Validate]. Duplicates arise because a
+// member's host and ports occur several times in the validated value.
 func once(err error) error {
 	var all *ParseError
 	if !errors.As(err, &all) {
@@ -150,8 +147,8 @@ func (m Mesh) channels(a Member, crossCluster bool) (n int) {
 	return n
 }
 
-// portConflicts finds listeners that would be in each other's way. The service
-// port is left out: no release of this server listens there.
+// portConflicts finds listeners with the same address and port. It ignores the service port,
+// because no release of the server listens on it.
 func (m Mesh) portConflicts() (found []Conflict) {
 	type address struct {
 		host Host
@@ -185,9 +182,9 @@ func (m Mesh) portConflicts() (found []Conflict) {
 	return found
 }
 
-// Settings returns the settings of every member, in the order of the members:
-// one channel for each peer, those of its own cluster first, each in canonical
-// form. The error is a [*MeshError] with everything that [Mesh.Check] finds.
+// Settings returns the settings of every member, in member order. A member has one channel in
+// canonical form for each peer, starting with the peers in its own cluster. The error is a
+// [*MeshError] with all conflicts that [Mesh.Check] finds.
 func (m Mesh) Settings() ([]MemberSettings, error) {
 	if found := m.Check(); len(found) > 0 {
 		return nil, &MeshError{Conflicts: found}
@@ -235,8 +232,7 @@ func (m Mesh) inside(a, b Member) Channel {
 	return c
 }
 
-// across returns setting and channel number n from a to b in the other
-// cluster.
+// across returns the slot and channel number n from a to b, where b is in the other cluster.
 func (m Mesh) across(n int, a, b Member) (Slot, Channel) {
 	if m.Recovery == RecoveryShared {
 		bare := func(e Endpoint) Endpoint { return Endpoint{Host: e.Host, Port: e.Port} }

@@ -436,7 +436,7 @@ func TestConflictsReadAsSentences(t *testing.T) {
 	m.Members[1].Name = ""
 	_, err := m.Settings()
 	var c replconn.Conflict
-	if want := `replconn: invalid mesh: member "": member names must be given and different (name)`; err == nil || err.Error() != want || !errors.As(err, &c) {
+	if want := `replconn: invalid mesh: member "": member names must be unique and not empty (name)`; err == nil || err.Error() != want || !errors.As(err, &c) {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}
 	m = three(t)

@@ -9,14 +9,12 @@ import (
 	"unicode/utf8"
 )
 
-// Parse reads a value as a careful person writes it: key=value pairs separated
-// by blanks, channels separated by commas, keys in any order, blanks around
-// '=' allowed. Unknown keys are kept in [Channel.Extra]. Empty or blank text
-// is the empty value.
+// Parse parses a value strictly. Pairs have the form key=value and are separated by spaces, and
+// channels are separated by commas. Keys may appear in any order, and spaces around '=' are
+// allowed. Unknown keys are kept in [Channel.Extra]. Empty or blank text yields the empty value.
 //
-// The error is a [*ParseError] with every problem of the text, not only the
-// first, and matches [ErrInvalid]. What the server makes of the same text is
-// the business of [ParseServer], and where the two differ that of [Lint].
+// The error is a [*ParseError] that lists every problem in the text and matches [ErrInvalid]. Use
+// [ParseServer] to see how the server reads the same text, and [Lint] to list the differences.
 func Parse(text string) (Value, error) {
 	p := parser{text: text}
 	channels := p.parse()
@@ -26,22 +24,22 @@ func Parse(text string) (Value, error) {
 	return Value{Channels: channels}, nil
 }
 
-// parser holds the state of one Parse. It is a value on the caller's stack:
-// a text without problems costs one allocation, the slice of channels.
+// parser holds the state of one Parse call. It stays on the caller's stack, so a valid text costs
+// one allocation, for the slice of channels.
 type parser struct {
 	text     string
-	number   int    // of the channel
+	number   int    // index of the current channel
 	seen     uint16 // known keys of the channel, one bit each
 	problems []Problem
-	spans    *[]span // where the pairs are; nil unless a Document wants them
+	spans    *[]span // positions of the pairs; nil unless parsing for a Document
 }
 
-// span is where a pair stands in the text.
+// span is the position of a pair in the text.
 type span struct {
 	channel          int
 	key              string
-	start            int // of the key
-	valueAt, valueTo int // of the value; valueTo ends the pair
+	start            int // offset of the key
+	valueAt, valueTo int // bounds of the value; valueTo is also the end of the pair
 }
 
 func (p *parser) err() error {
@@ -92,8 +90,8 @@ func (p *parser) channel(c *Channel, start, end int) {
 	p.complete(c, start)
 }
 
-// skip returns the start of the next word. Tabs and line ends separate words
-// for a person but not for the server, so they are problems.
+// skip returns the start of the next word. Tabs and line breaks are reported as problems, because
+// they look like separators but the server does not treat them as such.
 func (p *parser) skip(at, end int) int {
 	for at < end {
 		switch c := p.text[at]; c {
@@ -113,7 +111,7 @@ const (
 	byteGood = iota
 	byteEnd  // ends the word
 	byteEqual
-	byteBad // does not belong in a value: reported, kept in the word
+	byteBad // not allowed in a value; reported, but kept in the word
 )
 
 // read-only
@@ -131,7 +129,7 @@ var byteClass = func() (t [256]uint8) {
 	return t
 }()
 
-// word is a run without separators. eq is the offset of its first '=', or -1.
+// word is a run of bytes without separators. eq is the offset of its first '=', or -1.
 type word struct {
 	start, end, eq int
 	bad            bool
@@ -142,7 +140,7 @@ func (p *parser) word(at, end int) word {
 	text := p.text[:end]
 	for ; at < len(text); at++ {
 		class := byteClass[text[at]]
-		if class == byteGood { // nearly always
+		if class == byteGood { // the common case
 			continue
 		}
 		if class == byteEnd {
@@ -225,7 +223,8 @@ func (p *parser) assign(c *Channel, k, v word) int {
 	return v.end
 }
 
-// badBytes reports whole characters: nobody knows a no-break blank by its two bytes.
+// badBytes reports whole characters, because a no-break space is hard to recognize from its two
+// bytes.
 func (p *parser) badBytes(key string, from, to int) {
 	for i := from; i < to; {
 		_, n := utf8.DecodeRuneInString(p.text[i:to])
@@ -257,9 +256,9 @@ func (p *parser) extraAllowed(c *Channel, key, value string, keyAt, valueAt int)
 	return true
 }
 
-// scanned are the texts that the server looks for anywhere in a channel, or
-// that end a host for it, except localhost: the canonical form begins with
-// that key, so a later "localhost" is never mistaken for it.
+// scanned lists the strings that the server searches for anywhere in a channel or treats as the end
+// of a host. localhost is omitted: the canonical form begins with that key, so a later "localhost"
+// is never mistaken for it.
 var scanned = [...]string{
 	KeyLocalPort, KeyLocalHeartbeatPort, KeyRemoteHost, KeyRemotePort, KeyRemoteHeartbeatPort,
 	KeyRemoteNodeID, uwalStop, KeyIsCascade, KeyIsCrossRegion, KeySSLMode,
@@ -267,9 +266,9 @@ var scanned = [...]string{
 
 // keyInside returns the first scanned text that s contains, or "".
 func keyInside(s string) string {
-	for i := 0; i+len(KeySSLMode) <= len(s); i++ { // the shortest
+	for i := 0; i+len(KeySSLMode) <= len(s); i++ { // the shortest key
 		switch s[i] {
-		case 'l', 'r', 'i', 's': // with which they all begin
+		case 'l', 'r', 'i', 's': // the first letters of the keys
 			for _, key := range scanned {
 				if strings.HasPrefix(s[i:], key) {
 					return key
@@ -280,7 +279,7 @@ func keyInside(s string) string {
 	return ""
 }
 
-// see marks a key as given and returns its number.
+// see marks a key as present and returns its number.
 func (p *parser) see(key string, at int) known {
 	k := lookUp(key)
 	if k == unknown {
@@ -293,7 +292,7 @@ func (p *parser) see(key string, at int) known {
 	return k
 }
 
-// complete checks what concerns the channel as a whole.
+// complete runs the checks that apply to the channel as a whole.
 func (p *parser) complete(c *Channel, start int) {
 	for k := unknown + 1; k <= lastRequired; k++ {
 		if p.seen&(1<<k) == 0 {

@@ -5,9 +5,9 @@ package replconn
 
 import "slices"
 
-// place finds out where members listen that do not say it themselves, because none
-// of their settings can be read: there where others look for a member and none is.
-// One whose place is found may leave a single one for the next.
+// place infers the endpoints of members that have no valid settings. A candidate is an endpoint
+// that other members point to but that no member claims. Placing one member may leave a single
+// candidate for the next.
 func (r *rebuilding) place() {
 	for {
 		var silent []int
@@ -31,7 +31,7 @@ func (r *rebuilding) place() {
 			}
 			if known || crossKnown {
 				found = true
-				break // it may have been counted among those that others look for
+				break // its endpoint may have been a candidate for other members
 			}
 		}
 		if !found {
@@ -40,9 +40,9 @@ func (r *rebuilding) place() {
 	}
 }
 
-// sought returns the one endpoint at which others, inside the cluster or from the
-// other one, look for a member, and nobody is who says so, and that can be member
-// i's. alone says that no other member is without a place.
+// sought returns the only unclaimed endpoint that other members point to and that could belong to
+// member i. crossing selects links from the other cluster instead of links within the cluster.
+// alone indicates that all other members have an endpoint.
 func (r *rebuilding) sought(i int, crossing, alone bool) (at Endpoint, ok bool) {
 	for _, l := range r.all {
 		there := l.channel.Remote
@@ -51,14 +51,14 @@ func (r *rebuilding) sought(i int, crossing, alone bool) (at Endpoint, ok bool) 
 		case !ok:
 			at, ok = there, true
 		case !at.Host.SameMachine(there.Host) || at.Port != there.Port:
-			return Endpoint{}, false // two of them
+			return Endpoint{}, false // ambiguous
 		}
 	}
 	return at, ok
 }
 
-// canBe reports whether what can be read in the broken settings of a member says
-// that it listens there. When nothing can, it is there if nobody else can be.
+// canBe reports whether the readable parts of a member's invalid settings are consistent with the
+// endpoint. If nothing is readable, the endpoint matches only if no other member could own it.
 func (r *rebuilding) canBe(i int, at Endpoint, alone bool) bool {
 	hint := false
 	for _, l := range r.broken {
@@ -74,7 +74,7 @@ func (r *rebuilding) canBe(i int, at Endpoint, alone bool) bool {
 	return !hint && alone
 }
 
-// unread counts the settings of a member that cannot be read.
+// unread counts a member's settings that do not parse.
 func (r *rebuilding) unread(i int) (n int) {
 	for _, l := range r.broken {
 		if l.from == i {
@@ -84,8 +84,7 @@ func (r *rebuilding) unread(i int) (n int) {
 	return n
 }
 
-// unknown reports whether nobody can say where a member listens, because of its
-// settings that cannot be read.
+// unknown reports whether a member's endpoint is unknown because its settings do not parse.
 func (r *rebuilding) unknown(m Member) bool {
 	return m.Endpoint == Endpoint{} && slices.ContainsFunc(r.broken, func(l link) bool { return r.name(l.from) == m.Name })
 }

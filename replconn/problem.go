@@ -11,19 +11,18 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is matched by every error of [Parse] and of the functions that
-// parse on the way.
+// ErrInvalid is matched by every error of [Parse] and of the functions that call it.
 var ErrInvalid = errors.New("replconn: invalid value")
 
-// Reason says what is wrong with a value. Its text is stable and made for
-// programs: "port-range".
+// Reason identifies what is wrong with a value. Its text form, such as "port-range", is stable and
+// intended for programs.
 type Reason uint8
 
-// The reasons for which [Parse] refuses a value.
+// The reasons for which [Parse] rejects a value.
 const (
-	ReasonMissingKey   Reason = iota + 1 // a required key is not there
-	ReasonDuplicateKey                   // a key is there twice; readers take the first
-	ReasonKeyCase                        // a key is known in another case; readers mind the case
+	ReasonMissingKey   Reason = iota + 1 // a required key is missing
+	ReasonDuplicateKey                   // a key appears twice; readers use the first
+	ReasonKeyCase                        // a known key is not in lower case; readers are case-sensitive
 	ReasonNoEquals                       // a word without '='
 	ReasonNoKey                          // '=' without a key before it
 	ReasonEmptyValue                     // a key without a value
@@ -35,15 +34,15 @@ const (
 	ReasonNodeIDRange                    // a node id outside 0..2147483647
 	ReasonBadFlag                        // neither "true" nor "false"
 	ReasonBadSSLMode                     // not a mode of the lite build
-	ReasonKeyInside                      // a host or an unknown pair contains a key that readers would find there
-	ReasonBadCharacter                   // a tab, line end, quote, '\', '#' or a character outside ASCII
-	ReasonUwalPair                       // remoteuwalhost and remoteuwalport not together
+	ReasonKeyInside                      // a host or unknown pair contains a key name that readers would match
+	ReasonBadCharacter                   // a tab, line break, quote, '\', '#' or non-ASCII character
+	ReasonUwalPair                       // only one of remoteuwalhost and remoteuwalport is set
 )
 
 var reasons = labels{ // read-only
 	ReasonMissingKey:   {"missing-key", "required key is missing"},
-	ReasonDuplicateKey: {"duplicate-key", "key is given twice, readers take the first"},
-	ReasonKeyCase:      {"key-case", "key must be written in lower case, readers ignore this spelling"},
+	ReasonDuplicateKey: {"duplicate-key", "key appears twice; only the first is used"},
+	ReasonKeyCase:      {"key-case", "key must be written in lower case; this spelling is ignored"},
 	ReasonNoEquals:     {"no-equals", "word is not key=value"},
 	ReasonNoKey:        {"no-key", "'=' without a key"},
 	ReasonEmptyValue:   {"empty-value", "key without a value"},
@@ -55,8 +54,8 @@ var reasons = labels{ // read-only
 	ReasonNodeIDRange:  {"node-id-range", "node id is not between 0 and 2147483647"},
 	ReasonBadFlag:      {"bad-flag", "must be exactly true or false"},
 	ReasonBadSSLMode:   {"bad-sslmode", "must be disable, allow, prefer, require, verify-ca or verify-full"},
-	ReasonKeyInside:    {"key-inside", "contains the name of another key, which readers would find here"},
-	ReasonBadCharacter: {"bad-character", "character is not allowed, use blanks between pairs and plain ASCII"},
+	ReasonKeyInside:    {"key-inside", "contains the name of another key, which openGauss would mistake for that key"},
+	ReasonBadCharacter: {"bad-character", "character is not allowed; use plain ASCII, with spaces between pairs"},
 	ReasonUwalPair:     {"uwal-pair", "remoteuwalhost and remoteuwalport must be given together"},
 }
 
@@ -66,16 +65,16 @@ func (r Reason) String() string { return reasons.code("Reason", uint8(r)) }
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (r Reason) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// Problem is one thing that is wrong with a value.
+// Problem is one error in a value.
 type Problem struct {
 	Reason  Reason
-	Channel int    // number of the channel between commas, from 0
-	Key     string // the key it concerns; empty for a word without one
-	Text    string // what stands at Offset: the value, word or character
-	Offset  int    // of Text in the value, in bytes from 0
+	Channel int    // zero-based index of the comma-separated channel
+	Key     string // the affected key; empty for a word without a key
+	Text    string // the value, word or character at Offset
+	Offset  int    // zero-based byte offset of Text in the value
 }
 
-// Error says what is wrong, where, and the reason's code.
+// Error returns the position, description and reason code of the problem.
 func (p Problem) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "offset %d: ", p.Offset)
@@ -92,8 +91,8 @@ func (p Problem) Error() string {
 // Is makes every Problem match [ErrInvalid].
 func (p Problem) Is(target error) bool { return target == ErrInvalid }
 
-// ParseError holds everything that is wrong with a value, in the order of the
-// text. It matches [ErrInvalid], and [errors.As] finds the first [Problem].
+// ParseError holds all problems of a value, in text order. It matches [ErrInvalid], and [errors.As]
+// finds the first [Problem].
 type ParseError struct {
 	Problems []Problem // never empty
 }
@@ -104,5 +103,5 @@ func (e *ParseError) Error() string { return problem.Join(ErrInvalid, e.Problems
 // Is makes the error match [ErrInvalid].
 func (e *ParseError) Is(target error) bool { return target == ErrInvalid }
 
-// Unwrap returns the problems one by one.
+// Unwrap returns the individual problems.
 func (e *ParseError) Unwrap() []error { return problem.Errors(e.Problems) }

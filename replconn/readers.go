@@ -11,10 +11,10 @@ import (
 	"unicode/utf8"
 )
 
-// Reader is a program, or a part of one, that reads values in its own way.
+// Reader identifies a program or component that has its own way of parsing values.
 type Reader uint8
 
-// The readers that [Lint] knows.
+// The readers that [Lint] checks.
 const (
 	// ReaderCareful is [Parse].
 	ReaderCareful Reader = iota
@@ -30,12 +30,12 @@ const (
 	ReaderSDR
 	// ReaderHeartbeat is the heartbeat thread.
 	ReaderHeartbeat
-	// ReaderPeers are the places where the server compares the host as text
-	// with the address of a connection: pg_hba's check for internal
-	// connections, the heartbeat's list of peers, the WAL sender's channel.
+	// ReaderPeers covers the places where the server compares the host, as text, with the address
+	// of a connection: pg_hba's check for internal connections, the heartbeat's list of peers, and
+	// the WAL sender's channel.
 	ReaderPeers
-	// ReaderFile is what handles the line in postgresql.conf: gs_guc, and the
-	// synchronisation of the configuration from the primary.
+	// ReaderFile covers the code that handles the line in postgresql.conf: gs_guc, and
+	// configuration synchronization from the primary.
 	ReaderFile
 )
 
@@ -68,11 +68,11 @@ const (
 	pollBuffer = 63  // NAMEDATALEN - 1, including the NUL
 )
 
-// PollCM reads the text of replconninfo1 as the server's SQL function
-// read_disable_conn_file does (postmaster.cpp): of the first 127 bytes, the
-// first two words must be localhost=<v> and localport=<v>. If it returns
-// false, with the key that was not found, the function raises an error and the
-// cluster manager can neither lock nor unlock the instance.
+// PollCM parses replconninfo1 as the server's SQL function read_disable_conn_file does
+// (postmaster.cpp). The function reads the first 127 bytes, and the first two words must be
+// localhost=<v> and localport=<v>. Otherwise PollCM returns the missing key and false. In that case
+// the SQL function raises an error, and the cluster manager can neither lock nor unlock the
+// instance.
 func PollCM(text string) (p Poll, missing string, ok bool) {
 	if i := strings.IndexByte(text, 0); i >= 0 {
 		text = text[:i]
@@ -90,7 +90,7 @@ func PollCM(text string) (p Poll, missing string, ok bool) {
 	return p, "", true
 }
 
-// clip keeps what fits into the window without cutting a character.
+// clip truncates text to the window at a character boundary.
 func clip(text string) string {
 	if len(text) <= pollWindow {
 		return text
@@ -102,7 +102,7 @@ func clip(text string) string {
 	return text[:n]
 }
 
-// pollWords returns strtok with a blank as the only separator.
+// pollWords returns an equivalent of strtok with a space as the only separator.
 func pollWords(text string) func() string {
 	return func() (w string) {
 		w, text, _ = strings.Cut(strings.TrimLeft(text, " "), " ")
@@ -110,9 +110,8 @@ func pollWords(text string) func() string {
 	}
 }
 
-// pollField is sscanf_s(word, "<key>=%s", buffer, 63): white space before the
-// value is passed over, white space ends it, and a value that does not fit
-// fails.
+// pollField mirrors sscanf_s(word, "<key>=%s", buffer, 63). It skips leading white space, ends the
+// value at the next white space, and fails if the value does not fit.
 func pollField(word, key string) (string, bool) {
 	value, ok := strings.CutPrefix(word, key+"=")
 	if !ok {
@@ -126,37 +125,36 @@ func pollField(word, key string) (string, bool) {
 	return value, value != "" && len(value) < pollBuffer
 }
 
-// isPinnable is isVaildIp (postmaster.cpp): whether disable_conn accepts the
-// host when the cluster manager pins standbys to it.
+// isPinnable mirrors isVaildIp (postmaster.cpp). It reports whether disable_conn accepts the host
+// when the cluster manager pins standbys to it.
 func isPinnable(h Host) bool {
 	_, ok := h.Addr()
 	return ok
 }
 
-// sdrPattern is the expression of gs_sdr for a value inside the cluster
-// (streaming_base.py, __set_original_repl_info), without the name in front.
+// sdrPattern is gs_sdr's regular expression for a value within the cluster (streaming_base.py,
+// __set_original_repl_info), without the leading setting name.
 var sdrPattern = sync.OnceValue(func() *regexp.Regexp {
 	const host = `((?:[0-9]{1,3}\.){3}[0-9]{1,3}|(?:[a-f0-9]{1,4}:){7}[a-f0-9]{1,4})`
 	return regexp.MustCompile(`^localhost=` + host + ` localport=(\d{4,5}) localheartbeatport=(\d{4,5}) localservice=(\d{4,5})` +
 		` remotehost=` + host + ` remoteport=(\d{4,5}) remoteheartbeatport=(\d{4,5}) remoteservice=(\d{4,5})`)
 })
 
-// SDRMatch is what gs_sdr takes out of a value, as it spells it.
+// SDRMatch holds the fields that gs_sdr extracts from a value, in their original spelling.
 type SDRMatch struct {
 	Local, Remote SDREndpoint
-	// Rest is the text behind the eight fields. Of it, gs_sdr writes back
-	// nothing: it puts its own two flags there, or none.
+	// Rest is the text after the eight fields. gs_sdr discards it, and writes either its own two
+	// flags or nothing in its place.
 	Rest string
 }
 
 // SDREndpoint is one side of an [SDRMatch].
 type SDREndpoint struct{ Host, Port, HeartbeatPort, ServicePort string }
 
-// MatchSDR reads a replconninfo value as gs_sdr does when it prepares a
-// cluster for streaming disaster recovery and when it undoes that: exactly the
-// eight fields in their order, one blank between them, ports of four or five
-// digits, IPv4 or IPv6 in eight groups of lower case. False means that gs_sdr
-// stops with an error.
+// MatchSDR parses a replconninfo value as gs_sdr does when it sets up or removes streaming disaster
+// recovery. gs_sdr requires exactly the eight fields in order, separated by single spaces. Ports
+// must have four or five digits, and hosts must be IPv4 addresses or IPv6 addresses in eight
+// lower-case groups. False means that gs_sdr stops with an error.
 func MatchSDR(text string) (SDRMatch, bool) {
 	m := sdrPattern().FindStringSubmatch(text)
 	if m == nil {
@@ -169,6 +167,6 @@ func MatchSDR(text string) (SDRMatch, bool) {
 	}, true
 }
 
-// peerText is how the server spells the address of a connection when it
-// compares it with a host's text; zones are taken off on both sides.
+// peerText returns the address of a connection as the server spells it for comparison with a host.
+// The server strips the zones from both.
 func peerText(addr netip.Addr) string { return addr.WithZone("").String() }

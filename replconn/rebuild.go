@@ -8,16 +8,15 @@ import (
 	"strconv"
 )
 
-// Rebuild makes the mesh again from the settings of all its members, and lists
-// every contradiction it meets. With none, [Mesh.Settings] of the result says
-// the same as the settings given, though not always in the same slots and
-// spelling, and without keys this package does not know.
+// Rebuild reconstructs a mesh from the settings of all its members and lists every conflict. If
+// there are none, [Mesh.Settings] of the result is equivalent to the input, although slots and
+// spelling may differ and unknown keys are dropped.
 //
-// Not in the settings, and so not in the result: which of two clusters is
-// which (the first member's is 0), the port of SQL clients, cascade standbys
-// under streaming disaster recovery, anything at all about a single member.
-// With contradictions the result is the best that could be made of them: a member
-// whose own settings cannot be read is where the others look for it.
+// Some facts cannot be recovered from the settings: which of two clusters is which (the first
+// member's cluster is 0), the SQL client port, cascade standbys under streaming disaster recovery,
+// and anything about the member of a one-member mesh. If there are conflicts, the result is a best
+// effort: a member whose own settings do not parse gets the endpoint that the other members point
+// to.
 func Rebuild(all []MemberSettings) (Mesh, []Conflict) {
 	r := &rebuilding{mesh: Mesh{Members: make([]Member, len(all))}, links: make(map[[2]int]link)}
 	for i, s := range all {
@@ -45,22 +44,22 @@ func Rebuild(all []MemberSettings) (Mesh, []Conflict) {
 	return r.mesh, r.found
 }
 
-// link is a channel on its way from one member to another.
+// link is a channel from one member to another.
 type link struct {
 	from    int
 	slot    Slot
 	channel Channel
 }
 
-// crosses reports whether the link leads to the other cluster.
+// crosses reports whether the link points to the other cluster.
 func (l link) crosses() bool { return l.slot.IsCrossCluster() || l.channel.IsCrossRegion.Bool() }
 
 type rebuilding struct {
 	mesh   Mesh
-	all    []link          // as they were found
+	all    []link          // in the order found
 	links  map[[2]int]link // by member and peer
-	broken []link          // what could be read of settings that are not valid
-	inside int             // links inside a cluster
+	broken []link          // the readable parts of invalid settings
+	inside int             // number of links within a cluster
 	found  []Conflict
 }
 
@@ -97,7 +96,7 @@ func (r *rebuilding) collect(i int, s Settings) {
 	}
 }
 
-// recovery finds out which kind of disaster recovery there is.
+// recovery determines the kind of disaster recovery.
 func (r *rebuilding) recovery() {
 	for _, l := range r.all {
 		kind := RecoveryNone
@@ -117,7 +116,7 @@ func (r *rebuilding) recovery() {
 	}
 }
 
-// localSide puts together what the settings of one member say of itself.
+// localSide derives a member's endpoint from the local sides of its channels.
 func (r *rebuilding) localSide(i int) {
 	m := &r.mesh.Members[i]
 	var inside, cross *Endpoint
@@ -155,8 +154,8 @@ func (r *rebuilding) localSide(i int) {
 	}
 }
 
-// differ adds a conflict for each field in which two endpoints differ. bare
-// says that got has host and port only.
+// differ adds a conflict for each field in which two endpoints differ. bare indicates that got has
+// only a host and a port.
 func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpoint, bare bool) {
 	host, keys := KeyLocalHost, [...]string{KeyLocalPort, KeyLocalHeartbeatPort, KeyLocalService}
 	if kind == ConflictRemote {
@@ -185,12 +184,12 @@ func (r *rebuilding) differ(l link, kind ConflictKind, peer int, got, want Endpo
 	}
 }
 
-// resolve finds the member to which a link leads.
+// resolve finds the member that a link points to.
 func (r *rebuilding) resolve(l link) {
 	to := r.listener(l)
 	switch {
 	case to < 0 && slices.ContainsFunc(r.mesh.Members, r.unknown):
-		return // it may lead to that one
+		return // the link may point to the member whose endpoint is unknown
 	case to < 0:
 		r.add(l, Conflict{Kind: ConflictUnknownPeer, Got: l.channel.Remote.String()})
 		return
@@ -205,8 +204,8 @@ func (r *rebuilding) resolve(l link) {
 	r.links[[2]int{l.from, to}] = l
 }
 
-// listener returns the member that listens at the link's remote side: another
-// one when there is one, else its own, else -1.
+// listener returns the member that listens at the link's remote endpoint, or -1. It prefers another
+// member to the link's own.
 func (r *rebuilding) listener(l link) int {
 	found := -1
 	at := l.channel.Remote

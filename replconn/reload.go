@@ -5,8 +5,8 @@ package replconn
 
 import "slices"
 
-// Mode is what a server is at the moment of a reload, as far as its channels
-// can change it.
+// Mode is the role of a server at the time of a reload. Only the roles that a channel change can
+// affect are distinguished.
 type Mode uint8
 
 // The modes of a server (db_role, ServerMode in replicainternal.h).
@@ -28,91 +28,84 @@ func (m Mode) String() string { return modes.code("Mode", uint8(m)) }
 // MarshalText implements [encoding.TextMarshaler] with the name.
 func (m Mode) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
-// Running is what must be known of a running server to say what a reload does.
+// Running is the state of a running server that determines the effect of a reload.
 type Running struct {
 	Mode Mode
 	// Receiver is the setting whose channel the WAL receiver uses; zero when
 	// there is no receiver.
 	Receiver Slot
-	// Connections is static_connections as the server shows it. 0 means as many
-	// as there are channels.
+	// Connections is static_connections as the server reports it. 0 means the number of channels.
 	Connections int
-	// DMS is enable_dms: a normal server then stays normal.
+	// DMS is enable_dms. If it is set, a server in normal mode stays in normal mode.
 	DMS bool
-	// SharedStorage says that the log is on a shared device or that the server
-	// belongs to a dual cluster; channels are then looked after in normal mode
-	// too.
+	// SharedStorage indicates that the WAL is on a shared device or that the server belongs to a
+	// dual cluster. Such a server applies channel changes even in normal mode.
 	SharedStorage bool
 }
 
-// Listener is an address of the channels' local sides. The port is what
-// remains of it in sixteen bits.
+// Listener is the local address of one or more channels. The port is truncated to 16 bits.
 type Listener struct {
 	Host string
 	Port uint16
 }
 
-// SlotChange is what a reload makes of one setting whose text differs.
+// SlotChange is the effect of a reload on one setting whose text changed.
 type SlotChange struct {
 	Slot    Slot
 	Change  Change
-	Reading Reading // of the new text
-	// Refused says that the new text does not pass the check: it is logged,
-	// the old value stays, other settings still change.
+	Reading Reading // the result of parsing the new text
+	// Refused indicates that the new text fails the check. The server logs the failure and keeps
+	// the old value, but still applies the other settings.
 	Refused bool
 }
 
 // Effect is what a reload does to a running server.
 type Effect struct {
-	Changes []SlotChange // in the order of the slots, only where texts differ
-	// Unpredictable says that an old or new text raises an error or leaves its
-	// buffer inside the server ([OutcomeRaised], [OutcomeOverrun]); the rest of
-	// the Effect then holds only if that happens to do no harm.
+	Changes []SlotChange // the settings whose text changed, in slot order
+	// Unpredictable indicates that an old or new text raises an error or overruns a buffer in the
+	// server ([OutcomeRaised], [OutcomeOverrun]). The other fields then hold only if that turns out
+	// to be harmless.
 	Unpredictable bool
-	// Deferred says that the server is and stays in normal mode, where it does
-	// not look at its connections and listeners: all of them stay.
+	// Deferred indicates that the server stays in normal mode, in which it leaves all connections
+	// and listeners unchanged.
 	Deferred bool
-	// SendersEnded are the channels whose WAL senders are ended; the standbys
-	// connect again. A change of cross_cluster_replconninfo<n> ends the senders
-	// of replconninfo<n> and none of its own: the server compares its numbers
-	// only.
+	// SendersEnded lists the channels whose WAL senders are terminated. Their standbys reconnect. A
+	// change of cross_cluster_replconninfo<n> terminates the senders of replconninfo<n> instead of
+	// its own, because the server compares only the numbers.
 	SendersEnded []Slot
-	// Kept are the settings that had a channel and whose senders go on, whether
-	// the channel is still there or not.
+	// Kept lists the settings that had a channel and whose senders keep running, even if the
+	// channel was removed.
 	Kept []Slot
-	// ReceiverRestarted says that the WAL receiver is ended and started again.
+	// ReceiverRestarted indicates that the WAL receiver is restarted.
 	ReceiverRestarted bool
-	// ListenersRebuilt says that the HA listen sockets are brought in line with
-	// the new channels: Opened and Closed. The server's own port+1 is never
-	// closed.
+	// ListenersRebuilt indicates that the HA listen sockets are updated to match the new channels,
+	// as listed in Opened and Closed. The server's own port+1 is never closed.
 	ListenersRebuilt bool
 	Opened, Closed   []Listener
-	// Unopened are addresses of new channels that get no listener now.
+	// Unopened lists the addresses of new channels for which this reload opens no listener.
 	Unopened []Listener
-	// HeartbeatRestarted says that the heartbeat thread, when it runs, listens
-	// anew and drops its connections.
+	// HeartbeatRestarted indicates that the heartbeat thread, if it is running, reopens its
+	// listeners and drops its connections.
 	HeartbeatRestarted bool
-	// CrossRegion says whether the server is in cross-region mode afterwards.
+	// CrossRegion indicates whether the server is in cross-region mode after the reload.
 	CrossRegion bool
-	// Connections is static_connections afterwards; Stale says that it is not
-	// the number of channels.
+	// Connections is static_connections after the reload. Stale indicates that it differs from the
+	// number of channels.
 	Connections int
 	Stale       bool
-	// Mode is the mode afterwards. A normal server becomes primary when
-	// replconninfo1 is (re)assigned while there is a channel, a primary becomes
-	// normal when its count of connections is 0.
+	// Mode is the mode after the reload. A normal server becomes primary if replconninfo1 is
+	// (re)assigned while a channel exists. A primary becomes normal if its connection count is 0.
 	Mode Mode
 }
 
-// Reload says what a running server does when its configuration is reloaded
-// and its settings were old and are now new: a function of its arguments, with
-// no server asked. It follows the assign hooks and IsReplConnInfoChanged in
-// guc_storage.cpp, UpdateCrossRegionMode, check_and_reset_ha_listen_port and
-// CreateHaListenSocket in postmaster.cpp, and deal_with_sigup in heartbeat.cpp
-// (single-node build, 7.0.0-RC2).
+// Reload predicts what a running server does when a configuration reload changes its settings from
+// old to new. It is a pure function and contacts no server. It follows the assign hooks and
+// IsReplConnInfoChanged in guc_storage.cpp, UpdateCrossRegionMode, check_and_reset_ha_listen_port
+// and CreateHaListenSocket in postmaster.cpp, and deal_with_sigup in heartbeat.cpp (single-node
+// build, 7.0.0-RC2).
 //
-// The settings are taken to stand in the configuration file in the order of
-// [Slots], and replconninfo1 to stand there when its text is not empty.
+// Reload assumes that the settings appear in the configuration file in the order of [Slots], and
+// that replconninfo1 appears there if its text is not empty.
 func Reload(old, new Settings, running Running) Effect {
 	r := reload{running: running, effect: Effect{Mode: running.Mode}}
 	r.assign(old, new)
@@ -128,7 +121,7 @@ func Reload(old, new Settings, running Running) Effect {
 	return r.effect
 }
 
-// channelSet is what the server has stored; index is the Slot.
+// channelSet holds the channels that the server has stored, indexed by Slot.
 type channelSet [2*SlotsPerKind + 1]*ServerChannel
 
 func count(set channelSet) (n int) {
@@ -148,7 +141,7 @@ type reload struct {
 	effect        Effect
 }
 
-// read stores what the server reads in a text.
+// read parses a text as the server does and records whether the result is unpredictable.
 func (r *reload) read(text string) (*ServerChannel, Reading) {
 	reading := ParseServer(text)
 	if reading.Outcome == OutcomeRaised || reading.Outcome == OutcomeOverrun {
@@ -199,8 +192,8 @@ func (r *reload) becomePrimary() {
 	}
 }
 
-// crossRegion is UpdateCrossRegionMode: the count of connections is taken anew
-// only when the mode changes.
+// crossRegion mirrors UpdateCrossRegionMode, which recounts the connections only when the mode
+// changes.
 func (r *reload) crossRegion() {
 	crosses := func(set channelSet) bool {
 		return slices.ContainsFunc(set[:Own(SlotsPerKind)+1], func(c *ServerChannel) bool { return c != nil && c.IsCrossRegion })
@@ -215,8 +208,8 @@ func (r *reload) crossRegion() {
 	}
 }
 
-// reset is check_and_reset_ha_listen_port, and the heartbeat thread's answer
-// to the same changes.
+// reset mirrors check_and_reset_ha_listen_port and the heartbeat thread's response to the same
+// changes.
 func (r *reload) reset() {
 	e := &r.effect
 	refresh := false

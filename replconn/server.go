@@ -9,25 +9,24 @@ import (
 	"strings"
 )
 
-// Outcome says how far the server, or gs_ctl, gets with a value.
+// Outcome is the result of parsing a value in the server or in gs_ctl.
 type Outcome uint8
 
 // The outcomes of a [Reading].
 const (
-	// OutcomeNone: accepted, and there is no channel in it.
+	// OutcomeNone: the value is accepted and contains no channel.
 	OutcomeNone Outcome = iota
-	// OutcomeChannels: accepted, with the channels of the Reading.
+	// OutcomeChannels: the value is accepted, and the Reading holds its channels.
 	OutcomeChannels
-	// OutcomeRefused: the check hook refuses the value. A server does not start
-	// with it; on reload the old value stays and a line is logged; ALTER SYSTEM
-	// fails. gs_ctl finds no channel.
+	// OutcomeRefused: the check hook rejects the value. The server does not start with it, a reload
+	// logs a message and keeps the old value, and ALTER SYSTEM fails. gs_ctl finds no channel.
 	OutcomeRefused
 	// OutcomeRaised: the value passes the check, then copying an over-long host
 	// raises an error inside the assign hook. gs_ctl exits with status 1.
 	OutcomeRaised
-	// OutcomeOverrun: a host is not followed by a blank, and the scanner runs
-	// past the end of the buffer or writes outside of it. What happens depends
-	// on what lies in memory there: from nothing visible to a crash.
+	// OutcomeOverrun: a host is not followed by a space, and the scanner reads or writes past the
+	// end of its buffer. Depending on the memory contents, the effect ranges from nothing visible
+	// to a crash.
 	OutcomeOverrun
 )
 
@@ -45,8 +44,8 @@ func (o Outcome) String() string { return outcomes.code("Outcome", uint8(o)) }
 // MarshalText implements [encoding.TextMarshaler] with the code.
 func (o Outcome) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
-// ServerChannel is a channel as the server holds it (struct replconninfo in
-// replicainternal.h): texts and C ints, nothing checked. It is comparable.
+// ServerChannel is a channel as the server stores it (struct replconninfo in replicainternal.h),
+// with unvalidated strings and C ints. It is comparable.
 type ServerChannel struct {
 	LocalHost           string
 	LocalPort           int32
@@ -62,21 +61,21 @@ type ServerChannel struct {
 	SSLMode             string // lite build only
 }
 
-// Reading is what a scanner of openGauss makes of a value.
+// Reading is the result of parsing a value with an openGauss scanner.
 type Reading struct {
 	Outcome Outcome
 	// Channels are all channels the scanner stores. It is empty unless Outcome
 	// is OutcomeChannels.
 	Channels []ServerChannel
-	// Key is the key at which the value was refused, raised an error or ran
-	// over.
+	// Key is the key at which the scanner rejected the value, raised an error or overran its
+	// buffer.
 	Key string
-	// Offset is where: of the channel for OutcomeRefused, otherwise of the host.
+	// Offset is the position of the channel for OutcomeRefused, and of the host otherwise.
 	Offset int
 }
 
-// Effective returns the one channel that is used: element 0 of the server's
-// array, which all its code reads, or what gs_ctl is left with.
+// Effective returns the channel that is actually used: element 0 of the server's array, which all
+// server code reads, or the channel that gs_ctl keeps.
 func (r Reading) Effective() (ServerChannel, bool) {
 	if len(r.Channels) == 0 {
 		return ServerChannel{}, false
@@ -84,24 +83,23 @@ func (r Reading) Effective() (ServerChannel, bool) {
 	return r.Channels[0], true
 }
 
-// ParseServer reads a value as the server does (single-node build of
-// openGauss-server 7.0.0-RC2, commit 7e1fc94a): the check hook, then the assign
-// hook's parser; in guc_storage.cpp check_replconninfo and ParseReplConnInfo,
-// in guc.cpp CheckReplChannel. Everything that differs from a careful reading
-// is reproduced:
-//   - keys are found as substrings, first occurrence, wherever they are;
-//   - any mix of blanks and '=' separates key and value, also none;
-//   - ports are whatever atoi makes of the digits, without a range;
-//   - a host ends at a blank or at the name of its port, nothing else;
-//   - a flag is set if "true" follows, whatever comes after that;
-//   - unknown words, empty channels between commas and all channels but the
+// ParseServer parses a value as the server does (single-node build of openGauss-server 7.0.0-RC2,
+// commit 7e1fc94a). It runs the check hook and then the assign hook's parser (check_replconninfo
+// and ParseReplConnInfo in guc_storage.cpp, CheckReplChannel in guc.cpp). All differences from
+// [Parse] are reproduced:
+//   - A key matches at its first occurrence as a substring, anywhere.
+//   - Any run of spaces and '=', even an empty one, separates key and value.
+//   - Ports are converted with atoi, without a range check.
+//   - A host ends only at a space or at the name of its port key.
+//   - A flag is set if "true" follows, regardless of what comes after that.
+//   - Unknown words, empty channels between commas and all channels but the
 //     first are ignored.
 //
-// Text behind a NUL byte is not seen. Letters are those of ASCII, as in the C
-// and UTF-8 locales.
+// Text after a NUL byte is ignored. Only ASCII letters count as letters, as in the C and UTF-8
+// locales.
 func ParseServer(text string) Reading { return readServer(text, false) }
 
-// ParseServerLite is [ParseServer] for the lite build, which knows sslmode.
+// ParseServerLite is [ParseServer] for the lite build, which supports sslmode.
 func ParseServerLite(text string) Reading { return readServer(text, true) }
 
 func readServer(text string, lite bool) Reading {
@@ -129,11 +127,11 @@ func readServer(text string, lite bool) Reading {
 	return r
 }
 
-// scanner walks over a value like the C code: a buffer that ends in a NUL, in
-// which the comma behind the current channel has become a NUL too.
+// scanner traverses a value as the C code does. The buffer is NUL-terminated, and the comma after
+// the current channel is replaced by a NUL.
 type scanner struct {
 	buf        []byte
-	start, end int // of the current channel
+	start, end int // bounds of the current channel
 	failedKey  string
 	failedAt   int
 }
@@ -149,7 +147,7 @@ func newScanner(text string) *scanner {
 
 func (s *scanner) blank() bool { return len(bytes.Trim(s.buf, " \x00")) == 0 }
 
-// rewind begins again with the first channel; the commas come back.
+// rewind returns to the first channel and restores the commas.
 func (s *scanner) rewind() {
 	for i := range s.buf[:len(s.buf)-1] {
 		if s.buf[i] == 0 {
@@ -159,8 +157,8 @@ func (s *scanner) rewind() {
 	s.end = -1
 }
 
-// next moves to the next channel as strtok_r does: commas before it are
-// skipped, the comma behind it is overwritten.
+// next advances to the next channel as strtok_r does: it skips leading commas and overwrites the
+// trailing comma.
 func (s *scanner) next() bool {
 	last := len(s.buf) - 1
 	s.start = s.end + 1
@@ -179,8 +177,8 @@ func (s *scanner) next() bool {
 	return true
 }
 
-// find returns the place behind a key and the blanks and '=' that follow it,
-// or -1. It is strstr and a loop, so it also finds the key inside words.
+// find returns the position after a key and any following spaces and '=', or -1. Like strstr in the
+// server, it also matches the key inside words.
 func (s *scanner) find(key string) int {
 	i := bytes.Index(s.buf[s.start:s.end], []byte(key))
 	if i < 0 {
@@ -202,8 +200,7 @@ func (s *scanner) at(i int, text string) bool {
 
 func hostBegins(c byte) bool { return isDigit(c) || c == ':' || isLetter(c) }
 
-// check is CheckReplChannel: it returns the key for which the channel is
-// refused, or "".
+// check mirrors CheckReplChannel. It returns the key that causes the channel to be rejected, or "".
 func (s *scanner) check() string {
 	for _, side := range [...]struct{ host, port string }{
 		{KeyLocalHost, KeyLocalPort}, {KeyRemoteHost, KeyRemotePort},
@@ -226,13 +223,13 @@ const (
 	liteSize      = structSize + sslModeBuffer
 )
 
-// uwalStop is what ends remoteuwalhost for the server: it compares only as
-// many characters of "remoteuwalhost" as "remoteport" has.
+// uwalStop is the string that ends remoteuwalhost in the server, which compares only the first
+// len("remoteport") characters of "remoteuwalhost".
 const uwalStop = "remoteuwal"
 
-// hostText scans a host at i up to a blank or stop. It returns the text that a
-// bounded copy takes (up to the NUL, if the scan ran over one) and the length
-// that the scan counted; ok is false when the scan leaves the buffer.
+// hostText scans a host from i up to a space or stop. It returns the text that a bounded copy takes
+// (up to the NUL, if the scan passed one) and the length that the scan counted. ok is false if the
+// scan overruns the buffer.
 func (s *scanner) hostText(key string, i int, stop string) (text []byte, length int, ok bool) {
 	s.failedKey, s.failedAt = key, i
 	j := i
@@ -251,7 +248,7 @@ func (s *scanner) hostText(key string, i int, stop string) (text []byte, length 
 	return text, j - i, true
 }
 
-// atoi is C's: digits, saturated to a long, cut to an int.
+// atoi mirrors C's atoi: the digits saturate to a long, which is then truncated to an int.
 func (s *scanner) atoi(i int) int32 {
 	var n int64
 	for ; isDigit(s.buf[i]); i++ {
@@ -265,7 +262,7 @@ func (s *scanner) atoi(i int) int32 {
 	return int32(n)
 }
 
-// number reads an optional number, leaving *n alone when there is none.
+// number reads an optional number. It leaves *n unchanged if there is none.
 func (s *scanner) number(n *int32, key string) {
 	if i := s.find(key); i >= 0 && isDigit(s.buf[i]) {
 		*n = s.atoi(i)
@@ -278,8 +275,8 @@ func (s *scanner) flag(f *bool, key string) {
 	}
 }
 
-// serverChannel is one round of the loop in the server's ParseReplConnInfo,
-// for channel number of total. The channel has passed check.
+// serverChannel runs one iteration of the loop in the server's ParseReplConnInfo, for the channel
+// with index number out of total. The channel has already passed check.
 func (s *scanner) serverChannel(c *ServerChannel, number, total int, lite bool) Outcome {
 	text, length, ok := s.hostText(KeyLocalHost, s.find(KeyLocalHost), KeyLocalPort)
 	if !ok {
@@ -288,9 +285,9 @@ func (s *scanner) serverChannel(c *ServerChannel, number, total int, lite bool) 
 	if len(text) > MaxLocalHostLen {
 		return OutcomeRaised
 	}
-	// The terminating NUL goes to the counted length, which can lie behind the
-	// copied text: harmless among fields that are still zero, memory corruption
-	// behind the array.
+	// The server writes the terminating NUL at the counted length, which can be past the copied
+	// text. This is harmless within fields that are still zero, but corrupts memory past the end of
+	// the array.
 	size := structSize
 	if lite {
 		size = liteSize
@@ -325,8 +322,8 @@ func (s *scanner) serverChannel(c *ServerChannel, number, total int, lite bool) 
 
 func cut(host []byte) string { return string(host[:min(len(host), hostBuffer-1)]) }
 
-// sslMode reads the lite build's key. The code skips one character more than
-// the key has, meant to be the '='.
+// sslMode reads the lite build's sslmode key. The server skips one extra character after the key,
+// assuming that it is '='.
 func (s *scanner) sslMode(c *ServerChannel) Outcome {
 	i := bytes.Index(s.buf[s.start:s.end], []byte(KeySSLMode))
 	if i < 0 {

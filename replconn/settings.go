@@ -46,15 +46,15 @@ func (s Settings) All() iter.Seq2[Slot, string] {
 	}
 }
 
-// Map returns the settings that are not empty.
+// Map returns the non-empty settings.
 func (s Settings) Map() map[Slot]string { return maps.Collect(s.All()) }
 
-// MarshalJSON implements [json.Marshaler]: an object of the settings that are
-// not empty, by name.
+// MarshalJSON implements [json.Marshaler]. The result is an object of the non-empty settings, keyed
+// by name.
 func (s Settings) MarshalJSON() ([]byte, error) { return json.Marshal(s.Map()) }
 
-// UnmarshalJSON implements [json.Unmarshaler]. A name that is not a setting is
-// an error that matches [ErrBadSlot], and s is unchanged then.
+// UnmarshalJSON implements [json.Unmarshaler]. For an unknown setting name, it returns an error
+// that matches [ErrBadSlot] and leaves s unchanged.
 func (s *Settings) UnmarshalJSON(data []byte) error {
 	var texts map[Slot]string
 	if err := json.Unmarshal(data, &texts); err != nil {
@@ -78,13 +78,13 @@ func (s Settings) Free(crossCluster bool) (Slot, bool) {
 	return 0, false
 }
 
-// SlotError says in which setting a value is wrong.
+// SlotError identifies the setting that has an invalid value.
 type SlotError struct {
 	Slot Slot
 	Err  error
 }
 
-// Error names the setting and repeats the cause.
+// Error returns the setting's name and the cause.
 func (e *SlotError) Error() string {
 	return fmt.Sprintf("replconn: %s: %s", e.Slot, strings.TrimPrefix(e.Err.Error(), "replconn: "))
 }
@@ -92,8 +92,8 @@ func (e *SlotError) Error() string {
 // Unwrap returns the cause.
 func (e *SlotError) Unwrap() error { return e.Err }
 
-// Values parses all settings that are not empty. The map has those that parse;
-// the error joins one [*SlotError] for each that does not.
+// Values parses all non-empty settings. The map holds the valid ones, and the error joins one
+// [*SlotError] for each invalid one.
 func (s Settings) Values() (map[Slot]Value, error) {
 	values := make(map[Slot]Value)
 	var errs []error
@@ -108,7 +108,7 @@ func (s Settings) Values() (map[Slot]Value, error) {
 	return values, errors.Join(errs...)
 }
 
-// Lint looks at every setting that is not empty; see the function [Lint].
+// Lint runs the function [Lint] on every non-empty setting.
 func (s Settings) Lint() Findings {
 	var all Findings
 	for slot, text := range s.All() {

@@ -10,17 +10,16 @@ import (
 	"strings"
 )
 
-// SlotsPerKind is the number of settings of each of the two kinds. The server
-// sizes its arrays with MAX_REPLNODE_NUM = 9 and never uses index 0. Older
-// releases have fewer: ask pg_settings.
+// SlotsPerKind is the number of settings of each of the two kinds. The server sizes its arrays with
+// MAX_REPLNODE_NUM = 9 and never uses index 0. Older releases have fewer settings; query
+// pg_settings to find out how many.
 const SlotsPerKind = 8
 
-// ErrBadSlot says that a name is not that of a channel setting.
+// ErrBadSlot indicates that a name is not a channel setting.
 var ErrBadSlot = errors.New("replconn: no such setting")
 
-// Slot names one of the sixteen settings, replconninfo1 to 8 and
-// cross_cluster_replconninfo1 to 8. It is comparable and ordered; the zero
-// Slot is no setting.
+// Slot identifies one of the sixteen settings, replconninfo1 to 8 and cross_cluster_replconninfo1
+// to 8. It is comparable and ordered. The zero Slot is invalid.
 type Slot uint8
 
 const (
@@ -28,7 +27,7 @@ const (
 	prefixCross = "cross_cluster_replconninfo"
 )
 
-// Own returns replconninfo<n>, n from 1 to 8; the zero Slot for another n.
+// Own returns replconninfo<n>, or the zero Slot if n is not between 1 and 8.
 func Own(n int) Slot {
 	if n < 1 || n > SlotsPerKind {
 		return 0
@@ -36,8 +35,7 @@ func Own(n int) Slot {
 	return Slot(n)
 }
 
-// CrossCluster returns cross_cluster_replconninfo<n>, n from 1 to 8; the zero
-// Slot for another n.
+// CrossCluster returns cross_cluster_replconninfo<n>, or the zero Slot if n is not between 1 and 8.
 func CrossCluster(n int) Slot {
 	if n < 1 || n > SlotsPerKind {
 		return 0
@@ -45,8 +43,8 @@ func CrossCluster(n int) Slot {
 	return Slot(n + SlotsPerKind)
 }
 
-// ParseSlot reads a setting's name. Like the server it does not mind the case
-// of letters. The error matches [ErrBadSlot].
+// ParseSlot parses a setting's name. Like the server, it ignores case. The error matches
+// [ErrBadSlot].
 func ParseSlot(name string) (Slot, error) {
 	if len(name) > 0 {
 		prefix, n := name[:len(name)-1], int(name[len(name)-1])-'0'
@@ -81,7 +79,7 @@ func (s Slot) IsValid() bool { return s >= 1 && s <= 2*SlotsPerKind }
 // IsCrossCluster reports whether s is a cross_cluster_replconninfo setting.
 func (s Slot) IsCrossCluster() bool { return s.IsValid() && s > SlotsPerKind }
 
-// Number returns the digit at the end of the name, 1 to 8; 0 for no setting.
+// Number returns the digit at the end of the name, 1 to 8, or 0 for an invalid slot.
 func (s Slot) Number() int {
 	switch {
 	case !s.IsValid():
@@ -103,8 +101,8 @@ func (s Slot) String() string {
 	return prefixOwn + string(rune('0'+s.Number()))
 }
 
-// MarshalText implements [encoding.TextMarshaler] with the setting's name; the
-// error for no setting matches [ErrBadSlot].
+// MarshalText implements [encoding.TextMarshaler] with the setting's name. For an invalid slot, the
+// error matches [ErrBadSlot].
 func (s Slot) MarshalText() ([]byte, error) {
 	if !s.IsValid() {
 		return nil, fmt.Errorf("%w: %s", ErrBadSlot, s)

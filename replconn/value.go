@@ -8,11 +8,10 @@ import (
 	"slices"
 )
 
-// Value is what one setting holds: its channels. The zero Value has none,
-// which is how a setting is turned off.
+// Value holds the channels of one setting. The zero Value has none, which disables the setting.
 //
-// The format allows several channels, separated by commas, but the server uses
-// the first only and gs_ctl the last: write one ([Lint] reports more).
+// The format allows several comma-separated channels, but the server uses only the first and gs_ctl
+// only the last. Write a single channel; [Lint] reports values that have more.
 type Value struct {
 	Channels []Channel
 }
@@ -38,18 +37,18 @@ func (v Value) Equal(o Value) bool { return slices.Equal(v.Channels, o.Channels)
 // Clone returns a copy that shares no memory with v.
 func (v Value) Clone() Value { return Value{Channels: slices.Clone(v.Channels)} }
 
-// String returns the canonical form: the keys in the order of the cluster
-// tools, one blank between pairs, no blank around '=', no host at the end, ""
-// for an empty value. For a valid value
-//   - [Parse] reads the same value back,
-//   - the server and, of one channel, gs_ctl understand the same, and CM's poll
-//     finds its two fields where it looks for them,
-//   - gs_sdr accepts it if the channel has all four service and heartbeat
-//     ports, every port has four or five digits, and hosts are IPv4 or IPv6
-//     without "::" (which is how the server itself spells such an address).
+// String returns the canonical form, or "" for an empty value. The keys are in the order that the
+// cluster tools use, with one space between pairs, no spaces around '=', and no host at the end.
+// For a valid value:
+//   - [Parse] returns the same value.
+//   - The server reads the same fields, as does gs_ctl if there is one channel.
+//     CM's poll finds its two fields where it expects them.
+//   - gs_sdr accepts the text if the channel has all four service and heartbeat
+//     ports, every port has four or five digits, and the hosts are IPv4 or IPv6
+//     without "::" (although the server itself spells addresses with "::").
 //
-// Text that the cluster tools wrote is in canonical form already. To change a
-// text that is not, and leave the rest of it alone, see [Document].
+// Text written by the cluster tools is already in canonical form. To edit other text without
+// reformatting it, use [Document].
 func (v Value) String() string {
 	var buf [256]byte // enough for one channel without unknown keys
 	return string(v.appendTo(buf[:0]))
@@ -65,8 +64,8 @@ func (v Value) appendTo(b []byte) []byte {
 	return b
 }
 
-// Validate reports what [Parse] would say of the value's canonical form, with
-// positions in that form; nil when it parses back to the same value.
+// Validate returns the error that [Parse] reports for the value's canonical form, with offsets into
+// that form. It returns nil if the form parses back to the same value.
 func (v Value) Validate() error {
 	text := v.String()
 	got, err := Parse(text)
@@ -74,7 +73,7 @@ func (v Value) Validate() error {
 		return err
 	}
 	if !got.Equal(v) {
-		// For example extras with a known key, or a flag that is no Flag.
+		// This happens, for example, if the extras contain a known key or a Flag is out of range.
 		return fmt.Errorf("%w: %q does not read back as the same value", ErrInvalid, text)
 	}
 	return nil

@@ -3,7 +3,7 @@
 
 package dcflog
 
-// codeNames has the names of the library's error numbers (util_error.h of DCF).
+// codeNames maps the library's error numbers to their names (util_error.h of DCF).
 var codeNames = map[int]string{ // read-only
 	1:   "ERR_SYSTEM_CALL",
 	2:   "ERR_RESET_MEMORY",

@@ -29,77 +29,77 @@ const (
 	maxPath            = 255
 )
 
-// Config says which node of which group runs here. The zero value of a field that
-// is not required is its default.
+// Config specifies the group and the node to run in this process. Optional fields use their default
+// when zero.
 type Config struct {
-	// Group lists the nodes, this one among them; package dcf has the types. It
-	// counts when DataDir is empty. Later the group's own record there does, which
-	// [Log.ChangeGroup] changes. Required.
+	// Group lists the nodes, including this one, using the types of package dcf. It takes effect
+	// only while DataDir is empty. After that the library uses the membership stored in DataDir,
+	// which [Log.ChangeGroup] changes. Required.
 	Group dcf.Config
 	// Node is the id of this node in Group. Required.
 	Node int
-	// DataDir is where the log is kept, LogDir where the library writes lines about
-	// its work: absolute paths of two directories, which are made if missing. A
-	// DataDir belongs to one node. Required.
+	// DataDir holds the replicated log, and LogDir holds the library's diagnostic logs. They must
+	// be absolute paths of two different directories, which are created if missing. A DataDir
+	// belongs to one node. Required.
 	DataDir, LogDir string
 
-	// Library is the path of libdcf.so, or a file name, which is looked for in
-	// GAUSSHOME/lib and then where the linker looks. Empty: libdcf.so.
+	// Library is the path of libdcf.so, or a file name to search for in GAUSSHOME/lib and then in
+	// the linker's search path. Empty means libdcf.so.
 	Library string
-	// ElectionTimeout is how long a node hears nothing from the leader before it
-	// wants to be elected: whole seconds from 1 s to 10 min. 0 is 3 s.
+	// ElectionTimeout is how long a node waits without hearing from the leader before it starts an
+	// election, in whole seconds from 1 s to 10 min. 0 means 3 s.
 	ElectionTimeout time.Duration
-	// Elections says how the group finds its leader.
+	// Elections determines how the group chooses its leader.
 	Elections dcf.ElectionMode
-	// FileSize is the size of a file of the log, which is made at once: whole MiB
-	// from 10 MiB to 2 GiB. 0 is 500 MiB.
+	// FileSize is the size of each preallocated log file, in whole MiB from 10 MiB to 2 GiB. 0
+	// means 500 MiB.
 	FileSize int64
-	// Settings are further parameters, by their names in postgresql.conf and in the
-	// units that they have there: "dcf_log_level", "dcf_mem_pool_max_size". Those that
-	// a field above stands for are refused.
+	// Settings holds further parameters, with the names and units of postgresql.conf, such as
+	// "dcf_log_level" and "dcf_mem_pool_max_size". Parameters that have their own field above are
+	// rejected.
 	Settings dcf.Settings
-	// TLS encrypts what nodes tell each other. All nodes have it, or none.
+	// TLS encrypts the traffic between nodes. Either all nodes use it or none.
 	TLS *TLS
 
-	// Applied is, for each stream, the last entry that the program knows already:
-	// Events.Entry gets those behind it. The library itself begins with the first
-	// entry that it has.
+	// Applied is the index of the last entry that the program has already applied, for each stream.
+	// Events.Entry receives only later entries. Without it, the library starts at the first entry
+	// that it has.
 	Applied map[int]uint64
-	// Events are called when something happens.
+	// Events holds the callbacks.
 	Events Events
 }
 
-// TLS names the files of a node's certificate. None may be readable, writable or
-// executable for others than its owner: the library ends the process when one is.
+// TLS holds the paths of a node's certificate files. Only the owner may have read, write or execute
+// permission on them; otherwise the library terminates the process.
 type TLS struct {
 	CA, Cert, Key string // absolute paths, required
 	CRL           string // absolute path of a revocation list
-	Ciphers       string // as OpenSSL names them; the library's when empty
-	// Password decrypts the key. The library keeps it until the process ends.
+	Ciphers       string // OpenSSL cipher names; empty means the library's default
+	// Password decrypts the key. The library keeps it until the process exits.
 	Password Secret
 }
 
-// Secret is a text that prints as "***" with every verb and in JSON.
+// Secret is a string that prints as "***" with every verb and in JSON.
 type Secret string
 
 // Format prints "***", or nothing when the secret is empty.
 func (s Secret) Format(f fmt.State, _ rune) {
 	if s != "" {
-		_, _ = f.Write([]byte("***")) // fmt keeps its writers' errors to itself
+		_, _ = f.Write([]byte("***")) // a Formatter cannot return write errors
 	}
 }
 
-// MarshalText gives "***", or nothing when the secret is empty.
+// MarshalText returns "***", or nothing if the secret is empty.
 func (s Secret) MarshalText() ([]byte, error) { return fmt.Append(nil, s), nil }
 
-// problems collects what is wrong with a configuration.
+// problems collects the errors in a configuration.
 type problems struct{ list []error }
 
 func (p *problems) add(field, format string, args ...any) {
 	p.list = append(p.list, fmt.Errorf("dcflog: Config.%s: %w", field, fmt.Errorf(format, args...)))
 }
 
-// withDefaults completes the configuration. All problems are reported.
+// withDefaults fills in the defaults and reports all problems.
 func (c Config) withDefaults() (Config, error) {
 	if c.Library == "" {
 		c.Library = DefaultLibrary
@@ -114,13 +114,13 @@ func (c Config) withDefaults() (Config, error) {
 	c.checkGroup(&p)
 	c.checkPaths(&p)
 	if c.ElectionTimeout < time.Second || c.ElectionTimeout > maxElectionTimeout || c.ElectionTimeout%time.Second != 0 {
-		p.add("ElectionTimeout", "%v is not whole seconds from 1s to %v", c.ElectionTimeout, maxElectionTimeout)
+		p.add("ElectionTimeout", "%v is not a whole number of seconds from 1s to %v", c.ElectionTimeout, maxElectionTimeout)
 	}
 	if c.Elections > dcf.ElectionDisabled {
-		p.add("Elections", "%v is no mode", c.Elections)
+		p.add("Elections", "%v is not a valid mode", c.Elections)
 	}
 	if c.FileSize < minFileSize || c.FileSize > maxFileSize || c.FileSize%(1<<20) != 0 {
-		p.add("FileSize", "%d is not whole MiB from 10 MiB to 2 GiB", c.FileSize)
+		p.add("FileSize", "%d is not a whole number of MiB from 10 MiB to 2 GiB", c.FileSize)
 	}
 	if err := checkSettings(c.Settings); err != nil {
 		p.add("Settings", "%w", err)
@@ -128,8 +128,8 @@ func (c Config) withDefaults() (Config, error) {
 	return c, errors.Join(p.list...)
 }
 
-// checkGroup leaves out what [dcf.Config.Check] demands for an openGauss server
-// only: three voters, ten nodes at most, and stream 1.
+// checkGroup checks the group, but skips the rules of [dcf.Config.Check] that apply only to an
+// openGauss server: at least three voters, at most ten nodes, and stream 1.
 func (c Config) checkGroup(p *problems) {
 	if _, err := dcf.Parse(c.Group.String()); err != nil {
 		p.add("Group", "%w", err)
@@ -157,8 +157,8 @@ func (c Config) checkGroup(p *problems) {
 	}
 }
 
-// checkPaths keeps the library from working in the root of the file system, which
-// it takes for an empty path, and from ending the process.
+// checkPaths rejects paths that would make the library use the root of the file system, as it does
+// for an empty path, or terminate the process.
 func (c Config) checkPaths(p *problems) {
 	dirs := [...]struct{ field, path string }{{"DataDir", c.DataDir}, {"LogDir", c.LogDir}}
 	for _, d := range dirs {
@@ -178,7 +178,7 @@ func (c Config) checkPaths(p *problems) {
 		return
 	}
 	if strings.ContainsRune(string(c.TLS.Password)+c.TLS.Ciphers, 0) {
-		p.add("TLS", "a text has a zero byte")
+		p.add("TLS", "Password or Ciphers contains a NUL byte")
 	}
 	for _, f := range c.TLS.files() {
 		if f.path == "" && f.field == "CRL" {
@@ -194,7 +194,7 @@ func (c Config) checkPaths(p *problems) {
 	}
 }
 
-// private checks what the library does (cs_ssl_verify_file_stat).
+// private applies the library's file permission check (cs_ssl_verify_file_stat).
 func private(path string) error {
 	info, err := os.Stat(path)
 	switch {
@@ -214,13 +214,13 @@ func (t *TLS) files() []tlsFile {
 	return []tlsFile{{"CA", "SSL_CA", t.CA}, {"Cert", "SSL_CERT", t.Cert}, {"Key", "SSL_KEY", t.Key}, {"CRL", "SSL_CRL", t.CRL}}
 }
 
-// fields are parameters that have a field in Config, or none here.
+// fields maps the parameters that Settings must not contain to their Config fields.
 var fields = map[string]string{ // read-only
 	dcf.ParamConfig: "Group", dcf.ParamNodeID: "Node", dcf.ParamDataPath: "DataDir", dcf.ParamLogPath: "LogDir",
 	dcf.ParamElection: "ElectionTimeout", dcf.ParamElectionMode: "Elections", "dcf_ssl": "TLS",
 }
 
-// checkSettings finds names and values that cannot be passed on.
+// checkSettings finds names and values that cannot be passed to the library.
 func checkSettings(s dcf.Settings) error {
 	var errs []error
 	for name, value := range s {
@@ -229,12 +229,12 @@ func checkSettings(s dcf.Settings) error {
 		case fields[name] != "":
 			errs = append(errs, fmt.Errorf("%s: use Config.%s", name, fields[name]))
 		case !ok || p.Library == "":
-			errs = append(errs, fmt.Errorf("%s: no parameter of the library", name))
+			errs = append(errs, fmt.Errorf("%s: not a parameter of the library", name))
 		default:
 			errs = append(errs, p.Check(value))
 		}
 	}
-	// Together: pools that begin larger than they may become.
+	// Check the combination too: a pool's initial size may exceed its maximum.
 	if errors.Join(errs...) == nil {
 		with := dcf.Settings{}
 		for _, p := range params(s) {
@@ -245,18 +245,18 @@ func checkSettings(s dcf.Settings) error {
 	return errors.Join(errs...)
 }
 
-// param is a parameter for dcf_set_param. name is that of postgresql.conf, or the
-// library's where it has no other.
+// param is a parameter for dcf_set_param. name is its name in postgresql.conf, or the library's
+// name if it has no other.
 type param struct {
 	name, library, value string
-	given                bool // by the user: a library that refuses it fails
+	given                bool // set by the user, so it is an error if the library rejects it
 }
 
-// own are the library's defaults where an openGauss server has others.
+// own holds the library's defaults where they differ from those of an openGauss server.
 var own = map[string]string{"dcf_mem_pool_max_size": "256", "dcf_stg_pool_max_size": "200", "dcf_mec_pool_max_size": "100"} // read-only
 
-// params are all parameters that have a name in postgresql.conf and no field in
-// Config. They are set each time: what an earlier node of the process had would stay.
+// params returns all parameters that have a name in postgresql.conf and no field in Config. They
+// are always set, because values from an earlier node in the process would otherwise persist.
 func params(s dcf.Settings) []param {
 	var list []param
 	for p := range dcf.Params() {
@@ -274,7 +274,7 @@ func params(s dcf.Settings) []param {
 	return list
 }
 
-// params are all parameters of the node.
+// params returns all parameters of the node.
 func (c Config) params() []param {
 	list := params(c.Settings)
 	add := func(library, value string, given bool) { list = append(list, param{library, library, value, given}) }
@@ -297,7 +297,7 @@ func (c Config) params() []param {
 	return list
 }
 
-// maxEntry is how long an entry can be: a quarter of the memory for messages.
+// maxEntry returns the maximum entry size, which is a quarter of the message memory pool.
 func (c Config) maxEntry() int {
 	for _, p := range params(c.Settings) {
 		if p.library == "MEM_POOL_MAX_SIZE" {

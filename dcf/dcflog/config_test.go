@@ -41,14 +41,14 @@ func TestConfigRefuses(t *testing.T) {
 		"absolute":       func(c *dcflog.Config) { c.LogDir = "log" },
 		`not "/"`:        func(c *dcflog.Config) { c.DataDir = "/" },
 		"is DataDir":     func(c *dcflog.Config) { c.LogDir = c.DataDir + "/" },
-		"whole seconds":  func(c *dcflog.Config) { c.ElectionTimeout = 1500 * time.Millisecond },
+		"whole number of seconds":  func(c *dcflog.Config) { c.ElectionTimeout = 1500 * time.Millisecond },
 		"Elections":      func(c *dcflog.Config) { c.Elections = 9 },
 		"FileSize":       func(c *dcflog.Config) { c.FileSize = 1 << 20 },
 		"Applied":        func(c *dcflog.Config) { c.Applied = map[int]uint64{2: 1} },
 		"use Config.DataDir": func(c *dcflog.Config) {
 			c.Settings = dcf.Settings{"dcf_data_path": "/x"}
 		},
-		"no parameter":    func(c *dcflog.Config) { c.Settings = dcf.Settings{"port": "5432"} },
+		"not a parameter":    func(c *dcflog.Config) { c.Settings = dcf.Settings{"port": "5432"} },
 		"out of range":    func(c *dcflog.Config) { c.Settings = dcf.Settings{"dcf_mec_channel_num": "65"} },
 		"pool":            func(c *dcflog.Config) { c.Settings = dcf.Settings{"dcf_mem_pool_init_size": "512"} },
 		"Config.TLS.Cert": func(c *dcflog.Config) { c.TLS = &dcflog.TLS{CA: open, Key: open} },

@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dcflog runs a node of a DCF group in a Go program: libdcf, the consensus
-// library of openGauss, as a replicated log. What a majority has on disk, every node
-// is told, in one order, whoever dies.
+// Package dcflog runs a node of a DCF group in a Go program. It uses libdcf, the consensus library
+// of openGauss, as a replicated log. Once a majority has an entry on disk, every node receives it,
+// in the same order, regardless of which nodes fail.
 //
 //	node, err := dcflog.Start(dcflog.Config{
 //		Group: group, Node: 1, DataDir: "/srv/orders/log", LogDir: "/srv/orders/trace",
@@ -13,47 +13,46 @@
 //	log := node.Log(dcf.ServerStream)
 //	index, err := log.Write(ctx, []byte("order 17"))
 //
-// The program keeps a state and, with it, the index of the last entry that it has
-// applied. It changes the state in Events.Entry only, and gives the index back as
-// Config.Applied when it starts again. [Log.Write] is for the leader, [Log.Forward]
-// for any node; [Log.Await] and [Log.Barrier] are for reads that must see what was
-// written. [Log.ChangeGroup], [Log.Promote] and [Log.SetRunMode] are for operators.
+// The program stores its state together with the index of the last applied entry. It changes the
+// state only in Events.Entry, and passes the index as Config.Applied when it restarts. [Log.Write]
+// works on the leader, and [Log.Forward] on any node. [Log.Await] and [Log.Barrier] let reads see
+// earlier writes. [Log.ChangeGroup], [Log.Promote] and [Log.SetRunMode] are administrative
+// operations.
 //
-// The library is opened at run time: by path, from GAUSSHOME/lib, or where the linker
-// looks. It needs libsecurec, liblz4, libzstd, OpenSSL and libcjson there.
+// The library is loaded at run time from a given path, from GAUSSHOME/lib, or from the linker's
+// search path. It needs libsecurec, liblz4, libzstd, OpenSSL and libcjson there.
 //
 // # Promised
 //
-// An entry that Write has acknowledged is in the log of each later leader, once, at
-// the place that it gave. An entry that it said is lost is in none. When neither is
-// known it says so ([ErrUncertain]), and never guesses. That is only as good as the
-// operator in minority mode, see [Log.SetRunMode].
+// An entry that Write has acknowledged appears exactly once in the log of every later leader, at
+// the returned index. An entry that Write has reported as lost appears in none. If the outcome is
+// unknown, Write returns [ErrUncertain]. In minority mode these guarantees depend on the operator;
+// see [Log.SetRunMode].
 //
-// Events.Entry gets each committed entry once in the life of a node, in order. The
-// library's threads never wait for Go code: they leave what they have to say in a
-// buffer. What has waited behind 64 MiB is read from the log again.
+// Events.Entry receives each committed entry once per node lifetime, in order. The library's
+// threads never wait for Go code, because their events are buffered. If more than 64 MiB of entries
+// are waiting, the excess entries are read from the log again.
 //
-// A function that an older version of the library lacks is an error of its call,
-// [errors.ErrUnsupported]. So is the whole library without cgo.
+// If an older version of the library lacks a function, the call returns [errors.ErrUnsupported].
+// The same error is returned in a build without cgo.
 //
 // # One library, one node, one process
 //
-// The library's state is the process's: it runs one node, and a second start would do
-// nothing and say that all is well. So [Start] refuses it ([ErrInUse]). After
-// [Node.Close] the next node can be started. A copy of the file is another library;
-// up to eight can be open, which is how tests run a group in one process.
-// The library ignores SIGPIPE from its first start on.
+// The library has process-wide state and runs one node. A second start would do nothing but report
+// success, so [Start] rejects it with [ErrInUse]. Another node can be started after [Node.Close]. A
+// copy of the library file counts as a separate library, and up to eight can be open at once; tests
+// use this to run a group in one process. From its first start on, the library ignores SIGPIPE.
 //
-// It runs in the program's own process, not in a helper as that of DSS does. It
-// does not end its process by itself but for a certificate that others can read, which
-// is checked before. It can crash it. A helper would keep the program alive, and
-// all entries would go through it, twice on the leader, only to have a node that is
-// down all the same: a group is made to live without one. A program that wants to
-// outlive its node runs the node in a process of its own.
+// Unlike the DSS library, libdcf runs in the program's own process and not in a helper. It
+// deliberately exits only if a certificate is accessible to other users, which is checked
+// beforehand, but it can still crash the process. A helper would keep the program alive, but every
+// entry would pass through it (twice on the leader), and the node would be down anyway. A group is
+// designed to tolerate the loss of a node. A program that must outlive its node should run the node
+// in a separate process.
 //
 // # Not promised
 //
-// DataDir is not locked: two nodes with one directory destroy it. There are no
-// snapshots: the program copies its state to a new node itself, see Config.Applied, and
-// says which entries are not needed any more, with [Log.Truncate].
+// DataDir is not locked, and two nodes that share it will corrupt it. There are no snapshots. The
+// program must copy its state to a new node itself (see Config.Applied) and discard old entries
+// with [Log.Truncate].
 package dcflog

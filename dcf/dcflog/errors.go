@@ -11,40 +11,43 @@ import (
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
 )
 
-// What callers branch on.
+// Errors that callers can test for with errors.Is.
 var (
-	// ErrNotLeader: only the leader can do it, and this node is not.
+	// ErrNotLeader means that the operation requires the leader, and this node is not the leader.
 	ErrNotLeader = errors.New("this node is not the leader")
-	// ErrNotReady: the node leads, and has not applied all that was there before.
+	// ErrNotReady means that the node is the leader but has not yet applied all earlier entries.
 	ErrNotReady = errors.New("the leader has not applied all older entries yet")
-	// ErrLost: the entry is not in the log, and will not be. It may be written again.
-	ErrLost = errors.New("another leader's entry has taken the entry's place")
-	// ErrUncertain: it may have happened, or may still happen.
+	// ErrLost means that the entry is not in the log and never will be. It is safe to write it
+	// again.
+	ErrLost = errors.New("the entry was overwritten by another leader's entry")
+	// ErrUncertain means that the operation may have taken effect or may still do so.
 	ErrUncertain = errors.New("the outcome is not known")
-	// ErrNoEntry: this node has no such entry: it is not written yet, or was truncated.
+	// ErrNoEntry means that this node does not have the entry, because it is not written yet or was
+	// truncated.
 	ErrNoEntry = errors.New("no such entry")
-	// ErrClosed: the node was closed.
+	// ErrClosed means that the node was closed.
 	ErrClosed = errors.New("the node is closed")
-	// ErrInUse: the library runs a node of this process already, and can run one.
-	ErrInUse = errors.New("the library runs a node of this process already")
+	// ErrInUse means that the library is already running a node in this process. It can run only
+	// one.
+	ErrInUse = errors.New("the library is already running a node in this process")
 )
 
-// Error is what the library said about a failed call. It often says nothing: then
-// Err is what the node's role explains. A function that the library is too old for
-// is no Error, but matches [errors.ErrUnsupported].
+// Error describes a failed library call. The library often gives no reason, in which case Err is
+// inferred from the node's role. A call to a function that an old library lacks does not return an
+// Error, but an error that matches [errors.ErrUnsupported].
 type Error struct {
 	Op     string // "write"
-	Stream int    // 0 when it concerns the whole node
-	Code   int    // the library's number, 0 when it gave none
-	Text   string // and its words
-	Err    error  // one of this package's, or nil
+	Stream int    // 0 if the error concerns the whole node
+	Code   int    // the library's error number; 0 if there is none
+	Text   string // the library's error message
+	Err    error  // one of this package's errors, or nil
 }
 
-// Name is the name that the library's source has for the code, "" when it is not
-// known: "ERR_SOCKET_BIND".
+// Name returns the library's symbolic name for the code, such as "ERR_SOCKET_BIND", or "" if it is
+// unknown.
 func (e *Error) Name() string { return codeNames[e.Code] }
 
-// Error names operation, stream, reason, code and text.
+// Error returns the operation, stream, reason, code and text.
 func (e *Error) Error() string {
 	s := "dcflog: " + e.Op
 	if e.Stream > 0 {
@@ -67,11 +70,11 @@ func (e *Error) Error() string {
 	return s
 }
 
-// Unwrap gives Err.
+// Unwrap returns Err.
 func (e *Error) Unwrap() error { return e.Err }
 
-// problem makes an error of a failed call. leaderOnly says that the library refuses
-// it, without a word, on a node that does not lead.
+// problem converts a failed call to an error. leaderOnly indicates that the library rejects the
+// call, without a reason, on a node that is not the leader.
 func problem(lib *libdcf.Library, op string, stream int, r libdcf.Result, leaderOnly bool) error {
 	if r.Missing != "" {
 		return fmt.Errorf("dcflog: %s: %w", op, lib.Missing(r.Missing))

@@ -11,68 +11,67 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// Events are functions that a [Node] calls when something happens; any may be nil.
-// Entry has a goroutine of its own, the others share one. A function may take its
-// time: the library does not wait for it, only what follows in the same goroutine
-// does. To get events from a channel, send to it here. No function may call
-// [Node.Close], which waits for them.
+// Events holds the callbacks of a [Node]. Any of them may be nil. Entry runs on its own goroutine,
+// and the others share one. A callback may block: it delays only later callbacks on the same
+// goroutine, not the library. To receive events on a channel, send to it from the callback. A
+// callback must not call [Node.Close], which waits for the callbacks to return.
 type Events struct {
-	// Entry gets each committed entry once, in the order of its stream's log, on
-	// leaders, followers and passive nodes; a logger gets none. Followers learn that an
-	// entry is committed with the next one, or within a second.
+	// Entry receives each committed entry once, in log order, on leaders, followers and passive
+	// nodes. A logger receives none. Followers learn that an entry is committed with the next
+	// entry, or within a second.
 	Entry func(Entry)
-	// Role tells that this node has become leader, or follower again.
+	// Role is called when this node becomes leader or returns to follower.
 	Role func(stream int, role dcf.Role)
-	// Leader tells a node that does not lead which one does.
+	// Leader reports the current leader to a node that is not the leader.
 	Leader func(stream, node int)
-	// Exception is called once a second from the time on that something is wrong
-	// with the node, until [Log.Resume].
+	// Exception is called once a second from the time a fault occurs on the node until [Log.Resume]
+	// is called.
 	Exception func(stream int, what Exception)
-	// Message gets what another node has sent with [Log.Send] or [Log.Broadcast].
+	// Message receives what another node has sent with [Log.Send] or [Log.Broadcast].
 	Message func(stream, from int, text []byte)
-	// Log gets the lines that the library would write to files below LogDir; with it
-	// there are no such files. When it is slow, lines are lost.
+	// Log receives the lines that the library would otherwise write to files under LogDir. If it is
+	// set, no files are written. Lines are dropped if it is too slow.
 	Log func(LogLine)
-	// Stalled tells that an entry cannot be read again from the log, which is done
-	// for entries that have waited for Entry behind more than 64 MiB. It is tried
-	// again each second; no entry is left out.
+	// Stalled is called when an entry cannot be reread from the log. Entries are reread if more
+	// than 64 MiB were already waiting for Entry. The read is retried every second, and no entry is
+	// skipped.
 	Stalled func(error)
 }
 
 // Entry is a committed entry of the log.
 type Entry struct {
 	Stream int
-	Index  uint64 // its place. Places are not consecutive: a leader begins its term with an entry of its own
-	Key    uint64 // what [Log.Submit] was given, or a number that [Log.Write] chose
-	Own    bool   // this node leads in the term in which it was written
+	Index  uint64 // position in the log; there are gaps, because a leader starts its term with an internal entry
+	Key    uint64 // the key passed to [Log.Submit], or a number that [Log.Write] chose
+	Own    bool   // this node was the leader of the term in which the entry was written
 	Data   []byte
 }
 
-// Exception is what is wrong with a node.
+// Exception is a fault of a node.
 type Exception uint8
 
 // The exceptions, with the library's numbers (dcf_exception_t).
 const (
 	ExceptionNone       Exception = iota
-	ExceptionMissingLog           // the leader has truncated what this node needs: it needs a copy of another's data, see Config.Applied
+	ExceptionMissingLog           // the leader has truncated entries that this node needs; copy another node's data (see Config.Applied)
 )
 
-// String gives "none" or "missing log".
+// String returns "none" or "missing log".
 func (e Exception) String() string { return enum.Name(e, []string{"none", "missing log"}) }
 
 // LogLine is a line of the library's log.
 type LogLine struct {
 	Kind  LogKind
 	Level LogLevel
-	File  string // of the library's source
+	File  string // the library's source file
 	Line  int
 	Text  string
 }
 
-// LogKind is which of the library's logs a line is for.
+// LogKind identifies which of the library's logs a line belongs to.
 type LogKind uint8
 
-// LogLevel is how bad a line is.
+// LogLevel is the severity of a line.
 type LogLevel uint8
 
 // The kinds, with the library's numbers (log_type_t of DCF).
@@ -94,11 +93,11 @@ const (
 	LogInfo
 )
 
-// String gives "error", "warning" or "info".
+// String returns "error", "warning" or "info".
 func (l LogLevel) String() string { return enum.Name(l, []string{"error", "warning", "info"}) }
 
-// takeEntries takes committed entries from the library: it ends those waits that
-// they decide, and never waits for anybody itself.
+// takeEntries receives committed entries from the library and completes the pending writes that
+// they decide. It never waits for the program.
 func (n *Node) takeEntries() {
 	defer n.queue.close()
 	for {
@@ -121,7 +120,7 @@ func (n *Node) takeEntries() {
 	}
 }
 
-// apply hands entries to the program.
+// apply delivers entries to the program.
 func (n *Node) apply() {
 	for {
 		e, ok := n.queue.take()
@@ -136,7 +135,7 @@ func (n *Node) apply() {
 	}
 }
 
-// takeNotices calls the functions for all other events.
+// takeNotices runs the callbacks for all other events.
 func (n *Node) takeNotices() {
 	for {
 		events, more := n.lib.Take(libdcf.LaneNotices)

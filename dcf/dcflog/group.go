@@ -16,20 +16,20 @@ import (
 
 // Limits of the library.
 const (
-	MaxMessage = 512 << 10   // bytes of a message
-	MaxPause   = time.Second // of [Log.Pause]
+	MaxMessage = 512 << 10   // maximum size of a message, in bytes
+	MaxPause   = time.Second // maximum delay of [Log.Pause]
 )
 
 const (
-	changeTime = 10 * time.Second // for a change whose context has no deadline
-	acquainted = 5 * time.Second  // from when a node has joined until it may leave
-	holdTime   = 5 * time.Second  // a promotion holds writes back for so long at most, also when it fails
+	changeTime = 10 * time.Second // timeout of a change whose context has no deadline
+	acquainted = 5 * time.Second  // minimum time between a node's joining and its removal
+	holdTime   = 5 * time.Second  // maximum time that a promotion blocks writes, even if it fails
 )
 
-// group keeps changes of a group one after the other.
+// group serializes the changes to a group.
 type group struct{ mu sync.Mutex }
 
-// left is how long the context leaves, in milliseconds, and at most limit.
+// left returns the time until the context's deadline in milliseconds, capped at limit.
 func left(ctx context.Context, limit time.Duration) uint64 {
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, time.Until(deadline))
@@ -37,16 +37,16 @@ func left(ctx context.Context, limit time.Duration) uint64 {
 	return uint64(max(limit.Milliseconds(), 1))
 }
 
-// ChangeGroup makes one change of the members, which [dcf.Steps] plans, and returns
-// when all nodes that are connected have it: the next one must not come earlier. The
-// leader can make any; other nodes can change themselves only. The library itself
-// may take 3 s longer than the context allows.
+// ChangeGroup applies one membership change, as planned by [dcf.Steps]. It returns when all
+// connected nodes have applied it; the next change must not start earlier. The leader can make any
+// change, but other nodes can change only themselves. The library may overrun the context's
+// deadline by 3 s.
 //
-// A node that is added may be started afterwards, with a Group that has all nodes;
-// one that is removed does not notice and must be closed. To remove one takes 5 s at
-// least, because the library of a node that has not connected to it yet would crash.
-// The leader can neither leave nor become passive: make another one leader before. With
-// [ErrUncertain] the change may still take place: look at Info.
+// An added node may be started afterwards, with a Group that lists all nodes. A removed node is not
+// notified and must be closed. A removal takes at least 5 s, because the library would crash on any
+// node that has not yet connected to the removed one. The leader can neither leave nor become
+// passive; make another node the leader first. After [ErrUncertain] the change may still take
+// effect, so check Info.
 func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
 	if stream := max(step.Node.Stream, dcf.ServerStream); stream != l.stream {
 		return fmt.Errorf("dcflog: change group: stream %d: the step is for stream %d", l.stream, stream)
@@ -63,14 +63,14 @@ func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
 		}
 	case dcf.StepRemove:
 		c.Op = libdcf.OpRemove
-		if step.Node.ID == l.node.cfg.Node { // the library would wait, and change nothing
+		if step.Node.ID == l.node.cfg.Node { // the library would wait and then change nothing
 			return &Error{Op: "change group", Stream: l.stream, Text: "", Err: errors.New("a node cannot remove itself")}
 		}
 	case dcf.StepChange:
 		c.Op, c.Buf = libdcf.OpChange, append([]byte(step.ChangeJSON()), 0)
 		leaderOnly = step.Node.ID != l.node.cfg.Node
 	default:
-		return fmt.Errorf("dcflog: change group: %v is no step", step.Kind)
+		return fmt.Errorf("dcflog: change group: %v is not a valid step", step.Kind)
 	}
 	l.group.mu.Lock()
 	defer l.group.mu.Unlock()
@@ -84,9 +84,9 @@ func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
 	return l.settled(ctx)
 }
 
-// acquaint gives all nodes time to connect to one that is about to leave, and may have
-// joined a moment ago: the library of each that has no connection to it would crash
-// (mec_api.c: mec_close_node_pipe). They connect within a second or two.
+// acquaint waits for all nodes to connect to a node that is about to be removed and may have only
+// just joined. The library would crash on any node without a connection to it (mec_close_node_pipe
+// in mec_api.c). Nodes connect within a second or two.
 func (l *Log) acquaint(ctx context.Context, step dcf.Step) error {
 	if step.Kind != dcf.StepRemove {
 		return nil
@@ -97,7 +97,8 @@ func (l *Log) acquaint(ctx context.Context, step dcf.Step) error {
 	return l.sleep(ctx, "change group", acquainted, nil)
 }
 
-// hasBadValue leaves out that one node is no group.
+// hasBadValue reports whether err has problems other than those that arise because a single node is
+// not a valid group.
 func hasBadValue(err error) bool {
 	var all dcf.Problems
 	if !errors.As(err, &all) {
@@ -111,8 +112,8 @@ func hasBadValue(err error) bool {
 	return false
 }
 
-// settled waits until each node that is connected has applied what the log has now.
-// Only the leader can tell.
+// settled waits until every connected node has applied the current end of the log. Only the leader
+// has this information.
 func (l *Log) settled(ctx context.Context) error {
 	info, err := l.Info()
 	if err != nil || info.Role != dcf.RoleLeader {
@@ -125,7 +126,7 @@ func (l *Log) settled(ctx context.Context) error {
 			if n.ID == info.LocalNodeID || n.Applied == nil || n.Match == nil || *n.Applied >= last {
 				continue
 			}
-			// One that has the entry will apply it. One that has not may be away.
+			// A node that has the entry will apply it. A node without it may be unreachable.
 			has := *n.Match >= last
 			if !has && l.node.early[n.ID] {
 				if has, err = l.Connected(n.ID); err != nil && !errors.Is(err, errors.ErrUnsupported) {
@@ -146,9 +147,9 @@ func (l *Log) settled(ctx context.Context) error {
 	}
 }
 
-// Promote makes a node the leader and returns when this node sees it lead. The leader
-// can promote any follower, a follower only itself. The new leader first gets all
-// that the log has: writes are held back meanwhile, for 5 s at most.
+// Promote makes a node the leader and returns when this node sees it as leader. The leader can
+// promote any follower, but a follower can promote only itself. The new leader first catches up
+// with the log, which blocks writes for at most 5 s.
 func (l *Log) Promote(ctx context.Context, node int) error {
 	l.group.mu.Lock()
 	defer l.group.mu.Unlock()
@@ -170,44 +171,46 @@ func (l *Log) Promote(ctx context.Context, node int) error {
 	}
 }
 
-// StepDown has the leader give up, so that the group elects: perhaps the same node.
+// StepDown makes the leader resign so that the group holds an election. The same node may win
+// again.
 func (l *Log) StepDown() error {
 	if role, _, err := l.Role(); err != nil {
 		return err
-	} else if role != dcf.RoleLeader { // the library would say that it has worked
+	} else if role != dcf.RoleLeader { // the library would report success
 		return &Error{Op: "step down", Stream: l.stream, Err: ErrNotLeader}
 	}
 	_, err := l.node.call("step down", l.stream, true, libdcf.Call{Op: libdcf.OpDemote})
 	return err
 }
 
-// SetRunMode lets this node decide with the given number of votes (minority), or
-// with a majority again (normal, votes 0). It is for a group that has lost its
-// majority for good; [dcf.Votes.MinorityVotes] has the number.
+// SetRunMode lets this node decide with the given number of votes (minority mode), or with a
+// majority again (normal mode, votes 0). Minority mode is for a group that has permanently lost its
+// majority. [dcf.Votes.MinorityVotes] computes the number of votes.
 //
-// Nothing guards it. When the others are alive, or come back with a majority, there
-// are two leaders and two logs: all other nodes must be known to be stopped. What the
-// lost ones alone had acknowledged is lost.
+// There is no safety check. If the other nodes are running, or return with a majority, there will
+// be two leaders and two logs, so all other nodes must be known to be stopped. Entries that only
+// the lost nodes had acknowledged are lost.
 //
-// The others come back one at a time, each when the one before has the whole log:
-// several could be a majority by themselves and elect one of them, and then never
-// follow again. Go back to normal mode when enough nodes follow to be a majority.
+// Bring the other nodes back one at a time, each after the previous one has the whole log.
+// Otherwise several of them could form a majority, elect their own leader and never follow this
+// node again. Return to normal mode when enough nodes follow to form a majority.
 func (l *Log) SetRunMode(mode dcf.RunMode, votes int) error {
 	switch {
 	case mode == dcf.RunNormal && votes != 0:
-		return fmt.Errorf("dcflog: set run mode: stream %d: %v has no number of votes, not %d", l.stream, mode, votes)
+		return fmt.Errorf("dcflog: set run mode: stream %d: %v mode requires 0 votes, got %d", l.stream, mode, votes)
 	case mode == dcf.RunMinority && votes < 1:
-		return fmt.Errorf("dcflog: set run mode: stream %d: %v wants a vote at least, not %d", l.stream, mode, votes)
+		return fmt.Errorf("dcflog: set run mode: stream %d: %v mode requires at least 1 vote, got %d", l.stream, mode, votes)
 	case mode > dcf.RunMinority:
-		return fmt.Errorf("dcflog: set run mode: stream %d: %v is no mode", l.stream, mode)
+		return fmt.Errorf("dcflog: set run mode: stream %d: %v is not a valid mode", l.stream, mode)
 	}
 	_, err := l.node.call("set run mode", l.stream, false, libdcf.Call{Op: libdcf.OpWorkMode, X: uint64(mode), Y: uint64(votes)})
 	return err
 }
 
-// SetPriority gives this node another priority until it is closed: among nodes with
-// the same log the highest is elected. It needs "dcf_enable_auto_election_priority",
-// as by default. The library ignores changes within a second of another: this waits.
+// SetPriority changes this node's priority until it is closed. Among nodes with the same log, the
+// one with the highest priority is elected. It requires "dcf_enable_auto_election_priority", which
+// is on by default. The library ignores a change within a second of the previous one, so
+// SetPriority retries until it takes effect.
 func (l *Log) SetPriority(ctx context.Context, priority uint64) error {
 	if l.node.cfg.Settings["dcf_enable_auto_election_priority"] == "0" {
 		return fmt.Errorf("dcflog: set priority: stream %d: dcf_enable_auto_election_priority is 0", l.stream)
@@ -228,8 +231,9 @@ func (l *Log) SetPriority(ctx context.Context, priority uint64) error {
 	}
 }
 
-// Pause has the leader wait before each time that it sends entries to a node, up to
-// a second: for a node that is to lag, or that is overrun. 0 ends it.
+// Pause makes the leader wait for d, at most one second, before each batch of entries that it sends
+// to a node. Use it to delay a node deliberately or to relieve an overloaded one. A d of 0 removes
+// the delay.
 func (l *Log) Pause(node int, d time.Duration) error {
 	if d < 0 || d > MaxPause {
 		return fmt.Errorf("dcflog: pause: stream %d: %v is not from 0 to %v", l.stream, d, MaxPause)
@@ -238,14 +242,13 @@ func (l *Log) Pause(node int, d time.Duration) error {
 	return err
 }
 
-// Send sends a message to another node's Events.Message, Broadcast to those of all
-// others. It is not part of the log. No error means that the library has it, not
-// that it arrives.
+// Send sends a message to another node's Events.Message. The message is not part of the log. A nil
+// error means that the library accepted the message, not that it was delivered.
 func (l *Log) Send(node int, message []byte) error {
 	return l.send(libdcf.Call{Op: libdcf.OpSend, Node: node, Buf: message})
 }
 
-// Broadcast is Send to all other nodes.
+// Broadcast is like Send, but sends to all other nodes.
 func (l *Log) Broadcast(message []byte) error {
 	return l.send(libdcf.Call{Op: libdcf.OpBroadcast, Buf: message})
 }
@@ -258,9 +261,9 @@ func (l *Log) send(c libdcf.Call) error {
 	return err
 }
 
-// Connected reports whether this node has a connection to another. Reports of the
-// group show dead nodes, too: this is how to tell. Nodes that were added since this one
-// was started cannot be asked for ([errors.ErrUnsupported]): the library would crash.
+// Connected reports whether this node has a connection to another node. Use it to detect failed
+// nodes, which the group's reports still list. For a node that was added after this one started, it
+// returns [errors.ErrUnsupported], because the library would crash.
 func (l *Log) Connected(node int) (bool, error) {
 	if !l.node.early[node] {
 		return false, fmt.Errorf("dcflog: query connection: stream %d: node %d was not in the group when this one was started: %w",
@@ -273,7 +276,7 @@ func (l *Log) Connected(node int) (bool, error) {
 	return err == nil, err
 }
 
-// Resume ends the reports of an exception, once it is dealt with.
+// Resume stops the reports of an exception. Call it after the cause is fixed.
 func (l *Log) Resume() error {
 	_, err := l.node.call("resume", l.stream, false, libdcf.Call{Op: libdcf.OpResume})
 	return err

@@ -13,8 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
 )
 
-// Log is the replicated log of one stream, as this node has it. All methods may be
-// called from any goroutine.
+// Log is this node's copy of the replicated log of one stream. It is safe for concurrent use.
 type Log struct {
 	node    *Node
 	stream  int
@@ -23,24 +22,24 @@ type Log struct {
 	group   group
 }
 
-// How long is waited before something is looked at again.
+// Polling intervals.
 const (
 	readyEvery  = 5 * time.Millisecond
 	leaderEvery = 20 * time.Millisecond
 )
 
-// refusals is how often a leader that says it may write may refuse without a
-// reason: it can have become ready between the two.
+// refusals is how many unexplained rejections are retried on a leader that reports it is ready. The
+// leader may have become ready between the write and the readiness check.
 const refusals = 3
 
-// Write adds an entry to the log and returns its place once a majority has it on
-// disk: no election loses it then. Only the leader can ([ErrNotLeader]); a new leader
-// first applies what is there, which is waited for.
+// Write appends an entry to the log and returns its index once a majority has it on disk. From then
+// on, no election can lose it. Only the leader can write ([ErrNotLeader]). On a new leader, Write
+// first waits until the existing entries are applied.
 //
-// [ErrLost] says that another leader's entry stands in its place, and [ErrUncertain],
-// with the context's error, that neither has been seen: the entry may still be
-// committed. The library cannot take an entry back, and a leader without a majority
-// accepts entries for some seconds; so a context should have a deadline.
+// [ErrLost] means that another leader's entry has replaced the entry. [ErrUncertain], combined with
+// the context's error, means that the outcome is unknown and the entry may still be committed. The
+// library cannot withdraw an entry, and a leader without a majority keeps accepting entries for a
+// few seconds, so the context should have a deadline.
 func (l *Log) Write(ctx context.Context, data []byte) (uint64, error) {
 	if err := l.checkEntry("write", data); err != nil {
 		return 0, err
@@ -66,9 +65,9 @@ func (l *Log) Write(ctx context.Context, data []byte) (uint64, error) {
 	}
 }
 
-// Forward is Write for any node but a logger, which is told nothing of the log: it
-// sends the entry to the leader. The leader's answer is waited for during 3 s, also
-// when the context ends before.
+// Forward is like Write, but sends the entry to the leader. It works on any node except a logger,
+// which receives no log events. It waits up to 3 s for the leader's response, even if the context
+// expires earlier.
 func (l *Log) Forward(ctx context.Context, data []byte) (uint64, error) {
 	if err := l.checkEntry("forward", data); err != nil {
 		return 0, err
@@ -76,7 +75,7 @@ func (l *Log) Forward(ctx context.Context, data []byte) (uint64, error) {
 	if role, _, err := l.Role(); err != nil {
 		return 0, err
 	} else if role == dcf.RoleLogger {
-		return 0, fmt.Errorf("dcflog: forward: stream %d: a logger: %w", l.stream, errors.ErrUnsupported)
+		return 0, fmt.Errorf("dcflog: forward: stream %d: this node is a logger: %w", l.stream, errors.ErrUnsupported)
 	}
 	w := l.writes.begin(true)
 	r, err := l.node.ask("forward", l.stream, libdcf.Call{Op: libdcf.OpForward, X: w.key, Buf: data})
@@ -85,7 +84,7 @@ func (l *Log) Forward(ctx context.Context, data []byte) (uint64, error) {
 		return l.outcome(ctx, "forward", w)
 	}
 	select {
-	case <-w.done: // the answer was lost, and the entry is there
+	case <-w.done: // the response was lost, but the entry is committed
 		return w.index, nil
 	default:
 		l.writes.forget(w)
@@ -93,13 +92,13 @@ func (l *Log) Forward(ctx context.Context, data []byte) (uint64, error) {
 	}
 }
 
-// outcome waits for what becomes of an entry.
+// outcome waits until an entry is committed or lost.
 func (l *Log) outcome(ctx context.Context, op string, w *write) (uint64, error) {
 	var why error
 	select {
 	case <-w.done:
 		if w.lost && w.forwarded && l.node.late.Load() {
-			// The place may be that of an earlier entry.
+			// The index may come from a late response for an earlier entry.
 			return 0, &Error{Op: op, Stream: l.stream, Err: ErrUncertain}
 		}
 		if w.lost {
@@ -115,10 +114,10 @@ func (l *Log) outcome(ctx context.Context, op string, w *write) (uint64, error) 
 	return 0, &Error{Op: op, Stream: l.stream, Err: fmt.Errorf("%w: %w", ErrUncertain, why)}
 }
 
-// Submit gives the leader an entry and returns as soon as the library has it, with
-// the place that it will have if it is committed. Whether it was is known when
-// Events.Entry gets an entry with this place: it was if that has the same key, which
-// the program chooses for that.
+// Submit passes an entry to the library on the leader and returns immediately, with the index that
+// the entry will have if it is committed. The outcome is known when Events.Entry receives the entry
+// at that index: the submitted entry was committed if the keys match. The program chooses the key
+// for this purpose.
 func (l *Log) Submit(key uint64, data []byte) (uint64, error) {
 	if err := l.checkEntry("submit", data); err != nil {
 		return 0, err
@@ -135,10 +134,9 @@ func (l *Log) checkEntry(op string, data []byte) error {
 	return nil
 }
 
-// Read gives the data of an entry that this node has, committed or not: see
-// [Log.Info] for how far it is. Loggers can read, too. Entries that a leader has made
-// by itself hold the list of members. The error is [ErrNoEntry] for a place that this
-// node does not have.
+// Read returns the data of an entry that this node has, whether or not it is committed; see
+// [Log.Info] for the commit index. It also works on loggers. A leader's internal entries contain
+// the member list. The error is [ErrNoEntry] if this node has no entry at index.
 func (l *Log) Read(index uint64) ([]byte, error) {
 	buf := l.node.buffers.Get().(*[]byte)
 	defer l.node.buffers.Put(buf)
@@ -153,23 +151,23 @@ func (l *Log) Read(index uint64) ([]byte, error) {
 	return append(make([]byte, 0, len(r.Data)), r.Data...), nil
 }
 
-// Truncate drops this node's entries before a place. Other nodes keep theirs, but
-// one that still needs a dropped entry, and finds no other leader that has it, cannot
-// go on ([ExceptionMissingLog]): see ClusterMinApplied of the leader's [Log.Info].
-// What Events.Entry has not got yet is not dropped.
+// Truncate discards this node's entries before first. Other nodes keep theirs. A node that still
+// needs a discarded entry, and finds no other leader that has it, cannot continue
+// ([ExceptionMissingLog]), so check ClusterMinApplied in the leader's [Log.Info] first. Entries
+// that Events.Entry has not yet received are never discarded.
 func (l *Log) Truncate(first uint64) error {
 	if applied := l.applied.now(); first > applied+1 {
-		return fmt.Errorf("dcflog: truncate: stream %d: entry %d is still to be applied, which has come to %d", l.stream, first-1, applied)
+		return fmt.Errorf("dcflog: truncate: stream %d: entry %d is not applied yet; the last applied entry is %d", l.stream, first-1, applied)
 	}
 	_, err := l.node.call("truncate", l.stream, false, libdcf.Call{Op: libdcf.OpTruncate, X: first})
 	return err
 }
 
-// Applied is the last entry with which Events.Entry has come back.
+// Applied returns the index of the last entry for which Events.Entry has returned.
 func (l *Log) Applied() uint64 { return l.applied.now() }
 
-// Await waits until Events.Entry has come back with an entry or a later one. After
-// Write, the program's state has what was written.
+// Await waits until Events.Entry has returned for the entry at index or a later one. Call it after
+// Write to ensure that the program's state includes the write.
 func (l *Log) Await(ctx context.Context, index uint64) error {
 	if err := l.applied.await(ctx, l.node.closing, index); err != nil {
 		return &Error{Op: "await", Stream: l.stream, Err: err}
@@ -177,18 +175,18 @@ func (l *Log) Await(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// Barrier waits until this node has applied all that the leader had committed when
-// it was asked, so that the program's state is as new as the leader's was; it gives
-// the last of these entries. The leader must have heard from a majority within the
-// election timeout. After a [Log.Promote] or a step into minority mode elsewhere a
-// former leader may say yes for a moment: who cannot have that writes an entry.
+// Barrier waits until this node has applied everything that the leader had committed at the time of
+// the call, so that the program's state is as recent as the leader's was. It returns the index of
+// the last such entry. The leader must have heard from a majority within the election timeout.
+// After a [Log.Promote], or after another node enters minority mode, a former leader may briefly
+// still respond as leader. If that is not acceptable, write an entry instead.
 func (l *Log) Barrier(ctx context.Context) (uint64, error) {
 	const consensus = 3
 	question := libdcf.Call{Op: libdcf.OpCommitIndex, X: consensus}
 	applied := l.Applied()
 	r, err := l.node.ask("barrier", l.stream, question)
-	// It may be the answer to an earlier question: certainly when the leader has less than this
-	// node has applied.
+	// The response may belong to an earlier request. It certainly does if the leader's index is
+	// lower than what this node has applied.
 	for late := l.node.late.Load(); err == nil && ctx.Err() == nil && (late || r.N != 0 && r.N < applied); late = false {
 		first := r.N
 		r, err = l.node.ask("barrier", l.stream, question)
@@ -197,16 +195,16 @@ func (l *Log) Barrier(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if r.N == 0 { // so says a node that was asked and does not lead
+	if r.N == 0 { // the response of a node that is not the leader
 		return 0, &Error{Op: "barrier", Stream: l.stream, Err: ErrNotLeader}
 	}
-	if r.N < applied { // ctx has ended first
+	if r.N < applied { // ctx expired first
 		return 0, &Error{Op: "barrier", Stream: l.stream, Err: context.Cause(ctx)}
 	}
 	return r.N, l.Await(ctx, r.N)
 }
 
-// Info is what the node knows of the stream.
+// Info returns the node's view of the stream.
 func (l *Log) Info() (dcf.StreamInfo, error) {
 	text, err := l.node.text("query stream", l.stream, libdcf.OpStreamInfo)
 	if err != nil {
@@ -215,8 +213,8 @@ func (l *Log) Info() (dcf.StreamInfo, error) {
 	return dcf.ParseStreamInfo(text)
 }
 
-// Role is what this node is now, and in which term. It is much quicker than Info.
-// The first version of the library does not tell the term, which is 0 then.
+// Role returns this node's current role and term. It is much faster than Info. The first version of
+// the library does not report the term, which is then 0.
 func (l *Log) Role() (dcf.Role, uint64, error) {
 	r, err := l.node.call("query role", l.stream, false, libdcf.Call{Op: libdcf.OpRole})
 	return dcf.Role(r.Role), r.N, err
@@ -238,7 +236,7 @@ func (l *Log) AwaitLeader(ctx context.Context) (dcf.Leader, error) {
 	}
 }
 
-// AwaitWritable waits until this node leads and takes entries.
+// AwaitWritable waits until this node is the leader and accepts entries.
 func (l *Log) AwaitWritable(ctx context.Context) error {
 	for {
 		r, err := l.node.call("await writable", l.stream, false, libdcf.Call{Op: libdcf.OpRole})
@@ -251,8 +249,8 @@ func (l *Log) AwaitWritable(ctx context.Context) error {
 	}
 }
 
-// sleep waits before another try. The error says why it was not done, and what the
-// last try said.
+// sleep waits before a retry. If the wait is interrupted, the error holds the reason and the error
+// of the last attempt.
 func (l *Log) sleep(ctx context.Context, op string, d time.Duration, last error) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

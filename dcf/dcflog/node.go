@@ -19,14 +19,14 @@ import (
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
 )
 
-// The library's reports: one of a stream with ten nodes has about 2 kB.
+// Constants for the library's reports. A report on a stream with ten nodes is about 2 kB.
 const (
 	mostInfo    = 4 << 20
 	queryFailed = 801 // ERR_QUERY_DCF_INFO_ERR
 )
 
-// Node is a node of a DCF group that runs in this process, from [Start] to
-// [Node.Close]. All methods may be called from any goroutine.
+// Node is a node of a DCF group that runs in this process, from [Start] to [Node.Close]. It is safe
+// for concurrent use.
 type Node struct {
 	cfg   Config
 	lib   *libdcf.Library
@@ -34,23 +34,22 @@ type Node struct {
 	queue *queue
 	early map[int]bool // the nodes of the group when this one was started
 
-	calls   sync.RWMutex // held for reading while the library works for a caller
+	calls   sync.RWMutex // read-locked during each library call
 	once    sync.Once
 	closing chan struct{} // closed when Close begins
 	closed  error
 	takers  sync.WaitGroup
-	late    atomic.Bool // a question was given up: its answer can still come, see ask
+	late    atomic.Bool // a request timed out and its response may still arrive; see ask
 
 	buffers sync.Pool // of *[]byte, for Read
 }
 
-// Start opens the library and starts the node. It returns when the library has
-// read its log and listens, which takes up to some seconds; a leader is elected
-// later, see [Log.AwaitLeader]. It cannot be interrupted. A start that failed can have
-// left its Group in DataDir.
+// Start loads the library and starts the node. It returns when the library has read its log and is
+// listening, which can take a few seconds. A leader is elected later; see [Log.AwaitLeader]. Start
+// cannot be interrupted. A failed start may already have stored its Group in DataDir.
 //
-// A library runs one node in a process ([ErrInUse]). Copies of its file are
-// libraries of their own, so that a process can have several nodes, for tests.
+// A library runs only one node per process ([ErrInUse]). Copies of the library file count as
+// separate libraries, so that tests can run several nodes in one process.
 func Start(cfg Config) (*Node, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -66,7 +65,7 @@ func Start(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, lib: lib, logs: map[int]*Log{}, queue: newQueue(mostWaiting), closing: make(chan struct{})}
 	n.buffers.New = func() any { b := make([]byte, 64<<10); return &b }
 	var seed [8]byte
-	_, _ = rand.Read(seed[:]) // which does not fail
+	_, _ = rand.Read(seed[:]) // never fails
 	for _, stream := range cfg.Group.Streams() {
 		log := &Log{node: n, stream: stream, writes: writes{next: binary.NativeEndian.Uint64(seed[:]), byKey: map[uint64]*write{}}}
 		log.applied.at = cfg.Applied[stream]
@@ -81,7 +80,7 @@ func Start(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// start makes the settings and starts the library.
+// start sets the parameters and starts the library.
 func (n *Node) start() error {
 	for _, p := range n.cfg.params() {
 		if err := n.setParam(p); err != nil {
@@ -90,7 +89,7 @@ func (n *Node) start() error {
 	}
 	for stream, index := range n.cfg.Applied {
 		n.lib.Skip(stream, index)
-		// Old versions lack the function: they tell all, and Skip leaves it out.
+		// Old versions lack this function. They deliver all entries, and Skip filters them.
 		if r := n.lib.Do(libdcf.Call{Op: libdcf.OpSetApplied, Stream: stream, X: index}); r.Ret != 0 && r.Missing == "" {
 			return problem(n.lib, "start", stream, r, false)
 		}
@@ -110,25 +109,25 @@ func (n *Node) start() error {
 	return err
 }
 
-// setParam passes on a parameter. One that nobody has asked for may be unknown to an
-// old version. No error has the value: it can be a secret.
+// setParam passes a parameter to the library. A failure is ignored unless the user set the
+// parameter, because an old version may not know it. Errors omit the value, which may be a secret.
 func (n *Node) setParam(p param) error {
 	r := n.lib.Do(libdcf.Call{Op: libdcf.OpSetParam, Buf: []byte(p.library + "\x00" + p.value + "\x00")})
 	if r.Ret != 0 && p.given {
-		return &Error{Op: "set " + p.name, Code: r.Code, Text: "the library does not take the value, or does not know the parameter"}
+		return &Error{Op: "set " + p.name, Code: r.Code, Text: "the library rejected the value or does not know the parameter"}
 	}
 	return nil
 }
 
-// Close stops the node and returns when the library has ended its threads: after 5
-// to 7 s. Another node notices only then that this one is gone; a leader should
-// hand over before, with [Log.Promote]. Calls that wait end with [ErrClosed];
-// entries that Events.Entry has not got yet are told to the next node with the same
-// DataDir. Closing again returns the same.
+// Close stops the node and returns when the library has stopped its threads, which takes 5 to 7 s.
+// Other nodes notice only then that this node is gone, so a leader should first hand over with
+// [Log.Promote]. Waiting calls fail with [ErrClosed]. Entries that Events.Entry has not yet
+// received are delivered to the next node started with the same DataDir. Further calls to Close
+// return the same result.
 func (n *Node) Close() error {
 	n.once.Do(func() {
 		close(n.closing)
-		n.calls.Lock() // until the last call has come back
+		n.calls.Lock() // waits for the last library call to return
 		defer n.calls.Unlock()
 		r := n.lib.Do(libdcf.Call{Op: libdcf.OpStop})
 		if r.Ret != 0 {
@@ -139,7 +138,7 @@ func (n *Node) Close() error {
 	return n.closed
 }
 
-// release ends the goroutines and gives the library back.
+// release stops the goroutines and releases the library.
 func (n *Node) release() {
 	n.queue.close()
 	n.lib.CloseEvents()
@@ -147,7 +146,7 @@ func (n *Node) release() {
 	n.lib.Release()
 }
 
-// call has the library do something, unless the node is closed.
+// call calls the library, unless the node is closed.
 func (n *Node) call(op string, stream int, leaderOnly bool, c libdcf.Call) (libdcf.Result, error) {
 	c.Stream = stream
 	n.calls.RLock()
@@ -164,9 +163,9 @@ func (n *Node) call(op string, stream int, leaderOnly bool, c libdcf.Call) (libd
 	return r, nil
 }
 
-// ask is call for what the library asks the leader. It gives a question up after 3 s, and
-// takes an answer that comes later for that of another question: it has 256 numbers
-// for them (universal_write_ack_proc, dcf_interface.c).
+// ask is call for requests that the library sends to the leader. The library abandons a request
+// after 3 s and may mistake a late response for that of another request, because it has only 256
+// request numbers (universal_write_ack_proc in dcf_interface.c).
 func (n *Node) ask(op string, stream int, c libdcf.Call) (libdcf.Result, error) {
 	r, err := n.call(op, stream, false, c)
 	if r.Ret == timedOut {
@@ -177,8 +176,8 @@ func (n *Node) ask(op string, stream int, c libdcf.Call) (libdcf.Result, error) 
 
 const timedOut = 1
 
-// text is call for functions that fill a buffer with text. One that is too small is
-// an error as any other.
+// text is call for functions that fill a buffer with text. The library reports a buffer that is too
+// small like any other query error.
 func (n *Node) text(op string, stream int, c libdcf.Op) (string, error) {
 	pooled := n.buffers.Get().(*[]byte)
 	defer n.buffers.Put(pooled)
@@ -195,11 +194,11 @@ func (n *Node) text(op string, stream int, c libdcf.Op) (string, error) {
 	return text, nil
 }
 
-// ID is the id of the node in its group.
+// ID returns the ID of the node in its group.
 func (n *Node) ID() int { return n.cfg.Node }
 
-// Version is what the library says of itself: "DCF Release 8ad714e8... compiled at
-// ...". It is "" when it says nothing.
+// Version returns the library's version string, such as "DCF Release 8ad714e8... compiled at ...",
+// or "" if it reports none.
 func (n *Node) Version() string {
 	n.calls.RLock()
 	defer n.calls.RUnlock()
@@ -211,14 +210,14 @@ func (n *Node) Version() string {
 	}
 }
 
-// Streams are the numbers of the group's streams, in order.
+// Streams returns the numbers of the group's streams, sorted.
 func (n *Node) Streams() []int { return slices.Sorted(maps.Keys(n.logs)) }
 
-// Log gives the log of a stream, nil when Config.Group has no such stream. Most
-// groups have one, [dcf.ServerStream].
+// Log returns the log of a stream, or nil if Config.Group has no such stream. Most groups have only
+// [dcf.ServerStream].
 func (n *Node) Log(stream int) *Log { return n.logs[stream] }
 
-// Cluster is what the node knows of all streams.
+// Cluster returns the node's view of all streams.
 func (n *Node) Cluster() (dcf.ClusterInfo, error) {
 	text, err := n.text("query cluster", 0, libdcf.OpClusterInfo)
 	if err != nil {
@@ -227,8 +226,8 @@ func (n *Node) Cluster() (dcf.ClusterInfo, error) {
 	return dcf.ParseClusterInfo(text)
 }
 
-// Statistics are the library's measurements. It makes them while "dcf_log_level"
-// has PROFILE, as by default.
+// Statistics returns the library's measurements. The library collects them while "dcf_log_level"
+// includes PROFILE, which is the default.
 func (n *Node) Statistics() ([]dcf.Statistic, error) {
 	text, err := n.text("query statistics", 0, libdcf.OpStatistics)
 	if err != nil {
@@ -237,9 +236,9 @@ func (n *Node) Statistics() ([]dcf.Statistic, error) {
 	return dcf.ParseStatistics(text)
 }
 
-// Set changes parameters of the running node, by their names in postgresql.conf: those
-// that need no restart there. Nothing is changed when one is refused here; what the
-// library refuses is named.
+// Set changes parameters of the running node, by their names in postgresql.conf. Only parameters
+// that need no restart are allowed. If any parameter fails validation, nothing is changed. The
+// error names each parameter that the library rejects.
 func (n *Node) Set(settings dcf.Settings) error {
 	var errs []error
 	var list []param
@@ -247,9 +246,9 @@ func (n *Node) Set(settings dcf.Settings) error {
 		p, ok := dcf.ParamByName(name)
 		switch {
 		case !ok || p.Library == "":
-			errs = append(errs, fmt.Errorf("dcflog: set %s: no parameter of the library", name))
+			errs = append(errs, fmt.Errorf("dcflog: set %s: not a parameter of the library", name))
 		case p.Apply != dcf.ApplyReload:
-			errs = append(errs, fmt.Errorf("dcflog: set %s: it can be set before the start only", name))
+			errs = append(errs, fmt.Errorf("dcflog: set %s: the parameter can be set only before the node starts", name))
 		default:
 			errs = append(errs, p.Check(settings[name]))
 			list = append(list, param{name, p.Library, settings[name], true})
@@ -271,8 +270,8 @@ func (n *Node) Set(settings dcf.Settings) error {
 	return errors.Join(errs...)
 }
 
-// readAgain fetches the data of an entry that had to wait without it. False means
-// that the node was closed meanwhile.
+// readAgain reads the data of an entry that was queued without it. It returns false if the node was
+// closed in the meantime.
 func (n *Node) readAgain(e *Entry) bool {
 	for {
 		data, err := n.logs[e.Stream].Read(e.Index)

@@ -10,11 +10,11 @@ import (
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
 )
 
-// mostWaiting is how many bytes of entries wait for the program at most. Those
-// behind wait without their data, which is read again from the log in their turn.
+// mostWaiting is the maximum number of bytes of entry data queued for the program. Further entries
+// are queued without their data, which is reread from the log on delivery.
 const mostWaiting = 64 << 20
 
-// queue has the entries that the program has not got yet.
+// queue holds the entries that the program has not yet received.
 type queue struct {
 	mu     sync.Mutex
 	some   sync.Cond // L is mu
@@ -30,8 +30,8 @@ func newQueue(most int) *queue {
 	return q
 }
 
-// put copies an event of the library. An entry has a byte at least, so that no data
-// means that it waits in the log.
+// put copies a library event into the queue. An entry has at least one byte, so nil data means that
+// the data must be reread from the log.
 func (q *queue) put(e libdcf.Event) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -46,8 +46,8 @@ func (q *queue) put(e libdcf.Event) {
 	}
 }
 
-// take waits for an entry. False means that no more are to be handed out: what
-// still waits will be told again to the next node with this DataDir.
+// take waits for an entry. It returns false once the queue is closed. The remaining entries are
+// delivered to the next node started with this DataDir.
 func (q *queue) take() (Entry, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -78,7 +78,7 @@ type progress struct {
 	waiting map[chan struct{}]uint64
 }
 
-// reach says that all up to an index is applied.
+// reach records that all entries up to index are applied.
 func (p *progress) reach(index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -8,30 +8,30 @@ import (
 	"sync"
 )
 
-// writes are the entries of a stream that this node has handed to the library and
-// waits for. The log decides about each: entries are told in its order, so that an
-// entry is lost when its place, or one behind it, is told with another key.
+// writes tracks the pending entries of a stream that this node has passed to the library. Committed
+// entries arrive in log order, so a pending entry is lost if its index or a later one arrives with
+// a different key.
 type writes struct {
 	mu    sync.Mutex
-	next  uint64 // key
-	seen  uint64 // the last place told
+	next  uint64 // the last key assigned
+	seen  uint64 // the highest committed index received
 	byKey map[uint64]*write
 	order places
 }
 
-// write is one of them. Its fields are for the reader once done is closed.
+// write is one pending entry. Its fields may be read once done is closed.
 type write struct {
 	key   uint64
-	index uint64 // its place, 0 while it is not known
+	index uint64 // 0 until the index is known
 	lost  bool
 	over  bool
 	done  chan struct{}
 
-	forwarded bool // the place is what the leader is said to have answered
+	forwarded bool // the index comes from a response attributed to the leader
 }
 
-// begin makes a write with a key of its own. It must be known before the library
-// has the entry, which may tell of it before it returns.
+// begin registers a write with a unique key. It must be called before the entry is passed to the
+// library, which may report the commit before the call returns.
 func (ws *writes) begin(forwarded bool) *write {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -41,7 +41,7 @@ func (ws *writes) begin(forwarded bool) *write {
 	return w
 }
 
-// placed says where the library has put the entry.
+// placed records the index that the library assigned to the entry.
 func (ws *writes) placed(w *write, index uint64) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -56,7 +56,7 @@ func (ws *writes) placed(w *write, index uint64) {
 	heap.Push(&ws.order, w)
 }
 
-// forget is for a write that nobody waits for any more.
+// forget drops a write that its caller no longer waits for.
 func (ws *writes) forget(w *write) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -66,7 +66,7 @@ func (ws *writes) forget(w *write) {
 	}
 }
 
-// told takes in an entry that is committed.
+// told processes a committed entry.
 func (ws *writes) told(index, key uint64) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -88,7 +88,7 @@ func (ws *writes) end(w *write, lost bool) {
 	close(w.done)
 }
 
-// places is a heap of writes by their places.
+// places is a heap of writes ordered by index.
 type places []*write
 
 func (p places) Len() int           { return len(p) }

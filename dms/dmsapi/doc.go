@@ -1,42 +1,42 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dmsapi opens libdms, the shared-memory engine of openGauss, for what
-// makes sense outside of a database: which version it is, and how much memory it
-// will take. It is a package of its own because it calls C; package dms, with the
-// formats, the reform facts and the error numbers, needs no cgo.
+// Package dmsapi loads libdms, the shared-memory engine of openGauss, and exposes the functions
+// that are useful outside a database: the library's version and its memory estimate. It is a
+// separate package because it uses cgo. Package dms, which covers the formats, reform information
+// and error numbers, does not.
 //
 //	lib, err := dmsapi.Open("") // libdms.so of GAUSSHOME/lib
 //	fmt.Println(lib.Version())
 //	bytes, err := lib.Memory(sizing)
 //
-// A server ends at its start unless [Library.Version] is the number it was built
-// with ("dms library version is not matched"), so this can be looked at before a
-// library is replaced. [Library.Memory] is what comes on top of the server's own
-// buffers, and is more than they are when these are small.
+// A server exits at startup unless [Library.Version] equals the version it was built with ("dms
+// library version is not matched"), so check the version before replacing a library.
+// [Library.Memory] is the memory needed in addition to the server's own buffers, and exceeds them
+// if they are small.
 //
 // # What is not here
 //
-// Everything else that the library has, on purpose. libdms is not a client: there
-// is no protocol by which it could ask or command a running instance, and each
-// function acts on the state of the process that calls it, which is empty here.
+// All other functions of the library are omitted on purpose. libdms is not a client. It has no
+// protocol for querying or controlling a running instance, and each function acts on the state of
+// the calling process, which is empty here.
 //
-//   - Role, members, a reform under way: read the control file, ask with SQL, or
-//     look at the owner of CM's lock; package dms has the readers.
+//   - To find roles, members or a running reform, read the control file, use SQL,
+//     or check the owner of CM's lock. Package dms has the parsers.
 //   - Switchover and failover (dms_switchover, dms_az_failover, dms_wait_reform)
 //     never return in another process. Use package ha/opengauss, gs_ctl or CM.
-//   - Questions about pages and locks (dms_drc_accessible, drc_get_page_master_id)
-//     end the process.
-//   - dms_init would join the cluster under an instance's number, take part in its
-//     reforms and own pages, with no data behind it: two programs that change one
-//     database.
+//   - Queries about pages and locks (dms_drc_accessible, drc_get_page_master_id)
+//     terminate the process.
+//   - dms_init would join the cluster under an instance ID, take part in its
+//     reforms and own pages without any database behind it, so two programs would
+//     modify one database.
 //
-// These functions are not even looked up in the library.
+// The package does not even resolve these symbols.
 //
 // # Not promised
 //
-// The library stays loaded until the process ends: it keeps data for threads, so
-// there is no Close. Its estimate is its own; a server adds what its sessions and
-// caches take. Without cgo, and on other systems than Linux, the package compiles
-// and says that it is missing.
+// There is no Close. The library keeps thread-local data, so it stays loaded until the process
+// exits. Its estimate covers only its own memory, not the server's sessions and caches. Without
+// cgo, and on systems other than Linux, the package compiles but reports that the library is
+// unavailable.
 package dmsapi

@@ -12,15 +12,14 @@ import (
 	"github.com/gausskit/gausskit/internal/clib/libdms"
 )
 
-// Library is libdms, opened in this process. Its methods may be called from any
-// goroutine, and several libraries may be open, to compare them.
+// Library is libdms, loaded into this process. It is safe for concurrent use. Several libraries may
+// be open at once, for example to compare them.
 type Library struct{ lib *libdms.Library }
 
-// Open opens the library. A name with a slash is a path; any other is looked for
-// in GAUSSHOME/lib when that is set, then where the dynamic linker looks; "" is
-// libdms.so. Opening starts no thread and contacts nobody. The error matches
-// errors.ErrUnsupported when the program was built without cgo, or the file is
-// no libdms.
+// Open loads the library. A name that contains a slash is a path. Any other name is searched for in
+// GAUSSHOME/lib, if GAUSSHOME is set, and then in the dynamic linker's search path. An empty name
+// means libdms.so. Open starts no threads and opens no connections. The error matches
+// errors.ErrUnsupported if the program was built without cgo or the file is not libdms.
 func Open(name string) (*Library, error) {
 	if name == "" {
 		name = "libdms.so"
@@ -32,23 +31,21 @@ func Open(name string) (*Library, error) {
 	return &Library{lib}, nil
 }
 
-// Path is what the library was opened by.
+// Path returns the path or name with which the library was opened.
 func (l *Library) Path() string { return l.lib.Name() }
 
-// Version is the library's number: major * 1,000,000 + minor * 1,000 + n
-// (dms_get_version), 179 for instance. A server accepts exactly the one that it
-// was built with.
+// Version returns the library's version number, major * 1,000,000 + minor * 1,000 + n
+// (dms_get_version), for example 179. A server accepts only the version that it was built with.
 func (l *Library) Version() int { return l.lib.Version() }
 
-// Build says from which sources and when library and base library were built, a
-// line for each; "" when the library does not tell.
+// Build returns the source revision and build time of the library and of its base library, one line
+// each, or "" if the library does not report them.
 func (l *Library) Build() string { return l.lib.Build() }
 
-// Memory is how much memory the library takes for an instance of this size when
-// the server starts (dms_calc_mem_usage), in bytes. The error lists all that is
-// wrong with the sizing; it matches errors.ErrUnsupported when the version has no
-// such function (before 6.0) or is one whose structures are not known, and is a
-// [*dms.Error] when the library refuses.
+// Memory returns the number of bytes that the library allocates at server startup for an instance
+// of this size (dms_calc_mem_usage). The error lists all problems with the sizing. It matches
+// errors.ErrUnsupported if the library lacks the function (before 6.0) or its structure layout is
+// unknown, and is a [*dms.Error] if the library rejects the call.
 func (l *Library) Memory(s Sizing) (int64, error) {
 	s = s.withDefaults()
 	if err := s.check(); err != nil {
@@ -66,7 +63,7 @@ func (l *Library) Memory(s Sizing) (int64, error) {
 	case a.Failed:
 		return 0, fmt.Errorf("dmsapi: memory: %w", dms.ParseError(dms.Code(a.Code), a.Text))
 	case a.Total > math.MaxInt64:
-		return 0, fmt.Errorf("dmsapi: memory: the library says %d bytes", a.Total)
+		return 0, fmt.Errorf("dmsapi: memory: the library reports an implausible %d bytes", a.Total)
 	}
 	return int64(a.Total), nil
 }

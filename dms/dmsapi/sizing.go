@@ -11,15 +11,14 @@ import (
 )
 
 const (
-	// DefaultSessions is what every server asks the library for, whatever its
-	// max_connections (ss_init.h, DMS_MAX_SESSIONS).
+	// DefaultSessions is the number of sessions that every server requests from the library,
+	// regardless of max_connections (DMS_MAX_SESSIONS in ss_init.h).
 	DefaultSessions = 16320
-	// DefaultPageSize is that of openGauss, unless it was built with another
-	// (BLCKSZ).
+	// DefaultPageSize is the page size of a default openGauss build (BLCKSZ).
 	DefaultPageSize = 8192
 )
 
-// Sizing is what the library's memory depends on.
+// Sizing holds the values that determine the library's memory use.
 type Sizing struct {
 	// Buffers is the memory for pages, in bytes: shared_buffers, segment_buffers
 	// and nvm_buffers together. At most 8 TiB.
@@ -27,13 +26,13 @@ type Sizing struct {
 	Channels    int   // ss_interconnect_channel_count, 1 to 32
 	Workers     int   // ss_work_thread_count, 1 to 128
 	MessagePool int64 // ss_recv_msg_pool_size, in bytes, at most 1 GiB
-	Sessions    int   // 0 is DefaultSessions, which is also the most
-	PageSize    int   // bytes; 0 is DefaultPageSize
+	Sessions    int   // 0 means DefaultSessions, which is also the maximum
+	PageSize    int   // in bytes; 0 means DefaultPageSize
 }
 
-// SizingOf takes the sizing from the settings of a node, with the defaults of the
-// release for what is not set. buffers are as in [Sizing]: their parameters are
-// not those of shared storage.
+// SizingOf derives the sizing from a node's settings, using the release's defaults for unset
+// parameters. buffers is Buffers of [Sizing]. It is passed separately because it does not come from
+// shared-storage parameters.
 func SizingOf(s dms.Settings, r dms.Release, buffers int64) (Sizing, error) {
 	channels, err1 := s.Int("ss_interconnect_channel_count", r)
 	workers, err2 := s.Int("ss_work_thread_count", r)
@@ -55,7 +54,7 @@ func (s Sizing) withDefaults() Sizing {
 	return s
 }
 
-// check keeps from the library what it would divide by, or count beyond 32 bits.
+// check rejects values that would make the library divide by zero or overflow 32 bits.
 func (s Sizing) check() error {
 	var bad []error
 	for _, f := range []struct {

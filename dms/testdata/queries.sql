@@ -1,21 +1,21 @@
 -- reform, since 3.1.1: 0 columns
--- dms: not supported by this release: query_node_reform_info in 3.1.1: it is there since 5.1.0
+-- dms: not supported by this release: query_node_reform_info is not available in 3.1.1; it requires 5.1.0 or later
 -- info, since 3.1.1: 0 columns
--- dms: not supported by this release: query_node_reform_info_from_dms in 3.1.1: it is there since 6.0.0-RC1
+-- dms: not supported by this release: query_node_reform_info_from_dms is not available in 3.1.1; it requires 6.0.0-RC1 or later
 -- last, since 3.1.1: 0 columns
--- dms: not supported by this release: query_node_reform_info_from_dms in 3.1.1: it is there since 6.0.0-RC1
+-- dms: not supported by this release: query_node_reform_info_from_dms is not available in 3.1.1; it requires 6.0.0-RC1 or later
 -- page, since 3.1.1: 0 columns
--- dms: not supported by this release: query_page_distribution_info in 3.1.1: it is there since 5.1.0
+-- dms: not supported by this release: query_page_distribution_info is not available in 3.1.1; it requires 5.1.0 or later
 -- on-demand, since 3.1.1: 0 columns
--- dms: not supported by this release: ondemand_recovery_status in 3.1.1: it is there since 6.0.0-RC1
+-- dms: not supported by this release: ondemand_recovery_status is not available in 3.1.1; it requires 6.0.0-RC1 or later
 -- cache, since 3.1.1: 0 columns
--- dms: not supported by this release: ss_txnstatus_cache_stat in 3.1.1: it is there since 5.1.0
+-- dms: not supported by this release: ss_txnstatus_cache_stat is not available in 3.1.1; it requires 5.1.0 or later
 -- io, since 3.1.1: 0 columns
--- dms: not supported by this release: dss_io_stat in 3.1.1: it is there since 5.1.0
+-- dms: not supported by this release: dss_io_stat is not available in 3.1.1; it requires 5.1.0 or later
 -- pages, since 3.1.1: 0 columns
--- dms: not supported by this release: query_all_drc_info in 3.1.1: it is there since 6.0.0-RC1
+-- dms: not supported by this release: query_all_drc_info is not available in 3.1.1; it requires 6.0.0-RC1 or later
 -- locks, since 3.1.1: 0 columns
--- dms: not supported by this release: query_all_drc_info in 3.1.1: it is there since 6.0.0-RC1
+-- dms: not supported by this release: query_all_drc_info is not available in 3.1.1; it requires 6.0.0-RC1 or later
 -- reform, since 5.1.0: 10 columns
 select coalesce(reform_node_id::text, '-') as reform_node_id, coalesce(reform_type::text, '-') as reform_type, coalesce(reform_start_time::text, '-') as reform_start_time, coalesce(reform_end_time::text, '-') as reform_end_time, coalesce(is_reform_success::text, '-') as is_reform_success, coalesce(redo_start_time::text, '-') as redo_start_time, coalesce(redo_end_time::text, '-') as redo_end_time, coalesce(xlog_total_bytes::text, '-') as xlog_total_bytes, coalesce(hashmap_construct_time::text, '-') as hashmap_construct_time, coalesce(action::text, '-') as action from query_node_reform_info() as t(reform_node_id, reform_type, reform_start_time, reform_end_time, is_reform_success, redo_start_time, redo_end_time, xlog_total_bytes, hashmap_construct_time, action);
 -- page, since 5.1.0: 8 columns
