@@ -19,34 +19,34 @@ type Member struct {
 	Settings Settings
 }
 
-// Rule says how a parameter's values on the members of a cluster must be.
+// Rule is the constraint on a parameter's values across the members of a cluster.
 type Rule uint8
 
 // The rules.
 const (
-	// RuleOwn: every member has its own value, equal or not.
+	// RuleOwn: each member has its own value, which may or may not equal the others.
 	RuleOwn Rule = iota
-	// RuleSynced: configuration sync makes the standbys' values those of the
-	// primary; what is different now will be lost.
+	// RuleSynced: configuration sync overwrites the standbys' values with the primary's, so any
+	// difference will be lost.
 	RuleSynced
-	// RuleEqual: the cluster does not work, or not after the next failover,
-	// when values differ.
+	// RuleEqual: if the values differ, the cluster fails, either immediately or after the next
+	// failover.
 	RuleEqual
-	// RuleNotLower: a standby with less than the primary had does not replay its
-	// log. Equal values let every member be primary.
+	// RuleNotLower: a standby whose value is lower than the primary's does not replay its WAL.
+	// Equal values let any member be primary.
 	RuleNotLower
-	// RuleDistinct: every member needs a value that no other has.
+	// RuleDistinct: each member needs a unique value.
 	RuleDistinct
 	numRules
 )
 
 var ruleNames = [numRules]string{"own", "synced", "equal", "not-lower", "distinct"}
 
-// String gives the rule's name, "equal" for instance.
+// String returns the rule's name, "equal" for instance.
 func (r Rule) String() string { return enum.Name(r, ruleNames[:]) }
 
-// equalOnAll must be the same everywhere: what the log, the acknowledgement of
-// commits, and who may take part depend on.
+// equalOnAll lists the parameters that must be equal on all members, because the WAL, commit
+// acknowledgement or membership depends on them.
 var equalOnAll = [...]string{
 	"wal_level", "hot_standby", "replication_type", "synchronous_commit", "most_available_sync", "full_page_writes",
 	"password_encryption_type", "repl_auth_mode", "repl_uuid", "stream_cluster_run_mode", "cluster_run_mode",
@@ -56,17 +56,17 @@ var equalOnAll = [...]string{
 	"ss_enable_ondemand_realtime_build", "ss_enable_scrlock", "ss_enable_bcast_snapshot", "ss_enable_bcast_getoldestxmin",
 }
 
-// RuleOf gives the rule for a parameter.
+// RuleOf returns the rule for a parameter.
 func RuleOf(name string) Rule {
 	name = strings.ToLower(name)
 	switch name {
-	case "pgxc_node_name": // OM gives all members the same, and tablespaces need that
+	case "pgxc_node_name": // OM sets the same name on all members, which tablespaces require
 		return RuleOwn
 	case "application_name", "dcf_node_id", "ss_instance_id":
 		return RuleDistinct
 	case "max_locks_per_transaction":
-		// The only one of PostgreSQL's five that openGauss still compares with
-		// what the primary had (xlog.cpp: CheckRequiredParameterValues).
+		// This is the only one of PostgreSQL's five such parameters that openGauss still compares
+		// with the primary's value (CheckRequiredParameterValues in xlog.cpp).
 		return RuleNotLower
 	}
 	d, isDCF := dcf.ParamByName(name)
@@ -79,21 +79,20 @@ func RuleOf(name string) Rule {
 	return RuleSynced
 }
 
-// Difference is a parameter whose values break its rule.
+// Difference is a parameter whose values violate its rule.
 type Difference struct {
 	Name   string
 	Rule   Rule
-	Values []string // by member, as given to [Diff]; the default where it is not set and the default is known
+	Values []string // in the member order passed to [Diff]; the default, if known, where it is unset
 	Detail string
 }
 
-// String gives name, rule and what is wrong.
+// String returns the name, the rule and the violation.
 func (d Difference) String() string { return d.Name + ": " + d.Rule.String() + ": " + d.Detail }
 
-// Diff compares the settings of a cluster's members and reports, by name,
-// every parameter whose values break its [RuleOf]. Texts that mean the same are
-// the same: 6s and 6000 for wal_sender_timeout. A parameter that a member does
-// not set has its default.
+// Diff compares the settings of a cluster's members and returns, sorted by name, every parameter
+// whose values violate its [RuleOf]. Equivalent texts compare equal, such as 6s and 6000 for
+// wal_sender_timeout. A parameter that a member does not set has its default value.
 func Diff(members []Member) []Difference {
 	names := map[string]bool{}
 	for _, m := range members {
@@ -123,7 +122,7 @@ func Diff(members []Member) []Difference {
 
 type sameness struct {
 	all      bool // all members have the same value
-	repeated bool // two members have the same value that is set
+	repeated bool // two members set the same value
 }
 
 func valuesOf(name string, members []Member) ([]string, sameness) {

@@ -24,24 +24,24 @@ func Open(path string) (*File, error) {
 	return Parse(path, string(text)), nil
 }
 
-// Save writes the file back to where [Open] read it, under gs_guc's lock, in
-// one step: a reader sees the old content or the new, and so does this machine
-// after a crash. It waits for the lock until ctx ends.
+// Save atomically writes the file back to the path from which [Open] read it, under gs_guc's lock.
+// Readers see either the old or the new content, even after a crash. Save waits for the lock until
+// ctx is done.
 //
-// It refuses, and writes nothing, when
-//   - somebody else holds the lock ([ErrLocked]),
-//   - the file is not the one that was read ([ErrChanged]),
-//   - the server could not read the result ([ErrSyntax]),
-//   - an included file would override what was changed ([ErrOverridden]),
+// It writes nothing and returns an error if:
+//   - another process holds the lock ([ErrLocked]);
+//   - the file has changed since it was read ([ErrChanged]);
+//   - the server could not parse the result ([ErrSyntax]);
+//   - an included file would override the change ([ErrOverridden]);
 //   - the data directory is being built ([ErrBuilding]).
 //
-// The lock is free again when Save returns: a server that finds it held
-// ignores a reload. Send SIGHUP then, and ask the server what it took over.
+// A server ignores a reload while the lock is held. The lock is free when Save returns, so send
+// SIGHUP afterwards and query the server for the values that it applied.
 //
-// The lock is on a file beside this one, with .lock behind the name, where gs_guc,
-// ALTER SYSTEM and the server take it, too. It stays there: if it were removed,
-// somebody who waits for the lock on the old one, and somebody who makes a new one,
-// would both have it. It is 1 KiB long and says nothing.
+// Like gs_guc, ALTER SYSTEM and the server, Save locks a file that has the same name plus .lock.
+// That file is left in place. If it were removed, a process waiting on the old file and a process
+// that creates a new one could both hold the lock. It is 1 KiB long, and its content has no
+// meaning.
 func (f *File) Save(ctx context.Context) error {
 	text := f.String()
 	err := replace(ctx, f.name, func(current string) (string, error) {
@@ -56,9 +56,9 @@ func (f *File) Save(ctx context.Context) error {
 	return err
 }
 
-// Edit reads the file at path, changes it and saves it, all under gs_guc's
-// lock. It refuses as [File.Save] does; an error of change is returned as it
-// is, and nothing is written. So it is when change changes nothing.
+// Edit reads the file at path, changes it and saves it, all under gs_guc's lock. It fails in the
+// same cases as [File.Save]. If change returns an error, Edit returns it unchanged. Nothing is
+// written in that case, or if change leaves the file as it was.
 func Edit(ctx context.Context, path string, change func(*File) error) error {
 	return replace(ctx, path, func(current string) (string, error) {
 		f := Parse(path, current)
@@ -72,8 +72,8 @@ func Edit(ctx context.Context, path string, change func(*File) error) error {
 	})
 }
 
-// check refuses a file that the server could not read, or that would not do
-// what was meant.
+// check rejects a file that the server could not parse, or in which an included file would override
+// a change.
 func (f *File) check() error {
 	if err := f.Err(); err != nil {
 		return err
@@ -103,8 +103,8 @@ func (f *File) check() error {
 	return nil
 }
 
-// replace writes what change makes of a file's content. It holds the lock from
-// before the first look until the new file is in place.
+// replace rewrites a file with the result of applying change to its content. It holds the lock from
+// before the first read until the new file is in place.
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
 		if err != nil && !strings.HasPrefix(err.Error(), "conf: ") {
@@ -139,8 +139,8 @@ func replace(ctx context.Context, path string, change func(current string) (stri
 	return err
 }
 
-// wasInterrupted reports whether an empty file has a backup with content, as
-// gs_guc looks for it (pg_guc.cpp: do_gucset).
+// wasInterrupted reports whether an empty file has a non-empty backup, which is the check that
+// gs_guc makes (do_gucset in pg_guc.cpp).
 func wasInterrupted(path string) bool {
 	for _, suffix := range []string{".guc.bak", ".bak"} {
 		if info, err := os.Stat(path + suffix); err == nil && info.Size() > 0 {
@@ -150,7 +150,7 @@ func wasInterrupted(path string) bool {
 	return false
 }
 
-// notBuilding refuses as gs_guc does while gs_ctl copies the data directory.
+// notBuilding returns an error while gs_ctl is copying the data directory, as gs_guc does.
 func notBuilding(dir string) error {
 	mark := filepath.Join(dir, "build_completed.start")
 	if _, err := os.Stat(mark); err == nil {
@@ -166,7 +166,7 @@ func notBuilding(dir string) error {
 		return err
 	}
 	if pid := strings.TrimSpace(string(text)); isAlive(pid) {
-		return fmt.Errorf("%w: process %s builds %s", ErrBuilding, pid, dir)
+		return fmt.Errorf("%w: process %s is building %s", ErrBuilding, pid, dir)
 	}
 	return nil
 }

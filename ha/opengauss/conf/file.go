@@ -11,12 +11,11 @@ import (
 	"strings"
 )
 
-// maxLine is how long a line may be, its end not counted: configuration sync
-// gives up on longer ones, and gs_guc cuts them.
+// maxLine is the maximum line length, excluding the line ending. Configuration sync fails on longer
+// lines, and gs_guc truncates them.
 const maxLine = 1023
 
-// File is one configuration file, taken apart into lines. What is not changed
-// stays as it was, byte for byte.
+// File is one parsed configuration file. Unchanged parts are preserved byte for byte.
 type File struct {
 	name   string
 	origin string // the text that was read
@@ -24,9 +23,9 @@ type File struct {
 }
 
 type line struct {
-	text string // with its end
+	text string // including the line ending
 	setting
-	active bool  // it sets something
+	active bool  // the line is a setting or an include
 	err    error // why the server would refuse it
 }
 
@@ -34,7 +33,7 @@ type line struct {
 type Setting struct {
 	File  string
 	Line  int    // from 1
-	Name  string // as written; the server does not mind letter case
+	Name  string // as written; the server ignores case
 	Value string // without quotes and escapes
 }
 
@@ -50,8 +49,8 @@ func (s Setting) IsInclude() (is, optional bool) {
 	return false, false
 }
 
-// Parse takes a file apart. name is for messages. A line that the server would
-// refuse makes no difference to the others; [File.Err] tells.
+// Parse parses a file. name is used in messages. An invalid line does not affect the others;
+// [File.Err] reports it.
 func Parse(name, text string) *File {
 	f := &File{name: name, origin: text, lines: make([]line, 0, strings.Count(text, "\n")+1)}
 	for t := range strings.Lines(text) {
@@ -68,10 +67,10 @@ func parseLine(text string) line {
 	return line{text: text, setting: s, active: ok, err: err}
 }
 
-// Name gives the name from [Parse].
+// Name returns the name that was passed to [Parse].
 func (f *File) Name() string { return f.name }
 
-// String gives the text of the file as it is now.
+// String returns the current text of the file.
 func (f *File) String() string {
 	var b strings.Builder
 	n := 0
@@ -112,8 +111,8 @@ func (f *File) setting(i int) Setting {
 	return Setting{f.name, i + 1, l.name.of(l.text), unquote(l.value.of(l.text))}
 }
 
-// Get gives the last line that sets a parameter: it is the one that counts,
-// unless an included file sets it again. Letter case does not matter.
+// Get returns the last line that sets a parameter. That line is effective unless an included file
+// sets the parameter again. The name is case-insensitive.
 func (f *File) Get(name string) (Setting, bool) {
 	for i := range slices.Backward(f.lines) {
 		if f.sets(i, name) {
@@ -128,24 +127,23 @@ func (f *File) sets(i int, name string) bool {
 	return l.active && strings.EqualFold(l.name.of(l.text), name)
 }
 
-// Set makes a parameter have a value. It changes the last line that sets it;
-// else it takes the last line where it stands commented out, as gs_guc does,
-// unless a file is included below; else it adds a line at the end. Blanks,
-// the spelling of the name, the comment behind the value and, where the value
-// allows, quotes or none stay as they are. A line without "=" gets one,
-// because gs_guc and configuration sync look for it.
+// Set sets a parameter by changing the last line that sets it. If there is none, it reuses the last
+// commented-out line for the parameter, as gs_guc does, unless an include follows that line.
+// Otherwise it appends a line. Set preserves the spacing, the spelling of the name, a trailing
+// comment and, if the value allows, the quoting style. It adds "=" to a line that lacks it, because
+// gs_guc and configuration sync require it.
 //
-// The value is text, not quoted. Errors wrap [ErrInvalid]; nothing is changed
-// then.
+// value is the plain text, without quotes. Errors wrap [ErrInvalid]; on an error nothing is
+// changed.
 func (f *File) Set(name, value string) error {
 	bad := func(reason string) error {
 		return fmt.Errorf("%w: %s: %s: %s", ErrInvalid, f.name, name, reason)
 	}
 	if kind, at := next(name, 0); (kind != tokenID && kind != tokenDotted) || at != (span{0, len(name)}) {
-		return bad("want a name of letters, digits and '_', a letter first, at most one dot")
+		return bad("a name must start with a letter and contain only letters, digits, '_' and at most one dot")
 	}
 	if is, _ := (Setting{Name: name}).IsInclude(); is {
-		return bad("include is no parameter")
+		return bad("include is not a parameter")
 	}
 	quotedValue, err := Quote(value)
 	if err != nil {
@@ -167,7 +165,7 @@ func (f *File) Set(name, value string) error {
 	}
 	l := parseLine(changed)
 	if got := unquote(l.value.of(changed)); l.err != nil || !l.active || got != value {
-		return bad("the line would not be read back as it was meant")
+		return bad("the server would read the line differently than intended")
 	}
 	if found {
 		f.lines[i] = l
@@ -180,10 +178,10 @@ func (f *File) Set(name, value string) error {
 	return nil
 }
 
-// Spell writes each line that sets a parameter so that configuration sync finds
-// it as the member's own: the name in the letters given, and "=" behind it. The
-// server compares names there with their case, and knows no lines without "="
-// (guc.cpp: find_guc_option). Values and all else stay.
+// Spell rewrites each line that sets a parameter so that configuration sync recognizes it as the
+// member's own: it spells the name exactly as given and follows it with "=". Configuration sync
+// compares names case-sensitively and ignores lines without "=" (find_guc_option in guc.cpp).
+// Values and everything else are preserved.
 func (f *File) Spell(name string) {
 	for i := range f.lines {
 		if !f.sets(i, name) {
@@ -216,15 +214,14 @@ func (f *File) lineFor(name string) (int, bool) {
 	for i := range f.lines[commented:] {
 		if l := commented + i; f.lines[l].active {
 			if is, _ := f.setting(l).IsInclude(); is {
-				return 0, false // what is included below could set it
+				return 0, false // the file included below could override it
 			}
 		}
 	}
 	return commented, true
 }
 
-// isCommentedOut reports whether a line is "#name = value", and nothing but a
-// comment behind.
+// isCommentedOut reports whether a line is "#name = value", followed by at most a comment.
 func isCommentedOut(text, name string) bool {
 	rest, ok := strings.CutPrefix(strings.TrimLeft(text, " \t"), "#")
 	if !ok {
@@ -234,8 +231,8 @@ func isCommentedOut(text, name string) bool {
 	return err == nil && ok && s.equal >= 0 && strings.EqualFold(s.name.of(rest), name)
 }
 
-// newLine writes the line that sets a value: old with the value replaced, or a
-// fresh one when old is empty.
+// newLine returns the line that sets a value: old with its value replaced, or a new line if old is
+// empty.
 func newLine(old, name, value, quotedValue, end string) string {
 	if old == "" {
 		if isBare(value) && !needsQuotes(value) {
@@ -259,8 +256,8 @@ func newLine(old, name, value, quotedValue, end string) string {
 	return head + quotedValue + old[s.value.to:]
 }
 
-// needsQuotes reports whether gs_guc would want quotes: it takes text for a
-// string unless it is a number, with or without a unit, or a boolean.
+// needsQuotes reports whether gs_guc requires quotes. It treats a value as a string unless it is a
+// boolean or a number with an optional unit.
 func needsQuotes(value string) bool {
 	if _, err := parseBool(value); err == nil {
 		return false
@@ -268,9 +265,8 @@ func needsQuotes(value string) bool {
 	return !isDigit(value[0]) && value[0] != '-' && value[0] != '+'
 }
 
-// Unset comments out every line of this file that sets the parameter and
-// reports how many there were. gs_guc comments out the last alone, which makes
-// the one before it count.
+// Unset comments out every line of this file that sets the parameter, and returns the number of
+// such lines. gs_guc comments out only the last one, which makes the previous one effective.
 func (f *File) Unset(name string) int {
 	n := 0
 	for i := range f.lines {

@@ -13,9 +13,8 @@ import (
 	"strings"
 )
 
-// HBA is a pg_hba.conf, taken apart into lines. What is not changed stays as
-// it was, byte for byte. Unlike gs_guc, which sorts the whole file whenever it
-// adds a line, it keeps the order.
+// HBA is a parsed pg_hba.conf. Unchanged parts are preserved byte for byte. It keeps the order of
+// the lines, unlike gs_guc, which sorts the whole file whenever it adds a line.
 type HBA struct {
 	name   string
 	origin string
@@ -29,25 +28,25 @@ type hbaLine struct {
 	err    error
 }
 
-// HBARule is one line of pg_hba.conf: who may connect from where, and how they
-// prove who they are. The first rule that fits a connection decides.
+// HBARule is one line of pg_hba.conf. It specifies which users may connect from where, and how they
+// authenticate. The first rule that matches a connection applies.
 type HBARule struct {
 	Type      string     // local, host, hostssl, hostnossl
 	Databases []HBAToken // names, all, sameuser, samerole, samegroup, replication
 	Users     []HBAToken // names, all, +group
 	Address   HBAToken   // none for local: IP/length, IP, host name, .suffix, samehost, samenet, all
-	Mask      string     // behind an IP without a length
+	Mask      string     // follows an IP address without a prefix length
 	Method    string     // trust, reject, md5, sha256, sm3, cert, gss ...
 	Options   []HBAToken // name=value
 }
 
-// HBAToken is a word. Between quotes a keyword means a name.
+// HBAToken is a word. A quoted keyword is treated as an ordinary name.
 type HBAToken struct {
 	Text   string
 	Quoted bool
 }
 
-// Words makes tokens of words without quotes.
+// Words converts words to unquoted tokens.
 func Words(words ...string) []HBAToken {
 	tokens := make([]HBAToken, len(words))
 	for i, w := range words {
@@ -58,12 +57,11 @@ func Words(words ...string) []HBAToken {
 
 func (t HBAToken) is(keyword string) bool { return !t.Quoted && t.Text == keyword }
 
-// maxToken is the longest word (hba.cpp: MAX_TOKEN).
+// maxToken is the maximum length of a word (MAX_TOKEN in hba.cpp).
 const maxToken = 255
 
-// ParseHBA takes a file apart. name is for messages. A line that the server
-// would refuse makes no difference to the others; [HBA.Err] tells. One such
-// line makes the server refuse the whole file.
+// ParseHBA parses a file. name is used in messages. An invalid line does not affect the parsing of
+// the others; [HBA.Err] reports it. The server rejects the whole file if any line is invalid.
 func ParseHBA(name, text string) *HBA {
 	h := &HBA{name: name, origin: text}
 	for t := range strings.Lines(text) {
@@ -82,7 +80,7 @@ func OpenHBA(path string) (*HBA, error) {
 	return ParseHBA(path, string(text)), nil
 }
 
-// String gives the text of the file as it is now.
+// String returns the current text of the file.
 func (h *HBA) String() string {
 	var b strings.Builder
 	for _, l := range h.lines {
@@ -91,9 +89,8 @@ func (h *HBA) String() string {
 	return b.String()
 }
 
-// Err joins a [*SyntaxError] for every line that the server would refuse, or
-// read otherwise than it looks: a comma behind a blank, a quote that does not
-// end. A file without any rule is refused, too.
+// Err joins a [*SyntaxError] for every line that the server would reject or misread, such as a
+// comma after a space or an unterminated quote. A file without any rule is also an error.
 func (h *HBA) Err() error {
 	var errs []error
 	for i, l := range h.lines {
@@ -107,7 +104,7 @@ func (h *HBA) Err() error {
 	return errors.Join(errs...)
 }
 
-// Rules gives the rules in their order.
+// Rules returns the rules in their order.
 func (h *HBA) Rules() []HBARule {
 	var rules []HBARule
 	for _, l := range h.lines {
@@ -118,10 +115,9 @@ func (h *HBA) Rules() []HBARule {
 	return rules
 }
 
-// Set makes a rule hold: it replaces method and options of the rule for the
-// same type, databases, users and address; else it adds a line, in front of
-// the first rule that would decide its connections otherwise, at the end when
-// there is none. Errors wrap [ErrInvalid].
+// Set puts a rule into effect. If a rule with the same type, databases, users and address exists,
+// Set replaces its method and options. Otherwise it inserts a line before the first rule that would
+// shadow the new one, or at the end if there is none. Errors wrap [ErrInvalid].
 func (h *HBA) Set(rule HBARule) error {
 	if _, err := h.line(rule); err != nil {
 		return err
@@ -145,10 +141,10 @@ func (h *HBA) Set(rule HBARule) error {
 	return nil
 }
 
-// with replaces method and options in the text of a line; what stands before
-// them and a comment stay.
+// with replaces the method and options in a line. The preceding fields and any comment are
+// preserved.
 func (l hbaLine) with(rule HBARule) hbaLine {
-	_, spans, _ := hbaTokens(l.text) // it was read before without an error
+	_, spans, _ := hbaTokens(l.text) // the line has already been parsed successfully
 	n := 3
 	if l.rule.Type != "local" {
 		n++
@@ -165,8 +161,8 @@ func (l hbaLine) with(rule HBARule) hbaLine {
 	return hbaLine{text: text, rule: l.rule, active: true}
 }
 
-// Unset comments out the rules for the type, databases, users and address of
-// rule, whatever their method, and reports how many there were.
+// Unset comments out the rules that have the type, databases, users and address of rule, regardless
+// of their method, and returns how many there were.
 func (h *HBA) Unset(rule HBARule) int {
 	n := 0
 	for i, l := range h.lines {
@@ -224,7 +220,7 @@ func (r HBARule) sameAddress(o HBARule) bool {
 	return r.Address == o.Address && r.Mask == o.Mask
 }
 
-// prefix gives the addresses of a rule that names an IP network.
+// prefix returns the network of a rule that specifies an IP address.
 func (r HBARule) prefix() (netip.Prefix, bool) {
 	if p, err := netip.ParsePrefix(r.Address.Text); err == nil {
 		return p.Masked(), true
@@ -250,9 +246,8 @@ func (r HBARule) prefix() (netip.Prefix, bool) {
 	return netip.PrefixFrom(ip, bits).Masked(), true
 }
 
-// covers reports whether every connection that o fits is one that r fits, as
-// far as the text tells. Of two rules of which one covers the other, the first
-// decides.
+// covers reports whether r matches every connection that o matches, as far as the text shows. If
+// so, and r comes first, o never applies.
 func (r HBARule) covers(o HBARule) bool {
 	if r.Type != o.Type && (r.Type != "host" || o.Type != "hostssl" && o.Type != "hostnossl") {
 		return false
@@ -260,7 +255,7 @@ func (r HBARule) covers(o HBARule) bool {
 	return coversDatabases(r.Databases, o.Databases) && coversNames(r.Users, o.Users) && r.coversAddress(o)
 }
 
-// coversDatabases: "all" does not mean replication.
+// coversDatabases is coversNames for databases, where "all" does not include replication.
 func coversDatabases(r, o []HBAToken) bool {
 	isAll := slices.ContainsFunc(r, func(t HBAToken) bool { return t.is("all") })
 	for _, t := range o {

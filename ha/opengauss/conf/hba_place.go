@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// SetBefore makes a rule hold as [HBA.Set] does, and puts it in front of each rule of which
-// before says true: those that decide first are above others. A rule that is there and
-// stands too low moves. Errors wrap [ErrInvalid].
+// SetBefore is like [HBA.Set], but also places the rule above every rule for which before returns
+// true, so that it takes precedence. An existing rule that is too far down is moved. Errors wrap
+// [ErrInvalid].
 func (h *HBA) SetBefore(rule HBARule, before func(HBARule) bool) error {
 	if _, err := h.line(rule); err != nil {
 		return err
@@ -28,20 +28,20 @@ func (h *HBA) SetBefore(rule HBARule, before func(HBARule) bool) error {
 	return nil
 }
 
-// Remove takes out the lines that say the same as a rule, method and options included, and
-// reports how many there were. [HBA.Unset] leaves a comment, and minds no method.
+// Remove deletes the lines that equal a rule, including its method and options, and returns how
+// many there were. In contrast, [HBA.Unset] comments lines out and ignores the method.
 func (h *HBA) Remove(rule HBARule) int {
 	n := len(h.lines)
 	h.lines = slices.DeleteFunc(h.lines, func(l hbaLine) bool { return l.active && l.rule.equal(rule) })
 	return n - len(h.lines)
 }
 
-// line gives the text of a rule that the server reads as it was meant.
+// line returns the text of a rule, after checking that the server would read it as intended.
 func (h *HBA) line(rule HBARule) (string, error) {
 	text := rule.String()
 	back, active, err := ParseHBARule(text)
 	if err == nil && (!active || !back.equal(rule)) {
-		err = errors.New("it would not be read back as it was meant")
+		err = errors.New("the server would read it differently than intended")
 	}
 	if err != nil {
 		return "", fmt.Errorf("%w: %s: rule %q: %w", ErrInvalid, h.name, text, err)
@@ -49,7 +49,7 @@ func (h *HBA) line(rule HBARule) (string, error) {
 	return text, nil
 }
 
-// insert adds a line with the line end that the file has.
+// insert adds a line, using the file's line ending.
 func (h *HBA) insert(at int, rule HBARule) {
 	end := "\n"
 	if n := len(h.lines); n > 0 {

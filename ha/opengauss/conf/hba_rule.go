@@ -12,12 +12,11 @@ import (
 	"unicode/utf8"
 )
 
-// hbaMethods are the methods that some build of openGauss knows. There is no
-// scram-sha-256 and no password.
+// hbaMethods lists the methods that at least one build of openGauss supports. None supports
+// scram-sha-256 or password.
 var hbaMethods = [...]string{"trust", "reject", "md5", "sha256", "sm3", "cert", "gss", "peer", "ldap", "pam", "krb5", "sspi", "ident"}
 
-// hbaTokens takes a line into its words. A comma makes lists: it is a word of
-// its own here.
+// hbaTokens splits a line into words. A comma, which forms lists, is returned as a separate word.
 //
 // Source: hba.cpp (next_token).
 func hbaTokens(text string) (tokens []HBAToken, spans []span, err error) {
@@ -29,16 +28,16 @@ func hbaTokens(text string) (tokens []HBAToken, spans []span, err error) {
 			i++
 		case c == ',':
 			if n := len(spans); n == 0 || spans[n-1].to != i {
-				// The server skips such a comma, and what follows is the next
-				// field: users instead of databases, for instance.
-				err = errors.New("a comma must follow its word without a blank")
+				// The server skips such a comma and treats what follows as the next field, for
+				// example as users instead of databases.
+				err = errors.New("a comma must not be preceded by a space")
 			}
 			tokens, spans = append(tokens, HBAToken{Text: ","}), append(spans, span{i, i + 1})
 			i++
 		default:
 			t, end, whole := hbaWord(text, i)
 			if !whole {
-				err = errors.New("a double quote does not end")
+				err = errors.New("unterminated double quote")
 			}
 			tokens, spans = append(tokens, t), append(spans, span{i, end})
 			i = end
@@ -47,9 +46,9 @@ func hbaTokens(text string) (tokens []HBAToken, spans []span, err error) {
 	return tokens, spans, err
 }
 
-// hbaWord reads one word. Quotes can stand anywhere in it; two of them are one
-// quote. The server calls a word quoted when a quote began it, and takes what
-// is there when a quote does not end; then whole is false here.
+// hbaWord reads one word. Quotes may appear anywhere in it, and a doubled quote is a literal one.
+// The server considers a word quoted if it starts with a quote. It accepts an unterminated quote,
+// for which whole is false here.
 func hbaWord(text string, i int) (t HBAToken, end int, whole bool) {
 	var b strings.Builder
 	quoted, inside := text[i] == '"', false
@@ -70,9 +69,8 @@ func hbaWord(text string, i int) (t HBAToken, end int, whole bool) {
 	return HBAToken{b.String(), quoted}, i, !inside
 }
 
-// ParseHBARule reads one line. ok is false for a line that says nothing. The
-// error says why the server would refuse the line, or why a person did not
-// mean it.
+// ParseHBARule parses one line. ok is false for a blank or comment line. The error explains why the
+// server would reject the line or read it differently than intended.
 func ParseHBARule(text string) (rule HBARule, ok bool, err error) {
 	tokens, _, err := hbaTokens(text)
 	if len(tokens) == 0 || err != nil {
@@ -91,7 +89,7 @@ func ParseHBARule(text string) (rule HBARule, ok bool, err error) {
 	return rule, err == nil, err
 }
 
-// hbaFields joins words with commas between them.
+// hbaFields groups comma-separated words into fields.
 func hbaFields(tokens []HBAToken) ([][]HBAToken, error) {
 	var fields [][]HBAToken
 	glue := false
@@ -111,7 +109,7 @@ func hbaFields(tokens []HBAToken) ([][]HBAToken, error) {
 		glue = false
 	}
 	if glue {
-		return nil, errors.New("a comma without a word behind it")
+		return nil, errors.New("a comma without a word after it")
 	}
 	return fields, nil
 }
@@ -125,7 +123,7 @@ func hbaRule(fields [][]HBAToken) (r HBARule, err error) {
 		f := fields[i]
 		i++
 		if len(f) > 1 {
-			return HBAToken{}, fmt.Errorf("a list stands for %s", what)
+			return HBAToken{}, fmt.Errorf("a list is not allowed for %s", what)
 		}
 		return f[0], nil
 	}
@@ -201,8 +199,8 @@ func (r HBARule) checkAddress() error {
 	return nil
 }
 
-// String writes the rule as one line, without its end, in the columns of the
-// file that gs_initdb writes.
+// String formats the rule as one line without a line ending, aligned to the columns of the file
+// that gs_initdb writes.
 func (r HBARule) String() string {
 	address := r.Address.String()
 	if r.Type == "local" {
@@ -225,9 +223,9 @@ func joinTokens(tokens []HBAToken) string {
 	return strings.Join(parts, ",")
 }
 
-// String writes the word, between quotes where it needs them. A word that no
-// quote began, as +"my group", keeps its first character in front of them:
-// quoted, it would be a name.
+// String formats the word, with quotes if it needs them. A word that did not start with a quote,
+// such as +"my group", keeps its first character outside the quotes, because it would otherwise
+// become an ordinary name.
 func (t HBAToken) String() string {
 	const special = "\" \t\r\n,#"
 	quote := func(s string) string { return `"` + strings.ReplaceAll(s, `"`, `""`) + `"` }
@@ -242,9 +240,9 @@ func (t HBAToken) String() string {
 	return quote(t.Text)
 }
 
-// LintHBA says what is wrong with a pg_hba.conf: lines that the server
-// refuses, rules that an earlier one makes useless, and trust for addresses
-// other than this machine, which the server grants to its own tools only.
+// LintHBA reports the problems in a pg_hba.conf: lines that the server rejects, rules that an
+// earlier rule shadows, and trust for remote addresses, which the server grants only to its own
+// tools.
 func LintHBA(h *HBA) []Problem {
 	var found []Problem
 	var before []int
@@ -258,14 +256,14 @@ func LintHBA(h *HBA) []Problem {
 		for _, k := range before {
 			if h.lines[k].rule.covers(l.rule) {
 				found = append(found, Problem{h.name, i + 1, l.rule.Type, ReasonShadowed,
-					fmt.Sprintf("line %d decides all its connections already", k+1)})
+					fmt.Sprintf("line %d already matches all its connections", k+1)})
 				break
 			}
 		}
 		before = append(before, i)
 		if l.rule.Method == "trust" && l.rule.Type != "local" && !l.rule.isLoopback() {
 			found = append(found, Problem{h.name, i + 1, l.rule.Type, ReasonTrust,
-				"the server refuses remote connections with trust, but for its own tools"})
+				"the server refuses remote connections with trust, except from its own tools"})
 		}
 	}
 	return found

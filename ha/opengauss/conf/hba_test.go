@@ -116,8 +116,8 @@ func TestLintHBA(t *testing.T) {
 		got = append(got, p.String())
 	}
 	want := []string{
-		"f:2: host: shadowed: line 1 decides all its connections already",
-		"f:4: host: trust: the server refuses remote connections with trust, but for its own tools",
+		"f:2: host: shadowed: line 1 already matches all its connections",
+		"f:4: host: trust: the server refuses remote connections with trust, except from its own tools",
 		"f:6: syntax: type \"bad\": want local, host, hostssl or hostnossl",
 	}
 	if !reflect.DeepEqual(got, want) {

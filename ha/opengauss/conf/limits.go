@@ -44,8 +44,8 @@ func parseLimits(kind Kind, fields []string) Param {
 	return p
 }
 
-// ruleFor returns what [Lint] checks the values of a parameter against. ok is false if the server
-// may refuse a value that Lint accepts for lack of a rule.
+// ruleFor returns the description against which [Lint] checks a parameter's values. ok is false if
+// there is none, in which case the server may reject a value that Lint accepts.
 func ruleFor(name string) (p Param, ok bool) {
 	if p, ok := ParamByName(name); ok && p.Kind != KindText {
 		return p, true
@@ -55,7 +55,7 @@ func ruleFor(name string) (p Param, ok bool) {
 }
 
 // Unchecked returns the sorted names of the settings whose values [Lint] cannot check: the
-// parameters of extensions, most texts with a syntax of their own, and some numbers.
+// parameters of extensions, most strings with a special syntax, and some numbers.
 func Unchecked(c *Config) []string {
 	var names []string
 	for _, s := range c.all {

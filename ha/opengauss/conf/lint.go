@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// Lint says what is wrong with a configuration for servers of a release, in
-// the order of the lines. [Reason.IsFatal] tells what keeps a server from
-// starting. [Unchecked] names the values that it cannot check.
+// Lint reports the problems in a configuration for servers of a release, in line order.
+// [Reason.IsFatal] identifies those that prevent a server from starting. [Unchecked] lists the
+// values that Lint cannot check.
 func Lint(c *Config, r release.Release) []Problem {
 	l := linter{release: r, last: map[string]Setting{}}
 	for _, s := range c.all {
@@ -51,7 +51,7 @@ func (l *linter) file(f *File) {
 			continue
 		}
 		if n := len(strings.TrimRight(ln.text, "\r\n")); n > maxLine {
-			l.add(s.File, s.Line, s.Name, ReasonLong, fmt.Sprintf("%d bytes: configuration sync gives up on lines of more than %d", n, maxLine))
+			l.add(s.File, s.Line, s.Name, ReasonLong, fmt.Sprintf("%d bytes: configuration sync fails on lines longer than %d", n, maxLine))
 		}
 		l.setting(s, ln)
 	}
@@ -63,7 +63,7 @@ func (l *linter) setting(s Setting, ln *line) {
 	switch {
 	case known.Has(l.release):
 	case hasWord(debugNames, s.Name):
-		l.add(s.File, s.Line, s.Name, ReasonDebug, "only servers that were built with assertions know it; others do not start")
+		l.add(s.File, s.Line, s.Name, ReasonDebug, "only servers built with assertions support it; others do not start")
 	case known != 0:
 		l.add(s.File, s.Line, s.Name, ReasonUnknown, fmt.Sprintf("release %s does not know it; these do: %s", l.release, known))
 	case l.release != l.release.Like():
@@ -73,7 +73,7 @@ func (l *linter) setting(s Setting, ln *line) {
 	}
 	l.value(s, ln)
 	if last := l.last[lower]; last != s {
-		l.add(s.File, s.Line, s.Name, ReasonDuplicate, fmt.Sprintf("%s:%d sets it again and counts", last.File, last.Line))
+		l.add(s.File, s.Line, s.Name, ReasonDuplicate, fmt.Sprintf("%s:%d sets it again and takes precedence", last.File, last.Line))
 		return
 	}
 	if IsMemberOwn(s.Name) && (s.Name != lower || ln.equal < 0) {
@@ -81,7 +81,7 @@ func (l *linter) setting(s Setting, ln *line) {
 			"configuration sync keeps a member's own line only when the name is in lower case and followed by '='")
 	}
 	if strings.ContainsAny(s.Value, `'\#`) {
-		l.add(s.File, s.Line, s.Name, ReasonQuote, "gs_guc ends a value at the first quote or '#', ALTER SYSTEM doubles no quote: they would damage it")
+		l.add(s.File, s.Line, s.Name, ReasonQuote, "gs_guc and ALTER SYSTEM would corrupt the value: gs_guc ends it at the first quote or '#', and ALTER SYSTEM does not escape quotes")
 	}
 }
 
@@ -95,28 +95,29 @@ func (l *linter) value(s Setting, ln *line) {
 		return
 	}
 	if _, described := ParamByName(s.Name); !described && l.release != l.release.Like() {
-		// A newer server may accept it, and a fatal problem keeps the engine from starting one.
+		// A newer server may accept the value, and a fatal problem would prevent the engine from
+		// starting it.
 		l.add(s.File, s.Line, s.Name, ReasonUnlisted, fmt.Sprintf("%s; %s is newer than these tables", trimInvalid(err), l.release))
 		return
 	}
 	l.add(s.File, s.Line, s.Name, ReasonValue, trimInvalid(err)+unseen(ln.text))
 }
 
-// unseen names what somebody who looks at a line that is wrong cannot see: what Windows
-// puts in front of a file, and the blanks of web pages. To the server each byte from 0x80
-// on is a letter (guc-file.l).
+// unseen describes invisible characters in an invalid line, such as a byte order mark from Windows
+// or no-break spaces from a web page. The server treats every byte from 0x80 up as a letter
+// (guc-file.l).
 func unseen(line string) string {
 	if plaintext.IsWide(line) {
 		return ": the file is saved as UTF-16, want UTF-8"
 	}
 	line, _, _ = strings.Cut(line, "#")
 	if what := plaintext.Unseen(line); what != "" {
-		return ": " + what + ", which the server takes for letters"
+		return ": " + what + ", which the server treats as letters"
 	}
 	return ""
 }
 
-// trimInvalid leaves out what the problem says elsewhere.
+// trimInvalid removes the prefix that the problem's other fields already contain.
 func trimInvalid(err error) string {
 	text := err.Error()
 	if errors.Is(err, ErrInvalid) {

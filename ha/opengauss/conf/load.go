@@ -13,23 +13,22 @@ import (
 	"strings"
 )
 
-// maxDepth is how deep files may include each other (guc-file.l).
+// maxDepth is the maximum nesting depth of includes (guc-file.l).
 const maxDepth = 10
 
-// Config is a configuration file with all that it includes, as the server
-// reads it: one list of settings, applied in order.
+// Config is a configuration file together with all files that it includes. As in the server, they
+// form one list of settings that is applied in order.
 type Config struct {
 	files []*File
 	all   []Setting
 }
 
-// Load reads the file at path and all that it includes. The error joins every
-// line that the server would refuse and every included file that cannot be
-// read; the Config holds what could be read, and is nil only when path itself
-// cannot.
+// Load reads the file at path and all files that it includes. The error joins every line that the
+// server would reject and every included file that cannot be read. The Config holds whatever could
+// be read, and is nil only if path itself is unreadable.
 func Load(path string) (*Config, error) { return LoadFunc(path, os.ReadFile) }
 
-// LoadFunc is [Load] with another way to read files.
+// LoadFunc is like [Load] but reads files with the given function.
 func LoadFunc(path string, read func(path string) ([]byte, error)) (*Config, error) {
 	text, err := read(path)
 	if err != nil {
@@ -92,8 +91,8 @@ func (c *Config) Files() iter.Seq[*File] {
 	}
 }
 
-// Get gives the line that counts for a parameter: the last one. Letter case
-// does not matter.
+// Get returns the effective line for a parameter, which is the last one. The name is
+// case-insensitive.
 func (c *Config) Get(name string) (Setting, bool) {
 	for i := len(c.all) - 1; i >= 0; i-- {
 		if strings.EqualFold(c.all[i].Name, name) {
@@ -103,8 +102,7 @@ func (c *Config) Get(name string) (Setting, bool) {
 	return Setting{}, false
 }
 
-// Effective gives the value that counts for every parameter that is set, by
-// its name in lower case.
+// Effective returns the effective value of every parameter that is set, keyed by lower-case name.
 func (c *Config) Effective() Settings {
 	e := make(Settings, len(c.all))
 	for _, s := range c.all {
@@ -113,12 +111,12 @@ func (c *Config) Effective() Settings {
 	return e
 }
 
-// Settings are the values of a member, by parameter in lower case.
+// Settings holds a member's values, keyed by lower-case parameter name.
 type Settings map[string]string
 
-// Value gives the typed value of a parameter: what is set, or the default that
-// is compiled in. The error wraps [ErrInvalid] for a parameter that is not in
-// [Params] and for a value that the server would refuse.
+// Value returns the typed value of a parameter, or its compiled-in default if it is not set. The
+// error wraps [ErrInvalid] if the parameter is not in [Params] or the server would reject the
+// value.
 func (s Settings) Value(name string) (Value, error) {
 	p, ok := ParamByName(name)
 	if !ok {

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// openGauss runs on Linux only; elsewhere files can be read, not changed.
+// openGauss runs only on Linux. On other systems, files can be read but not changed.
 
 func lock(context.Context, string, atomicfile.Owner) (func() error, error) {
 	return nil, errors.ErrUnsupported

@@ -18,15 +18,15 @@ import (
 	"github.com/gausskit/gausskit/internal/filelock"
 )
 
-// lockSize is how many zero bytes gs_guc puts into a new lock file; without
-// them it calls the file damaged.
+// lockSize is the number of zero bytes that gs_guc writes to a new lock file. Without them, it
+// reports the file as damaged.
 const lockSize = 1024
 
-// lock takes the lock that gs_guc, ALTER SYSTEM, the server's reload and
-// configuration sync take on a file beside the one to change: that of fcntl(2),
-// although their sources say flock (flock.cpp: pgut_flock). The server never waits
-// for it, gs_guc for two seconds; lock tries until ctx ends. A lock file that it
-// makes belongs to owner: a server that may not open it ignores every reload.
+// lock acquires the lock that gs_guc, ALTER SYSTEM, the server's reload and configuration sync take
+// on a file next to the one being changed. It is an fcntl(2) lock, although their sources call it
+// flock (pgut_flock in flock.cpp). The server never waits for it and gs_guc waits two seconds; lock
+// keeps trying until ctx is done. A newly created lock file is given to owner, because a server
+// that cannot open it ignores every reload.
 func lock(ctx context.Context, path string, owner atomicfile.Owner) (unlock func() error, err error) {
 	f, err := openLock(path, owner)
 	if err != nil {
@@ -45,12 +45,12 @@ func lock(ctx context.Context, path string, owner atomicfile.Owner) (unlock func
 		}
 		return nil, errors.Join(err, f.Close())
 	}
-	return f.Close, nil // which gives the lock back
+	return f.Close, nil // closing releases the lock
 }
 
-// openLock opens the lock file, and makes it where there is none. The owner of
-// one that is there stays what it is: as root we would give away whatever a
-// user of the directory has put in its place.
+// openLock opens the lock file, creating it if necessary. It never changes the owner of an existing
+// file, because as root that would hand over whatever file a user of the directory has put in its
+// place.
 func openLock(path string, owner atomicfile.Owner) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
@@ -65,8 +65,8 @@ func openLock(path string, owner atomicfile.Owner) (*os.File, error) {
 	return f, nil
 }
 
-// isAlive reports whether text is the id of a process that lives. gs_ctl
-// writes 0 when it has finished.
+// isAlive reports whether text is the ID of a running process. gs_ctl writes 0 when it has
+// finished.
 func isAlive(text string) bool {
 	pid, err := strconv.Atoi(text)
 	if err != nil || pid <= 0 {

@@ -7,13 +7,12 @@ import "github.com/gausskit/gausskit/ha/opengauss/release"
 
 const every release.Set = 1<<(release.V700RC2+1) - 2
 
-// knownNames lists the parameters that the servers of a set of releases know,
-// one list per set, names sorted and between blanks.
+// knownNames lists the parameters that each set of releases supports, as sorted, space-separated
+// names.
 //
-// Source: the tables of guc.cpp and guc_*.cpp of each release, single-node build
-// without assertions and with HTAP, as the published ones are; USE_SPQ is defined
-// there since 6.0.0-RC1, and TRACE_SORT always. Compared with pg_settings of a
-// server of 7.0.0-RC2.
+// Source: the tables in guc.cpp and guc_*.cpp of each release, for a single-node build without
+// assertions and with HTAP, like the published builds. Those define USE_SPQ since 6.0.0-RC1, and
+// always define TRACE_SORT. The lists were compared with pg_settings of a 7.0.0-RC2 server.
 var knownNames = [...]struct {
 	in    release.Set
 	names string
@@ -237,11 +236,11 @@ var knownNames = [...]struct {
 	{1 << release.V311, "ss_enable_log_level"},
 }
 
-// debugNames are known to servers that were built with assertions only.
+// debugNames lists the parameters that exist only in servers built with assertions.
 const debugNames = "" +
 	"enable_hashbucket ss_enable_verify_page ss_fi_cpu_latency_entries ss_fi_cpu_latency_ms " +
 	"ss_fi_custom_fault_entries ss_fi_custom_fault_param ss_fi_net_latency_entries ss_fi_net_latency_ms " +
 	"ss_fi_packet_loss_entries ss_fi_packet_loss_prob ss_fi_process_fault_entries ss_fi_process_fault_prob"
 
-// oldNames are other names of parameters (guc.cpp: map_old_guc_names).
+// oldNames maps obsolete parameter names to current ones (map_old_guc_names in guc.cpp).
 var oldNames = map[string]string{"sort_mem": "work_mem", "vacuum_mem": "maintenance_work_mem"}

@@ -30,11 +30,11 @@ const (
 
 var kindNames = [numKinds]string{"bool", "integer", "real", "text", "enum"}
 
-// String gives the type's name, "integer" for instance.
+// String returns the type's name, "integer" for instance.
 func (k Kind) String() string { return enum.Name(k, kindNames[:]) }
 
-// Unit is what a bare number counts, and says which units may stand behind a
-// number: kB, MB, GB for memory; ms, s, min, h, d for time.
+// Unit is the unit of a number without a suffix. It also determines the allowed suffixes: kB, MB
+// and GB for memory; ms, s, min, h and d for time.
 type Unit uint8
 
 // The units.
@@ -49,23 +49,23 @@ const (
 
 var unitNames = [numUnits]string{"", "kB", "8kB", "ms", "s"}
 
-// String gives the unit as pg_settings shows it, "" for a plain number.
+// String returns the unit as pg_settings shows it, "" for a plain number.
 func (u Unit) String() string { return enum.Name(u, unitNames[:]) }
 
-// Apply says when a changed line takes effect.
+// Apply specifies when a changed line takes effect.
 type Apply uint8
 
 // When a change takes effect.
 const (
 	ApplyReload  Apply = iota // at the next reload (SIGHUP)
-	ApplyRestart              // when the server is started again
+	ApplyRestart              // at the next server restart
 	ApplySession              // at the next reload, for sessions that have not set it themselves
 	numApply
 )
 
 var applyNames = [numApply]string{"reload", "restart", "session"}
 
-// String gives "reload", "restart" or "session".
+// String returns "reload", "restart" or "session".
 func (a Apply) String() string { return enum.Name(a, applyNames[:]) }
 
 // Param describes a parameter. It is comparable.
@@ -74,13 +74,13 @@ type Param struct {
 	Kind     Kind
 	Unit     Unit
 	Default  string  // compiled in
-	Min, Max float64 // of numbers; whole and exact for integers below 2^53
-	Values   string  // of an enum, between '|'
+	Min, Max float64 // for numbers; exact for integers below 2^53
+	Values   string  // for an enum, separated by '|'
 	Apply    Apply
 }
 
-// Params yields every parameter that concerns high availability, the ones of
-// DCF included, by name.
+// Params yields every parameter related to high availability, including those of DCF, sorted by
+// name.
 func Params() iter.Seq[Param] {
 	return func(yield func(Param) bool) {
 		i := 0
@@ -102,8 +102,7 @@ func Params() iter.Seq[Param] {
 	}
 }
 
-// ParamByName gives the description of a parameter. Letter case does not
-// matter.
+// ParamByName returns the description of a parameter. The name is case-insensitive.
 func ParamByName(name string) (Param, bool) {
 	name = strings.ToLower(name)
 	if i, ok := slices.BinarySearchFunc(table[:], name, func(p Param, n string) int { return strings.Compare(p.Name, n) }); ok {
@@ -115,8 +114,8 @@ func ParamByName(name string) (Param, bool) {
 	return Param{}, false
 }
 
-// ofDCF describes a parameter of DCF in this package's words. Their numbers
-// take no units in the file, whatever they count.
+// ofDCF converts the description of a DCF parameter. DCF's numbers never have a unit suffix in the
+// file, whatever they measure.
 func ofDCF(d dcf.Param) Param {
 	p := Param{Name: d.Name, Kind: KindText, Default: d.Default, Apply: ApplyReload}
 	if d.Apply != dcf.ApplyReload {
@@ -133,20 +132,19 @@ func ofDCF(d dcf.Param) Param {
 	return p
 }
 
-// Releases gives the releases whose servers know the parameter.
+// Releases returns the releases whose servers know the parameter.
 func (p Param) Releases() release.Set { return Known(p.Name) }
 
-// Check returns an error that wraps [ErrInvalid] when the server would refuse
-// the value. For texts it knows no rule.
+// Check returns an error that wraps [ErrInvalid] if the server would reject the value. It accepts
+// any value for a text parameter.
 func (p Param) Check(value string) error {
 	_, err := p.Parse(value)
 	return err
 }
 
-// IsMemberOwn reports whether the line belongs to the member: configuration
-// sync, which overwrites a standby's file with the primary's, keeps it
-// (walreceiver.cpp: g_reserve_param). The list is that of release 7.0; earlier
-// releases keep less.
+// IsMemberOwn reports whether a parameter is specific to each member. Configuration sync keeps such
+// lines when it overwrites a standby's file with the primary's (g_reserve_param in
+// walreceiver.cpp). The list is that of release 7.0; earlier releases keep fewer parameters.
 func IsMemberOwn(name string) bool {
 	name = strings.ToLower(name)
 	if strings.HasPrefix(name, "uwal_") {
@@ -173,9 +171,8 @@ var memberOwn = [...]string{
 	"ss_scrlock_server_port", "ss_enable_ondemand_recovery", "ss_enable_ondemand_realtime_build", "ss_disaster_mode",
 }
 
-// Known gives the releases whose servers know a parameter, by any of its
-// names. A name with a dot belongs to an extension: every server takes it.
-// Letter case does not matter.
+// Known returns the releases that support a parameter under any of its names. A name with a dot
+// belongs to an extension and is accepted by every server. The name is case-insensitive.
 func Known(name string) release.Set {
 	if old, ok := oldNames[strings.ToLower(name)]; ok {
 		name = old
@@ -186,7 +183,7 @@ func Known(name string) release.Set {
 	return releasesByName()[strings.ToLower(name)]
 }
 
-// releasesByName is knownNames turned round, by names in lower case.
+// releasesByName is the inverse of knownNames, keyed by lower-case name.
 var releasesByName = sync.OnceValue(func() map[string]release.Set {
 	in := map[string]release.Set{}
 	for _, k := range knownNames {
@@ -210,16 +207,16 @@ func hasWord(list, name string) bool {
 	return false
 }
 
-// maxExact is the largest integer that a float64 holds together with all below.
+// maxExact is the limit up to which a float64 represents every integer exactly.
 const maxExact = 1 << 53
 
-// limits gives the range of an integer parameter.
+// limits returns the range of an integer parameter.
 func (p Param) limits() (lo, hi int64) {
 	hi = math.MaxInt64
 	if p.Max < maxExact {
 		hi = int64(p.Max)
 	} else if p.Max < math.MaxInt64 {
-		hi = int64(p.Max) - 1 // rounded up to a power of two when it was written
+		hi = int64(p.Max) - 1 // the conversion to float64 rounded it up to a power of two
 	}
 	return int64(p.Min), hi
 }

@@ -5,12 +5,12 @@ package conf
 
 const maxInt = 1<<31 - 1
 
-// table has the parameters that concern high availability, by name; those of
-// DCF are in package dcf.
+// table lists the parameters related to high availability, sorted by name. Those of DCF are in
+// package dcf.
 //
-// Source: guc.cpp and guc_*.cpp of openGauss-server, of release 7.0.0-RC2 or
-// the last one that has the parameter. Defaults are those compiled in, which
-// the file that gs_initdb writes changes for some.
+// Source: guc.cpp and guc_*.cpp of openGauss-server, from release 7.0.0-RC2 or the last release
+// that has the parameter. The defaults are the compiled-in ones; the file that gs_initdb writes
+// overrides some of them.
 var table = [...]Param{
 	{Name: "application_name", Kind: KindText, Apply: ApplySession},
 	{Name: "archive_command", Kind: KindText, Default: "%p %f", Apply: ApplyReload},

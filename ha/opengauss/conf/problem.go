@@ -9,22 +9,23 @@ import (
 	"strings"
 )
 
-// What callers branch on.
+// Errors that callers can test for with errors.Is.
 var (
-	// ErrSyntax: a line that the server would refuse. At start that is fatal,
-	// at a reload the whole file is ignored.
+	// ErrSyntax means that the server would reject a line. That is fatal at startup, and makes a
+	// reload ignore the whole file.
 	ErrSyntax = errors.New("conf: syntax error")
-	// ErrChanged: somebody else changed the file since it was read. Nothing was
+	// ErrChanged means that another program changed the file after it was read. Nothing was
 	// written.
 	ErrChanged = errors.New("conf: file changed meanwhile")
-	// ErrLocked: another process holds the lock of gs_guc.
+	// ErrLocked means that another process holds gs_guc's lock.
 	ErrLocked = errors.New("conf: file is locked")
-	// ErrBuilding: the data directory is being copied, and its files with it.
+	// ErrBuilding means that the data directory, including its configuration files, is being
+	// copied.
 	ErrBuilding = errors.New("conf: data directory is being built")
-	// ErrOverridden: the change would have no effect, because an included file
-	// sets the parameter again further down.
+	// ErrOverridden means that the change would have no effect, because a file included further
+	// down sets the parameter again.
 	ErrOverridden = errors.New("conf: overridden by a later line")
-	// ErrInvalid: a name or value that the parameter, or the file, cannot take.
+	// ErrInvalid means that a name or value is not valid for the parameter or the file.
 	ErrInvalid = errors.New("conf: invalid")
 )
 
@@ -36,8 +37,7 @@ type SyntaxError struct {
 	Reason string
 }
 
-// Error gives file, line and reason. The text of the line is left out: it can
-// hold a secret.
+// Error returns the file, line and reason. It omits the line's text, which may contain a secret.
 func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("conf: %s:%d: %s", e.File, e.Line, e.Reason)
 }
@@ -45,10 +45,10 @@ func (e *SyntaxError) Error() string {
 // Is reports whether target is [ErrSyntax].
 func (e *SyntaxError) Is(target error) bool { return target == ErrSyntax }
 
-// Problem is something wrong with a setting.
+// Problem is an error in a setting.
 type Problem struct {
 	File   string
-	Line   int // from 1; 0 when the problem is of no line
+	Line   int // starting at 1; 0 if no line is affected
 	Name   string
 	Reason Reason
 	Detail string
@@ -59,15 +59,15 @@ type Reason uint8
 
 // The kinds.
 const (
-	ReasonSyntax      Reason = iota + 1 // the server cannot read the line: fatal at start, at a reload the file is ignored
-	ReasonUnknown                       // the release does not know the parameter: the same
-	ReasonValue                         // the server refuses the value: fatal at start, skipped at a reload
-	ReasonDuplicate                     // set more than once: the last one counts, and the others must still be valid
+	ReasonSyntax      Reason = iota + 1 // the server cannot parse the line: fatal at startup, and a reload ignores the file
+	ReasonUnknown                       // the release does not know the parameter: same effect as ReasonSyntax
+	ReasonValue                         // the server rejects the value: fatal at startup, skipped in a reload
+	ReasonDuplicate                     // set more than once: the last line wins, but the others must still be valid
 	ReasonUnprotected                   // a member's own setting that configuration sync would overwrite
 	ReasonLong                          // a line so long that configuration sync or gs_guc fails on it
 	ReasonQuote                         // a value that gs_guc or ALTER SYSTEM would damage when it edits the file
-	ReasonDebug                         // known to servers that were built with assertions only
-	ReasonShadowed                      // a rule of pg_hba.conf that an earlier one makes useless
+	ReasonDebug                         // supported only by servers built with assertions
+	ReasonShadowed                      // a pg_hba.conf rule that an earlier rule shadows
 	ReasonTrust                         // trust for other machines
 	ReasonUnlisted                      // the tables lack the parameter or value, and the server is newer: it may accept it
 	numReasons
@@ -77,7 +77,7 @@ var reasonNames = [numReasons]string{
 	"", "syntax", "unknown", "value", "duplicate", "unprotected", "long", "quote", "debug", "shadowed", "trust", "unlisted",
 }
 
-// String gives the kind's name, "unknown" for instance.
+// String returns the kind's name, "unknown" for instance.
 func (r Reason) String() string {
 	if r > 0 && r < numReasons {
 		return reasonNames[r]
@@ -85,10 +85,10 @@ func (r Reason) String() string {
 	return fmt.Sprintf("Reason(%d)", uint8(r))
 }
 
-// IsFatal reports whether a server does not start with it.
+// IsFatal reports whether the problem prevents a server from starting.
 func (r Reason) IsFatal() bool { return r == ReasonSyntax || r == ReasonUnknown || r == ReasonValue }
 
-// String gives place, name and what is wrong.
+// String returns the location, the name and the problem.
 func (p Problem) String() string {
 	var b strings.Builder
 	b.WriteString(p.File)

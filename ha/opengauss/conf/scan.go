@@ -15,14 +15,14 @@ type span struct{ from, to int }
 
 func (s span) of(text string) string { return text[s.from:s.to] }
 
-// setting is where the parts of "name = value" are in a line.
+// setting holds the positions of the parts of "name = value" in a line.
 type setting struct {
 	name  span
-	equal int // of "=", -1 when there is none: it is optional
+	equal int // position of the optional "="; -1 if it is absent
 	value span
 }
 
-// tokens that the grammar knows.
+// token is a token type of the grammar.
 type token uint8
 
 const (
@@ -43,7 +43,7 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
-// next finds the token that begins at i or behind blanks.
+// next returns the token at i, skipping white space.
 func next(line string, i int) (token, span) {
 	for i < len(line) && isBlank(line[i]) {
 		i++
@@ -114,7 +114,7 @@ func quoted(line string, i int) (token, span) {
 	return tokenBad, span{i, len(line)}
 }
 
-// numeric reads INTEGER or REAL, letters of a unit behind it.
+// numeric reads INTEGER or REAL, including any unit suffix.
 func numeric(line string, i int) (token, span) {
 	end := i
 	digits := func(is func(byte) bool) bool {
@@ -158,7 +158,7 @@ func numeric(line string, i int) (token, span) {
 
 func isUnitLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' }
 
-// scan reads a line. ok is false for a line that says nothing.
+// scan parses a line. ok is false for a blank or comment line.
 func scan(line string) (s setting, ok bool, err error) {
 	kind, at := next(line, 0)
 	switch kind {
@@ -167,7 +167,7 @@ func scan(line string) (s setting, ok bool, err error) {
 	case tokenID, tokenDotted:
 		s.name = at
 	default:
-		return s, false, errors.New("a line begins with the name of a parameter")
+		return s, false, errors.New("a line must begin with a parameter name")
 	}
 	kind, at = next(line, at.to)
 	s.equal = -1
@@ -181,16 +181,16 @@ func scan(line string) (s setting, ok bool, err error) {
 	case tokenEnd:
 		return s, false, errors.New("the parameter has no value")
 	case tokenDotted, tokenEqual, tokenBad:
-		return s, false, errors.New("the value has a character that needs quotes, or a quote that does not end")
+		return s, false, errors.New("the value has a character that needs quotes, or an unterminated quote")
 	}
 	if kind, _ = next(line, at.to); kind != tokenEnd {
-		return s, false, errors.New("something that is no comment follows the value")
+		return s, false, errors.New("unexpected text after the value")
 	}
 	return s, true, nil
 }
 
-// unquote gives the value that a token stands for (GUC_scanstr). The server's text
-// ends at a zero byte, which an escape can write.
+// unquote returns the value of a token (GUC_scanstr). As in the server, the value ends at a NUL
+// byte, which an escape can produce.
 func unquote(text string) string {
 	if text == "" || text[0] != '\'' {
 		return text
@@ -216,8 +216,8 @@ func unquote(text string) string {
 	return value
 }
 
-// escaped gives the character that an escape stands for; *i is at the
-// character behind the backslash and is left at the last one used.
+// escaped decodes an escape. *i points to the character after the backslash on entry, and to the
+// last character consumed on return.
 func escaped(text string, i *int) byte {
 	c := text[*i]
 	if at := strings.IndexByte("bfnrt", c); at >= 0 {
@@ -234,17 +234,16 @@ func escaped(text string, i *int) byte {
 	return byte(n)
 }
 
-// Quote writes a value between single quotes, for a line of postgresql.conf:
-// quotes and backslashes are doubled. A line end or zero byte cannot be
-// written: that is an error.
+// Quote puts a value in single quotes for postgresql.conf, doubling quotes and backslashes. It
+// returns an error if the value contains a line break or NUL byte.
 func Quote(value string) (string, error) {
 	if strings.ContainsAny(value, "\x00\n\r") {
-		return "", errors.New("a line end or zero byte cannot be written")
+		return "", errors.New("a value must not contain a line break or NUL byte")
 	}
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(value) + "'", nil
 }
 
-// isBare reports whether a value can stand without quotes.
+// isBare reports whether a value can be written without quotes.
 func isBare(value string) bool {
 	kind, at := next(value, 0)
 	return (kind == tokenID || kind == tokenValue) && at == span{0, len(value)}

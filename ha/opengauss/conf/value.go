@@ -16,26 +16,26 @@ import (
 	"github.com/gausskit/gausskit/internal/guc"
 )
 
-// Value is the value of a parameter, as the server understands it. It is
-// comparable: two texts that mean the same are equal.
+// Value is a parameter's value as the server interprets it. It is comparable, and equivalent texts
+// yield equal values.
 type Value struct {
 	kind Kind
 	unit Unit
-	n    int64   // of integers, in the unit; 1 for true
-	f    float64 // of reals
-	text string  // of texts and enums; enums in lower case
+	n    int64   // for integers, in the unit; 1 for true
+	f    float64 // for reals
+	text string  // for texts and enums; enums are in lower case
 }
 
-// Kind gives the type.
+// Kind returns the type.
 func (v Value) Kind() Kind { return v.kind }
 
-// Bool is the value of a bool.
+// Bool returns the value of a bool.
 func (v Value) Bool() bool { return v.kind == KindBool && v.n != 0 }
 
-// Int is the value of an integer, in the parameter's unit.
+// Int returns the value of an integer, in the parameter's unit.
 func (v Value) Int() int64 { return v.n }
 
-// Float is the value of a number.
+// Float returns the value of a number.
 func (v Value) Float() float64 {
 	if v.kind == KindReal {
 		return v.f
@@ -43,11 +43,11 @@ func (v Value) Float() float64 {
 	return float64(v.n)
 }
 
-// Text is the value of a text or an enum.
+// Text returns the value of a text or an enum.
 func (v Value) Text() string { return v.text }
 
-// Duration is the value of an integer that counts time, 0 for others. What
-// does not fit is the largest duration.
+// Duration returns the value of an integer that has a time unit, and 0 for other values. On
+// overflow it returns the maximum duration.
 func (v Value) Duration() time.Duration {
 	switch v.unit {
 	case UnitMillisecond:
@@ -58,7 +58,7 @@ func (v Value) Duration() time.Duration {
 	return 0
 }
 
-// Bytes is the value of an integer that counts memory, 0 for others.
+// Bytes returns the value of an integer that has a memory unit, and 0 for other values.
 func (v Value) Bytes() wal.Bytes {
 	switch v.unit {
 	case UnitKB:
@@ -76,8 +76,7 @@ func scale(n int64, by time.Duration) time.Duration {
 	return time.Duration(n) * by
 }
 
-// String gives the value as one would write it: with the largest unit that
-// fits exactly.
+// String formats the value with the largest unit that represents it exactly.
 func (v Value) String() string {
 	switch v.kind {
 	case KindBool:
@@ -102,8 +101,7 @@ func (v Value) String() string {
 	return v.text
 }
 
-// factor is a unit that may stand behind a number, relative to the
-// parameter's: value = number * mul / div.
+// factor is a unit suffix, relative to the parameter's unit: value = number * mul / div.
 type factor struct {
 	name     string
 	mul, div int64
@@ -141,8 +139,8 @@ func unitsOf(u Unit) []factor {
 	return nil
 }
 
-// Parse reads a value, without quotes, as the server does: letter case of units
-// counts, a fraction of the unit is cut off. Errors wrap [ErrInvalid].
+// Parse parses an unquoted value as the server does. Units are case-sensitive, and a fraction of
+// the parameter's unit is truncated. Errors wrap [ErrInvalid].
 func (p Param) Parse(text string) (Value, error) {
 	v := Value{kind: p.Kind, unit: p.Unit}
 	var err error
@@ -188,7 +186,7 @@ func parseBool(text string) (bool, error) {
 	return value, nil
 }
 
-// enum reads a word. synchronous_commit takes those of a bool, too, and 2.
+// enum parses an enum value. synchronous_commit also accepts boolean spellings and 2.
 func (p Param) enum(text string) (string, error) {
 	s := strings.ToLower(text)
 	if p.Name == "synchronous_commit" {
@@ -209,10 +207,10 @@ func (p Param) enum(text string) (string, error) {
 	return "", fmt.Errorf("want one of %s", strings.ReplaceAll(p.Values, "|", ", "))
 }
 
-// trimBlanks leaves out what C calls a blank, which no character beyond ASCII is.
+// trimBlanks trims the characters that C treats as white space, all of which are ASCII.
 func trimBlanks(text string) string { return strings.Trim(text, " \t\n\v\f\r") }
 
-// wide are the integers of 64 bits, which are read by another function.
+// wide lists the 64-bit integer parameters, which the server parses with a different function.
 var wide = [...]string{"max_standby_base_page_size", "max_standby_lsn_info_size", "uwal_disk_size", "vacuum_defer_cleanup_age",
 	"walwriter_sleep_threshold", "xlog_file_size"}
 
@@ -259,7 +257,7 @@ func parseInt(text string, units []factor, decimal bool) (int64, error) {
 	return 0, errors.New("want an integer" + orUnits(units))
 }
 
-// digitsOf says how many of "0123456789abcdefABCDEF" are digits in a base.
+// digitsOf returns how many characters of "0123456789abcdefABCDEF" are digits in a base.
 func digitsOf(base int) int {
 	if base == 16 {
 		return 22

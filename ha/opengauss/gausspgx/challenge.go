@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// Authentication request codes: the first number of a message 'R'
-// (AUTH_REQ_... of src/include/libpq/pqcomm.h of openGauss). 10 to 12 mean
-// something else in PostgreSQL 10 and later.
+// Authentication request codes, the first number in an 'R' message (AUTH_REQ_... in
+// src/include/libpq/pqcomm.h of openGauss). Codes 10 to 12 have different meanings in PostgreSQL 10
+// and later.
 const (
 	codeOK        = 0
 	codePassword  = 3
@@ -26,7 +26,7 @@ const (
 	codeIAM       = 14
 )
 
-// Numbers of stored methods, the word after code 10 or 13 (PASSWORD_... of
+// Password storage methods, the number after code 10 or 13 (PASSWORD_... in
 // src/include/libpq/crypt.h).
 const (
 	storedMD5    = 1
@@ -34,30 +34,29 @@ const (
 	storedSM3    = 3
 )
 
-// Protocol 3 minors of openGauss. Up to gaussMinor a challenge says nothing of
-// iterations; below it the server signs instead (PG_PROTOCOL_GAUSS_BASE).
+// openGauss's minor versions of protocol 3. Up to gaussMinor, a challenge has no iteration count.
+// Below gaussMinor, it has the server's signature instead (PG_PROTOCOL_GAUSS_BASE).
 const (
 	plainMinor = 0
 	gaussMinor = 50
-	ownMinor   = 51 // what openGauss's own clients speak
+	ownMinor   = 51 // used by openGauss's own clients
 )
 
-// challenge is an authentication request, decoded.
+// challenge is a decoded authentication request.
 type challenge struct {
 	method     Method
 	md5Salt    [4]byte         // MD5
 	salt       [saltSize]byte  // SHA256, SM3
 	token      [tokenSize]byte // SHA256, SM3
-	iterations int             // SHA256, SM3; 0 when the server does not say
+	iterations int             // SHA256, SM3; 0 if the server does not send it
 	signed     bool            // signature holds the server's proof
 	signature  [keySize]byte
 	mechanisms []string // SCRAM and OAuth: what the server offers
 }
 
-// parseChallenge decodes the body of a message 'R' as a server sends it to a
-// client of protocol 3.minor. Which of its two meanings code 10 has follows
-// from the body: a SASL request goes on with the name of a mechanism, a SHA256
-// request with a number below 256. Lengths must fit to the byte.
+// parseChallenge decodes the body of an 'R' message sent to a client of protocol 3.minor. The body
+// determines which of its two meanings code 10 has: a SASL request continues with a mechanism name,
+// and a SHA256 request with a number below 256. Lengths must match exactly.
 func parseChallenge(body []byte, minor int) (challenge, error) {
 	if len(body) < 4 {
 		return challenge{}, &ChallengeError{Problem: fmt.Sprintf("authentication request of %d bytes, want at least 4", len(body))}
@@ -94,7 +93,7 @@ func parseChallenge(body []byte, minor int) (challenge, error) {
 	return challenge{}, &ChallengeError{Problem: fmt.Sprintf("authentication request with unknown code %d", code)}
 }
 
-// exact is a request that consists of its code.
+// exact parses a request that consists only of its code.
 func exact(method Method, rest []byte) (challenge, error) {
 	if len(rest) != 0 {
 		return challenge{}, lengthError(method, len(rest), 0)
@@ -106,8 +105,8 @@ func lengthError(method Method, got, want int) error {
 	return &ChallengeError{Method: method, Problem: fmt.Sprintf("request of %d bytes after the code, want %d", got, want)}
 }
 
-// parseSalted reads stored method, salt, token and what minor adds
-// (sendAuthRequest of src/common/backend/libpq/auth.cpp).
+// parseSalted parses the stored method, salt and token, and the fields that depend on minor
+// (sendAuthRequest in src/common/backend/libpq/auth.cpp).
 func parseSalted(method Method, stored uint32, rest []byte, minor int) (challenge, error) {
 	if len(rest) < 4 {
 		return challenge{}, lengthError(method, len(rest), 4)
@@ -159,7 +158,7 @@ func takeHex(dst, src []byte) (rest []byte, ok bool) {
 	return src[n:], err == nil
 }
 
-// parseSASL reads names of mechanisms, each with a zero byte, and one more zero.
+// parseSASL parses NUL-terminated mechanism names followed by a final NUL.
 func parseSASL(rest []byte) (challenge, error) {
 	text, ok := strings.CutSuffix(string(rest), "\x00\x00")
 	if !ok || text == "" {

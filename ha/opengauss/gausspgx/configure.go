@@ -18,23 +18,21 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// Configure makes cfg able to log in to openGauss servers, and leaves it able
-// to log in to PostgreSQL. cfg must come from one of pgx's ParseConfig
-// functions; for a pgx.ConnConfig give &c.Config, for a pool's configuration
-// &c.ConnConfig.Config.
+// Configure enables cfg to log in to openGauss servers as well as PostgreSQL. cfg must come from
+// one of pgx's ParseConfig functions. For a pgx.ConnConfig pass &c.Config, and for a pool's
+// configuration pass &c.ConnConfig.Config.
 //
-// Call it once per configuration, after AfterNetConnect, BuildFrontend and
-// ValidateConnect were set, if you set them: it keeps them and adds its own. Copies
-// of cfg work, too, and may have another user and password (pgxpool's
-// BeforeConnect). It sets RequireAuth, because from now on Options.Methods
-// decides, and removes its own keys from RuntimeParams. When it returns an
-// error, cfg is as it was.
+// Call Configure once per configuration, after setting any of AfterNetConnect, BuildFrontend and
+// ValidateConnect; it wraps them. Copies of cfg also work, and may use a different user and
+// password (pgxpool's BeforeConnect). Configure sets RequireAuth, because Options.Methods takes
+// over that role, and removes its own keys from RuntimeParams. If it returns an error, cfg is
+// unchanged.
 func Configure(cfg *pgconn.Config, opts Options) error {
 	if cfg == nil || cfg.BuildFrontend == nil {
 		return errors.New("gausspgx: the configuration does not come from one of pgx's ParseConfig functions")
 	}
 	if isConfigured(cfg) {
-		return errors.New("gausspgx: the configuration is configured already")
+		return errors.New("gausspgx: Configure has already been called for this configuration")
 	}
 	opts, err := opts.merge(cfg)
 	if err != nil {
@@ -52,20 +50,19 @@ func Configure(cfg *pgconn.Config, opts Options) error {
 	delete(cfg.RuntimeParams, keyServerProof)
 	cfg.AfterNetConnect = h.connected
 	cfg.BuildFrontend = h.build
-	cfg.RequireAuth = "!password,!md5" // pgx itself never answers these; the handshake may
+	cfg.RequireAuth = "!password,!md5" // pgx itself never answers these, but the handshake may
 	cfg.ValidateConnect = forOpenGauss(cfg.ValidateConnect)
 	return nil
 }
 
-// hook joins our handshake to pgx. pgx calls AfterNetConnect when the network
-// connection is up, with TLS done, and right after it BuildFrontend with the
-// reader and writer of its messages. The handshake runs in the first, where pgx
-// closes the connection at once if it fails; the second makes pgx see only what
-// the handshake left over. The connection itself is not wrapped, because SCRAM
-// with channel binding needs pgx to recognise a *tls.Conn.
+// hook connects the handshake to pgx. pgx calls AfterNetConnect once the network connection and TLS
+// are set up, and then BuildFrontend with the reader and writer for its messages. The handshake
+// runs in AfterNetConnect, where pgx closes the connection immediately on failure. BuildFrontend
+// then gives pgx only what the handshake left unprocessed. The connection itself is not wrapped,
+// because SCRAM with channel binding needs pgx to recognize a *tls.Conn.
 type hook struct {
 	rules           rules
-	cache           *keyCache // nil for none
+	cache           *keyCache // nil disables caching
 	afterNetConnect func(context.Context, *pgconn.Config, net.Conn) (net.Conn, error)
 	buildFrontend   pgconn.BuildFrontendFunc
 
@@ -75,10 +72,10 @@ type hook struct {
 	}
 }
 
-// started is what a handshake leaves to pgx.
+// started is the state that a handshake passes on to pgx.
 type started struct {
-	replay []byte // what pgx is to read first
-	scram  bool   // the exchange is pgx's
+	replay []byte // the bytes that pgx must read first
+	scram  bool   // pgx performs the SCRAM exchange
 	user   string
 }
 
@@ -88,7 +85,7 @@ func (h *hook) connected(ctx context.Context, cfg *pgconn.Config, conn net.Conn)
 		wrapped, err := h.afterNetConnect(ctx, cfg, conn)
 		if err != nil {
 			if wrapped == nil {
-				wrapped = conn // pgx closes what it gets
+				wrapped = conn // pgx closes the returned connection
 			}
 			return wrapped, err
 		}
@@ -111,8 +108,8 @@ func (h *hook) connected(ctx context.Context, cfg *pgconn.Config, conn net.Conn)
 	return conn, nil
 }
 
-// build is the BuildFrontend function. For connections that are not new
-// (pgconn.Construct) there is nothing to leave out.
+// build is the BuildFrontend function. A connection that is not new (pgconn.Construct) needs no
+// filtering.
 func (h *hook) build(r io.Reader, w io.Writer) *pgproto3.Frontend {
 	if q, ok := w.(*question); ok {
 		q.yes = true
@@ -134,11 +131,11 @@ func (h *hook) build(r io.Reader, w io.Writer) *pgproto3.Frontend {
 	return h.buildFrontend(r, w)
 }
 
-// comparableConn makes a connection of a type such as struct{ net.Conn; f func() }
-// usable as the key of a map.
+// comparableConn makes a connection of a non-comparable type, such as struct{ net.Conn; f func() },
+// usable as a map key.
 type comparableConn struct{ net.Conn }
 
-// question is a writer by which Configure finds out whether it was here before.
+// question is a writer with which Configure detects that a configuration is already configured.
 type question struct{ yes bool }
 
 func (*question) Write([]byte) (int, error) { return 0, errors.ErrUnsupported }
@@ -168,11 +165,11 @@ func (f *replayReader) Read(p []byte) (int, error) {
 	return f.r.Read(p)
 }
 
-// startupFilter drops pgx's startup message, which the handshake has sent
-// already in its own form, and writes on everything after it.
+// startupFilter drops pgx's startup message, because the handshake has already sent its own, and
+// forwards everything after it.
 type startupFilter struct {
 	w      io.Writer
-	header []byte // length and version, until there are 8 bytes
+	header []byte // length and version; collected until all 8 bytes are present
 	left   int    // bytes of the message still to drop
 	done   bool
 }

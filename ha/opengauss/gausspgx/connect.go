@@ -14,16 +14,15 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// ParseConfig is pgx.ParseConfig for openGauss. connString is a URL or a list of
-// keywords and values as libpq knows them; several hosts and
-// target_session_attrs=primary (or read-write, standby, prefer-standby ...) find
-// the member that is wanted. For options that a connection string cannot say,
-// use pgx.ParseConfig and then Configure. A URL may begin with postgres, postgresql,
-// opengauss or gaussdb; any other is refused. So is a string of which a part of the
-// password could be taken for a host, a user, a database or a parameter.
+// ParseConfig is pgx.ParseConfig for openGauss. connString is a URL or a keyword/value string, as
+// in libpq. To select a member by role, list several hosts and set target_session_attrs to primary,
+// read-write, standby, prefer-standby and so on. For options that a connection string cannot
+// express, use pgx.ParseConfig followed by Configure. The URL scheme must be postgres, postgresql,
+// opengauss or gaussdb. ParseConfig rejects a string in which part of the password could be
+// mistaken for a host, user, database or parameter.
 //
-// The connection string does not appear in errors, because what cannot be
-// parsed may hold a password anywhere.
+// Errors never include the connection string, because a malformed one may contain a password
+// anywhere.
 func ParseConfig(connString string) (*pgx.ConnConfig, error) {
 	connString, err := understand(connString)
 	if err != nil {
@@ -42,7 +41,7 @@ func ParseConfig(connString string) (*pgx.ConnConfig, error) {
 	return cfg, nil
 }
 
-// Connect opens one connection and teaches it openGauss's types.
+// Connect opens one connection and registers openGauss's types on it.
 func Connect(ctx context.Context, connString string) (*pgx.Conn, error) {
 	cfg, err := ParseConfig(connString)
 	if err != nil {
@@ -56,9 +55,8 @@ func Connect(ctx context.Context, connString string) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// RegisterTypes teaches m the types that openGauss has and PostgreSQL has not,
-// or has otherwise: xid has 64 bits there. They are transferred as text, which
-// works with both.
+// RegisterTypes registers the types that openGauss has but PostgreSQL lacks or defines differently,
+// such as the 64-bit xid. They use the text format, which works with both databases.
 func RegisterTypes(m *pgtype.Map) {
 	for _, t := range []struct {
 		name  string
@@ -67,7 +65,7 @@ func RegisterTypes(m *pgtype.Map) {
 	}{
 		{"xid", 28, pgtype.Uint64Codec{}},
 		{"xid32", 31, pgtype.Uint32Codec{}},
-		{"int1", 5545, pgtype.Int2Codec{}}, // one byte without sign
+		{"int1", 5545, pgtype.Int2Codec{}}, // an unsigned byte
 		{"int16", 34, pgtype.NumericCodec{}},
 		{"nvarchar2", 3969, pgtype.TextCodec{}},
 		{"smalldatetime", 9003, &pgtype.TimestampCodec{}},
@@ -79,19 +77,18 @@ func RegisterTypes(m *pgtype.Map) {
 	}
 }
 
-// parseError says what pgx says of a connection string without the string and
-// without what the parser quotes of it. pgx's error is not wrapped because it
-// has the string in a field.
+// parseError returns pgx's parse error without the connection string or any quoted part of it. It
+// does not wrap pgx's error, which holds the string in a field.
 func parseError(err error) error {
 	var parse *pgconn.ParseConfigError
 	if !errors.As(err, &parse) {
-		return errors.New("gausspgx: the connection string or the environment is not valid") // a pool's key
+		return errors.New("gausspgx: the connection string or the environment is not valid") // an invalid pool parameter
 	}
 	text, cause := parse.Error(), errors.Unwrap(parse)
 	if cause != nil {
 		text = strings.TrimSuffix(text, " ("+cause.Error()+")")
 	}
-	const end = "`: " // of the quoted string
+	const end = "`: " // end of the quoted string
 	problem := text[strings.LastIndex(text, end)+len(end):]
 	if !strings.Contains(text, end) {
 		problem = "not valid"

@@ -1,70 +1,64 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gausspgx lets jackc/pgx v5 log in to openGauss, with no fork and no
-// change to the rest of a program:
+// Package gausspgx lets jackc/pgx v5 log in to openGauss without a fork and without changes to the
+// rest of a program:
 //
 //	conn, err := gausspgx.Connect(ctx,
 //		"postgres://app@db1,db2,db3:5432/orders?target_session_attrs=primary")
 //
-// An openGauss server stores passwords as SHA256 by default and asks for them
-// with an authentication request that PostgreSQL uses for SASL. Plain pgx reads
-// it as SASL and fails, which is why people set password_encryption_type back
-// to MD5. With this package the server can stay as it is installed.
+// By default, an openGauss server stores passwords as SHA256 and requests them with an
+// authentication code that PostgreSQL uses for SASL. Plain pgx treats the request as SASL and
+// fails, which is why many installations set password_encryption_type back to MD5. With this
+// package, the server can keep its default.
 //
-// [Connect], [ParseConfig], [NewPool] and [OpenDB] (database/sql) stand beside
-// pgx's functions. A program that builds its configuration with pgx adds one
-// line:
+// [Connect], [ParseConfig], [NewPool] and [OpenDB] (for database/sql) correspond to pgx's
+// functions. A program that builds its configuration with pgx adds one line:
 //
 //	cfg, err := pgxpool.ParseConfig(connString)
 //	...
 //	err = gausspgx.Configure(&cfg.ConnConfig.Config, gausspgx.Options{})
 //
-// Everything after the login is pgx: pools, prepared statements, batches, COPY,
-// cancel requests, tracing, TLS in all its modes. The same configuration logs in
-// to PostgreSQL 11 and later, with SCRAM and channel binding as usual.
-// [RegisterTypes] adds openGauss's own types.
+// pgx handles everything after the login: pools, prepared statements, batches, COPY, cancel
+// requests, tracing, and all TLS modes. The same configuration also logs in to PostgreSQL 11 and
+// later, with SCRAM and channel binding as usual. [RegisterTypes] adds openGauss's own types.
 //
 // # Promised
 //
-// The password goes over the wire only as a method of [Options].Methods wants it.
-// MD5 and clear text are refused unless they are allowed there, whoever asks,
-// and so is a second request after the first was answered. Iteration counts are
-// bounded below, so that the answer is not cheap to guess from, and above.
+// The password is used only with a method listed in [Options].Methods. MD5 and clear text are
+// rejected for every server unless they are listed there. A second authentication request after the
+// first was answered is also rejected. Iteration counts have an upper bound, and a lower bound so
+// that the password is not cheap to guess from the response.
 //
-// Errors tell a wrong password ([ErrWrongPassword], PostgreSQL's SCRAM included), a
-// server that does not prove itself ([ErrServerProof]), a method that is not allowed ([ErrDowngrade])
-// and a cut connection ([ErrCut]) apart. Of these a cut alone is worth another
-// try: openGauss locks accounts after repeated failures. What openGauss alone
-// refuses (the port of the tools, the initial user from elsewhere, a server that
-// waits for its role) comes with what to do: [RefusedError]. No error, and nothing
-// else, contains a password or what is derived from one. Contexts, time limits
-// (connect_timeout) and the order of hosts work as in pgx.
+// Errors distinguish a wrong password ([ErrWrongPassword], also for PostgreSQL's SCRAM), a server
+// that does not prove its identity ([ErrServerProof]), a method that is not allowed
+// ([ErrDowngrade]) and a lost connection ([ErrCut]). Retry only the last, because openGauss locks
+// accounts after repeated failures. Rejections that are specific to openGauss, such as connecting
+// to the replication port, a remote login as the initial user, or a server that is waiting for its
+// role, are returned with advice as a [RefusedError]. No error or other output contains a password
+// or anything derived from one. Contexts, timeouts (connect_timeout) and host order work as in pgx.
 //
 // # Not promised
 //
-// openGauss's exchange shows the server that we know the password, not the
-// other way round: in protocol 3.51 any answer passes for a server's. Verify the
-// server by TLS (sslmode=verify-full); where that is impossible,
-// [Options].ServerProof speaks protocol 3.0, in which the server signs first.
-// Whoever can read an unencrypted login can try passwords against it.
+// openGauss's exchange proves to the server that the client knows the password, but not the
+// reverse: in protocol 3.51, any peer can pose as the server. Verify the server with TLS
+// (sslmode=verify-full). If that is impossible, [Options].ServerProof uses protocol 3.0, in which
+// the server signs first. Anyone who can observe an unencrypted login can test password guesses
+// against it.
 //
-// openGauss refuses LISTEN, NOTIFY and UNLISTEN (utility.cpp), whatever the
-// driver.
+// openGauss rejects LISTEN, NOTIFY and UNLISTEN (utility.cpp) with any driver.
 //
-// Servers behind a pooler that speaks no protocol but 3.0 need plain pgx.
-// MD5_SHA256 is refused, with advice: openGauss's own client fails there, too.
+// Servers behind a pooler that supports only protocol 3.0 need plain pgx. MD5_SHA256 is rejected
+// with advice; openGauss's own client also fails with it.
 //
-// # How it is joined to pgx
+// # Integration with pgx
 //
-// [Configure] sets two functions. AfterNetConnect, which pgx calls above TLS,
-// runs the startup exchange up to the message that is for pgx. BuildFrontend,
-// which pgx calls next, gives pgx what the exchange left over, and drops the
-// startup message that pgx writes itself. Cancel requests are connections
-// without a startup and stay pgx's.
+// [Configure] sets two functions. AfterNetConnect, which pgx calls on top of TLS, runs the startup
+// exchange up to the first message that pgx must handle. BuildFrontend, which pgx calls next,
+// passes the remaining messages to pgx and drops the startup message that pgx writes itself. Cancel
+// requests use connections without a startup, which pgx handles alone.
 //
-// Formats and algorithms are those of openGauss 2.1 to 7.0:
-// src/common/backend/libpq/auth.cpp (sendAuthRequest), crypt.cpp and sha2.cpp,
-// src/common/interfaces/libpq/fe-auth.cpp. Exchanges with a server of release
-// 7.0 are replayed by the tests.
+// The formats and algorithms are those of openGauss 2.1 to 7.0: src/common/backend/libpq/auth.cpp
+// (sendAuthRequest), crypt.cpp and sha2.cpp, and src/common/interfaces/libpq/fe-auth.cpp. The tests
+// replay exchanges with a server of release 7.0.
 package gausspgx

@@ -54,7 +54,7 @@ func ExampleConfigure() {
 	fmt.Println(err)
 	// Output:
 	// configured: true
-	// gausspgx: the configuration is configured already
+	// gausspgx: Configure has already been called for this configuration
 }
 
 // All problems of the options are reported at once.
@@ -110,5 +110,5 @@ func ExampleDowngradeError() {
 	}
 	// Output:
 	// the server wants md5
-	// set password_encryption_type = 2, give the user the password anew, and write sha256 in pg_hba.conf, or allow the method in Options.Methods
+	// set password_encryption_type = 2, set the user's password again, and use sha256 in pg_hba.conf, or allow the method in Options.Methods
 }

@@ -22,8 +22,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// Limits on what a server may send before it is ready. Real ones send about
-// two kilobytes.
+// Limits on what a server may send before it is ready. Real servers send about two kilobytes.
 const (
 	maxMessage = 64 << 10
 	maxStartup = 256 << 10
@@ -31,7 +30,7 @@ const (
 
 const protocol3 = 3 << 16
 
-// States of a handshake, as they stand in errors.
+// States of a handshake, as they appear in errors.
 const (
 	whileTLS       = "negotiating TLS"
 	whileStarting  = "sending the startup message"
@@ -41,29 +40,29 @@ const (
 	whileReady     = "waiting for the session to become ready"
 )
 
-// handshake is one startup exchange: from the startup message to ReadyForQuery,
-// or to the message that pgx must answer itself.
+// handshake is one startup exchange, from the startup message to ReadyForQuery or to the first
+// message that pgx must answer itself.
 type handshake struct {
 	rules *rules
 	cache *keyCache
-	cfg   *pgconn.Config // of this attempt; only read
+	cfg   *pgconn.Config // configuration of this attempt; not modified
 	ctx   context.Context
 	conn  net.Conn
 	in    *bufio.Reader
 
 	state    string
-	answered Method // what the password is given to, here or by pgx
-	replay   []byte // what pgx is to read first
+	answered Method // the method with which the password is used, here or by pgx
+	replay   []byte // the bytes that pgx must read first
 }
 
-// run returns the bytes that pgx is to read before it goes on with the
-// connection. It honours ctx.
+// run performs the exchange and returns the bytes that pgx must read before it continues with the
+// connection. It honors ctx.
 func (h *handshake) run() ([]byte, error) {
 	watcher := ctxwatch.NewContextWatcher(&pgconn.DeadlineContextWatcherHandler{Conn: h.conn})
 	watcher.Watch(h.ctx)
 	defer watcher.Unwatch()
 
-	if t, ok := h.conn.(*tls.Conn); ok { // pgx leaves it to the first write
+	if t, ok := h.conn.(*tls.Conn); ok { // pgx defers the TLS handshake to the first write
 		h.state = whileTLS
 		if err := t.HandshakeContext(h.ctx); err != nil {
 			return nil, h.broken(err)
@@ -90,7 +89,7 @@ func (h *handshake) run() ([]byte, error) {
 			if h.state != whileReady {
 				err = &ChallengeError{Problem: "ready for queries before the authentication ended"}
 			}
-		case 'N', 'v': // a notice, or PostgreSQL telling that it speaks an older minor
+		case 'N', 'v': // a notice, or PostgreSQL negotiating an older minor version
 		case 'S', 'K':
 			if h.state != whileReady {
 				err = &ChallengeError{Problem: fmt.Sprintf("message %q before the authentication ended", kind)}
@@ -108,7 +107,7 @@ func (h *handshake) run() ([]byte, error) {
 	}
 }
 
-// start sends the startup message that pgx would send, with our protocol.
+// start sends the startup message that pgx would send, but with this package's protocol version.
 func (h *handshake) start() error {
 	msg := pgproto3.StartupMessage{
 		ProtocolVersion: protocol3 | uint32(h.rules.minor()),
@@ -128,14 +127,14 @@ func (h *handshake) start() error {
 	return h.send(packet)
 }
 
-// request deals with one message 'R'. It reports whether pgx takes over.
+// request handles one 'R' message. It reports whether pgx takes over.
 func (h *handshake) request(body []byte) (done bool, err error) {
 	c, err := parseChallenge(body, h.rules.minor())
 	if err != nil {
 		return false, err
 	}
 	if h.state != whileRequest {
-		// A second request would have us answer again for whoever asks.
+		// Answering a second request would give any peer another password-derived response.
 		if c.method == MethodTrust && h.state == whileVerdict {
 			h.state = whileReady
 			return false, nil
@@ -143,7 +142,7 @@ func (h *handshake) request(body []byte) (done bool, err error) {
 		return false, &ChallengeError{Method: c.method, Problem: "a second authentication request"}
 	}
 	if c.method == MethodSCRAM && h.cfg.OAuthTokenProvider != nil && slices.Contains(c.mechanisms, "OAUTHBEARER") {
-		c.method = MethodOAuth // as pgx chooses
+		c.method = MethodOAuth // the same choice that pgx makes
 	}
 	if err := h.permit(c.method); err != nil {
 		return false, err
@@ -220,7 +219,7 @@ func (h *handshake) answer(c challenge) (string, error) {
 	}
 	if n < h.rules.minIterations || n > h.rules.maxIterations {
 		return "", &ChallengeError{Method: c.method, Problem: fmt.Sprintf(
-			"the server asks for %d iterations, allowed are %d to %d (Options.MinIterations, MaxIterations)",
+			"the server asks for %d iterations, but only %d to %d are allowed (Options.MinIterations, MaxIterations)",
 			n, h.rules.minIterations, h.rules.maxIterations)}
 	}
 	k, err := h.cache.derive(c.method, h.cfg.Password, c.salt, n)
@@ -233,9 +232,9 @@ func (h *handshake) answer(c challenge) (string, error) {
 	return k.response(c.token), nil
 }
 
-// refused deals with an error of the server: one about the password, or one that
-// openGauss alone has, see refusals. The others are left to pgx, with its
-// OnPgError and its rules for further hosts.
+// refused handles an error from the server if it concerns the password or is specific to openGauss
+// (see refusals). Other errors are left to pgx, which applies OnPgError and its rules for trying
+// further hosts.
 func (h *handshake) refused(body []byte) error {
 	if h.state == whileReady {
 		return nil
@@ -243,9 +242,9 @@ func (h *handshake) refused(body []byte) error {
 	var msg pgproto3.ErrorResponse
 	if err := msg.Decode(body); err != nil {
 		if h.state != whileVerdict {
-			return nil // pgx says what it is
+			return nil // pgx reports the error
 		}
-		return &ChallengeError{Problem: "malformed error of the server"}
+		return &ChallengeError{Problem: "malformed error message from the server"}
 	}
 	answer := pgconn.ErrorResponseToPgError(&msg)
 	if h.state == whileVerdict && msg.Code == invalidPassword {
@@ -254,8 +253,7 @@ func (h *handshake) refused(body []byte) error {
 	return refusal(answer)
 }
 
-// receive reads one message and remembers it for pgx. body is valid until the
-// next call.
+// receive reads one message and saves it for pgx. body is valid until the next call.
 func (h *handshake) receive() (kind byte, body []byte, err error) {
 	var header [5]byte
 	if _, err := io.ReadFull(h.in, header[:]); err != nil {
@@ -276,7 +274,7 @@ func (h *handshake) receive() (kind byte, body []byte, err error) {
 	return kind, body, nil
 }
 
-// dropLast removes the message that ended with body from what pgx reads.
+// dropLast removes the last message, whose body is given, from the bytes saved for pgx.
 func (h *handshake) dropLast(body []byte) {
 	h.replay = bytes.Clone(h.replay[:len(h.replay)-len(body)-5])
 }
@@ -288,8 +286,7 @@ func (h *handshake) send(packet []byte) error {
 	return nil
 }
 
-// broken says what an error of the connection means. pgx turns time-outs into
-// the context's error.
+// broken classifies a connection error. pgx converts timeouts to the context's error.
 func (h *handshake) broken(err error) error {
 	if ctxErr := h.ctx.Err(); ctxErr != nil {
 		return fmt.Errorf("gausspgx: %s: %w", h.state, ctxErr)

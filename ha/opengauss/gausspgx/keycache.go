@@ -12,9 +12,9 @@ import (
 // and each has one salt, which the members of a cluster share.
 const cachedKeys = 32
 
-// keyCache remembers derived keys, so that a pool that reconnects after a
-// failover computes the slow hash once and not once per connection. The token
-// of each login is new, so nothing that went over the wire is ever repeated.
+// keyCache caches derived keys, so that a pool that reconnects after a failover computes the slow
+// hash once instead of once per connection. Each login has a new token, so no response is ever
+// repeated on the wire.
 type keyCache struct {
 	mu struct {
 		sync.Mutex
@@ -22,8 +22,8 @@ type keyCache struct {
 	}
 }
 
-// cacheKey holds the password as a digest: comparing maps' keys must not leave
-// copies of the password about.
+// cacheKey holds a digest of the password, so that map operations leave no copies of the password
+// in memory.
 type cacheKey struct {
 	method     Method
 	password   [sha256.Size]byte
@@ -31,14 +31,14 @@ type cacheKey struct {
 	iterations int
 }
 
-// cacheEntry is computed by the first who needs it; the others wait for it.
+// cacheEntry is computed by the first caller that needs it. Other callers wait for the result.
 type cacheEntry struct {
 	once sync.Once
 	keys keys
 	err  error
 }
 
-// derive is deriveKeys with memory. A nil cache remembers nothing.
+// derive is deriveKeys with caching. A nil cache stores nothing.
 func (c *keyCache) derive(method Method, password string, salt [saltSize]byte, iterations int) (keys, error) {
 	if c == nil {
 		return deriveKeys(method, password, salt, iterations)
@@ -55,7 +55,7 @@ func (c *keyCache) entry(key cacheKey) *cacheEntry {
 		return e
 	}
 	if len(c.mu.entries) >= cachedKeys {
-		clear(c.mu.entries) // salts of users that do not exist, or a fake server's
+		clear(c.mu.entries) // filled with salts of nonexistent users or of a fake server
 	}
 	if c.mu.entries == nil {
 		c.mu.entries = make(map[cacheKey]*cacheEntry)

@@ -13,26 +13,25 @@ import (
 	"encoding/hex"
 )
 
-// Sizes of the exchange, in bytes (src/include/libpq/sha2.h of openGauss). On
-// the wire all but the salt of MD5 are written in hexadecimal.
+// Sizes in the exchange, in bytes (src/include/libpq/sha2.h of openGauss). On the wire, all except
+// the MD5 salt are in hexadecimal.
 const (
 	saltSize  = 32
 	tokenSize = 4
 	keySize   = 32 // K, every key and every signature
 )
 
-// keys is what a password becomes under one salt and iteration count. It is as
-// good as the password for logging in, so it never leaves the process.
+// keys holds the keys derived from a password for one salt and iteration count. They are sufficient
+// to log in, so they never leave the process.
 type keys struct {
 	client, stored, server [keySize]byte
 }
 
-// deriveKeys computes the keys of the methods SHA256 and SM3
-// (pg_sha256_encrypt and GsSm3Encrypt of src/common/backend/libpq/sha2.cpp).
-// Both stretch the password with PBKDF2 over HMAC-SHA1, whatever their names
-// say; they differ in the hash of the stored key and in one label, which
-// openGauss misspells for SHA256. The only possible error is a Go runtime in
-// FIPS 140-only mode, which forbids SHA1.
+// deriveKeys computes the keys for the SHA256 and SM3 methods (pg_sha256_encrypt and GsSm3Encrypt
+// in src/common/backend/libpq/sha2.cpp). Despite their names, both stretch the password with PBKDF2
+// over HMAC-SHA1. They differ in the hash of the stored key and in one label, which openGauss
+// misspells for SHA256. An error occurs only if the Go runtime is in FIPS 140-only mode, which
+// forbids SHA1.
 func deriveKeys(method Method, password string, salt [saltSize]byte, iterations int) (keys, error) {
 	k, err := pbkdf2.Key(sha1.New, password, salt[:], iterations, keySize)
 	if err != nil {
@@ -66,8 +65,8 @@ func (k *keys) response(token [tokenSize]byte) string {
 	return hex.EncodeToString(proof[:])
 }
 
-// provedBy reports whether signature shows that its sender knows the server
-// key. It takes the same time for every signature.
+// provedBy reports whether signature proves that its sender knows the server key. It runs in
+// constant time.
 func (k *keys) provedBy(signature [keySize]byte, token [tokenSize]byte) bool {
 	want := mac(k.server[:], token[:])
 	return hmac.Equal(want[:], signature[:])

@@ -335,9 +335,9 @@ func TestRefusalsHaveAdvice(t *testing.T) {
 	for _, c := range []struct{ state, text, advice string }{
 		{"0A000", "the local listen ip and port is not for the gsql client", "one below"},
 		{"28000", "Forbid remote connection with initial user.", "CREATE USER"},
-		{"28000", "Forbid remote connection with trust method!", "write sha256"},
+		{"28000", "Forbid remote connection with trust method!", "use sha256"},
 		{"28000", "The account has been locked.", "ACCOUNT UNLOCK"},
-		{"57P03", "can not accept connection in pending mode.", "waits to be told its role"},
+		{"57P03", "can not accept connection in pending mode.", "waiting to be assigned a role"},
 		{"57P03", "can not accept connection if hot standby off", "connect to the primary"},
 	} {
 		err := connect(t.Context(), t, newServer(t, behaviour{refuse: [2]string{c.state, c.text}}).dsn(), gausspgx.Options{})

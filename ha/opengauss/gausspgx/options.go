@@ -12,29 +12,29 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Method is a way of authentication, by the name that pg_hba.conf has for it.
+// Method is an authentication method, named as in pg_hba.conf.
 type Method string
 
 // Methods that can be allowed.
 const (
 	MethodSHA256   Method = "sha256"        // openGauss's own
-	MethodSM3      Method = "sm3"           // the same with the hash SM3
-	MethodSCRAM    Method = "scram-sha-256" // PostgreSQL's, done by pgx
-	MethodOAuth    Method = "oauth"         // PostgreSQL 18, done by pgx
-	MethodGSS      Method = "gss"           // Kerberos, done by pgx
-	MethodTrust    Method = "trust"         // the server asks for nothing
-	MethodMD5      Method = "md5"           // weak: who sees the stored password can log in
-	MethodPassword Method = "password"      // weak: the password itself goes over the wire
+	MethodSM3      Method = "sm3"           // like sha256, with the SM3 hash
+	MethodSCRAM    Method = "scram-sha-256" // PostgreSQL's method, handled by pgx
+	MethodOAuth    Method = "oauth"         // PostgreSQL 18, handled by pgx
+	MethodGSS      Method = "gss"           // Kerberos, handled by pgx
+	MethodTrust    Method = "trust"         // no authentication
+	MethodMD5      Method = "md5"           // weak: the stored hash is enough to log in
+	MethodPassword Method = "password"      // weak: the password is sent in clear text
 )
 
 // Methods that a server may ask for and that are always refused.
 const (
 	MethodMD5SHA256 Method = "md5-sha256" // md5 in pg_hba.conf, sha256 stored: fails with openGauss's own client, too
 	MethodSHA256RFC Method = "sha256-rfc" // the lite edition only
-	MethodIAM       Method = "iam"        // a cloud service's
+	MethodIAM       Method = "iam"        // used by a cloud service
 )
 
-// DefaultMethods returns what is allowed when Options.Methods is nil: all but
+// DefaultMethods returns the methods that are allowed if Options.Methods is nil: all except
 // MethodMD5 and MethodPassword.
 func DefaultMethods() []Method {
 	return []Method{MethodSHA256, MethodSM3, MethodSCRAM, MethodOAuth, MethodGSS, MethodTrust}
@@ -55,39 +55,37 @@ const (
 	keyServerProof = "gauss_server_proof"
 )
 
-// Options says what a server may ask of us and what we ask of it. The zero
-// value is right for an openGauss as it is installed.
+// Options specifies what a server may request from the client and what the client requires of the
+// server. The zero value works with a default openGauss installation.
 type Options struct {
-	// Methods are the methods that the server may choose from; nil means
-	// DefaultMethods. To log in to servers that still store MD5 passwords, add
-	// MethodMD5, and use TLS. The same in a connection string:
-	// gauss_auth=sha256,md5. libpq's require_auth=... is understood as well.
+	// Methods lists the methods that the server may choose from. Nil means DefaultMethods. To log
+	// in to servers that still store MD5 passwords, add MethodMD5 and use TLS. The connection
+	// string equivalent is gauss_auth=sha256,md5. libpq's require_auth=... is also supported.
 	Methods []Method
 
-	// ServerProof demands that the server proves first that it knows the
-	// password. openGauss does that only for clients of protocol 3.0, so 3.0 is
-	// spoken instead of 3.51. The server then does not name the iteration
-	// count: Iterations must be the auth_iteration_count that was in force when
-	// the password was set. Where TLS verifies the server (sslmode=verify-full)
-	// this is not needed. In a connection string: gauss_server_proof=require.
+	// ServerProof requires the server to prove first that it knows the password. openGauss does
+	// that only in protocol 3.0, so the client uses 3.0 instead of 3.51. The server then does not
+	// send the iteration count, so Iterations must equal the auth_iteration_count that was in
+	// effect when the password was set. ServerProof is unnecessary if TLS verifies the server
+	// (sslmode=verify-full). The connection string equivalent is gauss_server_proof=require.
 	ServerProof bool
 
-	// Iterations is the count where the server names none; default 10000. It is
-	// used with ServerProof only.
+	// Iterations is the iteration count to use if the server sends none; default 10000. It is used
+	// only with ServerProof.
 	Iterations int
 
-	// MinIterations and MaxIterations bound the count that a server may ask
-	// for; defaults 2048 and 1000000. Fewer make a listener's guessing cheap,
-	// more let a false server burn our time.
+	// MinIterations and MaxIterations bound the count that a server may request; defaults 2048 and
+	// 1000000. A lower count makes guessing cheap for an eavesdropper, and a higher one lets a fake
+	// server waste the client's CPU time.
 	MinIterations, MaxIterations int
 
-	// NoKeyCache computes the slow hash for each connection anew. By default
-	// derived keys, which are as good as the password, are kept in memory
-	// beside the password that the configuration holds anyway.
+	// NoKeyCache recomputes the slow hash for each connection. By default the derived keys, which
+	// are sufficient to log in, are cached in memory, where the configuration already holds the
+	// password.
 	NoKeyCache bool
 }
 
-// rules are checked options.
+// rules holds validated options.
 type rules struct {
 	allowed                      []Method
 	serverProof                  bool
@@ -95,16 +93,16 @@ type rules struct {
 	minIterations, maxIterations int
 }
 
-// merge adds to o what the connection string said.
+// merge adds the options from the connection string to o.
 func (o Options) merge(cfg *pgconn.Config) (Options, error) {
 	text, inString := cfg.RuntimeParams[keyMethods]
 	switch {
 	case inString && o.Methods != nil:
-		return o, fmt.Errorf("gausspgx: %s in the connection string and Options.Methods: say it once", keyMethods)
+		return o, fmt.Errorf("gausspgx: %s in the connection string and Options.Methods: set only one of them", keyMethods)
 	case inString && cfg.RequireAuth != "":
-		return o, fmt.Errorf("gausspgx: %s and require_auth in the connection string: say it once", keyMethods)
+		return o, fmt.Errorf("gausspgx: %s and require_auth in the connection string: set only one of them", keyMethods)
 	case o.Methods != nil && cfg.RequireAuth != "":
-		return o, errors.New("gausspgx: require_auth in the connection string and Options.Methods: say it once")
+		return o, errors.New("gausspgx: require_auth in the connection string and Options.Methods: set only one of them")
 	case inString:
 		o.Methods = []Method{}
 		for name := range strings.SplitSeq(text, ",") {
@@ -123,8 +121,8 @@ func (o Options) merge(cfg *pgconn.Config) (Options, error) {
 	return o, nil
 }
 
-// fromRequireAuth translates libpq's list, which pgx has checked already. It
-// knows none of openGauss's methods, so a positive list excludes them.
+// fromRequireAuth translates libpq's list, which pgx has already validated. libpq does not know
+// openGauss's methods, so a positive list excludes them.
 func fromRequireAuth(list string) []Method {
 	var named []Method
 	negative := false
@@ -142,7 +140,7 @@ func fromRequireAuth(list string) []Method {
 	return named
 }
 
-// check returns the rules, or all that is wrong with the options.
+// check returns the rules, or all problems in the options.
 func (o Options) check() (rules, error) {
 	r := rules{allowed: slices.Clone(o.Methods), serverProof: o.ServerProof,
 		minIterations: o.MinIterations, maxIterations: o.MaxIterations, iterations: o.Iterations}
@@ -150,7 +148,7 @@ func (o Options) check() (rules, error) {
 	if o.Methods == nil {
 		r.allowed = DefaultMethods()
 	} else if len(o.Methods) == 0 {
-		problems = append(problems, errors.New("gausspgx: Options.Methods is empty: nothing could log in; nil means the default"))
+		problems = append(problems, errors.New("gausspgx: Options.Methods is empty: no login could succeed; use nil for the default"))
 	}
 	for _, m := range r.allowed {
 		switch m {
@@ -183,7 +181,7 @@ func (o Options) check() (rules, error) {
 	return r, errors.Join(problems...)
 }
 
-// minor returns the protocol 3 minor that these rules speak.
+// minor returns the minor version of protocol 3 that these rules use.
 func (r *rules) minor() int {
 	if r.serverProof {
 		return plainMinor

@@ -33,9 +33,9 @@ func TestOptionsAreChecked(t *testing.T) {
 		{dsn: "gauss_auth=sha256,,md5", want: []string{`method ""`}},
 		{dsn: "gauss_auth=", want: []string{`method ""`}},
 		{dsn: "gauss_server_proof=yes", want: []string{"want require or off"}},
-		{dsn: "gauss_auth=sha256", opts: allow(gausspgx.MethodMD5), want: []string{"say it once"}},
-		{dsn: "gauss_auth=sha256 require_auth=md5", want: []string{"say it once"}},
-		{dsn: "require_auth=md5", opts: allow(gausspgx.MethodMD5), want: []string{"say it once"}},
+		{dsn: "gauss_auth=sha256", opts: allow(gausspgx.MethodMD5), want: []string{"set only one of them"}},
+		{dsn: "gauss_auth=sha256 require_auth=md5", want: []string{"set only one of them"}},
+		{dsn: "require_auth=md5", opts: allow(gausspgx.MethodMD5), want: []string{"set only one of them"}},
 	}
 	for _, test := range tests {
 		cfg, err := pgconn.ParseConfig("host=h user=u " + test.dsn)

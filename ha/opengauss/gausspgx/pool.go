@@ -12,9 +12,8 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 )
 
-// ParsePoolConfig is pgxpool.ParseConfig for openGauss: connString may have the
-// pool's keys (pool_max_conns ...), too. AfterConnect is set to register
-// openGauss's types.
+// ParsePoolConfig is pgxpool.ParseConfig for openGauss. connString may also contain pool parameters
+// such as pool_max_conns. It sets AfterConnect to register openGauss's types.
 func ParsePoolConfig(connString string) (*pgxpool.Config, error) {
 	connString, err := understand(connString)
 	if err != nil {
@@ -34,7 +33,7 @@ func ParsePoolConfig(connString string) (*pgxpool.Config, error) {
 	return cfg, nil
 }
 
-// NewPool makes a pool. Like pgxpool.New it does not wait for a connection.
+// NewPool creates a pool. Like pgxpool.New, it does not wait for a connection.
 func NewPool(ctx context.Context, connString string) (*pgxpool.Pool, error) {
 	cfg, err := ParsePoolConfig(connString)
 	if err != nil {
@@ -43,7 +42,7 @@ func NewPool(ctx context.Context, connString string) (*pgxpool.Pool, error) {
 	return pgxpool.NewWithConfig(ctx, cfg)
 }
 
-// OpenDB makes a pool for database/sql.
+// OpenDB creates a database/sql pool.
 func OpenDB(connString string) (*sql.DB, error) {
 	cfg, err := ParseConfig(connString)
 	if err != nil {

@@ -8,10 +8,10 @@ import (
 	"math/bits"
 )
 
-// sm3Sum returns the SM3 digest of data, the Chinese hash standard GB/T
-// 32905-2016 (also ISO/IEC 10118-3:2018; the names of variables and the
-// section numbers below are the standard's). The standard library has no SM3,
-// and one key of 32 bytes per login is too little to bring in a module for.
+// sm3Sum returns the SM3 digest of data, as defined in the Chinese standard GB/T 32905-2016 (also
+// ISO/IEC 10118-3:2018). The variable names and section numbers below are those of the standard.
+// The standard library has no SM3, and hashing one 32-byte key per login does not justify a
+// dependency.
 func sm3Sum(data []byte) (digest [keySize]byte) {
 	v := [8]uint32{ // 4.1
 		0x7380166f, 0x4914b2b9, 0x172442d7, 0xda8a0600,

@@ -11,12 +11,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// forOpenGauss replaces those checks of target_session_attrs that ask for
-// roles. pgx asks pg_is_in_recovery(), which tells a standby that receives a
-// log; a standby of a cluster with shared storage (resource pooling) has its
-// role from the shared-storage manager, and only the server's own role names
-// both kinds. The checks for read-write and read-only ask whether the session
-// can write, which is right everywhere, and functions of the user's stay.
+// forOpenGauss replaces the target_session_attrs checks that test for a role. pgx uses
+// pg_is_in_recovery(), which detects only a standby that receives WAL. In a shared-storage
+// (resource-pooling) cluster, a standby gets its role from the shared-storage manager, and only the
+// server's reported role covers both kinds. The read-write and read-only checks test whether the
+// session can write, which is correct everywhere, so they are kept, as are user-defined functions.
 func forOpenGauss(check pgconn.ValidateConnectFunc) pgconn.ValidateConnectFunc {
 	is := func(f pgconn.ValidateConnectFunc) bool {
 		return check != nil && reflect.ValueOf(check).Pointer() == reflect.ValueOf(f).Pointer()
@@ -54,19 +53,19 @@ func forOpenGauss(check pgconn.ValidateConnectFunc) pgconn.ValidateConnectFunc {
 			if err != nil || standby {
 				return err
 			}
-			return check(ctx, conn) // only pgx can make its NotPreferredError
+			return check(ctx, conn) // only pgx can create its NotPreferredError
 		}
 	}
 	return check
 }
 
-// roleQuery needs no privilege. Its columns stand in
-// pg_stat_get_stream_replications of src/gausskernel/storage/replication/walreceiver.cpp.
+// roleQuery needs no privileges. Its columns are defined in pg_stat_get_stream_replications in
+// src/gausskernel/storage/replication/walreceiver.cpp.
 const roleQuery = "select pg_catalog.pg_is_in_recovery(), local_role from pg_catalog.pg_stat_get_stream_replications()"
 
-// isStandby asks an openGauss server for its role. known is false for other
-// servers, which lack the parameter is_sysadmin. A server counts as a standby
-// while it is in recovery, even when it calls itself primary already.
+// isStandby queries an openGauss server for its role. known is false for other servers, which lack
+// the parameter is_sysadmin. A server counts as a standby while it is in recovery, even if it
+// already reports itself as primary.
 func isStandby(ctx context.Context, conn *pgconn.PgConn) (standby, known bool, err error) {
 	if conn.ParameterStatus("is_sysadmin") == "" {
 		return false, false, nil
@@ -80,7 +79,7 @@ func isStandby(ctx context.Context, conn *pgconn.PgConn) (standby, known bool, e
 	}
 	recovery, role := string(results[0].Rows[0][0]), string(results[0].Rows[0][1])
 	switch role {
-	case "Primary", "Normal": // Normal: a server on its own
+	case "Primary", "Normal": // Normal is a standalone server
 		return recovery != "f", true, nil
 	}
 	return true, true, nil

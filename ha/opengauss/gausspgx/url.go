@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// What is wrong with a connection string, in words that show no part of it.
+// Errors for an invalid connection string. None includes any part of the string.
 var (
 	errKeyword = errors.New(`gausspgx: connection string: neither a URL ("postgres://...") nor a list of keyword=value: there is a keyword that no parameter can have`)
 	errEscape  = errors.New("gausspgx: connection string: failed to parse as URL: in the user's name, the password and the database of a URL these characters have to be written as: / %2F, ? %3F, % %25, @ %40, & %26, blank %20")
@@ -25,23 +25,23 @@ var (
 
 // read-only
 var (
-	// The keywords whose values may have an @.
+	// The keywords whose values may contain an @.
 	freeKeywords = []string{"user", "password", "dbname", "database", "host", "application_name", "options", "passfile", "service", "servicefile",
 		"sslpassword", "sslcert", "sslkey", "sslrootcert", "krbspn", "krbsrvname"}
-	// What other drivers call the parts of a login. pgx would go to the default server with them.
+	// Other drivers' names for the parts of a login. pgx would ignore them and connect to the
+	// default server.
 	foreignKeywords = []string{"host", "hostaddr", "server", "port", "user", "username", "uid", "password", "passwd", "pwd", "dbname"}
 )
 
-// loginInside finds a URL with a password, or the keyword of one.
+// loginInside matches a URL that contains a password, or a password keyword.
 //
 // read-only
 var loginInside = regexp.MustCompile(`(?i)://[^/]*:.*@|\bpassword=`)
 
-// understand makes of a connection string what pgx reads as it was meant. pgx takes
-// everything that does not begin with one of its two schemes for keywords and
-// values, and would send a URL of another driver, its password included, as the
-// name of a parameter to whatever server is the default. In a URL it ends the
-// password at the first @, and looks up a host that begins with the rest.
+// understand rewrites a connection string so that pgx reads it as intended. pgx treats any string
+// without one of its two schemes as keywords and values, and would send another driver's URL,
+// including its password, to the default server as a parameter name. In a URL, pgx ends the
+// password at the first @ and would look up a host name that starts with the rest.
 func understand(connString string) (string, error) {
 	text := strings.TrimSpace(connString)
 	scheme, rest, ok := strings.Cut(text, "://")
@@ -52,7 +52,7 @@ func understand(connString string) (string, error) {
 	case "postgres", "postgresql", "gaussdb", "opengauss":
 	default:
 		if len(scheme) > 40 || strings.ContainsAny(strings.TrimPrefix(scheme, "jdbc:"), ":@/") {
-			scheme = "..." // it may hold anything
+			scheme = "..." // it may contain a secret
 		}
 		return "", fmt.Errorf("gausspgx: connection string: scheme %q: want postgres, postgresql, opengauss or gaussdb", scheme)
 	}
@@ -63,8 +63,8 @@ func understand(connString string) (string, error) {
 	}
 	place, query, _ := strings.Cut(place, "?")
 	hosts, database, _ := strings.Cut(place, "/")
-	// A password with / or ? in it ends the user's part too soon: a piece of it would be
-	// taken for the host or its port, and the @ that was meant to end it comes later.
+	// A / or ? in the password ends the user info too early. Part of the password would be mistaken
+	// for the host or port, and the intended @ would appear later.
 	mayBeCut := strings.Contains(user, ":") || strings.Contains(hosts, ":") && !strings.HasPrefix(hosts, "[")
 	if mayBeCut && strings.Contains(database, "@") {
 		return "", errEscape
@@ -75,18 +75,19 @@ func understand(connString string) (string, error) {
 			return "", errEscape
 		}
 	}
-	// With the slash pgx looks for no user's part in the query.
+	// The slash stops pgx from searching the query for user info.
 	return "postgres://" + user + hosts + "/" + database + "?" + query, nil
 }
 
-// cutUser divides a URL without its scheme behind the @ that ends the user's part.
+// cutUser splits a URL without its scheme after the @ that ends the user info.
 func cutUser(rest string) (user, place string) {
 	before, _, _ := strings.Cut(rest, "/")
-	first := strings.IndexByte(before, '@') // also behind a question mark: libpq's rule
+	first := strings.IndexByte(before, '@') // even after a question mark, as in libpq
 	if first < 0 {
 		return "", rest
 	}
-	// But not in host?password=a@b, where the rule would make a host of the password's end.
+	// The exception is host?password=a@b, where that rule would turn the end of the password into a
+	// host.
 	_, query, _ := strings.Cut(before[:first], "?")
 	for part := range strings.SplitSeq(query, "&") {
 		if key, _, ok := strings.Cut(part, "="); ok && slices.Contains(freeKeywords, key) {
@@ -100,7 +101,7 @@ func cutUser(rest string) (user, place string) {
 	return rest[:at+1], rest[at+1:]
 }
 
-// escaped writes the user's part of a URL, with the @ that ends it, as pgx wants it.
+// escaped escapes the user info of a URL, including its final @, as pgx requires.
 func escaped(user string) (string, error) {
 	for i := 0; i < len(user); i++ {
 		if user[i] == ' ' || user[i] == '%' && (i+2 >= len(user) || !isHex(user[i+1]) || !isHex(user[i+2])) {
@@ -114,9 +115,9 @@ func isHex(c byte) bool {
 	return '0' <= c && c <= '9' || 'a' <= c && c <= 'f' || 'A' <= c && c <= 'F'
 }
 
-// checkParts refuses what pgx has read otherwise than it was meant, and would look up as
-// a host or send to a server: as a parameter that none has, or as the name of a user or
-// a database, which errors show.
+// checkParts rejects a configuration that pgx has misread. pgx would otherwise look up part of the
+// login as a host, or send it to a server as an unknown parameter or as a user or database name,
+// which then appears in errors.
 func checkParts(cfg *pgconn.Config) error {
 	for name := range cfg.RuntimeParams {
 		if strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_.$-") != "" || name == "" {
@@ -129,7 +130,7 @@ func checkParts(cfg *pgconn.Config) error {
 		}
 	}
 	for name, value := range cfg.RuntimeParams {
-		// An application's own parameters have a dot, and may hold anything.
+		// Application-defined parameters have a dot in their name and may contain anything.
 		if name != "options" && !strings.Contains(name, ".") && loginInside.MatchString(value) {
 			return errInside
 		}
@@ -143,7 +144,7 @@ func checkParts(cfg *pgconn.Config) error {
 	return nil
 }
 
-// isHost reports whether a name server may be asked for host, or it is a socket's directory.
+// isHost reports whether host is safe to look up in DNS, or is a socket directory.
 func isHost(host string) bool {
 	if network, _ := pgconn.NetworkAddress(host, 0); network == "unix" {
 		return !loginInside.MatchString(host)

@@ -14,16 +14,15 @@ import (
 // invalidPassword is the SQLSTATE of a refused password, in both databases.
 const invalidPassword = "28P01"
 
-// verdictReader hands the messages of a SCRAM exchange, which pgx does, on to pgx
-// one by one. When the server refuses the password, it ends the exchange with the
-// error that the other methods have, so that a program asks for one error whichever
-// database it talks to.
+// verdictReader passes the messages of a SCRAM exchange to pgx one at a time. If the server rejects
+// the password, it ends the exchange with the same error as the other methods, so that a program
+// can test for one error with either database.
 type verdictReader struct {
 	r     io.Reader
 	user  string
-	ready []byte // of the message that pgx is reading
-	err   error  // behind it
-	over  bool   // the password was accepted, or this is no exchange that we know
+	ready []byte // unread part of the current message
+	err   error  // returned after that message
+	over  bool   // the password was accepted, or the exchange is not recognized
 }
 
 func (v *verdictReader) Read(p []byte) (int, error) {
@@ -44,7 +43,7 @@ func (v *verdictReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// next reads a message whole.
+// next reads one complete message.
 func (v *verdictReader) next() {
 	var header [5]byte
 	n, err := io.ReadFull(v.r, header[:])
@@ -55,7 +54,7 @@ func (v *verdictReader) next() {
 	}
 	size := int64(binary.BigEndian.Uint32(header[1:])) - 4
 	if size < 0 || size > maxMessage {
-		v.over = true // pgx says what is wrong with it
+		v.over = true // pgx reports the invalid message
 		return
 	}
 	body := make([]byte, size)
@@ -78,24 +77,24 @@ func (v *verdictReader) next() {
 	}
 }
 
-// refusedSCRAM is a WrongPasswordError on its way through pgx. When reading fails,
-// pgx closes the connection in the background, and sends a cancel request before,
-// over one more connection, for a session that never began; not so after a time-out,
-// where it leaves the closing to whoever connects. So that is what this looks like
-// when pgx asks for the first time; it is none for anybody who asks later.
+// refusedSCRAM carries a WrongPasswordError through pgx. After a read error, pgx sends a cancel
+// request over an extra connection, for a session that never began, and then closes the connection
+// in the background. After a timeout it does neither and leaves the closing to the connecting code.
+// This error therefore claims to be a timeout the first time pgx asks, and not for any later
+// caller.
 type refusedSCRAM struct {
 	*WrongPasswordError
 	asked bool
 }
 
-// Timeout is the method of net.Error.
+// Timeout implements net.Error.
 func (e *refusedSCRAM) Timeout() bool {
 	first := !e.asked
 	e.asked = true
 	return first
 }
 
-// Temporary is the method of net.Error.
+// Temporary implements net.Error.
 func (e *refusedSCRAM) Temporary() bool { return false }
 
 // Unwrap returns the error itself, for errors.As.

@@ -5,36 +5,34 @@ package release
 
 import "fmt"
 
-// Capability is something that some releases have and others lack.
+// Capability is a feature that some releases have and others lack.
 type Capability uint8
 
-// What differs between releases, as far as a manager sees it.
+// The differences between releases that matter to a cluster manager.
 const (
-	// StateFileChannel: gaussdb.state says which channel is in use (72 bytes
-	// that mean something to their end; replicainternal.h: GaussState).
+	// StateFileChannel: gaussdb.state records which channel is in use, and all of its 72 bytes are
+	// meaningful (GaussState in replicainternal.h).
 	StateFileChannel Capability = iota
 	// MainStandby: the role of the first standby of a standby cluster, and
 	// "gs_ctl start -M hadr_main_standby".
 	MainStandby
-	// CrossClusterBuild: "gs_ctl build -b cross_cluster_full" and its kin,
-	// and copy_secure_files, copy_upgrade_file.
+	// CrossClusterBuild: "gs_ctl build -b cross_cluster_full" and the related modes, including
+	// copy_secure_files and copy_upgrade_file.
 	CrossClusterBuild
-	// BuildCheckMode: "gs_ctl build -b check" shows as a mode of its own in
-	// gaussdb.state.
+	// BuildCheckMode: "gs_ctl build -b check" appears as a separate mode in gaussdb.state.
 	BuildCheckMode
 	// VerifyCommit: "gs_ctl build --verify-commit".
 	VerifyCommit
-	// SwitchoverCancel: gs_ctl takes a switchover back that ran out of time
-	// (file switchover_timeout).
+	// SwitchoverCancel: gs_ctl cancels a switchover that timed out (file switchover_timeout).
 	SwitchoverCancel
 	// StartWalReceiver: "gs_ctl startwalrcv".
 	StartWalReceiver
-	// DCFFailoverRefused: "gs_ctl failover" refuses to run in DCF mode. Where
-	// this is missing the tool sends the request.
+	// DCFFailoverRefused: "gs_ctl failover" refuses to run in DCF mode. Releases without this
+	// capability send the request.
 	DCFFailoverRefused
-	// TermLog: gs_write_term_log(), which puts the primary's term into its log.
+	// TermLog: gs_write_term_log(), which writes the primary's term to its WAL.
 	TermLog
-	// HADRStatus: gs_hadr_local_rto_and_rpo_stat() and its kin.
+	// HADRStatus: gs_hadr_local_rto_and_rpo_stat() and related functions.
 	HADRStatus
 	// SharedStorage: parameters ss_..., pg_controldata --enable-dss.
 	SharedStorage
@@ -44,11 +42,11 @@ const (
 	ClusterRunMode
 	// ReformInfo: query_node_reform_info().
 	ReformInfo
-	// GucBackupName: gs_guc works on postgresql.conf.guc.bak; without it on
-	// postgresql.conf.bak, which ALTER SYSTEM uses, too.
+	// GucBackupName: gs_guc uses postgresql.conf.guc.bak. Other releases use postgresql.conf.bak,
+	// which ALTER SYSTEM also uses.
 	GucBackupName
-	// RunModeFlag: "gaussdb -z cluster_primary" and cluster_standby say what part
-	// a cluster plays in a pair; before, parameter cluster_run_mode did.
+	// RunModeFlag: "gaussdb -z" with cluster_primary or cluster_standby sets a cluster's role in a
+	// pair. Earlier releases use the parameter cluster_run_mode.
 	RunModeFlag
 	// DSSStatus: dsscmd getstatus and clean_vglock.
 	DSSStatus
@@ -58,28 +56,28 @@ const (
 	DSSGrabLock
 	// DSSLatches: dsscmd query_latch_remain.
 	DSSLatches
-	// DSSStatusWords: dsscmd getstatus says what the server does, and who is master.
-	// Before, it prints one number; see DSSStatus.
+	// DSSStatusWords: dsscmd getstatus prints the server's state and the master. Earlier releases
+	// print only a number; see DSSStatus.
 	DSSStatusWords
-	// DSSMaintain: with DSS_MAINTAIN=TRUE a dssserver is master without CM.
+	// DSSMaintain: with DSS_MAINTAIN=TRUE, a dssserver becomes master without CM.
 	DSSMaintain
-	// DSSMaintainShown: dsscmd getstatus says so.
+	// DSSMaintainShown: dsscmd getstatus reports maintenance mode.
 	DSSMaintainShown
-	// DSSOwnHost: dsscmd reghl and unreghl find the instance in dss_inst.ini; before,
-	// they want it as an option.
+	// DSSOwnHost: dsscmd reghl and unreghl read the instance from dss_inst.ini. Earlier releases
+	// require it as an option.
 	DSSOwnHost
 	// CrossClusterStorage: "gs_ctl build -b cross_cluster_full" writes to a shared
 	// storage.
 	CrossClusterStorage
-	// DCFElection: a DCF node's group and priority in elections can be changed, and a
-	// request for another role has the form "role_group_priority"; before, it was
-	// the two letters "fo" or "pa" (postmaster.cpp: changeRole).
+	// DCFElection: a DCF node's election group and priority can be changed, and a role change
+	// request has the form "role_group_priority". Earlier releases use the two letters "fo" or "pa"
+	// (changeRole in postmaster.cpp).
 	DCFElection
 	numCapabilities
 )
 
-// capabilities was read from the source of every release: pg_ctl.cpp,
-// replicainternal.h, pg_controldata.cpp, gs_guc, builtin_funcs.ini; of DSS: dsscmd.c.
+// capabilities is based on the source of every release: pg_ctl.cpp, replicainternal.h,
+// pg_controldata.cpp, gs_guc, builtin_funcs.ini, and dsscmd.c of DSS.
 var capabilities = [numCapabilities]struct {
 	name string
 	in   Set
@@ -118,7 +116,7 @@ const (
 	from510 Set = 1<<V510 | 1<<V600RC1 | 1<<V600 | 1<<V601 | 1<<V602 | 1<<V700RC1 | 1<<V700RC2
 )
 
-// String gives the capability's name, "main-standby" for instance.
+// String returns the capability's name, "main-standby" for instance.
 func (c Capability) String() string {
 	if c < numCapabilities {
 		return capabilities[c].name
@@ -126,7 +124,7 @@ func (c Capability) String() string {
 	return fmt.Sprintf("Capability(%d)", uint8(c))
 }
 
-// Releases gives the releases that have the capability.
+// Releases returns the releases that have the capability.
 func (c Capability) Releases() Set {
 	if c < numCapabilities {
 		return capabilities[c].in

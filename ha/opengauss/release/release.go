@@ -16,11 +16,11 @@ import (
 // ErrUnknown is the error for a version that is not in the table.
 var ErrUnknown = errors.New("release: unknown release of openGauss")
 
-// Release is one release of openGauss. The zero value is Unknown. The numbers
-// have no meaning and no useful order.
+// Release is one release of openGauss. The zero value is Unknown. The numeric values have no
+// meaning and should not be compared for order.
 type Release uint8
 
-// The releases, in the order of their numbers.
+// The releases, in version order.
 const (
 	Unknown Release = iota
 	V210            // 2.1.0
@@ -46,8 +46,8 @@ const (
 	numDescribed
 )
 
-// The releases that are newer than the tables. [Release.Like] says what each
-// counts as.
+// The releases that are newer than the tables. [Release.Like] returns the release that each is
+// treated as.
 const (
 	V505    = numDescribed + iota // 5.0.5
 	V511                          // 5.1.1
@@ -63,13 +63,12 @@ var names = [numReleases]string{
 	"5.0.5", "5.1.1", "6.0.3", "7.0.0-RC3", "7.0.0",
 }
 
-// like has the releases from V505 on.
+// like holds the result of Like for the releases from V505 on.
 var like = [numReleases - numDescribed]Release{V503, V510, V602, V700RC2, V700RC2}
 
-// Like gives the release whose rows of the tables hold for r: r itself, or for
-// one that is newer than the tables the last before it that they describe.
-// What r can do besides is not used, and which parameters it has besides is not
-// known. [Release.Can] and [Set.Has] ask it by themselves.
+// Like returns the release whose table entries apply to r. That is r itself or, if r is newer than
+// the tables, its closest predecessor in them. Capabilities and parameters that r added are
+// therefore unknown. [Release.Can] and [Set.Has] call Like automatically.
 func (r Release) Like() Release {
 	if r >= numDescribed && r < numReleases {
 		return like[r-numDescribed]
@@ -77,10 +76,10 @@ func (r Release) Like() Release {
 	return r
 }
 
-// String gives the version, "7.0.0-RC2" for instance.
+// String returns the version, "7.0.0-RC2" for instance.
 func (r Release) String() string { return enum.Name(r, names[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the form of String.
 func (r Release) MarshalText() ([]byte, error) {
 	if r >= numReleases {
 		return nil, fmt.Errorf("%w: %s", ErrUnknown, r)
@@ -88,7 +87,7 @@ func (r Release) MarshalText() ([]byte, error) {
 	return []byte(r.String()), nil
 }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the form of String.
 func (r *Release) UnmarshalText(text []byte) error {
 	if string(text) == names[Unknown] {
 		*r = Unknown
@@ -102,10 +101,9 @@ func (r *Release) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Parse reads a version as opengauss_version() gives it, or the banner that
-// version() and "gaussdb --version" print: "(openGauss 7.0.0-RC2 build ...)".
-// The error wraps [ErrUnknown] when the version is not in the table; nothing is
-// guessed from its neighbours.
+// Parse parses a version as opengauss_version() returns it, or the banner that version() and
+// "gaussdb --version" print: "(openGauss 7.0.0-RC2 build ...)". The error wraps [ErrUnknown] if the
+// version is not in the table; the nearest release is not substituted.
 func Parse(text string) (Release, error) {
 	version := strings.TrimSpace(text)
 	if _, after, ok := strings.Cut(text, "openGauss "); ok {
@@ -118,21 +116,19 @@ func Parse(text string) (Release, error) {
 	return Unknown, fmt.Errorf("%w: %q: want one of %s", ErrUnknown, version, strings.Join(names[1:], ", "))
 }
 
-// Latest is the newest release that the tables describe.
+// Latest returns the newest release that the tables describe.
 func Latest() Release { return numDescribed - 1 }
 
-// All yields every release that the tables describe, in the order of the
-// numbers.
+// All yields every release that the tables describe, in version order.
 func All() iter.Seq[Release] { return all.All() }
 
-// Set is a set of releases that the tables describe: bit n stands for the
-// release with the number n.
+// Set is a set of releases that the tables describe. Bit n represents the release with the value n.
 type Set uint32
 
 const all Set = 1<<numDescribed - 2 // all but Unknown
 
-// Of makes a set. A release that is newer than the tables stands for the one
-// that it is like.
+// Of returns the set of the given releases. A release that is newer than the tables is replaced by
+// [Release.Like].
 func Of(releases ...Release) Set {
 	var s Set
 	for _, r := range releases {
@@ -141,10 +137,10 @@ func Of(releases ...Release) Set {
 	return s & all
 }
 
-// Has reports whether r, or what it is like, is in the set.
+// Has reports whether r.Like() is in the set.
 func (s Set) Has(r Release) bool { return s&all&(1<<r.Like()) != 0 }
 
-// All yields the releases of the set, in the order of the numbers.
+// All yields the releases in the set, in version order.
 func (s Set) All() iter.Seq[Release] {
 	return func(yield func(Release) bool) {
 		for r := Unknown + 1; r < numDescribed; r++ {
@@ -155,7 +151,7 @@ func (s Set) All() iter.Seq[Release] {
 	}
 }
 
-// String lists the releases, with neighbours as a range: "2.1.0, 5.0.0..6.0.2".
+// String lists the releases, with consecutive ones as a range: "2.1.0, 5.0.0..6.0.2".
 func (s Set) String() string {
 	var parts []string
 	for r := Unknown + 1; r < numDescribed; r++ {
