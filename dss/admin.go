@@ -14,11 +14,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Switch makes this instance the master. No release up to 7.0.0-RC2 has the command:
-// the error then matches [errors.ErrUnsupported], and [Client.SetMaster] does the same.
-// Both servers must be alive: for a dead
-// master release its lock instead. It returns the status afterwards; when
-// another instance is master then, which dsscmd does not call a failure, the
+// Switch makes this instance the master. No release up to 7.0.0-RC2 has the command; on those, the
+// error matches [errors.ErrUnsupported], and [Client.SetMaster] has the same effect. Both servers
+// must be running. If the master is down, release its lock instead. Switch returns the resulting
+// status. If another instance is still the master, which dsscmd does not treat as a failure, the
 // error matches [ErrNotMaster].
 func (c Cmd) Switch(ctx context.Context) (Status, error) {
 	s, err := output(ParseSwitch)(c.run(ctx, changes, nil, "switch", c.client()...))
@@ -28,9 +27,8 @@ func (c Cmd) Switch(ctx context.Context) (Status, error) {
 	return s, err
 }
 
-// SetGrabLock says whether the server may take the master's lock. A master that
-// may not gives it up. It needs a cluster manager: without one it fails. It came with
-// 6.0.0.
+// SetGrabLock sets whether the server may acquire the master lock. A master that may not releases
+// the lock. The command fails without a cluster manager. It requires 6.0.0 or later.
 func (c Cmd) SetGrabLock(ctx context.Context, may bool) error {
 	verb := "dis_grab_lock"
 	if may {
@@ -40,31 +38,31 @@ func (c Cmd) SetGrabLock(ctx context.Context, may bool) error {
 	return err
 }
 
-// StopServer ends the server in an orderly way.
+// StopServer shuts the server down cleanly.
 func (c Cmd) StopServer(ctx context.Context) error {
 	_, err := c.run(ctx, changes, nil, "stopdss", c.client()...)
 	return err
 }
 
-// Latches asks what an instance that died left locked. It came with 7.0.0-RC1.
+// Latches returns the locks that a failed instance left held. It requires 7.0.0-RC1 or later.
 func (c Cmd) Latches(ctx context.Context, instance int) (Latches, error) {
 	id, err := instanceArg("query_latch_remain", instance)
 	if err != nil {
 		return Latches{}, err
 	}
-	// The exit status is the number of a lock's state, 1 for an exclusive one.
+	// The exit status is the lock's state, for example 1 for an exclusive lock.
 	return output(ParseLatches)(c.run(ctx, looks, []int{0, 1, 2, 3}, "query_latch_remain", "-i", id))
 }
 
-// CleanLocks drops locks of volume groups that this instance left behind. Its
-// server must not run. It came with 5.0.0.
+// CleanLocks releases the volume group locks that this instance left behind. Its server must not be
+// running. It requires 5.0.0 or later.
 func (c Cmd) CleanLocks(ctx context.Context) error {
 	_, err := c.run(ctx, changes, nil, "clean_vglock")
 	return err
 }
 
-// GetCfg asks the server for the value of a parameter that counts now. The
-// value of a secret is in no error.
+// GetCfg returns the server's current value of a parameter. Errors never contain the value of a
+// secret.
 func (c Cmd) GetCfg(ctx context.Context, name string) (string, error) {
 	if !isParamName(upper(name)) {
 		return "", NewError("getcfg", name, CodeUnknownName, "")
@@ -84,19 +82,19 @@ func (c Cmd) GetCfg(ctx context.Context, name string) (string, error) {
 	return value, err
 }
 
-// Scope says where setcfg changes a parameter.
+// Scope specifies where setcfg changes a parameter.
 type Scope string
 
 // The scopes.
 const (
 	ScopeMemory Scope = "memory" // in the running server
-	ScopeFile   Scope = "pfile"  // in its dss_inst.ini, which is written anew
+	ScopeFile   Scope = "pfile"  // in its dss_inst.ini, which is rewritten
 	ScopeBoth   Scope = "both"
 )
 
-// SetCfg gives a parameter another value while the server runs. Secrets are
-// refused: every user of the machine can read the arguments of a program. When
-// c.Release is known, the value is checked first ([Param.CheckSetcfg]).
+// SetCfg changes a parameter while the server is running. Secrets are rejected, because every user
+// of the machine can read a program's arguments. If c.Release is known, the value is checked first
+// ([Param.CheckSetcfg]).
 func (c Cmd) SetCfg(ctx context.Context, name, value string, scope Scope) error {
 	name = upper(name)
 	refuse := func(r Reason, detail string) error {
@@ -108,9 +106,9 @@ func (c Cmd) SetCfg(ctx context.Context, name, value string, scope Scope) error 
 	case !isParamName(name):
 		return refuse(ReasonUnknownKey, "")
 	case isSecret(name):
-		return refuse(ReasonReadOnly, "secrets belong into no argument list")
+		return refuse(ReasonReadOnly, "a secret must not be passed as an argument")
 	case value == "" || strings.HasPrefix(value, "-"):
-		return refuse(ReasonBadValue, "dsscmd would take it for an option")
+		return refuse(ReasonBadValue, "dsscmd would treat the value as an option")
 	}
 	if c.Release != release.Unknown {
 		p, ok := ParamByName(name, c.Release)
@@ -130,7 +128,7 @@ func isSecret(name string) bool {
 	return e != nil && e.Secret || strings.HasPrefix(upper(name), "SSL_PWD_")
 }
 
-// Build asks which build of dsscmd this is.
+// Build returns the build information of dsscmd.
 func (c Cmd) Build(ctx context.Context) (Build, error) {
 	return output(ParseBuild)(c.run(ctx, looks, nil, "-v"))
 }

@@ -18,37 +18,36 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// Client is a connection to a DSS server through its library, libdssapi. Make
-// one with [Open] or [OpenInProcess], and close it. Its methods may be used at
-// the same time.
+// Client is a connection to a DSS server through its library, libdssapi. Create one with [Open] or
+// [OpenInProcess], and close it after use. It is safe for concurrent use.
 //
-// A call ends when its context ends, and after [ClientConfig.Timeout]. Cut off
-// so, or by the end of the server, it gives an [*UnfinishedError].
+// A call is interrupted when its context is done, when [ClientConfig.Timeout] expires, or when the
+// server exits. It then returns an [*UnfinishedError].
 type Client struct {
 	s      *shared
-	pinned *life // nil, or what Pin gave
+	pinned *life // set in a client that Pin created
 }
 
-// shared is what a client and those that Pin makes of it have together.
+// shared is the state that a client shares with the clients that Pin derives from it.
 type shared struct {
 	cfg   ClientConfig
-	start func(context.Context) (dsscall.Caller, string, error) // nil: in process, no second life
+	start func(context.Context) (dsscall.Caller, string, error) // nil in process, where there is only one life
 	log   *logReader
 
 	current  atomic.Pointer[life]
-	starting chan struct{} // holds one element while somebody starts a life
+	starting chan struct{} // holds one element while a life is being started
 	ended    sync.WaitGroup
 	closed   atomic.Bool
 
 	mu struct {
 		sync.Mutex
 		files map[*openFile]struct{} // nil when the client is closed
-		turns map[birth]*turns       // of these files
+		turns map[birth]*turns       // the write locks of these files
 	}
 }
 
-// life is one process with the library, from its start to its end or that of
-// its server. Handles are of one life.
+// life is one process running the library, from its start until it or its server exits. A handle is
+// valid only within one life.
 type life struct {
 	dsscall.Caller
 	number  uint64
@@ -56,7 +55,7 @@ type life struct {
 	retired *atomic.Bool
 }
 
-// isOver reports whether calls of this life cannot begin.
+// isOver reports whether this life accepts no more calls.
 func (l *life) isOver() bool {
 	if l.retired.Load() {
 		return true
@@ -69,13 +68,13 @@ func (l *life) isOver() bool {
 	}
 }
 
-// Open connects to a server. The library runs in a helper process that
-// cfg.Helper starts: when the server dies the library ends its process, and a
-// process can serve one life of a server only. Another helper is then started
-// by the next call, and open files are opened again.
+// Open connects to a server. The library runs in a helper process started from cfg.Helper, because
+// the library terminates its process when the server dies, and a process cannot reconnect to a
+// restarted server. After such an exit, the next call starts a new helper and open files are
+// reopened.
 //
-// It fails when the server cannot be reached; a server that goes away later and
-// comes back is found again.
+// Open fails if the server is unreachable. If the server stops later and comes back, the client
+// reconnects.
 func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
 	cfg, err := cfg.withDefaults(false)
 	if err != nil {
@@ -98,15 +97,13 @@ func Open(ctx context.Context, cfg ClientConfig) (*Client, error) {
 	return c.connect(ctx)
 }
 
-// OpenInProcess connects to a server with the library in this process; load is
-// dssapi.Load. It is for tools: when the server dies, the library ends this
-// process without a further word (_exit), and once the server was restarted,
-// only another process can reach it. A call whose time is up leaves its thread
-// behind until the server answers. The library's settings are the process's, so
-// there can be one such client at a time.
+// OpenInProcess connects to a server with the library loaded into this process; pass dssapi.Load as
+// load. It is intended for short-lived tools. If the server dies, the library silently terminates
+// this process (_exit), and only a new process can reach a restarted server. A call that times out
+// keeps its thread until the server responds. The library's settings are process-wide, so only one
+// such client can exist at a time.
 //
-// A call costs a hand-over to a thread of the library and back; [Client.Pin]
-// does without.
+// Each call is handed to a library thread and back. [Client.Pin] avoids that cost.
 func OpenInProcess(ctx context.Context, load Loader, cfg ClientConfig) (*Client, error) {
 	cfg, err := cfg.withDefaults(true)
 	if err != nil {
@@ -147,7 +144,7 @@ func newClient(cfg ClientConfig) (*Client, error) {
 	return c, nil
 }
 
-// connect makes the first call, which all versions of the library know.
+// connect makes an initial call that all versions of the library support.
 func (c *Client) connect(ctx context.Context) (*Client, error) {
 	if _, err := c.do(ctx, "status", "", dsscall.Call{Op: dsscall.OpStatus}); err != nil {
 		return nil, errors.Join(err, c.Close())
@@ -155,12 +152,12 @@ func (c *Client) connect(ctx context.Context) (*Client, error) {
 	return c, nil
 }
 
-// Close ends the client, and with it the helper process and all it had. Calls
-// under way are cut off; in process they are waited for. Files that are open are
-// closed, and the error, an [*LeakError], names them.
+// Close closes the client and stops its helper process, releasing all its resources. Calls in
+// progress are interrupted, or waited for if the library runs in process. Files that are still open
+// are closed and listed in the error, which is a [*LeakError].
 func (c *Client) Close() error {
 	if c.pinned != nil {
-		return nil // it is not its own
+		return nil // a pinned client does not own the connection
 	}
 	s := c.s
 	if s.closed.Swap(true) {
@@ -174,7 +171,7 @@ func (c *Client) Close() error {
 	for f := range files {
 		leak.Paths = append(leak.Paths, f.path())
 	}
-	s.starting <- struct{}{} // who waits for it finds the client closed
+	s.starting <- struct{}{} // anything waiting to start a life will find the client closed
 	defer func() { <-s.starting }()
 	var err error
 	if l := s.current.Load(); l != nil {
@@ -189,8 +186,7 @@ func (c *Client) Close() error {
 	return err
 }
 
-// lifeNow gives the life that calls can be made in, and starts one when the last
-// is over.
+// lifeNow returns the current life, and starts a new one if the last is over.
 func (c *Client) lifeNow(ctx context.Context) (*life, error) {
 	if c.pinned != nil && !c.pinned.isOver() {
 		return c.pinned, nil
@@ -222,7 +218,7 @@ func (c *Client) lifeNow(ctx context.Context) (*life, error) {
 		return nil, err
 	}
 	if last != nil {
-		s.ended.Go(func() { _ = last.Caller.Close() }) // waits for calls that still are in it
+		s.ended.Go(func() { _ = last.Caller.Close() }) // waits for its remaining calls
 	}
 	l := &life{Caller: caller, number: number, library: library, retired: new(atomic.Bool)}
 	s.current.Store(l)
@@ -232,7 +228,7 @@ func (c *Client) lifeNow(ctx context.Context) (*life, error) {
 // retire ends a life whose server is gone.
 func (s *shared) retire(l *life) {
 	if s.start == nil {
-		return // in process: there is no other
+		return // in process, there is no other life
 	}
 	l.retired.Store(true)
 	if h, ok := l.Caller.(interface{ Kill() }); ok {
@@ -240,7 +236,7 @@ func (s *shared) retire(l *life) {
 	}
 }
 
-// do makes a call that works on a path or on nothing.
+// do makes a call that takes no file handle.
 func (c *Client) do(ctx context.Context, op, path string, call dsscall.Call) (dsscall.Result, error) {
 	for again := false; ; again = true {
 		l, err := c.lifeNow(ctx)
@@ -258,9 +254,8 @@ func (c *Client) do(ctx context.Context, op, path string, call dsscall.Call) (ds
 	}
 }
 
-// judge makes an error of a call that failed, and says whether the call can be
-// made again in another life: because it did not begin, or can have changed
-// nothing.
+// judge converts a failed call to an error. It also reports whether the call can be retried in a
+// new life, which is safe if it never started or cannot have changed anything.
 func (s *shared) judge(l *life, op, path string, what dsscall.Op, r dsscall.Result, err error) (error, bool) {
 	var lost *dsscall.LostError
 	switch {
@@ -293,8 +288,8 @@ func (s *shared) judge(l *life, op, path string, what dsscall.Op, r dsscall.Resu
 	return e, false
 }
 
-// whyEnded says so when nobody answers at the server's socket. Some releases of the library
-// end their process then, without a word, and others return an error.
+// whyEnded adds ErrUnreachable to err if the server's socket does not accept connections. In that
+// case some releases of the library exit silently, and others return an error.
 func (s *shared) whyEnded(err error) error {
 	const patience = 100 * time.Millisecond
 	conn, derr := net.DialTimeout("unix", strings.TrimPrefix(s.cfg.Server, "UDS:"), patience)
@@ -305,19 +300,17 @@ func (s *shared) whyEnded(err error) error {
 	return err
 }
 
-// missingError says that the library lacks a function.
+// missingError reports that the library lacks a function.
 type missingError struct{ function string }
 
 func (e *missingError) Error() string { return "the library has no function " + e.function }
 
 func (e *missingError) Is(target error) bool { return target == errors.ErrUnsupported }
 
-// Pin runs f with a client that has one thread of the library for itself. In
-// process f runs on that thread, and its calls cost no hand-over; they end when
-// the library answers, whatever their context says, and the memory that is read
-// or written should be aligned ([AlignedBuffer]). The client must not be used
-// by other goroutines, nor after f has returned. An open file is used with it
-// by [File.On].
+// Pin runs f with a client that has a dedicated library thread. If the library runs in process, f
+// runs on that thread and its calls need no handover. Those calls ignore their context and return
+// when the library does, and their buffers should be aligned ([AlignedBuffer]). The client must not
+// be used by other goroutines or after f has returned. To use an open file with it, call [File.On].
 func (c *Client) Pin(ctx context.Context, f func(*Client) error) error {
 	l, err := c.lifeNow(ctx)
 	if err != nil {
@@ -334,12 +327,12 @@ func (c *Client) Pin(ctx context.Context, f func(*Client) error) error {
 	return err
 }
 
-// AlignedBuffer makes a buffer that reads and writes can use without a copy,
-// when offset and length are multiples of 512, too.
+// AlignedBuffer allocates a buffer that reads and writes can use without copying, provided that the
+// offset and length are also multiples of 512.
 func AlignedBuffer(n int) []byte { return dsscall.Buffer(n) }
 
-// Library describes the version of the library, "5 (libdss.so ...)" for
-// instance; the number is that of its interface.
+// Library returns the library's version, for example "5 (libdss.so ...)". The number is the API
+// version.
 func (c *Client) Library() string {
 	if l := c.s.current.Load(); l != nil {
 		return l.library
@@ -347,7 +340,7 @@ func (c *Client) Library() string {
 	return ""
 }
 
-// HelperPID is the process id of the helper that runs now, 0 when none does.
+// HelperPID returns the process ID of the running helper, or 0 if there is none.
 func (c *Client) HelperPID() int {
 	if l := c.s.current.Load(); l != nil && !l.isOver() {
 		if h, ok := l.Caller.(*dsscall.Helper); ok {
@@ -357,16 +350,16 @@ func (c *Client) HelperPID() int {
 	return 0
 }
 
-// checkPaths refuses what the library would not see as it is.
+// checkPaths rejects paths that the library would misread.
 func checkPaths(op string, paths ...string) error {
 	for _, p := range paths {
 		switch {
 		case len(p) == 0 || p[0] != '+':
-			return refuse(op, p, CodeBadPath, "a path begins with + and the name of a volume group")
+			return refuse(op, p, CodeBadPath, "a path must begin with + and the name of a volume group")
 		case len(p) > dsscall.MaxText:
-			return refuse(op, p[:32]+"...", CodeBadPath, "a path has at most 1024 bytes")
+			return refuse(op, p[:32]+"...", CodeBadPath, "a path must not exceed 1024 bytes")
 		case slices.Contains([]byte(p), 0):
-			return refuse(op, p, CodeBadPath, "a path has no zero byte")
+			return refuse(op, p, CodeBadPath, "a path must not contain a NUL byte")
 		}
 	}
 	return nil

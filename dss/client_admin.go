@@ -15,16 +15,15 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// sizes of structures of dss_api.h, in bytes.
+// Sizes of the structures in dss_api.h, in bytes.
 const (
 	statusSize = 52
 	statSize   = 104
 	timeSize   = 24
 )
 
-// Status asks the instance what it is and who is master. The error matches
-// [errors.ErrUnsupported] with the library of openGauss 5.0.0, which tells one
-// number only.
+// Status returns the instance's state and the current master. With the library of openGauss 5.0.0,
+// which reports only one number, the error matches [errors.ErrUnsupported].
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	const op = "status"
 	r, err := c.do(ctx, op, "", dsscall.Call{Op: dsscall.OpStatus})
@@ -43,8 +42,8 @@ func parseStatus(b []byte) (Status, error) {
 	if len(b) < statusSize {
 		return Status{}, ErrOutput
 	}
-	if b[4] == 0 { // the state in words, which every later version gives
-		return Status{}, fmt.Errorf("the library is that of openGauss 5.0.0, which does not tell: %w", errors.ErrUnsupported)
+	if b[4] == 0 { // the state's name, which all later versions fill in
+		return Status{}, fmt.Errorf("the library of openGauss 5.0.0 does not report the status: %w", errors.ErrUnsupported)
 	}
 	number := func(at int) uint32 { return binary.NativeEndian.Uint32(b[at:]) }
 	return Status{
@@ -63,15 +62,15 @@ func (c *Client) Maintenance(ctx context.Context) (bool, error) {
 	return r.N != 0, err
 }
 
-// SetMaster makes the instance the master; on the master it does nothing. The
-// present master takes part, so it must be alive.
+// SetMaster makes the instance the master. It does nothing on the master. The current master takes
+// part in the switch, so it must be running.
 func (c *Client) SetMaster(ctx context.Context) error {
 	_, err := c.do(ctx, "set master", "", dsscall.Call{Op: dsscall.OpSetMain})
 	return err
 }
 
-// DisableGrab makes the master give its role up and not take it again. It fails,
-// without a reason, where there is no cluster manager.
+// DisableGrab makes the master give up its role and prevents it from taking the role again. Without
+// a cluster manager it fails and gives no reason.
 func (c *Client) DisableGrab(ctx context.Context) error {
 	_, err := c.do(ctx, "disable grab", "", dsscall.Call{Op: dsscall.OpGrabOff})
 	return err
@@ -83,14 +82,13 @@ func (c *Client) EnableGrab(ctx context.Context) error {
 	return err
 }
 
-// ReopenVolumeGroup opens the volumes of a group, "+data" for instance, anew for
-// this client.
+// ReopenVolumeGroup reopens the volumes of a group, such as "+data", for this client.
 func (c *Client) ReopenVolumeGroup(ctx context.Context, group string) error {
 	return c.byPath(ctx, "reopen", dsscall.Call{Op: dsscall.OpReopen, A: group})
 }
 
-// Config asks for the value of a parameter that counts now. It knows those that
-// [Params] lists; an unknown name has CodeUnknownName.
+// Config returns the current value of a parameter. It supports the parameters that [Params] lists.
+// An unknown name results in CodeUnknownName.
 func (c *Client) Config(ctx context.Context, name string) (string, error) {
 	const op = "getcfg"
 	if !isParamName(upper(name)) {
@@ -100,8 +98,8 @@ func (c *Client) Config(ctx context.Context, name string) (string, error) {
 	return strings.TrimSpace(string(r.Data)), err
 }
 
-// SetConfig gives a parameter another value while the server runs. The library
-// takes those of the log and the audit only.
+// SetConfig changes a parameter while the server is running. The library accepts only the log and
+// audit parameters.
 func (c *Client) SetConfig(ctx context.Context, name, value string, scope Scope) error {
 	const op = "setcfg"
 	at := slices.Index([]Scope{"", ScopeMemory, ScopeFile, ScopeBoth}, scope)
@@ -109,7 +107,7 @@ func (c *Client) SetConfig(ctx context.Context, name, value string, scope Scope)
 	case !isParamName(upper(name)):
 		return NewError(op, name, CodeUnknownName, "")
 	case at < 1:
-		// The library would take any word for both.
+		// The library would treat any unknown scope as "both".
 		return refuse(op, name, CodeInvalid, "want scope memory, pfile or both")
 	case value == "" || len(value) > dsscall.MaxText || strings.ContainsAny(value, "\x00\n"):
 		return refuse(op, name, CodeBadParameter, "want a value of at most 1024 bytes in one line")
@@ -118,22 +116,21 @@ func (c *Client) SetConfig(ctx context.Context, name, value string, scope Scope)
 	return err
 }
 
-// SetLogLevel sets which lines the library logs in the present process: the bits
-// of _LOG_LEVEL, 0 for none. A helper that is started later begins with that of
-// the configuration.
+// SetLogLevel sets the library's log level in its current process, as the bits of _LOG_LEVEL. 0
+// disables logging. A helper that starts later uses the configured level again.
 func (c *Client) SetLogLevel(ctx context.Context, bits uint32) error {
 	_, err := c.do(ctx, "set log level", "", dsscall.Call{Op: dsscall.OpLogLevel, X: int64(bits)})
 	return err
 }
 
-// callEvents are what dss_get_time_stat counts, in its order
-// (g_dss_stat_events, dss_stats.c).
+// callEvents lists the events that dss_get_time_stat counts, in its order (g_dss_stat_events in
+// dss_stats.c).
 var callEvents = [...]string{
 	"DSS Pread", "DSS Pwrite", "DSS Fread", "DSS Fwrite", "DSS Pread Sync Metadata", "DSS Pwrite Sync Metadata",
 	"DSS Pread Disk", "DSS Pwrite Disk", "DSS File Open", "DSS Stat", "Find File Node On Server",
 }
 
-// CallStats tells how long calls of each kind took, as "dsscmd ts" does.
+// CallStats returns timing statistics for each kind of call, as "dsscmd ts" does.
 func (c *Client) CallStats(ctx context.Context) ([]CallStat, error) {
 	const op = "time stat"
 	r, err := c.do(ctx, op, "", dsscall.Call{Op: dsscall.OpTimes})

@@ -21,39 +21,38 @@ const (
 	DefaultConnectTimeout = 5 * time.Second
 	DefaultStartTimeout   = 10 * time.Second
 
-	maxThreads = 256     // each is a session of the server, which has 8192 at most by default
-	slotBytes  = 1 << 20 // data of one request at most; longer reads and writes are several
+	maxThreads = 256     // each thread is a server session; the default limit is 8192
+	slotBytes  = 1 << 20 // maximum data per request; longer reads and writes are split
 )
 
-// HelperCommand says how the helper process is started: package dss/dssapi makes
-// one for this program, dssapi.Helper. Any program will do that calls
-// dssapi.Helper first in its main function, and was built with cgo, which this
-// one then need not be.
+// HelperCommand specifies how to start the helper process. dssapi.Helper in package dss/dssapi
+// returns one for the current program. The helper can be any program that was built with cgo and
+// calls dssapi.Helper first in main; the calling program then does not need cgo.
 type HelperCommand struct {
-	Path string   // of the program
-	Args []string // its arguments, without its name
-	Env  []string // further environment, as name=value
+	Path string   // path of the program
+	Args []string // its arguments, excluding the program name
+	Env  []string // additional environment variables, as name=value
 }
 
-// Loader opens libdssapi in this process: dssapi.Load of package dss/dssapi.
+// Loader loads libdssapi into this process. Use dssapi.Load of package dss/dssapi.
 type Loader func(Loading) error
 
-// Loading is what a [Loader] is asked for, and has nothing for programs.
+// Loading is the opaque request that is passed to a [Loader].
 type Loading struct{ *loading }
 
 type loading = dsscall.Loading
 
 // LogLine is a line of the library's log.
 type LogLine struct {
-	Debug  bool     // of the debug log, not the run log
-	Level  LogLevel // how bad it is
-	File   string   // where in the library's source
+	Debug  bool     // from the debug log rather than the run log
+	Level  LogLevel // the severity
+	File   string   // the library's source file
 	Line   int
 	Module string
 	Text   string
 }
 
-// LogLevel says how bad a line of the library's log is.
+// LogLevel is the severity of a line in the library's log.
 type LogLevel uint8
 
 // The levels.
@@ -66,50 +65,48 @@ const (
 
 var logLevelNames = [numLogLevels]string{"error", "warning", "info"}
 
-// String gives "error", "warning" or "info".
+// String returns "error", "warning" or "info".
 func (l LogLevel) String() string { return enum.Name(l, logLevelNames[:]) }
 
-// ClientConfig says what a [Client] connects to and how. The zero value of a
-// field that is not required is its default.
+// ClientConfig configures a [Client]. Optional fields use their default when zero.
 type ClientConfig struct {
-	// Server is the address, "UDS:" and the path of the server's socket. It, or
-	// Home, is required.
+	// Server is the server's address: "UDS:" followed by the path of its socket. Either Server or
+	// Home is required.
 	Server string
-	// Home is the DSS_HOME of the instance. When Server is empty, it is made from
-	// LSNR_PATH in dss_inst.ini, when VolumeGroups is empty, those of
-	// dss_vg_conf.ini are taken.
+	// Home is the DSS_HOME of the instance. If Server is empty, it is derived from LSNR_PATH in
+	// dss_inst.ini. If VolumeGroups is empty, it is read from dss_vg_conf.ini.
 	Home string
-	// VolumeGroups are the names, without "+", that [Client.FS] shows in its root:
-	// the library cannot list them.
+	// VolumeGroups are the names, without "+", that [Client.FS] shows in its root. The library
+	// cannot list them.
 	VolumeGroups []string
-	// Library is the path of libdssapi.so, or a file name, which is looked for in
-	// GAUSSHOME/lib and then where the linker looks. Empty: libdssapi.so.
+	// Library is the path of libdssapi.so, or a file name to search for in GAUSSHOME/lib and then
+	// in the linker's search path. Empty means libdssapi.so.
 	Library string
 	// Helper is required for [Open], which starts it.
 	Helper HelperCommand
-	// Threads is how many calls can be under way at once, from 1 to 256. Each has a
-	// connection to the server and two descriptors per volume. 0 is 4.
+	// Threads is the maximum number of concurrent calls, from 1 to 256. Each thread has a
+	// connection to the server and two descriptors per volume. 0 means 4.
 	Threads int
-	// Timeout is how long a call may take when its context sets no earlier limit,
-	// and for methods that take no context. 0 is 30 s.
+	// Timeout limits each call, unless its context has an earlier deadline. It also applies to
+	// methods that take no context. 0 means 30 s.
 	Timeout time.Duration
-	// ConnectTimeout is how long the library waits for a server that does not
-	// answer at first; it tries three times. 0 is 5 s, the least 1 ms.
+	// ConnectTimeout is how long the library waits for a server that does not respond to a new
+	// connection. It tries three times. 0 means 5 s, and the minimum is 1 ms.
 	ConnectTimeout time.Duration
-	// StartTimeout is how long the helper may take to open the library. 0 is 10 s.
+	// StartTimeout is how long the helper may take to load the library. 0 means 10 s.
 	StartTimeout time.Duration
-	// LogHome is a directory for log files of the library itself, which writes
-	// DSS/run and DSS/debug below it. Empty: none.
+	// LogHome is the directory for the library's own log files, which it writes to DSS/run and
+	// DSS/debug. Empty means no log files.
 	LogHome string
-	// LogLevel are the bits of _LOG_LEVEL: what the library logs. 0 is 7: errors,
-	// warnings and information of the run log.
+	// LogLevel selects what the library logs, as the bits of _LOG_LEVEL. 0 means 7: errors,
+	// warnings and information in the run log.
 	LogLevel uint32
-	// Log gets the library's log lines, and the last word of one that ends its
-	// process. It is called by one goroutine; when it is slow, lines are lost.
+	// Log receives the library's log lines, including its final message before it terminates its
+	// process. It is called from a single goroutine. Lines are dropped if it is too slow.
 	Log func(LogLine)
 }
 
-// withDefaults completes the configuration. All problems are reported.
+// withDefaults fills in the defaults and reports all problems.
 func (c ClientConfig) withDefaults(inProcess bool) (ClientConfig, error) {
 	var errs []error
 	bad := func(field, format string, args ...any) {
@@ -132,7 +129,7 @@ func (c ClientConfig) withDefaults(inProcess bool) (ClientConfig, error) {
 	case c.Server != "" && (!ok || !filepath.IsAbs(socket)):
 		bad("Server", "want UDS: and an absolute path, not %q", c.Server)
 	case len(socket) > MaxSocketPath:
-		bad("Server", "the path has %d bytes, at most %d are possible", len(socket), MaxSocketPath)
+		bad("Server", "the path has %d bytes; the maximum is %d", len(socket), MaxSocketPath)
 	}
 	if !inProcess && c.Helper.Path == "" {
 		bad("Helper", "missing: call dssapi.Helper first in main, or name a program that does")
@@ -164,7 +161,7 @@ func (c ClientConfig) withDefaults(inProcess bool) (ClientConfig, error) {
 	return c, errors.Join(errs...)
 }
 
-// readHome takes what is missing from the files of the instance.
+// readHome fills in unset fields from the instance's files.
 func (c *ClientConfig) readHome() error {
 	if c.Server == "" {
 		inst, err := OpenInst(InstPath(c.Home))
@@ -190,7 +187,7 @@ func (c *ClientConfig) readHome() error {
 	return nil
 }
 
-// settings are what the library gets.
+// settings returns the settings that are passed to the library.
 func (c ClientConfig) settings() dsscall.Settings {
 	return dsscall.Settings{
 		Library: c.Library, Server: c.Server, ConnectTimeout: c.ConnectTimeout,

@@ -10,12 +10,11 @@ import (
 	"os"
 )
 
-// Copy copies a file within DSS; the copy must not exist. Where it fails, the part
-// that was copied is removed; an error that matches [ErrUncertain] says that it may
-// still be there.
+// Copy copies a file within DSS. The destination must not exist. On failure the partial copy is
+// removed, unless the error matches [ErrUncertain], in which case it may remain.
 //
-// The library has a function for it, which copies whole blocks, and so makes a longer
-// file.
+// The library's own copy function is not used, because it copies whole blocks and so produces a
+// longer file.
 func (c *Client) Copy(ctx context.Context, from, to string) error {
 	const op = "copy"
 	if err := checkPaths(op, from, to); err != nil {

@@ -9,25 +9,24 @@ import (
 	"strings"
 )
 
-// ErrReplaced: the server was restarted, and what now has the path of the open
-// file is another file.
-var ErrReplaced = errors.New("dss: another file has the path now")
+// ErrReplaced means that the server was restarted and the open file's path now refers to a
+// different file.
+var ErrReplaced = errors.New("dss: the path now refers to a different file")
 
-// UnfinishedError says that a request was cut off: the server or the helper
-// ended, or its time was up. It matches [ErrUncertain] when the request can
-// have changed something; otherwise nothing has happened. It matches
-// [ErrConnectionLost] when server or helper ended.
+// UnfinishedError reports that a request was interrupted because the server or the helper exited,
+// or because it timed out. It matches [ErrUncertain] if the request may have changed something;
+// otherwise the request had no effect. It matches [ErrConnectionLost] if the server or the helper
+// exited.
 type UnfinishedError struct {
 	Op, Path string
-	// Uncertain: the request was to change something, and may have done so.
+	// Uncertain indicates that the request makes a change and may have taken effect.
 	Uncertain bool
-	// Ended: it was cut off by the end of the server or the helper; otherwise by
-	// that of its time.
+	// Ended indicates that the server or the helper exited. Otherwise the request timed out.
 	Ended bool
-	Err   error // why
+	Err   error // the cause
 }
 
-// Error gives operation, object and reason.
+// Error returns operation, object and reason.
 func (e *UnfinishedError) Error() string {
 	text := "dss: " + label(e.Op, e.Path) + ": cut off: " + strings.TrimPrefix(e.Err.Error(), "dss: ")
 	if e.Uncertain {
@@ -36,19 +35,19 @@ func (e *UnfinishedError) Error() string {
 	return text
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the reason.
 func (e *UnfinishedError) Unwrap() error { return e.Err }
 
-// Is reports whether target is ErrUncertain or ErrConnectionLost, and holds.
+// Is matches ErrUncertain if Uncertain is set, and ErrConnectionLost if Ended is set.
 func (e *UnfinishedError) Is(target error) bool {
 	return target == ErrUncertain && e.Uncertain || target == ErrConnectionLost && e.Ended
 }
 
-// LeakError says which files were open when their client was closed. They are
-// closed all the same.
+// LeakError lists the files that were still open when their client was closed. The files have been
+// closed.
 type LeakError struct{ Paths []string }
 
-// Error names the files, the first five of many.
+// Error names up to five of the files.
 func (e *LeakError) Error() string {
 	paths := e.Paths
 	more := ""
@@ -59,15 +58,15 @@ func (e *LeakError) Error() string {
 	return "dss: close: files left open: " + strings.Join(paths, ", ") + more
 }
 
-// label is "mkdir +data/a".
+// label formats an operation and its path, such as "mkdir +data/a".
 func label(op, path string) string { return strings.TrimSpace(op + " " + path) }
 
-// wrap says what an error that is no answer of the library belongs to.
+// wrap adds the operation and path to an error that did not come from the library.
 func wrap(op, path string, err error) error {
 	return fmt.Errorf("dss: %s: %w", label(op, path), err)
 }
 
-// refuse is the error of a request that is not sent.
+// refuse returns the error for a request that is rejected before it is sent.
 func refuse(op, path string, code Code, reason string) error {
 	return NewError(op, path, code, reason)
 }

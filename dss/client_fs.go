@@ -12,16 +12,16 @@ import (
 	"strings"
 )
 
-// FS gives the volume groups as a file system for reading: "data/base/1" is
-// +data/base/1, and the root has the groups that [ClientConfig.VolumeGroups]
-// names. It is an fs.ReadDirFS, an fs.StatFS, an fs.ReadFileFS and an
-// fs.ReadLinkFS; errors are *fs.PathError. Files that it opens are a [*File].
+// FS returns the volume groups as a read-only file system. The name "data/base/1" refers to
+// +data/base/1, and the root contains the groups in [ClientConfig.VolumeGroups]. The result
+// implements fs.ReadDirFS, fs.StatFS, fs.ReadFileFS and fs.ReadLinkFS. Its errors are
+// *fs.PathError, and the files that it opens are [*File].
 func (c *Client) FS() FS {
 	groups := slices.Sorted(slices.Values(c.s.cfg.VolumeGroups))
 	return FS{c, slices.Compact(groups)}
 }
 
-// FS is what [Client.FS] gives.
+// FS is the file system that [Client.FS] returns.
 type FS struct {
 	c      *Client
 	groups []string
@@ -34,12 +34,12 @@ var _ interface {
 	fs.ReadLinkFS
 } = FS{}
 
-// failed makes the error that users of fs.FS expect.
+// failed returns the kind of error that users of fs.FS expect.
 func failed(op, name string, err error) error {
 	return &fs.PathError{Op: op, Path: name, Err: err}
 }
 
-// path makes DSS's path of a name; "" for the root.
+// path converts a name to a DSS path. It returns "" for the root.
 func (f FS) path(op, name string) (string, error) {
 	if !fs.ValidPath(name) || strings.Contains(name, "\x00") {
 		return "", failed(op, name, fs.ErrInvalid)
@@ -70,7 +70,7 @@ func (f FS) Open(name string) (fs.File, error) {
 	return file, nil
 }
 
-// Stat describes a file, and of a link what it leads to.
+// Stat describes a file. It follows links.
 func (f FS) Stat(name string) (fs.FileInfo, error) {
 	info, err := f.stat("stat", name, f.c.Stat)
 	if err != nil {
@@ -79,7 +79,7 @@ func (f FS) Stat(name string) (fs.FileInfo, error) {
 	return info, nil
 }
 
-// Lstat describes a file, and of a link the link.
+// Lstat describes a file. It does not follow links.
 func (f FS) Lstat(name string) (fs.FileInfo, error) {
 	info, err := f.stat("lstat", name, f.c.Lstat)
 	if err != nil {
@@ -148,8 +148,8 @@ func (f FS) ReadFile(name string) ([]byte, error) {
 	return b, nil
 }
 
-// ReadLink tells where a link leads, as a path from the directory that the link
-// is in: an absolute one has no form in a file system of this kind.
+// ReadLink returns a link's target relative to the link's directory, because an fs.FS cannot
+// represent absolute paths.
 func (f FS) ReadLink(name string) (string, error) {
 	const op = "readlink"
 	path, err := f.path(op, name)
@@ -166,7 +166,7 @@ func (f FS) ReadLink(name string) (string, error) {
 	return relative(strings.Split(name, "/"), strings.Split(strings.TrimPrefix(target, "+"), "/")), nil
 }
 
-// relative is the way from the directory of from to target.
+// relative returns the path from the directory of from to target.
 func relative(from, target []string) string {
 	for len(from) > 1 && len(target) > 1 && from[0] == target[0] {
 		from, target = from[1:], target[1:]
@@ -180,16 +180,16 @@ type groupEntry struct {
 	name string
 }
 
-// Name is the group's name.
+// Name returns the group's name.
 func (e *groupEntry) Name() string { return e.name }
 
-// IsDir is true.
+// IsDir returns true.
 func (e *groupEntry) IsDir() bool { return true }
 
-// Type is that of a directory.
+// Type returns fs.ModeDir.
 func (e *groupEntry) Type() fs.FileMode { return fs.ModeDir }
 
-// Info asks the server.
+// Info queries the server.
 func (e *groupEntry) Info() (fs.FileInfo, error) { return e.f.Lstat(e.name) }
 
 // dirFile is an open directory.
@@ -212,10 +212,10 @@ func (d *dirFile) Stat() (fs.FileInfo, error) {
 	return d.info, nil
 }
 
-// Read fails: it is a directory.
+// Read always fails for a directory.
 func (d *dirFile) Read([]byte) (int, error) { return 0, failed("read", d.name, ErrWrongType) }
 
-// ReadDir gives the next n entries, all that are left when n <= 0.
+// ReadDir returns the next n entries, or all remaining entries if n <= 0.
 func (d *dirFile) ReadDir(n int) ([]fs.DirEntry, error) {
 	if d.closed {
 		return nil, failed("readdir", d.name, fs.ErrClosed)
@@ -238,7 +238,7 @@ func (d *dirFile) ReadDir(n int) ([]fs.DirEntry, error) {
 	return entries, nil
 }
 
-// Close ends the use.
+// Close closes the directory.
 func (d *dirFile) Close() error {
 	if d.closed {
 		return failed("close", d.name, fs.ErrClosed)

@@ -11,15 +11,14 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// logReader takes the library's log lines from the socket that the library, in
-// this process or a helper, sends them to. It keeps the library's end for the
-// helpers that are still to come.
+// logReader receives the library's log lines from a socket, whether the library runs in this
+// process or in a helper. It keeps the library's end open for future helpers.
 type logReader struct {
 	ours, theirs *os.File
 	done         chan struct{}
 }
 
-// newLogReader starts to hand lines to f.
+// newLogReader starts passing log lines to f.
 func newLogReader(f func(LogLine)) (*logReader, error) {
 	ours, theirs, err := dsscall.LogPair()
 	if err != nil {
@@ -32,7 +31,7 @@ func newLogReader(f func(LogLine)) (*logReader, error) {
 		for {
 			n, err := l.ours.Read(buf)
 			if err != nil {
-				return // the last of the other ends is closed
+				return // all writing ends are closed
 			}
 			if line, ok := parseLogLine(buf[:n]); ok {
 				f(line)
@@ -42,7 +41,7 @@ func newLogReader(f func(LogLine)) (*logReader, error) {
 	return l, nil
 }
 
-// end is the library's end, nil when nobody wants lines.
+// end returns the library's end of the socket, or nil if there is no log callback.
 func (l *logReader) end() *os.File {
 	if l == nil {
 		return nil
@@ -50,7 +49,7 @@ func (l *logReader) end() *os.File {
 	return l.theirs
 }
 
-// close hands over what was sent, and ends. The library must have ended before.
+// close delivers the remaining lines and stops the reader. The library must already have stopped.
 func (l *logReader) close() {
 	if l == nil {
 		return
@@ -60,8 +59,8 @@ func (l *logReader) close() {
 	l.ours.Close()
 }
 
-// parseLogLine reads a message of log_line in libdss.c: log, level, line (32
-// bits each), and file, module and text, each with a NUL.
+// parseLogLine parses a message from log_line in libdss.c: log, level and line as 32-bit numbers,
+// followed by file, module and text as NUL-terminated strings.
 func parseLogLine(b []byte) (LogLine, bool) {
 	if len(b) < 12 {
 		return LogLine{}, false

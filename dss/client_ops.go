@@ -12,20 +12,20 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// Mkdir makes a directory; its parent must exist. A name has at most 63 bytes,
-// of letters, digits, ".", "_" and "-".
+// Mkdir creates a directory. Its parent must exist. A name has at most 63 bytes and consists of
+// letters, digits, ".", "_" and "-".
 func (c *Client) Mkdir(ctx context.Context, path string) error {
 	return c.byPath(ctx, "mkdir", dsscall.Call{Op: dsscall.OpMkdir, A: path})
 }
 
-// Mkfile makes an empty file. What this package writes to it leaves no gaps that show
-// what was on the volume before, see [File.WriteAt].
+// Mkfile creates an empty file. Writes through this package leave no gaps that expose old volume
+// content; see [File.WriteAt].
 //
-// With zeroed, the server keeps a map of the pages of 8 KiB that were written, for
-// programs that leave gaps, a database for instance: pages that were never written
-// read as zeros for them, too. It costs others time: the first write to such a file,
-// and one in some hundred that make one longer, locks the whole volume group for
-// seconds. Servers before 6.0.0 know no maps. [Client.Create] makes files without.
+// If zeroed is set, the server tracks which 8 KiB pages were written, so that unwritten pages read
+// as zeros even for programs that leave gaps, such as a database. This slows down other clients:
+// the first write to such a file, and one in every few hundred writes that extend it, locks the
+// whole volume group for seconds. Servers before 6.0.0 do not track pages. [Client.Create] creates
+// files without tracking.
 func (c *Client) Mkfile(ctx context.Context, path string, zeroed bool) error {
 	var flags int32
 	if zeroed {
@@ -34,8 +34,8 @@ func (c *Client) Mkfile(ctx context.Context, path string, zeroed bool) error {
 	return c.byPath(ctx, "create", dsscall.Call{Op: dsscall.OpCreate, A: path, Flags: flags})
 }
 
-// Remove removes a file, a link or an empty directory. A link is removed itself:
-// DSS's own removal of files would remove what it points to.
+// Remove removes a file, a link or an empty directory. For a link it removes the link itself,
+// whereas DSS's own file removal would remove the target.
 func (c *Client) Remove(ctx context.Context, path string) error {
 	info, err := c.Lstat(ctx, path)
 	if err != nil {
@@ -51,9 +51,8 @@ func (c *Client) Remove(ctx context.Context, path string) error {
 	return c.byPath(ctx, "remove", dsscall.Call{Op: op, A: path})
 }
 
-// Rename gives a file another name in the same directory. A file that has the
-// name is replaced. Files only: DSS renames no directories. An open file of
-// this client goes by its new name.
+// Rename renames a file within its directory, replacing any file that has the new name. DSS cannot
+// rename directories. Files that this client has open take the new name.
 func (c *Client) Rename(ctx context.Context, from, to string) error {
 	if err := checkPaths("rename", from, to); err != nil {
 		return err
@@ -65,7 +64,7 @@ func (c *Client) Rename(ctx context.Context, from, to string) error {
 	return err
 }
 
-// Symlink makes a link to target, which need not exist.
+// Symlink creates a link to target, which need not exist.
 func (c *Client) Symlink(ctx context.Context, target, path string) error {
 	if err := checkPaths("symlink", target, path); err != nil {
 		return err
@@ -74,8 +73,8 @@ func (c *Client) Symlink(ctx context.Context, target, path string) error {
 	return err
 }
 
-// Readlink tells what a link points to. For what is no link, or missing, the
-// error matches [ErrWrongType]: DSS makes no difference.
+// Readlink returns the target of a link. If the path is not a link or does not exist, the error
+// matches [ErrWrongType], because DSS does not distinguish the two.
 func (c *Client) Readlink(ctx context.Context, path string) (string, error) {
 	if err := checkPaths("readlink", path); err != nil {
 		return "", err
@@ -84,12 +83,12 @@ func (c *Client) Readlink(ctx context.Context, path string) (string, error) {
 	return string(r.Data), err
 }
 
-// Stat describes a file, and of a link what it points to.
+// Stat describes a file. It follows links.
 func (c *Client) Stat(ctx context.Context, path string) (FileInfo, error) {
 	return c.stat(ctx, "stat", path, dsscall.OpStat)
 }
 
-// Lstat describes a file, and of a link the link.
+// Lstat describes a file. It does not follow links.
 func (c *Client) Lstat(ctx context.Context, path string) (FileInfo, error) {
 	return c.stat(ctx, "lstat", path, dsscall.OpLstat)
 }
@@ -107,8 +106,7 @@ func (c *Client) stat(ctx context.Context, op, path string, call dsscall.Op) (Fi
 	return info, err
 }
 
-// ReadDir lists a directory, in order of the names. The Info of an entry asks
-// the server.
+// ReadDir lists a directory, sorted by name. Each entry's Info method queries the server.
 func (c *Client) ReadDir(ctx context.Context, path string) ([]fs.DirEntry, error) {
 	const op = "readdir"
 	if err := checkPaths(op, path); err != nil {
@@ -135,7 +133,7 @@ func (c *Client) ReadDir(ctx context.Context, path string) ([]fs.DirEntry, error
 	return entries, nil
 }
 
-// byPath makes a call whose only result is whether it went well.
+// byPath makes a call that returns only success or failure.
 func (c *Client) byPath(ctx context.Context, op string, call dsscall.Call) error {
 	if err := checkPaths(op, call.A); err != nil {
 		return err
@@ -144,7 +142,7 @@ func (c *Client) byPath(ctx context.Context, op string, call dsscall.Call) error
 	return err
 }
 
-// baseName is the last name of a path, without the + of a volume group.
+// baseName returns the last element of a path, without the + of a volume group.
 func baseName(path string) string {
 	path = strings.TrimRight(path, "/")
 	return strings.TrimPrefix(path[strings.LastIndexByte(path, '/')+1:], "+")

@@ -10,15 +10,14 @@ import (
 
 // Member is one instance of a cluster and its files, for [LintCluster].
 type Member struct {
-	Name string // for messages, unique
-	Host string // its machine; empty: that of its address in DSS_NODES_LIST
+	Name string // unique name, used in messages
+	Host string // its machine; empty means its address in DSS_NODES_LIST
 	Home Home
 }
 
-// LintCluster reports what is wrong with the files of all instances of a
-// cluster: the problems of each by itself ([Home.Lint]), and where they
-// contradict each other. t.Home is not used. For a value of type error take
-// [Problems.Err] of the result: the list itself is not nil there, even when it is empty.
+// LintCluster checks the files of all instances of a cluster. It reports the problems of each
+// instance ([Home.Lint]) and the conflicts between them. t.Home is not used. To get an error, call
+// [Problems.Err] on the result, because an empty list stored in an error variable is not nil.
 func LintCluster(members []Member, t Target) Problems {
 	l := clusterLinter{target: t}
 	for _, m := range members {
@@ -41,13 +40,13 @@ type clusterLinter struct {
 	found   Problems
 }
 
-// known is a member with what could be read of it.
+// known is a member with the values that could be read from its files.
 type known struct {
 	Member
 	reader
-	id    int // -1 when it is not valid
+	id    int // -1 if invalid
 	nodes Nodes
-	host  string // "" when it is not known
+	host  string // "" if unknown
 }
 
 func (l *clusterLinter) member(m Member) {
@@ -77,7 +76,7 @@ func (l *clusterLinter) member(m Member) {
 	l.members = append(l.members, k)
 }
 
-// add reports a contradiction between a member and another one.
+// add reports a conflict between a member and another one.
 func (l *clusterLinter) add(r Reason, m known, name, text, detail string) {
 	s, ok := m.c.Get(name)
 	if !ok {
@@ -86,7 +85,7 @@ func (l *clusterLinter) add(r Reason, m known, name, text, detail string) {
 	l.found = append(l.found, Problem{Reason: r, Node: m.Name, File: s.File, Line: s.Line, Key: name, Text: text, Offset: -1, Detail: detail})
 }
 
-// identity finds instances with one id.
+// identity finds instances with the same ID.
 func (l *clusterLinter) identity() {
 	owner := map[int]string{}
 	for _, m := range l.members {
@@ -101,8 +100,8 @@ func (l *clusterLinter) identity() {
 	}
 }
 
-// lists compares DSS_NODES_LIST of all members with that of the first that has
-// a valid one, and with the members that there are.
+// lists compares each member's DSS_NODES_LIST with the first valid list, and that list with the
+// actual members.
 func (l *clusterLinter) lists() {
 	var first *known
 	for i := range l.members {
@@ -170,8 +169,8 @@ func (l *clusterLinter) groups() {
 	}
 }
 
-// params checks the rules of single parameters. Values that are wrong by
-// themselves are left out: they have been reported.
+// params checks each parameter's rule across the members. Invalid values are skipped because they
+// have already been reported.
 func (l *clusterLinter) params() {
 	for p := range Params(l.target.Release) {
 		reason := ReasonParamDiffers
@@ -191,7 +190,7 @@ func (l *clusterLinter) params() {
 	})
 }
 
-// same reports the members whose value is not that of the first.
+// same reports the members whose value differs from the first member's.
 func (l *clusterLinter) same(name string, r Reason, of func(Value) string) {
 	var first *known
 	var want string
@@ -208,8 +207,8 @@ func (l *clusterLinter) same(name string, r Reason, of func(Value) string) {
 	}
 }
 
-// machines finds what instances of one machine must not share, and what
-// STORAGE_MODE=DISK wants: one machine and one lock directory.
+// machines finds resources that instances on one machine must not share. It also checks that
+// STORAGE_MODE=DISK is used with one machine and one lock directory.
 func (l *clusterLinter) machines() {
 	for i, m := range l.members {
 		for _, o := range l.members[:i] {

@@ -8,45 +8,45 @@ import (
 	"strconv"
 )
 
-// Code is DSS's number of an error. The texts are this package's own, short
-// ones; what the server said in the case at hand is in [Error].
+// Code is a DSS error number. The short descriptions were written for this package; [Error] holds
+// the server's actual message.
 type Code int
 
-// The numbers that programs branch on. [Code.Name] knows all.
+// The error numbers that programs commonly test for. [Code.Name] covers all numbers.
 const (
 	CodeVolumeGroupNotExist Code = 2040 // no such volume group
 	CodeVolumeRead          Code = 2070 // the volume could not be read; EINVAL means misaligned
 	CodeVolumeWrite         Code = 2080 // the volume could not be written
-	CodeFence               Code = 2120 // fencing is not possible, this host is not registered
-	CodePermission          Code = 2181 // the file was not opened for this
+	CodeFence               Code = 2120 // fencing is not possible because this host is not registered
+	CodePermission          Code = 2181 // the file's open mode does not allow the operation
 	CodeNotExist            Code = 2190 // no such file or directory
-	CodeWrongType           Code = 2192 // a directory where a file was expected, or the like
-	CodeBadPath             Code = 2193 // not a path
+	CodeWrongType           Code = 2192 // wrong file type, such as a directory instead of a file
+	CodeBadPath             Code = 2193 // invalid path
 	CodeNotEmpty            Code = 2231 // the directory is not empty
 	CodeExist               Code = 2241 // the name exists
 	CodeNotLink             Code = 2281 // not a link
 	CodeInvalid             Code = 2400 // an invalid argument
 	CodeNoSpace             Code = 2401 // the volume group is full
-	CodeClient              Code = 2403 // a request failed; the errors before it say why
+	CodeClient              Code = 2403 // a request failed; the preceding errors give the cause
 	CodeServerDown          Code = 2406 // the server is down
-	CodeRemote              Code = 2417 // failed on the master; its error is inside
+	CodeRemote              Code = 2417 // the request failed on the master, whose error is nested inside
 	CodeConnect             Code = 2418 // the server cannot be reached
-	CodeVersion             Code = 2419 // the server speaks another version of the protocol
-	CodeServerRestarted     Code = 2421 // a process can serve one life of a server only
+	CodeVersion             Code = 2419 // the server uses a different protocol version
+	CodeServerRestarted     Code = 2421 // a process cannot reconnect to a restarted server
 	CodeUnsupported         Code = 2422 // the server does not know the request
-	CodeNotMaster           Code = 2425 // only the master can do it
-	CodeMasterChanged       Code = 2498 // the master changed meanwhile
-	CodeRecovery            Code = 2499 // broken off by recovery, try again
+	CodeNotMaster           Code = 2425 // the operation requires the master
+	CodeMasterChanged       Code = 2498 // the master changed during the request
+	CodeRecovery            Code = 2499 // interrupted by recovery; retry
 	CodeUnknownName         Code = 108  // no such parameter
-	CodeBadParameter        Code = 112  // the parameter cannot be changed, or not to that
+	CodeBadParameter        Code = 112  // the parameter is read-only or the value is invalid
 	CodeConnectionClosed    Code = 304  // the connection is closed
-	CodeTimeout             Code = 305  // no answer in time
+	CodeTimeout             Code = 305  // timed out waiting for a response
 
 	codePacketSend Code = 319
 )
 
-// codes has all numbers, in order: dss_errno.h of DSS, and of CBB's cm_error.h
-// those that clients of DSS have met.
+// codes lists all error numbers in ascending order: those of dss_errno.h in DSS, and those of CBB's
+// cm_error.h that DSS clients have been seen to receive.
 var codes = [...]struct {
 	code       Code
 	name, text string
@@ -55,12 +55,12 @@ var codes = [...]struct {
 	{108, "ERR_INVALID_VALUE", "no such name"},
 	{112, "ERR_INVALID_PARAM", "invalid parameter or value"},
 	{304, "ERR_PEER_CLOSED", "connection is closed"},
-	{305, "ERR_TCP_TIMEOUT", "no answer in time"},
+	{305, "ERR_TCP_TIMEOUT", "timed out waiting for a response"},
 	{319, "ERR_PACKET_SEND", "request does not fit"},
 	{2000, "ERR_DSS_VG_CREATE", "volume group cannot be created"},
 	{2010, "ERR_DSS_VG_LOCK", "volume group cannot be locked"},
 	{2020, "ERR_DSS_VG_REMOVE", "volume with the superblock cannot be removed"},
-	{2030, "ERR_DSS_VG_CHECK", "volume group does not pass its check"},
+	{2030, "ERR_DSS_VG_CHECK", "volume group failed its consistency check"},
 	{2031, "ERR_DSS_VG_CHECK_NOT_INIT", "volume group is not initialized"},
 	{2040, "ERR_DSS_VG_NOT_EXIST", "no such volume group"},
 	{2050, "ERR_DSS_VOLUME_SYSTEM_IO", "I/O error of a volume"},
@@ -69,7 +69,7 @@ var codes = [...]struct {
 	{2080, "ERR_DSS_VOLUME_WRITE", "volume cannot be written"},
 	{2090, "ERR_DSS_VOLUME_SEEK", "volume has no such offset"},
 	{2100, "ERR_DSS_VOLUME_ADD", "volume cannot be added"},
-	{2101, "ERR_DSS_VOLUME_EXISTED", "volume is in the group already"},
+	{2101, "ERR_DSS_VOLUME_EXISTED", "volume is already in the group"},
 	{2110, "ERR_DSS_VOLUME_REMOVE", "volume cannot be removed"},
 	{2111, "ERR_DSS_VOLUME_NOEXIST", "volume is not in the group"},
 	{2112, "ERR_DSS_VOLUME_REMOVE_NONEMPTY", "volume is not empty"},
@@ -80,18 +80,18 @@ var codes = [...]struct {
 	{2140, "ERR_DSS_FILE_REMOVE", "file cannot be removed"},
 	{2141, "ERR_DSS_FILE_REMOVE_OPENING", "file is open"},
 	{2142, "ERR_DSS_FILE_REMOVE_SYSTEM", "system file cannot be removed"},
-	{2150, "ERR_DSS_FILE_RENAME", "file cannot be renamed so"},
+	{2150, "ERR_DSS_FILE_RENAME", "file cannot be renamed to this name"},
 	{2151, "ERR_DSS_FILE_RENAME_DIFF_VG", "file cannot be renamed into another volume group"},
-	{2152, "ERR_DSS_FILE_RENAME_EXIST", "target of the renaming exists"},
+	{2152, "ERR_DSS_FILE_RENAME_EXIST", "rename target already exists"},
 	{2153, "ERR_DSS_FILE_RENAME_OPENING_REMOTE", "file is open on another instance"},
 	{2160, "ERR_DSS_FILE_CLOSE", "file cannot be closed"},
 	{2170, "ERR_DSS_FILE_CREATE", "file cannot be created"},
 	{2180, "ERR_DSS_FILE_RDWR", "file cannot be read or written"},
-	{2181, "ERR_DSS_FILE_RDWR_INSUFF_PER", "file was not opened for this"},
+	{2181, "ERR_DSS_FILE_RDWR_INSUFF_PER", "the file's open mode does not allow this operation"},
 	{2190, "ERR_DSS_FILE_NOT_EXIST", "no such file or directory"},
 	{2191, "ERR_DSS_FILE_OPENING_REMOTE", "file is open on another instance"},
-	{2192, "ERR_DSS_FILE_TYPE_MISMATCH", "neither the file, directory nor link that was expected"},
-	{2193, "ERR_DSS_FILE_PATH_ILL", "not a path"},
+	{2192, "ERR_DSS_FILE_TYPE_MISMATCH", "wrong type of file, directory or link"},
+	{2193, "ERR_DSS_FILE_PATH_ILL", "invalid path"},
 	{2194, "ERR_DSS_FILE_INVALID_SIZE", "file cannot grow to this size"},
 	{2230, "ERR_DSS_DIR_REMOVE", "directory cannot be removed"},
 	{2231, "ERR_DSS_DIR_REMOVE_NOT_EMPTY", "directory is not empty"},
@@ -109,23 +109,23 @@ var codes = [...]struct {
 	{2352, "ERR_DSS_OAMAP_FETCH", "table entry cannot be found"},
 	{2360, "ERR_DSS_SWITCH", "master cannot be switched"},
 	{2370, "ERR_DSS_SHM_CREATE", "shared memory cannot be created"},
-	{2371, "ERR_DSS_SHM_CHECK", "shared memory does not pass its check"},
+	{2371, "ERR_DSS_SHM_CHECK", "shared memory failed its consistency check"},
 	{2372, "ERR_DSS_SHM_LOCK", "shared memory cannot be locked"},
 	{2373, "ERR_DSS_SHM_LOCK_TIMEOUT", "shared memory is locked"},
 	{2380, "ERR_DSS_GA_INIT", "shared objects cannot be initialized"},
 	{2381, "ERR_DSS_GA_GET_ADDR", "no such shared object"},
-	{2382, "ERR_DSS_GA_ALLOC_OBJECT", "no room for shared objects"},
+	{2382, "ERR_DSS_GA_ALLOC_OBJECT", "out of space for shared objects"},
 	{2390, "ERR_DSS_SESSION_INVALID_ID", "no such session"},
 	{2391, "ERR_DSS_SESSION_CREATE", "all sessions are in use"},
-	{2392, "ERR_DSS_SESSION_EXTEND", "no room for sessions"},
+	{2392, "ERR_DSS_SESSION_EXTEND", "out of space for sessions"},
 	{2400, "ERR_DSS_INVALID_PARAM", "invalid argument"},
 	{2401, "ERR_DSS_NO_SPACE", "no space left in the volume group"},
 	{2402, "ERR_DSS_ENV_NOT_INITIALIZED", "library is not initialized"},
 	{2403, "ERR_DSS_CLI_EXEC_FAIL", "request to the server failed"},
-	{2404, "ERR_DSS_FNODE_CHECK", "file node does not pass its check"},
-	{2405, "ERR_DSS_LOCK_TIMEOUT", "lock was not free in time"},
+	{2404, "ERR_DSS_FNODE_CHECK", "file node failed its consistency check"},
+	{2405, "ERR_DSS_LOCK_TIMEOUT", "timed out waiting for a lock"},
 	{2406, "ERR_DSS_SERVER_IS_DOWN", "server is down"},
-	{2407, "ERR_DSS_CHECK_SIZE", "size is no multiple of the allocation unit"},
+	{2407, "ERR_DSS_CHECK_SIZE", "size is not a multiple of the allocation unit"},
 	{2408, "ERR_DSS_MES_ILL", "message between instances failed"},
 	{2409, "ERR_DSS_STRING_TOO_LONG", "text is too long"},
 	{2410, "ERR_DSS_TCP_TIMEOUT_REMAIN", "request did not arrive in full"},
@@ -136,18 +136,18 @@ var codes = [...]struct {
 	{2416, "ERR_DSS_INVALID_ID", "invalid number"},
 	{2417, "ERR_DSS_PROCESS_REMOTE", "request failed on the master"},
 	{2418, "ERR_DSS_CONNECT_FAILED", "server cannot be reached"},
-	{2419, "ERR_DSS_VERSION_NOT_MATCH", "server speaks another version of the protocol"},
+	{2419, "ERR_DSS_VERSION_NOT_MATCH", "server uses a different protocol version"},
 	{2420, "ERR_DSS_INVALID_BLOCK_TYPE", "block is of another type"},
-	{2421, "ERR_DSS_SERVER_REBOOT", "server was restarted, this process must be, too"},
+	{2421, "ERR_DSS_SERVER_REBOOT", "server was restarted; this process must also be restarted"},
 	{2422, "ERR_DSS_UNSUPPORTED_CMD", "server does not know the request"},
-	{2423, "ERR_DSS_DELETE_QUEUE_IS_FULL", "too many deletions wait"},
+	{2423, "ERR_DSS_DELETE_QUEUE_IS_FULL", "too many pending deletions"},
 	{2424, "ERR_DSS_SEARCH_STACK_IS_FULL", "directories are nested too deep"},
 	{2425, "ERR_DSS_NOT_MASTER", "only the master can do this"},
 	{2450, "ERR_DSS_HP_LIB_BEGIN", "hot patch"},
 	{2451, "ERR_DSS_HP_NOT_INIT", "hot patching is not initialized"},
-	{2452, "ERR_DSS_HP_LIB_HAS_LOADED", "hot patch is loaded already"},
+	{2452, "ERR_DSS_HP_LIB_HAS_LOADED", "hot patch is already loaded"},
 	{2453, "ERR_DSS_HP_LIB_NOT_LOADED", "hot patch is not loaded"},
-	{2454, "ERR_DSS_HP_LIB_IS_ACTIVED", "hot patch is active already"},
+	{2454, "ERR_DSS_HP_LIB_IS_ACTIVED", "hot patch is already active"},
 	{2455, "ERR_DSS_HP_LIB_IS_DEACTIVED", "hot patch is not active"},
 	{2456, "ERR_DSS_HP_LIB_CRC_FAILED", "hot patch is for another program"},
 	{2457, "ERR_DSS_HP_LIB_ERROR", "hot patch failed"},
@@ -163,9 +163,9 @@ var codes = [...]struct {
 	{2467, "ERR_DSS_HP_VERSION_DISMATCH", "hot patch is for another version"},
 	{2468, "ERR_DSS_HP_PATCH_INFO_LOST", "hot patch is missing in the list"},
 	{2470, "ERR_DSS_VERSION_NOT_ALL_SAME", "instances have different versions"},
-	{2471, "ERR_DSS_VERSION_BCAST_ERROR", "versions of the instances cannot be told"},
+	{2471, "ERR_DSS_VERSION_BCAST_ERROR", "versions of the instances cannot be determined"},
 	{2498, "ERR_DSS_MASTER_CHANGE", "master has changed"},
-	{2499, "ERR_DSS_RECOVER_CAUSE_BREAK", "request was broken off by recovery"},
+	{2499, "ERR_DSS_RECOVER_CAUSE_BREAK", "request was interrupted by recovery"},
 }
 
 func (c Code) row() int {
@@ -181,8 +181,7 @@ func (c Code) row() int {
 	return i
 }
 
-// Name gives DSS's own name, "ERR_DSS_FILE_NOT_EXIST" for instance, and "" for
-// a number that it does not have.
+// Name returns DSS's symbolic name, such as "ERR_DSS_FILE_NOT_EXIST", or "" for an unknown number.
 func (c Code) Name() string {
 	if i := c.row(); i >= 0 {
 		return codes[i].name
@@ -190,7 +189,7 @@ func (c Code) Name() string {
 	return ""
 }
 
-// Text says in a few words what it means, "" for an unknown number.
+// Text returns a short description, or "" for an unknown number.
 func (c Code) Text() string {
 	if i := c.row(); i >= 0 {
 		return codes[i].text
@@ -198,7 +197,7 @@ func (c Code) Text() string {
 	return ""
 }
 
-// String gives number and name, "2190 ERR_DSS_FILE_NOT_EXIST" for instance.
+// String returns number and name, "2190 ERR_DSS_FILE_NOT_EXIST" for instance.
 func (c Code) String() string {
 	if name := c.Name(); name != "" {
 		return strconv.Itoa(int(c)) + " " + name

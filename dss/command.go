@@ -19,60 +19,58 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// What callers of [Cmd] branch on, beside what an [*Error] matches.
+// Errors of [Cmd] that callers can test for, in addition to those that an [*Error] matches.
 var (
-	// ErrUncertain: the command was cut off; whether it did its work is not
-	// known.
+	// ErrUncertain means that the command was interrupted and may or may not have taken effect.
 	ErrUncertain = errors.New("dss: outcome is not known")
-	// ErrNoHelper: dsscmd could not start perctrl, which does the work with SCSI
-	// reservations. It is looked for in [Cmd.SearchPath].
+	// ErrNoHelper means that dsscmd could not start perctrl, which handles SCSI reservations.
+	// dsscmd searches for it in [Cmd.SearchPath].
 	ErrNoHelper = errors.New("dss: dsscmd could not start its helper perctrl, which must be in PATH")
 )
 
-// DefaultTimeout is the time limit of one command.
+// DefaultTimeout is the default timeout of one command.
 const DefaultTimeout = 30 * time.Second
 
-// maxHome is how long DSS_HOME may be, in bytes (DSS_MAX_PATH_BUFFER_SIZE).
+// maxHome is the maximum length of DSS_HOME in bytes (DSS_MAX_PATH_BUFFER_SIZE).
 const maxHome = 187
 
-// Cmd runs dsscmd for one instance. It starts the program itself, without a
-// shell, with nothing of this process's environment, and ends it with all that
-// it started when the context ends. Its methods may be used at the same time.
+// Cmd runs dsscmd for one instance. It starts the program directly, without a shell and without
+// this process's environment. When the context is done, it kills the program and all its children.
+// It is safe for concurrent use.
 //
-// dsscmd refuses root. So where this process is root, dsscmd runs as the owner of Home.
+// dsscmd refuses to run as root, so if this process is root, dsscmd runs as the owner of Home.
 //
-// Path and Home are required; the rest may be empty.
+// Path and Home are required. The other fields may be empty.
 type Cmd struct {
-	Path string // of the program dsscmd, absolute
+	Path string // absolute path of dsscmd
 	Home string // DSS_HOME of the instance, absolute
-	// Release says which commands dsscmd has, and which parameters: what it lacks is
-	// refused, with an error that matches errors.ErrUnsupported. Unknown checks nothing.
+	// Release determines which commands and parameters dsscmd supports. Unsupported ones are
+	// rejected with an error that matches errors.ErrUnsupported. Unknown disables the check.
 	Release release.Release
-	// Socket is the path of the server's socket. When it is empty, dsscmd takes
-	// that of LSNR_PATH in dss_inst.ini.
+	// Socket is the path of the server's socket. If it is empty, dsscmd derives it from LSNR_PATH
+	// in dss_inst.ini.
 	Socket string
-	// SearchPath is PATH for the program, which finds perctrl by it. When it is
-	// empty: the directory of Path, /usr/bin, /bin.
+	// SearchPath is the PATH in which dsscmd searches for perctrl. Empty means the directory of
+	// Path, /usr/bin and /bin.
 	SearchPath string
-	// LibraryPath is LD_LIBRARY_PATH. When it is empty: the directory lib beside
-	// that of Path.
+	// LibraryPath is LD_LIBRARY_PATH. Empty means the lib directory next to the directory of Path.
 	LibraryPath string
-	Env         []string      // further environment, as name=value; not for secrets
-	Timeout     time.Duration // of one command; 0 is DefaultTimeout
+	Env         []string      // additional environment variables, as name=value; not for secrets
+	Timeout     time.Duration // timeout of one command; 0 means DefaultTimeout
 }
 
-// CommandError says how a command failed.
+// CommandError describes a failed command.
 type CommandError struct {
 	Verb     string // "kickh"
-	ExitCode int    // -1 when the program did not end by itself, or did not start
-	Signal   string // that ended it
-	Line     string // the line of its output that says why; may be empty
-	// Uncertain: the command was to change something and was cut off.
+	ExitCode int    // -1 if the program was killed or did not start
+	Signal   string // the signal that terminated it
+	Line     string // the output line that gives the cause; may be empty
+	// Uncertain indicates that the command makes a change and was interrupted.
 	Uncertain bool
-	Err       error // why, an [*Error] for instance; may be nil
+	Err       error // the cause, such as an [*Error]; may be nil
 }
 
-// Error gives the verb, the exit status and the decisive line.
+// Error returns the verb, the exit status and the relevant output line.
 func (e *CommandError) Error() string {
 	var b strings.Builder
 	b.WriteString("dss: dsscmd " + e.Verb)
@@ -94,17 +92,16 @@ func (e *CommandError) Error() string {
 	return b.String()
 }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (e *CommandError) Unwrap() error { return e.Err }
 
-// Is reports whether target is [ErrUncertain] and the outcome is not known, or
-// [errors.ErrUnsupported] and this dsscmd has no such command.
+// Is matches [ErrUncertain] if the outcome is unknown, and [errors.ErrUnsupported] if this dsscmd
+// lacks the command.
 func (e *CommandError) Is(target error) bool {
 	return target == ErrUncertain && e.Uncertain || target == errors.ErrUnsupported && e.lacksVerb()
 }
 
-// Validate reports what is wrong with the fields of c, all of it; nil when
-// nothing is. Every method does so first.
+// Validate reports all invalid fields of c, or nil if there are none. Every method calls it first.
 func (c Cmd) Validate() error {
 	var errs []error
 	bad := func(field, reason string) { errs = append(errs, fmt.Errorf("dss: Cmd.%s: %s", field, reason)) }
@@ -115,7 +112,7 @@ func (c Cmd) Validate() error {
 	case !filepath.IsAbs(c.Home):
 		bad("Home", "must be an absolute path")
 	case len(c.Home) > maxHome:
-		bad("Home", "has "+itoa(len(c.Home))+" bytes, at most "+itoa(maxHome)+" are possible")
+		bad("Home", "has "+itoa(len(c.Home))+" bytes; the maximum is "+itoa(maxHome))
 	}
 	if c.Socket != "" && (!filepath.IsAbs(c.Socket) || len(c.Socket) > MaxSocketPath) {
 		bad("Socket", "must be an absolute path of at most "+itoa(MaxSocketPath)+" bytes, without \"UDS:\"")
@@ -123,7 +120,7 @@ func (c Cmd) Validate() error {
 	for _, field := range [...]struct{ name, value string }{{"Path", c.Path}, {"Home", c.Home}, {"Socket", c.Socket},
 		{"SearchPath", c.SearchPath}, {"LibraryPath", c.LibraryPath}} {
 		if strings.ContainsAny(field.value, "\x00\n") {
-			bad(field.name, "has a zero byte or line end")
+			bad(field.name, "contains a NUL byte or line break")
 		}
 	}
 	for i, v := range c.Env {
@@ -152,7 +149,7 @@ func (c Cmd) environment() []string {
 	return append(slices.Clone(c.Env), "DSS_HOME="+c.Home, "PATH="+search, "LD_LIBRARY_PATH="+library, "LC_ALL=C")
 }
 
-// effect says what a command does.
+// effect specifies whether a command changes anything.
 type effect bool
 
 const (
@@ -160,8 +157,8 @@ const (
 	changes effect = true
 )
 
-// run runs one command and gives its output when it ended with a status of
-// results, 0 when there are none.
+// run runs one command and returns its output if the exit status is in results. An empty results
+// means status 0.
 func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, args ...string) (string, error) {
 	if err := c.Validate(); err != nil {
 		return "", err
@@ -173,7 +170,7 @@ func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, a
 	if timeout == 0 {
 		timeout = DefaultTimeout
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no end after %s: %w", timeout, context.DeadlineExceeded))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %s: %w", timeout, context.DeadlineExceeded))
 	defer cancel()
 	if err := ctx.Err(); err != nil { // nothing was started, so nothing is uncertain
 		return "", &CommandError{Verb: verb, ExitCode: -1, Err: context.Cause(ctx)}
@@ -205,7 +202,7 @@ func (c Cmd) run(ctx context.Context, does effect, results []int, verb string, a
 	return text, failed
 }
 
-// explain finds in the output why the program failed.
+// explain extracts the cause of a failure from the program's output.
 func (e *CommandError) explain(exit *command.ExitError, output string, does effect) {
 	e.ExitCode, e.Signal, e.Err = exit.Code, exit.Signal, nil
 	line, reason := failure(e.Verb, output)
@@ -216,13 +213,13 @@ func (e *CommandError) explain(exit *command.ExitError, output string, does effe
 	case exit.Code == 141, exit.Signal == "broken pipe":
 		e.Err = ErrNoHelper
 	case e.Verb == "getstatus" && line == "", strings.Contains(line, "Failed to get uds connection"):
-		// So dsscmd says that nobody answers at the socket.
+		// This is how dsscmd reports that the socket is not answering.
 		e.Err = ErrUnreachable
 	}
 	e.Uncertain = bool(does) && (exit.Signal != "" || errors.Is(e.Err, ErrConnectionLost))
 }
 
-// shorten cuts a line to what a log can carry.
+// shorten truncates a line to fit in a log message.
 func shorten(line string) string {
 	const most = 200
 	if len(line) > most {
@@ -231,7 +228,7 @@ func shorten(line string) string {
 	return line
 }
 
-// client gives the arguments of a verb that talks to the server.
+// client returns the arguments of a verb that talks to the server.
 func (c Cmd) client(args ...string) []string {
 	if c.Socket != "" {
 		args = append(args, "-U", "UDS:"+c.Socket)
@@ -239,21 +236,20 @@ func (c Cmd) client(args ...string) []string {
 	return args
 }
 
-// Status asks the server how it is. When nobody answers, the error matches
-// [ErrUnreachable]. It came with 5.0.0.
+// Status returns the server's status. If the server does not respond, the error matches
+// [ErrUnreachable]. It requires 5.0.0 or later.
 func (c Cmd) Status(ctx context.Context) (Status, error) {
 	return output(ParseStatus)(c.run(ctx, looks, nil, "getstatus", c.client()...))
 }
 
-// VolumeGroups gives the space of all volume groups and volumes.
+// VolumeGroups returns the space usage of all volume groups and volumes.
 func (c Cmd) VolumeGroups(ctx context.Context) ([]Space, error) {
 	parse := func(text string) ([]Space, error) { return ParseSpace(text, MeasureBytes) }
 	return output(parse)(c.run(ctx, looks, nil, "lsvg", c.client("-m", "B", "-t", "d")...))
 }
 
-// List gives what is in a directory, or the file itself. A path is
-// "+group/directory/file". When there is none, the error matches
-// fs.ErrNotExist.
+// List returns the entries of a directory, or the entry of a file. The path has the form
+// "+group/directory/file". If it does not exist, the error matches fs.ErrNotExist.
 func (c Cmd) List(ctx context.Context, path string) ([]Entry, error) {
 	if err := checkPath("ls", path); err != nil {
 		return nil, err
@@ -262,12 +258,12 @@ func (c Cmd) List(ctx context.Context, path string) ([]Entry, error) {
 	entries, err := output(parse)(c.run(ctx, looks, nil, "ls", c.client("-p", path, "-m", "B")...))
 	var failed *CommandError
 	if errors.As(err, &failed) && failed.Err == nil && strings.HasSuffix(failed.Line, " is not exist.") {
-		failed.Err = NewError("ls", path, CodeNotExist, "") // it gives no number
+		failed.Err = NewError("ls", path, CodeNotExist, "") // dsscmd prints no error number here
 	}
 	return entries, err
 }
 
-// checkPath refuses what is no path of DSS before it becomes an argument.
+// checkPath rejects an invalid DSS path before it is used as an argument.
 func checkPath(op, path string) error {
 	group, rest, _ := strings.Cut(strings.TrimPrefix(path, "+"), "/")
 	if !strings.HasPrefix(path, "+") || !isName(group) {
@@ -275,13 +271,13 @@ func checkPath(op, path string) error {
 	}
 	for name := range strings.SplitSeq(strings.TrimSuffix(rest, "/"), "/") {
 		if !isName(name) && rest != "" {
-			return NewError(op, path, CodeBadPath, "names have letters, digits, '_', '.' and '-' only")
+			return NewError(op, path, CodeBadPath, "names may contain only letters, digits, '_', '.' and '-'")
 		}
 	}
 	return nil
 }
 
-// output gives a function that parses the output of a command that went well.
+// output returns a function that parses the output of a successful command.
 func output[T any](parse func(string) (T, error)) func(string, error) (T, error) {
 	return func(text string, err error) (T, error) {
 		if err != nil {
@@ -295,14 +291,14 @@ func output[T any](parse func(string) (T, error)) func(string, error) (T, error)
 // instanceArg checks the number of an instance.
 func instanceArg(verb string, id int) (string, error) {
 	if id < 0 || id >= MaxInstances {
-		return "", NewError(verb, "instance "+itoa(id), CodeInvalid, "instances have numbers from 0 to 63")
+		return "", NewError(verb, "instance "+itoa(id), CodeInvalid, "instance ids must be from 0 to 63")
 	}
 	return strconv.Itoa(id), nil
 }
 
-// Kick takes the registration of another instance away from all volumes. This
-// host must be registered. That it ends without error proves nothing: dsscmd
-// passes over volumes where it fails. Use [Cmd.Fence].
+// Kick removes another instance's registration from all volumes. This host must be registered.
+// Success does not prove that the instance is fenced, because dsscmd skips the volumes on which it
+// fails. Use [Cmd.Fence] instead.
 func (c Cmd) Kick(ctx context.Context, victim int) error {
 	id, err := instanceArg("kickh", victim)
 	if err == nil {
@@ -311,22 +307,22 @@ func (c Cmd) Kick(ctx context.Context, victim int) error {
 	return err
 }
 
-// Register registers this host at all volumes of its configuration. Do that
-// only when the host is known to be clean: it may write from then on.
+// Register registers this host with all volumes in its configuration, which allows it to write.
+// Call it only when the host is known to be clean.
 func (c Cmd) Register(ctx context.Context) error {
 	_, err := c.run(ctx, changes, nil, "reghl")
 	return err
 }
 
-// Unregister takes the registration of this host away.
+// Unregister removes this host's registration.
 func (c Cmd) Unregister(ctx context.Context) error {
 	_, err := c.run(ctx, changes, nil, "unreghl")
 	return err
 }
 
-// Registration asks whether an instance is registered. [RegNone] is about the
-// entry volumes only: dsscmd does not look at the others then, nor whether a
-// reservation is held, and says it of everybody when dss_vg_conf.ini is empty.
+// Registration returns whether an instance is registered. [RegNone] covers only the entry volumes:
+// in that case dsscmd checks neither the other volumes nor whether a reservation is held. It also
+// reports RegNone for every instance if dss_vg_conf.ini is empty.
 func (c Cmd) Registration(ctx context.Context, instance int) (Registration, error) {
 	id, err := instanceArg("inq_reg", instance)
 	if err != nil {
@@ -339,8 +335,7 @@ func (c Cmd) Registration(ctx context.Context, instance int) (Registration, erro
 	return reg, err
 }
 
-// Reservations gives, for every volume, who is registered and who holds the
-// reservation.
+// Reservations returns the registered instances and the reservation holder of every volume.
 func (c Cmd) Reservations(ctx context.Context) ([]Reservation, error) {
 	return output(ParseReservations)(c.run(ctx, looks, nil, "inq", "-t", "reg"))
 }

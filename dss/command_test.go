@@ -244,12 +244,12 @@ func TestVerbsOfReleases(t *testing.T) {
 		err  func(dss.Cmd) error
 		want string // "" when it is run
 	}{
-		{release.V311, func(c dss.Cmd) error { return second(c.Status(ctx)) }, "dsscmd of 3.1.1 lacks it, it came with 5.0.0"},
+		{release.V311, func(c dss.Cmd) error { return second(c.Status(ctx)) }, "dsscmd of 3.1.1 lacks this command, which was added in 5.0.0"},
 		{release.V500, func(c dss.Cmd) error { return second(c.Status(ctx)) }, ""},
-		{release.V311, func(c dss.Cmd) error { return c.CleanLocks(ctx) }, "it came with 5.0.0"},
-		{release.V500, func(c dss.Cmd) error { return second(c.CallStats(ctx)) }, "it came with 5.0.1"},
-		{release.V600RC1, func(c dss.Cmd) error { return c.SetGrabLock(ctx, true) }, "it came with 6.0.0"},
-		{release.V602, func(c dss.Cmd) error { return second(c.Latches(ctx, 0)) }, "it came with 7.0.0-RC1"},
+		{release.V311, func(c dss.Cmd) error { return c.CleanLocks(ctx) }, "was added in 5.0.0"},
+		{release.V500, func(c dss.Cmd) error { return second(c.CallStats(ctx)) }, "was added in 5.0.1"},
+		{release.V600RC1, func(c dss.Cmd) error { return c.SetGrabLock(ctx, true) }, "was added in 6.0.0"},
+		{release.V602, func(c dss.Cmd) error { return second(c.Latches(ctx, 0)) }, "was added in 7.0.0-RC1"},
 		{release.V700RC2, func(c dss.Cmd) error { return second(c.Switch(ctx)) }, "command(switch) not found!"}, // in none of them
 		{release.Unknown, func(c dss.Cmd) error { return c.SetGrabLock(ctx, false) }, "command(dis_grab_lock) not found!"},
 	} {

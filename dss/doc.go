@@ -1,49 +1,46 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dss is the shared storage of openGauss from Go: the configuration of
-// DSS, what its command dsscmd prints, its commands run with typed results, and
+// Package dss gives Go programs access to DSS, the shared storage of openGauss. It edits and checks
+// the DSS configuration, runs dsscmd and parses its output into typed results, and reads and writes
 // files on a running server.
 //
 // # Configuration
 //
-// Each instance has two files below cfg in its DSS_HOME. [ParseInst] and
-// [ParseVGs] take dss_inst.ini and dss_vg_conf.ini apart; [Inst.Set] and
-// [VGs.Set] change them, and everything else in them, comments, order, blanks,
-// stays byte for byte. [EditInst] and [EditVGs] do the whole errand on disk:
-// read, change, check, write in one step.
+// Each instance has two files in the cfg directory of its DSS_HOME. [ParseInst] and [ParseVGs]
+// parse dss_inst.ini and dss_vg_conf.ini. [Inst.Set] and [VGs.Set] change them and preserve
+// everything else byte for byte, including comments, order and spacing. [EditInst] and [EditVGs]
+// read, change, check and atomically rewrite a file on disk.
 //
 //	err := dss.EditInst(ctx, dss.InstPath(home), target, func(c *dss.Inst) error {
 //		return c.Set("_LOG_LEVEL", "255")
 //	})
 //
-// [Params] describes every parameter of a release: type, unit, range, default,
-// and whether "dsscmd setcfg" changes it while the server runs. One unknown name
-// keeps dssserver from starting, and names, ranges and words come and go between
-// releases, so [Inst.Lint] takes the release. It reports all problems at once,
-// each with line, key and reason. [Inst.Mend] mends those that have one mend
-// only.
+// [Params] describes every parameter of a release: its type, unit, range and default, and whether
+// "dsscmd setcfg" can change it while the server is running. A single unknown name prevents
+// dssserver from starting, and names, ranges and allowed values differ between releases, so
+// [Inst.Lint] takes the release as an argument. It reports all problems at once, each with its
+// line, key and reason. [Inst.Mend] fixes those that have only one possible fix.
 //
-// [ParseNodes] reads DSS_NODES_LIST, [LintCluster] compares the files of all
-// instances: what must be equal, what must differ, and what two instances on
-// one machine must not share.
+// [ParseNodes] parses DSS_NODES_LIST. [LintCluster] compares the files of all instances and checks
+// what must be equal, what must differ, and what two instances on one machine must not share.
 //
 // # Commands
 //
-// A [Cmd] runs dsscmd for one instance: [Cmd.Status], [Cmd.VolumeGroups],
-// [Cmd.List], [Cmd.Registration] and others. [ParseStatus], [ParseSpace] and
-// the other parsers read outputs that came another way. They are strict where a
-// value matters, and leave out lines and columns that they do not know.
+// A [Cmd] runs dsscmd for one instance: [Cmd.Status], [Cmd.VolumeGroups], [Cmd.List],
+// [Cmd.Registration] and others. [ParseStatus], [ParseSpace] and the other parsers handle output
+// that was obtained in another way. They are strict about the values that they use, and ignore
+// unknown lines and columns.
 //
-// [Cmd.CreateGroup] and [Cmd.AddVolume] make and enlarge volume groups.
-// [Cmd.Fence] takes another instance's right to write away and proves it. That
-// dsscmd kickh ends with status 0 proves nothing.
+// [Cmd.CreateGroup] and [Cmd.AddVolume] create and enlarge volume groups. [Cmd.Fence] revokes
+// another instance's write access and verifies the result. An exit status of 0 from dsscmd kickh
+// does not prove that the instance is fenced.
 //
 // # Files on a server
 //
-// [Open] connects to a server through its client library, libdssapi, in a helper
-// process: the library ends its process when the server dies. Package dssapi,
-// which calls C, has the line that main needs:
+// [Open] connects to a server through its client library, libdssapi. The library runs in a helper
+// process, because it terminates its process when the server dies. Package dssapi, which uses cgo,
+// provides the call that main needs:
 //
 //	helper := dssapi.Helper() // first in main
 //	client, err := dss.Open(ctx, dss.ClientConfig{Home: "/opt/omm/dss", Helper: helper})
@@ -51,49 +48,47 @@
 //	n, err := f.ReadAt(p, 8192)
 //	b, err := fs.ReadFile(client.FS(), "data/base/1")
 //
-// When the server goes, calls fail, with an [*UnfinishedError] when they were
-// under way; when it is back, the next call finds it, and open files are opened
-// again. [OpenInProcess] does without the helper, for tools that may end with
-// the server.
+// While the server is down, calls fail; those that were in progress return an [*UnfinishedError].
+// Once it is back, the next call reconnects and open files are reopened. [OpenInProcess] needs no
+// helper, and is for tools that may exit together with the server.
 //
 // # Errors
 //
-// [Error] is an error of DSS with its number, name and text. It matches what
-// programs branch on: errors.Is(err, fs.ErrNotExist), also when the master gave
-// the error to a standby. A [*CommandError] says how a command ended and which
-// line of its output tells why. An [*UnfinishedError] says that a call of a
-// [Client] was cut off; it matches [ErrUncertain] when the call can have changed
-// something.
+// [Error] is a DSS error with its number, name and text. It matches the standard errors, as in
+// errors.Is(err, fs.ErrNotExist), even if a standby relayed the error from the master. A
+// [*CommandError] holds a command's exit status and the output line that gives the cause. An
+// [*UnfinishedError] reports that a [Client] call was interrupted, and matches [ErrUncertain] if
+// the call may have changed something.
 //
 // # Promised
 //
-// What EditInst and EditVGs have written, the servers of that release read, as
-// far as the text shows. No error, no argument list and no log holds the value
-// of SSL_PWD_CIPHERTEXT or of a name that is not known. A command ends when its
-// context ends, with all that it started; if it was to change something, the
-// error then matches [ErrUncertain].
+// Servers of the given release accept the files that EditInst and EditVGs write, as far as that can
+// be determined from the text. No error, argument list or log contains the value of
+// SSL_PWD_CIPHERTEXT or of an unknown parameter. When a command's context is done, the command and
+// all its children are killed. If the command makes a change, the error then matches
+// [ErrUncertain].
 //
-// A program with a Client of [Open] outlives the server and the library. A call
-// of a Client ends in time, and one that is refused or only looks has changed
-// nothing. A change that returned nil was made by the server: what was written reads
-// back, from any offset, also after the server was killed. A copy is as long as its
-// source. After [Client.Close] there is no process, descriptor or memory left.
+// A program that uses a Client from [Open] survives the failure of the server or the library. Every
+// Client call returns within its timeout, and a call that is rejected or read-only changes nothing.
+// If a change returns nil, the server has applied it: written data can be read back from any
+// offset, even after the server was killed. A copy has the same length as its source.
+// [Client.Close] leaves no process, descriptor or memory behind.
 //
-// A range that was never written reads as zeros, as far as the file was written by one
-// Client at a time. What other programs leave out shows old content of the volume, or
-// zeros in whole pages of 8 KiB where the server keeps a map ([Client.Mkfile]); in
-// front of the first write into such a page is old content, too.
+// A range that was never written reads as zeros, provided that only one Client at a time wrote the
+// file. Gaps that other programs leave expose old volume content, except for whole 8 KiB pages in
+// files whose pages the server tracks ([Client.Mkfile]). Even there, the part of a page before its
+// first write holds old content.
 //
 // # Not promised
 //
-// The package does not look whether a path exists, an address is local, or a
-// port is free. The tables are those of the community's builds for openGauss,
-// from 3.1.1 to 7.0.0-RC2. Commands run on Unix only. Outputs were recorded from the
-// sources of June 2026 with plain files as volumes; those that need SCSI reservations
-// (inq_reg, inq) follow the source and were not seen on a disk array.
+// The package does not check whether a path exists, an address is local, or a port is free. Its
+// tables describe the community builds for openGauss 3.1.1 to 7.0.0-RC2. Commands run only on Unix.
+// The command outputs were recorded from the sources of June 2026, with plain files as volumes. The
+// parsers for commands that need SCSI reservations (inq_reg, inq) follow the source code and were
+// not tested on a disk array.
 //
-// A Client runs on Linux, as the user of the server and on its machine. Its tests run on
-// a real library and server, and on a stand-in with the same manners. It cannot list volume groups and knows no owners or
-// permissions: DSS does not. Two requests are two: that a file is made and opened,
-// or read and written back, is not atomic.
+// A Client must run on Linux, on the server's machine and as the server's user. It is tested
+// against a real library and server, and against a stand-in with the same behavior. It cannot list
+// volume groups and has no owners or permissions, because DSS does not support them. Operations
+// that need two requests, such as create and open or read and write back, are not atomic.
 package dss

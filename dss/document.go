@@ -7,13 +7,11 @@ import (
 	"strings"
 )
 
-// document is a file of "name separator value" lines. What is not changed stays
-// as it was, byte for byte.
+// document is a file of "name separator value" lines. Unchanged parts are preserved byte for byte.
 //
-// Source of the grammar, for both files: cm_parse_config of CBB (cm_config.c)
-// and dss_parse_vg_config of DSS (dss_diskgroup.c). Whatever is not above a
-// blank is trimmed, a line whose first character then is '#' is a comment, and
-// the first separator splits.
+// The grammar of both files follows cm_parse_config of CBB (cm_config.c) and dss_parse_vg_config of
+// DSS (dss_diskgroup.c). Bytes up to 0x20 are trimmed from both ends of a line, a line that then
+// starts with '#' is a comment, and a line is split at its first separator.
 type document struct {
 	name   string
 	origin string // the text that was read
@@ -22,8 +20,8 @@ type document struct {
 }
 
 type docLine struct {
-	text   string // with its end
-	body   span   // without blanks around it and without the end; empty for a blank line
+	text   string // including the line ending
+	body   span   // without surrounding white space or line ending; empty for a blank line
 	key    span
 	value  span
 	active bool // neither blank nor comment
@@ -36,7 +34,7 @@ func (s span) of(text string) string { return text[s.from:s.to] }
 
 func isBlank(c byte) bool { return c <= ' ' }
 
-// trimmed gives the part of text[from:to] without blanks around it.
+// trimmed returns the span of text[from:to] without surrounding white space.
 func trimmed(text string, from, to int) span {
 	for from < to && isBlank(text[from]) {
 		from++
@@ -71,10 +69,10 @@ func parseDocLine(text string, sep byte) docLine {
 	return l
 }
 
-// Name gives the name of the file.
+// Name returns the name of the file.
 func (d *document) Name() string { return d.name }
 
-// String gives the text of the file as it is now.
+// String returns the current text of the file.
 func (d *document) String() string {
 	n := 0
 	for i := range d.lines {
@@ -91,11 +89,10 @@ func (d *document) String() string {
 func (d *document) keyOf(i int) string   { return d.lines[i].key.of(d.lines[i].text) }
 func (d *document) valueOf(i int) string { return d.lines[i].value.of(d.lines[i].text) }
 
-// setLine gives line i another text.
+// setLine replaces the text of line i.
 func (d *document) setLine(i int, text string) { d.lines[i] = parseDocLine(text, d.sep) }
 
-// setValue replaces the value of line i and nothing else. A line without a
-// separator gets one.
+// setValue replaces only the value of line i. It adds a separator if the line has none.
 func (d *document) setValue(i int, value string) {
 	l := d.lines[i]
 	if !l.split {
@@ -104,8 +101,8 @@ func (d *document) setValue(i int, value string) {
 	d.setLine(i, l.text[:l.value.from]+value+l.text[l.value.to:])
 }
 
-// add puts a line at the end, in the manner of the lines that are there: with
-// or without blanks around the separator, and with their line end.
+// add appends a line in the style of the existing lines, with the same spacing around the separator
+// and the same line ending.
 func (d *document) add(key, value string) {
 	between, end := string(d.sep), "\n"
 	for i := range d.lines {
@@ -130,15 +127,15 @@ func (d *document) add(key, value string) {
 	d.lines = append(d.lines, parseDocLine(key+between+value+end, d.sep))
 }
 
-// comment makes line i a comment.
+// comment comments out line i.
 func (d *document) comment(i int) { d.setLine(i, "#"+d.lines[i].text) }
 
-// problem makes a problem of line i.
+// problem returns a problem located at line i.
 func (d *document) problem(i int, r Reason, detail string) Problem {
 	return Problem{Reason: r, File: d.name, Line: i + 1, Offset: -1, Detail: detail}
 }
 
-// lintSizes finds what no parser of this kind of file takes.
+// lintSizes finds lines and files that exceed the limits of the DSS parsers.
 func (d *document) lintSizes() Problems {
 	var found Problems
 	size := 0

@@ -13,31 +13,30 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// What callers of [EditInst] and [EditVGs] branch on.
+// Errors of [EditInst] and [EditVGs] that callers can test for.
 var (
-	// ErrChanged: somebody else changed the file meanwhile. Nothing was written.
+	// ErrChanged means that another program changed the file during the edit. Nothing was written.
 	ErrChanged = errors.New("dss: file changed meanwhile")
-	// ErrLocked: another process of this library is changing a file of the
-	// directory. Nothing was written.
+	// ErrLocked means that another process using this package is editing a file in the directory.
+	// Nothing was written.
 	ErrLocked = errors.New("dss: directory is locked")
 )
 
-// EditInst reads dss_inst.ini at path, changes it and writes it back in one
-// step: a reader sees the old content or the new, and so does this machine
-// after a crash. A symbolic link is followed; owner and permissions stay.
+// EditInst reads dss_inst.ini at path, changes it and replaces it atomically: readers see either
+// the old or the new content, even after a crash. Symbolic links are followed, and the owner and
+// permissions are preserved.
 //
-// It writes nothing, and says so, when
-//   - change returns an error, which is returned as it is,
-//   - the result has a problem that is no warning ([Inst.Lint], [Problems]),
-//   - the file is not the one that was read any more ([ErrChanged]),
-//   - another process edits a file of that directory with this function until
-//     ctx ends ([ErrLocked]).
+// It writes nothing and returns an error if:
+//   - change returns an error, which is returned unchanged;
+//   - the result has a problem other than a warning ([Inst.Lint], [Problems]);
+//   - the file has changed since it was read ([ErrChanged]);
+//   - another process is still editing a file in that directory with this
+//     function when ctx is done ([ErrLocked]).
 //
-// A running dssserver does not look at the file. And "dsscmd setcfg" writes it
-// anew from the server's memory, so that what was edited since the server
-// started is lost, comments between lines included: while it runs, change what
-// can be changed with setcfg ([ApplySetcfg]) that way, and edit the rest when it
-// is stopped.
+// A running dssserver does not reread the file. "dsscmd setcfg" rewrites it from the server's
+// memory, which discards all edits made since the server started, including comment lines. While
+// the server is running, use setcfg for the parameters that support it ([ApplySetcfg]), and edit
+// the others only when it is stopped.
 func EditInst(ctx context.Context, path string, target Target, change func(*Inst) error) error {
 	return replace(ctx, path, func(current string) (string, error) {
 		c := loadInst(path, current)
@@ -70,7 +69,7 @@ func EditVGs(ctx context.Context, path string, change func(*VGs) error) error {
 	})
 }
 
-// replace writes what change makes of a file's content.
+// replace rewrites a file with the result of applying change to its content.
 func replace(ctx context.Context, path string, change func(current string) (string, error)) (err error) {
 	defer func() {
 		if err != nil && !strings.HasPrefix(err.Error(), "dss: ") {

@@ -23,7 +23,7 @@ const (
 
 const typeLetters = "d-l"
 
-// String gives the letter that "dsscmd ls" prints: d, - or l.
+// String returns the letter that "dsscmd ls" prints: d, - or l.
 func (t FileType) String() string {
 	if t < numTypes {
 		return typeLetters[t : t+1]
@@ -38,23 +38,23 @@ type Entry struct {
 	Name    string
 	Created time.Time
 	Size    int64 // allocated
-	Written int64 // the length of the content; -1 when the output does not tell
-	// Initialized is up to where the content has been written at least once; -1
-	// when the output does not tell (option -w 1 asks for it).
+	Written int64 // length of the content; -1 if the output omits it
+	// Initialized is the offset up to which the content has been written at least once, or -1 if
+	// the output omits it (option -w 1 includes it).
 	Initialized int64
-	// FID and NodeID are the server's numbers of the file. HasIDs is false when
-	// the output does not tell: releases before 6.0.0 leave them out, and with a
-	// FID of five digits or more the two columns run into each other.
+	// FID and NodeID are the server's identifiers for the file. HasIDs is false if they are
+	// unavailable: releases before 6.0.0 omit them, and a FID of five or more digits makes the two
+	// columns run together.
 	FID, NodeID uint64
 	HasIDs      bool
 }
 
-// entryColumns are those that must be there.
+// entryColumns lists the required columns.
 var entryColumns = [...]string{"type", "time", "size", "name"}
 
-// ParseEntries reads the output of "dsscmd ls". m is the unit that option -m
-// asked for, [MeasureBytes] without it; loc is the time zone of the machine
-// that printed it. Columns that it does not know are left out.
+// ParseEntries parses the output of "dsscmd ls". m is the unit given with option -m, or
+// [MeasureBytes] without that option. loc is the time zone of the machine that printed the output.
+// Unknown columns are ignored.
 func ParseEntries(text string, m Measure, loc *time.Location) ([]Entry, error) {
 	lines := outputLines(text)
 	i := slices.IndexFunc(lines, func(l outputLine) bool { return strings.HasPrefix(l.text, "type ") })
@@ -78,13 +78,13 @@ func ParseEntries(text string, m Measure, loc *time.Location) ([]Entry, error) {
 		}
 		entries = append(entries, e)
 	}
-	return nil, &OutputError{Verb: "ls", Reason: "the end is missing"}
+	return nil, &OutputError{Verb: "ls", Reason: "the output is truncated"}
 }
 
 func parseEntry(line outputLine, header []string, m Measure, loc *time.Location) (Entry, error) {
 	fields := strings.Fields(line.text)
 	if n := len(header); n > 1 && len(fields) == n && header[n-2] == "fid" && header[n-1] == "node_id" {
-		// The time counts for two, so one is missing: the ids run together.
+		// The time takes two fields, so one field is missing: the IDs have run together.
 		header, fields = header[:n-2], fields[:n-1]
 	}
 	if len(fields) < len(header)+1 {

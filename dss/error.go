@@ -14,25 +14,25 @@ import (
 	"syscall"
 )
 
-// What callers branch on, beside [fs.ErrNotExist], [fs.ErrExist],
-// [fs.ErrPermission], [fs.ErrInvalid], [os.ErrDeadlineExceeded],
-// [errors.ErrUnsupported] and the numbers of the operating system, ENOSPC and
-// ENOTEMPTY for instance. An [*Error] matches those that fit.
+// Errors that callers can test for, in addition to [fs.ErrNotExist], [fs.ErrExist],
+// [fs.ErrPermission], [fs.ErrInvalid], [os.ErrDeadlineExceeded], [errors.ErrUnsupported] and system
+// errors such as ENOSPC and ENOTEMPTY. An [*Error] matches those that apply.
 var (
-	// ErrNoVolumeGroup: no volume group has that name. It matches
-	// fs.ErrNotExist, too.
+	// ErrNoVolumeGroup means that no volume group has that name. Such an error also matches
+	// fs.ErrNotExist.
 	ErrNoVolumeGroup = errors.New("dss: no such volume group")
-	// ErrWrongType: a directory, file or link where another one was expected.
+	// ErrWrongType means that a path is a directory, file or link, but a different type was
+	// expected.
 	ErrWrongType = errors.New("dss: wrong type of file")
-	// ErrUnreachable: nobody answers at the server's socket.
+	// ErrUnreachable means that the server's socket does not accept connections.
 	ErrUnreachable = errors.New("dss: server cannot be reached")
-	// ErrConnectionLost: the server went away during a request; whether it was
-	// carried out is not known.
+	// ErrConnectionLost means that the connection was lost during a request, which may or may not
+	// have been carried out.
 	ErrConnectionLost = errors.New("dss: connection to the server lost")
-	// ErrServerRestarted: the process has served an earlier life of the server
-	// and can serve no other.
+	// ErrServerRestarted means that the process was connected to the server before a restart and
+	// cannot reconnect.
 	ErrServerRestarted = errors.New("dss: server was restarted")
-	// ErrNotMaster: only the master instance can do it.
+	// ErrNotMaster means that the operation requires the master instance.
 	ErrNotMaster = errors.New("dss: not the master")
 )
 
@@ -42,27 +42,26 @@ type Cause struct {
 	Text string
 }
 
-// Error is an error of DSS: what was being done, and the number and text that
-// the server or its client library gave.
+// Error is a DSS error: the failed operation, and the number and text that the server or its client
+// library returned.
 type Error struct {
-	Op   string // what was being done, "mkdir"; may be empty
-	Path string // to what; may be empty
-	Code Code   // 0 when DSS gave none, as it does for a closed handle
+	Op   string // the operation, such as "mkdir"; may be empty
+	Path string // its object; may be empty
+	Code Code   // 0 if DSS returned none, as for a closed handle
 	Text string
-	// Earlier are the errors that DSS reported before this one, the first one
-	// first. They are its causes where Code only says that a request failed
-	// (2403, 2418); otherwise they can be left over from earlier calls.
+	// Earlier holds the errors that DSS reported before this one, oldest first. They are its causes
+	// if Code only indicates a failed request (2403, 2418). Otherwise they may be left over from
+	// earlier calls.
 	Earlier []Cause
-	// Remote is the error of the master, when the request was handed on to it
-	// (2417).
+	// Remote is the master's error, if the request was forwarded to the master (2417).
 	Remote *Error
 }
 
-// NewError makes an error of what dss_get_error or dsscmd gave: the number of
-// the first error, and its text with further lines "ERR-02403, text", one for
-// each error after it. The last one is the newest and becomes Code and Text; but
-// where the connection was lost, that does: the library then goes on without an
-// answer, and reads errors out of nothing.
+// NewError builds an error from the result of dss_get_error or dsscmd. code is the number of the
+// first error, and text is its message followed by one line of the form "ERR-02403, text" for each
+// later error. The last error is the newest and provides Code and Text. If the connection was lost,
+// that error is used instead, because the library then continues without a response and reports
+// spurious errors.
 func NewError(op, path string, code Code, text string) *Error {
 	chain := []Cause{{Code: code}}
 	for line := range strings.SplitSeq(text, "\n") {
@@ -97,8 +96,8 @@ func NewError(op, path string, code Code, text string) *Error {
 	return e
 }
 
-// isLost reports whether an error says that the connection is gone: "closed", or
-// that a further request does not fit behind the one that had no answer.
+// isLost reports whether an error means that the connection is gone: either it is closed, or a new
+// request does not fit in the buffer after one that got no response.
 func isLost(code Code) bool { return code == CodeConnectionClosed || code == codePacketSend }
 
 // chainedError reads "ERR-02403, text".
@@ -134,7 +133,7 @@ func osError(text string) (int, string, bool) {
 	return n, message, true
 }
 
-// Error gives operation, object, number and text.
+// Error returns operation, object, number and text.
 func (e *Error) Error() string {
 	var b strings.Builder
 	b.WriteString("dss: ")
@@ -162,7 +161,7 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// causes gives the earlier errors that explain this one, each number once.
+// causes returns the earlier errors that explain this one, without duplicate numbers.
 func (e *Error) causes() []Cause {
 	if e.Code != CodeClient && e.Code != CodeConnect {
 		return nil
@@ -176,7 +175,7 @@ func (e *Error) causes() []Cause {
 	return causes
 }
 
-// Unwrap gives the error of the master, if any.
+// Unwrap returns the error of the master, if any.
 func (e *Error) Unwrap() error {
 	if e.Remote == nil {
 		return nil
@@ -192,7 +191,7 @@ func (e *Error) Is(target error) bool {
 	return slices.ContainsFunc(e.causes(), func(c Cause) bool { return meaning(c.Code, c.Text, target) })
 }
 
-// meaning translates one number.
+// meaning reports whether one error number matches target.
 func meaning(code Code, text string, target error) bool {
 	switch code {
 	case CodeNotExist:
@@ -229,7 +228,7 @@ func meaning(code Code, text string, target error) bool {
 		if target == ErrUnreachable {
 			return true
 		}
-		// A missing socket is no missing file: fs.ErrNotExist does not match.
+		// A missing socket is not a missing file, so fs.ErrNotExist does not match.
 		n, _, ok := osError(text)
 		return ok && n != 0 && (target == syscall.Errno(n) || target == fs.ErrPermission && syscall.Errno(n) == syscall.EACCES)
 	case CodeVolumeRead, CodeVolumeWrite, 2060:
@@ -239,8 +238,7 @@ func meaning(code Code, text string, target error) bool {
 	return false
 }
 
-// osReason reads the number of the operating system at the end of "Read volume
-// '/dev/x' failed, volume id 0, reason 22".
+// osReason parses the errno at the end of "Read volume '/dev/x' failed, volume id 0, reason 22".
 func osReason(text string) (int, bool) {
 	_, number, ok := strings.Cut(text, ", reason ")
 	n, err := strconv.Atoi(strings.TrimSpace(number))

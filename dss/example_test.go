@@ -25,8 +25,8 @@ LSNR_PATH=/opt/dss/dss0
 		fmt.Println(p)
 	}
 	// Output:
-	// dss_inst.ini:2: DSS_NODES_LIST: offset 18: no blanks are allowed in the list: write "1:127.0.0.1:18102" (blank)
-	// dss_inst.ini:3: DISK_LOCK_FILE_PATH: has another name in this release: write _DISK_LOCK_FILE_PATH (renamed-key)
+	// dss_inst.ini:2: DSS_NODES_LIST: offset 18: spaces are not allowed in the list: write "1:127.0.0.1:18102" (blank)
+	// dss_inst.ini:3: DISK_LOCK_FILE_PATH: has a different name in this release: write _DISK_LOCK_FILE_PATH (renamed-key)
 }
 
 func ExampleInst_Set() {
@@ -79,7 +79,7 @@ func ExampleParseNodes() {
 	fmt.Println(err)
 	// Output:
 	// 10.0.0.2:1611 false <nil>
-	// dss: invalid configuration: offset 16: "0": the id is there twice, the server takes the last entry: first at offset 0 (duplicate-node); offset 27: "80": port must be from 1024 to 65535 (port-range)
+	// dss: invalid configuration: offset 16: "0": duplicate id; the server uses the last entry: first at offset 0 (duplicate-node); offset 27: "80": port must be from 1024 to 65535 (port-range)
 }
 
 func ExampleLintCluster() {

@@ -8,10 +8,9 @@ import (
 	"strings"
 )
 
-// failure finds in the output of a failed command the line that says why, and
-// DSS's error, when the output has one. dsscmd prints a sentence, and below it
-// " detail reason [2241] : text"; the last of these counts, and some texts go on
-// in further lines.
+// failure extracts the line that gives the cause from a failed command's output, and the DSS error
+// if there is one. dsscmd prints a sentence followed by " detail reason [2241] : text". The last
+// such line is used, and its text may continue on further lines.
 func failure(verb, output string) (string, *Error) {
 	var sentence, last string
 	var found *Error
@@ -42,7 +41,7 @@ func failure(verb, output string) (string, *Error) {
 	return sentence, found
 }
 
-// isComplaint reports whether a line says that something failed.
+// isComplaint reports whether a line reports a failure.
 func isComplaint(text string) bool {
 	for _, word := range [...]string{"Failed", "failed", "error", "not exist", "not found", "invalid", "hit no args"} {
 		if strings.Contains(text, word) {
@@ -52,8 +51,7 @@ func isComplaint(text string) bool {
 	return false
 }
 
-// ParseFailure gives DSS's error in the output of a command that failed, nil
-// when it has none.
+// ParseFailure returns the DSS error in the output of a failed command, or nil if there is none.
 func ParseFailure(verb, output string) error {
 	if _, err := failure(verb, output); err != nil {
 		return err

@@ -15,23 +15,23 @@ import (
 	"time"
 )
 
-// ErrNotFenced is matched by every [FenceError]: it is not proven that the
-// instance cannot write any more.
+// ErrNotFenced is matched by every [FenceError]. It means that the instance may still be able to
+// write.
 var ErrNotFenced = errors.New("dss: not proven to be fenced")
 
 // DefaultFenceInterval is the pause between two attempts of [Cmd.Fence].
 const DefaultFenceInterval = 500 * time.Millisecond
 
-// FenceOptions are for [Cmd.Fence]. The zero value is what one should use.
+// FenceOptions configures [Cmd.Fence]. The zero value is recommended.
 type FenceOptions struct {
-	Interval time.Duration // pause between attempts; 0 is DefaultFenceInterval
-	// EntryVolumesOnly accepts the answer of inq_reg alone, as CM does: it is
-	// about the entry volumes, and not about whether a reservation is held. It is
-	// for volumes where "inq -t reg" does not work (DISK_TYPE=VTABLE).
+	Interval time.Duration // pause between attempts; 0 means DefaultFenceInterval
+	// EntryVolumesOnly accepts the result of inq_reg as sufficient, as CM does. That result covers
+	// only the entry volumes and does not show whether a reservation is held. Use it for volumes on
+	// which "inq -t reg" does not work (DISK_TYPE=VTABLE).
 	EntryVolumesOnly bool
 }
 
-// Fenced says why an instance is known to be fenced.
+// Fenced is the evidence that an instance is fenced.
 type Fenced struct {
 	Victim       int
 	Attempts     int
@@ -40,25 +40,24 @@ type Fenced struct {
 	Volumes      []Reservation // every volume; nil with EntryVolumesOnly
 }
 
-// FenceError says what is known of an instance that could not be proven to be
-// fenced: what the last attempt saw that was not cut off. The instance may be
-// fenced nevertheless, wholly or at some volumes.
+// FenceError reports that an instance could not be proven to be fenced, with the observations of
+// the last uninterrupted attempt. The instance may still be fenced, on all volumes or on some.
 type FenceError struct {
 	Victim   int
 	Attempts int
 	Elapsed  time.Duration
-	// Kicked: a kickh ended without error, which proves nothing.
+	// Kicked indicates that a kickh succeeded, which is not proof of fencing.
 	Kicked       bool
-	KickErr      error         // of the last kickh
-	Registration *Registration // the last answer of inq_reg; nil when there was none
-	RegErr       error         // of the last inq_reg
-	Volumes      []Reservation // the last answer of "inq -t reg"; nil when there was none
-	VolumesErr   error         // of the last "inq -t reg"
-	Reason       string        // what is missing for a proof
-	Err          error         // why there was no further attempt: the context's error, or one that will not heal
+	KickErr      error         // error of the last kickh
+	Registration *Registration // the last result of inq_reg; nil if there was none
+	RegErr       error         // error of the last inq_reg
+	Volumes      []Reservation // the last result of "inq -t reg"; nil if there was none
+	VolumesErr   error         // error of the last "inq -t reg"
+	Reason       string        // why the proof is incomplete
+	Err          error         // why retrying stopped: the context's error, or a permanent error
 }
 
-// Error says what is missing, and the errors behind it.
+// Error returns the reason and the underlying errors.
 func (e *FenceError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: instance %d, after %d attempts in %s: %s", ErrNotFenced, e.Victim, e.Attempts, e.Elapsed.Round(time.Millisecond), e.Reason)
@@ -71,25 +70,22 @@ func (e *FenceError) Error() string {
 // Is makes every FenceError match [ErrNotFenced].
 func (e *FenceError) Is(target error) bool { return target == ErrNotFenced }
 
-// Unwrap gives the errors behind it.
+// Unwrap returns the underlying errors.
 func (e *FenceError) Unwrap() []error {
 	return slices.DeleteFunc([]error{e.KickErr, e.RegErr, e.VolumesErr, e.Err}, func(err error) bool { return err == nil })
 }
 
-// Fence takes another instance's right to write away and proves it: kickh, then
-// seen by inq_reg to be registered at no entry volume, then seen by
-// "inq -t reg" that no volume at all has its key and that every volume has a
-// reservation, held by somebody else. A reservation is what keeps out those who
-// are not registered: without one, an instance without a key can write.
+// Fence revokes another instance's write access and verifies the result. It runs kickh, checks with
+// inq_reg that the instance is not registered on any entry volume, and checks with "inq -t reg"
+// that no volume has its key and that every volume is reserved by another instance. The reservation
+// is what blocks unregistered instances; without one, an instance can write even without a key.
 //
-// It tries again until all of that is seen in one attempt, or ctx ends, or an
-// error shows that it never will; give ctx a deadline. The error then is a
-// [*FenceError].
+// Fence retries until one attempt verifies all of this, ctx is done, or a permanent error occurs,
+// so ctx should have a deadline. The error is a [*FenceError].
 //
-// What it proves holds at that moment. Whoever runs reghl on the victim's host
-// undoes it: dss_contrl.sh does when it starts a server. So keep membership
-// from coming back before the victim has been cleaned. Plain files as volumes
-// have no reservations and cannot be fenced.
+// The result holds only at that moment. Running reghl on the victim's host undoes it, and
+// dss_contrl.sh does so when it starts a server. Prevent the victim from rejoining until it has
+// been cleaned. Volumes that are plain files have no reservations and cannot be fenced.
 func (c Cmd) Fence(ctx context.Context, victim int, opts FenceOptions) (Fenced, error) {
 	f := fencing{cmd: c, opts: opts, start: time.Now(), err: FenceError{Victim: victim}}
 	if err := f.possible(); err != nil {
@@ -108,7 +104,7 @@ func (c Cmd) Fence(ctx context.Context, victim int, opts FenceOptions) (Fenced, 
 			return Fenced{victim, f.err.Attempts, time.Since(f.start), *f.err.Registration, f.err.Volumes}, nil
 		}
 		if ctx.Err() != nil && before.Attempts > 0 {
-			// This attempt was cut off: what the one before it saw tells more.
+			// This attempt was interrupted, so the previous one has more useful observations.
 			before.Attempts, before.Kicked = f.err.Attempts, f.err.Kicked
 			f.err = before
 			return Fenced{}, f.fail(context.Cause(ctx))
@@ -129,11 +125,11 @@ type fencing struct {
 	cmd   Cmd
 	opts  FenceOptions
 	start time.Time
-	self  int        // -1 when it is not known
+	self  int        // -1 if unknown
 	err   FenceError // what is known so far
 }
 
-// possible refuses what kickh would, and what Go could not start.
+// possible rejects requests that kickh would reject or that could not be started.
 func (f *fencing) possible() error {
 	if err := f.cmd.Validate(); err != nil {
 		return err
@@ -156,14 +152,14 @@ func (f *fencing) possible() error {
 
 func (f *fencing) fail(err error) error {
 	f.err.Err, f.err.Elapsed = err, time.Since(f.start)
-	if f.err.KickErr == err { // say it once
+	if f.err.KickErr == err { // avoid reporting it twice
 		f.err.Err = nil
 	}
 	return &f.err
 }
 
-// attempt kicks once and looks. It reports whether the proof is complete, and
-// otherwise leaves in f.err what is missing.
+// attempt runs kickh once and verifies the result. It reports whether the proof is complete, and
+// otherwise records in f.err what is missing.
 func (f *fencing) attempt(ctx context.Context) bool {
 	e := &f.err
 	e.Attempts++
@@ -184,7 +180,7 @@ func (f *fencing) attempt(ctx context.Context) bool {
 	}
 	if !f.opts.EntryVolumesOnly {
 		if e.Volumes, e.VolumesErr = f.cmd.Reservations(ctx); e.VolumesErr != nil {
-			e.Reason = "it is registered at no entry volume, the other volumes are not known"
+			e.Reason = "it is not registered on any entry volume, but the state of the other volumes is unknown"
 			return false
 		}
 		if e.Reason = unfenced(e.Volumes, e.Victim, f.self); e.Reason != "" {
@@ -192,13 +188,13 @@ func (f *fencing) attempt(ctx context.Context) bool {
 		}
 	}
 	if e.KickErr != nil {
-		e.Reason = "it is registered nowhere, but kickh failed, which also clears its locks"
+		e.Reason = "it is not registered on any volume, but kickh failed, so its locks may not be cleared"
 		return false
 	}
 	return true
 }
 
-// hopeless gives an error that another attempt cannot mend.
+// hopeless returns an error that a retry cannot fix, or nil.
 func (f *fencing) hopeless() error {
 	for _, err := range []error{f.err.KickErr, f.err.RegErr, f.err.VolumesErr} {
 		var failed *CommandError
@@ -213,7 +209,7 @@ func (f *fencing) hopeless() error {
 	return nil
 }
 
-// unproven says why an answer of inq_reg is no proof, "" when it is.
+// unproven returns why a result of inq_reg is not proof of fencing, or "" if it is.
 func unproven(reg Registration, victim, self int) string {
 	switch {
 	case reg.State != RegNone:
@@ -228,8 +224,8 @@ func unproven(reg Registration, victim, self int) string {
 	return ""
 }
 
-// unfenced says at which volumes the victim could still write, "" when at none.
-// self must be registered everywhere: what it cannot see it cannot vouch for.
+// unfenced describes the volumes to which the victim could still write, or returns "" if there are
+// none. self must be registered on every volume, because it cannot verify a volume otherwise.
 func unfenced(volumes []Reservation, victim, self int) string {
 	if len(volumes) == 0 {
 		return "no volume is seen"

@@ -84,7 +84,7 @@ func TestFenceThatCannotBeProven(t *testing.T) {
 		"no reservation":        {map[string]string{"kickh": kicks, "inq_reg": gone, "inq": table + "echo '/dev/a 1 - 0'\n" + end}, quick, "/dev/a has no reservation", true},
 		"reserved by it":        {map[string]string{"kickh": kicks, "inq_reg": gone, "inq": table + "echo '/dev/a 1 1 0'\n" + end}, quick, "/dev/a is reserved by it", true},
 		"two volumes":           {map[string]string{"kickh": kicks, "inq_reg": gone, "inq": table + "echo '/dev/a 1 0 1'\necho '/dev/b 1 2 2'\n" + end}, quick, "/dev/a has its key, /dev/b does not have this host's key", true},
-		"kickh fails":           {map[string]string{"kickh": "exit 255", "inq_reg": gone, "inq": clean}, quick, "it is registered nowhere, but kickh failed, which also clears its locks", false},
+		"kickh fails":           {map[string]string{"kickh": "exit 255", "inq_reg": gone, "inq": clean}, quick, "it is not registered on any volume, but kickh failed, so its locks may not be cleared", false},
 		"as CM, registered":     {map[string]string{"kickh": kicks, "inq_reg": registered}, dss.FenceOptions{Interval: time.Millisecond, EntryVolumesOnly: true}, "it is registered", true},
 	} {
 		err := fenceTwice(newStandIn(t, test.verbs), test.opts)

@@ -17,16 +17,15 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// maxFile is how long a file can be, in bytes (DSS_MAX_FILE_SIZE).
+// maxFile is the maximum file size in bytes (DSS_MAX_FILE_SIZE).
 const maxFile = 8 << 40
 
-// File is an open file. Its methods may be used at the same time. Offsets and
-// lengths can be any; those that are multiples of 512 cost least, and for reads
-// offsets that are multiples of 8192.
+// File is an open file. It is safe for concurrent use. Any offset and length is allowed, but
+// multiples of 512 are fastest, as are multiples of 8192 for read offsets.
 //
-// A file stays open when the server is restarted: the next call opens it again
-// by its path. When that is then another file's, the error is [ErrReplaced].
-// Read, Write and Seek use an offset that is the File's own.
+// A file stays open across a server restart: the next call reopens it by its path. If the path then
+// refers to a different file, the error is [ErrReplaced]. Each File has its own offset for Read,
+// Write and Seek.
 type File struct {
 	c *Client
 	o *openFile
@@ -39,17 +38,17 @@ var _ interface {
 	io.WriterAt
 } = (*File)(nil)
 
-// openFile is what all Files for one opening share.
+// openFile is the state shared by all Files for one open call.
 type openFile struct {
 	access  int      // os.O_RDONLY, os.O_WRONLY or os.O_RDWR
-	created FileInfo // as it was when it was opened first; zero when that is not known
-	turns   *turns   // of all who write to the file through this client
+	created FileInfo // as of the first open; zero if unknown
+	turns   *turns   // coordinates all writers of the file in this client
 
-	// The lock of open is held while the file is opened again: others that want
-	// the handle would have to do the same.
+	// The lock is held while the file is reopened, because other callers that need the handle would
+	// otherwise reopen it too.
 	open struct {
 		sync.Mutex
-		life   uint64 // of the handle
+		life   uint64 // the life that the handle belongs to
 		handle int32
 		closed bool
 	}
@@ -57,8 +56,8 @@ type openFile struct {
 		sync.Mutex
 		path string
 	}
-	aligned atomic.Bool // writes of whole blocks only
-	raw     atomic.Bool // gaps are left as they are
+	aligned atomic.Bool // write only whole blocks
+	raw     atomic.Bool // do not fill gaps with zeros
 	seek    struct {
 		sync.Mutex
 		offset int64
@@ -76,17 +75,16 @@ func (c *Client) Open(ctx context.Context, path string) (*File, error) {
 	return c.OpenFile(ctx, path, os.O_RDONLY)
 }
 
-// Create opens a file for reading and writing, made if it is missing, and
-// emptied if it is there.
+// Create opens a file for reading and writing. It creates the file if it is missing and truncates
+// it otherwise.
 func (c *Client) Create(ctx context.Context, path string) (*File, error) {
 	return c.OpenFile(ctx, path, os.O_RDWR|os.O_CREATE|os.O_TRUNC)
 }
 
-// OpenFile opens a file with flags of package os: one of O_RDONLY, O_WRONLY and
-// O_RDWR, and O_CREATE, O_EXCL, O_TRUNC, which DSS itself ignores. They are
-// requests of their own here: cut off between two of them, a file may have been
-// made and not opened. Other flags are refused; appending is nothing that DSS
-// can do.
+// OpenFile opens a file with the flags of package os: one of O_RDONLY, O_WRONLY and O_RDWR, and
+// optionally O_CREATE, O_EXCL and O_TRUNC. DSS itself ignores the last three, so they are
+// implemented as separate requests, and an interrupted call may have created the file without
+// opening it. Other flags are rejected. DSS does not support appending.
 func (c *Client) OpenFile(ctx context.Context, path string, flag int) (*File, error) {
 	const op = "open"
 	const access = os.O_RDONLY | os.O_WRONLY | os.O_RDWR
@@ -95,9 +93,9 @@ func (c *Client) OpenFile(ctx context.Context, path string, flag int) (*File, er
 	}
 	switch {
 	case flag&^(access|os.O_CREATE|os.O_EXCL|os.O_TRUNC) != 0 || flag&access == access:
-		return nil, refuse(op, path, CodeInvalid, "flags that DSS has not")
+		return nil, refuse(op, path, CodeInvalid, "DSS does not support these flags")
 	case flag&os.O_TRUNC != 0 && flag&access == os.O_RDONLY:
-		return nil, refuse(op, path, CodePermission, "a file that is emptied must be opened for writing")
+		return nil, refuse(op, path, CodePermission, "O_TRUNC requires write access")
 	}
 	if flag&os.O_CREATE != 0 {
 		err := c.Mkfile(ctx, path, false)
@@ -147,8 +145,8 @@ func (f *File) first(ctx context.Context) error {
 	return nil
 }
 
-// openIn gets a handle of a life. The caller has the lock of open, or the file
-// alone.
+// openIn opens a handle in the given life. The caller must hold the lock of open or have exclusive
+// access to the file.
 func (f *File) openIn(ctx context.Context, l *life, path string) (err error, again bool) {
 	r, err := l.Call(ctx, dsscall.Call{Op: dsscall.OpOpen, A: path, Flags: int32(f.o.access)})
 	if err != nil || r.Failed {
@@ -174,8 +172,8 @@ func (f *File) openIn(ctx context.Context, l *life, path string) (err error, aga
 	return nil, false
 }
 
-// handle gives the handle for a life, and opens the file again when it has only
-// that of an earlier one.
+// handle returns the file's handle in a life. It reopens the file if its handle belongs to an
+// earlier life.
 func (f *File) handle(ctx context.Context, l *life) (handle int32, path string, err error, again bool) {
 	o := f.o
 	path = o.path()
@@ -192,7 +190,7 @@ func (f *File) handle(ctx context.Context, l *life) (handle int32, path string, 
 	return o.open.handle, path, nil, false
 }
 
-// do makes a call that works on the handle.
+// do makes a call on the file's handle.
 func (f *File) do(ctx context.Context, op string, call dsscall.Call) (dsscall.Result, error) {
 	for again := false; ; again = true {
 		l, err := f.c.lifeNow(ctx)
@@ -215,13 +213,13 @@ func (f *File) do(ctx context.Context, op string, call dsscall.Call) (dsscall.Re
 	}
 }
 
-// Name is the path that the file was opened by, or renamed to.
+// Name returns the path with which the file was opened, or to which it was renamed.
 func (f *File) Name() string { return f.o.path() }
 
-// On gives the file for use with the client of [Client.Pin].
+// On returns the file for use with the client of [Client.Pin].
 func (f *File) On(c *Client) *File { return &File{c, f.o} }
 
-// Close closes the file. A file whose server has gone is closed, too.
+// Close closes the file. It succeeds even if the server has stopped.
 func (f *File) Close() error {
 	o, s := f.o, f.c.s
 	s.mu.Lock()
@@ -239,7 +237,7 @@ func (f *File) Close() error {
 	o.open.closed = true
 	l := s.current.Load()
 	if l == nil || l.isOver() || l.number != o.open.life || s.closed.Load() {
-		return nil // the handle ended with its process
+		return nil // the handle was released when its process exited
 	}
 	if f.c.pinned != nil {
 		l = f.c.pinned
@@ -255,8 +253,7 @@ func (f *File) Close() error {
 	return err
 }
 
-// Stat describes the file. An instance that is not master may tell an older
-// length.
+// Stat describes the file. An instance that is not the master may report a stale length.
 func (f *File) Stat() (fs.FileInfo, error) {
 	info, err := f.info(context.Background())
 	if err != nil {
@@ -276,20 +273,20 @@ func (f *File) info(ctx context.Context) (FileInfo, error) {
 	return info, err
 }
 
-// Allocated tells how many bytes of the volumes the file takes.
+// Allocated returns the number of bytes that the file occupies on the volumes.
 func (f *File) Allocated(ctx context.Context) (int64, error) {
 	r, err := f.do(ctx, "allocated", dsscall.Call{Op: dsscall.OpAllocated})
 	return r.N, err
 }
 
-// AllocationUnit tells in which steps the volume group gives room, in bytes.
+// AllocationUnit returns the size in bytes of the units in which the volume group allocates space.
 func (f *File) AllocationUnit(ctx context.Context) (int64, error) {
 	r, err := f.do(ctx, "allocation unit", dsscall.Call{Op: dsscall.OpUnit})
 	return r.N, err
 }
 
-// renamed notes the new name for open files, which would otherwise be looked
-// for by the old one after a restart of the server.
+// renamed updates the paths of open files, so that they are reopened by the new name after a server
+// restart.
 func (s *shared) renamed(from, to string) {
 	s.mu.Lock()
 	files := slices.Collect(maps.Keys(s.mu.files))

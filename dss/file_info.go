@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// FileInfo describes a file of a volume group. It is comparable, and an
-// [fs.FileInfo].
+// FileInfo describes a file in a volume group. It is comparable and implements [fs.FileInfo].
 type FileInfo struct {
 	name             string
 	kind             FileType
@@ -22,20 +21,20 @@ type FileInfo struct {
 
 var _ fs.FileInfo = FileInfo{}
 
-// Name is the last name of the path that was asked for.
+// Name returns the last element of the requested path.
 func (i FileInfo) Name() string { return i.name }
 
-// Size is the length of the content in bytes: what was written.
+// Size returns the written length of the content in bytes.
 func (i FileInfo) Size() int64 { return i.size }
 
-// Allocated is how many bytes of the volumes the file takes.
+// Allocated returns the number of bytes that the file occupies on the volumes.
 func (i FileInfo) Allocated() int64 { return i.allocated }
 
-// Type says what it is.
+// Type returns the file's type.
 func (i FileInfo) Type() FileType { return i.kind }
 
-// Mode is the type, and permissions that are not DSS's: only the user that the
-// server runs as gets to its files at all.
+// Mode returns the type with fixed permissions. DSS has no permissions; only the server's user can
+// access its files.
 func (i FileInfo) Mode() fs.FileMode {
 	switch i.kind {
 	case TypeDir:
@@ -46,23 +45,22 @@ func (i FileInfo) Mode() fs.FileMode {
 	return 0o600
 }
 
-// ModTime is when the content was changed, to the second.
+// ModTime returns the time of the last content change, to the second.
 func (i FileInfo) ModTime() time.Time { return i.updated }
 
-// Created is when the file was made, to the second.
+// Created returns the creation time, to the second.
 func (i FileInfo) Created() time.Time { return i.created }
 
 // IsDir reports whether it is a directory.
 func (i FileInfo) IsDir() bool { return i.kind == TypeDir }
 
-// Sys is nil.
+// Sys returns nil.
 func (i FileInfo) Sys() any { return nil }
 
-// String gives what ls -l would.
+// String formats the file like ls -l.
 func (i FileInfo) String() string { return fs.FormatFileInfo(i) }
 
-// fileType translates dss_item_type_t: 3 and 4 are links of which is known where
-// they lead.
+// fileType translates dss_item_type_t. The values 3 and 4 are links with a known target type.
 func fileType(t uint32) FileType {
 	if t >= uint32(numTypes) {
 		return TypeLink
@@ -70,8 +68,8 @@ func fileType(t uint32) FileType {
 	return FileType(t)
 }
 
-// parseInfo reads a dss_stat_t. The name in it is the library's: that of the
-// target for a link.
+// parseInfo parses a dss_stat_t. The name is the one that the library reports, which for a link is
+// that of the target.
 func parseInfo(op, path string, b []byte) (FileInfo, error) {
 	if len(b) < statSize {
 		return FileInfo{}, wrap(op, path, ErrOutput)
@@ -91,16 +89,16 @@ type dirEntry struct {
 	kind      FileType
 }
 
-// Name is the entry's name.
+// Name returns the entry's name.
 func (e *dirEntry) Name() string { return e.name }
 
 // IsDir reports whether it is a directory.
 func (e *dirEntry) IsDir() bool { return e.kind == TypeDir }
 
-// Type is the type as fs knows it.
+// Type returns the type bits of the entry's mode.
 func (e *dirEntry) Type() fs.FileMode { return FileInfo{kind: e.kind}.Mode().Type() }
 
-// Info asks the server.
+// Info queries the server.
 func (e *dirEntry) Info() (fs.FileInfo, error) {
 	info, err := e.c.Lstat(context.Background(), e.dir+"/"+e.name)
 	if err != nil {
@@ -109,5 +107,5 @@ func (e *dirEntry) Info() (fs.FileInfo, error) {
 	return info, nil
 }
 
-// String gives what ls would.
+// String formats the entry like ls.
 func (e *dirEntry) String() string { return fs.FormatDirEntry(e) }

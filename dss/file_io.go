@@ -11,7 +11,8 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// ReadAt reads len(p) bytes from offset on; fewer, and io.EOF, at the end.
+// ReadAt reads len(p) bytes starting at offset. At the end of the file it returns fewer bytes and
+// io.EOF.
 func (f *File) ReadAt(p []byte, offset int64) (int, error) {
 	return f.ReadAtContext(context.Background(), p, offset)
 }
@@ -19,11 +20,11 @@ func (f *File) ReadAt(p []byte, offset int64) (int, error) {
 // ReadAtContext is [File.ReadAt] with a context.
 func (f *File) ReadAtContext(ctx context.Context, p []byte, offset int64) (int, error) {
 	const op = "read"
-	if offset < 0 { // the library would say that all went well
+	if offset < 0 { // the library would report success
 		return 0, refuse(op, f.Name(), CodeInvalid, "negative offset")
 	}
 	if f.o.access == os.O_WRONLY {
-		return 0, refuse(op, f.Name(), CodePermission, "the file is open for writing")
+		return 0, refuse(op, f.Name(), CodePermission, "the file is open for writing only")
 	}
 	n := 0
 	for n < len(p) {
@@ -44,9 +45,9 @@ func (f *File) ReadAtContext(ctx context.Context, p []byte, offset int64) (int, 
 	return n, nil
 }
 
-// WriteAt writes p at offset, and makes the file longer where it ends before: with
-// zeros up to offset, see [File.SetRawGaps]. Cut off, it tells how much was written
-// for certain; of what follows some or all may have been.
+// WriteAt writes p at offset and extends the file if necessary. A gap before offset is filled with
+// zeros; see [File.SetRawGaps]. If the write is interrupted, the count is the number of bytes known
+// to be written, and any part of the rest may have been written too.
 func (f *File) WriteAt(p []byte, offset int64) (int, error) {
 	return f.WriteAtContext(context.Background(), p, offset)
 }
@@ -58,9 +59,9 @@ func (f *File) WriteAtContext(ctx context.Context, p []byte, offset int64) (int,
 	case offset < 0: // the library would write somewhere else
 		return 0, refuse(op, f.Name(), CodeInvalid, "negative offset")
 	case offset > maxFile || int64(len(p)) > maxFile-offset:
-		return 0, refuse(op, f.Name(), CodeInvalid, "a file has at most 8 TiB")
+		return 0, refuse(op, f.Name(), CodeInvalid, "a file must not exceed 8 TiB")
 	case f.o.access == os.O_RDONLY:
-		return 0, refuse(op, f.Name(), CodePermission, "the file is open for reading")
+		return 0, refuse(op, f.Name(), CodePermission, "the file is open for reading only")
 	case len(p) == 0:
 		return 0, nil
 	}
@@ -70,7 +71,7 @@ func (f *File) WriteAtContext(ctx context.Context, p []byte, offset int64) (int,
 	return writeParts(ctx, p, offset, f.put)
 }
 
-// writeParts writes p in parts that one request can carry.
+// writeParts writes p in parts that each fit in one request.
 func writeParts(ctx context.Context, p []byte, offset int64, put func(context.Context, []byte, int64) error) (int, error) {
 	n := 0
 	for n < len(p) {
@@ -83,19 +84,18 @@ func writeParts(ctx context.Context, p []byte, offset int64, put func(context.Co
 	return n, nil
 }
 
-// SetAlignedWrites makes writes whose offset or length is no multiple of 512
-// into writes of whole blocks: their ends are read first, and a file that
-// becomes too long by it is cut. The library can do without, by another way to
-// the volume that is not direct; this is for those who want all writes direct.
-// It is not atomic: other programs must not write the same blocks, nor change the
-// length, at the same time. Within a [Client], other writes to the file wait for such a one.
+// SetAlignedWrites converts writes whose offset or length is not a multiple of 512 into whole-block
+// writes. The partial blocks at both ends are read first, and the file is truncated afterwards if
+// the padding extended it. The library can also do unaligned writes, but not with direct I/O, so
+// use this if all writes must be direct. Such a write is not atomic: other programs must not write
+// the same blocks or change the length at the same time. Within a [Client], other writes to the
+// file wait for it.
 func (f *File) SetAlignedWrites(on bool) { f.o.aligned.Store(on) }
 
-// modify reads the blocks that p begins and ends in, writes all blocks, and sets
-// the length.
+// modify reads the first and last block that p touches, writes all blocks, and sets the length.
 func (f *File) modify(ctx context.Context, p []byte, offset int64) (int, error) {
 	if f.o.access != os.O_RDWR {
-		return 0, refuse("write", f.Name(), CodePermission, "aligned writes read first: the file must be open for both")
+		return 0, refuse("write", f.Name(), CodePermission, "aligned writes require the file to be open for reading and writing")
 	}
 	leave, err := f.o.turns.take(ctx)
 	if err != nil {
@@ -125,7 +125,7 @@ func (f *File) modify(ctx context.Context, p []byte, offset int64) (int, error) 
 	return len(p), nil
 }
 
-// Read reads from the File's offset on and moves it.
+// Read reads at the File's offset and advances it.
 func (f *File) Read(p []byte) (int, error) {
 	f.o.seek.Lock()
 	defer f.o.seek.Unlock()
@@ -137,7 +137,7 @@ func (f *File) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write writes at the File's offset and moves it.
+// Write writes at the File's offset and advances it.
 func (f *File) Write(p []byte) (int, error) {
 	f.o.seek.Lock()
 	defer f.o.seek.Unlock()
@@ -146,7 +146,7 @@ func (f *File) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Seek moves the File's offset; its end is the length of the content.
+// Seek sets the File's offset. io.SeekEnd is relative to the length of the content.
 func (f *File) Seek(offset int64, whence int) (int64, error) {
 	f.o.seek.Lock()
 	defer f.o.seek.Unlock()
@@ -161,10 +161,10 @@ func (f *File) Seek(offset int64, whence int) (int64, error) {
 		}
 		offset += info.Size()
 	default:
-		return 0, refuse("seek", f.Name(), CodeInvalid, "no such origin")
+		return 0, refuse("seek", f.Name(), CodeInvalid, "invalid whence")
 	}
 	if offset < 0 || offset > maxFile {
-		return 0, refuse("seek", f.Name(), CodeInvalid, "the offset would not be from 0 to 8 TiB")
+		return 0, refuse("seek", f.Name(), CodeInvalid, "the offset must be between 0 and 8 TiB")
 	}
 	f.o.seek.offset = offset
 	return offset, nil

@@ -12,17 +12,16 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// SetRawGaps leaves ranges of the file that were never written as they are: they show
-// what the volume had there before, another file's content for instance. It makes
-// [File.WriteAt] behind the end, [File.Truncate] and [File.Allocate] quick, and is for
-// callers that then write all of the file, in any order. Otherwise such a range is filled
-// with zeros first, as long as this program is the only one that extends the file.
+// SetRawGaps leaves unwritten ranges of the file uninitialized, so they expose old volume content,
+// such as another file's data. This speeds up [File.WriteAt] past the end, [File.Truncate] and
+// [File.Allocate], and is meant for callers that go on to write the whole file, in any order. By
+// default such ranges are filled with zeros, provided that no other program extends the file.
 //
-// Writes that extend the file run one at a time within a [Client]. Nothing orders several
-// programs: they must set the final length with Truncate before any of them writes.
+// Within a [Client], writes that extend the file run one at a time. Separate programs are not
+// coordinated, so they must set the final length with Truncate before any of them writes.
 func (f *File) SetRawGaps(on bool) { f.o.raw.Store(on) }
 
-// put writes what one request can carry.
+// put writes data that fits in one request.
 func (f *File) put(ctx context.Context, p []byte, offset int64) error {
 	if done, err := f.putShared(ctx, p, offset); done || err != nil {
 		return err
@@ -35,9 +34,9 @@ func (f *File) put(ctx context.Context, p []byte, offset int64) error {
 	return f.putAlone(ctx, p, offset)
 }
 
-// putShared writes beside other writers, unless the write needs the file for itself: because it
-// begins behind the end, or because it moves the end of a file with raw gaps. There the server
-// zeroes the rest of a new page after the write, over whatever a neighbour has put there.
+// putShared writes concurrently with other writers, unless the write needs exclusive access. That
+// is the case if it starts past the end, or if it extends a file with raw gaps: the server then
+// zeroes the rest of a new page after the write, which would overwrite a neighboring write.
 func (f *File) putShared(ctx context.Context, p []byte, offset int64) (done bool, err error) {
 	const op = "write"
 	leave, err := f.o.turns.share(ctx)
@@ -58,7 +57,7 @@ func (f *File) putShared(ctx context.Context, p []byte, offset int64) (done bool
 	return r.N > 0, err
 }
 
-// putAlone is put for a caller that has all turns.
+// putAlone is put for a caller that has exclusive access.
 func (f *File) putAlone(ctx context.Context, p []byte, offset int64) error {
 	const op = "write"
 	return f.extend(ctx, op, offset, func() error {
@@ -68,11 +67,11 @@ func (f *File) putAlone(ctx context.Context, p []byte, offset int64) error {
 }
 
 // extend fills the file with zeros up to a length, unless gaps are raw, and then calls rest. After
-// a failure that is certain the file gets its old length back, which frees the space that it
-// took. The caller has all turns.
+// a definite failure it restores the old length, which frees the allocated space. The caller must
+// have exclusive access.
 func (f *File) extend(ctx context.Context, op string, to int64, rest func() error) error {
 	before, err := f.length(ctx, op)
-	if errors.Is(err, errors.ErrUnsupported) { // of a library whose structures are not known
+	if errors.Is(err, errors.ErrUnsupported) { // the library's structure layout is unknown
 		return rest()
 	}
 	if err != nil {
@@ -91,7 +90,7 @@ func (f *File) extend(ctx context.Context, op string, to int64, rest func() erro
 	}
 	ctx = context.WithoutCancel(ctx)
 	if now, lerr := f.length(ctx, op); lerr != nil || now != filled {
-		return errors.Join(err, lerr) // another program has changed the length: its data must stay
+		return errors.Join(err, lerr) // another program changed the length; keep its data
 	}
 	return errors.Join(err, f.cut(ctx, before))
 }
@@ -104,7 +103,7 @@ func (f *File) fill(ctx context.Context, op string, end, to int64) (int64, error
 	zeros := AlignedBuffer(int(min(to-end, slotBytes)))
 	for end < to {
 		n := min(to-end, int64(len(zeros)))
-		if rest := end % dsscall.BlockSize; rest != 0 { // then all others are whole blocks
+		if rest := end % dsscall.BlockSize; rest != 0 { // align, so that the remaining writes are whole blocks
 			n = min(n, dsscall.BlockSize-rest)
 		}
 		call := dsscall.Call{Op: dsscall.OpWrite, Flags: dsscall.WriteGap, X: end, Y: n, Buf: zeros[:n]}
@@ -113,8 +112,8 @@ func (f *File) fill(ctx context.Context, op string, end, to int64) (int64, error
 		}
 		end += n
 		if length, err := f.length(ctx, op); err != nil || length != end {
-			// Another program has extended the file. Its data must not be overwritten, and
-			// their position is unknown.
+			// Another program has extended the file. Its data must not be overwritten, and its
+			// position is unknown.
 			return end, err
 		}
 	}
@@ -131,46 +130,46 @@ func (f *File) length(ctx context.Context, op string) (int64, error) {
 	return info.Size(), err
 }
 
-// Truncate sets the length. What is more than before is zeros, see [File.SetRawGaps].
+// Truncate sets the file's length. Any added range is filled with zeros; see [File.SetRawGaps].
 func (f *File) Truncate(ctx context.Context, length int64) error {
 	const op = "truncate"
 	switch {
 	case length < 0 || length > maxFile:
-		return refuse(op, f.Name(), CodeInvalid, "the length of a file is from 0 to 8 TiB")
-	case f.o.access == os.O_RDONLY: // the library would do it
-		return refuse(op, f.Name(), CodePermission, "the file is open for reading")
+		return refuse(op, f.Name(), CodeInvalid, "the length must be between 0 and 8 TiB")
+	case f.o.access == os.O_RDONLY: // the library would allow it
+		return refuse(op, f.Name(), CodePermission, "the file is open for reading only")
 	}
 	return f.grow(ctx, op, length, func() error { return f.cut(ctx, length) })
 }
 
-// cut sets the length as the library does it.
+// cut sets the length through the library, without filling.
 func (f *File) cut(ctx context.Context, length int64) error {
 	_, err := f.do(ctx, "truncate", dsscall.Call{Op: dsscall.OpTruncate, X: length})
 	return err
 }
 
-// Allocate makes room for length bytes from offset on, and makes the file so
-// long, with zeros, see [File.SetRawGaps].
+// Allocate reserves length bytes starting at offset and extends the file to cover them. The added
+// range is filled with zeros; see [File.SetRawGaps].
 func (f *File) Allocate(ctx context.Context, offset, length int64) error {
 	const op = "allocate"
 	switch {
 	case offset < 0 || length < 0 || offset > maxFile || length > maxFile-offset:
-		return refuse(op, f.Name(), CodeInvalid, "a file ends between 0 and 8 TiB")
+		return refuse(op, f.Name(), CodeInvalid, "the range must lie between 0 and 8 TiB")
 	case f.o.access == os.O_RDONLY:
-		return refuse(op, f.Name(), CodePermission, "the file is open for reading")
+		return refuse(op, f.Name(), CodePermission, "the file is open for reading only")
 	}
 	allocate := func(offset, length int64) error {
 		_, err := f.do(ctx, op, dsscall.Call{Op: dsscall.OpAllocate, X: offset, Y: length})
 		return err
 	}
-	if err := allocate(0, 0); err != nil { // a library that lacks it must not begin
+	if err := allocate(0, 0); err != nil { // fail before any change if the library lacks the function
 		return err
 	}
 	return f.grow(ctx, op, offset+length, func() error { return allocate(offset, length) })
 }
 
-// grow is extend with all turns: a change of the length must not overlap a write that has
-// already looked at it.
+// grow calls extend with exclusive access, because a length change must not overlap a write that
+// has already read the length.
 func (f *File) grow(ctx context.Context, op string, length int64, rest func() error) error {
 	leave, err := f.o.turns.take(ctx)
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 	"strings"
 )
 
-// CreateGroup makes a volume group on a volume, a device or a plain file, whose
-// content is lost. The group must be in dss_vg_conf.ini, and no server may run.
-// A volume that has a header of DSS is refused. unit is the size of an
-// allocation unit in KiB, 2048 to 65536; 0 takes that of dsscmd, 8192.
+// CreateGroup creates a volume group on a device or plain file, destroying its content. The group
+// must be listed in dss_vg_conf.ini, and no server may be running. A volume that already has a DSS
+// header is rejected. unit is the size of an allocation unit in KiB, 2048 to 65536; 0 means
+// dsscmd's default of 8192.
 func (c Cmd) CreateGroup(ctx context.Context, group, volume string, unit int) error {
 	if err := checkVolume("cv", group, volume); err != nil {
 		return err
@@ -24,7 +24,7 @@ func (c Cmd) CreateGroup(ctx context.Context, group, volume string, unit int) er
 	args := []string{"-g", group, "-v", volume}
 	if unit != 0 {
 		if unit < 2048 || unit > 65536 {
-			return NewError("cv", group, CodeInvalid, "an allocation unit has 2048 to 65536 KiB")
+			return NewError("cv", group, CodeInvalid, "an allocation unit must be 2048 to 65536 KiB")
 		}
 		args = append(args, "-s", strconv.Itoa(unit))
 	}
@@ -32,14 +32,14 @@ func (c Cmd) CreateGroup(ctx context.Context, group, volume string, unit int) er
 	return err
 }
 
-// AddVolume makes a group larger by a volume, whose content is lost, while the
-// server runs. All hosts must see the volume by the same path.
+// AddVolume adds a volume to a group while the server is running, destroying the volume's content.
+// All hosts must see the volume at the same path.
 func (c Cmd) AddVolume(ctx context.Context, group, volume string) error {
 	return c.volume(ctx, "adv", group, volume)
 }
 
-// RemoveVolume takes a volume out of a group while the server runs. DSS refuses
-// one that is not empty, and the first.
+// RemoveVolume removes a volume from a group while the server is running. DSS rejects the first
+// volume and any volume that is not empty.
 func (c Cmd) RemoveVolume(ctx context.Context, group, volume string) error {
 	return c.volume(ctx, "rmv", group, volume)
 }
@@ -52,7 +52,7 @@ func (c Cmd) volume(ctx context.Context, verb, group, volume string) error {
 	return err
 }
 
-// checkVolume refuses what dsscmd would take for something else.
+// checkVolume rejects arguments that dsscmd would misinterpret.
 func checkVolume(verb, group, volume string) error {
 	switch {
 	case !isName(group):
@@ -63,9 +63,9 @@ func checkVolume(verb, group, volume string) error {
 	return nil
 }
 
-// ShowDisk reads a structure from the first volume of a group, without a server:
-// core_ctrl, vg_header, volume_ctrl or root_ft_block. [Struct.CoreCtrl],
-// [Struct.VGHeader] and [Struct.VolumeCtrl] make typed values of the first three.
+// ShowDisk reads a structure from the first volume of a group, without a server. The structure is
+// core_ctrl, vg_header, volume_ctrl or root_ft_block. [Struct.CoreCtrl], [Struct.VGHeader] and
+// [Struct.VolumeCtrl] convert the first three to typed values.
 func (c Cmd) ShowDisk(ctx context.Context, group, structure string) (*Struct, error) {
 	if !isName(group) || !slices.Contains([]string{"core_ctrl", "vg_header", "volume_ctrl", "root_ft_block"}, structure) {
 		return nil, NewError("showdisk", group+" "+structure, CodeInvalid, "want a group and core_ctrl, vg_header, volume_ctrl or root_ft_block")
@@ -77,8 +77,8 @@ func (c Cmd) ShowDisk(ctx context.Context, group, structure string) (*Struct, er
 	return s, err
 }
 
-// CallStats asks the server how long calls of each kind took since it started. It came
-// with 5.0.1.
+// CallStats returns the server's timing statistics for each kind of call since it started. It
+// requires 5.0.1 or later.
 func (c Cmd) CallStats(ctx context.Context) ([]CallStat, error) {
 	return output(ParseCallStats)(c.run(ctx, looks, nil, "ts", c.client()...))
 }

@@ -8,21 +8,20 @@ import (
 	"path/filepath"
 )
 
-// Home is the configuration of one instance: the two files below cfg in its
-// DSS_HOME.
+// Home is the configuration of one instance: the two files in the cfg directory of its DSS_HOME.
 type Home struct {
 	Dir  string // DSS_HOME; may be empty when the files came from elsewhere
 	Inst *Inst
 	VGs  *VGs
 }
 
-// InstPath gives the path of dss_inst.ini below a DSS_HOME.
+// InstPath returns the path of dss_inst.ini below a DSS_HOME.
 func InstPath(home string) string { return filepath.Join(home, "cfg", "dss_inst.ini") }
 
-// VGsPath gives the path of dss_vg_conf.ini below a DSS_HOME.
+// VGsPath returns the path of dss_vg_conf.ini below a DSS_HOME.
 func VGsPath(home string) string { return filepath.Join(home, "cfg", "dss_vg_conf.ini") }
 
-// OpenHome reads both files below a DSS_HOME. The error joins those of both.
+// OpenHome reads both files of a DSS_HOME. The error joins the errors of both.
 func OpenHome(dir string) (Home, error) {
 	inst, err := OpenInst(InstPath(dir))
 	vgs, err2 := OpenVGs(VGsPath(dir))
@@ -32,8 +31,7 @@ func OpenHome(dir string) (Home, error) {
 	return Home{dir, inst, vgs}, nil
 }
 
-// Lint reports what is wrong with each file and with both together. t.Home is
-// taken from h.Dir when it is empty.
+// Lint reports the problems in each file and between the two. If t.Home is empty, h.Dir is used.
 func (h Home) Lint(t Target) Problems {
 	if t.Home == "" {
 		t.Home = h.Dir
@@ -51,9 +49,8 @@ func (h Home) Lint(t Target) Problems {
 	return found
 }
 
-// xlogVG checks that XLOG_VG_ID names a volume group. It only matters where the
-// log's volume is replicated to another cluster; a file that says nothing has
-// the default 1, even with a single volume group.
+// xlogVG checks that XLOG_VG_ID refers to a volume group. This matters only if the WAL volume is
+// replicated to another cluster, because the default is 1 even with a single volume group.
 func (h Home) xlogVG(t Target) Problems {
 	r := reader{h.Inst, t.Release}
 	id, s, ok := r.value(nameXlogVG)

@@ -16,11 +16,11 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Inst is the file dss_inst.ini of one instance, taken apart into lines. What
-// is not changed stays as it was, byte for byte: comments, order, blanks.
+// Inst is the parsed dss_inst.ini of one instance. Unchanged parts are preserved byte for byte,
+// including comments, order and spacing.
 type Inst struct {
 	document
-	included map[int]*Inst // files that IFILE lines name, by the line's index
+	included map[int]*Inst // files named by IFILE lines, by line index
 	failed   map[int]error // IFILE lines whose file could not be read
 }
 
@@ -32,16 +32,14 @@ type Setting struct {
 	Value string
 }
 
-// ParseInst takes a file apart. name is for messages. Nothing is an error here:
-// [Inst.Lint] tells what a server would refuse. Files that the text includes
-// are not read, see [OpenInst].
+// ParseInst parses a file. name is used in messages. Parsing never fails; [Inst.Lint] reports what
+// a server would reject. Included files are not read; see [OpenInst].
 func ParseInst(name, text string) *Inst {
 	return &Inst{document: parseDocument(name, text, '=')}
 }
 
-// OpenInst reads the file at path and the files that it includes (IFILE, one
-// level deep). The error is of path alone; what is wrong with an included file
-// is for [Inst.Lint].
+// OpenInst reads the file at path and the files that it includes (IFILE, one level deep). The error
+// concerns only path. [Inst.Lint] reports problems with included files.
 func OpenInst(path string) (*Inst, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -50,7 +48,7 @@ func OpenInst(path string) (*Inst, error) {
 	return loadInst(path, string(text)), nil
 }
 
-// loadInst takes a file apart and reads what it includes.
+// loadInst parses a file and reads the files that it includes.
 func loadInst(path, text string) *Inst {
 	c := ParseInst(path, text)
 	for i := range c.lines {
@@ -81,8 +79,8 @@ func (c *Inst) isInclude(i int) bool {
 	return c.lines[i].active && upper(c.keyOf(i)) == nameInclude
 }
 
-// Settings yields the lines that set a parameter in the order in which the
-// server reads them, those of included files in the place of the IFILE line.
+// Settings yields the lines that set a parameter, in the order in which the server reads them. The
+// lines of an included file take the place of its IFILE line.
 func (c *Inst) Settings() iter.Seq[Setting] {
 	return func(yield func(Setting) bool) {
 		for i := range c.lines {
@@ -106,8 +104,8 @@ func (c *Inst) setting(i int) Setting {
 	return Setting{c.name, i + 1, upper(c.keyOf(i)), c.valueOf(i)}
 }
 
-// Get gives the line that counts for a parameter, the last one in the order of
-// [Inst.Settings]. Letter case does not matter.
+// Get returns the effective line for a parameter, which is the last one in the order of
+// [Inst.Settings]. The name is case-insensitive.
 func (c *Inst) Get(name string) (Setting, bool) {
 	name = upper(name)
 	var last Setting
@@ -120,8 +118,8 @@ func (c *Inst) Get(name string) (Setting, bool) {
 	return last, found
 }
 
-// Value gives the value of a parameter for a release: what the file sets, or
-// the default. The error is [Problems].
+// Value returns a parameter's value for a release: the one in the file, or the default. The error
+// is [Problems].
 func (c *Inst) Value(name string, r release.Release) (Value, error) {
 	p, ok := ParamByName(name, r)
 	if !ok {
@@ -135,7 +133,7 @@ func (c *Inst) Value(name string, r release.Release) (Value, error) {
 	return v, at(err, s)
 }
 
-// at adds to problems of a value where the value stands.
+// at adds a setting's location to the problems in err.
 func at(err error, s Setting) error {
 	var found Problems
 	if !errors.As(err, &found) {
@@ -151,16 +149,16 @@ func (ps Problems) at(s Setting) Problems {
 	return ps
 }
 
-// newest is what parameters that all releases have in common are read with.
+// newest is the release used to read parameters that are common to all releases.
 const newest = release.V700RC2
 
-// InstanceID gives INST_ID. The error is [Problems].
+// InstanceID returns INST_ID. The error is [Problems].
 func (c *Inst) InstanceID() (int, error) {
 	v, err := c.Value(nameInstance, newest)
 	return int(v.Int()), err
 }
 
-// Nodes gives DSS_NODES_LIST. The error is [Problems].
+// Nodes returns DSS_NODES_LIST. The error is [Problems].
 func (c *Inst) Nodes() (Nodes, error) {
 	s, ok := c.Get(nameNodes)
 	if !ok {
@@ -176,8 +174,8 @@ func (c *Inst) Nodes() (Nodes, error) {
 	return nodes, at(err, s)
 }
 
-// Socket gives the path of the server's socket, made of LSNR_PATH. With "UDS:"
-// before it, it is what dsscmd -U and ss_dss_conn_path take.
+// Socket returns the path of the server's socket, derived from LSNR_PATH. Prefixed with "UDS:", it
+// is the value for dsscmd -U and ss_dss_conn_path.
 func (c *Inst) Socket() (string, error) {
 	v, err := c.Value(nameSocketDir, newest)
 	if err != nil {
@@ -186,18 +184,17 @@ func (c *Inst) Socket() (string, error) {
 	return SocketPath(v.Text()), nil
 }
 
-// ErrOverridden: a change of a file would have no effect, because an included
-// file sets the parameter again further down.
+// ErrOverridden means that a change would have no effect, because a file included further down sets
+// the parameter again.
 var ErrOverridden = errors.New("dss: overridden by an included file")
 
-// Set makes a parameter have a value: it replaces the value in the line that
-// sets it, or adds a line at the end. Further lines of the same file that set
-// it, with which no server starts, become comments. Whether the release knows
-// the parameter and takes the value is not looked at here; [Inst.Lint] and
+// Set sets a parameter. It replaces the value in the existing line, or appends a new line.
+// Duplicate lines in the same file, which would prevent the server from starting, are commented
+// out. Set does not check whether the release supports the parameter or the value; [Inst.Lint] and
 // [EditInst] do.
 //
-// Errors are [Problems], for what no line can hold, or wrap [ErrOverridden];
-// nothing is changed then.
+// The error is [Problems] if the name or value cannot be written as a line, or wraps
+// [ErrOverridden]. On an error nothing is changed.
 func (c *Inst) Set(name, value string) error {
 	name = upper(name)
 	if !isParamName(name) || name == nameInclude {
@@ -209,7 +206,7 @@ func (c *Inst) Set(name, value string) error {
 		return at(err, Setting{File: c.name})
 	}
 	if span := trimmed(value, 0, len(value)); span.of(value) != value {
-		p := Problem{Reason: ReasonBlank, File: c.name, Key: name, Text: value, Offset: -1, Detail: "blanks around a value are lost"}
+		p := Problem{Reason: ReasonBlank, File: c.name, Key: name, Text: value, Offset: -1, Detail: "spaces around a value are not preserved"}
 		if secret {
 			p.Text = ""
 		}
@@ -244,15 +241,15 @@ func (c *Inst) Set(name, value string) error {
 	return nil
 }
 
-// kindAny takes every text that a line can hold.
+// kindAny accepts any text that fits in a line.
 const kindAny = numKinds
 
 func isParamName(name string) bool {
 	return name != "" && strings.Trim(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == ""
 }
 
-// Unset makes a parameter have its default: the lines of this file that set it
-// become comments. It returns how many there were.
+// Unset restores a parameter's default by commenting out the lines of this file that set it. It
+// returns the number of such lines.
 func (c *Inst) Unset(name string) int {
 	n := 0
 	for i := range c.lines {
@@ -264,9 +261,8 @@ func (c *Inst) Unset(name string) int {
 	return n
 }
 
-// Rename gives the lines that set one parameter the name of another, and keeps
-// their values: DISK_LOCK_FILE_PATH of older releases is _DISK_LOCK_FILE_PATH
-// since 6.0.0. It returns how many lines there were.
+// Rename changes the name in the lines that set a parameter and keeps their values. For example,
+// DISK_LOCK_FILE_PATH became _DISK_LOCK_FILE_PATH in 6.0.0. It returns the number of lines changed.
 func (c *Inst) Rename(name, to string) int {
 	n := 0
 	for i := range c.lines {
@@ -278,7 +274,7 @@ func (c *Inst) Rename(name, to string) int {
 	return n
 }
 
-// unknownDetail says who knows a parameter that a release does not.
+// unknownDetail lists the releases that support a parameter that r does not.
 func unknownDetail(name string, r release.Release) string {
 	if in := ParamReleases(name); in != 0 {
 		return fmt.Sprintf("release %s does not know it; these do: %s", r, in)
@@ -286,8 +282,7 @@ func unknownDetail(name string, r release.Release) string {
 	return "no release knows it"
 }
 
-// renamed gives the name that a parameter has in a release, when that is
-// another one.
+// renamed returns the name that a parameter has in a release, if it differs.
 func renamed(name string, r release.Release) (string, bool) {
 	for _, pair := range [...][2]string{{nameOldLockPath, nameLockPath}, {nameLockPath, nameOldLockPath}} {
 		if upper(name) == pair[0] && ParamReleases(pair[1]).Has(r) {
@@ -297,8 +292,7 @@ func renamed(name string, r release.Release) (string, bool) {
 	return "", false
 }
 
-// includeDetail says why an included file could not be read, without repeating
-// its name.
+// includeDetail returns why an included file could not be read, without repeating its name.
 func includeDetail(err error) string {
 	var path *fs.PathError
 	if errors.As(err, &path) {

@@ -10,18 +10,17 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// Target says for which programs a file is meant.
+// Target identifies the programs for which a file is intended.
 type Target struct {
 	Release   release.Release
-	Debug     bool   // a debug build, which knows more parameters
+	Debug     bool   // a debug build, which supports more parameters
 	TestBuild bool   // "DSSTEST ON": a simulated cluster manager is compiled in
-	Home      string // DSS_HOME of the instance; empty when it is not known
+	Home      string // DSS_HOME of the instance; empty if unknown
 }
 
-// Lint reports everything that is wrong with the file for a target: what keeps
-// dssserver and most verbs of dsscmd from starting, and as warnings
-// ([Reason.IsWarning]) what will not work as one would like. What a file
-// leaves out has its default, which is checked with the rest.
+// Lint reports all problems in the file for a target. Errors prevent dssserver and most dsscmd
+// verbs from starting. Warnings ([Reason.IsWarning]) are settings that will probably not work as
+// intended. Parameters that the file omits are checked with their defaults.
 func (c *Inst) Lint(t Target) Problems {
 	if !HasDSS(t.Release) {
 		return Problems{{Reason: ReasonNoDSS, File: c.name, Offset: -1, Detail: t.Release.String()}}
@@ -35,7 +34,7 @@ func (c *Inst) Lint(t Target) Problems {
 type instLinter struct {
 	target Target
 	found  Problems
-	first  map[string]Setting // of the main file, by name
+	first  map[string]Setting // first occurrence of each name in the main file
 	files  map[string]bool
 }
 
@@ -56,7 +55,7 @@ func (l *instLinter) file(c *Inst, main bool) {
 			l.found = append(l.found, c.problem(i, ReasonNoKey, ""))
 			continue
 		case !line.split && lookup(s.Name) == nil:
-			// The text is left out: it may be a secret.
+			// The text is omitted because it may be a secret.
 			p := c.problem(i, ReasonNoEquals, plaintext.Unseen(c.lines[i].text))
 			p.Key = shownKey(s.Name, false)
 			l.found = append(l.found, p)
@@ -107,7 +106,7 @@ func (l *instLinter) setting(s Setting) {
 			add(ReasonRenamedKey, "", "write "+name)
 			return
 		}
-		// The text is left out: nobody knows whether it is a secret.
+		// The value is omitted because an unknown parameter may be a secret.
 		detail := unknownDetail(s.Name, l.target.Release)
 		if plaintext.IsWide(s.Name) {
 			detail += ": the file is saved as UTF-16, want UTF-8"
@@ -124,9 +123,9 @@ func (l *instLinter) setting(s Setting) {
 	l.found = append(l.found, found.at(s)...)
 }
 
-// shownKey gives what of a name may be shown. Where somebody forgot the '=', a
-// secret stands behind the name, or alone, and the '=' that splits can be in its
-// base64.
+// shownKey returns the part of a name that is safe to show. If the '=' was forgotten, a secret may
+// follow the name or be alone on the line, and the '=' at which the line was split may be part of
+// the secret's base64.
 func shownKey(name string, split bool) string {
 	word := name
 	if i := strings.IndexAny(name, " \t"); i >= 0 {
@@ -138,8 +137,8 @@ func shownKey(name string, split bool) string {
 	return word
 }
 
-// reader reads values of one file for the rules between them. A value that is
-// wrong by itself, and reported as that, is left out of these rules.
+// reader reads the values of one file for the rules that relate them. Invalid values are reported
+// separately and skipped by these rules.
 type reader struct {
 	c *Inst
 	r release.Release
@@ -157,7 +156,7 @@ func (r reader) value(name string) (v Value, s Setting, ok bool) {
 	return v, s, err == nil
 }
 
-// together checks the rules between parameters of one file.
+// together checks the rules that relate the parameters of one file.
 func (l *instLinter) together(c *Inst) {
 	r := reader{c, l.target.Release}
 	add := func(reason Reason, s Setting, text, detail string) {
@@ -196,7 +195,7 @@ func (l *instLinter) together(c *Inst) {
 	l.ssl(r, add)
 }
 
-// ssl finds a certificate without its key, or the like: the server then starts
+// ssl finds incomplete SSL settings, such as a certificate without its key. The server then starts
 // without encryption or fails when it connects.
 func (l *instLinter) ssl(r reader, add func(Reason, Setting, string, string)) {
 	var missing []string

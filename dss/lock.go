@@ -12,10 +12,10 @@ import (
 	"github.com/gausskit/gausskit/internal/filelock"
 )
 
-// lockDir keeps other processes of this library from changing files of a
-// directory. DSS has no lock for its configuration; a lock on the directory
-// itself leaves no file behind. DSS runs on Linux only; where directories
-// cannot be locked, files can be read, not changed.
+// lockDir prevents other processes that use this package from changing the files of a directory.
+// DSS has no lock for its configuration, and locking the directory itself leaves no lock file
+// behind. DSS runs only on Linux; on systems that cannot lock directories, files can be read but
+// not changed.
 func lockDir(ctx context.Context, dir string) (unlock func() error, err error) {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -27,5 +27,5 @@ func lockDir(ctx context.Context, dir string) (unlock func() error, err error) {
 		}
 		return nil, errors.Join(err, d.Close())
 	}
-	return d.Close, nil // which gives the lock back
+	return d.Close, nil // closing releases the lock
 }

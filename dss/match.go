@@ -5,9 +5,8 @@ package dss
 
 import "strings"
 
-// match compares a line with a sentence in which each '*' stands for a word: no
-// blank is in it, though there may be some around it. It gives the words, nil
-// when the line is another one.
+// match matches a line against a pattern in which each '*' represents one word, optionally
+// surrounded by spaces. It returns the words, or nil if the line does not match.
 func match(sentence, line string) []string {
 	parts := strings.Split(sentence, "*")
 	rest, ok := strings.CutPrefix(line, parts[0])

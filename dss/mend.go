@@ -5,11 +5,10 @@ package dss
 
 import "strings"
 
-// Mend changes what is wrong and has one mend only, which needs nobody's
-// decision: parameters that the release calls otherwise, blanks and commas too
-// many in DSS_NODES_LIST, words in the wrong letter case, and lines that repeat
-// another one. It returns the problems that are gone; the rest is for
-// [Inst.Lint]. Included files are not changed.
+// Mend fixes the problems that have exactly one possible fix and need no decision: parameters that
+// the release has renamed, extra spaces and commas in DSS_NODES_LIST, values in the wrong case, and
+// exact duplicate lines. It returns the problems that it fixed; [Inst.Lint] reports the rest.
+// Included files are not changed.
 func (c *Inst) Mend(t Target) Problems {
 	var mended Problems
 	for _, p := range c.Lint(t) {
@@ -20,17 +19,17 @@ func (c *Inst) Mend(t Target) Problems {
 	return mended
 }
 
-// mend mends one problem of a line and reports whether it could.
+// mend fixes one problem in a line and reports whether it succeeded.
 func (c *Inst) mend(p Problem, t Target) bool {
 	i := p.Line - 1
 	if !c.lines[i].active {
-		return true // together with another problem
+		return true // already fixed along with another problem
 	}
 	switch p.Reason {
 	case ReasonRenamedKey:
 		name, ok := renamed(p.Key, t.Release)
 		if _, set := c.Get(name); !ok || set {
-			return false // two values: somebody must choose
+			return false // both names are set, so the user must choose
 		}
 		c.Rename(p.Key, name)
 		return true
@@ -46,10 +45,10 @@ func (c *Inst) mend(p Problem, t Target) bool {
 		entries := strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r <= ' ' })
 		list := strings.Join(entries, ",")
 		if list == value {
-			return true // together with the first
+			return true // already fixed along with the first such problem
 		}
 		if LintNodes(list).Has(ReasonNodeSyntax) {
-			return false // a blank inside an entry
+			return false // a space inside an entry
 		}
 		c.setValue(i, list)
 		return true

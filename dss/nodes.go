@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// minPort is the lowest port that the server takes (CM_MIN_PORT).
+// minPort is the lowest port that the server accepts (CM_MIN_PORT).
 const minPort = 1024
 
 // Instance is one entry of DSS_NODES_LIST. It is comparable.
@@ -19,7 +19,7 @@ type Instance struct {
 	Addr netip.AddrPort // IPv4, port 1024 or above
 }
 
-// String gives the entry, "0:127.0.0.1:1611" for instance.
+// String returns the entry, "0:127.0.0.1:1611" for instance.
 func (i Instance) String() string {
 	return strconv.Itoa(i.ID) + ":" + i.Addr.Addr().String() + ":" + strconv.Itoa(int(i.Addr.Port()))
 }
@@ -28,13 +28,11 @@ func (i Instance) String() string {
 // the text.
 type Nodes []Instance
 
-// ParseNodes reads DSS_NODES_LIST: "id:ip:port" entries with a comma between
-// them and no blank anywhere. The error is [Problems] with everything that is
-// wrong, and then the list is nil.
+// ParseNodes parses DSS_NODES_LIST, which consists of comma-separated "id:ip:port" entries without
+// any spaces. On failure the list is nil and the error is [Problems] with all problems.
 //
-// The server is more lenient than it should be (cm_split_mes_urls of CBB): of
-// two entries with one id it takes the last, and an entry that is a bare number
-// becomes the port of instance 0. Both are refused here.
+// The server is too lenient (cm_split_mes_urls of CBB). It uses the last of two entries with the
+// same ID, and treats a bare number as the port of instance 0. ParseNodes rejects both.
 func ParseNodes(text string) (Nodes, error) {
 	nodes, found := parseNodes(text)
 	if err := found.Fatal().Err(); err != nil {
@@ -43,8 +41,8 @@ func ParseNodes(text string) (Nodes, error) {
 	return nodes, nil
 }
 
-// LintNodes reports what [ParseNodes] refuses, and what it accepts and is a
-// trap nevertheless: ids with gaps, or out of order.
+// LintNodes reports what [ParseNodes] rejects, and also IDs with gaps or out of order, which it
+// accepts but which are likely to cause trouble.
 func LintNodes(text string) Problems {
 	_, found := parseNodes(text)
 	return found
@@ -71,7 +69,7 @@ func parseNodes(text string) (Nodes, Problems) {
 
 type nodeParser struct {
 	nodes   Nodes
-	offsets [MaxInstances]int // where the entry of an id begins
+	offsets [MaxInstances]int // offset of the entry for each ID
 	seen    uint64            // ids, as bits
 	found   Problems
 }
@@ -94,7 +92,7 @@ func (p *nodeParser) entry(text string, offset int) {
 	if !ok || !ok2 || strings.Contains(port, ":") {
 		detail := ""
 		if strings.Count(text, ":") > 2 {
-			detail = "IPv6 addresses are not possible"
+			detail = "IPv6 addresses are not supported"
 		}
 		p.add(ReasonNodeSyntax, text, offset, detail)
 		return
@@ -128,7 +126,7 @@ func (p *nodeParser) entry(text string, offset int) {
 	p.nodes = append(p.nodes, inst)
 }
 
-// order warns of what keeps the list from being changed while the server runs
+// order warns about lists that cannot be changed while the server is running
 // (check_nodes_list_validity in dss_nodes_list.c).
 func (p *nodeParser) order() {
 	if len(p.found) > 0 || len(p.nodes) == 0 {
@@ -147,7 +145,7 @@ func (p *nodeParser) order() {
 	}
 }
 
-// decimal reads a number without sign, blank or superfluous zeros.
+// decimal parses a number without sign, spaces or leading zeros.
 func decimal(text string, most int) (int, bool) {
 	if text == "" || len(text) > 1 && text[0] == '0' || strings.Trim(text, "0123456789") != "" {
 		return 0, false
@@ -156,7 +154,7 @@ func decimal(text string, most int) (int, bool) {
 	return n, err == nil && n <= most
 }
 
-// String gives the list as the server wants it. [ParseNodes] reads it back.
+// String returns the list in the server's format, which [ParseNodes] can parse.
 func (n Nodes) String() string {
 	var b strings.Builder
 	for i, inst := range n {
@@ -189,11 +187,11 @@ func (n Nodes) Get(id int) (Instance, bool) {
 	return n[i], true
 }
 
-// IsSolo reports whether an instance with this list becomes master by itself,
-// without a cluster manager: it has at most one entry.
+// IsSolo reports whether the list has at most one entry. Such an instance becomes master without a
+// cluster manager.
 func (n Nodes) IsSolo() bool { return len(n) <= 1 }
 
-// Equal reports whether two lists mean the same; their order does not matter.
+// Equal reports whether two lists have the same entries, in any order.
 func (n Nodes) Equal(other Nodes) bool {
 	if len(n) != len(other) {
 		return false
@@ -216,9 +214,9 @@ func (n Nodes) contiguous() bool {
 	return true
 }
 
-// CheckChange reports what would keep a running server (7.0.0-RC1 or later)
-// from taking next in place of n: the list may not get shorter, its ids must be
-// 0 to n-1, and the text must fit. An instance may be given another address.
+// CheckChange reports what would prevent a running server (7.0.0-RC1 or later) from replacing n
+// with next. The list must not shrink, its IDs must be 0 to n-1, and the text must not be too long.
+// An instance's address may change.
 func (n Nodes) CheckChange(next Nodes) Problems {
 	text := next.String()
 	found := LintNodes(text)

@@ -16,15 +16,15 @@ import (
 // ErrOutput is matched by every [OutputError].
 var ErrOutput = errors.New("dss: output not understood")
 
-// OutputError says which line of a command's output could not be read.
+// OutputError identifies a line of a command's output that could not be parsed.
 type OutputError struct {
-	Verb   string // of dsscmd: "lsvg"
-	Line   int    // from 1; 0 when something is missing as a whole
-	Text   string // of the line
+	Verb   string // the dsscmd verb, such as "lsvg"
+	Line   int    // starting at 1; 0 if something is missing from the output
+	Text   string // the text of the line
 	Reason string // what was expected
 }
 
-// Error gives verb, line and what was expected.
+// Error returns verb, line and what was expected.
 func (e *OutputError) Error() string {
 	if e.Line == 0 {
 		return fmt.Sprintf("dss: output of %s: %s", e.Verb, e.Reason)
@@ -45,7 +45,7 @@ func (l outputLine) bad(verb, reason string) error {
 	return &OutputError{verb, l.number, l.text, reason}
 }
 
-// outputLines gives the lines that are not empty, without blanks at their ends.
+// outputLines returns the non-empty lines without trailing white space.
 func outputLines(text string) []outputLine {
 	var lines []outputLine
 	n := 0
@@ -58,24 +58,24 @@ func outputLines(text string) []outputLine {
 	return lines
 }
 
-// InstanceState says how far a server has come.
+// InstanceState is the lifecycle state of a server.
 type InstanceState uint8
 
 // The states of an instance (dss_instance_status in dss_service.c).
 const (
-	StatePrepare  InstanceState = iota // started, and no master known yet
-	StateRecovery                      // recovers the volume groups
-	StateSwitch                        // the master moves
-	StateOpen                          // serves
+	StatePrepare  InstanceState = iota // started, but no master is known yet
+	StateRecovery                      // recovering the volume groups
+	StateSwitch                        // the master role is being transferred
+	StateOpen                          // serving requests
 	numStates
 )
 
 var stateNames = [numStates]string{"prepare", "recovery", "switch", "open"}
 
-// String gives the state as dsscmd prints it, "open" for instance.
+// String returns the state as dsscmd prints it, "open" for instance.
 func (s InstanceState) String() string { return enum.Name(s, stateNames[:]) }
 
-// ServerMode says what a server allows.
+// ServerMode is the access mode of a server.
 type ServerMode uint8
 
 // The modes of a server.
@@ -88,29 +88,29 @@ const (
 
 var modeNames = [numModes]string{"NORMAL", "READONLY", "READWRITE"}
 
-// String gives the mode as dsscmd prints it, "READWRITE" for instance.
+// String returns the mode as dsscmd prints it, "READWRITE" for instance.
 func (m ServerMode) String() string { return enum.Name(m, modeNames[:]) }
 
-// Status is what an instance says of itself. It is comparable.
+// Status is the status that an instance reports. It is comparable.
 type Status struct {
 	Instance int
 	State    InstanceState
 	Mode     ServerMode
-	Master   int // -1 when the instance knows none
-	// Maintenance: the server ignores the cluster manager and made itself master
-	// (DSS_MAINTAIN). Servers before 6.0.0 do not tell: then it is false.
+	Master   int // -1 if the instance knows of no master
+	// Maintenance indicates that the server ignores the cluster manager and has made itself master
+	// (DSS_MAINTAIN). It is always false for servers before 6.0.0, which do not report it.
 	Maintenance bool
 }
 
 // IsReady reports whether the server serves requests.
 func (s Status) IsReady() bool { return s.State == StateOpen && s.Mode != ModeNormal }
 
-// IsMaster reports whether the server is the master and serves changes.
+// IsMaster reports whether the server is the master and accepts changes.
 func (s Status) IsMaster() bool {
 	return s.State == StateOpen && s.Mode == ModeReadWrite && s.Master == s.Instance
 }
 
-// String gives the status in one line.
+// String returns the status in one line.
 func (s Status) String() string {
 	text := fmt.Sprintf("instance %d: %s, %s, master %d", s.Instance, s.State, s.Mode, s.Master)
 	if s.Maintenance {
@@ -119,9 +119,9 @@ func (s Status) String() string {
 	return text
 }
 
-// ParseStatus reads the output of "dsscmd getstatus". Lines that it does not
-// know are left out; the first two must be there. (The command of 5.0.0 prints
-// a number without more and is refused, that of 3.1.1 does not exist.)
+// ParseStatus parses the output of "dsscmd getstatus". The first two lines are required, and
+// unknown lines are ignored. The output of 5.0.0, which is only a number, is rejected; 3.1.1 does
+// not have the command.
 func ParseStatus(text string) (Status, error) {
 	const verb = "getstatus"
 	s := Status{Master: -1}
@@ -171,13 +171,13 @@ func index(words []string, word string) (int, bool) {
 func instanceID(text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || n >= MaxInstances {
-		return 0, errors.New("instances have numbers from 0 to 63")
+		return 0, errors.New("instance ids must be from 0 to 63")
 	}
 	return n, nil
 }
 
-// masterID reads the number of the master; a server that knows none prints all
-// bits set.
+// masterID parses the master's ID. A server that knows of no master prints a number with all bits
+// set.
 func masterID(text string) int {
 	n, err := instanceID(text)
 	if err != nil {
@@ -186,8 +186,8 @@ func masterID(text string) int {
 	return n
 }
 
-// ParseSwitch reads the output of "dsscmd switch". The command ends with status
-// 0 even when another instance is master afterwards: ask [Status.IsMaster].
+// ParseSwitch parses the output of "dsscmd switch". The command exits with status 0 even if another
+// instance is still the master, so check [Status.IsMaster].
 func ParseSwitch(text string) (Status, error) {
 	const verb = "switch"
 	s := Status{Instance: -1, Master: -1}
@@ -214,7 +214,7 @@ func ParseSwitch(text string) (Status, error) {
 	return s, nil
 }
 
-// ParseCfg reads the output of "dsscmd getcfg" or setcfg. An empty value, which
+// ParseCfg parses the output of "dsscmd getcfg" or setcfg. An empty value, which
 // dsscmd prints as "(null)", is "".
 func ParseCfg(text string) (name, value string, err error) {
 	rest := strings.TrimSpace(text)
@@ -225,7 +225,7 @@ func ParseCfg(text string) (name, value string, err error) {
 	name, value, ok2 := strings.Cut(get, ", value is ")
 	value, ok3 := strings.CutSuffix(value, ".")
 	if !ok || !ok2 || !ok3 || !isParamName(upper(name)) {
-		// The text is left out: the value may be a secret.
+		// The text is omitted because the value may be a secret.
 		return "", "", &OutputError{Verb: "getcfg", Reason: "want \"Succeed to get cfg, name is ..., value is ...\""}
 	}
 	if value == "(null)" {
@@ -234,23 +234,23 @@ func ParseCfg(text string) (name, value string, err error) {
 	return name, value, nil
 }
 
-// Build is what "dsscmd -v" or "dssserver -v" says. It is comparable.
+// Build is the output of "dsscmd -v" or "dssserver -v". It is comparable.
 type Build struct {
 	Program  string    // "dsscmd"
 	Product  string    // "openGauss"
 	Commit   string    // "178d719a"
-	Compiled time.Time // in UTC, as no zone is given
+	Compiled time.Time // treated as UTC, because no zone is printed
 	Kind     string    // "Debug" or "Release"
-	Test     bool      // DSSTEST is on: the simulated cluster manager is there
+	Test     bool      // DSSTEST is on, so the simulated cluster manager is available
 }
 
-// Target gives the target for a release and the build's kind.
+// Target returns t with Debug and TestBuild set from the build.
 func (b Build) Target(t Target) Target {
 	t.Debug, t.TestBuild = b.Kind == "Debug", b.Test
 	return t
 }
 
-// ParseBuild reads the output of "dsscmd -v".
+// ParseBuild parses the output of "dsscmd -v".
 func ParseBuild(text string) (Build, error) {
 	for _, line := range outputLines(text) {
 		what, when, ok := strings.Cut(line.text, ") compiled at ")
@@ -272,7 +272,7 @@ func ParseBuild(text string) (Build, error) {
 	return Build{}, &OutputError{Verb: "-v", Reason: "want \"dsscmd (... build ...) compiled at ...\""}
 }
 
-// ParseLink reads the output of "dsscmd readlink".
+// ParseLink parses the output of "dsscmd readlink".
 func ParseLink(text string) (link, target string, err error) {
 	for _, line := range outputLines(text) {
 		if m := match("link: * link to: *.", line.text); m != nil {
@@ -285,10 +285,10 @@ func ParseLink(text string) (link, target string, err error) {
 // Usage is one line of "dsscmd du".
 type Usage struct {
 	Path string
-	Size int64 // bytes, as exact as they were printed
+	Size int64 // in bytes, to the printed precision
 }
 
-// ParseUsage reads the output of "dsscmd du".
+// ParseUsage parses the output of "dsscmd du".
 func ParseUsage(text string) ([]Usage, error) {
 	all := []Usage{}
 	for _, line := range outputLines(text) {
@@ -306,8 +306,8 @@ func ParseUsage(text string) ([]Usage, error) {
 	return all, nil
 }
 
-// ParseFind reads the output of "dsscmd find" and puts back the '+' that the
-// command leaves out: "/data/dir1/f2" is "+data/dir1/f2".
+// ParseFind parses the output of "dsscmd find" and restores the '+' that the command omits:
+// "/data/dir1/f2" becomes "+data/dir1/f2".
 func ParseFind(text string) ([]string, error) {
 	var all []string
 	for _, line := range outputLines(text) {
@@ -332,15 +332,15 @@ const (
 	MeasureTiB   Measure = 'T'
 )
 
-// String gives the letter.
+// String returns the letter.
 func (m Measure) String() string { return string(rune(m)) }
 
-// measured reads a size. Sizes are printed with five digits behind the point:
-// in units above bytes they are rounded.
+// measured parses a size. Sizes are printed with five decimal places, so they are rounded in units
+// larger than bytes.
 func measured(text string, m Measure) (int64, error) {
 	shift := strings.IndexByte("BKMGT", byte(m))
 	f, err := strconv.ParseFloat(text, 64)
-	if err != nil || shift < 0 || !(f >= 0 && f < 1<<62) { // not a number is neither
+	if err != nil || shift < 0 || !(f >= 0 && f < 1<<62) { // the negated form also rejects NaN
 		return 0, errors.New("want a size")
 	}
 	for range shift {

@@ -18,12 +18,12 @@ type Kind uint8
 // The types.
 const (
 	KindText  Kind = iota
-	KindBool       // TRUE or FALSE, in any letter case
+	KindBool       // TRUE or FALSE, case-insensitive
 	KindInt        // decimal digits
-	KindSize       // bytes, with or without K, M, G, T, P, E behind the number
+	KindSize       // bytes, with an optional suffix K, M, G, T, P or E
 	KindEnum       // one of a few words
 	KindPath       // a directory or file
-	KindMode       // permissions, octal digits as chmod takes them
+	KindMode       // permissions in octal, as for chmod
 	KindNodes      // a list of instances, see [ParseNodes]
 	KindPairs      // "device=value" pairs, for Ceph
 	numKinds
@@ -31,11 +31,10 @@ const (
 
 var kindNames = [numKinds]string{"text", "bool", "integer", "size", "enum", "path", "mode", "nodes", "pairs"}
 
-// String gives the type's name, "integer" for instance.
+// String returns the type's name, "integer" for instance.
 func (k Kind) String() string { return enum.Name(k, kindNames[:]) }
 
-// Unit is what the number of an integer parameter counts. It is never written
-// in the file.
+// Unit is the implicit unit of an integer parameter. It is never written in the file.
 type Unit uint8
 
 // The units.
@@ -52,40 +51,39 @@ const (
 
 var unitNames = [numUnits]string{"", "B", "ms", "s", "d", "%", "1/10000"}
 
-// String gives the unit, "" for a plain number.
+// String returns the unit's symbol, or "" for a plain number.
 func (u Unit) String() string { return enum.Name(u, unitNames[:]) }
 
-// Apply says when a changed parameter takes effect.
+// Apply specifies when a changed parameter takes effect.
 type Apply uint8
 
 // When a change takes effect.
 const (
-	ApplyRestart Apply = iota // when dssserver is started again
-	ApplySetcfg               // at once, when it is changed by "dsscmd setcfg"; an edited file still waits for a restart
+	ApplyRestart Apply = iota // at the next restart of dssserver
+	ApplySetcfg               // immediately with "dsscmd setcfg"; a file edit still needs a restart
 	numApply
 )
 
 var applyNames = [numApply]string{"restart", "setcfg"}
 
-// String gives "restart" or "setcfg".
+// String returns "restart" or "setcfg".
 func (a Apply) String() string { return enum.Name(a, applyNames[:]) }
 
-// Rule says how the values of one parameter on all instances of a cluster must
-// relate.
+// Rule is the constraint on a parameter's values across the instances of a cluster.
 type Rule uint8
 
 // The rules.
 const (
-	RuleOwn      Rule = iota // each instance has its own
-	RuleEqual                // must be equal: the cluster does not work otherwise
-	RuleAlike                // should be equal: it works, and worse
+	RuleOwn      Rule = iota // each instance may have its own value
+	RuleEqual                // must be equal, or the cluster does not work
+	RuleAlike                // should be equal, or the cluster works less well
 	RuleDistinct             // must differ
 	numRules
 )
 
 var ruleNames = [numRules]string{"own", "equal", "alike", "distinct"}
 
-// String gives the rule's name, "equal" for instance.
+// String returns the rule's name, "equal" for instance.
 func (r Rule) String() string { return enum.Name(r, ruleNames[:]) }
 
 // Param describes a parameter of dss_inst.ini in one release. It is
@@ -94,18 +92,18 @@ type Param struct {
 	Name     string // in upper case
 	Kind     Kind
 	Unit     Unit
-	Default  string // what counts when the file does not set it
-	Min, Max int64  // of integers, sizes (in bytes) and modes (as decimal digits)
-	Values   string // of an enum, between '|'
-	AnyCase  bool   // the letter case of an enum's words does not matter
+	Default  string // the value if the file does not set it
+	Min, Max int64  // for integers, sizes (in bytes) and modes (as decimal digits)
+	Values   string // for an enum, separated by '|'
+	AnyCase  bool   // the enum's values are case-insensitive
 	Apply    Apply  // when a change takes effect
-	Rule     Rule   // between the instances of a cluster
-	Secret   bool   // the value belongs in no message
-	Debug    bool   // only debug builds know it: a release build does not start with it
+	Rule     Rule   // the constraint across the instances of a cluster
+	Secret   bool   // the value must not appear in messages
+	Debug    bool   // supported only by debug builds; a release build does not start with it
 }
 
-// entry is a row of the table: the newest form of the parameter, and how older
-// releases differ.
+// entry is a row of the table. It holds the newest form of a parameter and the differences in older
+// releases.
 type entry struct {
 	Param
 	in     release.Set // releases that know it
@@ -113,7 +111,7 @@ type entry struct {
 	older  [2]variant
 }
 
-// variant is how some releases differ from the newest form.
+// variant describes how some releases differ from the newest form.
 type variant struct {
 	in       release.Set
 	def      string
@@ -137,8 +135,7 @@ func (e *entry) of(r release.Release) Param {
 	return p
 }
 
-// Params yields the parameters that DSS of a release knows, by name. For a
-// release without DSS there are none.
+// Params yields the DSS parameters of a release, sorted by name. A release without DSS has none.
 func Params(r release.Release) iter.Seq[Param] {
 	return func(yield func(Param) bool) {
 		for i := range table {
@@ -149,8 +146,8 @@ func Params(r release.Release) iter.Seq[Param] {
 	}
 }
 
-// ParamByName gives the description of a parameter in a release, and whether
-// the release knows it. Letter case does not matter.
+// ParamByName returns the description of a parameter in a release, and whether the release supports
+// it. The name is case-insensitive.
 func ParamByName(name string, r release.Release) (Param, bool) {
 	if e := lookup(name); e != nil && e.in.Has(r) {
 		return e.of(r), true
@@ -158,8 +155,8 @@ func ParamByName(name string, r release.Release) (Param, bool) {
 	return Param{}, false
 }
 
-// ParamReleases gives the releases that know a parameter, none for a name that
-// no release knows. Letter case does not matter.
+// ParamReleases returns the releases that support a parameter, or the empty set for an unknown
+// name. The name is case-insensitive.
 func ParamReleases(name string) release.Set {
 	if e := lookup(name); e != nil {
 		return e.in
@@ -175,9 +172,8 @@ func lookup(name string) *entry {
 	return &table[i]
 }
 
-// upper puts the letters of ASCII into upper case, as the server does when it
-// reads a name (cm_text_upper). It does not allocate when there is nothing to
-// change.
+// upper converts ASCII letters to upper case, as the server does when it reads a name
+// (cm_text_upper). It does not allocate if nothing changes.
 func upper(s string) string {
 	for i := range len(s) {
 		if 'a' <= s[i] && s[i] <= 'z' {
@@ -193,11 +189,11 @@ func upper(s string) string {
 	return s
 }
 
-// HasDSS reports whether this package knows the DSS of a release.
+// HasDSS reports whether this package describes the DSS of a release.
 func HasDSS(r release.Release) bool { return every.Has(r) }
 
-// SetcfgNames gives the parameters that "dsscmd setcfg" changes on a running
-// server of a release, by name, debug builds' own left out.
+// SetcfgNames returns the sorted names of the parameters that "dsscmd setcfg" can change on a
+// running server of a release. Debug-only parameters are omitted.
 func SetcfgNames(r release.Release) []string {
 	var names []string
 	for p := range Params(r) {

@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Sets of releases. DSS has no tag for 5.0.2, 6.0.1 and 6.0.2 of its own: its
-// neighbours' sources are the same commit.
+// Sets of releases. DSS has no separate tags for 5.0.2, 6.0.1 and 6.0.2, which use the same commit
+// as the neighboring releases.
 const (
 	v311    release.Set = 1 << release.V311
 	v500    release.Set = 1 << release.V500
@@ -40,24 +40,23 @@ const (
 	gib = 1 << 30
 )
 
-// table has the parameters of dss_inst.ini, by name (in the order of bytes: a
-// leading underscore comes behind the letters).
+// table lists the parameters of dss_inst.ini, sorted by name in byte order, so a leading underscore
+// sorts after the letters.
 //
-// Source: g_dss_params and the dss_load functions in dss_param.c, dss_log.c and
-// dss_param_verify.c of DSS, read at the tags v3.1.1 to v7.0.0-RC2; the master
-// branch of June 2026 has the same as 7.0.0-RC2. Ranges are those that the code
-// checks, which for some are not those that the table there states:
-// SHARE_DISK, for instance, took the place of RAID with 7.0.0-RC1. Setcfg works
-// for those with a verify function; DISK_TYPE has none and is not marked
-// read-only, so setcfg accepts it and stores garbage.
+// Source: g_dss_params and the dss_load functions in dss_param.c, dss_log.c and dss_param_verify.c
+// of DSS, at the tags v3.1.1 to v7.0.0-RC2. The master branch of June 2026 matches 7.0.0-RC2. The
+// ranges are those that the code checks, which sometimes differ from those in DSS's own table; for
+// example, SHARE_DISK replaced RAID in 7.0.0-RC1. Setcfg works for the parameters that have a
+// verify function. DISK_TYPE has none but is not marked read-only, so setcfg accepts it and stores
+// garbage.
 //
-// Not listed: IFILE, which is no parameter.
+// IFILE is not listed because it is not a parameter.
 var table = [...]entry{
 	{Param: Param{Name: "CEPH_CONFIG", Kind: KindPath, Default: "/etc/ceph/ceph.conf"}, in: every},
 	{Param: Param{Name: "CLUSTER_RUN_MODE", Kind: KindEnum, Default: "cluster_primary", Values: "cluster_primary|cluster_standby", Rule: RuleEqual}, in: from501, setcfg: fromRC1},
 	{Param: Param{Name: "DELAY_CLEAN_INTERVAL", Kind: KindInt, Unit: UnitSecond, Default: "5", Min: 5, Max: 1000000}, in: fromRC1, setcfg: fromRC1,
 		older: [2]variant{{in: v600rc1 | v600, def: "100", min: 5, max: 1000000}}},
-	// setcfg takes 0 alone: its check compares with the lower limit twice.
+	// setcfg accepts only 0, because its check compares with the lower limit twice.
 	{Param: Param{Name: "DELAY_CLEAN_SEARCH_FRAGMENT", Kind: KindInt, Default: "128", Min: 0, Max: 1024}, in: v700rc2, setcfg: v700rc2},
 	{Param: Param{Name: nameOldLockPath, Kind: KindPath, Default: "/tmp"}, in: toRC1},
 	{Param: Param{Name: "DISK_LOCK_INTERVAL", Kind: KindInt, Unit: UnitMillisecond, Default: "100", Min: 1, Max: 600000, Rule: RuleAlike}, in: every},
@@ -137,7 +136,7 @@ var table = [...]entry{
 	{Param: Param{Name: "__RECYCLE_META_POOL_LWM", Kind: KindInt, Unit: UnitBasisPoint, Default: "6000", Max: 10000, Debug: true}, in: from700, setcfg: from700},
 }
 
-// Names of parameters that this package treats by name.
+// Names of the parameters that this package handles specially.
 const (
 	nameInstance    = "INST_ID"
 	nameNodes       = "DSS_NODES_LIST"
@@ -160,23 +159,22 @@ const (
 	nameInclude     = "IFILE"
 )
 
-// Limits of DSS, in bytes where nothing else is said.
+// Limits of DSS, in bytes unless noted otherwise.
 const (
-	// MaxInstances is how many instances a cluster can have; ids are below it.
+	// MaxInstances is the maximum number of instances in a cluster. IDs are less than this.
 	MaxInstances = 64
-	// MaxVolumeGroups is how many volume groups dss_vg_conf.ini can name.
+	// MaxVolumeGroups is the maximum number of volume groups in dss_vg_conf.ini.
 	MaxVolumeGroups = 65
-	// MaxNameLength is how long names of volume groups, files and volumes may be.
+	// MaxNameLength is the maximum length of the name of a volume group, file or volume.
 	MaxNameLength = 63
-	// MaxSocketPath is how long the path of a socket may be (sun_path, less its
-	// closing zero byte).
+	// MaxSocketPath is the maximum length of a socket path (sun_path without its terminating NUL).
 	MaxSocketPath = 107
 	// SocketName is the name of a server's socket in the directory LSNR_PATH.
 	SocketName = ".dss_unix_d_socket"
 
 	maxFileSize  = 64 * kib // CM_MAX_CONFIG_FILE_SIZE
 	maxLine      = 2*kib - 1
-	maxValue     = 1023 // CM_PARAM_BUFFER_SIZE, less its closing zero byte
+	maxValue     = 1023 // CM_PARAM_BUFFER_SIZE without its terminating NUL
 	maxLockPath  = 107  // DSS_UNIX_PATH_MAX
-	maxSocketDir = 169  // DSS_MAX_PATH_BUFFER_SIZE, less the socket's name
+	maxSocketDir = 169  // DSS_MAX_PATH_BUFFER_SIZE minus the socket's name
 )

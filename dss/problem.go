@@ -12,25 +12,25 @@ import (
 	"github.com/gausskit/gausskit/internal/problem"
 )
 
-// ErrInvalid is matched by every [Problem] and by every error of this package
-// that is made of problems.
+// ErrInvalid is matched by every [Problem] and by every error of this package that consists of
+// problems.
 var ErrInvalid = errors.New("dss: invalid configuration")
 
-// Reason says what is wrong. Its text is stable and made for programs:
-// "duplicate-key".
+// Reason identifies the kind of a problem. Its text form, such as "duplicate-key", is stable and
+// intended for programs.
 type Reason uint8
 
-// What is wrong with a file.
+// Problems with a file.
 const (
 	ReasonFileSize     Reason = iota + 1 // more than 64 KiB
 	ReasonLineLength                     // a line of 2 KiB or more
 	ReasonNoEquals                       // a line of dss_inst.ini without '='
 	ReasonNoKey                          // '=' without a name before it
 	ReasonUnknownKey                     // no such parameter in the release
-	ReasonRenamedKey                     // the parameter has another name in the release
+	ReasonRenamedKey                     // the parameter has a different name in the release
 	ReasonDebugKey                       // only debug builds know the parameter
 	ReasonDuplicateKey                   // a parameter is set twice
-	ReasonInclude                        // an included file that cannot be read, includes itself, or comes twice
+	ReasonInclude                        // an included file is unreadable, has its own include, or is included twice
 	ReasonNoDSS                          // the release has no DSS that this package knows
 
 	// Values of dss_inst.ini.
@@ -40,73 +40,73 @@ const (
 	ReasonRange        // a number outside the parameter's range
 	ReasonBadSize      // not a number with or without K, M, G, T, P, E
 	ReasonBadBool      // not TRUE or FALSE
-	ReasonBadValue     // not one of the parameter's words
-	ReasonLetterCase   // the word is known in another letter case
+	ReasonBadValue     // not one of the parameter's allowed values
+	ReasonLetterCase   // an allowed value in the wrong case
 	ReasonBadMode      // not octal digits
 	ReasonBadPath      // a path that the server refuses
 	ReasonRelativePath // a path that is not absolute
 	ReasonPathLength   // longer than the server's buffer
 	ReasonBadPair      // not device=value
 
-	// Several parameters of one file.
+	// Combinations of parameters in one file.
 	ReasonSelfNotListed // INST_ID is not in DSS_NODES_LIST
 	ReasonWaterMarks    // VG_SPACE_USAGE_LWM above VG_SPACE_USAGE_HWM
 	ReasonDetectDays    // SSL_PERIOD_DETECTION above SSL_CERT_NOTIFY_TIME
 	ReasonMultipath     // LINUX_MULTIBUS without MPATHPERSIST_DSS_PATH
-	ReasonNoCM          // several instances and no CM library: nobody becomes master
-	ReasonSimulation    // DSS_CM_SO_NAME=simulation, which only test builds know
+	ReasonNoCM          // several instances but no CM library, so none becomes master
+	ReasonSimulation    // DSS_CM_SO_NAME=simulation, which only test builds support
 	ReasonSocketPath    // LSNR_PATH is not DSS_HOME, which tools assume
 	ReasonIncomplete    // only some of the SSL parameters are set
 
 	// DSS_NODES_LIST.
 	ReasonNoNodes       // the list is empty
 	ReasonNodeSyntax    // an entry is not id:ip:port
-	ReasonBlank         // a blank in the list
+	ReasonBlank         // a space in the list
 	ReasonEmptyEntry    // two commas in a row, or one at an end
 	ReasonNodeID        // an id that is not a number below 64
 	ReasonBadIP         // not an IPv4 address
 	ReasonPort          // a port outside 1024..65535
-	ReasonDuplicateNode // an id twice: the later entry wins
-	ReasonAddressClash  // two instances with one address and port
+	ReasonDuplicateNode // a duplicate ID; the later entry wins
+	ReasonAddressClash  // two instances with the same address and port
 	ReasonNodeGap       // ids are not 0..n-1: the list cannot be changed while the server runs
-	ReasonNodeOrder     // ids do not grow
+	ReasonNodeOrder     // IDs are not in ascending order
 
 	// dss_vg_conf.ini.
 	ReasonNoColon       // a line without ':'
 	ReasonNoName        // no name, or no path
-	ReasonNameLength    // a name that would be cut
-	ReasonBadName       // a name with characters that paths cannot have
-	ReasonDuplicateVG   // a name twice, in any letter case
-	ReasonDuplicatePath // a volume twice
+	ReasonNameLength    // a name that would be truncated
+	ReasonBadName       // a name with characters that are invalid in paths
+	ReasonDuplicateVG   // a duplicate name, ignoring case
+	ReasonDuplicatePath // a duplicate volume
 	ReasonTooManyVGs    // more than 65 volume groups
 	ReasonNoVGs         // no volume group at all
 	ReasonXlogVG        // XLOG_VG_ID names no volume group
 
-	// Between the instances of a cluster.
+	// Conflicts between the instances of a cluster.
 	ReasonNoSettings   // an instance without a file to compare
-	ReasonSameID       // two instances have one INST_ID
-	ReasonNodeUnseen   // a listed instance whose files are not among those given
-	ReasonNotListed    // an instance that another one's list does not have
-	ReasonNodesDiffer  // the lists mean something else
-	ReasonTextDiffers  // the lists mean the same and are spelled differently
+	ReasonSameID       // two instances have the same INST_ID
+	ReasonNodeUnseen   // a listed instance whose files were not provided
+	ReasonNotListed    // an instance is missing from another instance's list
+	ReasonNodesDiffer  // the lists have different entries
+	ReasonTextDiffers  // the lists are equivalent but formatted differently
 	ReasonParamDiffers // must be equal on all instances
 	ReasonParamUnlike  // should be equal on all instances
-	ReasonVGsDiffer    // dss_vg_conf.ini differs, or its order
-	ReasonSharedPath   // two instances of one machine use one directory
-	ReasonShmKey       // two instances of one machine use one shared memory
+	ReasonVGsDiffer    // dss_vg_conf.ini differs in content or order
+	ReasonSharedPath   // two instances on one machine use the same directory
+	ReasonShmKey       // two instances on one machine use the same shared memory
 	ReasonDiskMode     // STORAGE_MODE=DISK with instances on several machines
 	ReasonLockPath     // STORAGE_MODE=DISK with several lock directories
 	ReasonSSLDiffers   // only some instances use SSL
 
-	// Changes of a running server.
-	ReasonReadOnly    // setcfg does not change it
-	ReasonFewerNodes  // the list may not get shorter
-	ReasonOnlyDefault // setcfg takes one value only
+	// Changes to a running server.
+	ReasonReadOnly    // setcfg cannot change the parameter
+	ReasonFewerNodes  // the list must not shrink
+	ReasonOnlyDefault // setcfg accepts only one value
 	numReasons
 )
 
-// reasons gives each reason its code, its text, and whether it is a warning:
-// the server starts and works, but not as one would like.
+// reasons holds each reason's code and text, and whether it is a warning. With a warning the server
+// starts and works, but probably not as intended.
 var reasons = [numReasons]struct {
 	code, text string
 	warning    bool
@@ -115,10 +115,10 @@ var reasons = [numReasons]struct {
 	ReasonLineLength:    {"line-length", "the line has 2048 bytes or more", false},
 	ReasonNoEquals:      {"no-equals", "want NAME = value", false},
 	ReasonNoKey:         {"no-key", "no name before '='", false},
-	ReasonUnknownKey:    {"unknown-key", "the server does not know it and does not start", false},
-	ReasonRenamedKey:    {"renamed-key", "has another name in this release", false},
-	ReasonDebugKey:      {"debug-key", "only debug builds know it, others do not start", true},
-	ReasonDuplicateKey:  {"duplicate-key", "set twice, the server does not start", false},
+	ReasonUnknownKey:    {"unknown-key", "no such parameter; the server does not start", false},
+	ReasonRenamedKey:    {"renamed-key", "has a different name in this release", false},
+	ReasonDebugKey:      {"debug-key", "supported only by debug builds; other builds do not start", true},
+	ReasonDuplicateKey:  {"duplicate-key", "set twice; the server does not start", false},
 	ReasonInclude:       {"include", "included file", false},
 	ReasonNoDSS:         {"no-dss", "no DSS is known for this release", false},
 	ReasonValueLength:   {"value-length", "the value has 1024 bytes or more", false},
@@ -128,10 +128,10 @@ var reasons = [numReasons]struct {
 	ReasonBadSize:       {"bad-size", "must be a number, with or without K, M, G, T, P or E", false},
 	ReasonBadBool:       {"bad-bool", "must be TRUE or FALSE", false},
 	ReasonBadValue:      {"bad-value", "not one of the allowed values", false},
-	ReasonLetterCase:    {"letter-case", "the server minds the letter case", false},
+	ReasonLetterCase:    {"letter-case", "the value is case-sensitive", false},
 	ReasonBadMode:       {"bad-mode", "must be permissions in octal digits", false},
-	ReasonBadPath:       {"bad-path", "not a path that the server takes", false},
-	ReasonRelativePath:  {"relative-path", "must be absolute, tools do not run in the server's directory", true},
+	ReasonBadPath:       {"bad-path", "the server does not accept this path", false},
+	ReasonRelativePath:  {"relative-path", "must be absolute, because tools do not run in the server's directory", true},
 	ReasonPathLength:    {"path-length", "the path is too long", false},
 	ReasonBadPair:       {"bad-pair", "want device=value", false},
 	ReasonSelfNotListed: {"self-not-listed", "DSS_NODES_LIST has no entry for INST_ID", false},
@@ -139,44 +139,44 @@ var reasons = [numReasons]struct {
 	ReasonDetectDays:    {"detect-days", "SSL_PERIOD_DETECTION is above SSL_CERT_NOTIFY_TIME", false},
 	ReasonMultipath:     {"multipath", "LINUX_MULTIBUS needs MPATHPERSIST_DSS_PATH", false},
 	ReasonNoCM:          {"no-cm", "several instances need DSS_CM_SO_NAME: without it none becomes master", false},
-	ReasonSimulation:    {"simulation", "only builds for tests know the simulated CM", false},
+	ReasonSimulation:    {"simulation", "only test builds support the simulated CM", false},
 	ReasonSocketPath:    {"socket-path", "tools look for the socket in DSS_HOME", true},
-	ReasonIncomplete:    {"incomplete-ssl", "certificate, key and CA belong together", false},
+	ReasonIncomplete:    {"incomplete-ssl", "certificate, key and CA must be set together", false},
 	ReasonNoNodes:       {"no-nodes", "the list is empty", false},
 	ReasonNodeSyntax:    {"node-syntax", "want id:ip:port", false},
-	ReasonBlank:         {"blank", "no blanks are allowed in the list", false},
+	ReasonBlank:         {"blank", "spaces are not allowed in the list", false},
 	ReasonEmptyEntry:    {"empty-entry", "empty entry between commas", false},
 	ReasonNodeID:        {"node-id", "must be a number from 0 to 63", false},
 	ReasonBadIP:         {"bad-ip", "must be an IPv4 address", false},
 	ReasonPort:          {"port-range", "port must be from 1024 to 65535", false},
-	ReasonDuplicateNode: {"duplicate-node", "the id is there twice, the server takes the last entry", false},
+	ReasonDuplicateNode: {"duplicate-node", "duplicate id; the server uses the last entry", false},
 	ReasonAddressClash:  {"address-clash", "another instance has this address and port", false},
 	ReasonNodeGap:       {"node-gap", "ids are not 0 to n-1: the list cannot be changed while servers run", true},
 	ReasonNodeOrder:     {"node-order", "ids are not in order", true},
 	ReasonNoColon:       {"no-colon", "want name:path", false},
 	ReasonNoName:        {"no-name", "name and path must not be empty", false},
-	ReasonNameLength:    {"name-length", "names have at most 63 bytes, the server cuts the rest", false},
-	ReasonBadName:       {"bad-name", "names have letters, digits, '_', '.' and '-' only", false},
-	ReasonDuplicateVG:   {"duplicate-vg", "the name is there already; letter case does not matter", false},
-	ReasonDuplicatePath: {"duplicate-path", "the volume is there already", false},
+	ReasonNameLength:    {"name-length", "the name exceeds 63 bytes; the server truncates it", false},
+	ReasonBadName:       {"bad-name", "names may contain only letters, digits, '_', '.' and '-'", false},
+	ReasonDuplicateVG:   {"duplicate-vg", "duplicate name (names are compared ignoring case)", false},
+	ReasonDuplicatePath: {"duplicate-path", "duplicate volume", false},
 	ReasonTooManyVGs:    {"too-many-vgs", "at most 65 volume groups", false},
 	ReasonNoVGs:         {"no-vgs", "no volume group", false},
 	ReasonXlogVG:        {"xlog-vg", "XLOG_VG_ID counts from 0 and names no volume group", false},
 	ReasonNoSettings:    {"no-settings", "nothing to compare", false},
 	ReasonSameID:        {"same-id", "another instance has the same INST_ID", false},
-	ReasonNodeUnseen:    {"node-unseen", "listed, but its files are not among those given", true},
-	ReasonNotListed:     {"not-listed", "missing in the list of another instance", false},
-	ReasonNodesDiffer:   {"nodes-differ", "another instance's list says otherwise", false},
-	ReasonTextDiffers:   {"text-differs", "same meaning, other spelling than on another instance", true},
+	ReasonNodeUnseen:    {"node-unseen", "instance is listed, but its files were not provided", true},
+	ReasonNotListed:     {"not-listed", "missing from the list of another instance", false},
+	ReasonNodesDiffer:   {"nodes-differ", "differs from another instance's list", false},
+	ReasonTextDiffers:   {"text-differs", "equivalent to another instance's value, but formatted differently", true},
 	ReasonParamDiffers:  {"parameter-differs", "must be equal on all instances", false},
 	ReasonParamUnlike:   {"parameter-unlike", "should be equal on all instances", true},
 	ReasonVGsDiffer:     {"vgs-differ", "dss_vg_conf.ini must be the same, in the same order, on all instances", false},
-	ReasonSharedPath:    {"shared-path", "another instance of the machine uses this directory", false},
-	ReasonShmKey:        {"shm-key", "another instance of the machine uses this shared memory", false},
+	ReasonSharedPath:    {"shared-path", "another instance on this machine uses this directory", false},
+	ReasonShmKey:        {"shm-key", "another instance on this machine uses this shared memory", false},
 	ReasonDiskMode:      {"disk-mode", "the lock of STORAGE_MODE=DISK works on one machine only", false},
 	ReasonLockPath:      {"lock-path", "STORAGE_MODE=DISK needs one lock directory for all instances", false},
 	ReasonSSLDiffers:    {"ssl-differs", "only some instances use SSL", false},
-	ReasonReadOnly:      {"read-only", "setcfg does not change it, the server must be started again", false},
+	ReasonReadOnly:      {"read-only", "setcfg cannot change it; the server must be restarted", false},
 	ReasonFewerNodes:    {"fewer-nodes", "a running server does not accept a shorter list", false},
 	ReasonOnlyDefault:   {"only-zero", "setcfg accepts 0 only", false},
 }
@@ -199,23 +199,22 @@ func (r Reason) text() string {
 	return "unknown reason"
 }
 
-// IsWarning reports whether servers start and work in spite of it.
+// IsWarning reports whether servers start and work despite the problem.
 func (r Reason) IsWarning() bool { return r > 0 && r < numReasons && reasons[r].warning }
 
-// Problem is one thing that is wrong with a file, a value or a cluster. It is
-// comparable.
+// Problem is one error in a file, a value or a cluster. It is comparable.
 type Problem struct {
 	Reason Reason
-	Node   string // the instance it concerns, in a cluster; empty for a file alone
-	File   string // empty for a value alone
-	Line   int    // in the file, from 1; 0 when it concerns no line
-	Key    string // the parameter or volume group; empty when it concerns the whole
-	Text   string // what is there; never a secret
-	Offset int    // of Text in the value, in bytes from 0; -1 when it has no place there
-	Detail string // what would be right, or what contradicts; may be empty
+	Node   string // the affected instance of a cluster; empty for a standalone file
+	File   string // empty for a standalone value
+	Line   int    // starting at 1; 0 if no line is affected
+	Key    string // the parameter or volume group; empty if the whole file is affected
+	Text   string // the offending text; never a secret
+	Offset int    // zero-based byte offset of Text in the value; -1 if not applicable
+	Detail string // the expected or conflicting value; may be empty
 }
 
-// Error says where, what, and the reason's code.
+// Error returns the location, description and reason code of the problem.
 func (p Problem) Error() string {
 	place := problem.If(p.Line > 0, "line "+strconv.Itoa(p.Line))
 	if p.File != "" {
@@ -226,31 +225,31 @@ func (p Problem) Error() string {
 		problem.If(p.Text != "", quoteShort(p.Text)))
 }
 
-// quoteShort quotes s, cut to what a line of a log can carry.
+// quoteShort quotes s, truncated to fit in a log line.
 func quoteShort(s string) string { return problem.Quote(s, 96) }
 
 // Is makes every Problem match [ErrInvalid].
 func (p Problem) Is(target error) bool { return target == ErrInvalid }
 
-// Problems is everything that is wrong, in a stable order: line by line, then
-// what concerns several lines, then what concerns several instances. As an
-// error it matches [ErrInvalid], and [errors.As] finds the first [Problem].
+// Problems is a list of problems in a stable order: by line, then problems that span lines, then
+// problems that span instances. As an error it matches [ErrInvalid], and [errors.As] finds the
+// first [Problem].
 //
-// A variable of type error that was given an empty list is not nil: that is what
-// [Problems.Err] is for.
+// An error variable that holds an empty list is not nil. Use [Problems.Err] to convert the list to
+// an error.
 type Problems []Problem
 
 // Error lists all problems.
 func (ps Problems) Error() string { return problem.Join(ErrInvalid, ps) }
 
-// Is makes the error match [ErrInvalid], when there is a problem.
+// Is makes a non-empty list match [ErrInvalid].
 func (ps Problems) Is(target error) bool { return target == ErrInvalid && len(ps) > 0 }
 
-// Unwrap returns the problems one by one.
+// Unwrap returns the individual problems.
 func (ps Problems) Unwrap() []error { return problem.Errors(ps) }
 
-// Err returns ps as an error, nil when there is no problem. Warnings count: for
-// those that keep a server from working take ps.Fatal().Err().
+// Err returns ps as an error, or nil if ps is empty. Warnings are included; use ps.Fatal().Err()
+// for only the problems that prevent a server from working.
 func (ps Problems) Err() error {
 	if len(ps) == 0 {
 		return nil

@@ -11,37 +11,37 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// RegState says whether an instance's key is registered at the volumes.
+// RegState is the extent to which an instance's key is registered on the volumes.
 type RegState uint8
 
 // The states, with the numbers of "dsscmd inq_reg".
 const (
-	RegNone   RegState = iota // at no entry volume
-	RegPartly                 // at some volumes, or at all while no reservation is held
-	RegFull                   // at all volumes
+	RegNone   RegState = iota // on no entry volume
+	RegPartly                 // on some volumes, or on all but with no reservation held
+	RegFull                   // on all volumes
 	numRegStates
 )
 
 var regStateNames = [numRegStates]string{"not registered", "partly registered", "registered"}
 
-// String says it in words.
+// String describes the state.
 func (s RegState) String() string { return enum.Name(s, regStateNames[:]) }
 
-// Registration is the answer of "dsscmd inq_reg".
+// Registration is the result of "dsscmd inq_reg".
 type Registration struct {
 	Instance int
 	State    RegState
-	// NoHolder: registered, but nobody holds a reservation, so that whoever is
-	// not registered is not kept out either.
+	// NoHolder indicates that the instance is registered but no reservation is held, so
+	// unregistered instances are not blocked.
 	NoHolder bool
-	// Keys are the instances whose keys were seen, in order; nil when the output
-	// does not tell. An empty list that is not nil means that nobody's key is
-	// there, not even that of the host that asked.
+	// Keys lists the instances whose keys were seen, in order, or is nil if the output omits them.
+	// An empty non-nil list means that there are no keys at all, not even that of the querying
+	// host.
 	Keys []int
 }
 
-// ParseRegistration reads the output of "dsscmd inq_reg". The exit status of
-// the command alone says little: 1 is also that of an unknown command.
+// ParseRegistration parses the output of "dsscmd inq_reg". The exit status alone is ambiguous,
+// because an unknown command also exits with 1.
 func ParseRegistration(text string) (Registration, error) {
 	const verb = "inq_reg"
 	var reg Registration
@@ -58,10 +58,10 @@ func ParseRegistration(text string) (Registration, error) {
 		switch {
 		case !ok:
 		case id < 0:
-			return Registration{}, line.bad(verb, "words, number or instance are not possible so")
+			return Registration{}, line.bad(verb, "invalid state, result number or instance")
 		case found && (reg.Instance != id || reg.State != state):
-			return Registration{}, line.bad(verb, "contradicts a line before")
-		default: // it is said twice when a volume failed
+			return Registration{}, line.bad(verb, "contradicts an earlier line")
+		default: // the line is printed twice if a volume failed
 			found = true
 			reg.Instance, reg.State, reg.NoHolder = id, state, reg.NoHolder || noHolder
 		}
@@ -72,9 +72,8 @@ func ParseRegistration(text string) (Registration, error) {
 	return reg, nil
 }
 
-// regLine reads "The node 1 is not registered, inq_result = 0.". ok says
-// whether the line is of this kind; the instance is -1 when what it says is not
-// possible.
+// regLine parses "The node 1 is not registered, inq_result = 0.". ok reports whether the line has
+// this form. The ID is -1 if its content is invalid.
 func regLine(line string) (id int, state RegState, noHolder, ok bool) {
 	rest, ok := strings.CutPrefix(line, "The node ")
 	node, rest, ok2 := strings.Cut(rest, " is ")
@@ -121,12 +120,12 @@ func instanceKeys(text string) ([]int, error) {
 type Reservation struct {
 	Device     string
 	Generation uint32
-	Holder     int64   // the instance that holds the reservation; -1 when nobody does
+	Holder     int64   // the instance that holds the reservation; -1 if none
 	Keys       []int64 // instances that are registered, in the order of the output
 }
 
-// ParseReservations reads the output of "dsscmd inq -t reg". Keys that are not
-// of DSS show as the odd numbers that they are.
+// ParseReservations parses the output of "dsscmd inq -t reg". Keys that DSS did not create appear
+// as numbers that are not instance IDs.
 func ParseReservations(text string) ([]Reservation, error) {
 	const verb = "inq"
 	lines := outputLines(text)
@@ -160,7 +159,7 @@ func ParseReservations(text string) ([]Reservation, error) {
 		}
 		all = append(all, v)
 	}
-	return nil, &OutputError{Verb: verb, Reason: "the end is missing"}
+	return nil, &OutputError{Verb: verb, Reason: "the output is truncated"}
 }
 
 func firstFields(text string, n int) []string {
@@ -175,8 +174,8 @@ type LUN struct {
 	WWN                          string
 }
 
-// ParseLUNs reads the output of "dsscmd inq -t lun". Its columns can have blanks
-// in them, so they are cut by width, as dsscmd pads them.
+// ParseLUNs parses the output of "dsscmd inq -t lun". The columns may contain spaces, so they are
+// split at the widths to which dsscmd pads them.
 func ParseLUNs(text string) ([]LUN, error) {
 	const verb = "inq"
 	lines := outputLines(text)
@@ -200,10 +199,10 @@ func ParseLUNs(text string) ([]LUN, error) {
 		}
 		all = append(all, lun)
 	}
-	return nil, &OutputError{Verb: verb, Reason: "the end is missing"}
+	return nil, &OutputError{Verb: verb, Reason: "the output is truncated"}
 }
 
-// column cuts a padded column of a width and the blank behind it.
+// column consumes a padded column of the given width and the space after it.
 func column(rest *string, width int) string {
 	text := *rest
 	if len(text) <= width {
@@ -214,15 +213,14 @@ func column(rest *string, width int) string {
 	return strings.TrimSpace(text[:width])
 }
 
-// Latches is the answer of "dsscmd query_latch_remain": what an instance left
-// locked.
+// Latches is the result of "dsscmd query_latch_remain": the locks that an instance left held.
 type Latches struct {
 	Instance int
 	Disk     bool   // a lock on the disk
-	VG       string // the volume group whose lock is left; "" when there is none
+	VG       string // the volume group that is still locked; "" if none
 }
 
-// ParseLatches reads the output of "dsscmd query_latch_remain".
+// ParseLatches parses the output of "dsscmd query_latch_remain".
 func ParseLatches(text string) (Latches, error) {
 	const verb = "query_latch_remain"
 	l := Latches{Instance: -1}

@@ -10,13 +10,11 @@ import (
 	"time"
 )
 
-// maxNesting is how deep structures of showdisk may be nested; real ones have
-// four levels.
+// maxNesting limits the nesting depth of showdisk structures. Real ones have four levels.
 const maxNesting = 32
 
-// Struct is a structure that "dsscmd showdisk" prints: fields and structures
-// within, in their order. The indentation of the output means nothing; the
-// braces do.
+// Struct is a structure that "dsscmd showdisk" prints, with its fields and nested structures in
+// order. Nesting is determined by the braces, not by the indentation.
 type Struct struct {
 	Name   string // "core_ctrl", "defs[0]"
 	Fields []StructField
@@ -29,7 +27,7 @@ type StructField struct {
 	Struct *Struct
 }
 
-// ParseStruct reads the output of "dsscmd showdisk": the first structure in it.
+// ParseStruct parses the first structure in the output of "dsscmd showdisk".
 func ParseStruct(text string) (*Struct, error) {
 	const verb = "showdisk"
 	root := &Struct{}
@@ -49,7 +47,7 @@ func ParseStruct(text string) (*Struct, error) {
 			top.Fields = append(top.Fields, StructField{name, "", s})
 			stack = append(stack, s)
 		case len(stack) == 1:
-			// Sentences before the structure.
+			// Skip any text before the structure.
 		case ok && name != "" && value != "{":
 			top.Fields = append(top.Fields, StructField{name, value, nil})
 		default:
@@ -62,7 +60,7 @@ func ParseStruct(text string) (*Struct, error) {
 	return nil, &OutputError{Verb: verb, Reason: "want a structure"}
 }
 
-// Get gives a value by its path from s, "fs_block_root.free.count" for instance.
+// Get returns a value by its path from s, "fs_block_root.free.count" for instance.
 func (s *Struct) Get(path string) (string, bool) {
 	name, rest, deeper := strings.Cut(path, ".")
 	for _, f := range s.Fields {
@@ -77,7 +75,7 @@ func (s *Struct) Get(path string) (string, bool) {
 	return "", false
 }
 
-// Uint gives a number by its path from s. The error matches [ErrOutput].
+// Uint returns a number by its path from s. The error matches [ErrOutput].
 func (s *Struct) Uint(path string) (uint64, error) {
 	text, ok := s.Get(path)
 	if !ok {
@@ -85,12 +83,12 @@ func (s *Struct) Uint(path string) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, &OutputError{Verb: "showdisk", Text: text, Reason: s.Name + "." + path + " is no number"}
+		return 0, &OutputError{Verb: "showdisk", Text: text, Reason: s.Name + "." + path + " is not a number"}
 	}
 	return n, nil
 }
 
-// String prints the structure with an even indentation; [ParseStruct] reads it.
+// String prints the structure with consistent indentation, in a form that [ParseStruct] can parse.
 func (s *Struct) String() string {
 	var b strings.Builder
 	s.print(&b, "")
@@ -109,7 +107,7 @@ func (s *Struct) print(b *strings.Builder, indent string) {
 	b.WriteString(indent + "}\n")
 }
 
-// VGHeader is the structure vg_header: what makes a device a volume of a group.
+// VGHeader is the structure vg_header, which marks a device as a volume of a group.
 type VGHeader struct {
 	Checksum        uint32
 	VolumeType      uint32 // 0x12345679 for an entry volume
@@ -135,13 +133,12 @@ func (s *Struct) VGHeader(loc *time.Location) (VGHeader, error) {
 	at := r.text("create_time")
 	var err error
 	if h.Created, err = time.ParseInLocation(time.DateTime, at, loc); err != nil && r.err == nil {
-		r.err = &OutputError{Verb: "showdisk", Text: at, Reason: "create_time is no time"}
+		r.err = &OutputError{Verb: "showdisk", Text: at, Reason: "create_time is not a valid time"}
 	}
 	return h, r.done()
 }
 
-// BlockID is the place of a block: volume, allocation unit, block and item in
-// it.
+// BlockID is the location of a block: its volume, allocation unit, block and item.
 type BlockID struct {
 	ID                      uint64 // all four in one number
 	Volume, AU, Block, Item uint64
@@ -165,7 +162,7 @@ type CoreCtrl struct {
 	AUSize      uint64 // bytes
 	VolumeCount uint64
 	FSBlocks    FreeList // blocks that describe files
-	FSAux       FreeList // blocks that say what of a file has been written
+	FSAux       FreeList // blocks that record which parts of a file have been written
 	AUVersion   uint64
 	AUFreeRoot  uint64 // the file that holds free allocation units (recycle area)
 	AUCount     uint64 // how many it holds
@@ -180,7 +177,7 @@ func (s *Struct) CoreCtrl() (CoreCtrl, error) {
 	c := CoreCtrl{Checksum: r.u32("checksum"), Version: r.u64("version"), AUSize: r.u64("au_size"), VolumeCount: r.u64("volume_count"),
 		FSBlocks: r.list("fs_block_root.free"), AUVersion: r.u64("au_root.version"), AUFreeRoot: r.u64("au_root.free_root"),
 		AUCount: r.u64("au_root.count"), AUFreeVol: r.u64("au_root.free_vol_id"), AUFree: r.list("au_root.free_list")}
-	if _, ok := s.Get("fs_aux_root.version"); ok { // not in all releases
+	if _, ok := s.Get("fs_aux_root.version"); ok { // missing in some releases
 		c.FSAux = r.list("fs_aux_root.free")
 	}
 	for _, f := range s.Fields {
@@ -263,7 +260,7 @@ func (r *structReader) u32(path string) uint32 {
 
 func (r *structReader) list(path string) FreeList {
 	first := "first"
-	if _, ok := r.s.Get(path + ".frist.auid"); ok { // so it is printed for au_root
+	if _, ok := r.s.Get(path + ".frist.auid"); ok { // dsscmd misspells it for au_root
 		first = "frist"
 	}
 	return FreeList{r.u64(path + ".count"), r.block(path + "." + first), r.block(path + ".last")}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// ParseBlockID reads the output of "dsscmd auid".
+// ParseBlockID parses the output of "dsscmd auid".
 func ParseBlockID(text string) (BlockID, error) {
 	const verb = "auid"
 	var id BlockID
@@ -42,15 +42,14 @@ func ParseBlockID(text string) (BlockID, error) {
 	return id, nil
 }
 
-// ClientProcess is one line of "dsscmd lscli". The command at this release lists
-// itself only.
+// ClientProcess is one line of "dsscmd lscli". In this release, the command lists only itself.
 type ClientProcess struct {
 	PID     int
-	Started uint64 // clock ticks after the start of the machine
+	Started uint64 // clock ticks since boot
 	Program string
 }
 
-// ParseClients reads the output of "dsscmd lscli".
+// ParseClients parses the output of "dsscmd lscli".
 func ParseClients(text string) ([]ClientProcess, error) {
 	lines := outputLines(text)
 	if len(lines) == 0 || strings.Join(firstFields(lines[0].text, 3), " ") != "cli_pid start_time process_name" {
@@ -72,14 +71,14 @@ func ParseClients(text string) ([]ClientProcess, error) {
 	return clients, nil
 }
 
-// CallStat is one line of "dsscmd ts": how long calls of one kind took.
+// CallStat is one line of "dsscmd ts": the timing statistics for one kind of call.
 type CallStat struct {
 	Event               string // "DSS Pread"
 	Count               uint64
 	Total, Average, Max time.Duration // printed in microseconds
 }
 
-// ParseCallStats reads the output of "dsscmd ts".
+// ParseCallStats parses the output of "dsscmd ts".
 func ParseCallStats(text string) ([]CallStat, error) {
 	lines := outputLines(text)
 	if len(lines) == 0 || !strings.HasPrefix(lines[0].text, "|") || !strings.Contains(lines[0].text, "max_single_time") {

@@ -9,25 +9,24 @@ import (
 	"slices"
 )
 
-// turns orders the writers of a file. Many may write at a time. An operation that depends on
-// the file's length, such as filling a gap or rewriting a block, runs alone: a write that
-// overlapped it would be lost.
+// turns coordinates the writers of a file. Ordinary writes may run concurrently. An operation that
+// depends on the file's length, such as filling a gap or rewriting a block, runs exclusively,
+// because an overlapping write would be lost.
 type turns struct {
-	places chan struct{} // those that are taken
-	alone  chan struct{} // holds one element while somebody collects all places
-	births []birth       // what the file goes by in shared
-	users  int           // open files
+	places chan struct{} // one element per slot in use
+	alone  chan struct{} // holds one element while a caller acquires all slots
+	births []birth       // the file's keys in shared
+	users  int           // number of open files
 }
 
-// birth tells files apart, whatever links lead to them: the second in which a file was
-// made, and its name in its directory. Two files can have the same; then they share
-// their turns.
+// birth identifies a file regardless of the links that point to it, by its creation time in seconds
+// and its name in its directory. Two files with the same birth share their turns.
 type birth struct {
 	second int64
 	name   string
 }
 
-// turnsOf gives the turns of a file that is opened. The caller has the lock of mu.
+// turnsOf returns the turns for a file that is being opened. The caller must hold mu.
 func (s *shared) turnsOf(info FileInfo) *turns {
 	key := birth{info.created.Unix(), info.name}
 	t := s.mu.turns[key]
@@ -39,7 +38,7 @@ func (s *shared) turnsOf(info FileInfo) *turns {
 	return t
 }
 
-// leaveTurns is for a file that is closed. The caller has the lock of mu.
+// leaveTurns releases the turns of a file that is being closed. The caller must hold mu.
 func (s *shared) leaveTurns(t *turns) {
 	if t.users--; t.users > 0 {
 		return
@@ -51,8 +50,8 @@ func (s *shared) leaveTurns(t *turns) {
 	}
 }
 
-// renameTurns lets who opens a file by its new name find those who have it open. The
-// caller has the lock of mu.
+// renameTurns makes a file that is opened by its new name share the turns of those already open.
+// The caller must hold mu.
 func (s *shared) renameTurns(from, to string) {
 	for _, t := range slices.Collect(maps.Values(s.mu.turns)) {
 		last := t.births[len(t.births)-1]
@@ -64,7 +63,7 @@ func (s *shared) renameTurns(from, to string) {
 	}
 }
 
-// share waits for one of the places, and gives the function that leaves it.
+// share acquires one slot and returns the function that releases it.
 func (t *turns) share(ctx context.Context) (leave func(), err error) {
 	select {
 	case t.places <- struct{}{}:
@@ -76,7 +75,7 @@ func (t *turns) share(ctx context.Context) (leave func(), err error) {
 
 func (t *turns) leave() { <-t.places }
 
-// take waits until nobody else is there.
+// take acquires all slots, for exclusive access.
 func (t *turns) take(ctx context.Context) (leave func(), err error) {
 	select {
 	case t.alone <- struct{}{}:

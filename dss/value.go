@@ -12,26 +12,26 @@ import (
 	"unicode/utf8"
 )
 
-// Value is the value of a parameter, as the server understands it. It is
-// comparable: two texts that mean the same are equal.
+// Value is a parameter's value as the server interprets it. It is comparable, and equivalent texts
+// yield equal values.
 type Value struct {
 	kind Kind
 	unit Unit
-	n    int64 // of numbers; 1 for true
+	n    int64 // for numbers; 1 for true
 	text string
 }
 
-// Kind gives the type.
+// Kind returns the type.
 func (v Value) Kind() Kind { return v.kind }
 
-// Bool is the value of a bool.
+// Bool returns the value of a bool.
 func (v Value) Bool() bool { return v.kind == KindBool && v.n != 0 }
 
-// Int is the value of an integer, in the parameter's unit, of a size in bytes,
-// and of permissions as chmod counts them (0o600).
+// Int returns an integer in the parameter's unit, a size in bytes, or permissions as for chmod
+// (0o600).
 func (v Value) Int() int64 { return v.n }
 
-// Duration is the value of an integer that counts time, 0 for others.
+// Duration returns the value of an integer that has a time unit, and 0 for other values.
 func (v Value) Duration() time.Duration {
 	switch v.unit {
 	case UnitMillisecond:
@@ -44,11 +44,11 @@ func (v Value) Duration() time.Duration {
 	return 0
 }
 
-// Text is the value of a text, a path or an enum, whose words are as the
-// table has them.
+// Text returns the value of a text, a path or an enum. An enum is spelled as in the parameter
+// table.
 func (v Value) Text() string { return v.text }
 
-// String gives the value as one would write it into the file.
+// String returns the value as it would be written in the file.
 func (v Value) String() string {
 	switch v.kind {
 	case KindBool:
@@ -76,15 +76,15 @@ func (v Value) String() string {
 	return v.text
 }
 
-// Check reports what is wrong with a value for the parameter, as [Problems];
-// nil when a server takes it as it is meant.
+// Check validates a value for the parameter and returns any errors as [Problems]. It returns nil if
+// a server interprets the value as intended.
 func (p Param) Check(text string) error {
 	_, err := p.Parse(text)
 	return err
 }
 
-// Parse reads a value. The error is [Problems] with everything that is wrong;
-// the text of a secret is in none of them.
+// Parse parses a value. The error is [Problems] with all problems, and never contains the text of a
+// secret.
 func (p Param) Parse(text string) (Value, error) {
 	v, found := p.parse(text)
 	if err := found.Fatal().Err(); err != nil {
@@ -164,8 +164,8 @@ func (p Param) int(text string, bad func(Reason, string)) int64 {
 	return n
 }
 
-// mode reads permissions. The server compares them as decimal numbers, so that
-// it accepts 688, and then takes each digit modulo 8.
+// mode parses permissions. The server compares them as decimal numbers, so it accepts 688, and then
+// takes each digit modulo 8.
 func (p Param) mode(text string, bad func(Reason, string)) int64 {
 	n, err := strconv.ParseInt(text, 8, 32)
 	if err != nil || len(text) != 3 {
@@ -178,10 +178,9 @@ func (p Param) mode(text string, bad func(Reason, string)) int64 {
 	return n
 }
 
-// size reads a number of bytes as cm_text2size of CBB does: a letter behind it
-// is a power of 1024, a fraction is allowed. A B is not, although the code there
-// lists it: it stays part of the number, which then is none. A single character
-// is 0.
+// size parses a number of bytes as cm_text2size of CBB does. A letter suffix is a power of 1024,
+// and a fraction is allowed. The suffix B is not allowed even though CBB's code lists it, because
+// it stays part of the number and makes it invalid. A single character is read as 0.
 func (p Param) size(text string, bad func(Reason, string)) int64 {
 	number, shift := text, 0
 	if text != "" {
@@ -221,7 +220,7 @@ func (p Param) enum(text string, bad func(Reason, string)) string {
 	return text
 }
 
-// path refuses what the server would, as far as the text shows
+// path rejects the paths that the server would, as far as the text alone shows
 // (dss_verify_lsnr_path, dss_verify_lock_file_path).
 func (p Param) path(text string, bad func(Reason, string)) {
 	special, most := "|;&$><`!", maxLockPath
@@ -245,7 +244,7 @@ func (p Param) path(text string, bad func(Reason, string)) {
 	case special != "" && strings.ContainsAny(text, special):
 		bad(ReasonBadPath, "none of "+special+" is allowed")
 	case special != "" && len(text) > 1 && text[0] == text[len(text)-1] && strings.ContainsRune("'\"`", rune(text[0])):
-		// The check of the directory takes quotes off, the use of the value does not.
+		// The server strips quotes when it checks the directory, but not when it uses the value.
 		bad(ReasonBadPath, "write it without quotes")
 	case text[0] != '/':
 		bad(ReasonRelativePath, "")
@@ -269,18 +268,16 @@ func (p Param) pairs(text string, bad func(Reason, string)) {
 	}
 }
 
-// SocketPath gives the path of the socket of a server whose LSNR_PATH is dir.
-// The server puts a '/' between them even when dir ends in one.
+// SocketPath returns the socket path of a server whose LSNR_PATH is dir. The server inserts a '/'
+// even if dir already ends in one.
 func SocketPath(dir string) string { return dir + "/" + SocketName }
 
-// CheckSetcfg reports what would keep "dsscmd setcfg" from giving the
-// parameter a value while the server runs, or the server from starting again
-// with the value that setcfg wrote into the file. For DSS_NODES_LIST see also
-// [Nodes.CheckChange].
+// CheckSetcfg reports what would prevent "dsscmd setcfg" from setting the parameter on a running
+// server, or prevent the server from restarting with the value that setcfg wrote to the file. For
+// DSS_NODES_LIST, see also [Nodes.CheckChange].
 //
-// CLUSTER_RUN_MODE shows why the second matters: setcfg takes it in any letter
-// case and writes it down as it came, and the next start refuses all but lower
-// case.
+// CLUSTER_RUN_MODE shows why the second check matters: setcfg accepts it in any case and writes it
+// unchanged, but the next start accepts only lower case.
 func (p Param) CheckSetcfg(text string) error {
 	_, found := p.parse(text)
 	found = found.Fatal()
@@ -299,7 +296,7 @@ func (p Param) CheckSetcfg(text string) error {
 	case p.Name == "DELAY_CLEAN_SEARCH_FRAGMENT" && len(found) == 0 && strings.Trim(text, "0") != "":
 		bad(ReasonOnlyDefault, "")
 	case p.Kind == KindSize && strings.Contains(text, "."):
-		bad(ReasonBadSize, "setcfg takes no fraction")
+		bad(ReasonBadSize, "setcfg does not accept a fraction")
 	}
 	return found.Err()
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// verbs are those of dsscmd that came later than DSS. The others are in all releases
-// that have it; "switch" is in none that is described, and is tried.
+// verbs lists the dsscmd verbs that were added after the first DSS release. The others exist in all
+// releases, except "switch", which no described release has and which is simply attempted.
 var verbs = map[string]release.Capability{
 	"getstatus":          release.DSSStatus,
 	"clean_vglock":       release.DSSStatus,
@@ -22,21 +22,21 @@ var verbs = map[string]release.Capability{
 	"query_latch_remain": release.DSSLatches,
 }
 
-// checkVerb refuses a verb that the release lacks, and names the first that has it.
+// checkVerb rejects a verb that the release lacks, and names the first release that has it.
 func checkVerb(verb string, r release.Release) error {
 	needs, known := verbs[verb]
 	if !known || r == release.Unknown || r.Can(needs) {
 		return nil
 	}
-	reason := fmt.Errorf("dsscmd of %s lacks it: %w", r, errors.ErrUnsupported)
+	reason := fmt.Errorf("dsscmd of %s lacks this command: %w", r, errors.ErrUnsupported)
 	for first := range needs.Releases().All() {
-		reason = fmt.Errorf("dsscmd of %s lacks it, it came with %s: %w", r, first, errors.ErrUnsupported)
+		reason = fmt.Errorf("dsscmd of %s lacks this command, which was added in %s: %w", r, first, errors.ErrUnsupported)
 		break
 	}
 	return &CommandError{Verb: verb, ExitCode: -1, Err: reason}
 }
 
-// lacksVerb reports whether dsscmd said that it has no such command.
+// lacksVerb reports whether dsscmd reported an unknown command.
 func (e *CommandError) lacksVerb() bool {
 	return strings.Contains(e.Line, "command("+e.Verb+") not found")
 }

@@ -9,32 +9,31 @@ import (
 	"strings"
 )
 
-// Space is the space of a volume group, as "dsscmd lsvg" shows it. Sizes are in
-// bytes.
+// Space is the space usage of a volume group, as "dsscmd lsvg" shows it. Sizes are in bytes.
 type Space struct {
 	Name        string
 	VolumeCount int
 	Size        int64
 	Free        int64
 	Used        int64
-	UsedPercent float64 // as printed, with two digits behind the point
-	Recycle     int64   // the part of Free that lies in the recycle area; -1 when the output does not tell
+	UsedPercent float64 // as printed, with two decimal places
+	Recycle     int64   // the part of Free that is in the recycle area; -1 if the output omits it
 	Volumes     []Volume
 }
 
-// Volume is one volume of a group. Its used space counts whole areas, so that
-// the sum over the volumes is not the group's.
+// Volume is one volume of a group. Its used space counts whole areas, so the sum over the volumes
+// differs from the group's.
 type Volume struct {
 	Path             string
 	Size, Free, Used int64
 }
 
-// ParseSpace reads the output of "dsscmd lsvg", as a table (-t t) or in detail
-// (-t d). m is the unit that option -m asked for, [MeasureBytes] without it.
+// ParseSpace parses the output of "dsscmd lsvg" in table (-t t) or detailed (-t d) form. m is the
+// unit given with option -m, or [MeasureBytes] without that option.
 //
-// The table of releases before 7.0.0-RC1 has room for names of 13 letters; a
-// longer one runs into the next column, and the output is refused when the two
-// cannot be told apart. The detailed form has no such trouble.
+// Before 7.0.0-RC1, the table has room for names of 13 characters. A longer name runs into the next
+// column, and the output is rejected if the two cannot be separated. The detailed form does not
+// have this problem.
 func ParseSpace(text string, m Measure) ([]Space, error) {
 	lines := outputLines(text)
 	i := slices.IndexFunc(lines, func(l outputLine) bool { return strings.HasPrefix(l.text, "vg_name") })
@@ -48,7 +47,7 @@ func ParseSpace(text string, m Measure) ([]Space, error) {
 	}
 }
 
-// spaceColumns are those that must be there.
+// spaceColumns lists the required columns.
 var spaceColumns = [...]string{"vg_name", "volume_count", "size", "free", "used", "percent(%)"}
 
 func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
@@ -68,7 +67,7 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 		if len(fields) == len(header)-1 && at[0] == 0 && at[1] == 1 {
 			name, count, ok := runTogether(fields[0])
 			if !ok {
-				return nil, line.bad("lsvg", "name and volume_count run into each other, ask for the detailed form")
+				return nil, line.bad("lsvg", "name and volume_count run together; use the detailed form")
 			}
 			fields = slices.Insert(fields[1:], 0, name, count)
 		}
@@ -85,24 +84,24 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 		}
 		all = append(all, s)
 	}
-	return nil, &OutputError{Verb: "lsvg", Reason: "the end is missing"}
+	return nil, &OutputError{Verb: "lsvg", Reason: "the output is truncated"}
 }
 
-// runTogether takes a name and the number of its volumes apart. That is only
-// possible when the name does not end in a digit itself.
+// runTogether separates a name from the volume count that follows it. This is possible only if the
+// name does not end in a digit.
 func runTogether(text string) (name, count string, ok bool) {
 	name = strings.TrimRight(text, "0123456789")
 	count = text[len(name):]
-	// A group has at most 256 volumes, and names of 13 letters still have a blank.
+	// A group has at most 256 volumes, and a name of 13 characters is still followed by a space.
 	return name, count, len(name) > 13 && len(count) == 1 && count != "0"
 }
 
-// isSummary reports whether a line is the sentence at the end of an output.
+// isSummary reports whether a line is the closing message of an output.
 func isSummary(line string) bool {
 	return strings.HasPrefix(line, "Succeed to ") || strings.HasPrefix(line, "Success to ")
 }
 
-// fieldReader reads numbers and remembers whether one was none.
+// fieldReader parses numbers and records whether any was invalid.
 type fieldReader struct{ bad bool }
 
 func (r *fieldReader) size(text string, m Measure) int64 {
@@ -125,8 +124,8 @@ func (r *fieldReader) float(text string) float64 {
 	return f
 }
 
-// parseSpaceDetail reads "key:value" lines: one vg_name begins a group, one
-// volume_name a volume. Keys that it does not know are left out.
+// parseSpaceDetail parses "key:value" lines. Each vg_name starts a group, and each volume_name
+// starts a volume. Unknown keys are ignored.
 func parseSpaceDetail(lines []outputLine, m Measure) ([]Space, error) {
 	const verb = "lsvg"
 	all := []Space{}
@@ -138,7 +137,7 @@ func parseSpaceDetail(lines []outputLine, m Measure) ([]Space, error) {
 			}
 		}
 		if s := all[len(all)-1]; len(s.Volumes) != s.VolumeCount {
-			return line.bad(verb, "the volumes before this line are not as many as volume_count")
+			return line.bad(verb, "the number of volumes before this line differs from volume_count")
 		}
 		return nil
 	}
@@ -162,13 +161,13 @@ func parseSpaceDetail(lines []outputLine, m Measure) ([]Space, error) {
 		}
 		seen[key] = true
 		if !all[len(all)-1].detail(key, value, m) {
-			return nil, line.bad(verb, "want a number behind "+key)
+			return nil, line.bad(verb, "want a number after "+key)
 		}
 	}
-	return nil, &OutputError{Verb: verb, Reason: "the end is missing"}
+	return nil, &OutputError{Verb: verb, Reason: "the output is truncated"}
 }
 
-// detail takes one line over and reports whether its value could be read.
+// detail stores one line's value and reports whether it was valid.
 func (s *Space) detail(key, value string, m Measure) bool {
 	r := fieldReader{}
 	last := &Volume{}

@@ -12,22 +12,21 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// VGs is the file dss_vg_conf.ini, taken apart into lines. What is not changed
-// stays as it was, byte for byte.
+// VGs is a parsed dss_vg_conf.ini. Unchanged parts are preserved byte for byte.
 type VGs struct {
 	document
 }
 
 // VG is one volume group of dss_vg_conf.ini.
 type VG struct {
-	ID   int    // its place in the file, from 0; XLOG_VG_ID refers to it
+	ID   int    // zero-based position in the file; XLOG_VG_ID refers to it
 	Name string // without '+'
-	Path string // of the entry volume, a device or a plain file
+	Path string // path of the entry volume, a device or a plain file
 	Line int    // in the file, from 1
 }
 
-// ParseVGs takes a file apart. name is for messages. Nothing is an error here:
-// [VGs.Lint] tells what a server would refuse.
+// ParseVGs parses a file. name is used in messages. Parsing never fails; [VGs.Lint] reports what a
+// server would reject.
 func ParseVGs(name, text string) *VGs { return &VGs{parseDocument(name, text, ':')} }
 
 // OpenVGs reads the file at path.
@@ -39,8 +38,8 @@ func OpenVGs(path string) (*VGs, error) {
 	return ParseVGs(path, string(text)), nil
 }
 
-// Groups gives the volume groups in the order of the file, those with problems
-// included, because they count when the others are numbered.
+// Groups returns the volume groups in file order. Invalid ones are included because they affect the
+// numbering of the others.
 func (v *VGs) Groups() []VG {
 	var groups []VG
 	for i := range v.lines {
@@ -51,8 +50,8 @@ func (v *VGs) Groups() []VG {
 	return groups
 }
 
-// Get gives the volume group with a name, which may begin with '+' as in
-// paths. Letter case matters, as it does for the server.
+// Get returns the volume group with the given name, which may begin with '+' as in paths. The name
+// is case-sensitive, as in the server.
 func (v *VGs) Get(name string) (VG, bool) {
 	name = strings.TrimPrefix(name, "+")
 	for _, g := range v.Groups() {
@@ -63,8 +62,8 @@ func (v *VGs) Get(name string) (VG, bool) {
 	return VG{}, false
 }
 
-// Lint reports everything that is wrong with the file: what keeps a server
-// from starting, and names that it would cut silently.
+// Lint reports all problems in the file: those that prevent a server from starting, and names that
+// it would silently truncate.
 func (v *VGs) Lint() Problems {
 	found := v.lintSizes()
 	names, paths := map[string]int{}, map[string]int{}
@@ -85,7 +84,7 @@ func (v *VGs) Lint() Problems {
 		}
 		name, path := upper(g.Name), ""
 		if g.Path != "" {
-			// The server compares real paths without regard to letter case.
+			// The server compares real paths, ignoring case.
 			path = upper(filepath.Clean(g.Path))
 		}
 		if first, again := names[name]; again && name != "" {
@@ -105,8 +104,8 @@ func (v *VGs) Lint() Problems {
 	return found
 }
 
-// checkVG judges one line (dss_parse_vg_config for lengths, dss_check_name for
-// characters, which "dsscmd cv" enforces).
+// checkVG checks one line. The length limits are from dss_parse_vg_config, and the allowed
+// characters from dss_check_name, which "dsscmd cv" enforces.
 func checkVG(name, path string) Problems {
 	var found Problems
 	add := func(r Reason, text, detail string) {
@@ -121,12 +120,12 @@ func checkVG(name, path string) Problems {
 	if !isName(name) && name != "" {
 		detail := ""
 		if strings.HasPrefix(name, "+") {
-			detail = "the '+' belongs to paths, not into this file"
+			detail = "the '+' is used in paths, not in this file"
 		}
 		add(ReasonBadName, name, detail)
 	}
 	if len(path) > MaxNameLength {
-		add(ReasonPathLength, path, itoa(len(path))+" bytes: the server cuts it to 63")
+		add(ReasonPathLength, path, itoa(len(path))+" bytes: the server truncates it to 63")
 	}
 	if strings.IndexFunc(path, func(r rune) bool { return r < ' ' || r == 0x7f }) >= 0 {
 		add(ReasonBadCharacter, path, "")
@@ -136,8 +135,7 @@ func checkVG(name, path string) Problems {
 	return found
 }
 
-// isName reports whether a volume group, directory or file can have the name
-// (dss_check_name).
+// isName reports whether name is valid for a volume group, directory or file (dss_check_name).
 func isName(name string) bool {
 	if name == "" || name == "." || name == ".." {
 		return false
@@ -152,13 +150,12 @@ func isName(name string) bool {
 	return true
 }
 
-// Set gives the volume group with a name another entry volume, or adds a volume
-// group at the end when there is none with that name. The error is [Problems];
-// nothing is changed then.
+// Set changes the entry volume of the named volume group, or appends the group if it does not
+// exist. The error is [Problems]; on an error nothing is changed.
 func (v *VGs) Set(name, path string) error {
 	found := checkVG(name, path).Fatal()
 	if s := trimmed(path, 0, len(path)); s.of(path) != path {
-		found = append(found, Problem{Reason: ReasonBlank, Key: name, Text: path, Offset: -1, Detail: "blanks around a path are lost"})
+		found = append(found, Problem{Reason: ReasonBlank, Key: name, Text: path, Offset: -1, Detail: "spaces around a path are not preserved"})
 	}
 	g, exists := v.Get(name)
 	if !exists && len(v.Groups()) >= MaxVolumeGroups {
@@ -175,14 +172,14 @@ func (v *VGs) Set(name, path string) error {
 	return nil
 }
 
-// Remove makes the line of the last volume group a comment. Other groups stay:
-// to take one out would give those behind it other numbers, and locks and
-// XLOG_VG_ID go by number. The error is [Problems].
+// Remove comments out the line of the last volume group. Other groups cannot be removed, because
+// the groups after them would be renumbered, and locks and XLOG_VG_ID refer to groups by number.
+// The error is [Problems].
 func (v *VGs) Remove(name string) error {
 	groups := v.Groups()
 	if n := len(groups); n > 0 && groups[n-1].Name == strings.TrimPrefix(name, "+") {
 		v.comment(groups[n-1].Line - 1)
 		return nil
 	}
-	return Problems{{Reason: ReasonVGsDiffer, File: v.name, Key: name, Offset: -1, Detail: "only the last one can be taken out, others would be renumbered"}}
+	return Problems{{Reason: ReasonVGsDiffer, File: v.name, Key: name, Offset: -1, Detail: "only the last group can be removed; removing another would renumber the groups after it"}}
 }

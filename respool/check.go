@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Check reports everything that is wrong with a description. When it is nil,
-// what the methods of c give has no finding of [Lint] but warnings that
-// follow from what c asks for. Errors match [ErrInvalid].
+// Check reports all problems in a description. If it returns nil, [Lint] finds no errors in the
+// files that c generates, only warnings that follow from the choices in c. Errors match
+// [ErrInvalid].
 func (c Cluster) Check() error {
 	k := checker{c: c}
 	k.basics()
@@ -31,7 +31,7 @@ func (c Cluster) Check() error {
 	if len(k.errs) > 0 {
 		return errors.Join(k.errs...)
 	}
-	// What is left is what the linter finds in the files that come of it.
+	// Lint the generated files to find the remaining problems.
 	for _, f := range Lint(Input{Release: c.Release, Sites: []Site{c.Site()}}).Findings {
 		if f.Severity == SeverityError {
 			k.errs = append(k.errs, fmt.Errorf("%w: %s", ErrInvalid, f))
@@ -55,9 +55,9 @@ func (k *checker) bad(field, format string, args ...any) {
 func (k *checker) path(field, p string) {
 	switch {
 	case !path.IsAbs(p) || path.Clean(p) != p:
-		k.bad(field, "%q: want an absolute path, without a slash at the end", p)
+		k.bad(field, "%q: want an absolute path without a trailing slash", p)
 	case strings.ContainsAny(p, " \t\n'\"\\$`;&|<>*?()!#,"):
-		k.bad(field, "%q: openGauss's tools do not take such characters in paths", p)
+		k.bad(field, "%q: the path contains characters that openGauss's tools do not accept", p)
 	}
 }
 
@@ -83,7 +83,7 @@ func (k *checker) basics() {
 	}
 	for _, o := range c.Install.Init {
 		if name, _, _ := strings.Cut(o, "="); isPasswordOption(name) {
-			k.bad("Install.Init", "%s: a password does not belong in an argument", name)
+			k.bad("Install.Init", "%s: a password must not be passed as an argument", name)
 		}
 	}
 	if c.TLS != nil {
@@ -112,13 +112,13 @@ func (k *checker) member(i int) {
 	}
 	for _, o := range k.c.Members[:i] {
 		if o.Host == m.Host != (o.Addr == m.Addr) {
-			k.bad(field("Addr"), "members of one host have one address, those of others have others; %s has %s on host %q", o.Name, o.Addr, o.Host)
+			k.bad(field("Addr"), "members must have the same address on the same host and different addresses on different hosts; %s has %s on host %q", o.Name, o.Addr, o.Host)
 		}
 	}
 	k.path(field("DSSHome"), m.DSSHome)
 	k.path(field("DataDir"), m.DataDir)
 	if m.ShmKey < 0 || m.ShmKey > maxShmKey {
-		k.bad(field("ShmKey"), "%d: dssserver takes 1 to %d", m.ShmKey, maxShmKey)
+		k.bad(field("ShmKey"), "%d: dssserver accepts 1 to %d", m.ShmKey, maxShmKey)
 	}
 	if m.Port < 1024 || m.Port > 65535-20 {
 		k.bad(field("Port"), "%d: want 1024 to 65515", m.Port)
@@ -141,10 +141,10 @@ func (k *checker) groups() {
 		}
 	}
 	if c.group(c.Data) < 0 {
-		k.bad("Data", "%q is no group", c.Data)
+		k.bad("Data", "%q is not a volume group in Groups", c.Data)
 	}
 	if c.group(c.log()) < 0 {
-		k.bad("Log", "%q is no group", c.Log)
+		k.bad("Log", "%q is not a volume group in Groups", c.Log)
 	}
 	if c.log() != c.Data && !conf.Known("ss_dss_xlog_vg_name").Has(c.Release) {
 		k.bad("Log", "release %s has one group for data and log", c.Release)
@@ -154,7 +154,7 @@ func (k *checker) groups() {
 	}
 }
 
-// unit gives the size of an allocation unit in bytes.
+// unit returns the size of an allocation unit in bytes.
 func (g Group) unit() int64 {
 	if g.Unit == 0 {
 		return 8 << 20
@@ -162,8 +162,8 @@ func (g Group) unit() int64 {
 	return int64(g.Unit) << 10
 }
 
-// minVolume is how large a volume must be at least: header, redo area, one unit
-// for the tables and one for data.
+// minVolume returns the minimum size of a volume: the header, the redo area, one unit for the
+// tables and one for data.
 func minVolume(unit int64) int64 { return 4<<20 + 64<<20 + 2*unit }
 
 func (k *checker) manager() {
@@ -180,7 +180,7 @@ func (k *checker) manager() {
 		k.bad("Manager.Kind", "%q: want \"\", %q, %q or %q", m.Kind, ManagerNodes, ManagerSimulation, ManagerNone)
 	}
 	if m.File != "" && m.Kind != ManagerSimulation {
-		k.bad("Manager.File", "is for the simulation only")
+		k.bad("Manager.File", "applies only to the simulated CM")
 	}
 }
 
@@ -190,19 +190,19 @@ func (k *checker) params() {
 		case strings.ToLower(name) != name || name == "":
 			k.bad("Params", "%q: want the name in lower case", name)
 		case isMade(name):
-			k.bad("Params", "%s: is made from the description", name)
+			k.bad("Params", "%s: is generated from the description and cannot be set here", name)
 		case strings.ContainsAny(value, "'\\#\n\r\x00"):
-			k.bad("Params", "%s: gs_guc damages quotes, backslashes and '#' in a value", name)
+			k.bad("Params", "%s: gs_guc corrupts quotes, backslashes and '#' in a value", name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(k.c.DSSParams)) {
 		if slices.Contains(madeDSS(), strings.ToUpper(name)) {
-			k.bad("DSSParams", "%s: is made from the description", name)
+			k.bad("DSSParams", "%s: is generated from the description and cannot be set here", name)
 		}
 	}
 }
 
-// isPlain reports whether s is a name that needs no quotes anywhere.
+// isPlain reports whether s is a name that never needs quoting.
 func isPlain(s string) bool {
 	for _, r := range s {
 		if r != '_' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') {

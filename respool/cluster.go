@@ -14,63 +14,63 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// ErrInvalid is matched by every error about a description that cannot be.
+// ErrInvalid is matched by every error about an invalid description.
 var ErrInvalid = errors.New("respool: invalid description")
 
-// Cluster describes a resource-pooling cluster: several openGauss databases on
-// one shared storage. It can be written as JSON.
+// Cluster describes a resource-pooling cluster: several openGauss databases on one shared storage.
+// It can be encoded as JSON.
 type Cluster struct {
-	Name    string          `json:"name"` // for people
+	Name    string          `json:"name"` // display name
 	Release release.Release `json:"release"`
-	// Members are the instances; the position of each is its id, in DSS
-	// (INST_ID) and in the database (ss_instance_id).
+	// Members are the instances. The index of each is its ID, both in DSS (INST_ID) and in the
+	// database (ss_instance_id).
 	Members []Member `json:"members"`
 	// Groups are the volume groups, in the order of dss_vg_conf.ini.
 	Groups []Group `json:"groups"`
 	Data   string  `json:"data"` // the group for data
-	Log    string  `json:"log"`  // the group for the log; empty: that of data
-	// Storage is STORAGE_MODE; empty: [StorageDisk].
+	Log    string  `json:"log"`  // the group for WAL; empty means the data group
+	// Storage is STORAGE_MODE. Empty means [StorageDisk].
 	Storage Storage `json:"storage,omitempty"`
-	// LockDir is for the locks of StorageDisk, one directory for all instances.
+	// LockDir holds the lock files of StorageDisk. All instances use the same directory.
 	LockDir string  `json:"lockDir,omitempty"`
 	Manager Manager `json:"manager"`
 	Install Install `json:"install"`
-	// TLS encrypts what the instances say to each other; nil: they do not
-	// encrypt, which the linter warns of.
+	// TLS encrypts the traffic between instances. If it is nil, the traffic is unencrypted and the
+	// linter warns about that.
 	TLS *TLS `json:"tls,omitempty"`
-	// Clients are the networks from which users may log in, with passwords.
+	// Clients are the networks from which users may log in with a password.
 	Clients []netip.Prefix `json:"clients,omitempty"`
-	// Params are further parameters of postgresql.conf, alike on all members.
+	// Params are additional postgresql.conf parameters, the same on all members.
 	Params map[string]string `json:"params,omitempty"`
-	// DSSParams are further parameters of dss_inst.ini, alike on all members.
+	// DSSParams are additional dss_inst.ini parameters, the same on all members.
 	DSSParams map[string]string `json:"dssParams,omitempty"`
 
-	side *side // in a dual cluster
+	side *side // set in a dual cluster
 }
 
 // Member is one instance.
 type Member struct {
-	Name string `json:"name"` // of the database node, in lower case; unique
-	// Host is the machine, as the executor of a plan knows it; members with the
-	// same host share one. Empty: the executor's own machine.
+	Name string `json:"name"` // unique name of the database node, in lower case
+	// Host is the machine's name for the plan's executor. Members with the same Host share a
+	// machine. Empty means the executor's own machine.
 	Host    string     `json:"host,omitempty"`
-	Addr    netip.Addr `json:"addr"`    // of the machine, IPv4
+	Addr    netip.Addr `json:"addr"`    // the machine's IPv4 address
 	DSSHome string     `json:"dssHome"` // DSS_HOME, and the directory of the socket
 	DataDir string     `json:"dataDir"`
-	Port    uint16     `json:"port"`    // of the database; the next one is used, too
-	DSSPort uint16     `json:"dssPort"` // between the dssservers; 0: Port+10
-	DMSPort uint16     `json:"dmsPort"` // between the databases; 0: Port+20
-	ShmKey  int        `json:"shmKey"`  // _SHM_KEY; 0: 1
+	Port    uint16     `json:"port"`    // the database port; the next port is also used
+	DSSPort uint16     `json:"dssPort"` // port between the dssservers; 0 means Port+10
+	DMSPort uint16     `json:"dmsPort"` // port between the databases; 0 means Port+20
+	ShmKey  int        `json:"shmKey"`  // _SHM_KEY; 0 means 1
 }
 
 // Group is a volume group.
 type Group struct {
 	Name   string `json:"name"`   // without '+'
 	Volume string `json:"volume"` // a device, or a plain file with StorageDisk
-	// Size makes the volume, a sparse plain file of that many bytes; 0: it is
-	// there.
+	// Size, if positive, makes the plan create the volume as a sparse file of that many bytes. 0
+	// means that the volume already exists.
 	Size int64 `json:"size,omitempty"`
-	// Unit is the size of an allocation unit in KiB, 2048 to 65536; 0: 8192.
+	// Unit is the size of an allocation unit in KiB, 2048 to 65536. 0 means 8192.
 	Unit int `json:"unit,omitempty"`
 }
 
@@ -79,46 +79,45 @@ type Storage string
 
 // The modes.
 const (
-	StorageDisk   Storage = "DISK"         // files on one host; nothing can be fenced
+	StorageDisk   Storage = "DISK"         // lock files on one host; no fencing
 	StorageShared Storage = "SHARE_DISK"   // a lock area on the volume; SCSI reservations
-	StorageRAID   Storage = "CLUSTER_RAID" // the array compares and writes; SCSI reservations
+	StorageRAID   Storage = "CLUSTER_RAID" // the array's compare-and-write command; SCSI reservations
 )
 
-// Manager says who gives DSS and DMS their membership and locks.
+// Manager specifies the cluster manager that provides membership and locks to DSS and DMS.
 type Manager struct {
 	Kind ManagerKind `json:"kind,omitempty"`
-	// Library is DSS_CM_SO_NAME for CM; empty: libclient.so.
+	// Library is DSS_CM_SO_NAME for CM. Empty means libclient.so.
 	Library string `json:"library,omitempty"`
-	// Socket is the agent's socket. When it is given, the plan wants it before it
-	// starts a server. It is below GAUSSHOME/bin, agent.socket.
+	// Socket is the path of the agent's socket, agent.socket under GAUSSHOME/bin. If it is set, the
+	// plan checks that it exists before starting a server.
 	Socket string `json:"socket,omitempty"`
-	// File is the simulation's file (CM_CONFIG_PATH), on every host.
+	// File is the simulated CM's file (CM_CONFIG_PATH) on every host.
 	File string `json:"file,omitempty"`
 }
 
 // ManagerKind is a kind of manager.
 type ManagerKind string
 
-// The kinds. The last two need builds for tests: DSS with DSSTEST, DMS with
-// DMSTest.
+// The kinds of manager. The last two require test builds: DSS with DSSTEST and DMS with DMSTest.
 const (
-	ManagerCM         ManagerKind = ""           // CM, or who answers on its agent's socket
+	ManagerCM         ManagerKind = ""           // CM, or a substitute that serves its agent socket
 	ManagerNodes      ManagerKind = "nodes"      // nodes of package ha, which start the servers themselves
-	ManagerSimulation ManagerKind = "simulation" // a file stands for CM
+	ManagerSimulation ManagerKind = "simulation" // a file simulates CM
 	ManagerNone       ManagerKind = "none"       // instance 0 is always primary
 )
 
-// Install is where openGauss is installed, the same on all hosts.
+// Install describes the openGauss installation, which is the same on all hosts.
 type Install struct {
 	Home string   `json:"home"`           // GAUSSHOME
-	User string   `json:"user"`           // the first database user
+	User string   `json:"user"`           // the initial database user
 	Logs string   `json:"logs"`           // GAUSSLOG
-	OS   string   `json:"os"`             // the operating system's user, not root
+	OS   string   `json:"os"`             // the operating system user; must not be root
 	Root string   `json:"root"`           // HOME of that user
-	Init []string `json:"init,omitempty"` // further options of gs_initdb; no passwords
+	Init []string `json:"init,omitempty"` // additional gs_initdb options; must not contain passwords
 }
 
-// TLS names the files of certificates, the same on all hosts.
+// TLS holds the paths of the certificate files, which are the same on all hosts.
 type TLS struct {
 	CA   string `json:"ca"`
 	Cert string `json:"cert"`
@@ -146,7 +145,7 @@ func (m Member) shmKey() int {
 	return m.ShmKey
 }
 
-// ConnPath gives ss_dss_conn_path: the socket of the member's dssserver.
+// ConnPath returns ss_dss_conn_path: the socket of the member's dssserver.
 func (m Member) ConnPath() string { return "UDS:" + dss.SocketPath(m.DSSHome) }
 
 func (c Cluster) storage() Storage {
@@ -163,7 +162,7 @@ func (c Cluster) log() string {
 	return c.Log
 }
 
-// vgName gives gs_initdb's --vgname.
+// vgName returns gs_initdb's --vgname.
 func (c Cluster) vgName() string {
 	if c.log() == c.Data {
 		return "+" + c.Data
@@ -171,7 +170,7 @@ func (c Cluster) vgName() string {
 	return "+" + c.Data + ",+" + c.log()
 }
 
-// group gives the position of a volume group, -1 when there is none.
+// group returns the index of a volume group, or -1 if it does not exist.
 func (c Cluster) group(name string) int {
 	for i, g := range c.Groups {
 		if g.Name == name {
@@ -181,7 +180,7 @@ func (c Cluster) group(name string) int {
 	return -1
 }
 
-// URL gives ss_interconnect_url.
+// URL returns ss_interconnect_url.
 func (c Cluster) URL() dms.URL {
 	addrs := make([]netip.AddrPort, len(c.Members))
 	for i, m := range c.Members {
@@ -190,7 +189,7 @@ func (c Cluster) URL() dms.URL {
 	return dms.URLOfAddrs(addrs...)
 }
 
-// Nodes gives DSS_NODES_LIST.
+// Nodes returns DSS_NODES_LIST.
 func (c Cluster) Nodes() dss.Nodes {
 	nodes := make(dss.Nodes, len(c.Members))
 	for i, m := range c.Members {
@@ -199,7 +198,7 @@ func (c Cluster) Nodes() dss.Nodes {
 	return nodes
 }
 
-// library gives DSS_CM_SO_NAME.
+// library returns DSS_CM_SO_NAME.
 func (c Cluster) library() string {
 	switch {
 	case c.Manager.Kind == ManagerSimulation:
@@ -212,7 +211,7 @@ func (c Cluster) library() string {
 	return c.Manager.Library
 }
 
-// Env gives the environment of a member's programs, as NAME=value.
+// Env returns the environment of a member's programs, as NAME=value.
 func (c Cluster) Env(member int) []string {
 	m := c.Members[member]
 	home := c.Install.Home
@@ -227,8 +226,8 @@ func (c Cluster) Env(member int) []string {
 	return env
 }
 
-// InitArgs gives the command that makes a member's database. The password is
-// not in it: it comes in a file, with --pwfile.
+// InitArgs returns the command that creates a member's database. It does not include the password,
+// which is passed in a file with --pwfile.
 func (c Cluster) InitArgs(member int) []string {
 	m := c.Members[member]
 	args := []string{

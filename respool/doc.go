@@ -1,75 +1,70 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package respool describes a resource-pooling cluster of openGauss: several
-// databases on one shared storage (DSS), with shared memory between them (DMS).
-// From the description come all files, commands and checks as a plan, and
-// existing files of all members are linted and mended.
+// Package respool describes an openGauss resource-pooling cluster: several databases on one shared
+// storage (DSS) that share their buffers through DMS. From a description it generates a plan with
+// all files, commands and checks. It also lints and fixes the existing files of all members.
 //
 // # From a description to a cluster
 //
-// A [Cluster] says release, members, volume groups, ports, hosts, who stands
-// for CM. [Cluster.Check] reports all that is wrong with it; [Cluster.Inst],
-// [Cluster.VGs], [Cluster.Settings], [Cluster.Rules], [Cluster.Env] and
-// [Cluster.InitArgs] give the parts; [Cluster.Plan] the whole, as a
-// [plan.Plan] that is printed, made a shell script, looked at without change,
-// run, stopped, gone on with and taken back:
+// A [Cluster] specifies the release, members, volume groups, ports, hosts and cluster manager.
+// [Cluster.Check] reports all problems in it. [Cluster.Inst], [Cluster.VGs], [Cluster.Settings],
+// [Cluster.Rules], [Cluster.Env] and [Cluster.InitArgs] generate the individual parts.
+// [Cluster.Plan] combines them into a [plan.Plan], which can be printed, converted to a shell
+// script, checked in a dry run, run, interrupted, resumed and rolled back:
 //
 //	p, err := cluster.Plan()
 //	...
 //	r := plan.Runner{Plan: p, Exec: plan.SSH{}, Store: plan.FileStore{Path: "orders.progress"}, Secret: ask}
 //	err = r.Run(ctx)
 //
-// A dssserver waits for CM before it writes, and so does a database. Where nodes of
-// package ha are to stand for CM, there is nobody yet: with [ManagerNodes] the
-// plan makes every instance through a dssserver in maintenance mode, and leaves
-// all stopped for the nodes.
+// Both dssserver and the database wait for CM before they write. If nodes of package ha are to
+// replace CM, no manager is running yet at installation time. With [ManagerNodes], the plan
+// therefore initializes every instance through a dssserver in maintenance mode, and leaves
+// everything stopped for the nodes to start.
 //
-// A [Dual] has two clusters, one of which follows the other: over the storage
-// array ([Dorado]) or the network ([Stream]). Its plan makes both, builds the
-// second from the first and proves that they are connected. With [ManagerNodes] it leaves
-// the connection to the nodes, and [Dual.CopyPlan] copies a site again.
+// A [Dual] has two clusters, one of which follows the other through the storage array ([Dorado]) or
+// over the network ([Stream]). Its plan creates both, builds the second from the first and verifies
+// that they are connected. With [ManagerNodes], the nodes establish the connection, and
+// [Dual.CopyPlan] copies a site again.
 //
 // # The linter
 //
-// [Lint] takes the files of all members, of one cluster or two, and lists what
-// would break, each [Finding] with file, line, key, reason and mend. [Rules]
-// has the texts of its rules. [Look] fetches what it wants to know from the
-// machines: the files, and [Facts] that no file has, such as the size of a volume:
+// [Lint] takes the files of all members of one or two clusters and lists what would break. Each
+// [Finding] has a file, line, key, reason and suggested fix. [Rules] returns the descriptions of
+// the rules. [Look] collects the linter's input from the machines: the files, and [Facts] that no
+// file contains, such as the size of a volume:
 //
 //	in, err := respool.Look(ctx, plan.SSH{}, respool.Input{Release: release.V700RC2, Sites: []respool.Site{{Name: "orders", Nodes: nodes}}})
 //	...
 //	report := respool.Lint(in)
 //
-// [ReadNode] reads a member's files from an [io/fs.FS] instead, a copy for
-// instance. A rule that lacks something is listed as [Unjudged] and not passed
-// over in silence. [Mend] corrects what has one mend only.
+// Alternatively, [ReadNode] reads a member's files from an [io/fs.FS], such as a copy. A rule whose
+// input is missing is listed as [Unjudged] instead of being skipped silently. [Mend] fixes the
+// findings that have only one possible fix.
 //
-// What differs between releases comes from tables (packages
+// Differences between releases come from the tables in packages
 // [github.com/gausskit/gausskit/ha/opengauss/release],
-// [github.com/gausskit/gausskit/ha/opengauss/conf],
-// [github.com/gausskit/gausskit/dss], [github.com/gausskit/gausskit/dms]): the
-// disaster mode, for instance, is cluster_run_mode up to 5.0.3,
-// ss_enable_dorado up to 6.0.2, and ss_disaster_mode with gaussdb's -z since
+// [github.com/gausskit/gausskit/ha/opengauss/conf], [github.com/gausskit/gausskit/dss] and
+// [github.com/gausskit/gausskit/dms]. For example, the disaster mode is set with cluster_run_mode
+// up to 5.0.3, with ss_enable_dorado up to 6.0.2, and with ss_disaster_mode and gaussdb's -z since
 // 7.0.0-RC1.
 //
 // # Promised
 //
-// The files that a valid description makes have no finding but the warning that
-// the interconnect is not encrypted, when it is not to be. A plan keeps the
-// password of the first user, its only secret, out of arguments and files.
-// Volumes with a header of DSS, data directories that are not empty, and
-// configuration files with another content are never overwritten.
+// The files generated from a valid description have no findings, except for a warning if the
+// description leaves the interconnect unencrypted. A plan keeps its only secret, the initial user's
+// password, out of arguments and files. It never overwrites a volume with a DSS header, a non-empty
+// data directory, or a configuration file with different content.
 //
 // # Not promised
 //
-// The plans for [ManagerNodes] have been run with openGauss 7.0.0-RC2 on plain files,
-// all others with programs that stand in for its, which refuse what the facts say that
-// the real ones refuse, and none on a storage array. They start and look after nothing
-// afterwards. The dual cluster's
-// switchover and failover are not here. Nobody looks whether an array
-// replicates: the operator is asked. A build across clusters has the options of
-// 5.0 up to 5.0.3 and those of 7.0.0-RC2 from 5.1.0 on; between, nobody has tried
-// them. Rules about commands know the few options
-// that published recipes have and today's tools refuse.
+// The plans for [ManagerNodes] have been run with openGauss 7.0.0-RC2 on plain files. All other
+// plans have been run only against stand-in programs that reject what the real ones are known to
+// reject. No plan has been run on a storage array. A plan does not start or monitor anything after
+// it has finished. Switchover and failover of a dual cluster are not part of this package. The plan
+// asks the operator whether the array replicates and does not check that itself. A cross-cluster
+// build uses the options of 5.0 up to 5.0.3, and those of 7.0.0-RC2 from 5.1.0 on; the releases in
+// between are untested. The rules for commands cover only the few options that appear in published
+// guides and that current tools reject.
 package respool

@@ -17,12 +17,12 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// DisasterMode is how the log of one cluster reaches the other.
+// DisasterMode specifies how the WAL of one cluster reaches the other.
 type DisasterMode string
 
 // The modes.
 const (
-	Dorado DisasterMode = "dorado" // the storage array replicates the volume group of the log
+	Dorado DisasterMode = "dorado" // the storage array replicates the WAL volume group
 	Stream DisasterMode = "stream" // over a replication connection
 )
 
@@ -31,13 +31,13 @@ type Dual struct {
 	Mode    DisasterMode `json:"mode"`
 	Primary Cluster      `json:"primary"`
 	Standby Cluster      `json:"standby"`
-	// Shared is the log that both clusters share. It is for mode dorado of the
-	// releases without parameter ss_dss_xlog_vg_name (up to 6.0.0-RC1), which have
-	// no volume group of its own for the log; later ones keep a record there.
+	// Shared is the WAL file that both clusters share. It is used in dorado mode by releases
+	// without the parameter ss_dss_xlog_vg_name (up to 6.0.0-RC1), which have no separate volume
+	// group for WAL. Later releases keep a record in that group instead.
 	Shared *SharedLog `json:"shared,omitempty"`
 }
 
-// SharedLog is the replicated device, or a file that stands for it.
+// SharedLog is the replicated device, or a file that simulates it.
 type SharedLog struct {
 	Path        string `json:"path"`        // xlog_file_path, the same on all members of both clusters
 	Size        int64  `json:"size"`        // xlog_file_size in bytes, a multiple of 1 GiB
@@ -45,26 +45,25 @@ type SharedLog struct {
 	StandbyLock string `json:"standbyLock"`
 }
 
-// side is what a cluster of two needs to know of the other.
+// side is what one cluster of a pair needs to know about the other.
 type side struct {
 	dual    *Dual
 	standby bool
-	fresh   bool // it is being made and does not follow yet
+	fresh   bool // the cluster is being created and does not follow yet
 }
 
-// Sides gives the two clusters with all that they need of each other in their
-// files, the primary one first.
+// Sides returns the two clusters, set up so that their generated files refer to each other.
 func (d Dual) Sides() (primary, standby Cluster) {
 	primary, standby = d.Primary, d.Standby
 	primary.side, standby.side = &side{dual: &d}, &side{dual: &d, standby: true}
 	return primary, standby
 }
 
-// hasLogGroup reports whether a release can have a volume group for the log
-// alone, which an array can replicate.
+// hasLogGroup reports whether a release supports a separate volume group for WAL, which an array
+// can replicate.
 func hasLogGroup(r release.Release) bool { return conf.Known(dms.ParamXLogVG).Has(r) }
 
-// other gives the members of the other cluster.
+// other returns the members of the other cluster.
 func (s *side) other() []Member {
 	if s.standby {
 		return s.dual.Primary.Members
@@ -72,7 +71,7 @@ func (s *side) other() []Member {
 	return s.dual.Standby.Members
 }
 
-// remote gives the addresses of the other cluster's machines, each once.
+// remote returns the addresses of the other cluster's machines, each once.
 func (s *side) remote() []netip.Addr {
 	if s == nil {
 		return nil
@@ -88,7 +87,7 @@ func (s *side) remote() []netip.Addr {
 	return addrs
 }
 
-// runMode gives CLUSTER_RUN_MODE, cluster_run_mode and the value of -z.
+// runMode returns CLUSTER_RUN_MODE, cluster_run_mode and the value of -z.
 func (s *side) runMode() string {
 	if s.standby {
 		return runStandby
@@ -101,7 +100,7 @@ const (
 	runStandby = "cluster_standby"
 )
 
-// inst gives what dss_inst.ini needs.
+// inst returns the dual-cluster settings for dss_inst.ini.
 func (s *side) inst(c Cluster) []Setting {
 	if s == nil || s.dual.Mode != Dorado || !dss.ParamReleases("CLUSTER_RUN_MODE").Has(c.Release) || c.log() == c.Data {
 		return nil
@@ -113,7 +112,7 @@ func (s *side) inst(c Cluster) []Setting {
 	return []Setting{{"CLUSTER_RUN_MODE", mode}, {"XLOG_VG_ID", strconv.Itoa(c.group(c.log()))}}
 }
 
-// settings gives what postgresql.conf needs.
+// settings returns the dual-cluster settings for postgresql.conf.
 func (s *side) settings(c Cluster, member int) []Setting {
 	if s == nil {
 		return nil
@@ -163,8 +162,8 @@ func (s *side) lock() string {
 	return s.dual.Shared.PrimaryLock
 }
 
-// Check reports everything that is wrong with the description: with each
-// cluster, and between them. Errors match [ErrInvalid].
+// Check reports all problems in the description, both within each cluster and between them. Errors
+// match [ErrInvalid].
 func (d Dual) Check() error {
 	primary, standby := d.Sides()
 	errs := []error{primary.Check(), standby.Check()}
@@ -181,14 +180,14 @@ func (d Dual) Check() error {
 	case d.Mode != Dorado && d.Mode != Stream:
 		bad("Mode", "%q: want %q or %q", d.Mode, Dorado, Stream)
 	case d.Mode == Stream && !known(dms.ParamDisasterMode) && !known("ss_stream_cluster"):
-		bad("Mode", "release %s cannot do %s", r, Stream)
+		bad("Mode", "release %s does not support %s", r, Stream)
 	case !r.Can(release.CrossClusterBuild):
 		bad("Mode", "release %s cannot build across clusters", r)
 	case d.Mode == Dorado && !oldStyle && (d.Primary.log() == d.Primary.Data || d.Standby.log() == d.Standby.Data):
-		bad("Mode", "%s replicates the volume group of the log, which must not be that of data", Dorado)
+		bad("Mode", "%s replicates the WAL volume group, which must be separate from the data group", Dorado)
 	}
 	if (d.Shared != nil) != (oldStyle && d.Mode == Dorado) {
-		bad("Shared", "is for releases without ss_dss_xlog_vg_name and mode %s, and needed there", Dorado)
+		bad("Shared", "is required in mode %s on releases without ss_dss_xlog_vg_name, and not allowed otherwise", Dorado)
 	}
 	if l := d.Shared; l != nil {
 		for field, p := range map[string]string{"Path": l.Path, "PrimaryLock": l.PrimaryLock, "StandbyLock": l.StandbyLock} {
@@ -202,7 +201,7 @@ func (d Dual) Check() error {
 	}
 	for _, c := range []Cluster{d.Primary, d.Standby} {
 		if len(c.Members) > replconn.SlotsPerKind {
-			bad(c.Name, "%d members: the other cluster has %d channels", len(c.Members), replconn.SlotsPerKind)
+			bad(c.Name, "has %d members, but the other cluster supports only %d channels", len(c.Members), replconn.SlotsPerKind)
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -216,12 +215,12 @@ func (d Dual) Check() error {
 	return errors.Join(errs...)
 }
 
-// managed reports whether nodes of package ha keep one of the two clusters.
+// managed reports whether nodes of package ha manage either cluster.
 func (d Dual) managed() bool {
 	return d.Primary.Manager.Kind == ManagerNodes || d.Standby.Manager.Kind == ManagerNodes
 }
 
-// Sites gives the files of both clusters, for [Lint].
+// Sites returns the files of both clusters, for [Lint].
 func (d Dual) Sites() []Site {
 	primary, standby := d.Sides()
 	return []Site{primary.Site(), standby.Site()}

@@ -14,24 +14,24 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Plan gives the steps that make both clusters and join them: each is made by
-// itself, the primary one is started, the first member of the other is built
-// from it, and the standby cluster is started. The error is that of
-// [Dual.Check], or matches [ErrInvalid]: gs_ctl builds onto a shared storage since 5.0.1.
+// Plan returns the steps that create and connect both clusters. Each cluster is created separately,
+// the primary cluster is started, the first member of the standby cluster is built from it, and the
+// standby cluster is started. The error is that of [Dual.Check], or matches [ErrInvalid] for
+// releases before 5.0.1, whose gs_ctl cannot build onto shared storage.
 //
-// The second cluster is a complete one first, whose data the build replaces: a
-// cluster that was made by itself and is started as standby without a build
-// reports invalid values.
+// The standby cluster is first created as a complete cluster, and the build then replaces its data.
+// Without the build, an independently created cluster reports invalid values when started as a
+// standby.
 //
-// With [ManagerNodes] the plan leaves both clusters stopped, but for a moment: it asks for the
-// managers of the first one to be started before the build. Those of the second are started
-// after it, with the first one as Config.Source.
+// With [ManagerNodes], the plan leaves both clusters stopped, except that it asks the operator to
+// start the managers of the primary cluster before the build. Start the managers of the standby
+// cluster after the build, with the primary cluster as Config.Source.
 func (d Dual) Plan() (plan.Plan, error) {
 	if err := d.Check(); err != nil {
 		return plan.Plan{}, err
 	}
 	if r := d.Primary.Release; !r.Can(release.CrossClusterStorage) {
-		return plan.Plan{}, fmt.Errorf("%w: Release: gs_ctl of %s cannot build a cluster on a shared storage from another", ErrInvalid, r)
+		return plan.Plan{}, fmt.Errorf("%w: Release: gs_ctl of %s cannot build one shared-storage cluster from another", ErrInvalid, r)
 	}
 	primary, standby := d.Sides()
 	fresh := standby
@@ -66,14 +66,15 @@ func (d Dual) Plan() (plan.Plan, error) {
 	p.joined(partPrimary)
 	s.joined(partStandby)
 	notes := slices.Concat(p.told, s.told, d.warnings())
-	// The steps of p that prove the connection come last.
+	// The steps that verify the connection come last.
 	steps := slices.Concat(p.steps[:len(p.steps)-1], s.steps[:len(s.steps)-1], p.steps[len(p.steps)-1:], s.steps[len(s.steps)-1:])
 	return plan.Plan{Name: name, Notes: unique(notes), Steps: steps}, nil
 }
 
-// CopyPlan gives the steps that copy the primary cluster's data over those of the standby
-// cluster once more, for a site that was replaced by a failover, or has fallen behind the log.
-// It is for clusters that nodes of package ha keep: `gausskit sdr` does it for those of CM.
+// CopyPlan returns the steps that overwrite the standby cluster's data with a new copy from the
+// primary cluster. Use it for a site that was replaced in a failover or that has fallen too far
+// behind the WAL. It applies to clusters managed by nodes of package ha; for clusters managed by
+// CM, use `gausskit sdr`.
 func (d Dual) CopyPlan() (plan.Plan, error) {
 	if err := d.Check(); err != nil {
 		return plan.Plan{}, err
@@ -107,7 +108,7 @@ func (d Dual) warnings() []string {
 	return append(list, "Nothing here looks at the storage array: before the standby cluster is ever promoted, the primary one must be down and its log read-only.")
 }
 
-// part is which of the two clusters one is.
+// part identifies one of the two clusters.
 type part uint8
 
 // The parts.
@@ -126,16 +127,16 @@ func unique(lines []string) []string {
 	return out
 }
 
-// builtMark is written when the build has ended well.
+// builtMark returns the marker file that is written after a successful build.
 func (m Member) builtMark() string { return path.Join(m.DSSHome, "cfg", "built") }
 
-// build copies the primary cluster's data through the first member, with one
-// dssserver that maintains the volumes alone.
+// build copies the primary cluster's data through the first member, with a single dssserver running
+// in maintenance mode.
 func (m *maker) build() {
 	member := m.c.Members[0]
 	for i, o := range m.c.Members {
 		if m.c.Manager.Kind == ManagerNodes {
-			break // none runs
+			break // no dssserver is running
 		}
 		m.add(i, plan.Step{
 			Name: "stop of dssserver of " + o.Name, Why: "the build needs the volumes alone",
@@ -159,7 +160,7 @@ func (m *maker) build() {
 	m.endMaintenance(0, "end of maintenance")
 }
 
-// follow starts the standby cluster as what it is.
+// follow starts the standby cluster in standby mode.
 func (m *maker) follow() {
 	c := m.c
 	if settings := c.side.inst(c); len(settings) > 0 {
@@ -187,8 +188,8 @@ func (m *maker) follow() {
 	m.start()
 }
 
-// joined proves that the clusters are connected: the primary one has a sender
-// to the other, which has a receiver (gs_ddr's test).
+// joined verifies that the clusters are connected: the primary cluster has a WAL sender and the
+// standby cluster has a receiver. gs_ddr uses the same test.
 func (m *maker) joined(p part) {
 	words := []string{"peer_role : Primary", "peer_state : Normal"}
 	if p == partPrimary {

@@ -94,11 +94,11 @@ func ExampleLint() {
 	fmt.Print(mended.Sites[0].Nodes[0].Postgres.Text)
 	// Output:
 	// /srv/dss0/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH
-	//   has another name in this release: write _DISK_LOCK_FILE_PATH
-	//   give it its new name
+	//   has a different name in this release: write _DISK_LOCK_FILE_PATH
+	//   use the new name
 	// /srv/dn0/postgresql.conf:2: ss_enable_reform
 	//   release 7.0.0-RC2 does not know it; debug builds of 3.1.1 to 6.0.0-RC1 do: the server does not start
-	//   take the line out: reform is always on, and needs CM, its stand-in, or builds for tests
+	//   remove the line: reform is always on, and needs CM, a substitute for CM, or test builds
 	// port = 12000
 	// #ss_enable_reform = off
 }
@@ -119,6 +119,6 @@ func ExampleLook() {
 	}
 	fmt.Println(len(respool.Lint(seen).Unjudged) > 0)
 	// Output:
-	//  look at dn0
+	//  cannot inspect dn0
 	// true
 }

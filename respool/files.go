@@ -21,13 +21,13 @@ import (
 // Setting is one parameter and its value.
 type Setting struct{ Name, Value string }
 
-// madeDSS lists the parameters of dss_inst.ini that a description gives itself.
+// madeDSS lists the dss_inst.ini parameters that are generated from a description.
 func madeDSS() []string {
 	return []string{"INST_ID", "DSS_NODES_LIST", "LSNR_PATH", "STORAGE_MODE", "_DISK_LOCK_FILE_PATH", "DISK_LOCK_FILE_PATH",
 		"DSS_CM_SO_NAME", "_SHM_KEY", "CLUSTER_RUN_MODE", "XLOG_VG_ID", "IFILE"}
 }
 
-// lockName gives the name that a release has for the lock directory.
+// lockName returns the name of the lock directory parameter in the release.
 func (c Cluster) lockName() string {
 	const name = "_DISK_LOCK_FILE_PATH"
 	if dss.ParamReleases(name).Has(c.Release) {
@@ -36,7 +36,7 @@ func (c Cluster) lockName() string {
 	return strings.TrimPrefix(name, "_")
 }
 
-// Inst gives a member's dss_inst.ini.
+// Inst returns a member's dss_inst.ini.
 func (c Cluster) Inst(member int) string {
 	m := c.Members[member]
 	settings := []Setting{
@@ -63,7 +63,7 @@ func (c Cluster) Inst(member int) string {
 	return b.String()
 }
 
-// VGs gives dss_vg_conf.ini, the same for all members.
+// VGs returns dss_vg_conf.ini, the same for all members.
 func (c Cluster) VGs() string {
 	var b strings.Builder
 	for _, g := range c.Groups {
@@ -72,8 +72,7 @@ func (c Cluster) VGs() string {
 	return b.String()
 }
 
-// EnvFile gives the text of a file that a shell reads to set a member's
-// environment.
+// EnvFile returns a shell script that sets a member's environment when sourced.
 func (c Cluster) EnvFile(member int) string {
 	var b strings.Builder
 	for _, e := range c.Env(member) {
@@ -83,17 +82,16 @@ func (c Cluster) EnvFile(member int) string {
 	return b.String()
 }
 
-// envPath is where a member's environment is kept.
+// envPath returns the path of a member's environment file.
 func (m Member) envPath() string { return path.Join(m.DSSHome, "cfg", "instance.env") }
 
-// Simulation gives the file of the simulated CM: instance 0 is primary, all are
-// online (CBB's cm_simulation; two keys and no more).
+// Simulation returns the simulated CM's file, in which instance 0 is primary and all instances are
+// online. CBB's cm_simulation allows only these two keys.
 func (c Cluster) Simulation() string {
 	return fmt.Sprintf("REFORMER_ID = 0\nBITMAP_ONLINE = %d\n", uint64(1)<<len(c.Members)-1)
 }
 
-// isMade reports whether a description gives a parameter of postgresql.conf
-// itself.
+// isMade reports whether a postgresql.conf parameter is generated from the description.
 func isMade(name string) bool {
 	if strings.HasPrefix(name, "cross_cluster_replconninfo") {
 		return true
@@ -106,7 +104,7 @@ func isMade(name string) bool {
 	}, name)
 }
 
-// Settings gives the parameters of a member's postgresql.conf, those that
+// Settings returns the parameters of a member's postgresql.conf, those that
 // gs_initdb sets included, in the order in which they are written.
 func (c Cluster) Settings(member int) []Setting {
 	m := c.Members[member]
@@ -136,7 +134,7 @@ func (c Cluster) Settings(member int) []Setting {
 	return settings
 }
 
-// listen gives listen_addresses: this machine, and the member's address.
+// listen returns listen_addresses: localhost and the member's address.
 func (c Cluster) listen(m Member) string {
 	if m.Addr.IsLoopback() {
 		return "localhost"
@@ -151,8 +149,8 @@ func (c Cluster) encryption() []Setting {
 	return []Setting{{dms.ParamSSL, "on"}, {"ssl", "on"}, {"ssl_ca_file", c.TLS.CA}, {"ssl_cert_file", c.TLS.Cert}, {"ssl_key_file", c.TLS.Key}}
 }
 
-// Rules gives the lines that belong in the pg_hba.conf of every member, beside
-// those that gs_initdb writes.
+// Rules returns the lines that every member's pg_hba.conf needs in addition to those that gs_initdb
+// writes.
 func (c Cluster) Rules() []conf.HBARule {
 	var rules []conf.HBARule
 	rule := func(user string, from netip.Prefix, method string) {
@@ -168,7 +166,7 @@ func (c Cluster) Rules() []conf.HBARule {
 	return rules
 }
 
-// SetAll makes a postgresql.conf say what the settings say.
+// SetAll applies the settings to the text of a postgresql.conf.
 func SetAll(name, text string, settings []Setting) (string, error) {
 	f := conf.Parse(name, text)
 	for _, s := range settings {
@@ -179,7 +177,7 @@ func SetAll(name, text string, settings []Setting) (string, error) {
 	return f.String(), f.Err()
 }
 
-// SetRules makes a pg_hba.conf have the rules.
+// SetRules adds the rules to the text of a pg_hba.conf.
 func SetRules(name, text string, rules []conf.HBARule) (string, error) {
 	h := conf.ParseHBA(name, text)
 	for _, r := range rules {

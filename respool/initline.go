@@ -12,11 +12,11 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// errWords: a line that a shell would not read.
-var errWords = errors.New("respool: a quote that does not end")
+// errWords is the error for a line that a shell cannot parse.
+var errWords = errors.New("respool: unterminated quote")
 
-// splitWords takes a line apart as a POSIX shell does, without expanding
-// anything: blanks, quotes and backslashes.
+// splitWords splits a line as a POSIX shell does. It handles white space, quotes and backslashes,
+// but performs no expansion.
 func splitWords(line string) ([]string, error) {
 	var words []string
 	var word strings.Builder
@@ -66,17 +66,17 @@ func splitWords(line string) ([]string, error) {
 	return words, nil
 }
 
-// initLine is what is known of a gs_initdb command.
+// initLine is a parsed gs_initdb command.
 type initLine struct {
 	given   bool
 	err     error
-	program string            // "" when the line has options alone
-	options map[string]string // by their long or only name
+	program string            // "" if the line has only options
+	options map[string]string // keyed by long name, if the option has one
 	stray   []string          // words that belong to no option
 }
 
-// initLong gives the name under which an option is kept: gs_initdb's short
-// options and whether they take a value (initdb.cpp, long_options).
+// initLong maps gs_initdb's short options to their long names and to whether they take a value
+// (long_options in initdb.cpp).
 var initLong = map[string]struct {
 	name  string
 	value bool
@@ -89,7 +89,7 @@ var initLong = map[string]struct {
 // noValue lists the long options that take no value.
 var noValue = map[string]bool{"enable-dss": true, "enable-ss-dorado": true, "pwprompt": true, "noclean": true, "debug": true, "show": true, "enable-dcf": true, "no-locale": true}
 
-// parseInit reads a gs_initdb command, or its options alone.
+// parseInit parses a gs_initdb command, or just its options.
 func parseInit(line string) initLine {
 	words, err := splitWords(line)
 	l := initLine{given: len(words) > 0, err: err, options: map[string]string{}}
@@ -135,7 +135,7 @@ func (l initLine) option(name string) (string, bool) {
 	return v, ok
 }
 
-// settings gives what gs_initdb writes into postgresql.conf (ss_initdb.cpp).
+// settings returns what gs_initdb writes into postgresql.conf (ss_initdb.cpp).
 func (l initLine) settings(r release.Release) dms.Settings {
 	s := dms.Settings{}
 	vg, isVG := l.option("vgname")

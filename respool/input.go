@@ -16,31 +16,30 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Input is what [Lint] looks at: the files of one cluster, or of two that
-// belong together, and what else is known. What is not given is not judged, and
-// the report says so.
+// Input is what [Lint] checks: the files of one cluster or of a pair of clusters, and any other
+// known facts. Rules whose input is missing are listed in the report as not checked.
 type Input struct {
 	Release release.Release
 	Sites   []Site // one, or two clusters
 }
 
-// Site is one cluster as it is.
+// Site is the actual state of one cluster.
 type Site struct {
 	Name  string
 	Nodes []Node
-	// Test says that DSS and DMS are builds for tests, with the simulated CM; nil:
-	// not known, and taken for not.
+	// Test indicates that DSS and DMS are test builds, with the simulated CM. Nil means unknown and
+	// is treated as false.
 	Test *bool
-	// DoubleMode is CM's ss_double_cluster_mode, 0 to 2; nil: not known.
+	// DoubleMode is CM's ss_double_cluster_mode, 0 to 2, or nil if unknown.
 	DoubleMode *int
-	// Commands are lines of a run-book, as a shell would read them.
+	// Commands are the lines of a runbook, in shell syntax.
 	Commands []string
 }
 
-// Node is one member as it is.
+// Node is the actual state of one member.
 type Node struct {
-	Name    string // for messages, unique
-	Host    string // its machine; nodes with the same text share one
+	Name    string // unique name, used in messages
+	Host    string // its machine; nodes with the same Host share a machine
 	DSSHome string
 	DataDir string
 
@@ -50,51 +49,51 @@ type Node struct {
 	HBA        File // pg_hba.conf
 	Simulation File // the file that CM_CONFIG_PATH names
 
-	// Init is the command that made the database, or its options alone. What it
-	// sets counts where postgresql.conf does not say otherwise.
+	// Init is the command that created the database, or just its options. Its settings apply unless
+	// postgresql.conf overrides them.
 	Init string
-	// RunMode is the value of gaussdb's option -z; "none" when it is started
-	// without; empty: not known.
+	// RunMode is the value of gaussdb's option -z. It is "none" if the server is started without
+	// -z, and empty if unknown.
 	RunMode string
-	// Env is the environment of its processes; nil: not known.
+	// Env is the environment of the node's processes, or nil if unknown.
 	Env map[string]string
-	// Facts is what a look at the machine gave; nil: nobody looked.
+	// Facts holds the results of inspecting the machine, or nil if it was not inspected.
 	Facts *Facts
 }
 
-// File is a file and its text. Without a path it was not given.
+// File is a file's path and content. An empty Path means that the file was not provided.
 type File struct{ Path, Text string }
 
-// Given reports whether there is a file.
+// Given reports whether the file was provided.
 func (f File) Given() bool { return f.Path != "" }
 
-// Facts is what only the machine can tell; [Look] asks it. Zero fields are not
-// known.
+// Facts holds information that is available only on the machine. [Look] collects it. A zero field
+// means unknown.
 type Facts struct {
 	Addresses []netip.Addr      // of the machine's interfaces
-	Ephemeral [2]int            // net.ipv4.ip_local_port_range, both included
+	Ephemeral [2]int            // net.ipv4.ip_local_port_range, inclusive
 	Volumes   map[string]Volume // by path, as in dss_vg_conf.ini
-	User      string            // the operating system's user who runs the servers
+	User      string            // the operating system user that runs the servers
 	Network   []string          // directories that are on network file systems
 	Libraries []string          // files that the loader finds: libclient.so
 	DSSTest   *bool             // "DSSTEST ON" in dsscmd -v
 	DMSTest   *bool             // libdms.so reads the simulation's file
 	APIs      []API
 	Writable  *bool         // the simulation's file can be written
-	Clock     time.Time     // of the machine, at one moment on all
+	Clock     time.Time     // the machine's clock, adjusted to the same instant on all machines
 	Zone      string        // TimeZone
-	Drift     time.Duration // how exactly Clock was read; 0: a second
+	Drift     time.Duration // the uncertainty of Clock; 0 means one second
 }
 
 // Volume is a device or file as a machine sees it.
 type Volume struct {
 	Exists   bool
-	Identity string // World Wide Name or the like, equal on all hosts; empty: not known
-	Size     int64  // bytes; 0: not known
-	Owner    string // empty: not known
+	Identity string // World Wide Name or similar, equal on all hosts; empty if unknown
+	Size     int64  // in bytes; 0 if unknown
+	Owner    string // empty if unknown
 	Block    bool   // a block device; otherwise a plain file
-	Reserves bool   // it takes SCSI reservations, as far as one can see: it is a SCSI disk
-	Group    string // the volume group whose header it has; empty: none, or not known
+	Reserves bool   // a SCSI disk, which is assumed to support SCSI reservations
+	Group    string // the volume group in its header; empty if none or unknown
 }
 
 // API is a version that library and server must agree on.
@@ -108,7 +107,7 @@ const defaultHBA = "local   all             all                                 
 	"host    all             all             127.0.0.1/32            trust\n" +
 	"host    all             all             ::1/128                 trust\n"
 
-// Site gives the files that a description makes, for [Lint].
+// Site returns the files that a description generates, as input for [Lint].
 func (c Cluster) Site() Site {
 	test := c.Manager.Kind == ManagerSimulation || c.Manager.Kind == ManagerNone
 	site := Site{Name: c.Name, Test: &test}
@@ -121,7 +120,7 @@ func (c Cluster) Site() Site {
 			n.Env[name] = value
 		}
 		conf, hba := path.Join(m.DataDir, "postgresql.conf"), path.Join(m.DataDir, "pg_hba.conf")
-		// What cannot be written is for Check to say.
+		// Check reports the values that cannot be written.
 		text, _ := SetAll(conf, "", c.Settings(i))
 		rules, _ := SetRules(hba, defaultHBA, c.Rules())
 		n.Postgres, n.HBA = File{conf, text}, File{hba, rules}
@@ -142,7 +141,7 @@ func (c Cluster) Site() Site {
 // RunModeNone is the RunMode of a node that is started without -z.
 const RunModeNone = "none"
 
-// hostOf gives the name of a member's machine.
+// hostOf returns the name of a member's machine.
 func hostOf(m Member) string {
 	if m.Host == "" {
 		return m.Addr.String()
@@ -150,10 +149,9 @@ func hostOf(m Member) string {
 	return m.Host
 }
 
-// ReadNode reads the files of a member below the root of a file system: fsys is
-// "/" of its machine, or a copy of it. n has the name, host and directories;
-// n.Env is taken for the simulation's file. Files that are not there are left
-// out. The error is of those that are there and cannot be read.
+// ReadNode reads a member's files from fsys, which is the root directory of its machine or a copy
+// of it. n provides the name, host and directories, and n.Env locates the simulated CM's file.
+// Missing files are skipped. The error covers files that exist but cannot be read.
 func ReadNode(fsys fs.FS, n Node) (Node, error) {
 	var errs []error
 	read := func(to *File, name string) {

@@ -25,33 +25,33 @@ type linter struct {
 	missing map[Rule][]string
 }
 
-// siteView is a site with its files read.
+// siteView is a site with its files parsed.
 type siteView struct {
 	Site
 	nodes []*nodeView
-	// problems of the packages below, each once
+	// problems found by packages dss and dms, computed once
 	dss dss.Problems
 	dms dms.Problems
 }
 
-// nodeView is a node with its files read.
+// nodeView is a node with its files parsed.
 type nodeView struct {
 	Node
 	site     *siteView
-	inst     *dss.Inst // nil when it is not given
+	inst     *dss.Inst // nil if the file was not provided
 	vgs      *dss.VGs
 	conf     *conf.File
 	hba      *conf.HBA
-	init     initLine     // of gs_initdb
-	settings dms.Settings // what counts in the database, by name in lower case
-	id       int          // INST_ID, -1 when it is not known
+	init     initLine     // the gs_initdb command
+	settings dms.Settings // the database's effective settings, keyed by lower-case name
+	id       int          // INST_ID; -1 if unknown
 	nodes    dss.Nodes
 	url      dms.URL
 }
 
 func newLinter(in Input) *linter {
 	l := &linter{in: in, missing: map[Rule][]string{}}
-	// A release that DMS's tables do not have has no shared storage: rule 8 says so.
+	// A release that is missing from the DMS tables has no shared storage. Rule 8 reports that.
 	l.dms, _ = dms.ParseRelease(in.Release.Like().String())
 	for _, s := range in.Sites {
 		v := &siteView{Site: s}
@@ -100,7 +100,7 @@ func (l *linter) read(v *siteView, n Node) *nodeView {
 	if node.conf != nil {
 		for s := range node.conf.Settings() {
 			if is, _ := s.IsInclude(); is {
-				continue // rule 8 says that it was not looked at
+				continue // rule 8 reports that included files were not checked
 			}
 			node.settings[strings.ToLower(s.Name)] = s.Value
 		}
@@ -111,7 +111,7 @@ func (l *linter) read(v *siteView, n Node) *nodeView {
 
 func (s *siteView) isTest() bool { return s.Test != nil && *s.Test }
 
-// all yields every node of every site.
+// all returns every node of every site.
 func (l *linter) all() []*nodeView {
 	var all []*nodeView
 	for _, s := range l.sites {
@@ -120,10 +120,10 @@ func (l *linter) all() []*nodeView {
 	return all
 }
 
-// needs says that the rule cannot be judged, or not wholly.
+// needs records an input without which the current rule cannot be fully checked.
 func (l *linter) needs(what string) { l.missing[l.rule] = append(l.missing[l.rule], what) }
 
-// at is where a finding is.
+// at is the location of a finding.
 type at struct {
 	file string
 	line int
@@ -149,7 +149,7 @@ func (l *linter) warn(n *nodeView, where at, reason, mend string) {
 	l.add(SeverityWarning, nil, n, where, reason, mend)
 }
 
-// guc gives where a parameter of postgresql.conf stands.
+// guc returns the location of a postgresql.conf parameter.
 func (n *nodeView) guc(name string) at {
 	if n.conf == nil {
 		return at{key: name}
@@ -160,7 +160,7 @@ func (n *nodeView) guc(name string) at {
 	return at{file: n.Postgres.Path, key: name}
 }
 
-// ini gives where a parameter of dss_inst.ini stands.
+// ini returns the location of a dss_inst.ini parameter.
 func (n *nodeView) ini(name string) at {
 	if n.inst == nil {
 		return at{key: name}
@@ -171,23 +171,22 @@ func (n *nodeView) ini(name string) at {
 	return at{file: n.Inst.Path, key: name}
 }
 
-// value gives a parameter of the database; set is false when only its default
-// counts.
+// value returns a database parameter. set is false if the default applies.
 func (n *nodeView) value(name string) (value string, set bool) {
 	value, set = n.settings[name]
 	return value, set
 }
 
-// has reports whether anything is known of the database's parameters.
+// has reports whether any of the database's parameters are known.
 func (n *nodeView) has() bool { return n.conf != nil || n.init.given }
 
-// isOn reports whether a parameter is on, and whether it is known to be on or off.
+// isOn reports whether a parameter is valid and on.
 func (n *nodeView) isOn(name string, r dms.Release) bool {
 	on, err := n.settings.Bool(name, r)
 	return err == nil && on
 }
 
-// port gives a port of the database's, 0 when it is not known.
+// port returns the value of a database port parameter, or 0 if it is unknown.
 func (n *nodeView) port(name string) int {
 	value, set := n.value(name)
 	if !set {
@@ -200,7 +199,7 @@ func (n *nodeView) port(name string) int {
 	return p
 }
 
-// text gives a parameter of dss_inst.ini, its default when it is not set.
+// text returns a dss_inst.ini parameter, or its default if it is not set.
 func (n *nodeView) text(name string, l *linter) string {
 	if n.inst == nil {
 		return ""
@@ -212,7 +211,7 @@ func (n *nodeView) text(name string, l *linter) string {
 	return v.Text()
 }
 
-// socketPath gives the path of the member's dssserver's socket, "" when it is not known.
+// socketPath returns the socket path of the member's dssserver, or "" if it is unknown.
 func (n *nodeView) socketPath() string {
 	if n.inst == nil {
 		return ""
@@ -237,8 +236,7 @@ func (l *linter) hosts() [][]*nodeView {
 	return groups
 }
 
-// with gives the nodes that have something, and notes what is missing of the
-// others.
+// with returns the nodes for which has is true, and records what as a missing input for the others.
 func (l *linter) with(nodes []*nodeView, what string, has func(*nodeView) bool) []*nodeView {
 	var some []*nodeView
 	for _, n := range nodes {
@@ -271,7 +269,7 @@ func quoteShort(s string) string {
 	return strconv.Quote(s)
 }
 
-// node gives the view of a name.
+// node returns the node with the given name, or nil.
 func (s *siteView) node(name string) *nodeView {
 	for _, n := range s.nodes {
 		if n.Name == name {

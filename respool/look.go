@@ -18,20 +18,20 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Look asks the machines for what [Lint] wants to know: the files of every node
-// that are not given, and [Facts]. Each node needs a name, a host that exec
-// knows, DSSHome and DataDir; its Env is the environment of its servers, by
-// which dsscmd, the libraries and the simulation's file are found. exec runs
-// programs as the servers' user: [plan.SSH], or [plan.Local] for this machine.
+// Look collects the input for [Lint] from the machines: each node's [Facts], and its files unless
+// they are already provided. Each node needs a name, a host that exec can reach, DSSHome and
+// DataDir. Its Env must be the environment of its servers, which is used to find dsscmd, the
+// libraries and the simulated CM's file. exec must run programs as the servers' user; use
+// [plan.SSH], or [plan.Local] for this machine.
 //
-// Nothing is changed on the machines, and no server is asked. Both clusters of
-// a [Dual] belong in one call: clocks are compared within it. What a look cannot
-// tell stays as it is given: Facts.DMSTest and Facts.APIs, Node.Init, DoubleMode
-// and Commands of [Site]. Node.RunMode and Site.Test are found out when they are
-// not given: by how the database was last started, and by "dsscmd -v".
+// Look changes nothing on the machines and contacts no server. Pass both clusters of a [Dual] in
+// one call, because clocks are comparable only within a call. Fields that Look cannot determine are
+// left as provided: Facts.DMSTest, Facts.APIs, Node.Init, and DoubleMode and Commands of [Site]. If
+// they are not provided, Node.RunMode is taken from the database's last start and Site.Test from
+// "dsscmd -v".
 //
-// The error says of each node what could not be looked at, and the rest is in
-// the result. The argument is not changed.
+// The error lists what could not be inspected on each node, and the result holds everything else.
+// The argument is not modified.
 func Look(ctx context.Context, exec plan.Executor, in Input) (Input, error) {
 	l := looker{ctx: ctx, exec: exec, began: time.Now()}
 	out := in
@@ -42,7 +42,7 @@ func Look(ctx context.Context, exec plan.Executor, in Input) (Input, error) {
 		for j := range out.Sites[i].Nodes {
 			n := &out.Sites[i].Nodes[j]
 			if err := l.node(n); err != nil {
-				errs = append(errs, fmt.Errorf("respool: look at %s: %w", cmp.Or(n.Name, n.Host, "a node without name"), err))
+				errs = append(errs, fmt.Errorf("respool: cannot inspect %s: %w", cmp.Or(n.Name, n.Host, "an unnamed node"), err))
 			}
 		}
 		if s := &out.Sites[i]; s.Test == nil && len(s.Nodes) > 0 && s.Nodes[0].Facts != nil {
@@ -55,7 +55,7 @@ func Look(ctx context.Context, exec plan.Executor, in Input) (Input, error) {
 type looker struct {
 	ctx   context.Context
 	exec  plan.Executor
-	began time.Time // to which all clocks are reckoned
+	began time.Time // the instant to which all clocks are adjusted
 }
 
 func (l looker) node(n *Node) error {
@@ -90,7 +90,7 @@ func (l looker) node(n *Node) error {
 	return errors.Join(errs...)
 }
 
-// socketDir gives the directory of the node's dssserver's socket.
+// socketDir returns the directory that contains the socket of the node's dssserver.
 func socketDir(n *Node) string {
 	if n.Inst.Given() {
 		if p, err := dss.ParseInst(n.Inst.Path, n.Inst.Text).Socket(); err == nil {

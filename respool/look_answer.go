@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// The scripts that [Look] runs. Each line that they print has a name and, in
-// Base64, what belongs to it: files and paths may have any bytes.
+// The scripts that [Look] runs. Each output line has a name and a value. The value is
+// Base64-encoded because files and paths may contain any bytes.
 const (
 	lookTools = `say() { printf '%s ' "$1"; base64 | tr -d '\n'; echo; }
 word() { printf '%s' "$2" | say "$1"; }
@@ -46,8 +46,8 @@ if [ -n "${LD_LIBRARY_PATH:-}" ]; then
 	} | say libraries
 fi
 `
-	// A disk has its identity in one of some places, by its driver. Size is in
-	// sectors of 512 bytes, whatever the disk has.
+	// The location of a disk's identity depends on its driver. The size is always in 512-byte
+	// sectors, regardless of the disk's sector size.
 	lookVolumes = `case $(stat -L -f -c %T -- "$1" 2>/dev/null) in
 nfs*|smb*|cifs|afs|ceph|lustre|gpfs|ocfs2|gfs*|9p|v9fs) word network "$1" ;;
 esac
@@ -75,12 +75,12 @@ done
 `
 )
 
-// item is one line of what a script printed.
+// item is one line of a script's output.
 type item struct{ name, value string }
 
 type answer []item
 
-var errAnswer = errors.New("respool: the machine's answer is not whole")
+var errAnswer = errors.New("respool: incomplete or malformed output from the machine")
 
 func readAnswer(text []byte) (answer, error) {
 	var a answer
@@ -95,7 +95,7 @@ func readAnswer(text []byte) (answer, error) {
 	return a, nil
 }
 
-// files gives a node the files that it was not given.
+// files fills in the node's files that were not already provided.
 func (a answer) files(n *Node) error {
 	var errs []error
 	places := map[string]struct {
@@ -124,7 +124,7 @@ func (a answer) files(n *Node) error {
 	return errors.Join(errs...)
 }
 
-// machine reads what concerns the machine as a whole.
+// machine parses the facts about the machine as a whole.
 func (a answer) machine(f *Facts) error {
 	var errs []error
 	for _, i := range a {
@@ -159,8 +159,7 @@ func (a answer) machine(f *Facts) error {
 	return errors.Join(errs...)
 }
 
-// readClock reads seconds since 1970 and, where date knows it, the part behind
-// the point.
+// readClock parses seconds since 1970, with a fractional part if date supports it.
 func readClock(text string) (time.Time, error) {
 	whole, part, _ := strings.Cut(text, ".")
 	seconds, err := strconv.ParseInt(whole, 10, 64)
@@ -174,19 +173,19 @@ func readClock(text string) (time.Time, error) {
 	return time.Unix(seconds, int64(nanos)), nil
 }
 
-// clock reckons what the machine's clock said, somewhere between two moments of
-// this machine, back to the moment when all began.
+// clock adjusts the machine's clock reading, taken between the local times sent and answered, back
+// to the time began.
 func (f *Facts) clock(began, sent, answered time.Time) {
 	if f.Clock.IsZero() {
 		return
 	}
 	half := answered.Sub(sent) / 2
 	f.Clock = f.Clock.Add(-(sent.Sub(began) + half))
-	f.Drift = half + time.Second/2 // a clock that is that wrong harms nobody, and date may know whole seconds only
+	f.Drift = half + time.Second/2 // half a second of skew is harmless, and date may report only whole seconds
 }
 
-// localAddresses reads /proc/net/fib_trie: each address that is one of the
-// machine's has the line "/32 host LOCAL" below it.
+// localAddresses parses /proc/net/fib_trie, in which each local address is followed by the line
+// "/32 host LOCAL".
 func localAddresses(text string) []netip.Addr {
 	var all []netip.Addr
 	var last string
@@ -204,8 +203,8 @@ func localAddresses(text string) []netip.Addr {
 	return all
 }
 
-// volumes reads what the second script says: a line for each volume, and what is
-// known of it behind.
+// volumes parses the output of the second script, which prints a line for each volume followed by
+// its properties.
 func (a answer) volumes(f *Facts) error {
 	f.Volumes, f.Network = map[string]Volume{}, nil
 	var errs []error
@@ -246,15 +245,15 @@ func (a answer) volumes(f *Facts) error {
 	return errors.Join(errs...)
 }
 
-// identityOf gives a disk one name, whether a machine sees it directly (naa.6...)
-// or through multipath (mpath-36...).
+// identityOf normalizes a disk's identity so that it is the same whether a machine sees the disk
+// directly (naa.6...) or through multipath (mpath-36...).
 func identityOf(text string) string {
 	text = strings.ToLower(strings.TrimSpace(text))
 	return strings.TrimPrefix(strings.TrimPrefix(text, "naa."), "mpath-3")
 }
 
-// groupOf gives the group in the header of a volume of DSS; "" when there is
-// none (DSS 178d719, dss_volume_header_t).
+// groupOf returns the group name in a DSS volume header, or "" if there is none (DSS 178d719,
+// dss_volume_header_t).
 func groupOf(header []byte) string {
 	if len(header) < 512 || binary.LittleEndian.Uint32(header[140:]) != 0x5f3759df {
 		return ""

@@ -85,7 +85,7 @@ func TestLook(t *testing.T) {
 		t.Errorf("not judged: %s", got)
 	}
 	for _, f := range r.Errors() {
-		if f.Rule != 2 || !strings.Contains(f.Reason, "no address of this machine") { // 10.0.0.1 is none
+		if f.Rule != 2 || !strings.Contains(f.Reason, "not an address of this machine") { // 10.0.0.1 is none
 			t.Errorf("%s", f)
 		}
 	}
@@ -107,7 +107,7 @@ func TestLook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mustFind(t, seen, []string{"is the same device as that of group data", "libclient.so is not where the loader looks"})
+	mustFind(t, seen, []string{"is the same device as that of group data", "libclient.so is not in the library search path"})
 }
 
 // spoken is an executor whose machines say what they are told to.
@@ -193,9 +193,9 @@ func TestLookThatFails(t *testing.T) {
 		err  error
 		want string
 	}{
-		{"connection", plan.Result{}, errCut, "respool: look at dn1: connection lost"},
-		{"no shell", plan.Result{Exit: 127, Stderr: []byte("no sh\n")}, nil, "look at dn1: "},
-		{"a greeting", plan.Result{Stdout: []byte("Welcome to h2\n")}, nil, `not whole: "Welcome to h2"`},
+		{"connection", plan.Result{}, errCut, "respool: cannot inspect dn1: connection lost"},
+		{"no shell", plan.Result{Exit: 127, Stderr: []byte("no sh\n")}, nil, "cannot inspect dn1: "},
+		{"a greeting", plan.Result{Stdout: []byte("Welcome to h2\n")}, nil, `malformed output from the machine: "Welcome to h2"`},
 		{"a file of root's", said("unreadable", "/x/postgresql.conf"), nil, "/x/postgresql.conf cannot be read"},
 		{"no clock", said("clock", "now"), nil, "clock: "},
 	} {

@@ -9,9 +9,9 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// instances makes the databases where nobody tells the dssservers yet who is
-// master: each through its own dssserver, which maintains the volumes alone. Two
-// at the same time would both write the metadata.
+// instances creates the databases when no manager is running yet to choose the DSS master. Each
+// database is created through its own dssserver in maintenance mode, one at a time, because two
+// such servers would both write the metadata.
 func (m *maker) instances() {
 	for i, member := range m.c.Members {
 		m.maintain(i, "maintenance of the volumes by "+member.Name)
@@ -21,7 +21,7 @@ func (m *maker) instances() {
 	}
 }
 
-// maintain starts a dssserver that asks no CM and makes itself master.
+// maintain starts a dssserver that makes itself master without consulting CM.
 func (m *maker) maintain(i int, name string) {
 	m.server(i, name, m.c.asked(i, serverMaintain))
 	s := &m.steps[len(m.steps)-1]

@@ -14,16 +14,14 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Mend gives the files corrected where there is one mend only, which needs
-// nobody's decision, and the findings that are gone with it. Lint of the
-// result says what is left. The argument is not changed.
+// Mend fixes the findings that have exactly one possible fix and need no decision. It returns the
+// corrected input and the findings that were resolved. Lint the result to see what remains. The
+// argument is not modified.
 //
-// It gives parameters their new names, takes out those that the release does
-// not know and moves what they meant to where it belongs now, moves lines of
-// pg_hba.conf that stand in postgresql.conf, mends node lists, makes
-// ss_instance_id, ss_dss_conn_path and XLOG_VG_ID say what the other files say,
-// sets what shared storage wants on or off, and takes refused options out of
-// commands.
+// Mend renames parameters, removes those that the release does not know and moves their meaning to
+// the current equivalent, moves pg_hba.conf lines out of postgresql.conf, and corrects node lists.
+// It makes ss_instance_id, ss_dss_conn_path and XLOG_VG_ID consistent with the other files, sets
+// the switches that shared storage requires, and removes rejected options from commands.
 func Mend(in Input) (Input, []Finding) {
 	before := Lint(in)
 	out := in
@@ -69,8 +67,8 @@ func mendNode(n *Node, r release.Release, site Site) {
 	n.Init = mendInit(n.Init)
 }
 
-// mendPostgres mends postgresql.conf and, with what stands there by mistake,
-// pg_hba.conf and the start's mode.
+// mendPostgres fixes postgresql.conf, and moves misplaced content from it to pg_hba.conf and the
+// run mode.
 func mendPostgres(n *Node, r release.Release, inst *dss.Inst) {
 	var rules []conf.HBARule
 	var kept strings.Builder
@@ -107,7 +105,7 @@ func mendPostgres(n *Node, r release.Release, inst *dss.Inst) {
 	}
 }
 
-// joined takes an error of [errors.Join] apart.
+// joined returns the individual errors of an [errors.Join].
 func joined(err error) []error {
 	if many, ok := err.(interface{ Unwrap() []error }); ok {
 		return many.Unwrap()
@@ -118,7 +116,7 @@ func joined(err error) []error {
 	return []error{err}
 }
 
-// mendDual moves what cluster_run_mode said to where the release has it.
+// mendDual moves the meaning of cluster_run_mode to the release's equivalent.
 func mendDual(n *Node, f *conf.File, r release.Release) {
 	s, ok := f.Get("cluster_run_mode")
 	if !ok || conf.Known("cluster_run_mode").Has(r) {
@@ -130,8 +128,8 @@ func mendDual(n *Node, f *conf.File, r release.Release) {
 	if _, shared := f.Get("xlog_file_path"); !shared {
 		return
 	}
-	// The shared file stands for the array's replication: mode dorado, which
-	// keeps its own record where there is a volume group for the log.
+	// A shared file implies array replication, which is dorado mode. Releases with a WAL volume
+	// group keep their own record in that group and do not need the file.
 	name, value := dms.ParamDisasterMode, string(Dorado)
 	if !conf.Known(name).Has(r) {
 		name, value = "ss_enable_dorado", "on"
@@ -143,7 +141,7 @@ func mendDual(n *Node, f *conf.File, r release.Release) {
 	}
 }
 
-// mendSettings mends parameters that can have one value only.
+// mendSettings fixes parameters that have only one valid value.
 func mendSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.Inst) {
 	var names []string
 	for s := range f.Settings() {
@@ -169,7 +167,7 @@ func mendSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.
 	}
 	set := func(name, want string) {
 		if conf.Known(name).Has(r) && value(name) != want {
-			_ = f.Set(name, want) // what cannot be written stays a finding
+			_ = f.Set(name, want) // a value that cannot be written remains a finding
 		}
 	}
 	set(dms.ParamEnableDSS, "on")
@@ -193,7 +191,7 @@ func mendSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.
 	mendInst(value, inst, r, set)
 }
 
-// mendInst makes the database's parameters and dss_inst.ini say the same.
+// mendInst makes the database's parameters consistent with dss_inst.ini.
 func mendInst(value func(string) string, inst *dss.Inst, r release.Release, set func(string, string)) {
 	if inst == nil {
 		return
@@ -207,11 +205,11 @@ func mendInst(value func(string) string, inst *dss.Inst, r release.Release, set 
 		return
 	}
 	if _, ok := inst.Get("XLOG_VG_ID"); !ok {
-		_ = inst.Set("XLOG_VG_ID", "1") // the default, said aloud
+		_ = inst.Set("XLOG_VG_ID", "1") // make the default explicit
 	}
 }
 
-// mendRunMode makes DSS play the part that the databases play.
+// mendRunMode makes the DSS run mode match that of the databases.
 func mendRunMode(inst *dss.Inst, n *Node, r release.Release) {
 	const name = "CLUSTER_RUN_MODE"
 	s, _ := conf.Parse(n.Postgres.Path, n.Postgres.Text).Get(dms.ParamDisasterMode)
@@ -229,7 +227,7 @@ func boolOf(text string) (value, ok bool) {
 	return err == nil && v.Bool(), err == nil
 }
 
-// mendInit puts the program's name right.
+// mendInit corrects a misspelled program name.
 func mendInit(line string) string {
 	words, err := splitWords(line)
 	if err != nil || len(words) == 0 || strings.HasPrefix(words[0], "-") {
@@ -241,7 +239,7 @@ func mendInit(line string) string {
 	return line
 }
 
-// mendCommands takes out what the release's tools refuse.
+// mendCommands removes the options that the release's tools reject.
 func mendCommands(site *Site, r release.Release) {
 	bad := map[int]bool{}
 	for _, f := range Lint(Input{Release: r, Sites: []Site{*site}}).Of(RuleCommands) {
@@ -293,7 +291,7 @@ func mendWords(words []string, r release.Release, site *Site, started map[string
 	return words
 }
 
-// mendStart starts each node once, in the mode of its cluster.
+// mendStart rewrites a start command so that each node is started once, in its cluster's mode.
 func mendStart(words []string, r release.Release, site *Site, started map[string]bool) []string {
 	c := command{args: words}
 	dir, _ := c.flag("-D")

@@ -16,28 +16,26 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Password is the name of the secret that plans need: the password of the first
-// database user, [Install.User].
+// Password is the name of the secret that plans need: the password of the initial database user,
+// [Install.User].
 const Password = "initial-password"
 
-// How long a plan waits. A database waits 10 minutes for its first reform and
-// then stops.
+// Timeouts of a plan. A database waits 10 minutes for its first reform and then stops.
 const (
 	waitServer = time.Minute
 	waitReform = 10 * time.Minute
 )
 
-// Plan gives the steps that make the cluster and start it, from empty hosts on
-// which openGauss is installed: directories, volumes, configuration, volume
-// groups, dssservers, databases, checks. With [ManagerNodes] it makes everything
-// and leaves it stopped; that takes a release whose dssserver can do without CM. The
-// error is that of [Cluster.Check], or matches [ErrInvalid].
+// Plan returns the steps that create and start the cluster on hosts that have only openGauss
+// installed: directories, volumes, configuration, volume groups, dssservers, databases and checks.
+// With [ManagerNodes] it creates everything but leaves it stopped, which requires a release whose
+// dssserver can run without CM. The error is that of [Cluster.Check], or matches [ErrInvalid].
 func (c Cluster) Plan() (plan.Plan, error) {
 	if err := c.Check(); err != nil {
 		return plan.Plan{}, err
 	}
 	if c.Manager.Kind == ManagerNodes && !c.Release.Can(release.DSSMaintain) {
-		return plan.Plan{}, fmt.Errorf("%w: Manager.Kind: in release %s no dssserver is master without CM, and %s come later", ErrInvalid, c.Release, ManagerNodes)
+		return plan.Plan{}, fmt.Errorf("%w: Manager.Kind: in release %s dssserver cannot become master without CM, and the %s start only after the plan", ErrInvalid, c.Release, ManagerNodes)
 	}
 	m := maker{c: c}
 	m.notes()
@@ -54,10 +52,11 @@ func (c Cluster) Plan() (plan.Plan, error) {
 	return plan.Plan{Name: "make the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.told, Steps: m.steps}, nil
 }
 
-// maker makes the steps of one cluster.
+// maker builds the steps for one cluster. The names, reasons and notes of the steps are part of the
+// plan's fingerprint, so changing them invalidates stored progress.
 type maker struct {
 	c      Cluster
-	prefix string // before each step's name, with two clusters
+	prefix string // prepended to each step's name in a dual cluster
 	told   []string
 	steps  []plan.Step
 }
@@ -95,7 +94,7 @@ func (m *maker) add(member int, s plan.Step) {
 	m.steps = append(m.steps, s)
 }
 
-// firsts gives the first member on each host.
+// firsts returns the first member on each host.
 func (c Cluster) firsts() []int {
 	var firsts []int
 	for i, a := range c.Members {
@@ -110,12 +109,12 @@ func exists(what, file string) plan.Check {
 	return plan.Check{What: what, Look: plan.Exists{Path: file}}
 }
 
-// files makes directories, volumes and configuration.
+// files adds the steps that create directories, volumes and configuration.
 func (m *maker) files() {
 	c := m.c
 	for i, member := range c.Members {
 		dirs := []string{member.DSSHome, path.Join(member.DSSHome, "cfg"), path.Join(member.DSSHome, "log"), path.Dir(member.DataDir), c.Install.Logs}
-		if c.asksCM() { // its library opens its log first, and makes the last directory of the path only
+		if c.asksCM() { // CM's library opens its log first, and creates only the last directory of the path
 			dirs = append(dirs, path.Join(c.Install.Logs, "cm"), path.Join(c.Install.Logs, "cm", "cm_client"))
 		}
 		if c.storage() == StorageDisk {
@@ -144,7 +143,8 @@ func (m *maker) files() {
 		m.add(0, plan.Step{
 			Name: "volume of " + g.Name, Why: "a sparse plain file",
 			Before: []plan.Check{{What: "there is no such file", Look: plan.Missing{Path: g.Volume}}},
-			// The second name is given when the size is right: half a volume has none.
+			// The file is renamed only once it has its full size, so a partial volume never has the
+			// final name.
 			Do: []plan.Op{
 				plan.Run{Args: []string{"truncate", "-s", strconv.FormatInt(g.Size, 10), g.Volume + ".new"}},
 				plan.Run{Args: []string{"mv", "-n", g.Volume + ".new", g.Volume}},
@@ -174,16 +174,17 @@ func (m *maker) files() {
 	}
 }
 
-// headerMark stands in every header that dsscmd cv has written (DSS_CTRL_VALID_FLAG).
+// headerMark appears in every header that dsscmd cv has written (DSS_CTRL_VALID_FLAG).
 const headerMark = "valid_flag = 1597463007"
 
-// groups makes the volume groups and registers the hosts at them.
+// groups adds the steps that create the volume groups and register the hosts with them.
 func (m *maker) groups() {
 	c := m.c
 	for _, g := range c.Groups {
-		// Of an empty volume it prints the same lines, with zeros and without a name.
+		// For an empty volume, this command prints the same lines with zeros and no name.
 		header := []string{"dsscmd", "showdisk", "-g", g.Name, "-s", "vg_header"}
-		// cv writes the header before the rest: only its end says that all is there.
+		// cv writes the header first, so only its successful exit proves that the group is
+		// complete.
 		made := path.Join(c.Members[0].DSSHome, "cfg", "made."+g.Name)
 		m.add(0, plan.Step{
 			Name: "volume group " + g.Name,
@@ -223,8 +224,8 @@ func (m *maker) server(i int, name string, open plan.Prints) {
 	})
 }
 
-// agent wants CM's agent to be there: without one no dssserver becomes master,
-// and a database ends at once.
+// agent returns a check that CM's agent is present. Without it, no dssserver becomes master and a
+// database exits immediately.
 func (m *maker) agent() []plan.Check {
 	if m.c.Manager.Kind != ManagerCM || m.c.Manager.Socket == "" {
 		return nil
@@ -233,11 +234,11 @@ func (m *maker) agent() []plan.Check {
 }
 
 func (m *maker) stopServer(i int) plan.Run {
-	return plan.Run{Args: []string{"dsscmd", "stopdss", "-U", m.c.Members[i].ConnPath()}, Exit: []int{0, 255}} // 255: it does not run
+	return plan.Run{Args: []string{"dsscmd", "stopdss", "-U", m.c.Members[i].ConnPath()}, Exit: []int{0, 255}} // 255: the server is not running
 }
 
-// shared lists what gs_initdb of instance 0 makes in the volume groups
-// (ss_initdb.cpp), and what it makes in the group of the log.
+// shared lists what gs_initdb of instance 0 creates in the data and WAL volume groups
+// (ss_initdb.cpp).
 func (c Cluster) shared() (dirs, files []string) {
 	for _, d := range []string{"global", "base", "pg_tblspc", "pg_clog", "pg_csnlog", "pg_multixact", "pg_twophase", "pg_serial", "pg_replslot", "pg_doublewrite"} {
 		dirs = append(dirs, "+"+c.Data+"/"+d)
@@ -248,11 +249,10 @@ func (c Cluster) shared() (dirs, files []string) {
 	return dirs, []string{"+" + c.Data + "/pg_control", "+" + c.Data + "/pg_control.backup"}
 }
 
-// made is written when gs_initdb has ended well.
+// made returns the marker file that is written after gs_initdb succeeds.
 func (m Member) made() string { return path.Join(m.DSSHome, "cfg", "initialised") }
 
-// databases runs gs_initdb for each member, the first one first, and writes the
-// settings.
+// databases runs gs_initdb for each member, starting with instance 0, and writes the settings.
 func (m *maker) databases() {
 	for i := range m.c.Members {
 		m.database(i)
@@ -264,7 +264,7 @@ func (m *maker) databases() {
 
 func (m *maker) database(i int) {
 	c, member := m.c, m.c.Members[i]
-	const shown = "base" // a directory in the group of data when a database is there
+	const shown = "base" // exists in the data group once a database has been created
 	ls := []string{"dsscmd", "ls", "-p", "+" + c.Data, "-U", member.ConnPath()}
 	before := plan.Check{What: "the group of data has no database", Look: plan.Prints{Args: ls, Lacks: []string{" " + shown + " "}}}
 	undo := []plan.Op{plan.Run{Args: []string{"rm", "-rf", member.made(), member.DataDir}}}
@@ -287,8 +287,8 @@ func (m *maker) database(i int) {
 	})
 }
 
-// clear takes what gs_initdb has made out of the volume groups. What is not
-// there is no error: gs_initdb may have been cut off.
+// clear removes what gs_initdb created in the volume groups. Missing entries are not an error,
+// because gs_initdb may have been interrupted.
 func (m *maker) clear(member Member) []plan.Op {
 	dirs, files := m.c.shared()
 	var ops []plan.Op
@@ -326,7 +326,7 @@ func (m *maker) settings(i int) {
 	m.add(i, s)
 }
 
-// start starts the databases: first the one that is to be primary.
+// start starts the databases, beginning with the intended primary.
 func (m *maker) start() {
 	for i := range m.c.Members {
 		role := "Standby"
@@ -361,22 +361,22 @@ func (m *maker) startDatabase(i int, role string) {
 	})
 }
 
-// query asks a database for its role, blanks squeezed.
+// query checks a database's role, ignoring differences in white space.
 func (m *maker) query(i int, role string) plan.Prints {
 	return squeezed([]string{"local_role : " + role, "db_state : Normal"}, "gs_ctl", "query", "-D", m.c.Members[i].DataDir)
 }
 
-// squeezed runs a program and looks for words in what it prints, with one blank
-// in place of many and of tabs.
+// squeezed runs a program and searches its output for words, after collapsing runs of spaces and
+// tabs to one space.
 func squeezed(words []string, args ...string) plan.Prints {
 	return plan.Prints{Args: append([]string{"sh", "-c", `"$@" 2>&1 | tr -s '\t ' ' '`, "sh"}, args...), Has: words}
 }
 
 func (m *maker) stopDatabase(i int) plan.Run {
-	return plan.Run{Args: []string{"gs_ctl", "stop", "-D", m.c.Members[i].DataDir, "-m", "fast"}, Exit: []int{0, 1}} // 1: it does not run
+	return plan.Run{Args: []string{"gs_ctl", "stop", "-D", m.c.Members[i].DataDir, "-m", "fast"}, Exit: []int{0, 1}} // 1: the server is not running
 }
 
-// verify looks at what the reform has left behind.
+// verify checks the state of the cluster after the reform.
 func (m *maker) verify() {
 	c := m.c
 	s := plan.Step{Name: "check of the cluster", After: []plan.Check{

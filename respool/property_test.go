@@ -177,7 +177,7 @@ func TestCheckRefuses(t *testing.T) {
 		"Members":         func(c *respool.Cluster) { c.Members = nil },
 		"Members[1].Name": func(c *respool.Cluster) { c.Members[1].Name = "DN" },
 		"Members[1].Addr": func(c *respool.Cluster) { c.Members[1].Addr = netip.MustParseAddr("fe80::1") },
-		"have others":     func(c *respool.Cluster) { c.Members[1].Addr = netip.MustParseAddr("10.0.0.9") },
+		"different addresses on different hosts":     func(c *respool.Cluster) { c.Members[1].Addr = netip.MustParseAddr("10.0.0.9") },
 		"used twice":      func(c *respool.Cluster) { c.Members[1].Name = "dn0" },
 		"DSSHome":         func(c *respool.Cluster) { c.Members[0].DSSHome = "dss" },
 		"DataDir":         func(c *respool.Cluster) { c.Members[0].DataDir = "/a b" },
@@ -189,9 +189,9 @@ func TestCheckRefuses(t *testing.T) {
 		"rule 13":         func(c *respool.Cluster) { c.Members[1].DataDir = c.Members[0].DataDir },
 		"rule 4":          func(c *respool.Cluster) { c.DSSParams = map[string]string{"NOSUCH": "1"} },
 		"rule 8":          func(c *respool.Cluster) { c.Params = map[string]string{"ss_enable_reform": "off"} },
-		"is made from":    func(c *respool.Cluster) { c.Params = map[string]string{"port": "1"} },
+		"is generated from":    func(c *respool.Cluster) { c.Params = map[string]string{"port": "1"} },
 		"lower case":      func(c *respool.Cluster) { c.Params = map[string]string{"Max_connections": "1"} },
-		"damages":         func(c *respool.Cluster) { c.Params = map[string]string{"log_directory": "it's"} },
+		"corrupts":         func(c *respool.Cluster) { c.Params = map[string]string{"log_directory": "it's"} },
 		"Install.OS":      func(c *respool.Cluster) { c.Install.OS = "root" },
 		"Install.Init":    func(c *respool.Cluster) { c.Install.Init = []string{"-w", "x"} },
 		"Manager.Kind":    func(c *respool.Cluster) { c.Manager.Kind = "cloud" },
@@ -231,7 +231,7 @@ func TestCheckRefuses(t *testing.T) {
 	d.Standby.Release = release.V600
 	d.Standby.Log = ""
 	err := d.Check()
-	for _, want := range []string{"Shared: is for releases", "Shared.PrimaryLock", "Standby.Release", "must not be that of data"} {
+	for _, want := range []string{"Shared: is required in mode", "Shared.PrimaryLock", "Standby.Release", "must be separate from the data group"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", want, err)
 		}

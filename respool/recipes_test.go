@@ -133,14 +133,14 @@ func print(in respool.Input) string {
 func TestRecipeA(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{recipeA(t)}}
 	mustFind(t, in, []string{
-		"dss0/cfg/dss_inst.ini:3: DSS_NODES_LIST", "no blanks are allowed", // the blank in the list
-		"dss1/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH: has another name", // the underscore
+		"dss0/cfg/dss_inst.ini:3: DSS_NODES_LIST", "spaces are not allowed", // the blank in the list
+		"dss1/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH: has a different name", // the underscore
 		"ss_enable_reform: ", "reform is always on", // removed
 		"ss_enable_log_level: ",                                     // removed
 		"is a line of pg_hba.conf: the server does not start",       // the line in the wrong file
-		"node1: gs_initdb: \"gs_inidb\" is no program of openGauss", // misspelt
-		"commands:5: gs_clt: is no program of openGauss",            // misspelt
-		"the password has less than 8 characters",                   // -w Pasword
+		"node1: gs_initdb: \"gs_inidb\" is not an openGauss program", // misspelt
+		"commands:5: gs_clt: is not an openGauss program",            // misspelt
+		"the password has fewer than 8 characters",                   // -w Pasword
 	})
 	golden(t, "recipe-a.golden", print(in))
 	// Without builds for tests there is no master: a CM's name is missing.
@@ -157,7 +157,7 @@ func TestRecipeWithoutInit(t *testing.T) {
 		site.Nodes[i].Init = ""
 	}
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{site}}
-	mustFind(t, in, []string{"node2: /home/test/node2/postgresql.conf: ss_instance_id: is not set, which means 0, and INST_ID is 1; set it to 1"})
+	mustFind(t, in, []string{"node2: /home/test/node2/postgresql.conf: ss_instance_id: is not set, which means 0, but INST_ID is 1; set it to 1"})
 	out, _ := respool.Mend(in)
 	for i, want := range []string{"ss_instance_id = 0", "ss_instance_id = 1"} {
 		for _, line := range []string{want, "ss_enable_dms = on", "ss_dss_conn_path = 'UDS:" + site.Nodes[i].DSSHome + "/.dss_unix_d_socket'"} {
@@ -175,10 +175,10 @@ func TestRecipeB(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: recipeB(t)}
 	mustFind(t, in, []string{
 		"cluster_run_mode: ", "gaussdb -z cluster_standby", // unknown at this release
-		"ss_disaster_mode: is single, and cross_cluster_replconninfo is set",                 // must be set now
-		"commands:1: gs_ctl: gs_ctl has no handling for -g",                                  // dropped
+		"ss_disaster_mode: is single, but cross_cluster_replconninfo is set",                 // must be set now
+		"commands:1: gs_ctl: gs_ctl does not support -g",                                  // dropped
 		"commands:1: gs_ctl: is refused: the disaster mode of dn0 is single",                 // the same, seen from the build
-		"commands:2: gs_ctl: starts /home/omm/ss_hatest/dn0 a second time, and /home/omm/ss", // the text's mistake
+		"commands:2: gs_ctl: starts /home/omm/ss_hatest/dn0 a second time and never starts /home/omm/ss", // the text's mistake
 		"commands:3: pg_controldata: has no option -I",                                       // dropped
 		"commands:1: gs_ctl: starts dn0 without -z",                                          // instead of -M
 		"commands:3: gs_ctl: starts dn1 without -z",                                          // of the standby cluster
@@ -231,7 +231,7 @@ func TestMendLeavesTheRestAlone(t *testing.T) {
 			t.Errorf("mended %d, then %s", len(mended), lines(again))
 		}
 		for _, f := range respool.Lint(once).Errors() {
-			if !strings.Contains(f.Reason, "the password has less than 8 characters") { // only a person can choose another
+			if !strings.Contains(f.Reason, "the password has fewer than 8 characters") { // only a person can choose another
 				t.Errorf("left: %s", f)
 			}
 		}

@@ -13,14 +13,13 @@ import (
 	"github.com/gausskit/gausskit/internal/spell"
 )
 
-// programs are those of a run-book.
+// programs lists the programs that a runbook may call.
 //
 // read-only
 var programs = []string{"gs_initdb", "gs_ctl", "gs_guc", "gaussdb", "dssserver", "dsscmd", "perctrl", "pg_controldata", "gsql", "cm_ctl"}
 
-// refuses gives how bad it is that a command has an option of older recipes: the
-// tools of 7.0.0-RC2 are known to end with an error, those of 5.1.0 to
-// 7.0.0-RC1 were not looked at.
+// refuses returns the severity of an option that appears in older guides. The tools of 7.0.0-RC2
+// are known to fail on it; those of 5.1.0 to 7.0.0-RC1 were not checked.
 func (c command) refuses() Severity {
 	if release.Of(release.V700RC2).Has(c.l.in.Release) {
 		return SeverityError
@@ -28,17 +27,17 @@ func (c command) refuses() Severity {
 	return SeverityWarning
 }
 
-// commands is rule 28.
+// commands checks rule 28.
 func (l *linter) commands() {
 	for _, s := range l.sites {
 		started := map[string]int{}
 		for i, line := range s.Commands {
 			words, err := splitWords(line)
 			for len(words) > 0 && strings.Contains(words[0], "=") && !strings.HasPrefix(words[0], "-") {
-				words = words[1:] // a variable before the command
+				words = words[1:] // skip a variable assignment before the command
 			}
 			if err != nil {
-				l.add(SeverityError, s, nil, at{"commands", i + 1, ""}, "a quote does not end", "correct the line")
+				l.add(SeverityError, s, nil, at{"commands", i + 1, ""}, "unterminated quote", "correct the line")
 			}
 			if len(words) == 0 || err != nil {
 				continue
@@ -49,7 +48,7 @@ func (l *linter) commands() {
 	}
 }
 
-// command is one line of a run-book.
+// command is one line of a runbook.
 type command struct {
 	l     *linter
 	site  *siteView
@@ -65,7 +64,7 @@ func (c command) warn(reason, mend string) {
 	c.l.add(SeverityWarning, c.site, nil, c.where, reason, mend)
 }
 
-// flag gives the value of a short option, and whether it is there.
+// flag returns the value of a short option, and whether the option is present.
 func (c command) flag(name string) (string, bool) {
 	for i, a := range c.args {
 		if a == name && i+1 < len(c.args) {
@@ -97,15 +96,15 @@ func (c command) check(started map[string]int) {
 		}
 	case "pg_controldata":
 		if _, ok := c.flag("-I"); ok && c.l.in.Release.Can(release.RunModeFlag) {
-			c.l.add(c.refuses(), c.site, nil, c.where, "has no option -I, and ends with status 1", "drop it: the control file is one for the cluster")
+			c.l.add(c.refuses(), c.site, nil, c.where, "has no option -I and exits with status 1", "remove it: the cluster has a single control file")
 		}
 	case "gs_initdb":
 		if _, ok := c.flag("-X"); ok && slices.Contains(c.args, "--enable-dss") {
-			c.bad("--enable-dss refuses -X", "take -X out")
+			c.bad("--enable-dss refuses -X", "remove -X")
 		}
 	default:
 		if like := alike(name); like != "" {
-			c.bad("is no program of openGauss", "write "+like)
+			c.bad("is not an openGauss program", "write "+like)
 		}
 	}
 }
@@ -118,23 +117,23 @@ func (c command) gsCtl(verb string, started map[string]int) {
 			c.start(dir, started)
 		}
 		if n := c.dual(dir); n != nil && verb == "start" {
-			c.bad("starts "+n.Name+" without -z: it takes its cluster for an ordinary one", "write gaussdb -D "+dir+" -z "+c.l.wantedPart(n))
+			c.bad("starts "+n.Name+" without -z: the server treats its cluster as standalone", "write gaussdb -D "+dir+" -z "+c.l.wantedPart(n))
 		} else if mode, ok := c.flag("-M"); ok && c.l.in.Release.Can(release.RunModeFlag) {
-			c.warn("-M "+mode+" is not needed: the role comes from the reform", "drop it")
+			c.warn("-M "+mode+" is not needed: the role comes from the reform", "remove it")
 		}
 	case "stop":
 		delete(started, dir)
 	case "failover":
-		c.wantDual("move the lock dms_reformer_lock instead, the reform does the rest")
+		c.wantDual("move the lock dms_reformer_lock instead; the reform does the rest")
 	case "build":
 		if _, ok := c.flag("-g"); ok && c.l.in.Release.Can(release.RunModeFlag) {
-			c.l.add(c.refuses(), c.site, nil, c.where, "gs_ctl has no handling for -g, and ends with an error", "drop it")
+			c.l.add(c.refuses(), c.site, nil, c.where, "gs_ctl does not support -g and exits with an error", "remove it")
 		}
 		c.wantDual("set the disaster mode first")
 	}
 }
 
-// wantDual finds what is refused in a cluster that is not one of two.
+// wantDual reports a command that works only in a dual cluster.
 func (c command) wantDual(mend string) {
 	for _, n := range c.site.nodes {
 		if mode, _ := c.l.disaster(n); mode == "single" && n.has() {
@@ -144,8 +143,8 @@ func (c command) wantDual(mend string) {
 	}
 }
 
-// dual gives the node of a data directory when it is one of two clusters and
-// its release has -z.
+// dual returns the node with this data directory if it is part of a dual cluster and the release
+// has -z.
 func (c command) dual(dir string) *nodeView {
 	for _, n := range c.site.nodes {
 		if mode, _ := c.l.disaster(n); n.DataDir == dir && dir != "" && (mode != "single" || n.hasSlots()) && c.l.in.Release.Can(release.RunModeFlag) {
@@ -155,7 +154,7 @@ func (c command) dual(dir string) *nodeView {
 	return nil
 }
 
-// wantedPart gives the part that a node is to play, as far as it is said.
+// wantedPart returns a node's intended run mode, as far as the input specifies it.
 func (l *linter) wantedPart(n *nodeView) string {
 	for _, part := range []string{n.settings["cluster_run_mode"], n.RunMode} {
 		if part == runPrimary || part == runStandby {
@@ -165,23 +164,23 @@ func (l *linter) wantedPart(n *nodeView) string {
 	return "cluster_primary or cluster_standby"
 }
 
-// start notes that a data directory is started.
+// start records that a data directory is started, and reports a repeated start.
 func (c command) start(dir string, started map[string]int) {
 	if first, again := started[dir]; again && dir != "" {
 		reason := "starts " + dir + " a second time"
 		for _, n := range c.site.nodes {
 			if _, ok := started[n.DataDir]; n.DataDir != "" && !ok {
-				c.bad(reason+", and "+n.DataDir+" not at all", "write -D "+n.DataDir)
+				c.bad(reason+" and never starts "+n.DataDir, "write -D "+n.DataDir)
 				return
 			}
 		}
-		c.warn(reason, "take the line out; the first is line "+strconv.Itoa(first))
+		c.warn(reason, "remove the line; the first is line "+strconv.Itoa(first))
 		return
 	}
 	started[dir] = c.where.line
 }
 
-// alike gives the program that a name is a misspelling of, "" when it is none.
+// alike returns the program of which name is a misspelling, or "".
 func alike(name string) string {
 	if slices.Contains(programs, name) {
 		return ""

@@ -19,7 +19,7 @@ type link struct {
 	channel replconn.Channel
 }
 
-// cross is rule 21.
+// cross checks rule 21.
 func (l *linter) cross() {
 	var links []link
 	for _, n := range l.all() {
@@ -29,7 +29,7 @@ func (l *linter) cross() {
 			case err != nil:
 				l.bad(n, n.guc(name), strings.TrimPrefix(err.Error(), "replconn: "), "write localhost=... localport=... remotehost=... remoteport=...")
 			case len(v.Channels) != 1:
-				l.bad(n, n.guc(name), fmt.Sprintf("has %d channels, the server uses the first", len(v.Channels)), "write one into each parameter")
+				l.bad(n, n.guc(name), fmt.Sprintf("has %d channels, but the server uses only the first", len(v.Channels)), "use one parameter per channel")
 			default:
 				links = append(links, link{n, name, v.Channels[0]})
 			}
@@ -51,7 +51,7 @@ func (l *linter) cross() {
 	}
 }
 
-// addresses gives the addresses that a node is known to have.
+// addresses returns the known addresses of a node.
 func (l *linter) addresses(n *nodeView) []netip.Addr {
 	var all []netip.Addr
 	if n.Facts != nil {
@@ -68,8 +68,8 @@ func (l *linter) addresses(n *nodeView) []netip.Addr {
 	return all
 }
 
-// isAt reports whether an endpoint is a node's: its address, and its port or
-// the next, where the walsenders listen, too.
+// isAt reports whether an endpoint belongs to a node. The port may be the node's port or the next
+// one, on which the WAL senders also listen.
 func (l *linter) isAt(n *nodeView, e replconn.Endpoint) bool { return l.hostIs(n, e) && portIs(n, e) }
 
 func (l *linter) hostIs(n *nodeView, e replconn.Endpoint) bool {
@@ -93,7 +93,7 @@ func (l *linter) localEnd(k link) {
 		l.bad(n, where, "localhost="+local.Host.String()+" is not this node", fmt.Sprintf("write localhost=%s", l.addresses(n)[0]))
 	}
 	if n.port("port") > 0 && !portIs(n, local) {
-		l.bad(n, where, fmt.Sprintf("localport=%d, and the node's port is %d", local.Port, n.port("port")), fmt.Sprintf("write localport=%d", n.port("port")))
+		l.bad(n, where, fmt.Sprintf("localport=%d, but the node's port is %d", local.Port, n.port("port")), fmt.Sprintf("write localport=%d", n.port("port")))
 	}
 }
 
@@ -107,7 +107,7 @@ func (l *linter) remoteEnd(k link, links []link) {
 		}
 	}
 	if peer == nil {
-		l.bad(n, where, remote.String()+" is no node of the other cluster", "write address and port of one")
+		l.bad(n, where, remote.String()+" is not a node of the other cluster", "use the address and port of one of its nodes")
 		return
 	}
 	mirrored := false
@@ -117,19 +117,19 @@ func (l *linter) remoteEnd(k link, links []link) {
 		}
 	}
 	if !mirrored {
-		l.bad(n, where, peer.Name+" of the other cluster has no entry that leads back", "add one there: "+k.channel.Mirror().String())
+		l.bad(n, where, peer.Name+" of the other cluster has no entry for this node", "add one there: "+k.channel.Mirror().String())
 	}
 	if peer.hba == nil {
 		l.needs("pg_hba.conf of the other cluster")
 		return
 	}
 	if addr, ok := k.channel.Local.Host.Addr(); ok && !lets(peer.hba, addr) {
-		l.bad(peer, at{file: peer.HBA.Path}, fmt.Sprintf("does not let %s in, which is %s of the other cluster", addr, n.Name),
+		l.bad(peer, at{file: peer.HBA.Path}, fmt.Sprintf("does not allow connections from %s, which is %s of the other cluster", addr, n.Name),
 			fmt.Sprintf("add: host all all %s sha256, and trust for the servers' user", netip.PrefixFrom(addr, addr.BitLen())))
 	}
 }
 
-// lets reports whether some user of an address gets in.
+// lets reports whether any user may connect from an address.
 func lets(h *conf.HBA, addr netip.Addr) bool {
 	for _, r := range h.Rules() {
 		if r.Type != "local" && r.Method != "reject" && covers(r, addr) {
@@ -162,8 +162,8 @@ func covers(r conf.HBARule, addr netip.Addr) bool {
 	return err == nil && p.Contains(addr)
 }
 
-// complete wants a channel from each node to each node of the other cluster:
-// after a failover any of them can be primary.
+// complete checks for a channel from each node to each node of the other cluster, because any of
+// them can become primary after a failover.
 func (l *linter) complete(links []link) {
 	for _, n := range l.all() {
 		for _, o := range l.all() {
@@ -175,7 +175,7 @@ func (l *linter) complete(links []link) {
 				found = found || k.from == n && l.isAt(o, k.channel.Remote)
 			}
 			if !found {
-				l.warn(n, at{file: n.Postgres.Path, key: "cross_cluster_replconninfo"}, "no entry leads to "+o.Name+" of the other cluster, which can become its primary", "add one")
+				l.warn(n, at{file: n.Postgres.Path, key: "cross_cluster_replconninfo"}, "there is no entry for "+o.Name+" of the other cluster, which can become its primary", "add one")
 			}
 		}
 	}

@@ -16,13 +16,13 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// switches is rule 7.
+// switches checks rule 7.
 func (l *linter) switches() {
 	l.fromDMS()
 	l.withConf(l.all())
 }
 
-// names is rule 8.
+// names checks rule 8.
 func (l *linter) names() {
 	if !l.in.Release.Can(release.SharedStorage) {
 		l.add(SeverityError, nil, nil, at{}, "release "+l.in.Release.String()+" has no shared storage", "use "+release.SharedStorage.Releases().String())
@@ -58,12 +58,12 @@ func (l *linter) name(n *nodeView, p conf.Problem, lines []string) {
 		}
 		l.bad(n, where, p.Detail+": the server does not start", "correct the line")
 	case conf.ReasonUnknown:
-		mend := "take the line out"
+		mend := "remove the line"
 		switch {
 		case p.Name == "cluster_run_mode" && l.in.Release.Can(release.RunModeFlag):
 			mend += ", and start with gaussdb -z " + l.clusterRunMode(n)
 		case p.Name == "ss_enable_reform":
-			mend += ": reform is always on, and needs CM, its stand-in, or builds for tests"
+			mend += ": reform is always on, and needs CM, a substitute for CM, or test builds"
 		}
 		detail := p.Detail
 		if first, last := debugReleases(p.Name); first != "" && conf.Known(p.Name) == 0 {
@@ -74,16 +74,16 @@ func (l *linter) name(n *nodeView, p conf.Problem, lines []string) {
 		l.bad(n, where, p.Detail, "correct the value")
 	case conf.ReasonDebug:
 		if !n.site.isTest() {
-			l.warn(n, where, p.Detail, "take the line out, or use a debug build")
+			l.warn(n, where, p.Detail, "remove the line, or use a debug build")
 		}
 	case conf.ReasonDuplicate:
-		l.warn(n, where, p.Detail, "take one of the lines out")
+		l.warn(n, where, p.Detail, "remove one of the lines")
 	case conf.ReasonUnlisted:
 		l.warn(n, where, p.Detail+": the server may not start", "look it up in the release's documentation")
 	}
 }
 
-// debugReleases gives the first and last release whose debug builds know a
+// debugReleases returns the first and last release whose debug builds know a
 // parameter.
 func debugReleases(name string) (first, last string) {
 	for r := range dms.Releases() {
@@ -102,14 +102,13 @@ func (l *linter) clusterRunMode(n *nodeView) string {
 	return value
 }
 
-// isHBALine reports whether a line that postgresql.conf cannot have is a rule of
-// pg_hba.conf.
+// isHBALine reports whether a line that is invalid in postgresql.conf is a pg_hba.conf rule.
 func isHBALine(line string) bool {
 	_, ok, err := conf.ParseHBARule(line)
 	return ok && err == nil
 }
 
-// ssl is rule 9.
+// ssl checks rule 9.
 func (l *linter) ssl() {
 	l.fromDMS()
 	for _, n := range l.withConf(l.all()) {
@@ -118,46 +117,46 @@ func (l *linter) ssl() {
 		}
 		for _, name := range []string{"ssl_ca_file", "ssl_cert_file", "ssl_key_file"} {
 			if value, _ := n.value(name); value == "" {
-				l.bad(n, n.guc(name), "is not set, and ss_enable_ssl and ssl are on: the instances cannot connect", "name the file, or set ss_enable_ssl off")
+				l.bad(n, n.guc(name), "is not set, but ss_enable_ssl and ssl are on: the instances cannot connect", "specify the file, or set ss_enable_ssl off")
 			}
 		}
 	}
 }
 
-// alike is rule 10.
+// alike checks rule 10.
 func (l *linter) alike() {
 	l.fromDMS()
 	l.withConf(l.all())
 }
 
-// initdb is rule 24.
+// initdb checks rule 24.
 func (l *linter) initdb() {
 	l.fromDMS()
 	for _, n := range l.with(l.all(), "gs_initdb's command", func(n *nodeView) bool { return n.init.given }) {
 		where := at{key: "gs_initdb"}
 		i := n.init
 		if i.err != nil {
-			l.bad(n, where, "a quote does not end", "correct the line")
+			l.bad(n, where, "unterminated quote", "correct the line")
 			continue
 		}
 		if i.program != "" && !strings.HasSuffix("/"+i.program, "/gs_initdb") {
-			l.bad(n, where, quoteShort(i.program)+" is no program of openGauss", "write gs_initdb")
+			l.bad(n, where, quoteShort(i.program)+" is not an openGauss program", "write gs_initdb")
 		}
 		for _, w := range i.stray {
-			l.bad(n, where, shownWord(w), "take it out")
+			l.bad(n, where, shownWord(w), "remove it")
 		}
 		l.initOptions(n, where)
 		l.initPassword(n, where)
 	}
 }
 
-// shownWord says what is wrong with a word without showing more of it than the
-// letter of an option: it may be a password in the wrong place.
+// shownWord describes a stray word but shows at most its option letter, because the word may be a
+// misplaced password.
 func shownWord(w string) string {
 	if len(w) > 1 && w[0] == '-' {
-		return quoteShort(w[:2]) + " is no option"
+		return quoteShort(w[:2]) + " is not a known option"
 	}
-	return "a word belongs to no option"
+	return "an argument does not belong to any option"
 }
 
 func (l *linter) initOptions(n *nodeView, where at) {
@@ -184,18 +183,18 @@ func (l *linter) initOptions(n *nodeView, where at) {
 	}
 	const most = 320
 	if url, _ := i.option("dms_url"); len(url) > most {
-		l.bad(n, where, fmt.Sprintf("--dms_url has %d characters, gs_initdb has room for %d", len(url), most), "use shorter addresses or fewer instances, and add the others later")
+		l.bad(n, where, fmt.Sprintf("--dms_url has %d characters, but gs_initdb accepts at most %d", len(url), most), "use shorter addresses or fewer instances, and add the others later")
 	}
 	if _, ok := i.option("xlogdir"); ok {
-		l.bad(n, where, "--enable-dss refuses -X", "take -X out")
+		l.bad(n, where, "--enable-dss refuses -X", "remove -X")
 	}
 	if dir, ok := i.option("pgdata"); ok && n.DataDir != "" && dir != n.DataDir {
-		l.warn(n, where, "-D is "+dir+", and the data directory "+n.DataDir, "write the same in both")
+		l.warn(n, where, "-D is "+dir+", but the data directory is "+n.DataDir, "use the same path in both")
 	}
 }
 
-// initPassword judges -w: its rules, and that everybody on the machine can read
-// it.
+// initPassword checks -w. The password must meet gs_initdb's rules, and is visible to all users of
+// the machine.
 func (l *linter) initPassword(n *nodeView, where at) {
 	password, ok := n.init.option("pwpasswd")
 	if !ok {
@@ -203,14 +202,14 @@ func (l *linter) initPassword(n *nodeView, where at) {
 	}
 	user, _ := n.init.option("username")
 	if reason := weakPassword(password, user); reason != "" {
-		l.bad(n, where, "-w: the password "+reason+": gs_initdb refuses it", "choose one of 8 to 32 characters of three kinds, and hand it over with --pwfile")
+		l.bad(n, where, "-w: the password "+reason+": gs_initdb refuses it", "choose one of 8 to 32 characters of three kinds, and pass it with --pwfile")
 		return
 	}
-	l.warn(n, where, "-w: all users of the machine can read the password", "hand it over with --pwfile")
+	l.warn(n, where, "-w: all users of the machine can read the password", "pass it with --pwfile")
 }
 
-// weakPassword says why gs_initdb refuses a password, without showing it
-// (initdb.cpp, CheckInitialPasswd).
+// weakPassword returns the reason why gs_initdb would reject a password, without revealing it
+// (CheckInitialPasswd in initdb.cpp).
 func weakPassword(password, user string) string {
 	kinds := [4]bool{}
 	for _, r := range password {
@@ -235,18 +234,18 @@ func weakPassword(password, user string) string {
 	slices.Reverse(reversed)
 	switch {
 	case len(password) < 8:
-		return "has less than 8 characters"
+		return "has fewer than 8 characters"
 	case len(password) > 32:
 		return "has more than 32 characters"
 	case count < 3:
-		return "has less than three kinds of characters"
+		return "has fewer than three kinds of characters"
 	case user != "" && (strings.EqualFold(password, user) || strings.EqualFold(password, string(reversed))):
-		return "is the name of the user"
+		return "is the user name or its reverse"
 	}
 	return ""
 }
 
-// trust is rule 25.
+// trust checks rule 25.
 func (l *linter) trust() {
 	for _, n := range l.with(l.all(), "pg_hba.conf", func(n *nodeView) bool { return n.hba != nil }) {
 		for i, line := range strings.Split(n.HBA.Text, "\n") {
@@ -256,7 +255,7 @@ func (l *linter) trust() {
 				continue
 			}
 			if ok && r.Method == "trust" && isEverybody(r) {
-				l.warn(n, at{n.HBA.Path, i + 1, strings.Join(strings.Fields(line), " ")}, "everybody is trusted", "write sha256, or the addresses that need it")
+				l.warn(n, at{n.HBA.Path, i + 1, strings.Join(strings.Fields(line), " ")}, "clients from any address can log in without a password", "use sha256, or limit trust to the addresses that need it")
 			}
 		}
 	}
@@ -270,13 +269,13 @@ func isEverybody(r conf.HBARule) bool {
 	return a == "all" || strings.HasSuffix(a, "/0") || r.Mask == "0.0.0.0"
 }
 
-// onDemand is rule 26.
+// onDemand checks rule 26.
 func (l *linter) onDemand() {
 	l.fromDMS()
 	l.withConf(l.all())
 }
 
-// clocks is rule 27.
+// clocks checks rule 27.
 func (l *linter) clocks() {
 	nodes := l.withFacts(l.all(), "Facts.Clock and Facts.Zone", func(f Facts) bool { return !f.Clock.IsZero() })
 	for _, n := range nodes[min(1, len(nodes)):] {
@@ -286,10 +285,10 @@ func (l *linter) clocks() {
 			allowed = time.Second
 		}
 		if d := n.Facts.Clock.Sub(first.Clock).Abs(); d > allowed {
-			l.warn(n, at{key: "clock"}, fmt.Sprintf("differs by %s from that of %s", d, nodes[0].Name), "let a time service run on all machines")
+			l.warn(n, at{key: "clock"}, fmt.Sprintf("differs by %s from that of %s", d, nodes[0].Name), "run a time service on all machines")
 		}
 		if n.Facts.Zone != first.Zone {
-			l.warn(n, at{key: "time zone"}, fmt.Sprintf("is %q, and %q on %s", n.Facts.Zone, first.Zone, nodes[0].Name), "set the same zone on all machines")
+			l.warn(n, at{key: "time zone"}, fmt.Sprintf("is %q, but %q on %s", n.Facts.Zone, first.Zone, nodes[0].Name), "set the same zone on all machines")
 		}
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// disaster gives the disaster mode of a node and where it is set: "single" when
-// it has none.
+// disaster returns a node's disaster mode, or "single" if it has none, and the location where it is
+// set.
 func (l *linter) disaster(n *nodeView) (mode string, where at) {
 	switch r := l.in.Release; {
 	case conf.Known(dms.ParamDisasterMode).Has(r):
@@ -33,7 +33,7 @@ func (l *linter) disaster(n *nodeView) (mode string, where at) {
 	return "single", n.guc("cluster_run_mode")
 }
 
-// slots yields the channels to the other cluster that a node has, by number.
+// slots calls each for the node's channels to the other cluster, in numeric order.
 func (n *nodeView) slots(each func(name, value string)) {
 	for i := 1; i <= 8; i++ {
 		name := "cross_cluster_replconninfo" + strconv.Itoa(i)
@@ -49,8 +49,7 @@ func (n *nodeView) hasSlots() bool {
 	return has
 }
 
-// part is what part a node's cluster plays, as its sources say: "" when none
-// does.
+// part returns the run mode of a node's cluster, or "" if the input does not specify one.
 func (l *linter) part(n *nodeView) string {
 	if conf.Known("cluster_run_mode").Has(l.in.Release) {
 		return n.settings["cluster_run_mode"]
@@ -61,7 +60,7 @@ func (l *linter) part(n *nodeView) string {
 	return n.RunMode
 }
 
-// modes is rule 20.
+// modes checks rule 20.
 func (l *linter) modes() {
 	l.fromDSS()
 	l.fromDMS()
@@ -72,7 +71,7 @@ func (l *linter) modes() {
 			mode, where := l.disaster(n)
 			switch {
 			case mode == "single" && n.hasSlots():
-				l.bad(n, where, "is single, and cross_cluster_replconninfo is set: builds and failover across clusters are refused", "set it to dorado or stream")
+				l.bad(n, where, "is single, but cross_cluster_replconninfo is set: builds and failover across clusters are refused", "set it to dorado or stream")
 			case mode == string(Dorado):
 				l.dorado(n, where)
 			case mode == string(Stream):
@@ -83,7 +82,7 @@ func (l *linter) modes() {
 			}
 			if p := l.part(n); p != "" {
 				if part != "" && p != part {
-					l.bad(n, at{key: "-z"}, "is "+p+", and "+part+" on another node of the cluster", "start all nodes of a cluster with the same mode")
+					l.bad(n, at{key: "-z"}, "is "+p+", but "+part+" on another node of the cluster", "start all nodes of a cluster with the same mode")
 				}
 				part = p
 			}
@@ -97,22 +96,23 @@ func (l *linter) modes() {
 	l.sameMode()
 }
 
-// waits warns where commits wait for the other cluster: gs_initdb sets that.
+// waits warns if commits wait for the other cluster, which is how gs_initdb configures it.
 func (l *linter) waits(n *nodeView) {
 	const name = "synchronous_standby_names"
 	if names := strings.TrimSpace(n.settings.Text(name, l.dms)); names != "" {
-		l.warn(n, n.guc(name), "is "+quoteShort(names)+", and the log is streamed: writes stop while no standby of the other cluster is connected", "set it to '', unless that is meant")
+		l.warn(n, n.guc(name), "is "+quoteShort(names)+", and WAL is streamed: writes are blocked while no standby of the other cluster is connected", "set it to '', unless that is intended")
 	}
 }
 
-// startMode wants gaussdb's -z where the release has it, and the same from DSS.
+// startMode checks that gaussdb is started with -z if the release supports it, and that DSS has the
+// same run mode.
 func (l *linter) startMode(n *nodeView) {
 	if l.in.Release.Can(release.RunModeFlag) {
 		switch n.RunMode {
 		case "":
 			l.needs("Node.RunMode")
 		case RunModeNone:
-			l.bad(n, at{key: "-z"}, "gaussdb is started without -z: it takes its cluster for an ordinary one", "start it with -z cluster_primary or cluster_standby")
+			l.bad(n, at{key: "-z"}, "gaussdb is started without -z: the server treats its cluster as standalone", "start it with -z cluster_primary or cluster_standby")
 		case runPrimary, runStandby:
 		default:
 			l.bad(n, at{key: "-z"}, quoteShort(n.RunMode)+" is fatal", "write cluster_primary or cluster_standby")
@@ -124,11 +124,11 @@ func (l *linter) startMode(n *nodeView) {
 		return
 	}
 	if got := n.text("CLUSTER_RUN_MODE", l); got != "" && got != part {
-		l.bad(n, n.ini("CLUSTER_RUN_MODE"), "is "+got+", and the databases run as "+part, "set CLUSTER_RUN_MODE="+part)
+		l.bad(n, n.ini("CLUSTER_RUN_MODE"), "is "+got+", but the databases run as "+part, "set CLUSTER_RUN_MODE="+part)
 	}
 }
 
-// dorado wants a group of its own for the log, and XLOG_VG_ID to name it.
+// dorado checks that WAL has its own volume group and that XLOG_VG_ID refers to it.
 func (l *linter) dorado(n *nodeView, where at) {
 	if !hasLogGroup(l.in.Release) {
 		return
@@ -138,7 +138,7 @@ func (l *linter) dorado(n *nodeView, where at) {
 		return // rule 6
 	}
 	if data == log {
-		l.bad(n, where, "is dorado, and data and log are in one volume group, "+log, "put the log into a volume group of its own")
+		l.bad(n, where, "is dorado, but data and WAL share a volume group, "+log, "move WAL to a separate volume group")
 		return
 	}
 	if n.inst == nil || n.vgs == nil {
@@ -151,9 +151,9 @@ func (l *linter) dorado(n *nodeView, where at) {
 	}
 	switch id := l.number(n, "XLOG_VG_ID"); {
 	case g.ID == 0:
-		l.bad(n, n.groupAt(g), "is the first group, and XLOG_VG_ID cannot be 0", "list the group of data first")
+		l.bad(n, n.groupAt(g), "is the first group, and XLOG_VG_ID cannot be 0", "list the data group first")
 	case id != int64(g.ID):
-		l.bad(n, n.ini("XLOG_VG_ID"), fmt.Sprintf("is %d, and the group of the log, %s, is number %d", id, log, g.ID), fmt.Sprintf("set XLOG_VG_ID=%d", g.ID))
+		l.bad(n, n.ini("XLOG_VG_ID"), fmt.Sprintf("is %d, but the WAL group, %s, is number %d", id, log, g.ID), fmt.Sprintf("set XLOG_VG_ID=%d", g.ID))
 	}
 }
 
@@ -169,12 +169,12 @@ func (l *linter) doubleMode(s *siteView, part string) {
 	if m := *s.DoubleMode; m < 0 || m > 2 {
 		l.add(SeverityError, s, nil, at{key: "ss_double_cluster_mode"}, fmt.Sprintf("is %d", m), "write 0, 1 or 2")
 	} else if part != names[m] {
-		l.add(SeverityError, s, nil, at{key: "ss_double_cluster_mode"}, fmt.Sprintf("is %d, and the databases run as %s", m, quoteShort(part)),
+		l.add(SeverityError, s, nil, at{key: "ss_double_cluster_mode"}, fmt.Sprintf("is %d, but the databases run as %s", m, quoteShort(part)),
 			fmt.Sprintf("set it to %d on agent and server", max(0, slices.Index(names, part))))
 	}
 }
 
-// sameMode wants one disaster mode in both clusters.
+// sameMode checks that both clusters have the same disaster mode.
 func (l *linter) sameMode() {
 	first := ""
 	for _, n := range l.all() {
@@ -186,12 +186,12 @@ func (l *linter) sameMode() {
 			first = mode
 		}
 		if mode != first && len(l.sites) == 2 && n.site == l.sites[1] {
-			l.bad(n, where, "the disaster mode is "+mode+", and "+first+" in the other cluster", "set the same mode in both")
+			l.bad(n, where, "the disaster mode is "+mode+", but "+first+" in the other cluster", "set the same mode in both")
 		}
 	}
 }
 
-// locks is rule 22.
+// locks checks rule 22.
 func (l *linter) locks() {
 	firsts := map[string]*siteView{}
 	for _, s := range l.sites {
@@ -202,13 +202,13 @@ func (l *linter) locks() {
 			}
 			lock := n.settings["xlog_lock_file_path"]
 			if have && lock != first {
-				l.bad(n, n.guc("xlog_lock_file_path"), "is "+quoteShort(lock)+", and "+quoteShort(first)+" on another node of the cluster", "write the same on all nodes of a cluster")
+				l.bad(n, n.guc("xlog_lock_file_path"), "is "+quoteShort(lock)+", but "+quoteShort(first)+" on another node of the cluster", "use the same value on all nodes of a cluster")
 			}
 			if !have {
 				first, have = lock, true
 			}
 			if o, taken := firsts[lock]; taken && o != s && lock != "" {
-				l.bad(n, n.guc("xlog_lock_file_path"), "is that of cluster "+o.Name+", too: either would keep the other from its log", "give each cluster its own")
+				l.bad(n, n.guc("xlog_lock_file_path"), "is also used by cluster "+o.Name+": each cluster would lock the other out of its WAL", "give each cluster its own")
 			}
 		}
 		if have {
@@ -217,7 +217,7 @@ func (l *linter) locks() {
 	}
 }
 
-// sharedLog is rule 23.
+// sharedLog checks rule 23.
 func (l *linter) sharedLog() {
 	paths := map[string]bool{}
 	for _, n := range l.withConf(l.all()) {
@@ -228,11 +228,11 @@ func (l *linter) sharedLog() {
 		where := n.guc("xlog_file_path")
 		mode, _ := l.disaster(n)
 		if mode == string(Dorado) && hasLogGroup(l.in.Release) {
-			l.warn(n, where, "is set in mode dorado, which keeps its own record in the volume group of the log: a thread copies the log for nothing", "leave it unset")
+			l.warn(n, where, "is set in mode dorado, which keeps its own record in the WAL volume group: a thread copies WAL needlessly", "leave it unset")
 		}
 		paths[file] = true
 		if len(paths) > 1 {
-			l.bad(n, where, "is another file than on the other nodes", "write the same on all nodes of both clusters")
+			l.bad(n, where, "differs from the file on the other nodes", "use the same value on all nodes of both clusters")
 		}
 		const segment = 1 << 30
 		p, _ := conf.ParamByName("xlog_file_size")
@@ -241,7 +241,7 @@ func (l *linter) sharedLog() {
 			continue // the default is a multiple
 		}
 		if v, err := p.Parse(value); err == nil && v.Int()%segment != 0 {
-			l.bad(n, n.guc("xlog_file_size"), value+" is no multiple of 1 GiB, the size of a segment with DSS", fmt.Sprintf("write %d", (v.Int()/segment+1)*segment))
+			l.bad(n, n.guc("xlog_file_size"), value+" is not a multiple of 1 GiB, the size of a segment with DSS", fmt.Sprintf("write %d", (v.Int()/segment+1)*segment))
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (l *linter) uses(n *nodeView) []use {
 	return all
 }
 
-// ports is rule 11.
+// ports checks rule 11.
 func (l *linter) ports() {
 	l.fromDMS()
 	l.withInst(l.withConf(l.all()))
@@ -64,7 +64,7 @@ func (l *linter) ports() {
 	}
 }
 
-// label names a node for one that may be of another site.
+// label returns the name of n for a message about from, adding the cluster if the two differ.
 func (n *nodeView) label(from *nodeView) string {
 	if n.site != from.site {
 		return n.Name + " of cluster " + n.site.Name
@@ -79,12 +79,12 @@ func (l *linter) ephemeral(u use) {
 	}
 	r := u.node.Facts.Ephemeral
 	if u.port >= r[0] && u.port <= r[1] {
-		l.bad(u.node, u.where, fmt.Sprintf("%s listens on %d, which the system gives to clients (%d to %d)", u.what, u.port, r[0], r[1]),
-			"choose a port below, or add it to net.ipv4.ip_local_reserved_ports")
+		l.bad(u.node, u.where, fmt.Sprintf("%s listens on %d, which is in the ephemeral port range (%d to %d)", u.what, u.port, r[0], r[1]),
+			"choose a lower port, or add it to net.ipv4.ip_local_reserved_ports")
 	}
 }
 
-// lowPorts is rule 12.
+// lowPorts checks rule 12.
 func (l *linter) lowPorts() {
 	l.withInst(l.withConf(l.all()))
 	for _, group := range l.hosts() {
@@ -92,7 +92,7 @@ func (l *linter) lowPorts() {
 		for _, n := range group {
 			for _, u := range l.uses(n) {
 				if u.port < 1024 {
-					l.bad(n, u.where, fmt.Sprintf("%s listens on %d: only root may", u.what, u.port), "choose a port of 1024 or above")
+					l.bad(n, u.where, fmt.Sprintf("%s listens on %d, which requires root", u.what, u.port), "choose a port of 1024 or above")
 				}
 				if u.kind == "db" {
 					continue
@@ -107,7 +107,7 @@ func (l *linter) lowPorts() {
 	}
 }
 
-// directories is rule 13.
+// directories checks rule 13.
 func (l *linter) directories() {
 	l.fromDMS()
 	for _, group := range l.hosts() {
@@ -129,11 +129,11 @@ func (l *linter) directories() {
 				add(n.text("LOG_HOME", l), n.ini("LOG_HOME"))
 			}
 			if n.DataDir != "" && n.DataDir == n.DSSHome {
-				l.bad(n, at{key: "data directory"}, n.DataDir+" is DSS_HOME, too", "give each its own directory")
+				l.bad(n, at{key: "data directory"}, n.DataDir+" is also DSS_HOME", "give each its own directory")
 			}
 			for _, dir := range sorted(mine) {
 				if o, taken := owner[dir]; taken {
-					l.bad(n, mine[dir], dir+" is a directory of "+o+", too", "give each instance its own directory")
+					l.bad(n, mine[dir], dir+" is also used by "+o, "give each instance its own directory")
 					continue
 				}
 				owner[dir] = n.Name + " of cluster " + n.site.Name
@@ -165,13 +165,13 @@ func sorted[V any](m map[string]V) []string {
 	return keys
 }
 
-// versions is rule 19.
+// versions checks rule 19.
 func (l *linter) versions() {
 	for _, n := range l.withFacts(l.all(), "Facts.APIs", func(f Facts) bool { return len(f.APIs) > 0 }) {
 		for _, a := range n.Facts.APIs {
 			if a.Library != a.Server {
-				l.bad(n, at{key: a.Name}, fmt.Sprintf("the library has version %d, the server wants %d: it does not start", a.Library, a.Server),
-					"build or install server and libraries of one release")
+				l.bad(n, at{key: a.Name}, fmt.Sprintf("the library has version %d, but the server requires %d and does not start", a.Library, a.Server),
+					"build or install the server and the libraries from the same release")
 			}
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// ids is rule 1.
+// ids checks rule 1.
 func (l *linter) ids() {
 	l.fromDSS()
 	l.fromDMS()
@@ -28,26 +28,26 @@ func (l *linter) ids() {
 			}
 			known = append(known, id)
 			if want, given := n.init.option("instance-id"); given && want != strconv.Itoa(id) {
-				l.bad(n, n.guc(dms.ParamInstanceID), fmt.Sprintf("is %d, and the database was made with -I %s", id, want), "set it to "+want)
+				l.bad(n, n.guc(dms.ParamInstanceID), fmt.Sprintf("is %d, but the database was created with -I %s", id, want), "set it to "+want)
 			}
 			if _, set := n.value(dms.ParamInstanceID); n.id >= 0 && n.id != id && !set {
-				l.bad(n, n.guc(dms.ParamInstanceID), fmt.Sprintf("is not set, which means %d, and INST_ID is %d", id, n.id), fmt.Sprintf("set it to %d", n.id))
+				l.bad(n, n.guc(dms.ParamInstanceID), fmt.Sprintf("is not set, which means %d, but INST_ID is %d", id, n.id), fmt.Sprintf("set it to %d", n.id))
 			} else if n.id >= 0 && n.id != id {
-				l.bad(n, n.ini("INST_ID"), fmt.Sprintf("is %d, and ss_instance_id is %d: the wrong host would be fenced", n.id, id), fmt.Sprintf("set INST_ID=%d", id))
+				l.bad(n, n.ini("INST_ID"), fmt.Sprintf("is %d, but ss_instance_id is %d: the wrong host would be fenced", n.id, id), fmt.Sprintf("set INST_ID=%d", id))
 			}
 		}
 		l.withInst(s.nodes)
 		slices.Sort(known)
 		for i, id := range slices.Compact(known) {
 			if id != i && len(known) == len(s.nodes) {
-				l.add(SeverityError, s, nil, at{key: dms.ParamInstanceID}, fmt.Sprintf("no node has %d, and one has %d", i, id), "number the nodes 0 to n-1")
+				l.add(SeverityError, s, nil, at{key: dms.ParamInstanceID}, fmt.Sprintf("no node has id %d, but one has id %d", i, id), "number the nodes 0 to n-1")
 				break
 			}
 		}
 	}
 }
 
-// url is rule 2.
+// url checks rule 2.
 func (l *linter) url() {
 	l.fromDMS()
 	for _, n := range l.withConf(l.all()) {
@@ -61,12 +61,12 @@ func (l *linter) url() {
 			continue
 		}
 		if !self.Addr.Addr().IsLoopback() && !slices.Contains(n.Facts.Addresses, self.Addr.Addr()) {
-			l.bad(n, n.guc(dms.ParamURL), fmt.Sprintf("entry %d has %s, which is no address of this machine", id, self.Addr.Addr()), "write an address of the machine")
+			l.bad(n, n.guc(dms.ParamURL), fmt.Sprintf("entry %d has %s, which is not an address of this machine", id, self.Addr.Addr()), "write an address of the machine")
 		}
 	}
 }
 
-// lists is rule 3.
+// lists checks rule 3.
 func (l *linter) lists() {
 	l.fromDSS()
 	for _, n := range l.withInst(l.withConf(l.all())) {
@@ -79,28 +79,28 @@ func (l *linter) lists() {
 			inList |= dms.SetOf(i.ID)
 		}
 		if inURL != inList {
-			l.bad(n, n.ini("DSS_NODES_LIST"), fmt.Sprintf("has instances %s, and ss_interconnect_url %s", inList, inURL), "list the same instances in both")
+			l.bad(n, n.ini("DSS_NODES_LIST"), fmt.Sprintf("has instances %s, but ss_interconnect_url has %s", inList, inURL), "list the same instances in both")
 		}
 		for _, i := range n.url.Instances {
 			if o, ok := n.nodes.Get(i.ID); ok && o.Addr.Addr() != i.Addr.Addr() {
-				l.warn(n, n.ini("DSS_NODES_LIST"), fmt.Sprintf("instance %d is at %s, and in ss_interconnect_url at %s", i.ID, o.Addr.Addr(), i.Addr.Addr()),
+				l.warn(n, n.ini("DSS_NODES_LIST"), fmt.Sprintf("instance %d is at %s, but in ss_interconnect_url at %s", i.ID, o.Addr.Addr(), i.Addr.Addr()),
 					"check that both are the same machine")
 			}
 		}
 	}
 }
 
-// dssFiles is rule 4.
+// dssFiles checks rule 4.
 func (l *linter) dssFiles() {
 	l.fromDSS()
 	l.withInst(l.all())
 	l.with(l.all(), "dss_vg_conf.ini", func(n *nodeView) bool { return n.vgs != nil })
-	// Package dss compares the instances of one cluster.
+	// Package dss compares instances only within a cluster, so compare across clusters here.
 	for _, group := range l.hosts() {
 		for i, n := range group {
 			for _, o := range group[:i] {
 				if n.site != o.site && n.id >= 0 && n.id == o.id && n.inst != nil && o.inst != nil && l.number(n, "_SHM_KEY") == l.number(o, "_SHM_KEY") {
-					l.bad(n, n.ini("_SHM_KEY"), fmt.Sprintf("instance %d of cluster %s on this host has the same: they would damage each other's memory", o.id, o.site.Name),
+					l.bad(n, n.ini("_SHM_KEY"), fmt.Sprintf("instance %d of cluster %s on this host has the same key: they would corrupt each other's memory", o.id, o.site.Name),
 						"give one of them another _SHM_KEY")
 				}
 			}
@@ -116,7 +116,7 @@ func (l *linter) number(n *nodeView, name string) int64 {
 	return v.Int()
 }
 
-// socket is rule 5.
+// socket checks rule 5.
 func (l *linter) socket() {
 	l.fromDMS()
 	for _, n := range l.withInst(l.withConf(l.all())) {
@@ -130,20 +130,19 @@ func (l *linter) socket() {
 			continue
 		}
 		if path.Clean(p) != want {
-			l.bad(n, n.guc(dms.ParamSocket), "is "+quoteShort(value)+", and the socket of instance "+strconv.Itoa(n.id)+" is "+want, "set it to 'UDS:"+want+"'")
+			l.bad(n, n.guc(dms.ParamSocket), "is "+quoteShort(value)+", but the socket of instance "+strconv.Itoa(n.id)+" is "+want, "set it to 'UDS:"+want+"'")
 		}
 	}
 }
 
-// saidOf reports whether the rule has found something about a parameter of a
-// node already.
+// saidOf reports whether the current rule already has a finding for a node's parameter.
 func (l *linter) saidOf(n *nodeView, key string) bool {
 	return slices.ContainsFunc(l.found, func(f Finding) bool {
 		return f.Rule == l.rule && f.Site == n.site.Name && f.Node == n.Name && f.Key == key
 	})
 }
 
-// groupNames is rule 6.
+// groupNames checks rule 6.
 func (l *linter) groupNames() {
 	l.fromDMS()
 	names := []string{dms.ParamVG}
@@ -158,10 +157,10 @@ func (l *linter) groupNames() {
 		for _, name := range names {
 			value, set := n.value(name)
 			if !set || value == "" || !strings.HasPrefix(value, "+") {
-				continue // package dms has said so
+				continue // already reported by package dms
 			}
 			if _, ok := n.vgs.Get(value); !ok {
-				l.bad(n, n.guc(name), quoteShort(value)+" is no group of "+n.VGs.Path, "write one of these: "+groupList(n.vgs))
+				l.bad(n, n.guc(name), quoteShort(value)+" is not a group in "+n.VGs.Path, "write one of these: "+groupList(n.vgs))
 			}
 		}
 	}

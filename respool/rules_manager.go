@@ -15,7 +15,7 @@ import (
 
 const simulated = "simulation"
 
-// manager is rule 17.
+// manager checks rule 17.
 func (l *linter) manager() {
 	l.fromDSS()
 	for _, n := range l.withInst(l.all()) {
@@ -40,20 +40,20 @@ func (l *linter) manager() {
 		where := n.ini("DSS_CM_SO_NAME")
 		switch {
 		case library == simulated && f.DSSTest != nil && !*f.DSSTest && n.site.isTest():
-			l.bad(n, where, "is simulation, and dssserver is built without DSSTEST", "set DSS_CM_SO_NAME=libclient.so, or build DSS for tests")
+			l.bad(n, where, "is simulation, but dssserver is built without DSSTEST", "set DSS_CM_SO_NAME=libclient.so, or build DSS for tests")
 		case library == simulated && f.DMSTest != nil && !*f.DMSTest:
-			l.bad(n, where, "is simulation, and libdms.so asks CM: DSS and the database would follow different managers", "build DMS for tests (DMSTest), or use CM for both")
+			l.bad(n, where, "is simulation, but libdms.so uses CM: DSS and the database would follow different managers", "build DMS for tests (DMSTest), or use CM for both")
 		case library != "" && library != simulated && f.DMSTest != nil && *f.DMSTest:
-			l.bad(n, where, "is "+library+", and libdms.so is built for tests and reads the simulation's file", "build DMS without DMSTest, or simulate both")
+			l.bad(n, where, "is "+library+", but libdms.so is a test build and reads the simulation's file", "build DMS without DMSTest, or simulate both")
 		}
 		if library != "" && library != simulated && f.Libraries != nil &&
 			!slices.ContainsFunc(f.Libraries, func(p string) bool { return path.Base(p) == path.Base(library) }) {
-			l.bad(n, where, library+" is not where the loader looks: dssserver ends", "install CM's client library in GAUSSHOME/lib")
+			l.bad(n, where, library+" is not in the library search path: dssserver exits", "install CM's client library in GAUSSHOME/lib")
 		}
 	}
 }
 
-// simulation is rule 18.
+// simulation checks rule 18.
 func (l *linter) simulation() {
 	owner := map[string]*siteView{} // host and path
 	for _, s := range l.sites {
@@ -70,13 +70,13 @@ func (l *linter) simulation() {
 			}
 			key := n.Host + "\x00" + n.Simulation.Path
 			if o, taken := owner[key]; taken && o != s {
-				l.bad(n, at{file: n.Simulation.Path}, "is the file of cluster "+o.Name+", too", "give each cluster its own")
+				l.bad(n, at{file: n.Simulation.Path}, "is also used by cluster "+o.Name, "give each cluster its own")
 			} else {
 				owner[key] = s
 			}
 			l.simulationFile(n)
 			if n.Facts != nil && n.Facts.Writable != nil && !*n.Facts.Writable {
-				l.bad(n, at{file: n.Simulation.Path}, "cannot be written, and a switchover writes it", "let the servers' user write it")
+				l.bad(n, at{file: n.Simulation.Path}, "is not writable, but a switchover must write it", "make it writable for the servers' user")
 			}
 		}
 	}
@@ -90,13 +90,13 @@ func (l *linter) simulationEnv(n *nodeView) {
 	where := at{key: "CM_CONFIG_PATH"}
 	switch p := n.Env["CM_CONFIG_PATH"]; {
 	case p == "":
-		l.bad(n, where, "is not exported: the servers take all instances for online and 0 for the primary", "export it to dssserver and gaussdb")
+		l.bad(n, where, "is not exported: the servers assume that all instances are online and that 0 is the primary", "export it to dssserver and gaussdb")
 	case n.Simulation.Given() && path.Clean(p) != path.Clean(n.Simulation.Path):
-		l.bad(n, where, "is "+p+", and the file "+n.Simulation.Path, "name the same file")
+		l.bad(n, where, "is "+p+", but the file is "+n.Simulation.Path, "name the same file")
 	}
 }
 
-// simulationFile reads the file as CBB does: two keys with numbers, nothing else.
+// simulationFile parses the file as CBB does. Only two keys are allowed, both numeric.
 func (l *linter) simulationFile(n *nodeView) {
 	values := map[string]uint64{}
 	for i, line := range strings.Split(n.Simulation.Text, "\n") {
@@ -111,12 +111,12 @@ func (l *linter) simulationFile(n *nodeView) {
 		switch {
 		case !ok || key != "REFORMER_ID" && key != "BITMAP_ONLINE":
 			where.key = ""
-			l.bad(n, where, "only REFORMER_ID and BITMAP_ONLINE may be here: the file is refused", "take the line out")
+			l.bad(n, where, "only REFORMER_ID and BITMAP_ONLINE are allowed: the file is refused", "remove the line")
 		case err != nil:
 			l.bad(n, where, "want a number", "correct the value")
 		default:
 			if _, again := values[key]; again {
-				l.bad(n, where, "is there twice: the file is refused", "take one line out")
+				l.bad(n, where, "appears twice: the file is refused", "remove one of the lines")
 			}
 			values[key] = number
 		}
@@ -126,11 +126,11 @@ func (l *linter) simulationFile(n *nodeView) {
 	where := at{file: n.Simulation.Path, key: "REFORMER_ID"}
 	switch {
 	case !ok || !ok2:
-		l.bad(n, where, "REFORMER_ID and BITMAP_ONLINE must both be there", "write both")
+		l.bad(n, where, "REFORMER_ID and BITMAP_ONLINE are both required", "write both")
 	case reformer >= dms.MaxInstances || online>>reformer&1 == 0:
-		l.bad(n, where, fmt.Sprintf("is %d, which is not in BITMAP_ONLINE, %d (%s)", reformer, online, dms.InstanceSet(online)), "make an instance that is online the reformer")
+		l.bad(n, where, fmt.Sprintf("is %d, which is not in BITMAP_ONLINE, %d (%s)", reformer, online, dms.InstanceSet(online)), "choose an online instance as the reformer")
 	case len(n.url.Instances) > 0 && dms.InstanceSet(online)&^n.url.Set() != 0:
 		l.bad(n, at{file: n.Simulation.Path, key: "BITMAP_ONLINE"}, fmt.Sprintf("has instances %s, which ss_interconnect_url does not have",
-			dms.InstanceSet(online)&^n.url.Set()), "name the instances of the cluster only")
+			dms.InstanceSet(online)&^n.url.Set()), "list only instances of the cluster")
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// groupAt gives where a volume group stands.
+// groupAt returns the location of a volume group's line.
 func (n *nodeView) groupAt(g dss.VG) at { return at{n.VGs.Path, g.Line, g.Name} }
 
-// seen yields the groups of a node whose volume somebody looked at.
+// seen calls each for the node's groups whose volumes were inspected.
 func (l *linter) seen(n *nodeView, each func(dss.VG, Volume)) {
 	if n.vgs == nil {
 		l.needs("dss_vg_conf.ini")
@@ -35,25 +35,25 @@ func (l *linter) seen(n *nodeView, each func(dss.VG, Volume)) {
 	}
 }
 
-// volumes is rule 14.
+// volumes checks rule 14.
 func (l *linter) volumes() {
-	identity := map[string]string{} // site and group: what the first node sees
+	identity := map[string]string{} // by site and group: the identity that the first node sees
 	for _, n := range l.all() {
 		if n.vgs != nil {
 			for _, g := range n.vgs.Groups() {
 				if len(g.Path) > dss.MaxNameLength {
-					l.bad(n, n.groupAt(g), fmt.Sprintf("the path has %d bytes, dssserver cuts it after %d", len(g.Path), dss.MaxNameLength), "choose a shorter path, or a link")
+					l.bad(n, n.groupAt(g), fmt.Sprintf("the path has %d bytes, but dssserver truncates it to %d", len(g.Path), dss.MaxNameLength), "choose a shorter path, or a link")
 				}
 			}
 		}
 		inNode := map[string]string{}
 		l.seen(n, func(g dss.VG, v Volume) {
 			if !v.Exists {
-				l.bad(n, n.groupAt(g), g.Path+" does not exist", "make it, or correct the path")
+				l.bad(n, n.groupAt(g), g.Path+" does not exist", "create it, or correct the path")
 				return
 			}
 			if v.Owner != "" && n.Facts.User != "" && v.Owner != n.Facts.User {
-				l.bad(n, n.groupAt(g), g.Path+" belongs to "+v.Owner+", the servers run as "+n.Facts.User, "chown it")
+				l.bad(n, n.groupAt(g), g.Path+" belongs to "+v.Owner+", but the servers run as "+n.Facts.User, "chown it")
 			}
 			if v.Group != "" && v.Group != g.Name {
 				l.bad(n, n.groupAt(g), g.Path+" is a volume of group "+v.Group, "use another volume, or that name")
@@ -68,7 +68,7 @@ func (l *linter) volumes() {
 			inNode[v.Identity] = g.Name
 			key := n.site.Name + "\x00" + g.Name
 			if first, ok := identity[key]; ok && first != v.Identity {
-				l.bad(n, n.groupAt(g), fmt.Sprintf("%s is device %s, and %s on another node", g.Path, v.Identity, first), "use the same device on all hosts; names below /dev differ between them")
+				l.bad(n, n.groupAt(g), fmt.Sprintf("%s is device %s, but %s on another node", g.Path, v.Identity, first), "use the same device on all hosts; names below /dev differ between them")
 			} else if !ok {
 				identity[key] = v.Identity
 			}
@@ -91,7 +91,7 @@ func (l *linter) betweenSites() {
 				}
 				p := path.Clean(g.Path)
 				if o, taken := owner[p]; taken && o.site != n.site && !l.replicated(n, o, g) {
-					l.bad(n, n.groupAt(g), g.Path+" is a volume of cluster "+o.site.Name+", too", "use another volume")
+					l.bad(n, n.groupAt(g), g.Path+" is also a volume of cluster "+o.site.Name, "use another volume")
 				} else if !taken {
 					owner[p] = n
 				}
@@ -100,8 +100,8 @@ func (l *linter) betweenSites() {
 	}
 }
 
-// replicated reports whether a group is that of the log of two clusters in mode
-// dorado: one file for both stands for the array's replication then.
+// replicated reports whether a group is the WAL group of two clusters in dorado mode. In that case,
+// one file shared by both simulates the array's replication.
 func (l *linter) replicated(a, b *nodeView, g dss.VG) bool {
 	for _, n := range []*nodeView{a, b} {
 		mode, _ := l.disaster(n)
@@ -112,11 +112,10 @@ func (l *linter) replicated(a, b *nodeView, g dss.VG) bool {
 	return true
 }
 
-// fewGB is what a database needs beside its tables: segments of the log have
-// 1 GiB each.
+// fewGB is the space that a database needs in addition to its tables. Each WAL segment is 1 GiB.
 const fewGB = 4 << 30
 
-// sizes is rule 15.
+// sizes checks rule 15.
 func (l *linter) sizes() {
 	for _, n := range l.all() {
 		l.seen(n, func(g dss.VG, v Volume) {
@@ -124,15 +123,15 @@ func (l *linter) sizes() {
 			case v.Size == 0:
 				l.needs("Volume.Size")
 			case v.Size < least:
-				l.bad(n, n.groupAt(g), fmt.Sprintf("%s has %d bytes, DSS needs %d", g.Path, v.Size, least), "use a larger volume")
+				l.bad(n, n.groupAt(g), fmt.Sprintf("%s has %d bytes, but DSS needs %d", g.Path, v.Size, least), "use a larger volume")
 			case v.Size < fewGB:
-				l.warn(n, n.groupAt(g), fmt.Sprintf("%s has %d MiB, a database needs some GiB", g.Path, v.Size>>20), "use a larger volume")
+				l.warn(n, n.groupAt(g), fmt.Sprintf("%s has %d MiB, but a database needs several GiB", g.Path, v.Size>>20), "use a larger volume")
 			}
 		})
 	}
 }
 
-// storageMode is rule 16.
+// storageMode checks rule 16.
 func (l *linter) storageMode() {
 	l.fromDSS()
 	for _, n := range l.withInst(l.all()) {
@@ -144,9 +143,9 @@ func (l *linter) storageMode() {
 			switch {
 			case !v.Exists:
 			case !v.Block:
-				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, and %s is a plain file, which cannot be fenced", mode, g.Path), "use a block device, or DISK on one host")
+				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s is a plain file, which cannot be fenced", mode, g.Path), "use a block device, or DISK on one host")
 			case !v.Reserves:
-				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, and %s takes no reservations: kickh cannot fence", mode, g.Path), "use a device with SCSI-3 persistent reservations")
+				l.bad(n, n.ini("STORAGE_MODE"), fmt.Sprintf("is %s, but %s does not support reservations: kickh cannot fence", mode, g.Path), "use a device with SCSI-3 persistent reservations")
 			}
 		})
 	}

@@ -11,24 +11,24 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// What a plan wants to see of a dssserver. Each release has its own words for it, or
-// none (release.DSSStatus and those after it).
+// This file checks the state of a dssserver. Each release reports it in different words, or not at
+// all (see release.DSSStatus and the capabilities after it).
 
-// serverState is what a dssserver is to be.
+// serverState is the expected state of a dssserver.
 type serverState uint8
 
 const (
-	serverGone     serverState = iota // it does not answer
-	serverOpen                        // serves, as master or not
-	serverMaster                      // serves changes
-	serverMaintain                    // serves changes, and asks no CM
+	serverGone     serverState = iota // does not respond
+	serverOpen                        // serves requests, whether or not it is master
+	serverMaster                      // accepts changes
+	serverMaintain                    // accepts changes without consulting CM
 )
 
-// asked asks a member's dssserver whether it is what it should be.
+// asked returns a check that a member's dssserver is in the wanted state.
 func (c Cluster) asked(member int, want serverState) plan.Prints {
 	verb := "getstatus"
 	if !c.Release.Can(release.DSSStatus) {
-		verb = "lsvg" // it says nothing of itself, but serves nobody before it is open
+		verb = "lsvg" // the release has no status command, but serves no request until it is open
 	}
 	look := plan.Prints{Args: []string{"dsscmd", verb, "-U", c.Members[member].ConnPath()}}
 	switch {
@@ -50,8 +50,8 @@ func (c Cluster) asked(member int, want serverState) plan.Prints {
 	return look
 }
 
-// servers starts the dssservers. The first is alone when it starts, so that it
-// becomes the master, through which the databases are made.
+// servers starts the dssservers. The first starts alone so that it becomes the master, through
+// which the databases are created.
 func (m *maker) servers() {
 	for i := range m.c.Members {
 		want := serverOpen
@@ -62,7 +62,7 @@ func (m *maker) servers() {
 	}
 }
 
-// own gives a command of dsscmd about the member's own host.
+// own returns a dsscmd command that acts on the member's own host.
 func (c Cluster) own(member int, verb string) []string {
 	if c.Release.Can(release.DSSOwnHost) {
 		return []string{"dsscmd", verb}
@@ -70,5 +70,5 @@ func (c Cluster) own(member int, verb string) []string {
 	return []string{"dsscmd", verb, "-i", strconv.Itoa(member)}
 }
 
-// asksCM reports whether the servers have CM's own library.
+// asksCM reports whether the servers use CM's client library.
 func (c Cluster) asksCM() bool { return c.Manager.Kind == ManagerCM || c.Manager.Kind == ManagerNodes }

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// dssRule gives the rule to which a problem of package dss belongs; 0: it is
-// found here in another way.
+// dssRule returns the rule for a problem found by package dss, or 0 if this package detects the
+// problem itself.
 func dssRule(p dss.Problem) Rule {
 	switch p.Reason {
 	case dss.ReasonSameID, dss.ReasonSelfNotListed:
@@ -37,8 +37,8 @@ func dssRule(p dss.Problem) Rule {
 	return 4
 }
 
-// dmsRule gives the rule to which a problem of package dms belongs; 0: it is
-// found here in another way.
+// dmsRule returns the rule for a problem found by package dms, or 0 if this package detects the
+// problem itself.
 func dmsRule(p dms.Problem, checked bool) Rule {
 	switch p.Reason {
 	case dms.ReasonNotEncrypted:
@@ -62,7 +62,7 @@ func dmsRule(p dms.Problem, checked bool) Rule {
 		return dmsAcross(p)
 	case dms.ReasonUnknownParam, dms.ReasonOtherRelease, dms.ReasonOtherBuild:
 		if checked {
-			return 0 // conf has it, with its line
+			return 0 // package conf reports it, with its line number
 		}
 		return 8
 	case dms.ReasonBadUnit, dms.ReasonOctal, dms.ReasonParamRange, dms.ReasonBadValue, dms.ReasonNoEffect:
@@ -153,15 +153,15 @@ func (l *linter) fromDMS() {
 	}
 }
 
-// dmsRepeats reports whether the same was said with another parameter's name.
+// dmsRepeats reports whether the same problem was already reported for another parameter.
 func (l *linter) dmsRepeats(s *siteView, p dms.Problem) bool {
 	return slices.ContainsFunc(s.dms, func(o dms.Problem) bool {
 		return o.Reason == p.Reason && o.Node == p.Node && o.Key == dms.ParamEnableDSS && p.Key == dms.ParamEnableDMS
 	})
 }
 
-// reasonText takes the place, which a finding has already, from a problem's
-// text, and the code behind it.
+// reasonText strips the location, which a finding already has, and the trailing code from a
+// problem's text.
 func reasonText(text string, places ...string) string {
 	if i := strings.LastIndex(text, " ("); i > 0 && strings.HasSuffix(text, ")") {
 		text = text[:i]
@@ -172,21 +172,21 @@ func reasonText(text string, places ...string) string {
 	return text
 }
 
-// dssMends says what to do, where the reason does not say it itself.
+// dssMends holds the suggested fixes for reasons whose text does not imply one.
 //
 // read-only
 var dssMends = map[dss.Reason]string{
-	dss.ReasonUnknownKey:    "take the line out",
-	dss.ReasonRenamedKey:    "give it its new name",
-	dss.ReasonDebugKey:      "take the line out, or use a debug build",
-	dss.ReasonDuplicateKey:  "take one of the lines out",
+	dss.ReasonUnknownKey:    "remove the line",
+	dss.ReasonRenamedKey:    "use the new name",
+	dss.ReasonDebugKey:      "remove the line, or use a debug build",
+	dss.ReasonDuplicateKey:  "remove one of the lines",
 	dss.ReasonSelfNotListed: "list the instance, or correct INST_ID",
-	dss.ReasonNoCM:          "set DSS_CM_SO_NAME=libclient.so and let CM or its stand-in answer, or use builds for tests",
-	dss.ReasonSimulation:    "set DSS_CM_SO_NAME=libclient.so, or use builds for tests",
+	dss.ReasonNoCM:          "set DSS_CM_SO_NAME=libclient.so and run CM or a substitute for it, or use test builds",
+	dss.ReasonSimulation:    "set DSS_CM_SO_NAME=libclient.so, or use test builds",
 	dss.ReasonSocketPath:    "set LSNR_PATH to DSS_HOME",
-	dss.ReasonBlank:         "leave the blanks out",
+	dss.ReasonBlank:         "remove the spaces",
 	dss.ReasonSameID:        "give each instance its own INST_ID",
-	dss.ReasonNodeUnseen:    "check that instance's files, too, or take it out of the list",
+	dss.ReasonNodeUnseen:    "check that instance's files, too, or remove it from the list",
 	dss.ReasonNotListed:     "write the same list on all instances",
 	dss.ReasonNodesDiffer:   "write the same list on all instances",
 	dss.ReasonTextDiffers:   "write the same text on all instances",
@@ -196,8 +196,8 @@ var dssMends = map[dss.Reason]string{
 	dss.ReasonShmKey:        "give one of them another _SHM_KEY",
 	dss.ReasonDiskMode:      "set STORAGE_MODE=SHARE_DISK",
 	dss.ReasonLockPath:      "write the same directory on all instances",
-	dss.ReasonXlogVG:        "set XLOG_VG_ID to the position of the group of the log in dss_vg_conf.ini, counted from 0",
-	dss.ReasonNoSettings:    "give the file",
+	dss.ReasonXlogVG:        "set XLOG_VG_ID to the position of the WAL group in dss_vg_conf.ini, counted from 0",
+	dss.ReasonNoSettings:    "provide the file",
 }
 
 func dssMend(p dss.Problem) string {
@@ -207,7 +207,7 @@ func dssMend(p dss.Problem) string {
 	return "correct the value"
 }
 
-// dmsMends says what to do, where the reason does not say it itself.
+// dmsMends holds the suggested fixes for reasons whose text does not imply one.
 //
 // read-only
 var dmsMends = map[dms.Reason]string{
@@ -216,7 +216,7 @@ var dmsMends = map[dms.Reason]string{
 	dms.ReasonMissingParam:  "set it to a group of dss_vg_conf.ini, with '+' before the name",
 	dms.ReasonSelfUnlisted:  "list the instance, or correct ss_instance_id",
 	dms.ReasonSameID:        "give each instance its own ss_instance_id",
-	dms.ReasonUnseen:        "check that instance's files, too, or take it out of the list",
+	dms.ReasonUnseen:        "check that instance's files, too, or remove it from the list",
 	dms.ReasonURLsDiffer:    "write the same list on all nodes",
 	dms.ReasonTextDiffers:   "write the same text on all nodes",
 	dms.ReasonNotListed:     "write the same list on all nodes",
@@ -227,9 +227,9 @@ var dmsMends = map[dms.Reason]string{
 	dms.ReasonInitdbTooLong: "use shorter addresses or fewer instances, and add the others later",
 	dms.ReasonParamDiffers:  "write the same value on all nodes",
 	dms.ReasonParamUneven:   "write the same value on all nodes",
-	dms.ReasonUnknownParam:  "take the line out",
-	dms.ReasonOtherRelease:  "take the line out",
-	dms.ReasonNoSettings:    "give postgresql.conf",
+	dms.ReasonUnknownParam:  "remove the line",
+	dms.ReasonOtherRelease:  "remove the line",
+	dms.ReasonNoSettings:    "provide postgresql.conf",
 }
 
 func dmsMend(p dms.Problem) string {
@@ -237,7 +237,7 @@ func dmsMend(p dms.Problem) string {
 		return m
 	}
 	if p.Reason == dms.ReasonNeedsParam {
-		return "set what it needs"
+		return "set the required value"
 	}
 	return "correct the value"
 }

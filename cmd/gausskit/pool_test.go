@@ -57,8 +57,8 @@ func TestLintOfSharedStorage(t *testing.T) {
 	change("dn1/postgresql.conf", "ss_dss_data_vg_name = '+data'", "ss_dss_data_vg_name = '+date'")
 	change("dn0/postgresql.conf", "port = 12000", "port = 12020\nnosuch = 1")
 	got := lint()
-	got.wants(t, exitFound, "INST_ID: is 0, and ss_instance_id is 1: the wrong host would be fenced",
-		`"+date" is no group of `, "DMS listens on 12020, as does the database of dn0")
+	got.wants(t, exitFound, "INST_ID: is 0, but ss_instance_id is 1: the wrong host would be fenced",
+		`"+date" is not a group in `, "DMS listens on 12020, as does the database of dn0")
 	if n := strings.Count(got.out, "nosuch: "); n != 1 {
 		t.Errorf("one mistake is told %d times:\n%s", n, got.out)
 	}

@@ -1,26 +1,25 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dssapi is the part of a [dss.Client] that calls C: it opens libdssapi,
-// the client library of DSS. It is a package of its own so that programs that
-// use package dss for files and commands need no cgo.
+// Package dssapi is the part of a [dss.Client] that calls C. It loads libdssapi, the DSS client
+// library. It is a separate package so that programs that use package dss only for files and
+// commands do not need cgo.
 //
-// [Helper] is for [dss.Open], which runs the library in a helper process. It is
-// one line, the first of main:
+// [Helper] is used with [dss.Open], which runs the library in a helper process. Call it first in
+// main:
 //
 //	func main() {
 //		helper := dssapi.Helper()
 //		...
 //		client, err := dss.Open(ctx, dss.ClientConfig{Server: "UDS:/opt/omm/dss/.dss_unix_d_socket", Helper: helper})
 //
-// The helper is the same program, started again: in it Helper does not return.
-// What runs before main, init functions of all packages, runs there, too.
+// The helper is a second process of the same program, in which Helper does not return. Everything
+// that runs before main, such as the init functions of all packages, also runs in the helper.
 //
-// [Load] is for [dss.OpenInProcess], which runs the library in this process.
+// [Load] is used with [dss.OpenInProcess], which runs the library in this process.
 //
 // # Not promised
 //
-// Without cgo the package compiles, and says that it is missing. A program
-// without cgo can have a helper that is another program, see
-// [dss.HelperCommand].
+// Without cgo, the package compiles but reports that the library is unavailable. A program built
+// without cgo can use another program as its helper; see [dss.HelperCommand].
 package dssapi

@@ -12,19 +12,19 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// Helper gives the command by which dss.Open starts this program again as a
-// helper. In a helper it serves until the program that started it ends, and then
-// ends the process: the caller's main function must not go on there.
+// Helper returns the command with which dss.Open starts this program again as a helper. In the
+// helper process, Helper serves requests until the parent exits and then exits too, so the rest of
+// the caller's main function never runs there.
 func Helper() dss.HelperCommand {
 	// exits: the helper's main is here
 	if dsscall.IsHelper() {
 		if err := dsscall.Serve(libdss.Load); err != nil {
-			fmt.Fprintln(os.Stderr, err) // which the program reads
+			fmt.Fprintln(os.Stderr, err) // the parent process reads stderr
 			os.Exit(1)
 		}
 		os.Exit(0)
 	}
-	// Not os.Executable: the file may have been replaced by a newer version.
+	// os.Executable is not used because the file may have been replaced by a newer version.
 	return dss.HelperCommand{Path: "/proc/self/exe"}
 }
 

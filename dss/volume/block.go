@@ -13,14 +13,14 @@ import (
 	"sync"
 )
 
-// rereads is how often a structure with a wrong checksum is read: on a live
-// volume a server may have been writing it.
+// rereads is how many times a structure with a bad checksum is read. On a live volume, a server may
+// have been writing it.
 const rereads = 3
 
 var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) })
 
-// checksum is dss_get_checksum in persist/dss_diskgroup.h: CRC-32C of all but
-// the first four bytes, which hold it.
+// checksum mirrors dss_get_checksum in persist/dss_diskgroup.h: the CRC-32C of everything except
+// the first four bytes, which store it.
 func checksum(b []byte) uint32 { return crc32.Checksum(b[4:], castagnoli()) }
 
 func u16(b []byte, off int) uint16 { return binary.LittleEndian.Uint16(b[off:]) }
@@ -28,16 +28,16 @@ func u32(b []byte, off int) uint32 { return binary.LittleEndian.Uint32(b[off:]) 
 func u64(b []byte, off int) uint64 { return binary.LittleEndian.Uint64(b[off:]) }
 func idAt(b []byte, off int) ID    { return ID(u64(b, off)) }
 
-// text returns the NUL-terminated text in b, false if the NUL is missing.
+// text returns the NUL-terminated string in b, and false if the NUL is missing.
 func text(b []byte) (string, bool) {
 	s, _, found := strings.Cut(string(b), "\x00")
 	return s, found
 }
 
-// device is one volume's bytes.
+// device provides access to the bytes of one volume.
 type device struct {
 	name string
-	id   int // -1 as long as the header has not been read
+	id   int // -1 until the header has been read
 	r    io.ReaderAt
 	size int64
 }
@@ -50,11 +50,11 @@ func (d *device) corrupt(off int64, structure, field, format string, args ...any
 	return &CorruptError{d.place(off, structure, field), fmt.Sprintf(format, args...)}
 }
 
-// read fills p from off. The error is a [*CorruptError] if the volume ends
-// before, else a [*ReadError].
+// read fills p from off. The error is a [*CorruptError] if the volume is too short, and a
+// [*ReadError] otherwise.
 func (d *device) read(p []byte, off int64, structure string) error {
 	if off < 0 || off > d.size || int64(len(p)) > d.size-off {
-		return d.corrupt(off, structure, "", "%d bytes are wanted, the volume ends at %d", len(p), d.size)
+		return d.corrupt(off, structure, "", "cannot read %d bytes: the volume ends at %d", len(p), d.size)
 	}
 	n, err := d.r.ReadAt(p, off)
 	switch {
@@ -76,12 +76,12 @@ func (d *device) readChecked(p []byte, off int64, structure string) error {
 			return nil
 		}
 	}
-	return d.corrupt(off, structure, "checksum", "is %#08x, the content has %#08x", u32(p, 0), checksum(p))
+	return d.corrupt(off, structure, "checksum", "is %#08x, but the content's checksum is %#08x", u32(p, 0), checksum(p))
 }
 
-// readMirrored reads a structure that has a backup copy: the first good one of
-// the two, as dss_recover_ctrlinfo in persist/dss_redo_recovery.c does. If that
-// is the backup copy, what is wrong with the first comes as a finding, too.
+// readMirrored reads a structure that has a backup copy and returns the first valid one, as
+// dss_recover_ctrlinfo in persist/dss_redo_recovery.c does. If it uses the backup, it also returns
+// a finding for the damaged primary copy.
 func (d *device) readMirrored(n int, off int64, structure string) ([]byte, *Finding, error) {
 	p := make([]byte, n)
 	first := d.readChecked(p, off, structure)
@@ -95,12 +95,12 @@ func (d *device) readMirrored(n int, off int64, structure string) ([]byte, *Find
 	return p, &Finding{Severity: Warning, Err: first, Backup: true}, nil
 }
 
-// idSet is a set of blocks, a bitmap for each allocation unit: 1/4096 of what it
-// stands for with blocks of 512 bytes.
+// idSet is a set of blocks, stored as one bitmap per allocation unit. With 512-byte blocks, it
+// takes 1/4096 of the space that it represents.
 type idSet map[ID][]uint64
 
-// add puts id in and reports whether it is new. perUnit is the number of blocks
-// in an allocation unit, which id must be within.
+// add inserts id and reports whether it is new. perUnit is the number of blocks in an allocation
+// unit, and id's block number must be less than that.
 func (s idSet) add(id ID, perUnit uint32) bool {
 	bits := s[id.unit()]
 	if bits == nil {

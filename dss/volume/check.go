@@ -11,36 +11,35 @@ import (
 	"time"
 )
 
-// Checked is what a [Group.Check] has seen.
+// Checked holds the statistics of a [Group.Check].
 type Checked struct {
 	Directories int
 	Files       int
 	Links       int
-	Deleted     int   // entries that were deleted and not cleaned yet: some seconds pass, or somebody has them open
+	Deleted     int   // deleted entries not yet cleaned up, because they are recent or still open
 	Recycled    int   // files in the recycle area
-	FreeNodes   int   // entries of the file table for new files
-	FreeBlocks  int   // blocks of the file space for new files
-	Units       int64 // allocation units that belong to something
-	Unclaimed   int64 // allocation units that were handed out and belong to nothing that was found
+	FreeNodes   int   // file table entries available for new files
+	FreeBlocks  int   // file space blocks available for new files
+	Units       int64 // allocation units in use
+	Unclaimed   int64 // allocation units that were allocated but whose owner was not found
 	Faults      int
 	Warnings    int
 }
 
-// Check reads all metadata of the group, calls report for everything that is
-// wrong, and returns what it has seen. The data of files has no checksum: Check
-// makes sure that it can be found, that it is inside the volumes and that no
-// two files share it, and does not read it. The first 1000 links are followed.
+// Check reads all metadata of the group, calls report for every problem, and returns statistics.
+// File data has no checksum and is not read. Check verifies only that it can be located, that it
+// lies inside the volumes, and that no two files share it. The first 1000 links are followed.
 //
-// Where a server changes the group meanwhile, what looks like damage may be two
-// moments side by side. So Check then looks again, at the group as it is now, up to
-// six times within some seconds, and a fault is what it finds each time. A change that
-// the last server did not end looks the same, and takes as long.
+// If a server modifies the group during the check, reads from different moments can look like
+// damage. In that case Check reopens the group and checks again, up to six times within a few
+// seconds, and reports only the faults found in every pass. A change that the last server left
+// unfinished looks the same and takes as long.
 //
-// It ends early, with the context's error, when ctx is done. No block is read
-// more often than a few times in one look, and memory grows with the number of
-// allocation units and of directories, whatever the volumes say of themselves.
+// Check returns early with the context's error when ctx is done. Regardless of the counts stored on
+// the volumes, each pass reads a block only a few times, and memory use grows only with the number
+// of allocation units and directories.
 func (g *Group) Check(ctx context.Context, report func(Finding)) (Checked, error) {
-	var before map[string]bool // faults that all looks have found, nil at first
+	var before map[string]bool // faults found by every pass so far; nil before the first
 	for pause := 100 * time.Millisecond; ; pause *= 2 {
 		l := &look{before: before}
 		done, err := g.check(ctx, l.add)
@@ -56,7 +55,7 @@ func (g *Group) Check(ctx context.Context, report func(Finding)) (Checked, error
 	}
 }
 
-// wait reports whether the time has passed before the context's end.
+// wait waits for d. It returns false if ctx is done first.
 func wait(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -68,7 +67,7 @@ func wait(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// look keeps what one look has found, as much as anybody will read.
+// look holds the findings of one pass, up to maxFound.
 type look struct {
 	before  map[string]bool
 	found   []Finding
@@ -77,7 +76,7 @@ type look struct {
 
 const maxFound = 1 << 16
 
-// add takes a finding, and reports whether it counts.
+// add records a finding and reports whether it counts.
 func (l *look) add(f Finding) bool {
 	if f.Severity == Fault && l.before != nil && !l.before[f.where()] {
 		return false
@@ -106,8 +105,8 @@ func (g *Group) isChanging() bool {
 	return err == nil && len(r.Pending) > 0
 }
 
-// moment is what changes with every change of the group: versions, and the number
-// of the last batch of the redo log.
+// moment holds the values that change with every modification of the group: the versions and the
+// number of the last redo batch.
 type moment struct{ core, volumes, root, redo, lsn uint64 }
 
 func (g *Group) moment() moment {
@@ -118,8 +117,8 @@ func (g *Group) moment() moment {
 	return m
 }
 
-// reopen opens the group anew, as it is now, on the same volumes. It has nothing to
-// close.
+// reopen opens the current state of the group on the same volumes. The result does not need to be
+// closed.
 func (g *Group) reopen() (*Group, error) {
 	var sources []Source
 	for _, d := range g.devices {
@@ -130,7 +129,7 @@ func (g *Group) reopen() (*Group, error) {
 	return Open(sources...)
 }
 
-// check looks once. add says whether a finding counts.
+// check runs one pass. add reports whether a finding counts.
 func (g *Group) check(ctx context.Context, add func(Finding) bool) (Checked, error) {
 	c := &checker{ctx: ctx, g: g, report: add, units: map[ID]*unitUse{}, fs: g.FS()}
 	for _, f := range g.notes {
@@ -147,7 +146,7 @@ func (g *Group) check(ctx context.Context, add func(Finding) bool) (Checked, err
 	return c.done, context.Cause(ctx)
 }
 
-// checker is one check.
+// checker holds the state of one pass.
 type checker struct {
 	ctx    context.Context
 	g      *Group
@@ -156,7 +155,7 @@ type checker struct {
 	units  map[ID]*unitUse
 	fs     *FS
 
-	followed int // links
+	followed int // number of links followed
 }
 
 func (c *checker) add(f Finding) {
@@ -169,8 +168,8 @@ func (c *checker) add(f Finding) {
 	}
 }
 
-// fault reports err; a volume that was not given is no fault of the others, and
-// is reported once by volumes.
+// fault reports err, unless the cause is a volume that was not provided. The volumes method reports
+// such a volume once.
 func (c *checker) fault(path string, err error) {
 	if err != nil && !errors.Is(err, ErrMissingVolume) {
 		c.add(Finding{Severity: Fault, Path: path, Err: err})
@@ -203,20 +202,20 @@ func (c *checker) mirrors() {
 		}
 		first, second := make([]byte, m.size), make([]byte, m.size)
 		if d.readChecked(first, m.off, m.structure) != nil {
-			continue // found when the group was opened
+			continue // already reported when the group was opened
 		}
 		if err := d.readChecked(second, m.off+offBackup, "backup of "+m.structure); err != nil {
 			c.warn("", err)
 			continue
 		}
 		if m.version != 0 && !bytes.Equal(first, second) {
-			c.warn("", d.corrupt(m.off+offBackup, "backup of "+m.structure, "", "differs: version %d, that of the structure is %d",
+			c.warn("", d.corrupt(m.off+offBackup, "backup of "+m.structure, "", "differs: it has version %d, but the primary copy has %d",
 				u64(second, m.version), u64(first, m.version)))
 		}
 	}
 }
 
-// volumes compares what the group says of its volumes with what they are.
+// volumes compares the group's volume metadata with the actual volumes.
 func (c *checker) volumes() {
 	g, inUse := c.g, uint32(0)
 	entry := g.devices[0]
@@ -239,24 +238,24 @@ func (c *checker) volumes() {
 		if a.hwm < low || a.hwm > a.size || a.hwm%g.core.auSize != 0 {
 			bad("hwm", "is %d, want a multiple of %d from %d to %d", a.hwm, g.core.auSize, low, a.size)
 		} else if a.free != a.size-a.hwm {
-			bad("free", "is %d, want %d: size less hwm", a.free, a.size-a.hwm)
+			bad("free", "is %d, want %d (size minus hwm)", a.free, a.size-a.hwm)
 		}
 		switch d := g.devices[i]; {
 		case d == nil:
 			c.warn("", &ReadError{Place{def.path, i, 0, "volume", ""}, ErrMissingVolume})
 		case d.size < a.size:
-			c.fault("", d.corrupt(d.size, "volume", "size", "ends here, the group knows it with %d bytes", a.size))
+			c.fault("", d.corrupt(d.size, "volume", "size", "ends here, but the group records a size of %d bytes", a.size))
 		}
 	}
 	if inUse != g.core.count {
-		c.warn("", entry.corrupt(offCore, "core control", "volume_count", "is %d, the volume control has %d", g.core.count, inUse))
+		c.warn("", entry.corrupt(offCore, "core control", "volume_count", "is %d, but the volume control has %d", g.core.count, inUse))
 	}
 }
 
 // log looks for unapplied redo and claims the log's units.
 func (c *checker) log() {
 	r, err := c.g.Redo()
-	if c.g.head.software < 2 || c.g.redo != nil { // else it was found when the group was opened
+	if c.g.head.software < 2 || c.g.redo != nil { // otherwise already reported when the group was opened
 		c.fault("", err)
 	}
 	if r != nil {
@@ -290,7 +289,7 @@ func (c *checker) freeNodes() {
 		place, err := c.g.readTable(b, id, at)
 		if err == nil && b[blockFlags] == flagUsed {
 			place.Field = "flags"
-			err = &CorruptError{place, "the block is in use, and in the list of free ones"}
+			err = &CorruptError{place, "the block is in use but is on the free list"}
 		}
 		if err != nil {
 			c.fault("", c.listError(err, id, at, i, list.count))
@@ -324,7 +323,7 @@ func (c *checker) freeBlocks(list freeList, structure, field string, kind uint32
 			err = checkBlock(d, b, off, structure, kind, id)
 		}
 		if err == nil && b[blockFlags] == flagUsed {
-			err = d.corrupt(off, structure, "flags", "the block is in use, and in the list of free ones")
+			err = d.corrupt(off, structure, "flags", "the block is in use but is on the free list")
 		}
 		if err != nil {
 			c.fault("", c.listError(err, id, at, i, list.count))
@@ -341,18 +340,19 @@ func (c *checker) freeBlocks(list freeList, structure, field string, kind uint32
 	}
 }
 
-// listError says of a list that ends early how much is missing.
+// listError returns the error for a list, with the number of missing entries if the list ends
+// early.
 func (c *checker) listError(err error, id ID, at Place, seen, count uint64) error {
 	if id == NoID {
-		return &CorruptError{at, fmt.Sprintf("the list ends, %d of %d entries are missing", count-seen, count)}
+		return &CorruptError{at, fmt.Sprintf("the list ends early: %d of %d entries are missing", count-seen, count)}
 	}
 	return err
 }
 
-// listEnd compares the end of a list with its count. 0, which no list can have
-// in it, ends lists whose root was zeros at first.
+// listEnd checks that a list ends where its count says. A list whose root was initially zeroed ends
+// with 0, which is never a valid entry.
 func (c *checker) listEnd(list freeList, id ID, at Place) {
 	if id != NoID && id != 0 && !c.over() {
-		c.fault("", &CorruptError{at, fmt.Sprintf("is %v behind %d entries, want none", id, list.count)})
+		c.fault("", &CorruptError{at, fmt.Sprintf("is %v after %d entries, want none", id, list.count)})
 	}
 }

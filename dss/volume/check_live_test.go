@@ -29,7 +29,7 @@ func TestCheckOfALiveVolume(t *testing.T) {
 			}
 		})
 		g := img.open(t)
-		if found, _ := check(t, g); len(found) == 0 || !strings.Contains(found[len(found)-1].String(), "behind the high-water mark") {
+		if found, _ := check(t, g); len(found) == 0 || !strings.Contains(found[len(found)-1].String(), "beyond the high-water mark") {
 			t.Fatalf("the group as it was: %v", found)
 		}
 		write(func(b []byte) { // the server has written it

@@ -16,7 +16,7 @@ type branch struct {
 	path string
 }
 
-// tree checks all directories and what is in them.
+// tree checks all directories and their contents.
 func (c *checker) tree() {
 	c.done.Directories++
 	todo := []branch{{c.g.root.dir, "+" + c.g.head.group}}
@@ -35,7 +35,7 @@ func (c *checker) tree() {
 	}
 }
 
-// directory checks one directory and its files, and returns its directories.
+// directory checks one directory and its files, and returns its subdirectories.
 func (c *checker) directory(b branch) []*Node {
 	var dirs []*Node
 	names := map[string]ID{}
@@ -54,9 +54,9 @@ func (c *checker) directory(b branch) []*Node {
 		if !c.claim(unitTable, n.ID, sizeTable, path, n.fieldPlace("id")) {
 			continue
 		}
-		if !n.Deleted() && !n.recycled { // of those, several can have one name
+		if !n.Deleted() && !n.recycled { // deleted and recycled entries may share a name
 			if other, known := names[n.Name]; known {
-				c.fault(path, n.corrupt("name", "is that of %v, too", other))
+				c.fault(path, n.corrupt("name", "is also the name of %v", other))
 			}
 			names[n.Name] = n.ID
 		}
@@ -88,13 +88,13 @@ func (c *checker) count(n *Node) {
 	}
 }
 
-// chain checks that the list of a directory's entries can be walked both ways.
+// chain checks that a directory's entry list is linked correctly in both directions.
 type chain struct {
 	c      *checker
 	b      branch
 	prev   ID
 	last   *Node
-	broken bool // entries are missing, so neighbours cannot be compared
+	broken bool // entries are missing, so neighbors cannot be compared
 }
 
 func (l *chain) next(n *Node, path string) {
@@ -109,34 +109,34 @@ func (l *chain) end() {
 		return
 	}
 	if l.last != nil && l.last.Next != NoID {
-		l.c.fault(l.b.path, l.last.corrupt("next", "is %v behind the last of %d entries", l.last.Next, l.b.dir.Children))
+		l.c.fault(l.b.path, l.last.corrupt("next", "is %v after the last of %d entries", l.last.Next, l.b.dir.Children))
 	}
 	if l.b.dir.Last != l.prev {
-		l.c.fault(l.b.path, l.b.dir.corrupt("items.last", "is %v, the last entry is %v", l.b.dir.Last, l.prev))
+		l.c.fault(l.b.path, l.b.dir.corrupt("items.last", "is %v, but the last entry is %v", l.b.dir.Last, l.prev))
 	}
 }
 
-// content checks the blocks of a file or link, and where a link leads.
+// content checks the blocks of a file or link, and a link's target.
 func (c *checker) content(n *Node, path string) {
 	auSize := c.g.core.auSize
 	if n.Allocated%auSize != 0 {
 		c.fault(path, n.corrupt("size", "is %d, want a multiple of %d", n.Allocated, auSize))
 	}
 	if n.Entry == NoID && n.Allocated == 0 {
-		return // being made or unmade
+		return // being created or deleted
 	}
 	units, whole := c.space(n, path)
 	if whole && units != n.Allocated/auSize {
-		c.fault(path, n.corrupt("size", "is %d, %d allocation units of %d belong to it", n.Allocated, units, auSize))
+		c.fault(path, n.corrupt("size", "is %d, but %d allocation units of %d belong to it", n.Allocated, units, auSize))
 	}
 	if n.Type == Link && whole && units > 0 && !n.recycled {
 		c.link(n, path)
 	}
 }
 
-// space claims the blocks and units of a file. It returns the number of units,
-// and whether all could be read. A block is claimed before it is read, so that
-// none is read twice, however many slots lead to it.
+// space claims the blocks and units of a file. It returns the number of units and whether all could
+// be read. A block is claimed before it is read, so it is read only once even if many slots point
+// to it.
 func (c *checker) space(n *Node, path string) (units int64, whole bool) {
 	entry := c.block(n.Entry, n, indexEntry, n.fieldPlace("entry"), path)
 	if entry == nil {
@@ -165,7 +165,7 @@ func (c *checker) space(n *Node, path string) (units int64, whole bool) {
 	return units, whole
 }
 
-// block claims and reads a block of the file space, nil if that is not possible.
+// block claims and reads a file space block. It returns nil on failure.
 func (c *checker) block(id ID, n *Node, index int, at Place, path string) *spaceBlock {
 	_, _, err := c.g.locate(id, sizeSpace, "file space block", at)
 	if err == nil && !c.claim(unitSpace, id, sizeSpace, path, at) {
@@ -207,10 +207,10 @@ func (c *checker) unit(n *Node, second *spaceBlock, j int, path string) bool {
 	return c.claim(unitData, id.unit(), c.g.core.auSize, path, at)
 }
 
-// maxFollowed is how many links a check follows: each is a walk from the root.
+// maxFollowed limits how many links a check follows, because each needs a walk from the root.
 const maxFollowed = 1000
 
-// link warns of a link that leads nowhere; what it says must be a path.
+// link checks that a link's target is a valid path, and warns if it does not exist.
 func (c *checker) link(n *Node, path string) {
 	target, err := c.g.LinkTarget(n)
 	if err != nil {
@@ -222,12 +222,12 @@ func (c *checker) link(n *Node, path string) {
 	}
 	name, err := c.g.inGroup(target)
 	if err != nil || n.Deleted() {
-		return // another group's
+		return // the target is in another group
 	}
 	if !strings.Contains("/"+name+"/", "/"+recycleName+"/") {
 		_, err = c.fs.Stat(name)
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrLinkLoop) || errors.Is(err, fs.ErrInvalid) {
-		c.warn(path, &NoticeError{n.fieldPlace("target"), "is " + target + ", which is not there"})
+		c.warn(path, &NoticeError{n.fieldPlace("target"), "is " + target + ", which does not exist"})
 	}
 }

@@ -14,21 +14,20 @@ const (
 	unitData
 )
 
-// String names what is in such a unit.
+// String describes the content of such a unit.
 func (k unitKind) String() string {
 	return [...]string{"redo log", "file table", "file space", "auxiliary blocks", "data"}[k]
 }
 
-// unitUse is what is known of an allocation unit: what is in it, and which
-// blocks of it were seen.
+// unitUse records what an allocation unit is used for and which of its blocks were seen.
 type unitUse struct {
 	kind unitKind
 	seen []uint64
 }
 
-// claim notes that the block id, of size bytes, is used, and reports the fault
-// if it cannot be: its unit was never handed out, or is used for something else,
-// or the block was seen before. Then it returns false.
+// claim records that block id, of size bytes, is in use. It reports a fault and returns false if
+// the unit was never allocated, if the unit is used for something else, or if the block was already
+// claimed.
 func (c *checker) claim(kind unitKind, id ID, size int64, path string, at Place) bool {
 	bad := func(reason string) bool {
 		c.fault(path, &CorruptError{at, "is " + id.String() + ": " + reason})
@@ -39,7 +38,7 @@ func (c *checker) claim(kind unitKind, id ID, size int64, path string, at Place)
 	}
 	auSize := c.g.core.auSize
 	if int64(id.AU()) >= c.g.core.attrs[id.Volume()].hwm/auSize {
-		return bad("behind the high-water mark of the volume")
+		return bad("beyond the high-water mark of the volume")
 	}
 	u := c.units[id.unit()]
 	if u == nil {
@@ -47,10 +46,10 @@ func (c *checker) claim(kind unitKind, id ID, size int64, path string, at Place)
 		c.units[id.unit()] = u
 	}
 	if u.kind != kind {
-		return bad("the allocation unit has " + u.kind.String() + ", too")
+		return bad("the allocation unit is also used for " + u.kind.String())
 	}
 	if int(id.Block()/64) >= len(u.seen) {
-		return bad("behind the end of the allocation unit")
+		return bad("beyond the end of the allocation unit")
 	}
 	word, bit := &u.seen[id.Block()/64], uint64(1)<<(id.Block()%64)
 	if *word&bit != 0 {
@@ -60,8 +59,7 @@ func (c *checker) claim(kind unitKind, id ID, size int64, path string, at Place)
 	return true
 }
 
-// account counts the units that belong to nothing, on the volumes that were
-// given.
+// account counts the units without an owner on the volumes that were provided.
 func (c *checker) account() {
 	c.done.Units = int64(len(c.units))
 	for i, def := range c.g.volumes.defs {

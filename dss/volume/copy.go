@@ -13,12 +13,11 @@ import (
 	"path/filepath"
 )
 
-// CopyOut copies a file, or a directory with all that is in it, to a path of this machine
-// that does not exist, and says how many files and links it has copied. Times are kept, and
-// links stay links.
+// CopyOut copies a file, or a directory recursively, to a local path that must not exist. It
+// returns the number of files and links copied. Modification times and links are preserved.
 //
-// What cannot be read whole is left out and named in the error, and the rest is copied. A
-// file that is there is whole.
+// An entry that cannot be read completely is skipped and named in the error, and the rest is still
+// copied. No partial files are left behind.
 func (f *FS) CopyOut(ctx context.Context, name, to string) (files int, err error) {
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
 		return 0, errors.Join(err, fmt.Errorf("copy to %s: %w", to, fs.ErrExist))
@@ -37,12 +36,12 @@ func (f *FS) CopyOut(ctx context.Context, name, to string) (files int, err error
 		} else if !d.IsDir() {
 			files++
 		}
-		return nil // of a directory that is damaged, what can be read follows
+		return nil // continue with the readable entries of a damaged directory
 	})
 	return files, errors.Join(append(left, err)...)
 }
 
-// CopyFile writes what is in a file, until ctx ends.
+// CopyFile writes a file's content to w. It stops when ctx is done.
 func (f *FS) CopyFile(ctx context.Context, name string, w io.Writer) error {
 	in, err := f.Open(name)
 	if err != nil {
@@ -83,13 +82,13 @@ func (f *FS) copyEntry(ctx context.Context, at string, d fs.DirEntry, to string)
 	return nil
 }
 
-// stoppable ends a long copy with its context.
+// stoppable is a reader that fails once its context is done.
 type stoppable struct {
 	ctx context.Context
 	io.Reader
 }
 
-// Read reads, unless the context has ended.
+// Read reads from the underlying reader unless the context is done.
 func (s stoppable) Read(b []byte) (int, error) {
 	if s.ctx.Err() != nil {
 		return 0, context.Cause(s.ctx)

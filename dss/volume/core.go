@@ -5,8 +5,8 @@ package volume
 
 import "math"
 
-// core is the core control: the size of allocation units, what is used of each
-// volume, and where free blocks and the recycle area begin.
+// core is the core control structure. It holds the allocation unit size, the usage of each volume,
+// and the start of the free lists and of the recycle area.
 type core struct {
 	version uint64
 	auSize  int64
@@ -24,13 +24,13 @@ type freeList struct {
 	first, last ID
 }
 
-// attr is what the core control says of a volume.
+// attr is a volume's entry in the core control.
 type attr struct {
 	id              int
 	size, hwm, free int64
 }
 
-// parseCore checks what everything else is computed from.
+// parseCore parses the core control and validates the values from which all others are computed.
 func parseCore(d *device, b []byte, off int64) (*core, error) {
 	list := func(at int) freeList {
 		return freeList{u64(b, at+rootFreeCount), idAt(b, at+rootFreeFirst), idAt(b, at+rootFreeLast)}

@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	directAlign  = 4096      // of offset, length and memory; enough for all devices
+	directAlign  = 4096      // alignment of offset, length and memory; sufficient for all devices
 	directBuffer = 256 << 10 // bytes read at once
 )
 
-// directFile reads a device past the page cache.
+// directFile reads a device, bypassing the page cache.
 type directFile struct {
 	f       *os.File
 	buffers sync.Pool
@@ -26,8 +26,7 @@ func newDirectFile(f *os.File) *directFile {
 	return &directFile{f: f, buffers: sync.Pool{New: func() any { return alignedBuffer() }}}
 }
 
-// alignedBuffer returns a buffer of directBuffer bytes whose address the kernel
-// accepts.
+// alignedBuffer returns a buffer of directBuffer bytes that is aligned for direct I/O.
 func alignedBuffer() *[]byte {
 	b := make([]byte, directBuffer+directAlign)
 	skip := directAlign - int(uintptr(unsafe.Pointer(&b[0]))%directAlign)
@@ -43,7 +42,7 @@ func (d *directFile) source(name string) (Source, io.Closer, error) {
 	return Source{name, d, size}, d.f, nil
 }
 
-// ReadAt reads whole blocks into a buffer of its own and copies what is wanted.
+// ReadAt reads whole blocks into an internal buffer and copies out the requested range.
 func (d *directFile) ReadAt(p []byte, off int64) (int, error) {
 	buffer := d.buffers.Get().(*[]byte)
 	defer d.buffers.Put(buffer)

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// openDirect opens a device for reading past the page cache. The error wraps
-// [errors.ErrUnsupported] if it cannot be read so.
+// openDirect opens a device for direct I/O. The error wraps [errors.ErrUnsupported] if the device
+// does not support it.
 func openDirect(name string) (*directFile, error) {
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_DIRECT, 0)
 	if errors.Is(err, syscall.EINVAL) {

@@ -7,5 +7,5 @@ package volume
 
 import "errors"
 
-// openDirect is for Linux only: elsewhere no server of DSS runs.
+// openDirect is implemented only on Linux, the only system on which DSS servers run.
 func openDirect(string) (*directFile, error) { return nil, errors.ErrUnsupported }

@@ -8,11 +8,10 @@ import "iter"
 // recycleName is the directory of deleted files, DSS_RECYLE_DIR_NAME.
 const recycleName = ".recycle"
 
-// Root returns the root directory, which is named as the group.
+// Root returns the root directory, which has the group's name.
 func (g *Group) Root() *Node { return g.root.dir }
 
-// Recycle returns the directory of the deleted files, whose blocks are taken
-// again when space is needed.
+// Recycle returns the directory of deleted files, whose blocks are reused when space is needed.
 func (g *Group) Recycle() (*Node, error) {
 	at := g.devices[0].place(offCore, "core control", "au_root.free_root")
 	n, err := g.node(g.core.recycle, at)
@@ -25,9 +24,9 @@ func (g *Group) Recycle() (*Node, error) {
 	return n, nil
 }
 
-// Entries yields the entries of a directory in the order of their list, with
-// deleted ones and .recycle. Where the list is broken it yields an error and goes
-// on from the list's other end. Every entry is yielded once.
+// Entries yields the entries of a directory in list order, including deleted entries and .recycle.
+// If the list is broken, it yields an error and continues from the other end of the list. Every
+// entry is yielded once.
 func (g *Group) Entries(dir *Node) iter.Seq2[*Node, error] {
 	return func(yield func(*Node, error) bool) {
 		if dir.Type != Directory {
@@ -68,7 +67,7 @@ func (g *Group) deleted(recycle *Node) iter.Seq2[*Node, error] {
 	}
 }
 
-// walk is one reading of a directory.
+// walk is one traversal of a directory.
 type walk struct {
 	g     *Group
 	dir   *Node
@@ -77,8 +76,8 @@ type walk struct {
 	yield func(*Node, error) bool
 }
 
-// forward follows the list from its first entry. It returns false if the
-// caller wants no more, or there is no more.
+// forward follows the list from its first entry. It returns false if the caller stopped or the list
+// is exhausted.
 func (w *walk) forward() (end ID, more bool) {
 	at := w.dir.fieldPlace("items.first")
 	id := w.dir.First
@@ -95,8 +94,8 @@ func (w *walk) forward() (end ID, more bool) {
 	return id, false
 }
 
-// backward follows the list from its last entry to where forward had to stop.
-// What is wrong with the list was said already.
+// backward follows the list from its last entry to where forward stopped. The error in the list has
+// already been reported.
 func (w *walk) backward(broken ID) {
 	at := w.dir.fieldPlace("items.last")
 	for id := w.dir.Last; w.left > 0 && id != broken && id != NoID; w.left-- {
@@ -108,11 +107,11 @@ func (w *walk) backward(broken ID) {
 	}
 }
 
-// step reads an entry. Its errors end the list in this direction; an entry of
-// another directory does, too, or many directories could share one long list.
+// step reads an entry. An error ends the traversal in this direction. An entry that belongs to
+// another directory is an error too, because many directories could otherwise share one long list.
 func (w *walk) step(id ID, at Place) (*Node, error) {
 	if id == NoID {
-		return nil, &CorruptError{at, "the list ends, " + itoa(w.left) + " of " + itoa(w.dir.Children) + " entries are missing"}
+		return nil, &CorruptError{at, "the list ends early: " + itoa(w.left) + " of " + itoa(w.dir.Children) + " entries are missing"}
 	}
 	n, err := w.g.node(id, at)
 	switch {
@@ -121,16 +120,15 @@ func (w *walk) step(id ID, at Place) (*Node, error) {
 	case !w.seen.add(id, uint32(w.g.core.auSize/sizeTable)):
 		return nil, &CorruptError{at, "is " + id.String() + ": the list is a loop"}
 	case n.Parent != w.dir.ID && n.Parent != NoID:
-		return nil, n.corrupt("parent", "is %v, it is listed in %v, %s", n.Parent, w.dir.ID, quoteName(w.dir.Name))
+		return nil, n.corrupt("parent", "is %v, but the node is listed in %v, %s", n.Parent, w.dir.ID, quoteName(w.dir.Name))
 	case n.Parent == NoID && !w.g.claim(id, w.dir.ID):
 		return nil, n.corrupt("parent", "is none, and two directories list it")
 	}
 	return n, nil
 }
 
-// claim notes the directory that lists a node which does not name its parent,
-// and reports whether it is the same as before: otherwise the tree could have
-// loops.
+// claim records the directory that lists a node without a parent field, and reports whether it is
+// the same directory as before. Without this check the tree could contain loops.
 func (g *Group) claim(id, parent ID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -141,13 +139,12 @@ func (g *Group) claim(id, parent ID) bool {
 	return true
 }
 
-// fieldPlace is the place of a field of the node.
+// fieldPlace returns the location of a field of the node.
 func (n *Node) fieldPlace(field string) Place {
 	p := n.place
 	p.Structure, p.Field = "node "+quoteName(n.Name), field
 	return p
 }
 
-// hidden reports whether servers hide an entry from all but the listing of the
-// root.
+// hidden reports whether servers hide an entry everywhere except in the listing of the root.
 func (g *Group) hidden(n *Node) bool { return n.Deleted() || n.ID == g.core.recycle }

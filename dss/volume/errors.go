@@ -9,29 +9,30 @@ import (
 	"strings"
 )
 
-// What callers branch on. All of them come wrapped in an error that says where.
+// Errors that callers can test for with errors.Is. They are always wrapped in an error that gives
+// the location.
 var (
-	// ErrCorrupt is in every [*CorruptError].
+	// ErrCorrupt is wrapped by every [*CorruptError].
 	ErrCorrupt = errors.New("dss/volume: corrupt")
-	// ErrNotVolume: no volume header is there, or the volume left its group.
+	// ErrNotVolume means that there is no volume header, or that the volume has left its group.
 	ErrNotVolume = errors.New("dss/volume: not a volume of a volume group")
-	// ErrNoEntry: the entry volume, which holds the group's metadata, was not given.
+	// ErrNoEntry means that the entry volume, which holds the group's metadata, was not provided.
 	ErrNoEntry = errors.New("dss/volume: the entry volume of the group is missing")
-	// ErrMissingVolume: data lies on a volume of the group that was not given.
+	// ErrMissingVolume means that data is on a volume of the group that was not provided.
 	ErrMissingVolume = errors.New("dss/volume: a volume of the group is missing")
-	// ErrUnsupported: written by a software version that this package does not know.
+	// ErrUnsupported means that the volume was written by an unknown software version.
 	ErrUnsupported = errors.New("dss/volume: unsupported software version")
-	// ErrOtherGroup: a link leads to another volume group.
+	// ErrOtherGroup means that a link points to another volume group.
 	ErrOtherGroup = errors.New("dss/volume: link to another volume group")
-	// ErrLinkLoop: more than 40 links had to be followed.
+	// ErrLinkLoop means that a path needs more than 40 links to be followed.
 	ErrLinkLoop = errors.New("dss/volume: too many links")
 )
 
-// Place is a field of a structure on a volume.
+// Place is the location of a field of a structure on a volume.
 type Place struct {
-	Device    string // the name the volume was opened by
-	Volume    int    // its number in the group, -1 if it is not known
-	Offset    int64  // of the structure, in bytes from the start of the volume
+	Device    string // the name with which the volume was opened
+	Volume    int    // its number in the group; -1 if unknown
+	Offset    int64  // byte offset of the structure in the volume
 	Structure string // "core control", "file table block", ...
 	Field     string // "" for the structure as a whole
 }
@@ -50,8 +51,7 @@ func (p Place) String() string {
 	return b.String()
 }
 
-// CorruptError says which place of a volume holds what cannot be, and why. It
-// wraps [ErrCorrupt].
+// CorruptError reports invalid content at a place on a volume. It wraps [ErrCorrupt].
 type CorruptError struct {
 	Place
 	Reason string
@@ -63,10 +63,10 @@ func (e *CorruptError) Error() string { return "dss/volume: " + e.Place.String()
 // Unwrap returns [ErrCorrupt].
 func (e *CorruptError) Unwrap() error { return ErrCorrupt }
 
-// ReadError says which place of a volume could not be read.
+// ReadError reports that a place on a volume could not be read.
 type ReadError struct {
 	Place
-	Err error // what the reader said, or ErrMissingVolume
+	Err error // the reader's error, or ErrMissingVolume
 }
 
 // Error names volume, offset, structure and cause.
@@ -77,23 +77,23 @@ func (e *ReadError) Error() string {
 // Unwrap returns the cause.
 func (e *ReadError) Unwrap() error { return e.Err }
 
-// NoticeError says of a place what is worth knowing and no damage: redo that was
-// not applied, a change that was not finished, a link that leads nowhere.
+// NoticeError reports a noteworthy condition that is not damage, such as unapplied redo, an
+// unfinished change or a dangling link.
 type NoticeError struct {
 	Place
 	Reason string
 }
 
-// Error names volume, offset, structure, field and what is to be known.
+// Error names volume, offset, structure, field and condition.
 func (e *NoticeError) Error() string { return "dss/volume: " + e.Place.String() + ": " + e.Reason }
 
-// Severity tells what hurts from what is only worth knowing.
+// Severity distinguishes damage from conditions that are only noteworthy.
 type Severity int
 
 const (
-	// Warning: readable all the same, but not as it should be.
+	// Warning means that the data is readable but in an unexpected state.
 	Warning Severity = iota + 1
-	// Fault: something cannot be read, or what is read cannot be trusted.
+	// Fault means that something cannot be read or cannot be trusted.
 	Fault
 )
 
@@ -108,16 +108,16 @@ func (s Severity) String() string {
 	return fmt.Sprintf("Severity(%d)", int(s))
 }
 
-// Finding is something wrong with a volume group.
+// Finding is a problem in a volume group.
 type Finding struct {
 	Severity Severity
 	Path     string // "+group/dir/file" if it belongs to a file or directory
-	Backup   bool   // the structure's backup copy is good and is used instead
+	Backup   bool   // the structure's backup copy is valid and is used instead
 	Err      error  // a [*CorruptError], [*ReadError] or [*NoticeError]
 }
 
-// where names what the finding is about: numbers in its text may have changed when it
-// is met again.
+// where identifies a finding across passes. It omits the reason, whose numbers may change from one
+// pass to the next.
 func (f Finding) where() string {
 	var corrupt *CorruptError
 	if errors.As(f.Err, &corrupt) {

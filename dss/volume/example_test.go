@@ -141,9 +141,9 @@ func ExampleGroup_Check() {
 	})
 	fmt.Println(checked.Directories, "directories,", checked.Files, "files,", checked.Faults, "faults,", checked.Warnings, "warnings", err)
 	// Output:
-	// warning: data0.img (volume 0) at 512: core control: checksum: is 0x90ba2ac5, the content has 0x8d7e2909; the backup copy is used
+	// warning: data0.img (volume 0) at 512: core control: checksum: is 0x90ba2ac5, but the content's checksum is 0x8d7e2909; the backup copy is used
 	// warning: data0.img (volume 0) at 4194304: redo batch: lsn 42 with 5 changes was written but not applied
-	// fault: +data/base/1/2/3: data1.img (volume 1) at 4199424: file table block: checksum: is 0xb76dc807, the content has 0xff206f5f
+	// fault: +data/base/1/2/3: data1.img (volume 1) at 4199424: file table block: checksum: is 0xb76dc807, but the content's checksum is 0xff206f5f
 	//   volume 1 offset 4199424 structure file table block field checksum
 	// 8 directories, 5 files, 1 faults, 2 warnings <nil>
 }

@@ -9,10 +9,9 @@ import (
 	"sync"
 )
 
-// File is an open file. It is an [fs.File], an [io.ReaderAt] and an
-// [io.Seeker]; ReadAt can be called by many goroutines at once. A read that
-// needs a damaged or missing place returns what is before it, and an
-// [*fs.PathError] that wraps a [*CorruptError] or [*ReadError].
+// File is an open file. It implements [fs.File], [io.ReaderAt] and [io.Seeker], and ReadAt is safe
+// for concurrent use. A read that reaches a damaged or missing place returns the data before it,
+// and an [*fs.PathError] that wraps a [*CorruptError] or [*ReadError].
 type File struct {
 	g    *Group
 	node *Node
@@ -32,7 +31,7 @@ var (
 	_ io.Seeker   = (*File)(nil)
 )
 
-// OpenNode opens a file by its node, to read as much as [Node.Length] says.
+// OpenNode opens a file by its node. [Node.Length] bytes can be read.
 func (g *Group) OpenNode(n *Node) (*File, error) {
 	if n.Type != RegularFile {
 		return nil, &fs.PathError{Op: "open", Path: n.Name, Err: n.corrupt("type", "is %v, want file", n.Type)}
@@ -44,7 +43,7 @@ func (g *Group) open(n *Node, path, base string) *File {
 	return &File{g: g, node: n, name: path, info: fileInfo{base, n}, size: n.Length(), m: mapping{g: g, n: n}}
 }
 
-// Stat returns name, size, mode and time; its Sys is the [*Node].
+// Stat returns the name, size, mode and time. Its Sys method returns the [*Node].
 func (f *File) Stat() (fs.FileInfo, error) {
 	if err := f.check("stat"); err != nil {
 		return nil, err
@@ -110,8 +109,8 @@ func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// extent takes the lock for the mapping, which remembers blocks, and not while
-// data is read.
+// extent looks up an extent. It holds the lock only for the mapping, which caches blocks, so that
+// data can be read concurrently.
 func (f *File) extent(off, end int64) (extent, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -121,7 +120,7 @@ func (f *File) extent(off, end int64) (extent, error) {
 	return f.m.at(off, end)
 }
 
-// Seek sets the offset of the next Read. Offsets behind the end are allowed.
+// Seek sets the offset of the next Read. Offsets past the end are allowed.
 func (f *File) Seek(offset int64, whence int) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -145,7 +144,7 @@ func (f *File) Seek(offset int64, whence int) (int64, error) {
 	return 0, &fs.PathError{Op: "seek", Path: f.name, Err: fs.ErrInvalid}
 }
 
-// Close ends the use of the file.
+// Close closes the file.
 func (f *File) Close() error {
 	if err := f.check("close"); err != nil {
 		return err

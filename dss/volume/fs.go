@@ -15,13 +15,12 @@ import (
 	"time"
 )
 
-// FS is a tree of a volume group as a file system. Names are rooted at the
-// group: "." is the root directory, "dir/file" what servers call
-// "+group/dir/file". Open and Stat follow links, Lstat and ReadLink do not.
+// FS presents the tree of a volume group as a file system. Names are relative to the group: "." is
+// the root directory, and "dir/file" is what servers call "+group/dir/file". Open and Stat follow
+// links; Lstat and ReadLink do not.
 //
-// Where a directory is damaged, ReadDir returns the entries that could be read
-// together with an error, and a name that is not among them gives that error,
-// not [fs.ErrNotExist].
+// For a damaged directory, ReadDir returns the readable entries together with an error. Looking up
+// any other name in it returns that error instead of [fs.ErrNotExist].
 type FS struct {
 	g       *Group
 	root    *Node
@@ -33,10 +32,10 @@ type FS struct {
 	large *listing
 }
 
-// What an FS remembers of the directories that it read.
+// Limits of the directory cache of an FS.
 const (
-	maxKept  = 1 << 16     // entries of small directories, about
-	maxSmall = maxKept / 8 // entries of a small one; of large ones it is the last
+	maxKept  = 1 << 16     // approximate total number of entries cached for small directories
+	maxSmall = maxKept / 8 // maximum size of a small directory; only the last large one is cached
 )
 
 var (
@@ -46,17 +45,18 @@ var (
 	_ fs.ReadLinkFS = (*FS)(nil)
 )
 
-// FS returns the directory tree without .recycle and without files that were
-// deleted, see [Group.RecycleFS].
+// FS returns the directory tree without .recycle and deleted files. For those, see
+// [Group.RecycleFS].
 func (g *Group) FS() *FS { return &FS{g: g, root: g.root.dir, cache: map[ID]*listing{}} }
 
-// RecycleFS returns what is left of deleted files, until their space is used again:
-// the recycle area, and at its root those that still are in their directories, where
-// a server leaves them for some seconds, or as long as somebody has them open. If it
-// ends before, they stay there until the next one starts. Several of them can have one
-// name, so each is called name#fid. What truncation cut off a file (its name ends in _sz, its size and
-// the time) can be read as far as it is allocated; if that was more than 2041
-// allocation units, they can be in another order.
+// RecycleFS returns the remains of deleted files, which are readable until their space is reused.
+// It contains the recycle area and, at its root, the deleted files that are still in their
+// directories. A server leaves them there for a few seconds, or as long as they are open. If the
+// server exits before that, they stay until the next one starts.
+//
+// Deleted files may share a name, so each is named name#fid. The part that truncation removed from
+// a file (its name ends in _sz, its size and the time) can be read as far as it is allocated. If it
+// has more than 2041 allocation units, they may be out of order.
 func (g *Group) RecycleFS() (*FS, error) {
 	n, err := g.Recycle()
 	if err != nil {
@@ -73,7 +73,7 @@ type listing struct {
 	err     error
 }
 
-// list returns the entries of dir, from memory if it was read lately.
+// list returns the entries of dir, from the cache if it was read recently.
 func (f *FS) list(dir *Node) *listing {
 	f.mu.Lock()
 	l := f.cache[dir.ID]
@@ -119,7 +119,7 @@ func (f *FS) read(dir *Node) *listing {
 			name = fmt.Sprintf("%s#%d", n.Name, n.FID)
 		}
 		if other := l.byName[name]; other != nil {
-			errs.add(n.corrupt("name", "is that of %v, too", other.ID))
+			errs.add(n.corrupt("name", "is also the name of %v", other.ID))
 			continue
 		}
 		l.byName[name] = n
@@ -130,8 +130,7 @@ func (f *FS) read(dir *Node) *listing {
 	return l
 }
 
-// find returns the node of name. If follow is set, a link as the last element
-// is followed, too.
+// find returns the node for name. If follow is set, a link in the last element is also followed.
 func (f *FS) find(op, name string, follow bool) (*Node, error) {
 	if !fs.ValidPath(name) {
 		return nil, &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}
@@ -165,7 +164,7 @@ func (f *FS) find(op, name string, follow bool) (*Node, error) {
 	return n, nil
 }
 
-// target returns where a link leads inside the group.
+// target returns a link's target, relative to the group.
 func (f *FS) target(n *Node) (string, error) {
 	target, err := f.g.LinkTarget(n)
 	if err != nil {
@@ -223,9 +222,8 @@ func (f *FS) stat(op, name string, follow bool) (fs.FileInfo, error) {
 	return fileInfo{path.Base(name), n}, nil
 }
 
-// ReadLink returns where a link leads, relative to the link's directory, as
-// links of other file systems do. A target in another group is returned as it
-// is, with its "+".
+// ReadLink returns a link's target relative to the link's directory, as in other file systems. A
+// target in another group is returned unchanged, with its "+".
 func (f *FS) ReadLink(name string) (string, error) {
 	n, err := f.find("readlink", name, false)
 	if err != nil {
@@ -256,7 +254,7 @@ func (i fileInfo) ModTime() time.Time { return i.node.Updated }
 func (i fileInfo) IsDir() bool        { return i.node.Type == Directory }
 func (i fileInfo) Sys() any           { return i.node }
 
-// Size is what can be read.
+// Size returns the number of readable bytes.
 func (i fileInfo) Size() int64 { return i.node.Length() }
 
 func (i fileInfo) Mode() fs.FileMode {
@@ -303,8 +301,8 @@ func (d *directory) Close() error {
 	return nil
 }
 
-// ReadDir returns up to n entries, all that are left if n is 0 or less. What is
-// wrong with the directory comes with the last ones.
+// ReadDir returns up to n entries, or all remaining entries if n is 0 or less. Any damage to the
+// directory is reported at the end.
 func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

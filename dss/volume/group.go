@@ -12,17 +12,16 @@ import (
 	"time"
 )
 
-// Source is a volume's bytes: a device or an image.
+// Source provides the bytes of a volume, from a device or an image.
 type Source struct {
-	Name   string // for errors: the path
+	Name   string // the path, used in errors
 	Reader io.ReaderAt
 	Size   int64 // in bytes
 }
 
-// Group is an open volume group: a picture of its metadata as it was when the
-// group was opened. What is read later (directories, blocks, data) is read from
-// the volumes when it is asked for; open the group again to see changes. A Group
-// can be used by many goroutines at once if its sources can.
+// Group is an open volume group. It holds a snapshot of the control structures taken when the group
+// was opened; reopen the group to see changes. Directories, blocks and data are read from the
+// volumes on demand. A Group is safe for concurrent use if its sources are.
 type Group struct {
 	head    header
 	core    *core
@@ -35,10 +34,10 @@ type Group struct {
 	closers []io.Closer
 
 	mu     sync.Mutex
-	parent map[ID]ID // of nodes that do not name theirs
+	parent map[ID]ID // parents of nodes that have no parent field
 }
 
-// Info is what a group says of itself.
+// Info holds the general properties of a group.
 type Info struct {
 	Name           string
 	Entry          string // path of the entry volume on the group's servers
@@ -46,18 +45,17 @@ type Info struct {
 	Created        time.Time
 	Software       uint32 // version of the format, 0 to 2
 	Protocol       uint32
-	CoreVersion    uint64 // grows with every allocation
-	VolumesVersion uint64 // grows with every change of the list of volumes
-	TableVersion   uint64 // grows with every change of the file table's root
+	CoreVersion    uint64 // increases with every allocation
+	VolumesVersion uint64 // increases with every change to the list of volumes
+	TableVersion   uint64 // increases with every change to the file table's root
 	NextFID        uint64 // number of the next file
 	Instances      uint64 // bitmap of the cluster's instances
 }
 
-// Open opens a volume group from some or all of its volumes, in any order; the
-// entry volume must be among them. All that is wrong with what was given comes
-// in one error; see [ErrNotVolume], [ErrNoEntry], [ErrUnsupported] and
-// [CorruptError]. Structures whose backup copy had to be used are in
-// [Group.Findings].
+// Open opens a volume group from some or all of its volumes, in any order. The entry volume must be
+// among them. All problems with the sources are reported in one error; see [ErrNotVolume],
+// [ErrNoEntry], [ErrUnsupported] and [CorruptError]. [Group.Findings] lists the structures whose
+// backup copy was used.
 func Open(sources ...Source) (*Group, error) {
 	g := &Group{parent: map[ID]ID{}}
 	first, err := g.readHeaders(sources)
@@ -66,7 +64,7 @@ func Open(sources ...Source) (*Group, error) {
 	}
 	entry := g.devices[0]
 	if entry == nil {
-		return nil, fmt.Errorf("%w: group %s has its metadata there; given is volume %d, %s", ErrNoEntry, g.head.group, first.id, first.name)
+		return nil, fmt.Errorf("%w: it holds the metadata of group %s; got volume %d, %s", ErrNoEntry, g.head.group, first.id, first.name)
 	}
 	if err := g.readControl(entry); err != nil {
 		return nil, err
@@ -83,8 +81,8 @@ func Open(sources ...Source) (*Group, error) {
 	return g, nil
 }
 
-// readHeaders finds out which volume is which, and returns the first. The
-// group's header is that of the entry volume, or of any if that is missing.
+// readHeaders identifies the volumes and returns the first one. The group's header is that of the
+// entry volume, or of another volume if the entry volume is missing.
 func (g *Group) readHeaders(sources []Source) (first *device, err error) {
 	if len(sources) == 0 {
 		return nil, fmt.Errorf("%w: no volume given", ErrNoEntry)
@@ -105,11 +103,11 @@ func (g *Group) readHeaders(sources []Source) (first *device, err error) {
 			first, g.head = d, h
 		}
 		if other := g.devices[h.id]; other != nil {
-			errs = append(errs, d.corrupt(offHeader, "volume header", "id", "is that of %s, too", other.name))
+			errs = append(errs, d.corrupt(offHeader, "volume header", "id", "is also the id of %s", other.name))
 			continue
 		}
 		if h.group != g.head.group {
-			errs = append(errs, d.corrupt(offHeader, "volume header", "vg_name", "is %s, that of %s is %s", h.group, first.name, g.head.group))
+			errs = append(errs, d.corrupt(offHeader, "volume header", "vg_name", "is %s, but %s belongs to %s", h.group, first.name, g.head.group))
 			continue
 		}
 		g.devices[h.id] = d
@@ -120,8 +118,8 @@ func (g *Group) readHeaders(sources []Source) (first *device, err error) {
 	return first, errors.Join(errs...)
 }
 
-// readControl reads what the entry volume says of the group. All that is damaged
-// comes in one error; the redo control is not needed for reading.
+// readControl reads the control structures from the entry volume and reports all damage in one
+// error. A damaged redo control is only a finding, because reading does not need it.
 func (g *Group) readControl(d *device) error {
 	var errs []error
 	if err := loadInto(g, d, sizeCore, offCore, "core control", parseCore, &g.core); err != nil {
@@ -173,11 +171,11 @@ func (g *Group) Close() error {
 	return errors.Join(errs...)
 }
 
-// Findings returns what was found to be wrong when the group was opened: above
-// all, structures of which the backup copy is used. [Group.Check] looks further.
+// Findings returns the problems found while opening the group, mainly structures whose backup copy
+// is used. [Group.Check] is more thorough.
 func (g *Group) Findings() []Finding { return slices.Clone(g.notes) }
 
-// Info returns what the group says of itself.
+// Info returns the general properties of the group.
 func (g *Group) Info() Info {
 	return Info{
 		Name: g.head.group, Entry: g.head.path, AllocationUnit: g.core.auSize, Created: g.head.created,
@@ -187,8 +185,8 @@ func (g *Group) Info() Info {
 	}
 }
 
-// Volumes returns the volumes of the group by number, those that were not given
-// to [Open], too.
+// Volumes returns the volumes of the group in ID order, including those that were not passed to
+// [Open].
 func (g *Group) Volumes() []Volume {
 	var list []Volume
 	for i, def := range g.volumes.defs {
@@ -205,16 +203,16 @@ func (g *Group) Volumes() []Volume {
 	return list
 }
 
-// Usage is how much of a group is used, in bytes, counted as dsscmd lsvg does.
+// Usage is the space usage of a group in bytes, counted as dsscmd lsvg does.
 type Usage struct {
 	Size     int64
-	Free     int64 // never handed out, or recycled
-	Recycled int64 // what deleted files have, taken again when it is needed
+	Free     int64 // never allocated, or recycled
+	Recycled int64 // held by deleted files and reused when needed
 	Used     int64
 }
 
-// Usage adds up the volumes in use and the recycle area. With an error it is
-// what could be read.
+// Usage adds up the volumes in use and the recycle area. If it returns an error, the result covers
+// only what could be read.
 func (g *Group) Usage() (Usage, error) {
 	var u Usage
 	for _, v := range g.Volumes() {
@@ -240,7 +238,7 @@ func (g *Group) Usage() (Usage, error) {
 	return u, errs.err()
 }
 
-// errorList keeps the first errors of many.
+// errorList keeps the first few errors and counts the rest.
 type errorList struct {
 	first []error
 	more  int

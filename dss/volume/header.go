@@ -14,11 +14,11 @@ type header struct {
 	software uint32
 	proto    uint32
 	created  time.Time
-	backup   uint32 // level of backup: 0 for the first MiB of the entry volume alone
+	backup   uint32 // backup level; 0 means only the first MiB of the entry volume
 }
 
-// readHeader reads and checks the header of a volume, from the backup copy if
-// the first is damaged. Only an entry volume has one.
+// readHeader reads and checks the header of a volume, using the backup copy if the primary is
+// damaged. Only an entry volume has a backup copy.
 func readHeader(d *device) (header, *Finding, error) {
 	b, note, err := d.readMirrored(sizeUnit, offHeader, "volume header")
 	if err != nil {
@@ -42,7 +42,7 @@ func readHeader(d *device) (header, *Finding, error) {
 		backup:   u32(b, headBackup),
 	}
 	if t := u32(b, headType); t != typeEntry && t != typeOrdinary {
-		return bad("type", "is %#x, neither entry volume nor ordinary one", t)
+		return bad("type", "is %#x, neither an entry volume nor an ordinary volume", t)
 	}
 	if u32(b, headValid) != validMark {
 		return header{}, nil, &ReadError{d.place(off, "volume header", "valid_flag"), ErrNotVolume}
@@ -57,7 +57,7 @@ func readHeader(d *device) (header, *Finding, error) {
 	h.id = int(id)
 	var ok bool
 	if h.path, ok = text(b[headEntry : headEntry+pathSize]); !ok {
-		return bad("entry_volume_name", "does not end")
+		return bad("entry_volume_name", "is not NUL-terminated")
 	}
 	if h.group, ok = text(b[headGroup : headGroup+nameSize]); !ok || !validName(h.group) {
 		return bad("vg_name", "is %q, not a name", h.group)
@@ -65,7 +65,7 @@ func readHeader(d *device) (header, *Finding, error) {
 	return h, note, nil
 }
 
-// looksLikeHeader tells a damaged header from something else.
+// looksLikeHeader distinguishes a damaged header from unrelated data.
 func looksLikeHeader(b []byte) bool {
 	t := u32(b, headType)
 	return t == typeEntry || t == typeOrdinary || u32(b, headValid) == validMark

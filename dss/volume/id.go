@@ -8,22 +8,22 @@ import (
 	"strconv"
 )
 
-// ID names an allocation unit, a block in one, or a node of the file table: the
-// volume in bits 0 to 9, the allocation unit in 10 to 43, the block in 44 to 60,
-// the item in 61 to 63 (st_auid_t in src/common/persist/dss_au.h). As text it is
-// the number that dsscmd prints, with its parts.
+// ID identifies an allocation unit, a block within one, or a node of the file table. The volume is
+// in bits 0 to 9, the allocation unit in 10 to 43, the block in 44 to 60, and the item in 61 to 63
+// (st_auid_t in src/common/persist/dss_au.h). Its text form is the number that dsscmd prints,
+// followed by its parts.
 type ID uint64
 
 const (
-	// NoID is the end of a list and an empty slot (DSS_INVALID_64).
+	// NoID marks the end of a list or an empty slot (DSS_INVALID_64).
 	NoID ID = 1<<64 - 1
 	// initID marks the owner of a block that is being initialised (DSS_BLOCK_ID_INIT).
 	initID ID = 1<<64 - 2
 
-	itemAux = 1 // item bit: the id is that of an auxiliary block, or of a unit written in part
+	itemAux = 1 // item bit: the ID refers to an auxiliary block or a partly written unit
 )
 
-// MakeID puts an ID together; parts that do not fit are cut.
+// MakeID assembles an ID. Parts that are too large are truncated.
 func MakeID(volume int, au uint64, block uint32, item uint8) ID {
 	return ID(volume)&0x3ff | ID(au)&(1<<34-1)<<10 | ID(block)&(1<<17-1)<<44 | ID(item)<<61
 }
@@ -58,5 +58,5 @@ func (id ID) unit() ID { return id & (1<<44 - 1) }
 // block returns id without its item.
 func (id ID) block() ID { return id & (1<<61 - 1) }
 
-// itoa is a number in an error.
+// itoa formats a number for an error message.
 func itoa[T ~int | ~uint32](n T) string { return strconv.FormatInt(int64(n), 10) }

@@ -3,12 +3,12 @@
 
 package volume
 
-// The layout of a volume group on disk: little endian, natural alignment capped
-// at 8 bytes. Each group of constants names the file of the DSS sources
-// (gitcode.com/opengauss/DSS, src/common) that it was read from.
+// This file describes the on-disk layout of a volume group, which is little-endian with natural
+// alignment capped at 8 bytes. Each group of constants names its source file in DSS
+// (gitcode.com/opengauss/DSS, src/common).
 
-// Regions of the entry volume: st_dss_ctrl in persist/dss_ctrl_def.h. Other
-// volumes of a group carry the header alone.
+// Regions of the entry volume: st_dss_ctrl in persist/dss_ctrl_def.h. The other volumes of a group
+// have only the header.
 const (
 	offHeader  = 0
 	offCore    = 512
@@ -21,7 +21,7 @@ const (
 	sizeUnit    = 512 // DSS_DISK_UNIT_SIZE, and the header and redo control
 	sizeCore    = 16 << 10
 	sizeVolumes = 256 << 10
-	sizeHead    = 4 << 20 // DSS_VOLUME_HEAD_SIZE: no allocation unit in use begins below
+	sizeHead    = 4 << 20 // DSS_VOLUME_HEAD_SIZE: no allocation unit in use starts below this offset
 )
 
 // Limits: dss_defs.h.
@@ -186,6 +186,6 @@ const (
 
 	entryHead = 8
 
-	redoSlots    = 65     // CM_HASH_SHM_MAX_ID: groups of one instance, each with a slot before version 2
+	redoSlots    = 65     // CM_HASH_SHM_MAX_ID: before version 2, one slot per group of an instance
 	redoSlotSize = 129024 // DSS_INSTANCE_LOG_SPLIT_SIZE
 )

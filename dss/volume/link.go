@@ -9,12 +9,11 @@ import (
 	"strings"
 )
 
-// maxLinks is how many links are followed for one name.
+// maxLinks is the maximum number of links followed for one name.
 const maxLinks = 40
 
-// LinkTarget returns where a link leads: "+group/dir/file", which need not
-// exist. DSS keeps it at the start of the link's first allocation unit
-// (dss_write_link_file in src/common/dss_file.c).
+// LinkTarget returns a link's target, "+group/dir/file", which need not exist. DSS stores it at the
+// start of the link's first allocation unit (dss_write_link_file in src/common/dss_file.c).
 func (g *Group) LinkTarget(n *Node) (string, error) {
 	if n.Type != Link {
 		return "", n.corrupt("type", "is %v, want link", n.Type)
@@ -47,8 +46,7 @@ func (e extent) corrupt(format string, args ...any) error {
 	return e.device.corrupt(e.off, "link", "target", format, args...)
 }
 
-// validTarget reports whether target begins with a group and has only the
-// characters that paths have.
+// validTarget reports whether target begins with a group and contains only valid path characters.
 func validTarget(target string) bool {
 	if len(target) < 2 || target[0] != '+' {
 		return false
@@ -70,8 +68,8 @@ func (g *Group) inGroup(target string) (string, error) {
 	return path.Join(".", rest), nil
 }
 
-// relative returns target as seen from the directory dir; both are rooted at
-// the group's root.
+// relative returns target relative to the directory dir. Both arguments are relative to the group's
+// root.
 func relative(dir, target string) string {
 	from, to := split(dir), split(target)
 	for len(from) > 0 && len(to) > 0 && from[0] == to[0] {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// NodeType tells directories, files and links apart (gft_item_type_t in
+// NodeType distinguishes directories, files and links (gft_item_type_t in
 // src/common/persist/dss_file_def.h).
 type NodeType uint32
 
@@ -42,39 +42,39 @@ const (
 	FlagSystem       NodeFlags = 1 << iota // .recycle
 	FlagDeleted                            // deleted while open, or waiting to be cleaned
 	FlagNormal                             // all others
-	FlagInvalidSpace                       // a server must read the file's blocks anew
-	FlagTracked      NodeFlags = 1 << 31   // what was never written reads as zeros (INNER_INITED)
+	FlagInvalidSpace                       // a server must reread the file's blocks
+	FlagTracked      NodeFlags = 1 << 31   // unwritten ranges read as zeros (INNER_INITED)
 )
 
 // Node is an entry of the file table: a directory, a file or a link. Sizes are
 // in bytes.
 type Node struct {
 	ID        ID
-	Parent    ID // [NoID] in groups that are older than this field
+	Parent    ID // [NoID] in groups that predate this field
 	Next      ID // in the same directory
 	Prev      ID
 	Type      NodeType
 	Flags     NodeFlags
 	Name      string
-	FID       uint64 // number of the file, never used again; ids are
+	FID       uint64 // the file's number; unlike an ID, it is never reused
 	Created   time.Time
 	Updated   time.Time
 	Allocated int64  // whole allocation units
 	Written   int64  // the length of a file
-	Inited    int64  // below, all bytes of a tracked file were written
-	Version   uint64 // grows when the file is truncated
+	Inited    int64  // all bytes of a tracked file below this offset were written
+	Version   uint64 // increases when the file is truncated
 	Entry     ID     // files and links: the first block of the file space
-	Children  uint32 // directories: number of entries, then the first and the last
+	Children  uint32 // directories: the number of entries; First and Last are the ends of the list
 	First     ID
 	Last      ID
 
 	recycled bool
-	place    Place // of the block that it is in
+	place    Place // location of the block that contains the node
 }
 
-// Length returns how many bytes of a file can be read: those that were written.
-// Recycled files that were cut off a longer one have none that count as
-// written, so of them it is what is allocated. Directories and links have 0.
+// Length returns the number of readable bytes of a file, which is its written length. A recycled
+// remainder of a truncated file has no written length, so its allocated size is used. The length of
+// directories and links is 0.
 func (n *Node) Length() int64 {
 	switch {
 	case n.Type != RegularFile:
@@ -88,7 +88,7 @@ func (n *Node) Length() int64 {
 // Deleted reports whether a server would no longer show the node.
 func (n *Node) Deleted() bool { return n.Flags&FlagDeleted != 0 }
 
-// corrupt blames a field of the node.
+// corrupt returns an error for a field of the node.
 func (n *Node) corrupt(field, format string, args ...any) *CorruptError {
 	p := n.place
 	p.Structure, p.Field = "node "+quoteName(n.Name), field
@@ -102,8 +102,7 @@ func quoteName(name string) string {
 	return fmt.Sprintf("%q", name)
 }
 
-// validName reports whether name can be the name of a file: dss_check_name in
-// src/common/dss_file.c.
+// validName reports whether name is a valid file name (dss_check_name in src/common/dss_file.c).
 func validName(name string) bool {
 	if name == "" || name == "." || name == ".." || len(name) >= nameSize {
 		return false
@@ -120,7 +119,7 @@ func validNameChar(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || strings.IndexByte("-_.", c) >= 0
 }
 
-// parseNode reads the node id from b, 256 bytes of the block at place.
+// parseNode parses node id from b, which is 256 bytes of the block at place.
 func parseNode(b []byte, id ID, place Place) (*Node, error) {
 	n := &Node{
 		ID: idAt(b, nodeID), Parent: idAt(b, nodeParent), Next: idAt(b, nodeNext), Prev: idAt(b, nodePrev),
@@ -132,7 +131,7 @@ func parseNode(b []byte, id ID, place Place) (*Node, error) {
 	}
 	var ended bool
 	if n.Name, ended = text(b[nodeName : nodeName+nameSize]); !ended {
-		return nil, n.corrupt("name", "does not end")
+		return nil, n.corrupt("name", "is not NUL-terminated")
 	}
 	switch {
 	case n.ID != id:
@@ -140,7 +139,7 @@ func parseNode(b []byte, id ID, place Place) (*Node, error) {
 	case !validName(n.Name):
 		return nil, n.corrupt("name", "is %q, not a name", n.Name)
 	case n.Type > Link:
-		return nil, n.corrupt("type", "is %d: no directory, file or link", uint32(n.Type))
+		return nil, n.corrupt("type", "is %d: not a directory, file or link", uint32(n.Type))
 	case n.Allocated < 0:
 		return nil, n.corrupt("size", "is %d", uint64(n.Allocated))
 	case n.Written < 0 || n.Type == RegularFile && n.Written > n.Allocated:

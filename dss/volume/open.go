@@ -11,15 +11,14 @@ import (
 	"os"
 )
 
-// OpenFiles opens a group from devices or image files, as [Open] does. Nothing
-// is ever written. On Linux, block devices are read past the page cache: other
-// hosts write them, too. Close the group when it is no longer used.
+// OpenFiles is like [Open] for devices or image files. It never writes. On Linux, block devices are
+// read with direct I/O because other hosts also write to them. The caller must close the group.
 func OpenFiles(names ...string) (*Group, error) {
 	var sources []Source
 	var files []io.Closer
 	closeAll := func() {
 		for _, f := range files {
-			_ = f.Close() // only read from
+			_ = f.Close() // opened read-only
 		}
 	}
 	for _, name := range names {
@@ -39,9 +38,9 @@ func OpenFiles(names ...string) (*Group, error) {
 	return g, nil
 }
 
-// OpenGroup opens a group by its entry volume, and all other volumes by the
-// paths that the group's servers know them by: on a host of the cluster. Copies
-// of volumes are opened with [OpenFiles].
+// OpenGroup opens a group from its entry volume and finds the other volumes at the paths that the
+// group's servers use, so it must run on a host of the cluster. Use [OpenFiles] for copies of
+// volumes.
 func OpenGroup(entry string) (*Group, error) {
 	g, err := OpenFiles(entry)
 	if err != nil {
@@ -82,7 +81,7 @@ func openFile(name string) (Source, io.Closer, error) {
 	if err != nil {
 		return Source{}, nil, err
 	}
-	size, err := f.Seek(0, io.SeekEnd) // tells the size of block devices, too
+	size, err := f.Seek(0, io.SeekEnd) // also works for block devices
 	if err != nil {
 		return Source{}, nil, errors.Join(err, f.Close())
 	}

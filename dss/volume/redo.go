@@ -15,7 +15,7 @@ import (
 // src/common/persist/dss_redo.h).
 type RedoType uint32
 
-// names of the types, by number.
+// Names of the types, by number.
 var redoTypes = [...]string{
 	"core control", "add or remove volume", "volume header", "format file table", "allocate node", "free node",
 	"recycle node", "set file size", "rename", "format file space", "allocate space block", "free space block",
@@ -23,29 +23,29 @@ var redoTypes = [...]string{
 	"free auxiliary block", "initialise auxiliary block", "set space blocks", "set auxiliary blocks", "truncate space blocks",
 }
 
-// String returns the type in words.
+// String returns the name of the type.
 func (t RedoType) String() string { return enum.Name(t, redoTypes[:]) }
 
 // RedoEntry is one change of a batch.
 type RedoEntry struct {
 	Type  RedoType
-	Size  int      // of its data, bytes
-	Names []string // of the nodes it changes, for the types that carry nodes
+	Size  int      // size of its data, in bytes
+	Names []string // names of the changed nodes, for the types that carry nodes
 }
 
 // RedoBatch is a set of changes that belong together.
 type RedoBatch struct {
 	Place   Place
 	LSN     uint64
-	Time    time.Time // the writing host's wall clock: its zone is not recorded
+	Time    time.Time // the writing host's wall-clock time; the zone is not recorded
 	Entries []RedoEntry
 }
 
 // Redo is the state of the redo log.
 type Redo struct {
-	LSN     uint64      // of the last batch that was applied; 0 before version 2
-	Size    int64       // of the log, bytes
-	Pending []RedoBatch // written but not applied; a server does so when it starts
+	LSN     uint64      // LSN of the last applied batch; 0 before version 2
+	Size    int64       // size of the log, in bytes
+	Pending []RedoBatch // written but not applied; a server applies them at startup
 }
 
 // redoControl is st_dss_redo_ctrl in src/common/persist/dss_ctrl_def.h.
@@ -94,9 +94,9 @@ func parseRedoControl(d *device, b []byte, off int64) (*redoControl, error) {
 	return c, nil
 }
 
-// Redo reads the redo log: what was written but not applied. A group whose
-// servers run has such a batch for a moment; if it stays, the last server ended
-// in the middle of a change, and what this package shows may be half of it.
+// Redo reads the redo log to find batches that were written but not applied. A running group has
+// such a batch briefly. If the batch persists, the last server stopped in the middle of a change,
+// and this package may show that change half applied.
 func (g *Group) Redo() (*Redo, error) {
 	if g.head.software < 2 {
 		return g.redoSlots()
@@ -118,9 +118,8 @@ func (g *Group) Redo() (*Redo, error) {
 	return r, nil
 }
 
-// readBatch reads the batch at the current position of the log, nil if none is
-// complete there: dss_load_log_buffer_from_offset in
-// src/common/persist/dss_redo_recovery.c.
+// readBatch reads the batch at the current log position, or returns nil if there is no complete
+// batch (dss_load_log_buffer_from_offset in src/common/persist/dss_redo_recovery.c).
 func (g *Group) readBatch() (*RedoBatch, error) {
 	area := g.redo.areas[g.redo.index]
 	d, start, err := g.locateArea(area, g.redo.index)
@@ -154,16 +153,16 @@ func (g *Group) readBatch() (*RedoBatch, error) {
 	return parseBatch(b, d.place(start, "redo batch", ""))
 }
 
-// locateArea finds an area of the log. It is a run of units, so only its first
-// byte is checked; reads check the rest.
+// locateArea locates an area of the log. The area spans several units, so only its start is checked
+// here; reads check the rest.
 func (g *Group) locateArea(a redoArea, i int) (*device, int64, error) {
 	at := g.redo.place
 	at.Field = "redo_start_au[" + itoa(i) + "]"
 	return g.locate(a.start, sizeUnit, "redo log", at)
 }
 
-// redoSlots looks for the batches of groups older than version 2, which are
-// on the first group of an instance, in a slot for each group.
+// redoSlots finds the batches of groups older than version 2. They are stored in the first group of
+// an instance, with one slot per group.
 func (g *Group) redoSlots() (*Redo, error) {
 	r := &Redo{Size: redoSlots * redoSlotSize}
 	d := g.devices[0]
@@ -195,8 +194,8 @@ func (g *Group) redoSlots() (*Redo, error) {
 	return r, nil
 }
 
-// batchSize returns what a batch takes on disk, given its head: it ends with a
-// copy of the head, at the end of a unit. 0 if there is no batch.
+// batchSize returns the on-disk size of a batch given its head, or 0 if there is no batch. A batch
+// ends with a copy of its head, aligned to the end of a unit.
 func batchSize(head []byte) int {
 	size := u32(head, 0)
 	if size <= batchHead || size > maxBatch {
@@ -205,9 +204,8 @@ func batchSize(head []byte) int {
 	return (int(size) + batchHead + sizeUnit - 1) / sizeUnit * sizeUnit
 }
 
-// parseBatch returns nil if the batch is not complete, which a server takes as
-// never written: dss_check_redo_batch_complete. A complete batch whose entries
-// make no sense is corrupt.
+// parseBatch returns nil for an incomplete batch, which a server treats as never written
+// (dss_check_redo_batch_complete). A complete batch with invalid entries is corrupt.
 func parseBatch(b []byte, place Place) (*RedoBatch, error) {
 	tail := b[len(b)-batchHead:]
 	size := int(u32(b, 0))
@@ -250,7 +248,7 @@ func parseEntry(t RedoType, data []byte) RedoEntry {
 	const tableRootSize = 72 // gft_root_t
 	e := RedoEntry{Type: t, Size: len(data)}
 	switch t {
-	case 4, 5: // nodes behind the table's root
+	case 4, 5: // the table's root, followed by nodes
 		data = data[min(tableRootSize, len(data)):]
 	case 6: // nodes
 	case 8: // a node, its new name, its old name
@@ -269,8 +267,8 @@ func parseEntry(t RedoType, data []byte) RedoEntry {
 	return e
 }
 
-// batchSum is cm_hash_bytes in CBB's cm_hash.c: FNV-1 over words of four bytes,
-// most significant first, the last one filled up with zeros.
+// batchSum mirrors cm_hash_bytes in CBB's cm_hash.c: FNV-1 over big-endian four-byte words, with
+// the last word padded with zeros.
 func batchSum(b []byte) uint32 {
 	const seed, prime = 0x811c9dc5, 0x01000193
 	sum := uint32(seed)

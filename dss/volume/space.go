@@ -14,16 +14,15 @@ type spaceBlock struct {
 func (s *spaceBlock) used() int     { return int(u16(s.b, spaceUsed)) }
 func (s *spaceBlock) slot(i int) ID { return idAt(s.b, spaceIDs+8*i) }
 
-// slotPlace is where the id in slot i stands.
+// slotPlace returns the location of the ID in slot i.
 func (s *spaceBlock) slotPlace(i int) Place {
 	p := s.place
 	p.Field = "bitmap[" + itoa(i) + "]"
 	return p
 }
 
-// readSpace reads a block that belongs to node n, in the place index of its
-// parent (dss_check_fs_block_affiliation in src/common/dss_file.c). at is where
-// id was read.
+// readSpace reads a block that belongs to node n and is at position index in its parent block
+// (dss_check_fs_block_affiliation in src/common/dss_file.c). at is where id was read.
 func (g *Group) readSpace(id ID, n *Node, index int, at Place) (*spaceBlock, error) {
 	const structure = "file space block"
 	d, off, err := g.locate(id, sizeSpace, structure, at)
@@ -43,8 +42,7 @@ func (g *Group) readSpace(id ID, n *Node, index int, at Place) (*spaceBlock, err
 	return &spaceBlock{b, id, d.place(off, structure, "")}, nil
 }
 
-// owned says where a block names its owner and its place in the block above,
-// and what place that must be.
+// owned holds the offsets of a block's owner and index fields, and the expected index.
 type owned struct{ owner, index, want int }
 
 func checkOwned(d *device, b []byte, off int64, structure string, kind uint32, id ID, n *Node, o owned) error {
@@ -55,7 +53,7 @@ func checkOwned(d *device, b []byte, off int64, structure string, kind uint32, i
 		return d.corrupt(off, structure, "flags", "is %d, want %d: file %s uses the block", f, flagUsed, quoteName(n.Name))
 	}
 	if n.recycled && o.want != indexEntry {
-		return nil // truncating moves blocks to a recycled file as they are
+		return nil // truncation moves blocks to a recycled file unchanged
 	}
 	if owner := idAt(b, o.owner); owner != n.ID && owner != NoID {
 		return d.corrupt(off, structure, "ftid", "is %v, want %v: file %s uses the block", owner, n.ID, quoteName(n.Name))
@@ -66,12 +64,12 @@ func checkOwned(d *device, b []byte, off int64, structure string, kind uint32, i
 	return nil
 }
 
-// auxBlock says which pages of an allocation unit were written.
+// auxBlock records which pages of an allocation unit were written.
 type auxBlock struct {
 	b     []byte
 	data  ID // the allocation unit
 	whole bool
-	page  int64 // bytes that one bit stands for
+	page  int64 // bytes per bit
 	place Place
 }
 
@@ -91,15 +89,14 @@ func (g *Group) readAux(id ID, n *Node, index int, at Place) (*auxBlock, error) 
 	}
 	page := auxPage(g.core.auSize, u32(b, auxBytes))
 	if page == 0 {
-		return nil, d.corrupt(off, structure, "bitmap_num", "is %d: no size of pages in an allocation unit of %d", u32(b, auxBytes), g.core.auSize)
+		return nil, d.corrupt(off, structure, "bitmap_num", "is %d: matches no page size for an allocation unit of %d", u32(b, auxBytes), g.core.auSize)
 	}
 	data := idAt(b, auxData)
 	return &auxBlock{b, data.block(), data.Item()&itemAux == 0, page, d.place(off, structure, "data_id")}, nil
 }
 
-// auxPage returns the size of pages, which is chosen when DSS is built, from the
-// size of the bitmap in bytes (DSS_FS_AUX_BITMAP_SIZE in src/common/dss_defs.h).
-// It is 0 if there is none.
+// auxPage derives the page size, which is a build option of DSS, from the bitmap size in bytes
+// (DSS_FS_AUX_BITMAP_SIZE in src/common/dss_defs.h). It returns 0 if no page size matches.
 func auxPage(auSize int64, bitmap uint32) int64 {
 	for _, page := range []int64{8192, 4096, 16384, 32768} {
 		if n := auSize / page / 8; n == int64(bitmap) && n <= sizeAux-auxBitmap {
@@ -109,8 +106,8 @@ func auxPage(auSize int64, bitmap uint32) int64 {
 	return 0
 }
 
-// written returns how many bytes from off in the unit have the same answer to
-// the question whether they were written, and the answer.
+// written returns the length of the run at off in the unit that is either all written or all
+// unwritten, and which of the two it is.
 func (a *auxBlock) written(off, end int64) (int64, bool) {
 	if a.whole {
 		return end - off, true
@@ -128,22 +125,22 @@ func (a *auxBlock) written(off, end int64) (int64, bool) {
 
 // extent is a piece of a file inside one allocation unit.
 type extent struct {
-	device *device // nil: zeros
-	off    int64   // in the volume
+	device *device // nil means zeros
+	off    int64   // offset in the volume
 	n      int64
 }
 
-// mapping finds a file's bytes. It keeps the blocks that it read last.
+// mapping locates a file's bytes. It caches the most recently read blocks.
 type mapping struct {
 	g      *Group
 	n      *Node
 	entry  *spaceBlock
 	second *spaceBlock
-	index  int // of second in entry
+	index  int // position of second in entry
 	aux    *auxBlock
-	auxAt  int64 // number of the unit in the file that aux is for
+	auxAt  int64 // index of the file's unit that aux describes
 
-	// Where the last unit is, if all of it was written.
+	// The location of the last unit used, if it is fully written.
 	last      *device
 	lastAt    int64
 	lastStart int64
@@ -190,8 +187,8 @@ func (m *mapping) at(off, end int64) (extent, error) {
 	return extent{d, start + within, n}, nil
 }
 
-// unit returns the id of the allocation unit number unit of the file, and where
-// it stands.
+// unit returns the ID of the file's allocation unit with the given index, and the location of that
+// ID.
 func (m *mapping) unit(unit int64) (ID, Place, error) {
 	i, j := unit/spaceSlots, int(unit%spaceSlots)
 	at := m.n.place

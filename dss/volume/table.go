@@ -3,14 +3,14 @@
 
 package volume
 
-// tableRoot is the root of the file table: the root directory and what the
-// first block says of the table.
+// tableRoot is the root of the file table: the root directory and the table metadata in the first
+// block.
 type tableRoot struct {
 	version uint64
 	dir     *Node
 	free    freeList
 	nextFID uint64
-	first   ID // blocks of the table, in the order they were made
+	first   ID // ends of the list of table blocks, in creation order
 	last    ID
 }
 
@@ -23,7 +23,7 @@ func parseRoot(d *device, b []byte, off int64) (*tableRoot, error) {
 		return nil, err
 	}
 	if dir.Type != Directory {
-		return nil, dir.corrupt("type", "is %v: the root is a directory", dir.Type)
+		return nil, dir.corrupt("type", "is %v: the root must be a directory", dir.Type)
 	}
 	return &tableRoot{
 		version: u64(b, blockVersion),
@@ -35,7 +35,7 @@ func parseRoot(d *device, b []byte, off int64) (*tableRoot, error) {
 	}, nil
 }
 
-// checkBlock checks what all blocks begin with.
+// checkBlock checks the header that is common to all blocks.
 func checkBlock(d *device, b []byte, off int64, structure string, kind uint32, id ID) error {
 	if t := u32(b, blockType); t != kind {
 		return d.corrupt(off, structure, "type", "is %d, want %d", t, kind)
@@ -46,9 +46,9 @@ func checkBlock(d *device, b []byte, off int64, structure string, kind uint32, i
 	return nil
 }
 
-// locate returns the volume and the offset of a block of the given size. The
-// whole block is inside an allocation unit that can be in use, inside the
-// volume. at is where the id was read, for the error.
+// locate returns the volume and offset of a block of the given size. It checks that the whole block
+// lies in a usable allocation unit and within the volume. at is where the ID was read, for use in
+// errors.
 func (g *Group) locate(id ID, size int64, structure string, at Place) (*device, int64, error) {
 	bad := func(reason string) (*device, int64, error) {
 		return nil, 0, &CorruptError{at, "is " + id.String() + ": " + reason}
@@ -64,16 +64,16 @@ func (g *Group) locate(id ID, size int64, structure string, at Place) (*device, 
 	}
 	within := int64(id.Block()) * size
 	if within+size > g.core.auSize {
-		return bad("behind the end of the allocation unit")
+		return bad("beyond the end of the allocation unit")
 	}
-	// 34 bits of a unit of 26 bits at most: no overflow.
+	// A 34-bit unit number times a unit size of at most 26 bits cannot overflow.
 	off := int64(id.AU())*g.core.auSize + within
 	d := g.devices[id.Volume()]
 	if d == nil {
 		return nil, 0, &ReadError{Place{g.volumes.defs[id.Volume()].path, id.Volume(), off, structure, ""}, ErrMissingVolume}
 	}
 	if off+size > d.size {
-		return bad("behind the end of the volume")
+		return bad("beyond the end of the volume")
 	}
 	return d, off, nil
 }
@@ -87,7 +87,7 @@ func (g *Group) node(id ID, at Place) (*Node, error) {
 	}
 	if b[blockFlags] == flagFree {
 		place.Field = "flags"
-		return nil, &CorruptError{place, "the block is free, and in a directory"}
+		return nil, &CorruptError{place, "the block is free but is listed in a directory"}
 	}
 	n, err := parseNode(b[tableNode:], id, place)
 	if err == nil {

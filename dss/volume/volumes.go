@@ -9,12 +9,12 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// VolumeState is what a group does with a volume (volume_slot_e in
+// VolumeState is the state of a volume in its group (volume_slot_e in
 // src/common/persist/dss_ctrl_def.h).
 type VolumeState int
 
-// The states. Data is only on volumes in use; the others are seen when a server
-// ended while it changed the group, and it undoes the change when it starts.
+// The volume states. Only volumes in use hold data. The transitional states are seen if a server
+// stopped while changing the group; it undoes the change at its next start.
 const (
 	VolumeFree VolumeState = iota // an empty slot
 	VolumeInUse
@@ -24,7 +24,7 @@ const (
 	VolumeReplacing
 )
 
-// String returns the state in words.
+// String returns the name of the state.
 func (s VolumeState) String() string {
 	return enum.Name(s, []string{"free", "in use", "preparing", "adding", "removing", "replacing"})
 }
@@ -32,12 +32,12 @@ func (s VolumeState) String() string {
 // Volume is one volume of a group. Sizes are in bytes.
 type Volume struct {
 	ID        int
-	Path      string // where the group's servers find it
-	Device    string // the name it was opened by, "" if it was not given
+	Path      string // its path on the group's servers
+	Device    string // the name with which it was opened; "" if it was not provided
 	State     VolumeState
-	Size      int64 // as the group knows it
-	HighWater int64 // everything from here on was never handed out
-	Free      int64 // behind the high-water mark; recycled files are not counted
+	Size      int64 // as recorded in the group
+	HighWater int64 // space from this offset on was never allocated
+	Free      int64 // space beyond the high-water mark, excluding recycled files
 }
 
 // volumeControl lists the volumes of a group, by id.
