@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package postgres is the engine for PostgreSQL 12 and later: it implements
-// ha.Engine and all its optional abilities on the server programs of a usual
-// installation. One [Engine] stands for one member: one data directory and the
-// server that runs on it.
+// ha.Engine with the server programs of a standard installation. It also implements the
+// optional interfaces, except those for DCF, shared storage and taking over servers from
+// gs_sdr. One [Engine] represents one member: a data directory and the server that runs on it.
 //
 //	e, err := postgres.New(postgres.Config{
 //		Member: "m1", DataDir: "/srv/m1", Port: 5432, Host: "10.0.0.1",
