@@ -51,17 +51,17 @@ const DefaultFailBackAfter = 10 * time.Minute
 // the time of day is in the window. Nothing is ordered during a pause or beside
 // another order, and after a try that was refused After begins anew.
 type FailBack struct {
-	// Mode is what the tag Preferred of a member does: nothing (never); the next
-	// switchover or failover goes to it (needed); or the primary also switches over to it
-	// by itself (preferred).
+	// Mode is the effect of a member's preferred tag. With never it has none. With needed, the
+	// next switchover or failover goes to that member. With preferred, the primary also switches
+	// over to it automatically.
 	Mode FailBackMode
-	// After is how long, in mode preferred, the member has to be fit before that; 0 is
-	// 10 min.
+	// After is how long the member must be healthy before an automatic switchover in mode
+	// preferred. 0 means 10 min.
 	After time.Duration
-	// From is when, in mode preferred, the daily window for that begins: time since
-	// midnight UTC, by the primary's wall clock. From and To both 0 is the whole day.
+	// From is the start of the daily window for automatic switchovers, as the time since
+	// midnight UTC on the primary's clock. If start and end are both 0, the window is the whole day.
 	From time.Duration
-	// To is when the window ends. Below From it is a time of the next day.
+	// To is the end of the daily window. A value before the start means the next day.
 	To time.Duration
 }
 

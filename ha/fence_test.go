@@ -210,7 +210,7 @@ func TestFencingConfig(t *testing.T) {
 	for want, c := range map[string]ha.Config{
 		"Fencing device: Fencer is missing":        {Settings: ha.Settings{Fencing: ha.FenceDevice}},
 		"Fencing locked out: needs":                {Settings: ha.Settings{Fencing: ha.FenceLockedOut}},
-		"Fencing watchdog: a watchdog fences":      {Settings: ha.Settings{Fencing: ha.FenceWatchdog, Durability: ha.Durability{K: 1, Quorum: true}}},
+		"Fencing watchdog: not allowed with":       {Settings: ha.Settings{Fencing: ha.FenceWatchdog, Durability: ha.Durability{K: 1, Quorum: true}}},
 		"Fencing 9: no such level":                 {Settings: ha.Settings{Fencing: 9}},
 		"Fencer: its level is lease, want storage": {Fencer: weakFencer{}},
 	} {

@@ -15,10 +15,10 @@ import (
 
 // Source names the cluster that a standby cluster follows.
 type Source struct {
-	// Cluster is its name, for people. The rule is that of [MemberID].
+	// Cluster is the name of the source cluster, for display. It has the syntax of a member name.
 	Cluster string `json:"cluster"`
-	// Addresses are those of the servers of all its members, host:port: whichever
-	// of them is primary is followed. 1 to 16.
+	// Addresses are the host:port addresses of all its servers, 1 to 16. This cluster
+	// replicates from whichever is the primary.
 	Addresses []string `json:"addresses"`
 }
 

@@ -62,7 +62,7 @@ type Reign struct {
 	Failed   bool     `json:"failed,omitempty"`
 	Lost     bool     `json:"lost,omitempty"`    // the server had crashed or hung: among equals another member goes first
 	Failure  Failure  `json:"failure,omitempty"` // why it was given back, when nobody wanted that
-	Problem  string   `json:"problem,omitempty"` // what kept the server of the holder from coming back then
+	Problem  string   `json:"problem,omitempty"` // why the holder's server did not restart, or which probe or watchdog failed
 	// Hush is for how long an earlier primary may still have called itself the one for
 	// writes when this was put on record.
 	Hush time.Duration `json:"hush,omitempty"`
@@ -95,7 +95,7 @@ type Reign struct {
 
 	Cause string `json:"cause,omitempty"` // why the term began
 	Actor string `json:"actor,omitempty"` // who asked for it
-	Why   string `json:"why,omitempty"`   // the reason that was given with the request; without one, what kept the former primary's server from coming back
+	Why   string `json:"why,omitempty"`   // the reason given with the request; without one, how the former primary failed
 	// Behind is how far the promoted WAL was behind the last known position
 	// of the former primary: what may be lost when replication is asynchronous.
 	// The primary tells its position once in a heartbeat, so it is a lower
@@ -198,26 +198,30 @@ type Session struct {
 // Tags say how a member may be used: whether it is promoted, preferred, or counted for
 // synchronous commits.
 type Tags struct {
-	// Preferred members become primary again as Settings.FailBack says.
+	// Preferred marks a member that should be the primary; see failBack in docs/settings.md.
 	Preferred bool `json:"preferred,omitempty"`
-	Priority  int  `json:"priority,omitempty"` // higher is preferred among equals; default 0
-	// NeverPromote members are not promoted, even when no other is left, except by a
-	// failover with force. They confirm writes only while too few others can.
-	NeverPromote bool   `json:"neverPromote,omitempty"`
-	NeverSync    bool   `json:"neverSync,omitempty"` // never counts for synchronous commits
-	Zone         string `json:"zone,omitempty"`      // among equals the old primary's zone is preferred
+	// Priority ranks otherwise equal candidates in an election: the highest wins. Default 0.
+	Priority int `json:"priority,omitempty"`
+	// NeverPromote excludes the member from promotion, even if no other member is left, except
+	// by a forced failover. It confirms commits only while too few other standbys can.
+	NeverPromote bool `json:"neverPromote,omitempty"`
+	// NeverSync excludes the member from the synchronous standbys.
+	NeverSync bool `json:"neverSync,omitempty"`
+	// Zone is the member's availability zone. Among otherwise equal candidates, one in the
+	// former primary's zone wins.
+	Zone string `json:"zone,omitempty"`
 
-	// Cascade makes the member a cascade standby: it receives the WAL from
-	// another standby, never confirms writes and has no voice in elections. It
-	// is not promoted, not even alone, unless Promotable, or by a failover that
-	// names it with force. When its parent is gone, or not fit any more, it gets
-	// another one; see [ChooseParent].
+	// Cascade makes the member a cascade standby: it streams from another standby, never
+	// confirms commits and does not vote in elections. It is promoted only if it is tagged
+	// promotable, or by a forced failover that names it. If its upstream fails, it chooses another.
+	//
+	// See [ChooseParent].
 	Cascade bool `json:"cascade,omitempty"`
-	// Promotable, with Cascade: the member may be promoted when no other can be,
-	// and by a switchover or failover that names it.
+	// Promotable allows a cascade standby to be promoted when no other member can be, or by a
+	// switchover or failover that names it.
 	Promotable bool `json:"promotable,omitempty"`
-	// Parent, with Cascade, is the standby to stream from while it is fit; empty
-	// for the best. It must not be a cascade standby: chains are not built.
+	// Parent is the standby that a cascade standby streams from while that standby is healthy.
+	// It must not itself be a cascade standby. Default: the best available standby.
 	Parent MemberID `json:"parent,omitempty"`
 }
 

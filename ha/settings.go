@@ -13,155 +13,156 @@ import (
 	"time"
 )
 
-// Settings are what all members of a cluster share. They live in the store
-// and can be changed while the cluster runs (Admin.SetConfig). The zero value
-// of a field is its default. docs/settings.md is made from the comments.
+// Settings are shared by all members of a cluster. They are kept in the store and can be changed
+// while the cluster runs, with Admin.SetConfig. A zero field takes its default. The table in
+// docs/settings.md is generated from the field comments.
 type Settings struct {
-	// TTL is how long a primary's lease in the store lives without being renewed: the
-	// others wait for that before they replace a lost primary in lease mode. etcd rounds
-	// up to whole seconds, at least two. A session keeps the TTL that it was opened
-	// with. Default 5 s.
+	// TTL is the lifetime of the primary's lease in the store. In lease mode, the other members
+	// wait for the lease to expire before they replace a lost primary. etcd rounds it up to whole
+	// seconds, and to at least two. An existing session keeps its old value. Default 5 s.
 	TTL time.Duration
-	// Margin is how long before its lease can end a primary begins to stop its server.
-	// It covers the stop and the drift between clocks. Default TTL/5.
+	// Margin is how long before its lease could expire a primary starts to stop its server. It must
+	// cover the shutdown and clock drift. Default TTL/5.
 	Margin time.Duration
-	// Heartbeat is how often a manager renews its lease and looks at its server when
-	// nothing happens. Default TTL/3.
+	// Heartbeat is the interval at which an idle manager renews its lease and checks its server.
+	// Default TTL/3.
 	Heartbeat time.Duration
-	// StoreLimit is the time limit of one request to the store. Default TTL/5.
+	// StoreLimit is the timeout for one request to the store. Default TTL/5.
 	StoreLimit time.Duration
-	// StopLimit is the time limit of an orderly stop of a server that must not accept
-	// writes any more; after that it is stopped hard. Default Margin/3.
+	// StopLimit is the timeout for a graceful shutdown of a server that must stop accepting writes.
+	// When it expires, the server is stopped immediately. Default Margin/3.
 	StopLimit time.Duration
-	// ElectionWait is how long an election waits for members that live but have not
-	// reported the end of their WAL. Default 500 ms.
+	// ElectionWait is how long an election waits for running members that have not yet reported
+	// their WAL position. Default 500 ms.
 	ElectionWait time.Duration
-	// PromoteLimit is how long a promotion may take without making progress before
-	// another member is promoted instead. Applying received WAL counts as progress.
-	// Default 60 s, StoreLimit if longer.
+	// PromoteLimit is how long a promotion may make no progress before another member is promoted
+	// instead. Replaying received WAL counts as progress. Default 60 s, StoreLimit if longer.
 	PromoteLimit time.Duration
-	// RestartLimit is how long a primary's server that crashed may take to come back in
-	// place before another member is promoted. [AtOnce] (-1ns) fails over as soon as the
-	// crash is seen. Default 10 s.
+	// RestartLimit is how long a crashed primary may take to restart in place before another member
+	// is promoted. The value -1ns fails over as soon as the crash is detected. Default 10 s.
+	//
+	// In Go, use [AtOnce] for that value.
 	RestartLimit time.Duration
-	// HangLimit is how long a primary's server may leave questions unanswered before
-	// another member is promoted. Default 10 s.
+	// HangLimit is how long the primary's server may be unresponsive before another member is
+	// promoted. Default 10 s.
 	HangLimit time.Duration
-	// SwitchoverLimit is the time limit of a switchover, from the order to the stop of
-	// the old primary. Default 30 s, StoreLimit if longer.
+	// SwitchoverLimit is the timeout for a switchover, from the request until the old primary has
+	// stopped. Default 30 s, StoreLimit if longer.
 	SwitchoverLimit time.Duration
 	// RejoinAfter is how long a standby may fail to stream from a healthy primary before
 	// its data is rewound or copied. Default 15 s.
 	RejoinAfter time.Duration
 
-	// ParentSettle is how long a better parent must have been fit before a cascade
-	// standby changes to it: the one that its tag names, or a standby instead of the
-	// primary. A parent that is gone is left at once; one that may recover, after this or
-	// RejoinAfter/4, whichever is less. Default 10 s.
+	// ParentSettle is how long a better upstream must be healthy before a cascade standby switches
+	// to it. A better upstream is the one in its parent tag, or a standby instead of the primary. A
+	// lost upstream is replaced immediately; one that may recover is replaced after this time or
+	// RejoinAfter/4, whichever is shorter. Default 10 s.
 	ParentSettle time.Duration
-	// CascadeWaits keeps cascade standbys from streaming from the primary while no
-	// standby is fit to be their parent: they wait. One whose parent is promoted stays
-	// with it until a standby is fit, and data that has to be rewound or copied comes
-	// from the primary in any case. Default false.
+	// CascadeWaits makes cascade standbys wait, instead of streaming from the primary, when no
+	// standby can be their upstream. A cascade standby whose upstream is promoted keeps streaming
+	// from it until a standby is available. Rewinds and copies always use the primary. Default
+	// false.
 	CascadeWaits bool
 
-	// SuspectAfter is how long, in quorum mode, a standby may hear nothing from the
-	// primary's server before it suspects it. Default 1 s.
+	// SuspectAfter is how long, in quorum mode, a standby may receive nothing from the primary's
+	// server before it suspects a failure. Default 1 s.
 	SuspectAfter time.Duration
 
-	// AskPrimary lets a standby in quorum mode that has heard nothing for half of
-	// SuspectAfter also ask the primary's server over a session, and suspect it only
-	// when that was not answered for SuspectAfter either. A server that answers and
-	// sends no WAL is suspected HangLimit later all the same. A lost server or machine
-	// is replaced as soon as without it. Engines can do it with [PeerAsker]. Default
-	// false.
+	// AskPrimary makes a standby in quorum mode also probe the primary with a query after half of
+	// SuspectAfter without contact. The standby suspects the primary only if that probe also goes
+	// unanswered for SuspectAfter. A server that answers but sends no WAL is still suspected
+	// HangLimit later. Failover after a lost server or host is not delayed. Default false.
+	//
+	// The engine must implement [PeerAsker].
 	AskPrimary bool
 
-	// FailSafe lets a primary in lease mode go on while the store is away, as long as each
-	// other member agrees not to become primary meanwhile. One that cannot be reached, or
-	// whose manager does not run, ends that; see docs/modes.md. Quorum mode needs it not.
-	// Default false.
+	// FailSafe lets a primary in lease mode keep accepting writes during a store outage, as long as
+	// every other member agrees not to be promoted. The primary stops if any member is unreachable
+	// or its manager is down; see docs/modes.md. It is not allowed in quorum mode. Default false.
 	FailSafe bool
 
-	// Arbitration is who decides which member accepts writes: the grant in the store,
-	// the database's own DCF group, or the lock of a shared storage. It cannot be changed
+	// Arbitration is what decides which member accepts writes: the leader lock in the store
+	// (grant), the database's own DCF group, or the lock on shared storage. It cannot be changed
 	// while the cluster runs. Default ArbitrationGrant.
 	Arbitration Arbitration
 	// Durability says when a write is acknowledged. Default asynchronous.
 	Durability Durability
-	// Fencing is how surely a former primary must be fenced before another is promoted;
-	// a promotion below that level is refused, by force as well. "stopped" allows planned
-	// changes only; "storage" and "device" need a [Fencer] on each member that proves it,
-	// "watchdog" needs a watchdog and lease mode. Without a level it is what the mode
-	// gives, "lease" or "locked out". Default FenceNone.
+	// Fencing is the minimum level of fencing that the former primary must be under before another
+	// member is promoted. Even a forced failover is refused below that level. "stopped" allows only
+	// planned changes; "storage" and "device" need a fencing device on each member; "watchdog"
+	// needs a watchdog and lease mode. When it is not set, the mode determines the level: "lease"
+	// or "locked out". Default FenceNone.
+	//
+	// A fencing device is a [Fencer] that proves the level.
 	Fencing FenceLevel
-	// MaxLag is how far behind the last known position of the primary a member may be and
-	// still be promoted when replication is asynchronous. A synchronous standby that stays
-	// further behind leaves the synchronous set as long as enough others keep up. Default
-	// 16 MiB.
+	// MaxLag is the furthest that a member may be behind the primary's last known position and
+	// still be promoted with asynchronous replication. A synchronous standby that stays further
+	// behind is removed from the synchronous set, provided that enough others keep up. Default 16
+	// MiB.
 	MaxLag Bytes
-	// MaxLagTime is for how long a member may have been behind and still be promoted when
-	// replication is asynchronous: from when it last had all that the primary had
-	// reported, to the primary's last report. The primary reports once in a Heartbeat, so
-	// lost writes can be older by that and the store's delay. A member that is behind and
-	// whose manager was started after the primary's end is never promoted. 0 is no limit.
-	// Default 0.
+	// MaxLagTime is the longest that a member may have been behind and still be promoted with
+	// asynchronous replication. It is measured from when the member last had all WAL that the
+	// primary had reported, to the primary's last report. The primary reports once per Heartbeat,
+	// so lost writes can be older by that interval plus the store's latency. A member that is
+	// behind, and whose manager started after the primary failed, is never promoted. 0 means no
+	// limit. Default 0.
 	MaxLagTime time.Duration
-	// FailBack says what happens to members with the tag Preferred. Default
-	// nothing.
+	// FailBack controls whether members tagged Preferred get the primary role back. Default never.
 	FailBack FailBack
 
-	// FailoverLimit is how many automatic failovers may happen within FailoverWindow.
-	// Instead of one more, automation pauses itself, until the oldest of them has left
-	// the window or somebody resumes. Ordered and approved changes do not count; -1 is no
-	// limit. Default 3.
+	// FailoverLimit is the maximum number of automatic failovers within FailoverWindow. When one
+	// more is needed, the cluster pauses itself until the oldest failover leaves the window or an
+	// operator resumes it. Requested and approved changes do not count. -1 means no limit. Default
+	// 3.
 	FailoverLimit int
-	// FailoverWindow is the period for FailoverLimit, and for counting repeated failures
-	// of a member. Default 1 h.
+	// FailoverWindow is the period over which failovers, and repeated failures of one member, are
+	// counted. Default 1 h.
 	FailoverWindow time.Duration
-	// PromoteCoolDown is how long a member whose promotion failed is promoted only if no
-	// other can be. Default 2 min.
+	// PromoteCoolDown is the period after a failed promotion during which that member is promoted
+	// only as a last resort. Default 2 min.
 	PromoteCoolDown time.Duration
-	// CrashCoolDown is the same for a member whose server crashed as primary, and did
-	// not come back in place, twice or more within FailoverWindow. Default 10 min.
+	// CrashCoolDown is the period during which a member is promoted only as a last resort, after
+	// its server has twice within FailoverWindow crashed as primary and failed to restart in place.
+	// Default 10 min.
 	CrashCoolDown time.Duration
-	// HangCoolDown is the same for a member whose server hung as primary twice or more
-	// within FailoverWindow. Default 10 min.
+	// HangCoolDown is the period during which a member is promoted only as a last resort, after its
+	// server has twice within FailoverWindow hung as primary. Default 10 min.
 	HangCoolDown time.Duration
-	// Approve makes an automatic failover wait until an operator approves it
-	// (Admin.Approve). Orders, and the return of the last primary, need no approval.
-	// Default false.
+	// Approve makes each automatic failover wait for an operator's approval (gausskit approve).
+	// Requested changes and the return of the last primary need no approval. Default false.
+	//
+	// In Go, call [Admin.Approve].
 	Approve bool
 }
 
 // Durability says when a write is acknowledged, and so what a failover can
 // lose.
 type Durability struct {
-	// K is how many standbys must have flushed a write before it is acknowledged. With 1
-	// or more a failover loses no acknowledged write, and writes wait while fewer than K
-	// standbys stream. 0 is asynchronous: a failover can lose acknowledged writes, at
-	// most about MaxLag of them. Default 0.
+	// K is the number of standbys that must flush a commit before it is acknowledged. With 1 or
+	// more, a failover loses no acknowledged write, and commits block while fewer standbys than
+	// that are streaming. With 0, replication is asynchronous, and a failover can lose up to about
+	// MaxLag of acknowledged WAL. Default 0.
 	K int
-	// Quorum lets the synchronous standbys decide who is primary, instead of the
-	// primary's lease (quorum mode). A primary then goes on while the store is away, and
-	// a failover does not wait for a lease to end. Default false.
+	// Quorum enables quorum mode, in which the synchronous standbys decide whether the primary has
+	// failed, instead of its lease. The primary then keeps running during a store outage, and a
+	// failover does not wait for a lease to expire. Default false.
 	Quorum bool
-	// Degrade is for how long fewer than K standbys may keep up before writes are
-	// acknowledged with fewer confirmations, at last with none; K comes back by itself as
-	// standbys return. Nothing is degraded while the store is away. 0 is never: writes
-	// wait. Default 0.
+	// Degrade is how long commits may block for lack of standbys before they are acknowledged with
+	// fewer confirmations, or with none. The required number is restored automatically as standbys
+	// return. Nothing is degraded during a store outage. With 0, commits wait indefinitely. Default
+	// 0.
 	//
-	// A standby keeps up when its manager is running and its server streams, within MaxLag.
-	// Writes that were confirmed by standbys are not lost by a failover afterwards; those
-	// that were acknowledged without are as safe as in asynchronous replication, and the
-	// records say that there are some until enough standbys have them: status, event
-	// ([Events.DurabilityChanged]) and [SyncRule] with K of 0. In quorum mode the lease
-	// decides meanwhile.
+	// A standby counts when its manager is running and its server is streaming, within MaxLag. A
+	// later failover does not lose writes that standbys confirmed. Writes that were acknowledged
+	// without confirmation are only as safe as with asynchronous replication. Until enough standbys
+	// have them, that is shown by the status, by [Events.DurabilityChanged] and by a [SyncRule]
+	// with K of 0. In quorum mode the lease decides during that time.
 	Degrade time.Duration
-	// Spread has writes confirmed in another zone (Tags.Zone) than the primary's. While
-	// fewer than K members of other known zones stream, the others count, too, so that
-	// writes go on, and the primary's status says so ([MemberStatus].Narrow). Default
-	// false.
+	// Spread requires commits to be confirmed by standbys in a different zone (tags.zone) than the
+	// primary's. While too few members in other known zones are streaming, the remaining standbys
+	// also count, so that commits continue, and the primary's status reports this. Default false.
+	//
+	// See [MemberStatus].Narrow.
 	Spread bool
 }
 
@@ -357,21 +358,21 @@ func (s Settings) contradictions() []string {
 	var f faults
 	switch s.Arbitration {
 	case ArbitrationDCF:
-		f.add(s.Durability != (Durability{}), "Durability: with Arbitration dcf the group confirms, by its own votes")
-		f.add(s.FailBack != (FailBack{}), "FailBack: with Arbitration dcf the group elects; give its nodes priorities")
-		f.add(s.Fencing != FenceNone, "Fencing %v: with Arbitration dcf the majority guards the writes", s.Fencing)
-		f.add(s.Approve, "Approve: with Arbitration dcf the group elects, and asks nobody")
-		f.add(s.AskPrimary, "AskPrimary: with Arbitration dcf the group elects, and asks nobody")
+		f.add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration dcf, where the group's majority confirms commits")
+		f.add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration dcf; set priorities on the DCF nodes instead")
+		f.add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration dcf, where only a majority can commit", s.Fencing)
+		f.add(s.Approve, "Approve: not allowed with Arbitration dcf, where the group elects its own leader")
+		f.add(s.AskPrimary, "AskPrimary: not allowed with Arbitration dcf, where the group elects its own leader")
 	case ArbitrationStorage:
-		f.add(s.Durability != (Durability{}), "Durability: with Arbitration shared storage there is one copy, the storage's")
-		f.add(s.FailBack != (FailBack{}), "FailBack: not with Arbitration shared storage; give members priorities")
-		f.add(s.Fencing != FenceNone, "Fencing %v: with Arbitration shared storage the storage always fences", s.Fencing)
-		f.add(s.AskPrimary, "AskPrimary: with Arbitration shared storage standbys judge nobody")
+		f.add(s.Durability != (Durability{}), "Durability: not allowed with Arbitration shared storage, which has a single copy of the data")
+		f.add(s.FailBack != (FailBack{}), "FailBack: not allowed with Arbitration shared storage; set member priorities instead")
+		f.add(s.Fencing != FenceNone, "Fencing %v: not allowed with Arbitration shared storage, which always fences at the storage", s.Fencing)
+		f.add(s.AskPrimary, "AskPrimary: not allowed with Arbitration shared storage, where standbys do not detect failures")
 	}
-	f.add(s.FailSafe && s.Durability.Quorum, "FailSafe: Durability.Quorum needs none, its primary goes on without the store")
-	f.add(s.FailSafe && s.Arbitration != ArbitrationGrant, "FailSafe: with Arbitration %v no lease ends the writes", s.Arbitration)
+	f.add(s.FailSafe && s.Durability.Quorum, "FailSafe: not allowed with Durability.Quorum, where the primary already survives a store outage")
+	f.add(s.FailSafe && s.Arbitration != ArbitrationGrant, "FailSafe: not allowed with Arbitration %v, where writes do not depend on a lease", s.Arbitration)
 	f.add(s.Fencing == FenceLockedOut && !s.Durability.Quorum, "Fencing %v: needs Durability.Quorum", s.Fencing)
-	f.add(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: a watchdog fences by the lease, which ends nothing with Durability.Quorum", s.Fencing)
+	f.add(s.Fencing == FenceWatchdog && s.Durability.Quorum, "Fencing %v: not allowed with Durability.Quorum, because a watchdog relies on lease expiry", s.Fencing)
 	return f
 }
 
@@ -382,15 +383,15 @@ func (s Settings) outOfProportion() []string {
 	var f faults
 	f.add(s.TTL < 500*time.Millisecond, "TTL %v: below 500ms", s.TTL)
 	f.add(s.TTL > MaxTTL, "TTL %v: above 1h", s.TTL)
-	f.add(s.Margin < s.TTL*2*MaxDrift/1000, "Margin %v: below 2%% of TTL %v, which clocks may drift apart", s.Margin, s.TTL)
-	f.add(s.Margin < 3*s.StopLimit, "Margin %v: below 3 x StopLimit %v, so an orderly, an immediate and a hard stop could outlast the lease", s.Margin, s.StopLimit)
+	f.add(s.Margin < s.TTL*2*MaxDrift/1000, "Margin %v: below 2%% of TTL %v, the allowance for clock drift", s.Margin, s.TTL)
+	f.add(s.Margin < 3*s.StopLimit, "Margin %v: below 3 x StopLimit %v, so a fast stop, an immediate stop and a kill together could outlast the lease", s.Margin, s.StopLimit)
 	f.add(s.Heartbeat+2*s.StoreLimit > s.TTL-s.Margin,
 		"Heartbeat %v + 2 x StoreLimit %v: above TTL %v - Margin %v, so one lost renewal would demote a primary",
 		s.Heartbeat, s.StoreLimit, s.TTL, s.Margin)
 	f.add(s.Heartbeat < 10*time.Millisecond, "Heartbeat %v: below 10ms", s.Heartbeat)
 	f.add(s.StoreLimit < 10*time.Millisecond, "StoreLimit %v: below 10ms", s.StoreLimit)
 	f.add(s.ElectionWait > s.TTL, "ElectionWait %v: above TTL %v", s.ElectionWait, s.TTL)
-	f.add(s.MaxLagTime > 0 && s.MaxLagTime < 2*s.Heartbeat, "MaxLagTime %v: below 2 x Heartbeat %v, the time between two positions of the primary", s.MaxLagTime, s.Heartbeat)
+	f.add(s.MaxLagTime > 0 && s.MaxLagTime < 2*s.Heartbeat, "MaxLagTime %v: below 2 x Heartbeat %v, the interval between the primary's position reports", s.MaxLagTime, s.Heartbeat)
 	f.add(s.SuspectAfter < 100*time.Millisecond, "SuspectAfter %v: below 100ms", s.SuspectAfter)
 	f.add(s.ParentSettle < 100*time.Millisecond, "ParentSettle %v: below 100ms", s.ParentSettle)
 	f.add(s.PromoteLimit < s.StoreLimit, "PromoteLimit %v: below StoreLimit %v", s.PromoteLimit, s.StoreLimit)
@@ -409,7 +410,7 @@ func checkDuration(name string, d time.Duration) []string {
 func checkFailoverLimit(n int) []string {
 	var f faults
 	f.add(n < -1, "FailoverLimit %d: below -1, which is no limit", n)
-	f.add(n > KeptFailovers, "FailoverLimit %d: above %d, which is how many are remembered", n, KeptFailovers)
+	f.add(n > KeptFailovers, "FailoverLimit %d: above %d, the number of failovers that the store keeps", n, KeptFailovers)
 	return f
 }
 
@@ -420,7 +421,7 @@ func (d Durability) check() []string {
 	f.add(d.Spread && d.K == 0, "Durability.Spread: needs Durability.K of 1 or more")
 	f = append(f, checkDuration("Durability.Degrade", d.Degrade)...)
 	f.add(d.Degrade > 0 && d.Degrade < 100*time.Millisecond, "Durability.Degrade %v: below 100ms", d.Degrade)
-	f.add(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more, there is nothing to fall back from", d.Degrade)
+	f.add(d.Degrade != 0 && d.K == 0, "Durability.Degrade %v: needs Durability.K of 1 or more", d.Degrade)
 	return f
 }
 

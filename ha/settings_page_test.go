@@ -39,9 +39,10 @@ func TestSettingsPage(t *testing.T) {
 		}
 		fmt.Fprintf(&table, "| `%s` | %s | %s | %s |\n", f.name, f.defaultText(), f.allowed(), said)
 	}
-	goldenBlock(t, page, "settings", table.String())
-	goldenBlock(t, page, "rules", "- "+strings.Join(settingRules(fields), "\n- ")+"\n")
-	goldenBlock(t, page, "profiles", profileTable())
+	keys := yamlKeys(fields)
+	goldenBlock(t, page, "settings", keys(table.String()))
+	goldenBlock(t, page, "rules", keys("- "+strings.Join(settingRules(fields), "\n- ")+"\n"))
+	goldenBlock(t, page, "profiles", keys(profileTable()))
 
 	readme, err := os.ReadFile("../README.md")
 	if err != nil {
@@ -54,6 +55,22 @@ func TestSettingsPage(t *testing.T) {
 		if row := "| " + failure + " | " + atWorst(b) + " |"; !strings.Contains(string(readme), row) {
 			t.Errorf("README does not have %q", row)
 		}
+	}
+}
+
+// yamlKeys returns a function that replaces the Go names of settings in a text by their keys,
+// which are what operators type.
+func yamlKeys(fields []settingLeaf) func(string) string {
+	var names []string
+	for _, f := range fields {
+		parent, _, _ := strings.Cut(f.name, ".")
+		names = append(names, regexp.QuoteMeta(f.name), parent)
+	}
+	slices.SortFunc(names, func(a, b string) int { return len(b) - len(a) })
+	name := regexp.MustCompile(`\b(` + strings.Join(names, "|") + `)\b`)
+	initial := regexp.MustCompile(`(^|\.)[A-Z]+`)
+	return func(text string) string {
+		return name.ReplaceAllStringFunc(text, func(s string) string { return initial.ReplaceAllStringFunc(s, strings.ToLower) })
 	}
 }
 

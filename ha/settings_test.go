@@ -59,7 +59,7 @@ func TestSettingsRules(t *testing.T) {
 		{ha.Settings{PromoteLimit: time.Millisecond}, []string{"PromoteLimit 1ms: below StoreLimit 1s"}},
 		{ha.Settings{SwitchoverLimit: time.Millisecond}, []string{"SwitchoverLimit 1ms: below StoreLimit 1s"}},
 		{ha.Settings{FailoverLimit: -2}, []string{"FailoverLimit -2: below -1, which is no limit"}},
-		{ha.Settings{FailoverLimit: 17}, []string{"FailoverLimit 17: above 16, which is how many are remembered"}},
+		{ha.Settings{FailoverLimit: 17}, []string{"FailoverLimit 17: above 16, the number of failovers that the store keeps"}},
 		{ha.Settings{FailoverWindow: time.Millisecond}, []string{"FailoverWindow 1ms: below 1s"}},
 		{ha.Settings{CrashCoolDown: -1}, []string{"CrashCoolDown -1ns: negative"}},
 		{ha.Settings{Durability: ha.Durability{K: -1}, TTL: -1, Margin: -1}, []string{"Durability.K -1: negative", "TTL -1ns: negative", "Margin -1ns: negative"}},

@@ -119,16 +119,16 @@ func (l *lab) program(s screen, typed string, out, errOut io.Writer) *program {
 func TestMistakesAreUsage(t *testing.T) {
 	l := newLab(t)
 	for args, want := range map[string]string{
-		"lst":                       `there is no command "lst"; did you mean lint or list?`,
+		"lst":                       `unknown command "lst"; did you mean lint or list?`,
 		"list --al":                 "unknown flag: --al",
 		"status m1":                 `gausskit status takes no arguments, and "m1" was given`,
 		"status -o yaml":            `-o "yaml": want table or json`,
 		"status --etcd host":        `Endpoints[0]: "host": want host:port`,
-		"status --cluster=":         "no cluster is named",
-		"list --all orders":         "want one of them",
-		"status --etcd= --cluster=": "no store is named",
+		"status --cluster=":         "no cluster is selected",
+		"list --all orders":         "cannot be combined with cluster names",
+		"status --etcd= --cluster=": "no store is configured",
 	} {
-		if got := l.run(strings.Fields(args)...); got.code != exitUsage || !strings.Contains(got.errOut, want) || !strings.Contains(got.errOut, "--help tells more") {
+		if got := l.run(strings.Fields(args)...); got.code != exitUsage || !strings.Contains(got.errOut, want) || !strings.Contains(got.errOut, "--help for usage") {
 			t.Errorf("%s: want %q:\n%v", args, want, got)
 		}
 	}

@@ -21,17 +21,17 @@ func (p *program) runModeCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "run-mode minority [MEMBER] | normal",
-		Short: "DCF: let one member decide alone after the majority was lost, and back",
-		Long: "The way out of a lost majority of a DCF group, and back. With minority one member, or the one with the\n" +
-			"most WAL when none is named, decides alone; name in --stopped the members whose machines are gone: that\n" +
-			"their servers do not run is your word. With normal the order is called off, or waits until the majority\n" +
-			"decides again.",
+		Short: "DCF: run on one member after losing the majority, or return to normal",
+		Long: "Recover a DCF group that has lost its majority. With minority, one member accepts writes alone: the named\n" +
+			"one, or by default the one with the most WAL. List the members on lost hosts in --stopped; gausskit cannot\n" +
+			"verify that their servers are stopped. With normal, cancel that request, or wait until the group has a\n" +
+			"majority again.",
 		Example:   "  gausskit run-mode minority m1 --stopped m2,m3\n  gausskit run-mode normal",
 		Args:      count(1, 2, "minority or normal, and for minority a member"),
 		ValidArgs: []string{ha.RunMinority.String(), ha.RunNormal.String()},
 	}
-	cmd.Flags().StringSliceVar(&stopped, "stopped", nil, "`members` without a living manager whose servers are known to be stopped")
-	cmd.Flags().BoolVar(&force, "force", false, "also a member with less WAL than another, or in place of one that decides alone: writes are lost")
+	cmd.Flags().StringSliceVar(&stopped, "stopped", nil, "`members` whose managers are down and whose servers you know to be stopped")
+	cmd.Flags().BoolVar(&force, "force", false, "allow a member with less WAL than another, or replace the one that runs alone; this loses writes")
 	return p.gives(cmd, 0, func(args []string, reason string) (ha.Order, error) {
 		spec := ha.RunModeSpec{Force: force, Reason: reason, Stopped: membersOf(stopped)}
 		if err := spec.Mode.UnmarshalText([]byte(args[0])); err != nil {
@@ -39,7 +39,7 @@ func (p *program) runModeCommand() *cobra.Command {
 		}
 		var err error
 		if spec.Survivor, err = memberOf(args[1:]); spec.Mode == ha.RunNormal && spec.Survivor != "" {
-			err = usage(errors.New("in normal mode the majority decides: name no member"))
+			err = usage(errors.New("run-mode normal does not take a member"))
 		}
 		return spec.Order(), err
 	})
@@ -58,15 +58,15 @@ func (p *program) groupCommand() *cobra.Command {
 	member, role := "", ""
 	cmd := &cobra.Command{
 		Use:   "group join | leave | role",
-		Short: "DCF: a node joins the group, leaves it, or gets another role",
+		Short: "DCF: add a node to the group, remove it, or change its role",
 		Example: "  gausskit group join --member m4 --node 4 --address 10.0.0.4:16683 --role passive\n" +
 			"  gausskit group role --member m4 --role follower\n  gausskit group leave --member m4",
 		Args: count(1, 1, "join, leave or role"), ValidArgs: []string{"join", "leave", "role"},
 	}
-	cmd.Flags().StringVar(&member, "member", "", "`name` of the member whose node it is")
-	cmd.Flags().IntVar(&change.Node, "node", 0, "its `number` in the group, 1 to 255; a node that joins needs it")
-	cmd.Flags().StringVar(&change.Address, "address", "", "`IP:port` at which a node that joins listens for the group")
-	cmd.Flags().StringVar(&role, "role", "", "passive or logger for join, passive or follower for role")
+	cmd.Flags().StringVar(&member, "member", "", "`name` of the member")
+	cmd.Flags().IntVar(&change.Node, "node", 0, "node `number` in the group, 1 to 255; required for join")
+	cmd.Flags().StringVar(&change.Address, "address", "", "`IP:port` on which the joining node listens for DCF traffic")
+	cmd.Flags().StringVar(&role, "role", "", "new role: passive or logger with join, passive or follower with role")
 	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
 		kinds := map[string]ha.ChangeKind{"join": ha.NodeJoins, "leave": ha.NodeLeaves, "role": ha.NodeRole}
 		change.Kind, change.Member = kinds[args[0]], ha.MemberID(member)
@@ -85,13 +85,13 @@ func (p *program) takeOverCommand() *cobra.Command {
 	var without []string
 	cmd := &cobra.Command{
 		Use:   "take-over MANAGER",
-		Short: "End shadow mode: take the cluster over from another manager",
-		Long: "Let the managers in shadow mode take the cluster over, with its primary running. MANAGER names the\n" +
-			"other manager: that it was stopped for good is your word. There is no order for the way back.",
+		Short: "Leave shadow mode and take over the cluster from another HA manager",
+		Long: "Take over the cluster while its primary keeps running. MANAGER is the name of the other HA manager. Stop it\n" +
+			"permanently first: gausskit cannot verify that. No command reverses a take-over.",
 		Example: "  gausskit take-over patroni",
 		Args:    count(1, 1, "the name of the other manager"),
 	}
-	cmd.Flags().StringSliceVar(&without, "without", nil, "`members` to go on without; that their servers accept no writes is your word")
+	cmd.Flags().StringSliceVar(&without, "without", nil, "`members` to continue without; you must ensure that their servers accept no writes")
 	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
 		spec.Manager, spec.Without, spec.Reason = args[0], membersOf(without), reason
 		return spec.Order(), nil
@@ -102,13 +102,13 @@ func (p *program) followCommand() *cobra.Command {
 	spec := ha.FollowSpec{}
 	cmd := &cobra.Command{
 		Use:   "follow-cluster CLUSTER ADDRESS...",
-		Short: "Make this cluster the standby cluster of another: it accepts no writes any more",
-		Long: "Make this cluster follow another one, whose servers have these addresses. It accepts no writes from\n" +
-			"then on. The answer says where its WAL ends: promote-cluster --up-to wants that on the other site.",
+		Short: "Turn this cluster into a read-only standby of another cluster",
+		Long: "Replicate from another cluster, whose servers have the given addresses. This cluster stops accepting writes.\n" +
+			"The command prints the LSN at which its WAL ends; pass that to promote-cluster --up-to on the other site.",
 		Example: "  gausskit follow-cluster orders-b 10.1.0.1:5432 10.1.0.2:5432",
 		Args:    count(2, 17, "a cluster and the addresses of its servers"),
 	}
-	cmd.Flags().BoolVar(&spec.Force, "force", false, "also one that accepts writes already, does not answer, or is far behind: what it lacks is thrown away")
+	cmd.Flags().BoolVar(&spec.Force, "force", false, "follow even if the other cluster is already writable, unreachable or far behind; data that it lacks is discarded")
 	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
 		spec.Source, spec.Reason = ha.Source{Cluster: args[0], Addresses: args[1:]}, reason
 		if err := spec.Source.Validate(); err != nil {
@@ -122,13 +122,13 @@ func (p *program) partnerCommand() *cobra.Command {
 	none := false
 	cmd := &cobra.Command{
 		Use:   "partner CLUSTER ADDRESS... | --none",
-		Short: "Say which cluster could take the place of this one",
-		Long: "Put on record which cluster could take the place of this one, and where its servers are. When it is\n" +
-			"promoted without this one's word, nobody here accepts writes any more as soon as that is seen.",
+		Short: "Register the standby cluster that can replace this one",
+		Long: "Register the cluster that can replace this one, and the addresses of its servers. If that cluster is promoted\n" +
+			"without this one's consent, this cluster stops accepting writes as soon as it detects the promotion.",
 		Example: "  gausskit partner orders-b 10.1.0.1:5432 10.1.0.2:5432",
 		Args:    count(0, 17, "a cluster and the addresses of its servers, or --none"),
 	}
-	cmd.Flags().BoolVar(&none, "none", false, "no cluster could any more")
+	cmd.Flags().BoolVar(&none, "none", false, "remove the registered partner")
 	return p.gives(cmd, 0, func(args []string, reason string) (ha.Order, error) {
 		spec := ha.PartnerSpec{Reason: reason}
 		if none != (len(args) == 0) {
@@ -149,14 +149,14 @@ func (p *program) promoteClusterCommand() *cobra.Command {
 	upTo := ""
 	cmd := &cobra.Command{
 		Use:   "promote-cluster",
-		Short: "Let a standby cluster accept writes",
-		Long: "Make a standby cluster one of its own. Make sure first that no server of the other cluster accepts\n" +
-			"writes, or will when it comes back, and say so with --source-stopped: nobody here can see it.",
+		Short: "Promote a standby cluster, so that it accepts writes",
+		Long: "Promote a standby cluster to an independent cluster. First make sure that no server of the source cluster\n" +
+			"accepts writes, now or after a restart. Confirm that with --source-stopped: gausskit cannot verify it.",
 		Args: noArguments,
 	}
-	cmd.Flags().BoolVar(&spec.SourceStopped, "source-stopped", false, "no server of the other cluster accepts writes, and none will")
-	cmd.Flags().StringVar(&upTo, "up-to", "", "`LSN` where the other cluster's WAL ended, as follow-cluster has told: all of it is awaited")
-	cmd.Flags().BoolVar(&spec.Force, "force", false, "whatever the other cluster does, and whatever is missing here")
+	cmd.Flags().BoolVar(&spec.SourceStopped, "source-stopped", false, "confirm that no server of the source cluster accepts writes or will do so later")
+	cmd.Flags().StringVar(&upTo, "up-to", "", "wait for the source cluster's WAL up to this `LSN`, which follow-cluster printed")
+	cmd.Flags().BoolVar(&spec.Force, "force", false, "promote regardless of the source cluster's state and of missing WAL")
 	return p.gives(cmd, changeLimit, func(_ []string, reason string) (ha.Order, error) {
 		spec.Reason = reason
 		if upTo != "" {
@@ -172,9 +172,9 @@ func (p *program) promoteClusterCommand() *cobra.Command {
 func (p *program) forgetCommand() *cobra.Command {
 	return p.gives(&cobra.Command{
 		Use:   "forget CLUSTER",
-		Short: "Delete all that the store knows of a cluster; servers and data stay",
-		Long: "Delete all that the store knows of a cluster, so that a new one can begin under its name. Servers and\n" +
-			"data stay as they are. The name is wanted although --cluster or a file has it: against mistakes.",
+		Short: "Delete a cluster's records from the store; servers and data are kept",
+		Long: "Delete a cluster's records from the store, so that a new cluster can use its name. Servers and data are not\n" +
+			"touched. To prevent mistakes, the name is required even if --cluster or a configuration file provides it.",
 		Args: count(1, 1, "the cluster's name"),
 	}, changeLimit, func(args []string, reason string) (ha.Order, error) {
 		p.options.cluster = cmp.Or(p.options.cluster, args[0])

@@ -52,10 +52,10 @@ func (p *program) editConfigCommand() *cobra.Command {
 	file, undo := "", 0
 	cmd := &cobra.Command{
 		Use:   "edit-config",
-		Short: "Change the cluster's settings, in an editor or by --set",
-		Long: "Open the cluster's settings in $VISUAL or $EDITOR, check them, and show what is different before it\n" +
-			"counts. docs/settings.md has each setting with its range. Managers take changes at once.",
-		Example: "  gausskit edit-config\n  gausskit edit-config --set ttl=8s --set durability.k=2\n  gausskit edit-config --set maxLag=   # its default\n" +
+		Short: "Change the cluster's settings, in an editor or with --set",
+		Long: "Edit the cluster's settings in $VISUAL or $EDITOR. The command validates them and shows the changes before\n" +
+			"applying them. They take effect immediately. docs/settings.md lists each setting with its range.",
+		Example: "  gausskit edit-config\n  gausskit edit-config --set ttl=8s --set durability.k=2\n  gausskit edit-config --set maxLag=   # reset to the default\n" +
 			"  gausskit show-config > s.yaml; gausskit edit-config --file s.yaml",
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -63,7 +63,7 @@ func (p *program) editConfigCommand() *cobra.Command {
 				return err
 			}
 			if len(sets) > 0 && file != "" || undo != 0 && (len(sets) > 0 || file != "") {
-				return usage(errors.New("--set, --file and --undo are given together: want one of them"))
+				return usage(errors.New("--set, --file and --undo cannot be combined"))
 			}
 			changes := make([]change, len(sets))
 			for i, text := range sets {
@@ -93,9 +93,9 @@ func (p *program) editConfigCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringArrayVar(&sets, "set", nil, "`name=value` to change without an editor; can be given again")
-	cmd.Flags().StringVar(&file, "file", "", "`file` with all settings, as show-config writes them; - is standard input")
-	cmd.Flags().IntVar(&undo, "undo", 0, "undo this `change`, and all after it; gausskit history --settings has the numbers")
+	cmd.Flags().StringArrayVar(&sets, "set", nil, "`name=value` to change without an editor; can be repeated")
+	cmd.Flags().StringVar(&file, "file", "", "`file` with all settings, in the format of show-config; - reads standard input")
+	cmd.Flags().IntVar(&undo, "undo", 0, "undo this `change` and all later ones; gausskit history --settings lists the numbers")
 	f.add(cmd, readLimit)
 	return cmd
 }
@@ -117,7 +117,7 @@ func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, e
 		return ha.Settings{}, err
 	}
 	if len(records.Entries) == 0 {
-		return ha.Settings{}, fmt.Errorf("the store has no cluster %q; gausskit list --all shows those that it knows", p.options.cluster)
+		return ha.Settings{}, fmt.Errorf("the store has no cluster %q; gausskit list --all lists its clusters", p.options.cluster)
 	}
 	return c.Settings, nil
 }
@@ -147,7 +147,7 @@ func (e *edition) plan(ctx context.Context) (ha.Plan, error) {
 		before := now
 		if now, err = e.p.settings(ctx, e.store); err == nil && now == before {
 			if plan.Refused == "" && len(plan.Steps) == 0 {
-				plan.Refused = "these are the settings already"
+				plan.Refused = "the cluster already has these settings"
 			}
 			return plan, nil
 		}
@@ -169,7 +169,7 @@ func (e *edition) fromText(ctx context.Context, file string) error {
 	}
 	e.next = func(now ha.Settings) (ha.Settings, error) {
 		if now != before {
-			return now, &codedError{exitRefused, errors.New("somebody has changed the settings meanwhile (gausskit history --settings), so nothing was changed: edit them again")}
+			return now, &codedError{exitRefused, errors.New("the settings were modified while you were editing (see gausskit history --settings), so nothing was changed: edit them again")}
 		}
 		return after, nil
 	}
@@ -199,7 +199,7 @@ func (p *program) readSettings(file string) (ha.Settings, error) {
 func (p *program) editSettings(before ha.Settings) (after ha.Settings, err error) {
 	editor := cmp.Or(p.env("VISUAL"), p.env("EDITOR"))
 	if editor == "" && !p.screen.in {
-		return before, usage(errors.New("standard input is no terminal, so there is nobody to edit: use --set or --file"))
+		return before, usage(errors.New("cannot open an editor, because standard input is not a terminal: use --set or --file"))
 	}
 	text, err := settingsText(p.options.cluster, before)
 	if err != nil {

@@ -32,13 +32,13 @@ const (
 func (c exitCode) String() string {
 	return [...]string{
 		"done",
-		"another error",
-		"the command line or a configuration file is wrong",
+		"any other error",
+		"the command line or a configuration file is invalid",
 		"refused, or not confirmed: nothing was changed",
-		"failed: it was begun, and ended otherwise",
-		"no answer in time: it may still be carried out",
-		"the store was not reached, or refused the access",
-		"`lint` has found a problem, `status --check` an alarm",
+		"the operation started but failed",
+		"timed out: the operation may still complete",
+		"the store is unreachable or denied access",
+		"`lint` found a problem, or `status --check` found an alarm",
 	}[c]
 }
 
@@ -88,12 +88,12 @@ func (p *program) complain(cmd *cobra.Command, err error) {
 	}
 	switch codeOf(err) {
 	case exitUsage:
-		fmt.Fprintf(p.errOut, "%s --help tells more.\n", cmd.CommandPath())
+		fmt.Fprintf(p.errOut, "Run %s --help for usage.\n", cmd.CommandPath())
 	case exitStore:
 		fmt.Fprintln(p.errOut, p.storeAdvice(err))
-		fmt.Fprintln(p.errOut, "What a member knows is at its HTTP address, also without etcd: http://MEMBER:8008")
+		fmt.Fprintln(p.errOut, "Each member reports its own state over HTTP, even without etcd: http://MEMBER:8008")
 	case exitUncertain:
-		fmt.Fprintln(p.errOut, "gausskit status shows what is under way, gausskit history what has come of it.")
+		fmt.Fprintln(p.errOut, "Run gausskit status to see operations in progress, and gausskit history to see their outcome.")
 	}
 }
 
@@ -109,17 +109,17 @@ func (p *program) storeAdvice(err error) string {
 		keys := strings.TrimSuffix(p.etcd.Prefix, "/") + "/" + p.etcd.Scope
 		return fmt.Sprintf("Check store.user, store.password and store.tls. The etcd user needs access to the keys under %s, and gausskit list to the whole prefix (docs/etcd.md).", plain(keys))
 	}
-	return fmt.Sprintf("Look whether etcd runs at %s, and whether --etcd or the file names the right one.", plain(strings.Join(p.etcd.Endpoints, ", ")))
+	return fmt.Sprintf("Check that etcd is running at %s, and that --etcd or store.endpoints has the right addresses.", plain(strings.Join(p.etcd.Endpoints, ", ")))
 }
 
 // explainRefusal says what was thought of each member, unless one reason was enough.
 func (p *program) explainRefusal(e *ha.RefusedError) {
 	if strings.HasPrefix(e.Why, "there is no member") {
-		fmt.Fprintln(p.errOut, "gausskit list shows the members. The cluster is a flag, --cluster.")
+		fmt.Fprintln(p.errOut, "Run gausskit list to see the members. To select a cluster, use --cluster.")
 		return
 	}
 	if strings.HasSuffix(e.Why, "needs a reason") {
-		fmt.Fprintln(p.errOut, "Give it with --reason, for those who find the cluster so.")
+		fmt.Fprintln(p.errOut, "Add --reason, so that other operators know why.")
 		return
 	}
 	for _, v := range e.Verdicts {

@@ -90,7 +90,7 @@ func (p *program) explain(all []explained) error {
 		return p.writeJSON(all)
 	}
 	if len(all) == 0 {
-		fmt.Fprintln(p.out, "there is no alarm")
+		fmt.Fprintln(p.out, "no alarms")
 	}
 	for _, e := range all {
 		p.wrapped(p.out, "", words(e.Alarm), bold)

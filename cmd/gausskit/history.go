@@ -21,7 +21,7 @@ func (p *program) historyCommand() *cobra.Command {
 	settings, most := false, 20
 	cmd := &cobra.Command{
 		Use:   "history",
-		Short: "Show each change of primary: who, why, how long it took, what was lost",
+		Short: "Show each change of primary, with its cause, duration and data loss",
 		Args:  noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := p.find(cmd); err != nil {
@@ -49,8 +49,8 @@ func (p *program) historyCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&settings, "settings", false, "the changes of the cluster's settings instead")
-	cmd.Flags().IntVarP(&most, "number", "n", most, "the newest so many")
+	cmd.Flags().BoolVar(&settings, "settings", false, "show changes to the cluster's settings instead")
+	cmd.Flags().IntVarP(&most, "number", "n", most, "number of most recent entries to show")
 	return cmd
 }
 
@@ -68,13 +68,11 @@ func (p *program) writeTerms(terms []ha.TermEntry) error {
 		}
 		if e.Behind > 0 {
 			lost = cell{"at least " + e.Behind.String(), red}
-		}
-		why := e.Cause
-		if by := strings.Trim(e.Actor+": "+e.Why, ": "); by != "" {
-			why += " (" + by + ")"
+		} else if e.Cause == "failover" && e.Loss.Kind != ha.LossSafe {
+			lost = cell{"unknown", yellow}
 		}
 		t.add(cell{text: e.Term.String()}, cell{text: moment(e.Wall)}, cell{string(e.Holder), bold}, cell{text: string(cmp.Or(e.Predecessor, e.Former))},
-			cell{text: took}, lost, cell{text: why})
+			cell{text: took}, lost, cell{text: termCause(&e.Reign)})
 	}
 	t.write(p, p.out)
 	for i := range terms {
@@ -83,6 +81,14 @@ func (p *program) writeTerms(terms []ha.TermEntry) error {
 		}
 	}
 	return nil
+}
+
+// termCause says why a term began, with the operator and the reason or failure, if known.
+func termCause(r *ha.Reign) string {
+	if detail := strings.Trim(r.Actor+": "+r.Why, ": "); detail != "" {
+		return r.Cause + " (" + detail + ")"
+	}
+	return r.Cause
 }
 
 // writeChanges has one line for each change of the settings, and what it changed below.

@@ -25,13 +25,13 @@ func (p *program) lintCommand() *cobra.Command {
 	var values []string
 	cmd := &cobra.Command{
 		Use:   "lint PATH...",
-		Short: "Check openGauss's configuration: each file, and whether all members fit together",
-		Long: "Check files of openGauss without a server: postgresql.conf, pg_hba.conf, dss_inst.ini, dss_vg_conf.ini, and\n" +
-			"a member's configuration of gausskit. A directory is a data directory or a DSS_HOME. Of several members\n" +
-			"all that has to be equal, different or matching is compared as well: replconninfo, dcf_config, shared\n" +
-			"storage, parameters. Of databases on shared storage give each DSS_HOME and each data directory: then DSS, DMS\n" +
-			"and the databases are checked as one cluster.",
-		Example: "  gausskit lint /data/m1/postgresql.conf\n  gausskit lint m1.conf m2.conf m3.conf   # also whether they fit together\n" +
+		Short: "Check openGauss configuration files, and their consistency across members",
+		Long: "Check openGauss files without a server: postgresql.conf, pg_hba.conf, dss_inst.ini, dss_vg_conf.ini, and\n" +
+			"gausskit member files. A directory must be a data directory or a DSS_HOME. Given the files of several members,\n" +
+			"lint also checks that they are consistent: replconninfo, dcf_config, shared storage and parameters. For\n" +
+			"shared storage, pass every DSS_HOME and every data directory to check DSS, DMS and the databases as one\n" +
+			"cluster.",
+		Example: "  gausskit lint /data/m1/postgresql.conf\n  gausskit lint m1.conf m2.conf m3.conf   # also checks consistency\n" +
 			"  gausskit lint /srv/dss0 /srv/dn0 /srv/dss1 /srv/dn1   # shared storage\n" +
 			"  gausskit lint --value \"replconninfo1=localhost=10.0.0.1 localport=5433 remotehost=10.0.0.2 remoteport=5433\"",
 		RunE: func(cmd *cobra.Command, paths []string) error {
@@ -39,7 +39,7 @@ func (p *program) lintCommand() *cobra.Command {
 				return err
 			}
 			if len(paths) == 0 && len(values) == 0 {
-				return usage(errors.New("lint wants files or directories, or --value"))
+				return usage(errors.New("lint needs files or directories, or --value"))
 			}
 			l := linter{release: release.Latest()}
 			if version != "" {
@@ -57,9 +57,9 @@ func (p *program) lintCommand() *cobra.Command {
 			return errors.Join(p.writeFindings(l.found, l.uncheckedNames(), strict), errors.Join(l.unread...))
 		},
 	}
-	cmd.Flags().StringVar(&version, "release", "", "the `version` of openGauss, such as 6.0.0; the newest that is known")
+	cmd.Flags().StringVar(&version, "release", "", "the `version` of openGauss, such as 6.0.0 (default: the newest known)")
 	cmd.Flags().StringArrayVar(&values, "value", nil, "check this `name=value` of postgresql.conf instead of a file")
-	cmd.Flags().BoolVar(&strict, "strict", false, "end with code 7 for warnings, too")
+	cmd.Flags().BoolVar(&strict, "strict", false, "exit with code 7 for warnings, too")
 	return cmd
 }
 
@@ -99,9 +99,9 @@ func (p *program) writeFindings(found []finding, unchecked []string, strict bool
 	case p.options.output == outputJSON:
 		notes = p.errOut // the array has problems only
 	case len(found) == 0 && len(unchecked) == 0:
-		fmt.Fprintln(p.out, "nothing is wrong")
+		fmt.Fprintln(p.out, "no problems found")
 	case len(found) == 0:
-		fmt.Fprintln(p.out, "nothing is wrong in what was checked")
+		fmt.Fprintln(p.out, "no problems found in the checked values")
 	}
 	if len(unchecked) > 0 {
 		p.wrapped(notes, "values not checked: ", plain(strings.Join(unchecked, ", ")), plainStyle)
@@ -263,7 +263,7 @@ func (l *linter) server(path, member string) error {
 	if version, err := os.ReadFile(filepath.Join(filepath.Dir(path), "PG_VERSION")); err == nil {
 		// openGauss's is 9.2 for ever.
 		if n, err := strconv.Atoi(strings.TrimSpace(string(version))); err == nil && n >= 10 {
-			return fmt.Errorf("%s is a file of PostgreSQL %d, and lint knows openGauss's: ask the server, by SELECT * FROM pg_file_settings", path, n)
+			return fmt.Errorf("%s belongs to PostgreSQL %d, but lint checks only openGauss files; on that server, run SELECT * FROM pg_file_settings", path, n)
 		}
 	}
 	c, err := conf.Load(path)

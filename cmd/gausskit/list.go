@@ -18,15 +18,15 @@ func (p *program) listCommand() *cobra.Command {
 	all := false
 	cmd := &cobra.Command{
 		Use:   "list [CLUSTER...]",
-		Short: "List the members of a cluster, or the clusters of the store",
-		Long: "List the members of the clusters that are named, or of the configured one.\n" +
-			"When none is configured, or with --all, list all clusters of the store.",
+		Short: "List the members of a cluster, or the clusters in the store",
+		Long: "List the members of the named clusters, or of the configured one.\n" +
+			"When none is configured, or with --all, list all clusters in the store.",
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if err := p.find(cmd); err != nil {
 				return err
 			}
 			if len(names) > 0 && all {
-				return usage(errors.New("clusters are named, and --all is given: want one of them"))
+				return usage(errors.New("--all cannot be combined with cluster names"))
 			}
 			if len(names) == 0 && !all && p.options.cluster != "" {
 				names = []string{p.options.cluster}
@@ -36,7 +36,7 @@ func (p *program) listCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&all, "all", "a", false, "all clusters of the store, one line each")
+	cmd.Flags().BoolVarP(&all, "all", "a", false, "list all clusters in the store, one per line")
 	return cmd
 }
 

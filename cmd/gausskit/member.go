@@ -18,12 +18,12 @@ func (p *program) memberCommand() *cobra.Command {
 	check := false
 	cmd := &cobra.Command{
 		Use:   "member",
-		Short: "Run a member: the database server of this machine and its manager",
-		Long: "Run a member of a cluster: make or copy its database, start its server, take part in elections, and serve health checks.\n\n" +
-			"  SIGTERM  hands over to another member, then stops the server; a second one ends at once\n" +
-			"  SIGUSR1  ends the manager alone: the server runs on, and the next manager takes it back\n" +
-			"  SIGHUP   reads the configuration again\n\n" +
-			"docs/member.md has each key of the configuration.",
+		Short: "Run a member: this host's database server and its manager",
+		Long: "Run a member of a cluster: create or copy its database, start its server, take part in elections, and serve health checks.\n\n" +
+			"  SIGTERM  hands over to another member, then stops the server; a second SIGTERM exits immediately\n" +
+			"  SIGUSR1  stops only the manager; the server keeps running, and the next manager adopts it\n" +
+			"  SIGHUP   reloads the configuration\n\n" +
+			"docs/member.md describes every configuration key.",
 		Example: "  gausskit member -c /etc/gausskit/member.yaml\n  gausskit member --check -c new.yaml",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -43,7 +43,7 @@ func (p *program) memberCommand() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "only read the configuration, and say what is wrong with it; with -o json, what was read")
+	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and exit; with -o json, also print it")
 	return cmd
 }
 

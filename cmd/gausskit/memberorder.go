@@ -23,7 +23,7 @@ func (p *program) reinitCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "reinit MEMBER",
-		Short: "Throw a standby's data away and copy it anew",
+		Short: "Discard a standby's data and copy it again",
 		Args:  count(1, 1, "one member"),
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "proceed even if too few other members have its confirmed writes; move data of another database aside")
@@ -37,11 +37,11 @@ func (p *program) removeCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "remove MEMBER",
-		Short: "Forget a member that never returns",
-		Long:  "Forget a member that never returns, and remove its vote in the embedded store. To forget the whole cluster: gausskit forget.",
+		Short: "Remove a member permanently",
+		Long:  "Remove a member that will not return, and its vote in the embedded store. To remove a whole cluster, use gausskit forget.",
 		Args:  count(1, 1, "one member"),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "also one that the synchronous set counts on, or the last primary: its writes may be lost")
+	cmd.Flags().BoolVar(&force, "force", false, "remove even a required synchronous standby or the last primary; its writes may be lost")
 	return p.alsoRemovesVote(p.gives(cmd, readLimit, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderRemove, Member: m, Force: force, Reason: reason}, err
@@ -52,24 +52,24 @@ func (p *program) downtimeCommand() *cobra.Command {
 	until, end, force := "", false, false
 	cmd := &cobra.Command{
 		Use:   "downtime MEMBER",
-		Short: "Begin or end work on a member: it is left alone, and raises no alarms",
-		Long: "Say that somebody works on a member. Until the end it is not promoted, started or copied, writes do\n" +
-			"not wait for it, and it raises no alarms.",
+		Short: "Start or end maintenance on a member",
+		Long: "Mark a member as under maintenance. Until the downtime ends, the member is not promoted, started or copied,\n" +
+			"commits do not wait for it, and it raises no alarms.",
 		Example: "  gausskit downtime m2 --reason \"new disk\" --until 2h\n  gausskit downtime m2 --end",
 		Args:    count(1, 1, "one member"),
 	}
-	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends by itself: "+whenHelp)
-	cmd.Flags().BoolVar(&end, "end", false, "the work is done")
-	cmd.Flags().BoolVar(&force, "force", false, "also when writes have to wait without it, or replace the downtime that there is")
+	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends automatically: "+whenHelp)
+	cmd.Flags().BoolVar(&end, "end", false, "end the downtime")
+	cmd.Flags().BoolVar(&force, "force", false, "proceed even if commits block without this member, or replace an existing downtime")
 	return p.gives(cmd, readLimit, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		if end && (until != "" || force) {
-			err = usage(errors.New("--end takes neither --until nor --force"))
+			err = usage(errors.New("--end cannot be combined with --until or --force"))
 		}
 		if end || err != nil {
 			return ha.Order{Kind: ha.OrderEndDowntime, Member: m, Reason: reason}, err
 		}
-		if reason, err = p.reasoned(reason, "Why? "); err != nil {
+		if reason, err = p.reasoned(reason, "Reason: "); err != nil {
 			return ha.Order{}, err
 		}
 		when, err := parseOptionalWhen(until, time.Now())
@@ -82,17 +82,17 @@ func (p *program) restartCommand() *cobra.Command {
 	var f orderFlags
 	cmd := &cobra.Command{
 		Use:   "restart [MEMBER...]",
-		Short: "Restart servers, one after the other",
-		Long: "Restart the servers of the members that are named, or with --pending of all whose changed parameters\n" +
-			"wait for it, in the order in which no standby ever has less room than its primary. The primary's server\n" +
-			"is restarted in place, and only with --primary: writes stand still meanwhile.",
+		Short: "Restart servers one at a time",
+		Long: "Restart the named members' servers or, with --pending, all that need a restart to apply changed parameters.\n" +
+			"The order keeps limits such as max_connections on each standby at or above the primary's. The primary is\n" +
+			"restarted only with --primary. It restarts in place, and writes are unavailable until it is back.",
 		Example: "  gausskit restart m2\n  gausskit restart --pending --primary",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := p.find(cmd); err != nil {
 				return err
 			}
 			if pending == (len(args) > 0) {
-				return usage(errors.New("restart wants members, or --pending"))
+				return usage(errors.New("restart needs member names or --pending"))
 			}
 			members := make([]ha.MemberID, len(args))
 			for i := range args {
@@ -118,8 +118,8 @@ func (p *program) restartCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&pending, "pending", false, "all servers whose changed parameters wait for a restart")
-	cmd.Flags().BoolVar(&primary, "primary", false, "the primary's server, too")
+	cmd.Flags().BoolVar(&pending, "pending", false, "restart all servers that have a pending restart")
+	cmd.Flags().BoolVar(&primary, "primary", false, "allow restarting the primary")
 	f.add(cmd, ha.DefaultRestartOrder+time.Minute)
 	return cmd
 }
@@ -135,10 +135,10 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 		next, note := status.RestartOrder(), ""
 		if at := slices.Index(next, status.Primary); at >= 0 && !primary {
 			next = next[:at] // who comes later waits for the primary
-			note = fmt.Sprintf("; %s, the primary, waits for it: --primary restarts its server, too", status.Primary)
+			note = fmt.Sprintf("; the primary, %s, still needs a restart: add --primary", status.Primary)
 		}
 		if len(next) == 0 && done == 0 && note == "" {
-			_, err := fmt.Fprintln(p.out, "no server waits for a restart")
+			_, err := fmt.Fprintln(p.out, "no server needs a restart")
 			return err
 		}
 		if len(next) == 0 {
@@ -146,10 +146,10 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 			return err
 		}
 		if done > 2*len(status.Members) { // a member can come twice, see RestartOrder
-			return fmt.Errorf("%s: a restart is pending again after each restart: look at its server's log", next[0])
+			return fmt.Errorf("%s: a restart is still pending after repeated restarts; check its server's log", next[0])
 		}
 		if done == 0 && len(next) > 1 {
-			fmt.Fprintf(p.errOut, "Servers that wait for a restart, in this order: %s\n", names(next))
+			fmt.Fprintf(p.errOut, "Servers to restart, in this order: %s\n", names(next))
 		}
 		order := p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: next[0], Primary: primary, Reason: f.reason})
 		if err := p.carryOut(ctx, admin, order, f); err != nil || f.dryRun {

@@ -43,7 +43,7 @@ func (o *options) add(flags *pflag.FlagSet) {
 	flags.StringVar(&o.etcd, "etcd", "", "`addresses` of etcd, separated by commas ($GAUSSKIT_ETCD)")
 	flags.StringVar(&o.prefix, "prefix", "", "`prefix` of gausskit's keys in etcd ($GAUSSKIT_PREFIX, default "+member.DefaultPrefix+")")
 	flags.StringVar(&o.cluster, "cluster", "", "`name` of the cluster ($GAUSSKIT_CLUSTER)")
-	flags.StringVarP(&o.output, "output", "o", outputTable, "`format` of the answer: table or json")
+	flags.StringVarP(&o.output, "output", "o", outputTable, "output `format`: table or json")
 }
 
 // complete fills in from the environment what the command line leaves open.
@@ -72,7 +72,7 @@ func (p *program) find(cmd *cobra.Command) error {
 	if path := cmp.Or(o.config, defaultConfig); o.config != "" || o.etcd == "" {
 		file, err := readMember(path)
 		if errors.Is(err, fs.ErrNotExist) && o.config == "" {
-			return usage(fmt.Errorf("no store is named: give --etcd and --cluster, or -c with a member's configuration file (%s is not there)", path))
+			return usage(fmt.Errorf("no store is configured: use --etcd and --cluster, or -c with a member's configuration file (%s does not exist)", path))
 		} else if err != nil {
 			return usage(err)
 		}
@@ -141,7 +141,7 @@ func (p *program) withStore(ctx context.Context, ask func(context.Context, dcs.S
 // admin is the operator's hand on the cluster that the options name.
 func (p *program) admin(store dcs.Store) (*ha.Admin, error) {
 	if p.options.cluster == "" {
-		return nil, usage(errors.New("no cluster is named: give --cluster, or set GAUSSKIT_CLUSTER; gausskit list shows the clusters of the store"))
+		return nil, usage(errors.New("no cluster is selected: use --cluster, or set GAUSSKIT_CLUSTER; gausskit list shows the clusters in the store"))
 	}
 	return ha.NewAdmin(store, p.options.cluster, p.actor()), nil
 }

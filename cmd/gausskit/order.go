@@ -26,10 +26,10 @@ type orderFlags struct {
 }
 
 func (f *orderFlags) add(cmd *cobra.Command, limit time.Duration) {
-	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for a confirmation")
-	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and its risk, and change nothing")
-	cmd.Flags().StringVar(&f.reason, "reason", "", "`why`, for the record")
-	cmd.Flags().DurationVar(&f.limit, "timeout", limit, "how long to wait until it is done; 0 is for ever")
+	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and its risk without changing anything")
+	cmd.Flags().StringVar(&f.reason, "reason", "", "`text` to record as the reason")
+	cmd.Flags().DurationVar(&f.limit, "timeout", limit, "how long to wait for the operation; 0 waits forever")
 }
 
 // gives makes a command one that gives an order. The order is made of the arguments each
@@ -142,9 +142,9 @@ func writePlan(p *program, w io.Writer, plan *ha.Plan) {
 	switch {
 	case plan.Loss == (ha.Loss{}):
 	case plan.Loss.Kind == ha.LossSafe:
-		fmt.Fprintln(w, "Nothing is lost.")
+		fmt.Fprintln(w, "No acknowledged writes will be lost.")
 	default:
-		p.wrapped(w, "What is lost: ", plain(plan.Loss.String()), plainStyle)
+		p.wrapped(w, "Data loss: ", plain(plan.Loss.String()), plainStyle)
 	}
 }
 
@@ -198,7 +198,7 @@ func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 	text := "done"
 	switch {
 	case answer.Code == ha.AnswerScheduled:
-		text = fmt.Sprintf("scheduled for %s; gausskit cancel calls it off", plan.Order.At.Local().Format(time.DateTime))
+		text = fmt.Sprintf("scheduled for %s; to cancel it, run gausskit cancel", plan.Order.At.Local().Format(time.DateTime))
 	case plan.Order.Kind == ha.OrderSwitchover || plan.Order.Kind == ha.OrderFailover || plan.Order.Kind == ha.OrderTakeOver:
 		text = fmt.Sprintf("%s is the primary, term %s", answer.Primary, answer.Term)
 	case answer.End != 0:
@@ -216,7 +216,7 @@ func notConfirmed(why string) error {
 // confirm asks a person, and is an error unless the answer is yes.
 func (p *program) confirm(question string) error {
 	if !p.screen.in {
-		return notConfirmed(": nobody can be asked, because standard input is no terminal; --yes agrees to the plan, --dry-run only shows it")
+		return notConfirmed(": standard input is not a terminal; use --yes to accept the plan, or --dry-run to show it")
 	}
 	line, err := p.ask(question + " [y/N] ")
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -261,7 +261,7 @@ func count(least, most int, what string) cobra.PositionalArgs {
 		if len(args) >= least && len(args) <= most {
 			return nil
 		}
-		return usage(fmt.Errorf("%s wants %s, and got %d arguments", cmd.CommandPath(), what, len(args)))
+		return usage(fmt.Errorf("%s expects %s, but got %d arguments", cmd.CommandPath(), what, len(args)))
 	}
 }
 

@@ -42,7 +42,7 @@ func TestNothingHappensUnconfirmed(t *testing.T) {
 	l := newLab(t, "m1", "m2", "m3")
 	first := l.status().Primary
 	l.run("switchover", "--dry-run").wants(t, exitDone, "switchover of orders from "+string(first), "\n  1. ")
-	l.run("switchover").wants(t, exitRefused, "--yes agrees to the plan")
+	l.run("switchover").wants(t, exitRefused, "--yes to accept the plan")
 	l.answer("n\n", "switchover").wants(t, exitRefused, "Go ahead? [y/N]", "nothing was changed")
 	l.answer("", "switchover").wants(t, exitRefused, "nothing was changed")
 	if now := l.status(); now.Primary != first || now.Term != 1 {
@@ -93,21 +93,21 @@ func TestRefusalsHaveTheirCode(t *testing.T) {
 			t.Errorf("%s: %v: %v", args, err, got)
 		}
 	}
-	l.run("switchover", "orders").wants(t, exitRefused, "gausskit list shows the members")
+	l.run("switchover", "orders").wants(t, exitRefused, "gausskit list to see the members")
 }
 
 func TestPauseHasAReason(t *testing.T) {
 	l := newLab(t, "m1", "m2")
-	l.answer("new \x1b[31mkernel\ny\n", "pause", "--until", "2h").wants(t, exitDone, "Why? ", "done")
+	l.answer("new \x1b[31mkernel\ny\n", "pause", "--until", "2h").wants(t, exitDone, "Reason: ", "done")
 	l.run("status").wants(t, exitDone, `by anna since`, `new \x1b[31mkernel`)
 	if s := l.status(); s.Pause == nil || s.Pause.Until == 0 {
 		t.Errorf("%+v", s.Pause)
 	}
-	l.run("switchover", "--at", "2h", "-y").wants(t, exitDone, "gausskit cancel calls it off")
+	l.run("switchover", "--at", "2h", "-y").wants(t, exitDone, "to cancel it, run gausskit cancel")
 	l.run("cancel", "-y").wants(t, exitDone)
 	l.run("resume", "-y").wants(t, exitDone)
 	l.run("pause", "-y").wants(t, exitRefused, "needs a reason", "--reason")
-	l.run("pause", "--until", "tomorrow", "--reason", "x").wants(t, exitUsage, `"tomorrow" is no time`)
+	l.run("pause", "--until", "tomorrow", "--reason", "x").wants(t, exitUsage, `invalid time "tomorrow"`)
 }
 
 func TestDowntimeBeginsAndEnds(t *testing.T) {
@@ -127,21 +127,21 @@ func TestDowntimeBeginsAndEnds(t *testing.T) {
 
 func TestRestartPending(t *testing.T) {
 	l := newLab(t, "m1", "m2", "m3")
-	l.run("restart", "--pending", "-y").wants(t, exitDone, "no server waits for a restart")
-	l.run("restart").wants(t, exitUsage, "restart wants members, or --pending")
+	l.run("restart", "--pending", "-y").wants(t, exitDone, "no server needs a restart")
+	l.run("restart").wants(t, exitUsage, "restart needs member names or --pending")
 	for _, m := range []ha.MemberID{"m1", "m2", "m3"} {
 		l.servers.Server(m).ChangeSetting()
 	}
 	l.eventually(func(s *ha.ClusterStatus) bool { return len(s.RestartOrder()) == 3 })
 	primary := string(l.status().Primary)
-	l.run("restart", "--pending", "-y").wants(t, exitDone, "2 servers restarted; "+primary+", the primary, waits for it")
+	l.run("restart", "--pending", "-y").wants(t, exitDone, "2 servers restarted; the primary, "+primary+", still needs a restart")
 	l.run("restart", "--pending", "--primary", "-y").wants(t, exitDone, "1 servers restarted\n")
 }
 
 func TestSettingsAreEdited(t *testing.T) {
 	l := newLab(t, "m1", "m2")
 	l.run("edit-config", "--set", "TTL=8s", "--set", "durability.quorum=false", "--set", "Durability.K=0", "-y").wants(t, exitDone, "TTL: 5s -> 8s", "Durability.K: 1 -> 0", "fewer copies")
-	l.run("edit-config", "--set", "ttl=8s", "-y").wants(t, exitRefused, "these are the settings already")
+	l.run("edit-config", "--set", "ttl=8s", "-y").wants(t, exitRefused, "the cluster already has these settings")
 	l.run("edit-config", "--set", "ttl=", "-y", "--reason", "the default will do").wants(t, exitDone, "TTL: 8s -> 5s")
 	l.run("history", "--settings").wants(t, exitDone, "change 1", "change 2", "the default will do", "TTL: 5s -> 8s")
 	l.run("edit-config", "--undo", "1", "-y").wants(t, exitDone, "put back what was before change 1")
@@ -196,7 +196,7 @@ func TestEditorLosesNoChange(t *testing.T) {
 	if err := admin.SetConfig(t.Context(), func(s *ha.Settings) { s.Approve = true }); err != nil {
 		t.Fatal(err)
 	}
-	if plan, err := e.plan(t.Context()); codeOf(err) != exitRefused || !strings.Contains(err.Error(), "somebody has changed the settings meanwhile") {
+	if plan, err := e.plan(t.Context()); codeOf(err) != exitRefused || !strings.Contains(err.Error(), "the settings were modified while you were editing") {
 		t.Errorf("%+v, %v", plan, err)
 	}
 }

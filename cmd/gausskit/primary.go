@@ -20,13 +20,13 @@ func (p *program) switchoverCommand() *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{
 		Use:   "switchover [MEMBER]",
-		Short: "Make another member the primary; nothing is lost",
-		Long: "Make a member the primary, or the best one when none is named. Nothing is lost, and writes stand\n" +
-			"still for a moment. With --at the primary does it at that time, at most 15 minutes late.",
+		Short: "Make another member the primary, without data loss",
+		Long: "Make the named member the primary, or by default the best candidate. No data is lost; writes are unavailable\n" +
+			"for a moment. With --at, the switchover starts at that time, or is dropped if it cannot start within 15 minutes.",
 		Example: "  gausskit switchover m2\n  gausskit switchover --at 03:00",
 		Args:    count(0, 1, "at most one member"),
 	}
-	cmd.Flags().StringVar(&at, "at", "", "`time` to do it: "+whenHelp)
+	cmd.Flags().StringVar(&at, "at", "", "`time` at which to switch over: "+whenHelp)
 	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
 		to, err := memberOf(args)
 		if err != nil {
@@ -41,14 +41,14 @@ func (p *program) failoverCommand() *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
 		Use:   "failover [MEMBER]",
-		Short: "Make another member the primary without the old one's help",
-		Long: "Make a member the primary, or the best one when none is named, although the old primary does not\n" +
-			"help. Its server is stopped at once if its manager lives. With asynchronous replication acknowledged\n" +
-			"writes can be lost; the plan says how many bytes of WAL at least. While all is well, switchover loses\n" +
-			"nothing.",
+		Short: "Promote another member without waiting for the primary",
+		Long: "Promote the named member, or by default the best candidate, without the old primary's cooperation. If the old\n" +
+			"primary's manager is running, it stops its server immediately. With asynchronous replication, acknowledged\n" +
+			"writes can be lost; the plan shows a lower bound in bytes of WAL. On a healthy cluster use switchover, which\n" +
+			"loses nothing.",
 		Args: count(0, 1, "at most one member"),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "also to a member that lags or is tagged never to be promoted: acknowledged writes may be lost")
+	cmd.Flags().BoolVar(&force, "force", false, "allow a member that lags or is tagged neverPromote; acknowledged writes may be lost")
 	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
 		to, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderFailover, To: to, Force: force, Reason: reason}, err
@@ -58,7 +58,7 @@ func (p *program) failoverCommand() *cobra.Command {
 func (p *program) approveCommand() *cobra.Command {
 	return p.gives(&cobra.Command{
 		Use:   "approve",
-		Short: "Let the automatic failover happen that waits for it",
+		Short: "Approve a pending automatic failover",
 		Args:  noArguments,
 	}, readLimit, func(_ []string, reason string) (ha.Order, error) {
 		return ha.Order{Kind: ha.OrderApprove, Reason: reason}, nil
@@ -68,7 +68,7 @@ func (p *program) approveCommand() *cobra.Command {
 func (p *program) cancelCommand() *cobra.Command {
 	return p.gives(&cobra.Command{
 		Use:   "cancel",
-		Short: "Call the scheduled switchover off",
+		Short: "Cancel the scheduled switchover",
 		Args:  noArguments,
 	}, readLimit, func(_ []string, reason string) (ha.Order, error) {
 		return ha.Order{Kind: ha.OrderCancel, Reason: reason}, nil
@@ -79,14 +79,14 @@ func (p *program) pauseCommand() *cobra.Command {
 	until, force := "", false
 	cmd := &cobra.Command{
 		Use:     "pause",
-		Short:   "Stop all automatic changes: no failover, no restart of a server",
+		Short:   "Pause automation: no failovers and no automatic server restarts",
 		Example: "  gausskit pause --reason \"new kernel\" --until 2h",
 		Args:    noArguments,
 	}
-	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends by itself: "+whenHelp)
-	cmd.Flags().BoolVar(&force, "force", false, "replace the pause that there is")
+	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends automatically: "+whenHelp)
+	cmd.Flags().BoolVar(&force, "force", false, "replace an existing pause")
 	return p.gives(cmd, readLimit, func(_ []string, reason string) (ha.Order, error) {
-		reason, err := p.reasoned(reason, "Why? ")
+		reason, err := p.reasoned(reason, "Reason: ")
 		if err != nil {
 			return ha.Order{}, err
 		}
@@ -98,7 +98,7 @@ func (p *program) pauseCommand() *cobra.Command {
 func (p *program) resumeCommand() *cobra.Command {
 	return p.gives(&cobra.Command{
 		Use:   "resume",
-		Short: "End the pause",
+		Short: "Resume automation after a pause",
 		Args:  noArguments,
 	}, readLimit, func(_ []string, reason string) (ha.Order, error) {
 		return ha.Order{Kind: ha.OrderResume, Reason: reason}, nil

@@ -14,7 +14,7 @@ import (
 func (p *program) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "gausskit",
-		Short: "High availability for openGauss and PostgreSQL: look at clusters, give orders, run a member",
+		Short: "High availability for openGauss and PostgreSQL: inspect and operate clusters, or run a member",
 		// Errors are written in one place, and a mistake in a command line does not
 		// bury its message below a page of help.
 		Version:       version(),
@@ -27,7 +27,7 @@ func (p *program) root() *cobra.Command {
 			if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 				hint = "; did you mean " + strings.Join(near, " or ") + "?"
 			}
-			return usage(fmt.Errorf("there is no command %q%s", args[0], hint))
+			return usage(fmt.Errorf("unknown command %q%s", args[0], hint))
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -38,16 +38,16 @@ func (p *program) root() *cobra.Command {
 		id, title string
 		commands  []*cobra.Command
 	}{
-		{"look", "Look:", []*cobra.Command{p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand()}},
-		{"primary", "Who is primary:", []*cobra.Command{p.switchoverCommand(), p.cancelCommand(), p.failoverCommand(), p.approveCommand()}},
-		{"cluster", "The cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.editConfigCommand(), p.forgetCommand()}},
-		{"store", "The embedded store:", []*cobra.Command{p.storeCommand()}},
-		{"sites", "Two sites:", []*cobra.Command{p.sdrCommand()}},
-		{"member", "One member:", []*cobra.Command{p.restartCommand(), p.reinitCommand(), p.downtimeCommand(), p.removeCommand()}},
-		{"special", "Special clusters:", []*cobra.Command{
+		{"look", "Inspect:", []*cobra.Command{p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand()}},
+		{"primary", "Change the primary:", []*cobra.Command{p.switchoverCommand(), p.cancelCommand(), p.failoverCommand(), p.approveCommand()}},
+		{"cluster", "Manage the cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.editConfigCommand(), p.forgetCommand()}},
+		{"store", "Manage the embedded store:", []*cobra.Command{p.storeCommand()}},
+		{"sites", "Disaster recovery:", []*cobra.Command{p.sdrCommand()}},
+		{"member", "Manage a member:", []*cobra.Command{p.restartCommand(), p.reinitCommand(), p.downtimeCommand(), p.removeCommand()}},
+		{"special", "DCF, migration and standby clusters:", []*cobra.Command{
 			p.runModeCommand(), p.groupCommand(), p.takeOverCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
 		}},
-		{"host", "On a member's host:", []*cobra.Command{p.demoCommand(), p.memberCommand(), p.lintCommand(), p.volumeCommand()}},
+		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.memberCommand(), p.lintCommand(), p.volumeCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})
 		for _, c := range group.commands {

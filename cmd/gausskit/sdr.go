@@ -37,20 +37,20 @@ type sdrTask struct {
 }
 
 var sdrTasks = [...]sdrTask{ // read-only
-	{name: "start", mode: true, short: "Make one of two clusters the copy of the other, at another site", make: startTask,
-		long: "Let the standby site copy the primary one and follow it. All data of the standby site are replaced. A\n" +
-			"site that was replaced by a failover comes back in the same way; only what differs is copied then.\n" +
-			"With -m primary this cluster keeps its clients, with -m disaster_standby it becomes the copy."},
-	{name: "switchover", mode: true, short: "Exchange the two sites; nothing is lost", make: switchoverTask,
-		long: "Make the standby site the primary one and the other way round. Writes stand still meanwhile, and nothing\n" +
-			"that was acknowledged is lost. -m is what this cluster is to be afterwards."},
-	{name: "failover", short: "Let this site take over without the other one's help", make: failoverTask,
-		long: "Make this standby site the primary one. What it has not received is lost: how much is said before. The\n" +
-			"other site is kept from accepting writes first. When it cannot be reached, say so with --lost: if it\n" +
-			"accepts writes all the same, there are two databases."},
-	{name: "stop", short: "End the relation: the primary site goes on alone", make: stopTask,
-		long: "Let the other site in no longer, and forget it. That one keeps its data and accepts no writes, until a\n" +
-			"failover or a start makes something of it. With --lost the other site is left as it is."},
+	{name: "start", mode: true, short: "Start replication from one cluster to a cluster at another site", make: startTask,
+		long: "Copy the primary site to the standby site and start replication. All data on the standby site is replaced.\n" +
+			"A site that was replaced by a failover rejoins in the same way; then only the differences are copied.\n" +
+			"With -m primary this cluster keeps serving clients; with -m disaster_standby it becomes the copy."},
+	{name: "switchover", mode: true, short: "Swap the roles of the two sites, without data loss", make: switchoverTask,
+		long: "Swap the roles of the primary site and the standby site. Writes are unavailable during the switchover, and no\n" +
+			"acknowledged write is lost. -m is this cluster's new role."},
+	{name: "failover", short: "Promote this site without waiting for the other one", make: failoverTask,
+		long: "Promote this standby site. WAL that it has not received is lost; the plan shows how much. The other site is\n" +
+			"first prevented from accepting writes. If it is unreachable, use --lost; should it still accept writes, the\n" +
+			"two databases will diverge."},
+	{name: "stop", short: "Stop replication between the sites; the primary site continues alone", make: stopTask,
+		long: "Revoke the standby site's access and unregister it. That site keeps its data and stays read-only until you run\n" +
+			"failover or start on it. With --lost, the other site is not changed."},
 }
 
 // sdrCommand is "gausskit sdr" with all below it.
@@ -59,9 +59,9 @@ func (p *program) sdrCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sdr",
 		Short: "Disaster recovery between two clusters at two sites",
-		Long: "Keep a second cluster, at another site, that can take over. The words are those of openGauss's gs_sdr and\n" +
-			"gs_ddr, and their form works as well: gausskit sdr -t switchover -m primary. The local cluster is the one that the flags or\n" +
-			"a member's configuration name, or with -X one that openGauss's own tools run.",
+		Long: "Maintain a standby cluster at another site. The commands match those of openGauss's gs_sdr and gs_ddr, whose\n" +
+			"syntax also works: gausskit sdr -t switchover -m primary. The local cluster is selected by the flags or a\n" +
+			"member file; use -X for a cluster that is managed by openGauss's own tools.",
 		Example: "  gausskit sdr start -m primary --partner south --partner-etcd 10.2.0.1:2379\n" +
 			"  gausskit sdr query\n  gausskit sdr switchover -m disaster_standby\n" +
 			"  gausskit sdr query -X north.xml --partner-xml south.xml",
@@ -74,10 +74,10 @@ func (p *program) sdrCommand() *cobra.Command {
 		},
 	}
 	flags := cmd.PersistentFlags()
-	flags.StringVarP(&f.mode, "mode", "m", "", "what this cluster is to be: "+gssdr.ModePrimary+" or "+gssdr.ModeStandby)
-	flags.StringVar(&f.timeout, "time-out", "0", "how long to wait, in `seconds` or as 2h; 0 is for ever")
-	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmations")
-	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and what it would find, and change nothing")
+	flags.StringVarP(&f.mode, "mode", "m", "", "this cluster's new role: "+gssdr.ModePrimary+" or "+gssdr.ModeStandby)
+	flags.StringVar(&f.timeout, "time-out", "0", "how long to wait, in `seconds` or as a duration such as 2h; 0 waits forever")
+	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
+	flags.BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and the results of its checks without changing anything")
 	f.sites.add(flags)
 	cmd.Flags().StringVarP(&f.task, "task", "t", "", "the `task`, as for gs_sdr: start, stop, switchover, failover or query")
 	for _, t := range sdrTasks {
@@ -89,10 +89,10 @@ func (p *program) sdrCommand() *cobra.Command {
 			RunE: func(cmd *cobra.Command, _ []string) error { return p.runSDR(cmd, t.name, f) }})
 	}
 	for _, c := range []struct{ name, short string }{
-		{sdrQuery, "Show both sites, what a failover would lose, and what is under way"},
-		{sdrToken, "Print where this site stands, for the program of the other one"},
-		{sdrResume, "Go on with a task that was broken off"},
-		{sdrAbort, "Take back a task that was broken off"},
+		{sdrQuery, "Show both sites, what a failover would lose, and any task in progress"},
+		{sdrToken, "Print this site's state as a token for gausskit sdr on the other site"},
+		{sdrResume, "Resume an interrupted task"},
+		{sdrAbort, "Roll back an interrupted task"},
 	} {
 		cmd.AddCommand(&cobra.Command{Use: c.name, Short: c.short, Args: noArguments,
 			RunE: func(cmd *cobra.Command, _ []string) error { return p.runSDR(cmd, c.name, f) }})
@@ -143,7 +143,7 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 		return p.withSites(ctx, cmd, &f.sites, func(ctx context.Context, local, other sdr.Site) error {
 			t, err := sdr.Unfinished(ctx, local, other)
 			if err == nil && t == nil {
-				return &codedError{exitRefused, errors.New("no task is under way")}
+				return &codedError{exitRefused, errors.New("no task is in progress")}
 			}
 			if err != nil {
 				return err
@@ -156,7 +156,7 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 			continue
 		}
 		if t.mode && f.mode == "" {
-			return usage(fmt.Errorf("%s needs to know what this cluster is to be: give -m %s or -m %s", word, gssdr.ModePrimary, gssdr.ModeStandby))
+			return usage(fmt.Errorf("%s needs this cluster's new role: use -m %s or -m %s", word, gssdr.ModePrimary, gssdr.ModeStandby))
 		}
 		return p.withSites(ctx, cmd, &f.sites, func(ctx context.Context, local, other sdr.Site) error {
 			task, err := t.make(ctx, local, other, f.mode == gssdr.ModePrimary)
@@ -176,7 +176,7 @@ func seconds(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 {
-		return 0, usage(fmt.Errorf("--time-out %q: want seconds, as 1200, or a time, as 20m", text))
+		return 0, usage(fmt.Errorf("--time-out %q: want seconds, such as 1200, or a duration, such as 20m", text))
 	}
 	return d, nil
 }

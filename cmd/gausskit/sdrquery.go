@@ -141,9 +141,9 @@ func (p *program) writeSDR(s *sdr.Status) error {
 	}
 	t.write(p, p.out)
 	if s.Standby != "" {
-		fmt.Fprintf(p.out, "A failover would lose: %s. To apply before it: %s.\n", s.RPO, s.RTO)
+		fmt.Fprintf(p.out, "A failover would lose: %s. WAL to replay first: %s.\n", s.RPO, s.RTO)
 		if !s.Safe.IsZero() {
-			fmt.Fprintf(p.out, "It loses nothing that was acknowledged before %s.\n", s.Safe.Local().Format(time.DateTime))
+			fmt.Fprintf(p.out, "Writes acknowledged before %s are safe.\n", s.Safe.Local().Format(time.DateTime))
 		}
 	}
 	if t := s.Task; t != nil {
@@ -154,7 +154,7 @@ func (p *program) writeSDR(s *sdr.Status) error {
 		if t.Step != "" {
 			text += ", now " + t.Step
 		}
-		p.wrapped(p.out, "Under way: ", plain(text), yellow)
+		p.wrapped(p.out, "In progress: ", plain(text), yellow)
 	}
 	for _, alarm := range s.Alarms {
 		p.wrapped(p.out, "! ", plain(alarm), red)

@@ -27,9 +27,9 @@ type siteFlags struct {
 func (f *siteFlags) add(flags *pflag.FlagSet) {
 	f.toolSites.add(flags)
 	f.memberSites.add(flags)
-	flags.StringVar(&f.name, "partner", "", "`name` of the cluster at the other site; when there is a relation, this one tells")
-	flags.StringVar(&f.token, "token", "", "the other site cannot be reached from here: the `token` that its own gausskit sdr printed, or - to read it")
-	flags.BoolVar(&f.lost, "lost", false, "do without the other site: it does not answer")
+	flags.StringVar(&f.name, "partner", "", "`name` of the cluster at the other site(default: the registered partner)")
+	flags.StringVar(&f.token, "token", "", "`token` printed by gausskit sdr on the other site, if that site is not reachable from here; - reads standard input")
+	flags.BoolVar(&f.lost, "lost", false, "proceed without the other site, which is unreachable")
 }
 
 // askSites is what is done with two sites.
@@ -44,7 +44,7 @@ func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlag
 		}
 	}
 	if given > 1 {
-		return usage(errors.New("--partner-xml, --partner-config and --partner-etcd, --token, --lost: want one of them"))
+		return usage(errors.New("use only one of: --partner-xml; --partner-config or --partner-etcd; --token; --lost"))
 	}
 	if f.xml == "" {
 		return p.withMembers(ctx, cmd, f, ask)
@@ -75,14 +75,14 @@ func (p *program) absent(ctx context.Context, f *siteFlags, local sdr.Site) (sdr
 			return nil, err
 		}
 		if f.name = st.Partner; f.name == "" {
-			return nil, usage(fmt.Errorf("%s has no relation to a cluster at another site: name one with --partner", local.Name()))
+			return nil, usage(fmt.Errorf("%s has no partner cluster: name one with --partner", local.Name()))
 		}
 	}
 	if f.lost {
 		return sdr.Lost(f.name), nil
 	}
 	if f.xml != "" {
-		return nil, usage(fmt.Errorf("how is %s reached? Give --partner-xml, --token or --lost", f.name))
+		return nil, usage(fmt.Errorf("cannot reach %s: use --partner-xml, --token or --lost", f.name))
 	}
 	return nil, nil
 }
@@ -98,7 +98,7 @@ func (p *program) readToken(f *siteFlags) (sdr.Site, error) {
 	}
 	t, err := sdr.ParseToken(text)
 	if err == nil && f.name != "" && f.name != t.Name() {
-		err = fmt.Errorf("--partner is %s, and the token is of %s", f.name, t.Name())
+		err = fmt.Errorf("--partner is %s, but the token is from %s", f.name, t.Name())
 	}
 	if err != nil {
 		return nil, usage(err)

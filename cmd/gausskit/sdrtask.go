@@ -138,15 +138,15 @@ func eventText(e plan.Event) string {
 func (p *program) brokenOff(err error, begun bool) error {
 	switch {
 	case errors.Is(err, plan.ErrOtherPlan):
-		return &codedError{exitRefused, fmt.Errorf("%w. Go on with that one by gausskit sdr resume, or take it back by gausskit sdr abort", err)}
+		return &codedError{exitRefused, fmt.Errorf("%w. Continue that task with gausskit sdr resume, or roll it back with gausskit sdr abort", err)}
 	case errors.Is(err, plan.ErrRefused) && !begun:
 		return notConfirmed("")
 	case !begun:
 		return &codedError{exitRefused, err}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return &codedError{exitUncertain, fmt.Errorf("%w: the same command goes on from there, gausskit sdr abort takes it back", err)}
+		return &codedError{exitUncertain, fmt.Errorf("%w: run the same command to continue, or gausskit sdr abort to roll back", err)}
 	}
-	return &codedError{exitFailed, fmt.Errorf("%w. The same command goes on from there, gausskit sdr abort takes it back", err)}
+	return &codedError{exitFailed, fmt.Errorf("%w. Run the same command to continue, or gausskit sdr abort to roll back", err)}
 }
 
 // reportSDR says how both sites stand after a task.
@@ -163,7 +163,7 @@ func (p *program) reportSDR(ctx context.Context, word string, task sdr.Task, sto
 		return err
 	}
 	if result.Token != "" {
-		fmt.Fprintf(p.out, "For the program of %s: --token '%s'\n", plain(other.Name()), plain(result.Token))
+		fmt.Fprintf(p.out, "For gausskit sdr on %s: --token '%s'\n", plain(other.Name()), plain(result.Token))
 	}
 	last := "Successfully do streaming disaster recovery " + word + "."
 	if storage != "" {

@@ -36,19 +36,19 @@ type toolSites struct {
 }
 
 func (f *toolSites) add(flags *pflag.FlagSet) {
-	flags.StringVarP(&f.xml, "xml", "X", "", "this cluster is run by openGauss's own tools: the `file` with which it was installed")
-	flags.StringVar(&f.theirXML, "partner-xml", "", "the same `file` of the cluster at the other site")
-	flags.StringVarP(&f.user, "user", "U", "", "with -X: the `user` of the database, with the attribute REPLICATION, as whom the standby site streams")
-	flags.StringVar(&f.passwordFile, "password-file", "", "with -X: the `file` that has the user's password in its first line; otherwise it is asked for")
+	flags.StringVarP(&f.xml, "xml", "X", "", "installation XML `file` of this cluster, if openGauss's own tools manage it")
+	flags.StringVar(&f.theirXML, "partner-xml", "", "installation XML `file` of the cluster at the other site")
+	flags.StringVarP(&f.user, "user", "U", "", "with -X: database `user` with the REPLICATION attribute, which the standby site uses to stream")
+	flags.StringVar(&f.passwordFile, "password-file", "", "with -X: `file` whose first line is the user's password (default: prompt for it)")
 	flags.StringVarP(&f.password, "password", "W", "", "")
 	_ = flags.MarkHidden("password") // it was added above
-	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X, on shared storage: how the log reaches the other site, "+string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: as it is, or "+string(gssdr.Dorado)+")")
+	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X, on shared storage: how WAL reaches the other site, "+string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: unchanged, or "+string(gssdr.Dorado)+")")
 }
 
 // toolSites gives the sites of the flags; other is nil when none is named.
 func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr.Site, err error) {
 	if f.password != "" {
-		return nil, nil, usage(errors.New("-W: every user of this machine can read a password on a command line: give --password-file, or type it when asked"))
+		return nil, nil, usage(errors.New("-W: a password on the command line is visible to every user of this host; use --password-file, or type it at the prompt"))
 	}
 	login := sync.OnceValues(func() (gssdr.Login, error) { return p.login(f) })
 	ours, err := installation(f.xml)
@@ -87,7 +87,7 @@ func tellApart(a, b *gssdr.Installation) error {
 			return o.SSHIP == s.SSHIP && cmp.Or(o.SSHPort, 22) == cmp.Or(s.SSHPort, 22)
 		}
 		if slices.ContainsFunc(b.Servers, same) {
-			return fmt.Errorf("both have the machine %s: each site needs its own machines (sshIp1, or else backIp1)", s.SSHIP)
+			return fmt.Errorf("both list the host %s, but each site needs its own hosts (sshIp1, or else backIp1)", s.SSHIP)
 		}
 	}
 	if a.Name == b.Name {
@@ -136,7 +136,7 @@ func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Install
 	case given != "" && given != gssdr.Dorado && given != gssdr.Stream:
 		return usage(fmt.Errorf("--disaster_type %q: want %s or %s", given, gssdr.Dorado, gssdr.Stream))
 	case x.DSSHome == "" && given != "":
-		return usage(fmt.Errorf("--disaster_type is for clusters on shared storage, and %s is none: its file does not say enable_dss", x.Name))
+		return usage(fmt.Errorf("--disaster_type is for clusters on shared storage, but the file of %s does not set enable_dss", x.Name))
 	case x.DSSHome == "":
 		return nil
 	case given != "":
@@ -184,7 +184,7 @@ func (p *program) toolConfig(x gssdr.Installation, partner string, storage gssdr
 // login finds out as whom the standby site streams.
 func (p *program) login(f *siteFlags) (gssdr.Login, error) {
 	if f.user == "" {
-		return gssdr.Login{}, usage(errors.New("as whom does the standby site stream? Give -U with a user who has the attribute REPLICATION"))
+		return gssdr.Login{}, usage(errors.New("the replication user is missing: use -U with a user that has the REPLICATION attribute"))
 	}
 	password, err := p.readPassword(f)
 	if err != nil {

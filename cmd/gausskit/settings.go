@@ -34,7 +34,7 @@ func settingsText(cluster string, s ha.Settings) (string, error) {
 		delete(all, name)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Settings of cluster %s: docs/settings.md has each with its range.\n", cluster)
+	fmt.Fprintf(&b, "# Settings of cluster %s: docs/settings.md lists each one with its range.\n", cluster)
 	if len(given) > 0 {
 		text, err := yaml.Marshal(given)
 		if err != nil {
@@ -43,7 +43,7 @@ func settingsText(cluster string, s ha.Settings) (string, error) {
 		b.Write(text)
 	}
 	if len(all) > 0 {
-		b.WriteString("\n# Left out, so the defaults count:\n")
+		b.WriteString("\n# Not set, so the defaults apply:\n")
 		text, err := yaml.Marshal(all)
 		if err != nil {
 			return "", err
@@ -75,7 +75,7 @@ func parseSettings(text []byte) (ha.Settings, error) {
 		return ha.Settings{}, usage(fmt.Errorf("settings: %s", strings.TrimPrefix(err.Error(), "yaml: ")))
 	}
 	if len(given) == 0 { // a file that is empty by mistake would reset all
-		return ha.Settings{}, usage(errors.New("settings: there are none in it; --set NAME= gives one its default"))
+		return ha.Settings{}, usage(errors.New("the settings file is empty; to reset a setting to its default, use --set NAME="))
 	}
 	return settingsOf(given)
 }
@@ -178,7 +178,7 @@ func merge(into, from map[string]any, path string) error {
 				return err
 			}
 		case deeper && into[name] != nil:
-			return usage(errors.New("--set " + path + ": it has no parts"))
+			return usage(errors.New("--set " + path + ": this setting has no nested keys"))
 		default:
 			into[name] = value
 		}

@@ -71,7 +71,7 @@ func TestSitesChangePlaces(t *testing.T) {
 	got := north.run("follow-cluster", "south", "s1:5432", "s2:5432", "-y", "--reason", "new power supply")
 	got.wants(t, exitDone, "On the other site: gausskit promote-cluster --source-stopped --up-to ")
 	_, next, _ := strings.Cut(strings.TrimSpace(got.out), ": gausskit ")
-	south.run(append(strings.Fields(next), "-y")...).wants(t, exitDone, "Nothing is lost.", "done\n")
+	south.run(append(strings.Fields(next), "-y")...).wants(t, exitDone, "No acknowledged writes will be lost.", "done\n")
 	north.follows()
 	north.run("status").wants(t, exitDone, "orders: standby cluster of south")
 	south.run("status").wants(t, exitDone, "south: primary s")

@@ -81,7 +81,7 @@ func (p *program) statusOf(ctx context.Context, admin *ha.Admin) (ha.ClusterStat
 // noArguments is for commands that take flags only.
 func noArguments(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usage(fmt.Errorf("%s takes no arguments, and %q was given", cmd.CommandPath(), args[0]))
+		return usage(fmt.Errorf("%s takes no arguments, but got %q", cmd.CommandPath(), args[0]))
 	}
 	return nil
 }

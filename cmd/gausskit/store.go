@@ -214,8 +214,8 @@ func (p *program) storeRecoverCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&on, "on", "", "`member` whose node becomes the only voter (default: the one with the newest data)")
 	cmd.Flags().StringVar(&from, "from", "", "snapshot `file` to use instead of that node's data")
-	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for a confirmation")
-	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and its risk, and change nothing")
+	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and its risk without changing anything")
 	cmd.Flags().DurationVar(&f.limit, "timeout", time.Minute, "how long to wait for the new store; 0 waits forever")
 	return cmd
 }

@@ -40,7 +40,7 @@ func (l *linter) together() {
 			l.add(true, d.String())
 		}
 		if len(synced) > 0 {
-			l.add(false, "configuration sync will give the standbys the primary's values, which are others now: "+strings.Join(synced, ", "))
+			l.add(false, "configuration sync will overwrite these standby values with the primary's: "+strings.Join(synced, ", "))
 		}
 	}
 }

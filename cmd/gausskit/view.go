@@ -34,7 +34,7 @@ func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	case s.Term != 0 && s.Primary == "": // its standbys still follow it
 		state = p.paint(yellow, fmt.Sprintf("primary %s, without a lease", s.Reign.Holder))
 	case s.Term == 0 && s.Shadow != nil:
-		state = "looked at by managers in shadow mode, primary " + plain(string(s.Shadow.Primary))
+		state = "observed in shadow mode, primary " + plain(string(s.Shadow.Primary))
 	}
 	term := ""
 	if s.Term != 0 {
@@ -73,11 +73,7 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 		p.wrapped(w, fmt.Sprintf("%-10s ", label), plain(fmt.Sprintf(format, args...)), plainStyle)
 	}
 	if r := &s.Reign; r.Term != 0 {
-		by := strings.Trim(r.Actor+": "+r.Why, ": ")
-		if by != "" {
-			by = ", by " + by
-		}
-		say("since", "%s, because of: %s%s", moment(r.Wall), r.Cause, by)
+		say("since", "%s, cause: %s", moment(r.Wall), termCause(r))
 	}
 	if s.Term != 0 && s.Settings.Arbitration != ha.ArbitrationStorage && s.Source == nil {
 		say("writes", "%s", durability(s))
@@ -86,7 +82,7 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 		say("paused", "%s", pauseText(q))
 	}
 	if q := s.Request; q != nil {
-		say("under way", "%s%s, by %s since %s", q.Kind, target(q.To), q.By, moment(q.Wall))
+		say("running", "%s%s, by %s since %s", q.Kind, target(q.To), q.By, moment(q.Wall))
 	}
 	if q := s.Scheduled; q != nil {
 		say("scheduled", "%s%s at %s, by %s", q.Kind, target(q.To), moment(q.NotBefore), q.By)
@@ -108,7 +104,7 @@ func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 			say("downtime", "%s, by %s since %s%s: %s", m.Name, d.By, moment(d.Wall), until(d.Until), d.Reason)
 		}
 		if o := m.Order; o != nil {
-			say("under way", "%s of %s, by %s since %s", o.Kind, m.Name, o.By, moment(o.Wall))
+			say("running", "%s of %s, by %s since %s", o.Kind, m.Name, o.By, moment(o.Wall))
 		}
 	}
 }
@@ -129,10 +125,10 @@ func durability(s *ha.ClusterStatus) string {
 	}
 	text := mode + ", asynchronous: a failover can lose writes"
 	if d.K > 0 {
-		text = fmt.Sprintf("%s, each is confirmed by %d of the standbys", mode, d.K)
+		text = fmt.Sprintf("%s, each commit is confirmed by %d of the standbys", mode, d.K)
 	}
 	if g := s.Degraded; g != nil {
-		text += fmt.Sprintf("; by %d only since %s", g.K, g.Since.Format(time.DateTime))
+		text += fmt.Sprintf("; degraded to %d since %s", g.K, g.Since.Format(time.DateTime))
 	}
 	return text
 }
@@ -217,7 +213,7 @@ func notes(s *ha.ClusterStatus, m *ha.MemberReport) []string {
 	add(m.Alive && !m.Stale && m.Name != s.Primary && !m.Status.Streaming && m.Status.State == ha.StateStandby, "not streaming")
 	add(m.Alive && m.Status.Upstream != "" && m.Status.Upstream != s.Primary && m.Name != s.Primary, "from %s", m.Status.Upstream)
 	add(m.Downtime != nil, "downtime")
-	add(m.Order != nil, "being changed by order")
+	add(m.Order != nil, "operation in progress")
 	add(m.Status.PendingRestart, "restart pending")
 	return out
 }

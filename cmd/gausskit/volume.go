@@ -30,9 +30,9 @@ func (p *program) volumeCommand() *cobra.Command {
 	f := &volumeFlags{p: p}
 	cmd := &cobra.Command{
 		Use:   "volume",
-		Short: "Look into DSS volume groups without a server: list, check, copy out",
-		Long: "Look into DSS volume groups without a server. Volumes are only read. The groups are those of\n" +
-			"$DSS_HOME/cfg/dss_vg_conf.ini, or one that is made of the devices or images in --volume.",
+		Short: "Inspect DSS volume groups without a server: list, check and copy files",
+		Long: "Inspect DSS volume groups without a server. Volumes are opened read-only. The groups come from\n" +
+			"$DSS_HOME/cfg/dss_vg_conf.ini, or --volume names the devices or images of one group.",
 		Example: "  gausskit volume list +data/base\n  gausskit volume check data\n  gausskit volume copy +data/pg_xlog /tmp/pg_xlog\n" +
 			"  gausskit volume info --volume data0.img --volume data1.img",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -43,8 +43,8 @@ func (p *program) volumeCommand() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.PersistentFlags().StringArrayVar(&f.volumes, "volume", nil, "`device` or image of a group; again for each of its volumes")
-	cmd.PersistentFlags().StringVar(&f.home, "dss-home", "", "`directory` with the configuration of DSS ($DSS_HOME)")
+	cmd.PersistentFlags().StringArrayVar(&f.volumes, "volume", nil, "`device` or image of a group; repeat for each of its volumes")
+	cmd.PersistentFlags().StringVar(&f.home, "dss-home", "", "DSS configuration `directory` ($DSS_HOME)")
 	cmd.AddCommand(f.listCommand(), f.infoCommand(), f.checkCommand(), f.copyCommand())
 	return cmd
 }
@@ -53,7 +53,7 @@ func (p *program) volumeCommand() *cobra.Command {
 func (f *volumeFlags) groups() ([]dss.VG, error) {
 	home := cmp.Or(f.home, f.p.env("DSS_HOME"))
 	if home == "" {
-		return nil, usage(errors.New("no volumes are named: give --volume, or --dss-home, or set DSS_HOME"))
+		return nil, usage(errors.New("no volumes were given: use --volume or --dss-home, or set DSS_HOME"))
 	}
 	vgs, err := dss.OpenVGs(dss.VGsPath(home))
 	if err != nil {
@@ -79,7 +79,7 @@ func (f *volumeFlags) open(name string) (*volume.Group, string, error) {
 	if len(f.volumes) > 0 {
 		g, err := volume.OpenFiles(f.volumes...)
 		if err == nil && group != "" && group != g.Info().Name {
-			err = errors.Join(usage(fmt.Errorf("%s: the volumes are those of group %s", name, g.Info().Name)), g.Close())
+			err = errors.Join(usage(fmt.Errorf("%s: the volumes belong to group %s", name, g.Info().Name)), g.Close())
 		}
 		return g, rest, err
 	}
@@ -152,8 +152,8 @@ func (f *volumeFlags) listCommand() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&all, "recursive", "R", false, "with all that is below")
-	cmd.Flags().BoolVar(&deleted, "deleted", false, "what is left of deleted files instead, named name#number")
+	cmd.Flags().BoolVarP(&all, "recursive", "R", false, "list subdirectories recursively")
+	cmd.Flags().BoolVar(&deleted, "deleted", false, "list the remains of deleted files instead, as name#number")
 	return cmd
 }
 

@@ -70,7 +70,7 @@ func (p *program) writeGroup(g *groupInfo) error {
 	if p.options.output == outputJSON {
 		return p.writeJSON(g)
 	}
-	fmt.Fprintf(p.out, "%s: %s, %s used, %s free, made %s\n", p.paint(bold, "+"+g.Name),
+	fmt.Fprintf(p.out, "%s: %s, %s used, %s free, created %s\n", p.paint(bold, "+"+g.Name),
 		ha.Bytes(g.Size), ha.Bytes(g.Used), ha.Bytes(g.Free), g.Created.Format(time.DateTime))
 	if g.Pending > 0 {
 		fmt.Fprintf(p.out, "%d batches of its redo log are not applied\n", g.Pending)
@@ -91,7 +91,7 @@ func (p *program) writeGroup(g *groupInfo) error {
 func (f *volumeFlags) checkCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check [+GROUP]",
-		Short: "Find everything that is wrong with a group",
+		Short: "Check a group for corruption",
 		Args:  count(0, 1, "at most one group"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd, groupOf(args), func(ctx context.Context, g *volume.Group, _ string) error {
@@ -120,8 +120,8 @@ func (f *volumeFlags) copyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "copy +GROUP/PATH TO",
 		Short: "Copy a file or a directory out of a group",
-		Long:  "Copy a file, or a directory with all that is in it, to a path that does not exist; - is standard output.",
-		Args:  count(2, 2, "a path in a group, and where to"),
+		Long:  "Copy a file, or a directory recursively, to a path that does not exist yet. Use - for standard output.",
+		Args:  count(2, 2, "a path in a group and a destination"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd, args[0], func(ctx context.Context, g *volume.Group, name string) error {
 				if args[1] == "-" {

@@ -25,8 +25,8 @@ func (p *program) watchCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "watch",
 		Short: "Show the cluster live, until Ctrl-C",
-		Long: "Show the cluster and its latest changes live, until Ctrl-C. Where the output is no terminal each change\n" +
-			"is a line, with -o json a whole status.",
+		Long: "Show the cluster and its latest changes live, until Ctrl-C. If the output is not a terminal, print one line\n" +
+			"per change, or with -o json the full status.",
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := p.find(cmd); err != nil {
@@ -128,12 +128,12 @@ func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 	if err != nil {
 		if l.problem == nil {
 			l.since = now
-			l.events = append(l.events, event{now, "the store does not answer: " + err.Error()})
+			l.events = append(l.events, event{now, "the store is unavailable: " + err.Error()})
 		}
 		l.problem = err
 	} else {
 		if l.problem != nil {
-			l.events = append(l.events, event{now, "the store answers again"})
+			l.events = append(l.events, event{now, "the store is available again"})
 		}
 		l.problem = nil
 		next := ha.StatusOf(p.options.cluster, c)
@@ -185,10 +185,10 @@ func (p *program) screenLines(l *live, width, height int) []string {
 		p.writeAlarms(&b, l.status)
 	}
 	if l.problem != nil {
-		p.wrapped(&b, "! ", fmt.Sprintf("the store does not answer since %s, so this may be old: %v", l.since.Format(time.TimeOnly), l.problem), red)
+		p.wrapped(&b, "! ", fmt.Sprintf("the store has been unavailable since %s, so this view may be outdated: %v", l.since.Format(time.TimeOnly), l.problem), red)
 	}
 	lines := strings.Split(strings.TrimSuffix(b.String(), "\n"), "\n")
-	foot := time.Now().Format(time.TimeOnly) + "  Ctrl-C ends"
+	foot := time.Now().Format(time.TimeOnly) + "  Ctrl-C exits"
 	if room := height - len(lines) - 3; room > 0 && len(l.events) > 0 {
 		lines = append(lines, "")
 		for _, e := range l.events[max(0, len(l.events)-room):] {
@@ -241,18 +241,18 @@ func changes(old, now *ha.ClusterStatus) []string {
 		j := slices.IndexFunc(old.Members, func(x ha.MemberReport) bool { return x.Name == m.Name })
 		switch {
 		case j < 0:
-			add("%s is new", m.Name)
+			add("%s joined the cluster", m.Name)
 		case old.Members[j].Alive && !m.Alive:
-			add("%s: its manager is gone", m.Name)
+			add("%s: its manager is not running", m.Name)
 		case !old.Members[j].Alive && m.Alive:
-			add("%s: its manager is there, state %s", m.Name, m.Status.State)
+			add("%s: its manager is running, state %s", m.Name, m.Status.State)
 		case old.Members[j].Status.State != m.Status.State:
 			add("%s: %s", m.Name, m.Status.State)
 		}
 	}
 	for i := range old.Members {
 		if name := old.Members[i].Name; !slices.ContainsFunc(now.Members, func(m ha.MemberReport) bool { return m.Name == name }) {
-			add("%s is no member any more", name)
+			add("%s was removed from the cluster", name)
 		}
 	}
 	commits := func(s *ha.ClusterStatus) bool {
@@ -261,9 +261,9 @@ func changes(old, now *ha.ClusterStatus) []string {
 	}
 	switch {
 	case commits(now) && (!commits(old) || old.Primary != now.Primary):
-		add("%s is the primary, term %s, and takes writes", now.Primary, now.Term)
+		add("%s is the primary, term %s, and accepts writes", now.Primary, now.Term)
 	case commits(old) && !commits(now):
-		add("no server takes writes")
+		add("no server accepts writes")
 	}
 	return out
 }
@@ -278,7 +278,7 @@ func alarmChanges(old, now *ha.ClusterStatus) []string {
 		case old.Pause == nil && now.Pause != nil:
 			out = append(out, fmt.Sprintf("paused by %s: %s", now.Pause.By, now.Pause.Reason))
 		case old.Pause != nil && now.Pause == nil:
-			out = append(out, "the pause is over")
+			out = append(out, "the cluster is no longer paused")
 		}
 	}
 	after := now.ActiveAlarms()

@@ -53,7 +53,7 @@ func TestWatchTellsChanges(t *testing.T) {
 	l.follow(screen{}, `"primary":"m1"`, "-o", "json")
 
 	l.env["NO_COLOR"] = "1"
-	seen := l.follow(screen{out: true, size: func() (int, int, bool) { return 60, 12, true }}, "Ctrl-C ends")
+	seen := l.follow(screen{out: true, size: func() (int, int, bool) { return 60, 12, true }}, "Ctrl-C exits")
 	if !strings.HasPrefix(seen, "\x1b[?1049h") || !strings.Contains(seen, "\x1b[?25h\x1b[?1049l") {
 		t.Errorf("the terminal is not given back: %q", seen)
 	}
@@ -86,7 +86,7 @@ func TestWatchSaysWhatIsOld(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if shown := strings.Join(p.screenLines(&view, 100, 30), "\n"); !strings.Contains(shown, "so this may be old: no leader") || !strings.Contains(shown, "primary m1") {
+	if shown := strings.Join(p.screenLines(&view, 100, 30), "\n"); !strings.Contains(shown, "so this view may be outdated: no leader") || !strings.Contains(shown, "primary m1") {
 		t.Error(shown)
 	}
 	if n := len(view.events); n != 2 { // the alarm, and the store once

@@ -9,7 +9,7 @@ import (
 )
 
 // whenHelp says which forms a moment has.
-const whenHelp = "2h (from now), 03:00 (the next), \"2026-12-24 03:00\" or 2026-12-24T03:00:00+01:00"
+const whenHelp = "2h (from now), 03:00 (next occurrence), \"2026-12-24 03:00\" or 2026-12-24T03:00:00+01:00"
 
 // parseWhen reads a moment in the ways in which people write one. A time without a zone
 // is one of now's; one without a day is the next.
@@ -30,7 +30,7 @@ func parseWhen(text string, now time.Time) (time.Time, error) {
 		}
 		return at, nil
 	}
-	return time.Time{}, usage(fmt.Errorf("%q is no time: want %s", text, whenHelp))
+	return time.Time{}, usage(fmt.Errorf("invalid time %q: want %s", text, whenHelp))
 }
 
 // parseOptionalWhen is parseWhen of what may be left out.

@@ -30,7 +30,7 @@ func (h *Handler) identify(r *http.Request) (caller, error) {
 	if header := r.Header.Get("Authorization"); header != "" {
 		scheme, token, _ := strings.Cut(header, " ")
 		if !strings.EqualFold(scheme, "Bearer") {
-			return caller{}, problem(CodeUnauthorized, `send "Authorization: Bearer TOKEN"`, "the API does not know the scheme of the Authorization header")
+			return caller{}, problem(CodeUnauthorized, `send "Authorization: Bearer TOKEN"`, "unsupported scheme in the Authorization header")
 		}
 		// All are compared, and by their hashes, so that the time tells nothing of them.
 		given, found := sha256.Sum256([]byte(token)), -1
@@ -41,7 +41,7 @@ func (h *Handler) identify(r *http.Request) (caller, error) {
 			}
 		}
 		if found < 0 {
-			return caller{}, problem(CodeUnauthorized, "use the token of a configured client", "nobody has this token")
+			return caller{}, problem(CodeUnauthorized, "use the token of a configured client", "invalid token")
 		}
 		c := &h.cfg.Clients[found]
 		return c.caller(true), nil
@@ -67,7 +67,7 @@ func (c *Client) caller(byToken bool) caller {
 func (h *Handler) admit(r *http.Request, orders bool) (caller, error) {
 	c, err := h.allow(r, orders)
 	if err != nil && (orders || r.Header.Get("Authorization") != "") && h.denials.take("", time.Now()) {
-		h.log.Warn("request turned away", zap.String("client", c.name), zap.String("from", r.RemoteAddr), zap.String("method", r.Method),
+		h.log.Warn("rejected an HTTP request", zap.String("client", c.name), zap.String("from", r.RemoteAddr), zap.String("method", r.Method),
 			zap.String("path", r.URL.Path), zap.Error(err))
 	}
 	return c, err
@@ -75,7 +75,7 @@ func (h *Handler) admit(r *http.Request, orders bool) (caller, error) {
 
 func (h *Handler) allow(r *http.Request, orders bool) (caller, error) {
 	if err := h.cross.Check(r); err != nil {
-		return caller{}, problem(CodeForbidden, "send it from the handler's own page, or from a program", "the request comes from another site's page")
+		return caller{}, problem(CodeForbidden, "send the request from this server's own page, or from a non-browser client", "cross-origin request rejected")
 	}
 	c, err := h.identify(r)
 	if err != nil {
@@ -83,15 +83,15 @@ func (h *Handler) allow(r *http.Request, orders bool) (caller, error) {
 	}
 	switch {
 	case !c.byToken && !h.knownHost(r.Host):
-		return c, problem(CodeForbidden, "use the address, send a token, or name the host in the configuration (Hosts)", "host %q is not known here", r.Host)
+		return c, problem(CodeForbidden, "use the IP address, send a token, or add the host name to http.hosts", "host %q is not allowed", r.Host)
 	case c.name == "" && (orders || !h.cfg.OpenRead):
-		return c, problem(CodeUnauthorized, `send "Authorization: Bearer TOKEN", or use a client certificate`, "this needs a token or a client certificate")
+		return c, problem(CodeUnauthorized, `send "Authorization: Bearer TOKEN", or use a client certificate`, "authentication required")
 	case c.isMember && r.URL.Path != pledgePath:
-		return c, problem(CodeForbidden, "use another client", "client %s may only ask for pledges", c.name)
+		return c, problem(CodeForbidden, "use another client", "client %s may only send fail-safe requests", c.name)
 	case orders && !c.mayOrder:
-		return c, problem(CodeForbidden, "use another client", "client %s may only read", c.name)
+		return c, problem(CodeForbidden, "use another client", "client %s is read-only", c.name)
 	case !h.rates.take(c.name, time.Now()):
-		return c, problem(CodeTooMany, "wait a second", "more than %d requests in a second", requestRate)
+		return c, problem(CodeTooMany, "wait a second", "more than %d requests per second", requestRate)
 	}
 	return c, nil
 }

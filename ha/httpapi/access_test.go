@@ -103,7 +103,7 @@ func TestAccess(t *testing.T) {
 					l.Errorf("open %v, %+v: carried out: %v", open, c.request, ordered)
 				}
 			}
-			if n := l.log.FilterMessage("request turned away").Len(); n < 5 || n > 12 {
+			if n := l.log.FilterMessage("rejected an HTTP request").Len(); n < 5 || n > 12 {
 				l.Errorf("%d lines about requests that were turned away", n)
 			}
 			for _, e := range l.log.All() {

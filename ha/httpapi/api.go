@@ -88,7 +88,7 @@ func (h *Handler) admin(cluster string) (*ha.Admin, error) {
 }
 
 func unknownCluster(cluster string) *Error {
-	return problem(CodeNotFound, "GET /api/v1/clusters lists the clusters that are served here", "no cluster %q here", cluster)
+	return problem(CodeNotFound, "GET /api/v1/clusters lists the clusters that are served here", "cluster %q is not served here", cluster)
 }
 
 // status asks the store for a cluster's status. What the node beside the handler knows
@@ -142,7 +142,7 @@ func (h *Handler) getStatus(_ http.ResponseWriter, r *http.Request, _ caller) (a
 
 func (h *Handler) getMember(http.ResponseWriter, *http.Request, caller) (any, error) {
 	if h.cfg.Node == nil {
-		return nil, problem(CodeNotFound, "ask the handler of a member", "no member runs beside this handler")
+		return nil, problem(CodeNotFound, "send the request to a member", "this server does not run a member")
 	}
 	return h.cfg.Node.Status(), nil
 }

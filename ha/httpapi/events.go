@@ -31,7 +31,7 @@ func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	free := h.listeners.take(c.name)
 	if free == nil {
-		writeError(w, problem(CodeTooMany, "close another stream", "%d streams of yours are open", maxListeners))
+		writeError(w, problem(CodeTooMany, "close another stream", "this client already has %d open streams", maxListeners))
 		return
 	}
 	defer free()

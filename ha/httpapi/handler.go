@@ -157,7 +157,7 @@ func (h *Handler) serveAPI(of route) http.HandlerFunc {
 		}
 		free := places.take(c.name)
 		if free == nil {
-			writeError(w, problem(CodeTooMany, "wait for the answers to the others", "%d requests of yours are under way", places.each))
+			writeError(w, problem(CodeTooMany, "wait for earlier requests to finish", "this client already has %d requests in progress", places.each))
 			return
 		}
 		defer free()
@@ -184,10 +184,10 @@ func (h *Handler) serveUnknown(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if w.Header().Get("Allow") != "" {
-		writeError(w, problem(CodeMethod, "use another method", "%s is not for this path", r.Method))
+		writeError(w, problem(CodeMethod, "use another method", "method %s is not allowed for this path", r.Method))
 		return
 	}
-	writeError(w, problem(CodeNotFound, "/api/v1/openapi.json has all paths", "no such path"))
+	writeError(w, problem(CodeNotFound, "/api/v1/openapi.json lists all paths", "no such path"))
 }
 
 // Close ends all streams, and lets no request wait any longer. What was ordered goes on.
@@ -210,7 +210,7 @@ func (h *Handler) serveRoot(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handler) serveMetrics(w http.ResponseWriter, r *http.Request) {
 	if h.cfg.Metrics == nil {
-		writeError(w, problem(CodeNotFound, "give the handler a Config.Metrics", "no metrics here"))
+		writeError(w, problem(CodeNotFound, "set Config.Metrics on the handler", "metrics are not enabled"))
 		return
 	}
 	if _, err := h.admit(r, false); err != nil {
@@ -225,7 +225,7 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	var body bytes.Buffer
 	enc := json.NewEncoder(&body)
 	if err := enc.Encode(v); err != nil {
-		http.Error(w, "the answer cannot be written as JSON", http.StatusInternalServerError)
+		http.Error(w, "cannot encode the response as JSON", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

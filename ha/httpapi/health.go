@@ -100,7 +100,7 @@ func readLimits(rawQuery string) (limits, error) {
 		case name == "replication_state":
 			return l, fmt.Errorf("replication_state=%s: want streaming", value)
 		default:
-			return l, fmt.Errorf("%s is no parameter of a health check: there are lag, mode, replication_state and tag_NAME", name)
+			return l, fmt.Errorf("unknown health check parameter %s; valid: lag, mode, replication_state and tag_NAME", name)
 		}
 	}
 	return l, nil
@@ -156,14 +156,14 @@ func judge(c check, s *member, l *limits, tags map[string]string) string {
 	switch c {
 	case checkLiveness:
 		if s.hangs {
-			return fmt.Sprintf("its manager has decided nothing for %v", s.ago)
+			return fmt.Sprintf("its manager has been unresponsive for %v", s.ago)
 		}
 		return ""
 	case checkPrimary:
 		if s.TakesWrites {
 			return ""
 		}
-		return "does not take writes"
+		return "does not accept writes"
 	case checkStandbyLeader:
 		if mainStandby && !s.hangs {
 			return ""
@@ -197,7 +197,7 @@ func judge(c check, s *member, l *limits, tags map[string]string) string {
 	}
 	switch {
 	case (c == checkSync || c == checkReadOnlySync) && !s.Sync:
-		return "writes do not wait for it"
+		return "is not a synchronous standby"
 	case c == checkAsync && s.Sync:
 		return "is a synchronous standby"
 	}
@@ -209,11 +209,11 @@ func judgeReplica(s *member, l *limits, tags map[string]string) string {
 	standbys := []ha.Role{ha.RoleStandby, ha.RoleCascade}
 	switch {
 	case s.hangs:
-		return fmt.Sprintf("its manager has decided nothing for %v", s.ago)
+		return fmt.Sprintf("its manager has been unresponsive for %v", s.ago)
 	case !s.Answers:
 		return "its server does not answer"
 	case !slices.Contains(standbys, s.Role):
-		return "is no standby"
+		return "is not a standby"
 	case s.Downtime:
 		return "is in downtime"
 	case tags["noloadbalance"] == "true":
@@ -243,11 +243,11 @@ func judgeLag(s *member, l *limits) string {
 func judgeReady(s *member, l *limits) string {
 	switch {
 	case s.hangs:
-		return fmt.Sprintf("its manager has decided nothing for %v", s.ago)
+		return fmt.Sprintf("its manager has been unresponsive for %v", s.ago)
 	case !s.Answers:
 		return "its server does not answer"
 	case !s.Streaming:
-		return "does not stream"
+		return "is not streaming"
 	}
 	return judgeLag(s, l)
 }
@@ -267,7 +267,7 @@ func (h *Handler) serveCheck(c check) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if h.cfg.Node == nil {
 			if c != checkLiveness {
-				http.Error(w, "no member runs beside this handler", http.StatusNotFound)
+				http.Error(w, "this server does not run a member", http.StatusNotFound)
 			}
 			return
 		}

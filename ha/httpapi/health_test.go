@@ -45,7 +45,7 @@ func TestHealthChecks(t *testing.T) {
 			}
 		}
 		var h httpapi.HealthAnswer
-		if l.ask(standby, "", http.MethodGet, "/primary", "", &h); h.OK || h.Why != "does not take writes" || h.Member != standby {
+		if l.ask(standby, "", http.MethodGet, "/primary", "", &h); h.OK || h.Why != "does not accept writes" || h.Member != standby {
 			l.Errorf("%+v", h)
 		}
 	})

@@ -59,7 +59,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, into any, strict bool) err
 // readBytes reads a body that is declared as JSON.
 func readBytes(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if !isJSON(r) {
-		return nil, problem(CodeMediaType, "send Content-Type: application/json", "the body is not called JSON")
+		return nil, problem(CodeMediaType, "send Content-Type: application/json", "the Content-Type is not application/json")
 	}
 	rc := http.NewResponseController(w)
 	_ = rc.SetReadDeadline(time.Now().Add(bodyLimit)) // not every server has them
@@ -67,10 +67,10 @@ func readBytes(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	_ = rc.SetReadDeadline(time.Time{})
 	var large *http.MaxBytesError
 	if errors.As(err, &large) {
-		return nil, problem(CodeTooLarge, "send less", "the body is longer than %d bytes", maxBody)
+		return nil, problem(CodeTooLarge, "send a smaller body", "the body is longer than %d bytes", maxBody)
 	}
 	if err != nil {
-		return nil, problem(CodeInvalid, "send the body again", "the body has not arrived: %v", err)
+		return nil, problem(CodeInvalid, "send the body again", "cannot read the body: %v", err)
 	}
 	return body, nil
 }
@@ -81,13 +81,13 @@ func decodeJSON(body []byte, into any, strict bool) error {
 		dec.DisallowUnknownFields()
 	}
 	if err := dec.Decode(into); err != nil {
-		return problem(CodeInvalid, "compare the body with /api/v1/openapi.json", "the body cannot be read: %v", err)
+		return problem(CodeInvalid, "compare the body with /api/v1/openapi.json", "invalid body: %v", err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return problem(CodeInvalid, "send one JSON object", "something follows the JSON object in the body")
+		return problem(CodeInvalid, "send one JSON object", "unexpected data after the JSON object in the body")
 	}
 	if err := checkNames(body); err != nil {
-		return problem(CodeInvalid, "compare the body with /api/v1/openapi.json", "the body cannot be read: %.200v", err)
+		return problem(CodeInvalid, "compare the body with /api/v1/openapi.json", "invalid body: %.200v", err)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (h *Handler) postOrder(w http.ResponseWriter, r *http.Request, c caller) (a
 	plan := func(ctx context.Context, admin *ha.Admin) (ha.Plan, error) {
 		p, err := admin.Plan(ctx, req.Order)
 		if err == nil && req.State != "" && req.State != p.State {
-			err = problem(CodeStale, "plan the order again", "the cluster has changed since the plan was made")
+			err = problem(CodeStale, "request a new plan", "the cluster has changed since the plan was made")
 		}
 		return p, err
 	}
@@ -161,7 +161,7 @@ func (h *Handler) carryOut(r *http.Request, c caller, admin *ha.Admin, plan func
 			break
 		}
 		if try == 1 {
-			h.log.Info("order", append(h.audit(r, c, admin), orderFields(&p.Order)...)...)
+			h.log.Info("operation requested", append(h.audit(r, c, admin), orderFields(&p.Order)...)...)
 		}
 		if answer, err = admin.Apply(ctx, p); !again || !errors.Is(err, ha.ErrPlanStale) || try == maxRetries || ctx.Err() != nil {
 			break
@@ -172,12 +172,12 @@ func (h *Handler) carryOut(r *http.Request, c caller, admin *ha.Admin, plan func
 	var refused *ha.RefusedError
 	switch {
 	case err == nil:
-		h.log.Info("order done", fields...)
+		h.log.Info("operation completed", fields...)
 	case answer.ID != "" && ctx.Err() != nil && !errors.As(err, &refused):
-		h.log.Info("order goes on", fields...)
+		h.log.Info("operation still in progress", fields...)
 		result.Answer, err = nil, nil
 	default:
-		h.log.Warn("order not carried out", append(fields, zap.Error(err))...)
+		h.log.Warn("operation did not complete", append(fields, zap.Error(err))...)
 		return nil, err
 	}
 	return result, nil
@@ -251,7 +251,7 @@ func planPatch(ctx context.Context, admin *ha.Admin, patch map[string]any, reaso
 		}
 		next, err := merge(old, patch)
 		if err != nil {
-			return ha.Plan{}, problem(CodeInvalid, "docs/settings.md has the names and values", "%v", err)
+			return ha.Plan{}, problem(CodeInvalid, "docs/settings.md lists the names and values", "%v", err)
 		}
 		p, err := admin.Plan(ctx, ha.Order{Kind: ha.OrderConfig, Settings: &next, Reason: reason})
 		if err != nil || p.State == before.State {
@@ -274,7 +274,7 @@ func merge(s ha.Settings, patch map[string]any) (ha.Settings, error) {
 	}
 	var next ha.Settings
 	if err := json.Unmarshal(text, &next); err != nil {
-		return s, fmt.Errorf("these are no settings: %w", err)
+		return s, fmt.Errorf("invalid settings: %w", err)
 	}
 	return next, nil
 }

@@ -43,7 +43,7 @@ func TestSwitchoverByHTTP(t *testing.T) {
 		if r := l.status().Reign; r.Actor != "anna" || r.Why != "new kernel" {
 			l.Errorf("the record says %+v", r)
 		}
-		for _, line := range []string{"order", "order done"} {
+		for _, line := range []string{"order", "operation completed"} {
 			entries := l.log.FilterMessage(line).All()
 			if len(entries) != 1 || entries[0].ContextMap()["client"] != "anna" || entries[0].ContextMap()["from"] == "" || entries[0].ContextMap()["cluster"] != "orders" {
 				l.Errorf("log lines %q: %+v", line, entries)
@@ -65,7 +65,7 @@ func TestRefusedOrder(t *testing.T) {
 		if got != http.StatusConflict || e.Code != httpapi.CodeRefused || !strings.Contains(e.Message, "is the primary") || e.Do == "" || len(e.Verdicts) != 2 {
 			l.Errorf("%d, %+v", got, e)
 		}
-		if l.log.FilterMessage("order not carried out").Len() != 1 {
+		if l.log.FilterMessage("operation did not complete").Len() != 1 {
 			l.Error("the refusal is not in the log")
 		}
 	})

@@ -30,7 +30,7 @@ func (c *Client) signingKey() Secret {
 // serveChallenge starts a signed pledge. It is open to all, like a health check.
 func (h *Handler) serveChallenge(w http.ResponseWriter, _ *http.Request) {
 	if h.cfg.Node == nil || !slices.ContainsFunc(h.cfg.Clients, func(c Client) bool { return c.signingKey() != "" }) {
-		writeError(w, problem(CodeNotFound, "ask the handler of a member", "this handler accepts no signed pledge requests"))
+		writeError(w, problem(CodeNotFound, "send the request to a member", "this handler accepts no signed pledge requests"))
 		return
 	}
 	writeJSON(w, http.StatusOK, pledgeChallenge{h.challenges.issue()})
@@ -97,10 +97,10 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 // release and sends its token.
 func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 	if !c.isMember {
-		return nil, problem(CodeForbidden, "this is for the managers of the other members", "client %s is no member", c.name)
+		return nil, problem(CodeForbidden, "only the managers of other members may use this path", "client %s is not a member", c.name)
 	}
 	if h.cfg.Node == nil {
-		return nil, problem(CodeNotFound, "ask the handler of a member", "no member runs beside this handler")
+		return nil, problem(CodeNotFound, "send the request to a member", "this server does not run a member")
 	}
 	var q ha.PledgeRequest
 	if err := readJSON(w, r, &q, false); err != nil { // a newer release may ask more
@@ -119,7 +119,7 @@ func (h *Handler) pledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnsw
 	defer cancel()
 	a, err := h.cfg.Node.Pledge(ctx, q)
 	if err != nil {
-		return a, problem(CodeUnavailable, "ask again", "%v", err)
+		return a, problem(CodeUnavailable, "try again", "%v", err)
 	}
 	return a, nil
 }

@@ -41,7 +41,7 @@ const (
 	CodeRefused      Code = "refused"      // 409: the cluster says no, and nothing was changed
 	CodeStale        Code = "stale"        // 409: the cluster has changed since the plan was made
 	CodeTooLarge     Code = "too large"    // 413: the body is too long
-	CodeMediaType    Code = "media type"   // 415: the body is not called JSON
+	CodeMediaType    Code = "media type"   // 415: the Content-Type is not application/json
 	CodeTooMany      Code = "too many"     // 429: more requests than the limit
 	CodeFailed       Code = "failed"       // 500: an order was begun and ended otherwise
 	CodeUnavailable  Code = "unavailable"  // 503: the store does not answer, or the handler ends
@@ -87,23 +87,23 @@ func asError(err error) *Error {
 		return known
 	case errors.As(err, &refused):
 		e := &Error{
-			Code: CodeRefused, Message: err.Error(), Do: "mend what the message names, or look at the order's plan",
+			Code: CodeRefused, Message: err.Error(), Do: "fix the cause given in the message, or review the operation's plan",
 			Uncertain: refused.Doubt, Verdicts: refused.Verdicts, Obstacles: refused.Obstacles,
 		}
 		if refused.Failed {
-			e.Code, e.Do = CodeFailed, "look at the status and at the history of the cluster before you try again"
+			e.Code, e.Do = CodeFailed, "check the cluster's status and history before you try again"
 		}
 		return e
 	case errors.Is(err, ha.ErrPlanStale):
-		return problem(CodeStale, "plan the order again", "%v", err)
+		return problem(CodeStale, "request a new plan", "%v", err)
 	case errors.Is(err, dcs.ErrUnavailable), errors.Is(err, dcs.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		e := problem(CodeUnavailable, "try again; if it stays so, check the store", "%v", err)
+		e := problem(CodeUnavailable, "try again; if the error persists, check the store", "%v", err)
 		if e.Uncertain = ha.Uncertain(err); e.Uncertain {
-			e.Do = "look at the status of the cluster before you try again"
+			e.Do = "check the cluster's status before you try again"
 		}
 		return e
 	}
-	return problem(CodeFailed, "look at the log of the program that answers here", "%v", err)
+	return problem(CodeFailed, "check this server's log", "%v", err)
 }
 
 func writeError(w http.ResponseWriter, err error) {

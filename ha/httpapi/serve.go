@@ -72,7 +72,7 @@ func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config)
 func (h *Handler) warnOfCertificates(checked bool) {
 	for _, c := range h.cfg.Clients {
 		if c.Certificate != "" && !checked {
-			h.log.Warn("a client's certificate has no effect: this server checks none", zap.String("client", c.Name))
+			h.log.Warn("a client is configured with a certificate, but this server does not verify client certificates", zap.String("client", c.Name))
 		}
 	}
 }

@@ -22,11 +22,11 @@ type Sites struct {
 
 func (h *Handler) getSites(http.ResponseWriter, *http.Request, caller) (any, error) {
 	if h.cfg.Sites == nil {
-		return nil, problem(CodeNotFound, "give the member's configuration a partner", "nobody here looks at another site")
+		return nil, problem(CodeNotFound, "set partner in the member's configuration", "no partner site is configured")
 	}
 	s, ok := h.cfg.Sites()
 	if !ok {
-		return nil, problem(CodeUnavailable, "ask again", "the sites have not been looked at yet")
+		return nil, problem(CodeUnavailable, "try again", "the sites have not been checked yet")
 	}
 	return Sites{Status: s, Alarms: append([]string{}, s.Alarms...), Remedies: remedies(s.Alarms)}, nil
 }

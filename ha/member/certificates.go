@@ -179,7 +179,7 @@ func servedCertificate(ctx context.Context, address string) []certificate {
 		return nil
 	}
 	if expires, ok := expiry(secure.ConnectionState().PeerCertificates, false); ok {
-		return []certificate{{"the one that the database server presents", expires}}
+		return []certificate{{"the database server's certificate", expires}}
 	}
 	return nil
 }

@@ -76,5 +76,5 @@ func TestExpiringServerCertificate(t *testing.T) {
 	m, err := member.Start(t.Context(), cfg)
 	must(t, err)
 	defer func() { must(t, m.Close(context.WithoutCancel(t.Context()))) }()
-	eventually(t, "the alarm", func() bool { return strings.Contains(certificateWarning(m), "the database server presents") })
+	eventually(t, "the alarm", func() bool { return strings.Contains(certificateWarning(m), "the database server's certificate") })
 }

@@ -15,20 +15,20 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// Config is a whole member. [Load] reads it from a file; docs/member.md is made from
-// the comments. A field that is left out has the default in its comment.
+// Config is the complete configuration of a member. [Load] reads it from a file. The key table in
+// docs/member.md is generated from the field comments, which also give the defaults.
 type Config struct {
-	// Cluster is the name of the cluster, the same on all members. Required.
+	// Cluster is the name of the cluster. It must be the same on all members. Required.
 	Cluster string `json:"cluster" yaml:"cluster"`
-	// Name is this member's name, unlike all others of the cluster. Required.
+	// Name is the name of this member. It must be unique in the cluster. Required.
 	Name ha.MemberID `json:"name" yaml:"name"`
-	// Address is host:port at which the other members and the clients reach this member's
-	// server. openGauss wants an IP address. Required.
+	// Address is the host:port at which other members and clients connect to this member's database
+	// server. openGauss requires an IP address. Required.
 	Address string `json:"address" yaml:"address"`
-	// DataDir is the server's data directory, an absolute path. It is made when it is not
-	// there: as a new database by the first member, as a copy by the others. Required.
+	// DataDir is the absolute path of the server's data directory. If it does not exist, the first
+	// member creates a new database there and the other members copy it. Required.
 	DataDir string `json:"dataDir" yaml:"dataDir"`
-	// Engine is the kind of database. Default postgresql.
+	// Engine is the type of database server. Default postgresql.
 	Engine EngineKind `json:"engine,omitzero" yaml:"engine,omitempty"`
 	// Witness runs a member without a database, which only votes in the embedded store. It
 	// needs no address, dataDir or replication. Default false.
@@ -37,57 +37,59 @@ type Config struct {
 	// Store is the etcd that holds the cluster's state: embedded in the members, or external.
 	// Default: an embedded store of this member alone, on loopback.
 	Store Store `json:"store,omitzero" yaml:"store,omitempty"`
-	// Replication is how the members' servers connect to each other.
+	// Replication configures the connections between the members' servers.
 	Replication Replication `json:"replication,omitzero" yaml:"replication,omitempty"`
-	// Server is how the database server is run.
+	// Server configures the database server.
 	Server Server `json:"server,omitzero" yaml:"server,omitempty"`
-	// Tags describe this member as a candidate.
+	// Tags control whether this member can be promoted and whether it confirms commits.
 	Tags ha.Tags `json:"tags,omitzero" yaml:"tags,omitempty"`
 
-	// Settings are those of the cluster, see docs/settings.md. They count when it is new;
-	// afterwards those in the store do, and `gausskit edit-config` changes them.
+	// Settings are the initial settings of a new cluster; see docs/settings.md. Once the cluster
+	// exists, the settings in the store apply. Change those with `gausskit edit-config`.
 	Settings ha.Settings `json:"settings,omitzero" yaml:"settings,omitempty"`
-	// Setup is what a new database gets.
+	// Setup lists the roles, databases and other objects to create in a new database.
 	Setup Setup `json:"setup,omitzero" yaml:"setup,omitempty"`
-	// StandbyOf makes a new cluster the standby cluster of another.
+	// StandbyOf creates a new cluster as a standby of another cluster.
 	StandbyOf *ha.Source `json:"standbyOf,omitempty" yaml:"standbyOf,omitempty"`
 
-	// Partner is the cluster at another site that this one follows, or that follows it. With
-	// it the member tells over HTTP how both stand, and what a failover would lose.
+	// Partner is the cluster at another site that replicates from this one, or that this one
+	// replicates from. When it is set, the HTTP API reports the state of both sites and what a
+	// failover would lose.
 	Partner *Partner `json:"partner,omitempty" yaml:"partner,omitempty"`
 
-	// Hooks are programs that have a say in changes of roles, or are told of them.
+	// Hooks are programs that can veto a role change, or are notified of one.
 	Hooks Hooks `json:"hooks,omitzero" yaml:"hooks,omitempty"`
-	// Watchdog is what stops the server when its manager cannot.
+	// Watchdog configures what stops the server if the manager hangs or is killed.
 	Watchdog Watchdog `json:"watchdog,omitzero" yaml:"watchdog,omitempty"`
-	// HTTP is where load balancers, metrics and operators ask.
+	// HTTP configures the server for health checks, metrics, the API and the status page.
 	HTTP HTTP `json:"http,omitzero" yaml:"http,omitempty"`
-	// Log is what the manager says.
+	// Log configures the manager's log.
 	Log Log `json:"log,omitzero" yaml:"log,omitempty"`
-	// StopLimit is how long an orderly end may take: the hand-over to another member and
-	// the stop of the server. After that the server is stopped at once. Default 1 min.
+	// StopLimit is the timeout for a graceful shutdown of the member, which includes handing over
+	// to another member and stopping the server. When it expires, the server is stopped
+	// immediately. It is unrelated to settings.stopLimit. Default 1 min.
 	StopLimit ha.Duration `json:"stopLimit,omitempty" yaml:"stopLimit,omitempty"`
 	// CertificateWarning is how long before a certificate expires the alarm is raised.
 	// Shorten it for short-lived certificates that are renewed automatically. Default 14 days.
 	CertificateWarning ha.Duration `json:"certificateWarning,omitempty" yaml:"certificateWarning,omitempty"`
 
-	// Guard starts the program again as a guard; [guard.Helper] gives it, at the beginning
+	// Guard runs this program again as the guard process. Get it from [guard.Helper] at the start
 	// of main. Without it there is no guard.
 	Guard guard.Command `json:"-" yaml:"-"`
 	// StoreLauncher starts the node of the embedded store; embedded.Helper returns it. Without
 	// it only an external etcd can be used, and the program does not link etcd's server.
 	StoreLauncher control.Launcher `json:"-" yaml:"-"`
-	// OpenGauss changes what the engine of openGauss is made of, before it is: there is more
-	// than a file can say, such as the release that a vendor's own build counts as. Nil
-	// changes nothing.
+	// OpenGauss modifies the configuration of the openGauss engine before the engine is created.
+	// Use it for options that have no key in the file, such as the release that a vendor's build is
+	// treated as. It may be nil.
 	OpenGauss func(*opengauss.Config) `json:"-" yaml:"-"`
 
-	origin *origin     // nil when it is from no file
+	origin *origin     // nil if it was not loaded from a file
 	keys   *memberKeys // fixed by Start, so that a reload does not change them
 }
 
-// MarshalYAML writes a configuration as [Load] reads it, with durations and sizes as
-// people write them. Secrets that are in no file and no variable are not in it.
+// MarshalYAML writes the configuration in the format that [Load] reads, with human-readable
+// durations and sizes. Literal secrets, which come from neither a file nor a variable, are omitted.
 func (c Config) MarshalYAML() (any, error) {
 	text, err := json.Marshal(c)
 	if err != nil {
@@ -101,7 +103,7 @@ func (c Config) MarshalYAML() (any, error) {
 	return root.Content[0], nil
 }
 
-// plainStyle takes JSON's braces and quotes off. The writer quotes what needs it.
+// plainStyle removes JSON's braces and quotes. The YAML writer adds quotes where they are needed.
 func plainStyle(n *yaml.Node) {
 	n.Style = 0
 	for _, c := range n.Content {
@@ -109,21 +111,21 @@ func plainStyle(n *yaml.Node) {
 	}
 }
 
-// Store says how to reach etcd.
+// Store holds the connection settings for etcd.
 type Store struct {
 	// Endpoints are the client addresses of all servers of an external etcd: host:port, or a
 	// URL with http or https. Set either endpoints or embedded.
 	Endpoints []string `json:"endpoints,omitempty" yaml:"endpoints,omitempty"`
 	// Embedded runs the store inside the members; see docs/embedded-store.md.
 	Embedded *Embedded `json:"embedded,omitempty" yaml:"embedded,omitempty"`
-	// Prefix goes before every key, so that several stores can share one etcd. Default
-	// /gausskit.
+	// Prefix is the prefix of all keys in etcd. Different prefixes let independent installations
+	// share one etcd. Default /gausskit.
 	Prefix string `json:"prefix,omitempty" yaml:"prefix,omitempty"`
-	// User is whom etcd knows this member as.
+	// User is the user name for etcd authentication.
 	User string `json:"user,omitempty" yaml:"user,omitempty"`
-	// Password is that user's.
+	// Password is the password of the etcd user.
 	Password Secret `json:"password,omitzero" yaml:"password,omitempty"`
-	// TLS is how members and etcd know each other, with https addresses.
+	// TLS configures the certificates for connections to etcd. It applies to https addresses.
 	TLS TLS `json:"tls,omitzero" yaml:"tls,omitempty"`
 }
 
@@ -135,8 +137,8 @@ type Embedded struct {
 	// Secret is the shared secret from which the store's certificates are derived, unless tls
 	// is set: 16 characters or more. Default: the value of replication.password.
 	Secret Secret `json:"secret,omitzero" yaml:"secret,omitempty"`
-	// Dir is the directory for this member's copy of the store, outside dataDir. Default:
-	// dataDir and ".store".
+	// Dir is the directory for this member's copy of the store. It must be outside dataDir.
+	// Default: dataDir with the suffix ".store".
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
 	// Listen is the IP address to bind, for a host behind NAT. Default: its address in peers, or
 	// all addresses if that is a DNS name.
@@ -146,103 +148,107 @@ type Embedded struct {
 	ElectionTimeout ha.Duration `json:"electionTimeout,omitempty" yaml:"electionTimeout,omitempty"`
 }
 
-// Partner says how the cluster at the other site is seen, and what is wanted of the two.
+// Partner identifies the cluster at the other site, and sets the recovery objectives.
 type Partner struct {
-	// Cluster is its name. Required.
+	// Cluster is the name of the partner cluster. Required.
 	Cluster string `json:"cluster" yaml:"cluster"`
-	// Store is where its members agree. Default: the store of this cluster.
+	// Store is the etcd of the partner cluster. Default: the store of this cluster.
 	Store *Store `json:"store,omitempty" yaml:"store,omitempty"`
-	// RPO is how old the oldest write may be that a failover would lose; more is an alarm.
+	// RPO is the recovery point objective. An alarm is raised when a failover would lose writes
+	// older than this.
 	RPO ha.Duration `json:"rpo,omitempty" yaml:"rpo,omitempty"`
-	// RPOBytes is how much WAL a failover may lose; more is an alarm.
+	// RPOBytes is the recovery point objective in bytes. An alarm is raised when a failover would
+	// lose more WAL than this.
 	RPOBytes ha.Bytes `json:"rpoBytes,omitempty" yaml:"rpoBytes,omitempty"`
-	// RTO is how long the standby site may need to apply what it has received; more is an
-	// alarm.
+	// RTO is the recovery time objective. An alarm is raised when the standby site needs longer
+	// than this to replay the WAL it has received.
 	RTO ha.Duration `json:"rto,omitempty" yaml:"rto,omitempty"`
 }
 
-// TLS names the files by which a client and a server know each other, in PEM.
+// TLS names the PEM files for a TLS connection.
 type TLS struct {
-	// CA has the authorities that the servers' certificates are checked by. Default: those
-	// of the system.
+	// CA is the file with the CA certificates that verify the servers. Default: the system's CAs.
 	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
-	// Cert is this member's own certificate.
+	// Cert is the file with this member's certificate.
 	Cert string `json:"cert,omitempty" yaml:"cert,omitempty"`
-	// Key is that certificate's private key.
+	// Key is the file with the certificate's private key.
 	Key string `json:"key,omitempty" yaml:"key,omitempty"`
-	// ServerName is expected in the servers' certificates instead of the name in their
-	// address.
+	// ServerName is the name to expect in the servers' certificates, instead of the host name in
+	// their address.
 	ServerName string `json:"serverName,omitempty" yaml:"serverName,omitempty"`
 }
 
-// Replication says how the members' servers connect to each other: as one user, the same
-// on all members.
+// Replication configures the connections between the members' servers. All members use the same
+// database user.
 type Replication struct {
-	// User is the user's name. The first member makes it. Default gausskit.
+	// User is the name of the replication user. The first member creates it. Default gausskit.
 	User string `json:"user,omitempty" yaml:"user,omitempty"`
-	// Password is the user's, the same on all members. Required.
+	// Password is the password of the replication user. It must be the same on all members.
+	// Required.
 	Password Secret `json:"password,omitzero" yaml:"password,omitempty"`
-	// Networks are the addresses that members connect from: CIDR blocks, all, samehost or
+	// Networks are the addresses from which members may connect: CIDR blocks, all, samehost or
 	// samenet. PostgreSQL only. Default samehost and samenet.
 	Networks []string `json:"networks,omitempty" yaml:"networks,omitempty"`
-	// Params are further parameters of libpq for these connections: sslmode, sslrootcert,
-	// sslcert, sslkey. PostgreSQL only. Default sslmode: prefer.
+	// Params are additional libpq parameters for replication connections, such as sslmode,
+	// sslrootcert, sslcert and sslkey. PostgreSQL only. Default sslmode: prefer.
 	Params map[string]string `json:"params,omitempty" yaml:"params,omitempty"`
-	// Peers are the other members. openGauss needs them, and PostgreSQL none.
+	// Peers are the other members of the cluster. openGauss requires this list; PostgreSQL does not
+	// use it.
 	Peers []Peer `json:"peers,omitempty" yaml:"peers,omitempty"`
-	// OtherCluster are the servers of a cluster that follows this one, or that this one
-	// follows: host:port, with IP addresses. openGauss only. Default: those of standbyOf.
+	// OtherCluster is the list of servers (IP:port) of a cluster that replicates from this one, or
+	// that this one replicates from. openGauss only. Default: the addresses in standbyOf.
 	OtherCluster []string `json:"otherCluster,omitempty" yaml:"otherCluster,omitempty"`
 }
 
 // Peer is another member of the cluster.
 type Peer struct {
-	// Name is its name.
+	// Name is the name of the other member.
 	Name ha.MemberID `json:"name" yaml:"name"`
-	// Address is host:port of its server.
+	// Address is the host:port of that member's server.
 	Address string `json:"address" yaml:"address"`
 }
 
-// Server says how the database server is run.
+// Server configures the database server.
 type Server struct {
 	// Listen is the value of listen_addresses. Default: the host of address.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
-	// Parameters are further settings of the server, such as shared_buffers, the same on all
-	// members. A reload changes them on the running server.
+	// Parameters are additional server parameters, such as shared_buffers. Keep them the same on
+	// all members. A reload applies them to the running server.
 	Parameters map[string]string `json:"parameters,omitempty" yaml:"parameters,omitempty"`
-	// Access are the rules of pg_hba.conf for clients, such as
-	// "hostssl orders app 10.0.0.0/8 scram-sha-256", the same on all members. A reload
-	// changes them for new sessions.
+	// Access is the list of pg_hba.conf rules for clients, such as "hostssl orders app 10.0.0.0/8
+	// scram-sha-256". Keep it the same on all members. A reload applies it to new sessions.
 	Access []string `json:"access,omitempty" yaml:"access,omitempty"`
-	// OSUser is whom the server runs as when the manager is root. Default postgres; omm with
-	// openGauss.
+	// OSUser is the operating system user that runs the server when the manager runs as root.
+	// Default postgres; omm with openGauss.
 	OSUser string `json:"osUser,omitempty" yaml:"osUser,omitempty"`
-	// Programs is the directory with PostgreSQL's programs, or openGauss's installation
-	// ($GAUSSHOME). Default: what is found, or the variable's value.
+	// Programs is the directory with the PostgreSQL binaries, or the openGauss installation
+	// directory. Default: detected automatically, or $GAUSSHOME.
 	Programs string `json:"programs,omitempty" yaml:"programs,omitempty"`
-	// RunDir is for what must outlive the data directory: the server's log, its Unix socket,
-	// copies under way. Default: dataDir and ".run".
+	// RunDir is the directory for files that must survive a replacement of the data directory: the
+	// server's log, its Unix socket and copies in progress. Default: dataDir with the suffix
+	// ".run".
 	RunDir string `json:"runDir,omitempty" yaml:"runDir,omitempty"`
 	// Superuser is the name of the database's superuser. PostgreSQL only. Default postgres.
 	Superuser string `json:"superuser,omitempty" yaml:"superuser,omitempty"`
-	// CopyInPlace removes the old data before a new copy is made: it needs half the space,
-	// and a copy that fails leaves nothing. PostgreSQL only. Default false.
+	// CopyInPlace deletes the old data before copying, instead of afterwards. This needs half the
+	// disk space, but a failed copy leaves no data. PostgreSQL only. Default false.
 	CopyInPlace bool `json:"copyInPlace,omitempty" yaml:"copyInPlace,omitempty"`
-	// Copy makes the first copy of a member that has no data, in the place of pg_basebackup,
-	// such as [pgbackrest, restore]; it runs as the server's user. What the backup lacks comes
-	// from the primary, or by restore_command among the parameters. When it fails,
-	// pg_basebackup makes the copy. A member with it creates no database: see setup.create. PostgreSQL only. Limit: default 24 h.
+	// Copy is the program that creates the data directory of a new member instead of pg_basebackup,
+	// such as [pgbackrest, restore]. It runs as the server's user. WAL newer than the backup is
+	// streamed from the primary or fetched by restore_command. If the program fails, pg_basebackup
+	// is used. A member with this key does not create a new database; see setup.create. PostgreSQL
+	// only. It times out after 24 h by default.
 	Copy Program `json:"copy,omitzero" yaml:"copy,omitempty"`
 	// SavedWAL configures the copy of the WAL that a member saves before a rewind or a new copy
 	// discards it.
 	SavedWAL SavedWAL `json:"savedWal,omitzero" yaml:"savedWal,omitempty"`
-	// KeepStandby leaves the server of a standby running when its manager ends. Default
-	// false.
+	// KeepStandby leaves a standby's server running when its manager exits. Default false.
 	KeepStandby bool `json:"keepStandby,omitempty" yaml:"keepStandby,omitempty"`
-	// WriteProbe writes a little on the server every 5 s, and finds disks that are full or
-	// hang, which questions do not. A primary that has not been able to write for 10 s hands
-	// over, if another member could take its place; with tell it only says so. Who cannot write
-	// is not promoted. Not with DCF or a shared storage. Default handOver.
+	// WriteProbe is the action to take when a small test write, made every 5 s, keeps failing. The
+	// probe detects a full or hung disk, which read-only checks miss. With handOver, a primary that
+	// cannot write for 10 s hands over if another member can take its place; with tell, it only
+	// reports the failure. A member that cannot write is not promoted. It does not apply to DCF or
+	// shared storage. Default handOver.
 	WriteProbe WriteProbe `json:"writeProbe,omitzero" yaml:"writeProbe,omitempty"`
 }
 
@@ -256,127 +262,132 @@ type SavedWAL struct {
 	Keep int `json:"keep,omitempty" yaml:"keep,omitempty"`
 }
 
-// Setup is what a new database gets, before anybody can connect. It does nothing in one
-// that is there.
+// Setup lists what to create in a new database before clients can connect. It has no effect on an
+// existing database.
 type Setup struct {
 	// Create lets a member with server.copy create an empty database when the cluster has none.
 	// Without it such a member waits for the data, because a backup may exist. Default false.
 	Create bool `json:"create,omitempty" yaml:"create,omitempty"`
-	// InitOptions are further options of initdb or gs_initdb, such as --locale=C.UTF-8.
+	// InitOptions are additional options for initdb or gs_initdb, such as --locale=C.UTF-8.
 	InitOptions []string `json:"initOptions,omitempty" yaml:"initOptions,omitempty"`
-	// Roles are made first.
+	// Roles are the roles to create.
 	Roles []Role `json:"roles,omitempty" yaml:"roles,omitempty"`
-	// Databases are made next.
+	// Databases are the databases to create, after the roles.
 	Databases []Database `json:"databases,omitempty" yaml:"databases,omitempty"`
-	// Program is run last, such as a script that makes the tables. It finds the server by
-	// PGHOST, PGPORT, PGUSER and PGDATABASE. PostgreSQL only. Limit: default 10 min.
+	// Program is a program to run last, such as a script that creates tables. PGHOST, PGPORT,
+	// PGUSER and PGDATABASE are set for it. PostgreSQL only. It times out after 10 min by default.
 	Program Program `json:"program,omitzero" yaml:"program,omitempty"`
 }
 
-// Role is a role of a new database.
+// Role is a role to create in a new database.
 type Role struct {
-	// Name is its name, as it is: letter case counts. Required.
+	// Name is the name of the role. It is case-sensitive. Required.
 	Name string `json:"name" yaml:"name"`
-	// Password is its password. A role without one can log in only where pg_hba.conf asks
-	// for none.
+	// Password is the password of the role. A role without one can log in only where pg_hba.conf
+	// does not require a password.
 	Password Secret `json:"password,omitzero" yaml:"password,omitempty"`
-	// Options are words of CREATE ROLE: login, superuser, createdb, createrole, replication,
-	// bypassrls, inherit, and each with "no" before it. In openGauss superuser is SYSADMIN,
-	// and there is no bypassrls. Default login.
+	// Options are CREATE ROLE options: login, superuser, createdb, createrole, replication,
+	// bypassrls and inherit, each optionally prefixed with "no". In openGauss, superuser means
+	// SYSADMIN and bypassrls is not available. Default login.
 	Options []string `json:"options,omitempty" yaml:"options,omitempty"`
-	// MemberOf are roles whose rights it has.
+	// MemberOf is the list of roles to grant to this role.
 	MemberOf []string `json:"memberOf,omitempty" yaml:"memberOf,omitempty"`
 }
 
-// Database is a database of a new server.
+// Database is a database to create on a new server.
 type Database struct {
-	// Name is its name, as it is: letter case counts. Required.
+	// Name is the name of the database. It is case-sensitive. Required.
 	Name string `json:"name" yaml:"name"`
-	// Owner is the role that may do everything in it. Default: the superuser.
+	// Owner is the role that owns the database. Default: the superuser.
 	Owner string `json:"owner,omitempty" yaml:"owner,omitempty"`
-	// Extensions are made in it.
+	// Extensions are the extensions to create in the database.
 	Extensions []string `json:"extensions,omitempty" yaml:"extensions,omitempty"`
 }
 
-// Program is a program of the site's own, run without a shell.
+// Program is an external program. It is run without a shell.
 type Program struct {
-	// Run is the program, an absolute path, and its arguments.
+	// Run is the absolute path of the program, followed by its arguments.
 	Run []string `json:"run,omitempty" yaml:"run,omitempty"`
-	// Limit is how long it may take; then it is killed, with all that it has started.
+	// Limit is the timeout. When it expires, the program and its child processes are killed.
 	Limit ha.Duration `json:"limit,omitempty" yaml:"limit,omitempty"`
 }
 
-// Hooks are programs that have a say in changes of roles, or are told of them. They find
-// what happens in variables of their environment.
+// Hooks are programs that can veto a role change, or are notified of one. Environment variables
+// describe the event.
 type Hooks struct {
-	// Promote is asked before this member is promoted; an exit code other than 0 says no.
-	// Limit: default 10 s.
+	// Promote is a program to run before this member is promoted. A nonzero exit code vetoes the
+	// promotion. It times out after 10 s by default.
 	Promote Program `json:"promote,omitzero" yaml:"promote,omitempty"`
-	// Switchover is asked on the primary before a switchover; an exit code other than 0 says
-	// no. Limit: default 10 s.
+	// Switchover is a program to run on the primary before a switchover. A nonzero exit code vetoes
+	// the switchover. It times out after 10 s by default.
 	Switchover Program `json:"switchover,omitzero" yaml:"switchover,omitempty"`
-	// Changed is told when this member has become primary or standby, or has stopped. Nobody
-	// waits for it; a newer change waits for the one before. Limit: default 1 min.
+	// Changed is a program to run after this member has become primary or standby, or has stopped.
+	// Role changes do not wait for it, and only one instance runs at a time. It times out after 1
+	// min by default.
 	Changed Program `json:"changed,omitzero" yaml:"changed,omitempty"`
 }
 
-// Watchdog says what stops the server when its manager cannot.
+// Watchdog configures what stops the server if the manager hangs or is killed.
 type Watchdog struct {
-	// Mode says how much depends on it: with required no server is writable while nothing
-	// watches it. Default automatic.
+	// Mode is the watchdog policy. With required, the server does not accept writes unless a guard
+	// or watchdog is armed. Default automatic.
 	Mode ha.WatchdogMode `json:"mode,omitempty" yaml:"mode,omitempty"`
-	// Device is the machine's own watchdog, such as /dev/watchdog, which resets the machine.
-	// Default: none, only the guard process.
+	// Device is the host's watchdog device, such as /dev/watchdog, which resets the host. Default:
+	// none, so only the guard process is used.
 	Device string `json:"device,omitempty" yaml:"device,omitempty"`
 }
 
-// HTTP says where health checks, metrics and the API are served, and to whom.
+// HTTP configures the server for health checks, metrics and the API, and its clients.
 type HTTP struct {
-	// Listen is host:port; "off" serves nothing. Default :8008.
+	// Listen is the host:port to listen on, or "off" to disable HTTP. Default :8008.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
-	// Cert is a file with the certificate by which all is served over TLS, in PEM. One that
-	// was renewed is used without a reload.
+	// Cert is the PEM file with the server certificate, which enables TLS for all requests. A
+	// renewed certificate is picked up without a reload.
 	Cert string `json:"cert,omitempty" yaml:"cert,omitempty"`
-	// Key is the certificate's private key.
+	// Key is the file with the certificate's private key.
 	Key string `json:"key,omitempty" yaml:"key,omitempty"`
-	// CA has the authorities that the other members' certificates are checked by, when
-	// managers ask each other (failSafe). Default: those of the system.
+	// CA is the file with the CA certificates that verify other members' HTTP servers in fail-safe
+	// mode. Default: the system's CAs.
 	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
-	// ClientCA has the authorities that clients' certificates are checked by.
+	// ClientCA is the file with the CA certificates that verify client certificates.
 	ClientCA string `json:"clientCA,omitempty" yaml:"clientCA,omitempty"`
-	// Clients are who may use the API, and read metrics. Health checks are open to everybody.
+	// Clients are the clients that may use the API and read metrics. Health checks need no
+	// authentication.
 	Clients []Client `json:"clients,omitempty" yaml:"clients,omitempty"`
-	// OpenRead lets everybody read there. Orders need a client all the same. Default false.
+	// OpenRead allows reading the API and metrics without authentication. Operations still require
+	// a client. Default false.
 	OpenRead bool `json:"openRead,omitempty" yaml:"openRead,omitempty"`
-	// Hosts are names with a dot by which browsers reach this member.
+	// Hosts are the domain names to accept in the Host header of requests without a token. IP
+	// addresses and names without a dot are always accepted.
 	Hosts []string `json:"hosts,omitempty" yaml:"hosts,omitempty"`
-	// Tags are what health checks may ask for, as tag_NAME=VALUE.
+	// Tags are name-value pairs that a health check can require with tag_NAME=VALUE.
 	Tags map[string]string `json:"tags,omitempty" yaml:"tags,omitempty"`
 }
 
 // Client is a person or a program that may use the API.
 type Client struct {
-	// Name stands in the records of the client's orders. Required.
+	// Name is the name that is recorded with the client's operations. Required.
 	Name string `json:"name" yaml:"name"`
-	// Token is what the client sends: 16 characters or more.
+	// Token is the client's bearer token, of at least 16 characters.
 	Token Secret `json:"token,omitzero" yaml:"token,omitempty"`
-	// Certificate is the name in the client's certificate, in the place of a token.
+	// Certificate is the name in the client's TLS certificate, as an alternative to a token.
 	Certificate string `json:"certificate,omitempty" yaml:"certificate,omitempty"`
-	// ReadOnly clients give no orders. Default false.
+	// ReadOnly prevents the client from starting operations. Default false.
 	ReadOnly bool `json:"readOnly,omitempty" yaml:"readOnly,omitempty"`
 }
 
-// Log says what the manager writes.
+// Log configures the manager's log.
 type Log struct {
-	// Level says what is written: debug, info, warn or error. Default info.
+	// Level is the lowest level to log: debug, info, warn or error. Default info.
 	Level string `json:"level,omitempty" yaml:"level,omitempty"`
-	// Format of a line: text or json. Default text.
+	// Format is the log format: text or json. Default text.
 	Format string `json:"format,omitempty" yaml:"format,omitempty"`
-	// File is appended to. Default: standard error, which systemd keeps.
+	// File is the file to append the log to. Default: standard error, which systemd sends to the
+	// journal.
 	File string `json:"file,omitempty" yaml:"file,omitempty"`
 }
 
-// Defaults of what a configuration leaves out.
+// Defaults for omitted keys.
 const (
 	DefaultPrefix       = "/gausskit"
 	DefaultHTTP         = ":8008"

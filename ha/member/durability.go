@@ -21,7 +21,7 @@ func (c *Config) durabilityWarnings() []*Problem {
 	}
 	if differs("synchronous_commit", "remote_apply") {
 		list = append(list, c.origin.problem("server.parameters.synchronous_commit",
-			"has no effect: with synchronous replication (durability.k) the manager sets it to on. Set it in the sessions that need no confirmation"))
+			"has no effect: with synchronous replication (durability.k) the manager sets it to on. Turn it off per session for commits that need no confirmation"))
 	}
 	if differs("fsync") {
 		list = append(list, c.origin.problem("server.parameters.fsync",

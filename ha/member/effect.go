@@ -117,7 +117,9 @@ func (m *Member) warnOfSetup(hasData bool) {
 		if s, known := m.node.Cluster(); known || hasData {
 			u := &unused{c: m.Config()}
 			u.add(hasData || s.SystemID != "", "because the database already exists", setupKeys()...)
-			m.logWarnings(u.list)
+			for _, w := range u.list { // normal after the first start, so not a warning
+				m.log.Info("skipping a setup step", zap.String("reason", w.Error()))
+			}
 			return
 		}
 	}
@@ -125,6 +127,6 @@ func (m *Member) warnOfSetup(hasData bool) {
 
 func (m *Member) logWarnings(warnings []*Problem) {
 	for _, w := range warnings {
-		m.log.Warn("configuration", zap.Error(w))
+		m.log.Warn("the configuration has a possible mistake", zap.Error(w))
 	}
 }

@@ -110,7 +110,7 @@ func (c *Config) embeddedClient(s *Store, key string) (etcd.Config, error) {
 	if _, secretKey := c.storeSecret(s, key); err != nil && s.TLS != (TLS{}) {
 		return etcd.Config{}, c.origin.problem(key+".tls", "%v", err)
 	} else if err != nil && secretKey == "replication.password" {
-		return etcd.Config{}, c.origin.problem(key+".embedded.secret", "not set, and replication.password cannot serve instead: %v", err)
+		return etcd.Config{}, c.origin.problem(key+".embedded.secret", "not set, and replication.password cannot be used instead: %v", err)
 	} else if err != nil {
 		return etcd.Config{}, c.origin.problem(secretKey, "%v", err)
 	}

@@ -25,7 +25,7 @@ func TestEmbeddedStoreInTheFile(t *testing.T) {
 		"":                      "[m1=127.0.0.1:7379] /data.store",
 		"store: {embedded: {}}": "[m1=127.0.0.1:7379] /data.store",
 		"store: {embedded: {dir: /s/, secret: 0123456789abcdef, peers: [M1=a, m2=b:9000, m3 = c]}}": "[m1=a:7379 m2=b:9000 m3=c:7379] /s",
-		"store: {embedded: {peers: [m1=a, m2=b, m3=c]}}":                                            "store.embedded.secret: not set, and replication.password cannot serve instead",
+		"store: {embedded: {peers: [m1=a, m2=b, m3=c]}}":                                            "store.embedded.secret: not set, and replication.password cannot be used instead",
 		"store: {embedded: {peers: [m1=a, m2=b, m3=c], secret: short}}":                             "store.embedded.secret: the store's secret must have at least 16",
 		"store:":                                              "store.endpoints: missing",
 		"store: {endpoints: []}":                              "store.endpoints: missing",

@@ -127,7 +127,7 @@ func Parse(name string, text []byte) (Config, error) {
 		return Config{}, &Problem{File: name, Text: err.Error()}
 	}
 	if len(text) > maxFile {
-		return fail(fmt.Errorf("it has %d bytes, and a configuration has at most %d", len(text), maxFile))
+		return fail(fmt.Errorf("the file has %d bytes; the limit is %d", len(text), maxFile))
 	}
 	plain, err := decodeText(text)
 	if err != nil {

@@ -176,15 +176,15 @@ name: m3
 		"9:12: replication.params.host: \"host\": want",
 		"12:5: server.parameters.primary_conninfo: primary_conninfo is managed by the engine",
 		"15:7: server.access[1]: \"hostss orders app 10.0.0.0/8 scram-sha-256\": want a rule",
-		"17:8: settings.ttl: \"5\": want a time with its unit",
+		"17:8: settings.ttl: \"5\": want a duration with a unit",
 		"18:3: settings.k: no such key here; is settings.durability.k meant?",
 		"19:19: settings.durability.k: \"x\": want a whole number",
 		"19:30: settings.durability.quorum: \"maybe\": want true or false",
 		"20:3: settings.elections: no such key",
-		"21:7: tags: want names and values below it, not a list",
+		"21:7: tags: want a mapping, not a list",
 		"22:7: log.level: \"loud\": want debug, info, warn or error",
 		"23:19: hooks.promote.run: \"tell\": want the program's absolute path",
-		"24:1: name: is there twice, first in line 2",
+		"24:1: name: duplicate key, first used in line 2",
 	}
 	got := strings.Split(err.Error(), "\n")
 	for i := range max(len(got), len(want)) {
@@ -206,13 +206,13 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		"empty":             {" \n", "m: the file is empty"},
 		"no YAML":           {"cluster: [a\nname: b\n", "m:"},
 		"a star":            {"server:\n  listen: *\n", "m:2:12: did not find expected alphabetic or numeric character: a value that begins with * needs quotes"},
-		"no blank":          {"cluster: a\nname:x\nstore: {}\n", "want a colon and a blank after each key"},
-		"two colons":        {"cluster: a: b\n", "m:1:11: mapping values are not allowed in this context: a value with a colon"},
-		"Latin 1":           {"# caf\xe9\n" + text, "m:1:6: a character that is not UTF-8"},
-		"tabs and blanks":   {"cluster: a\nstore:\n\tendpoints: x\n        prefix: y\n", "m:3:1: some lines are indented by tabs and others by spaces"},
+		"no blank":          {"cluster: a\nname:x\nstore: {}\n", "want a colon and a space after each key"},
+		"two colons":        {"cluster: a: b\n", "m:1:11: mapping values are not allowed in this context: quote a value that contains a colon"},
+		"Latin 1":           {"# caf\xe9\n" + text, "m:1:6: invalid UTF-8"},
+		"tabs and blanks":   {"cluster: a\nstore:\n\tendpoints: x\n        prefix: y\n", "m:3:1: the indentation mixes tabs and spaces"},
 		"half a character":  {"\xff\xfea\x00b", "m: it is UTF-16, and ends within a character"},
 		"too large":         {strings.Repeat("# much\n", 200_000), "m: it has 1400000 bytes"},
-		"a list":            {"- a\n", "m:1:1: want names and values below it, not a list"},
+		"a list":            {"- a\n", "m:1:1: want a mapping, not a list"},
 		"too many by alias": {bomb(), "m: the file has too many values"},
 	} {
 		_, err := member.Parse("m", []byte(tt.text))
@@ -258,9 +258,9 @@ server:
 	}
 	for wrong, want := range map[string]string{
 		"setup: {program: {run: [/bin/true]}}\n":             "setup.program: has no effect with openGauss",
-		"settings: {arbitration: dcf, durability: {k: 1}}\n": "with Arbitration dcf the group confirms",
+		"settings: {arbitration: dcf, durability: {k: 1}}\n": "not allowed with Arbitration dcf, where the group's majority confirms",
 		"tags: {parent: m2}\n":                               "tags.parent: \"m2\": needs Tags.Cascade",
-		"stopLimit: 5\n":                                     "stopLimit: \"5\": want a time",
+		"stopLimit: 5\n":                                     "stopLimit: \"5\": want a duration",
 	} {
 		if _, err := member.Parse("m", []byte(text+wrong)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", wrong, err, want)

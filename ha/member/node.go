@@ -35,7 +35,7 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 		if err := members.load(c); err == nil {
 			cfg.Pledges, cfg.ManagerAddress = members, at
 		} else {
-			logProblems(log, zap.WarnLevel, "the managers of other members cannot be asked, so there is no fail-safe mode", err)
+			logProblems(log, zap.WarnLevel, "fail-safe mode is unavailable: cannot set up connections to the other managers", err)
 		}
 	}
 	return cfg
@@ -140,7 +140,7 @@ func NewWatchdog(c *Config, log *zap.Logger) (Stopper, error) {
 	case err == nil:
 		return dog, nil
 	case errors.Is(err, guard.ErrUnsupported) && c.Watchdog.Mode != ha.WatchdogRequired:
-		log.Warn("there is no guard", zap.Error(err))
+		log.Warn("running without a guard process", zap.Error(err))
 		if device != nil {
 			return device, nil
 		}

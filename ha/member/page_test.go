@@ -89,7 +89,7 @@ func (k key) value() string {
 	case reflect.Slice:
 		return "list"
 	case reflect.Map:
-		return "names and values"
+		return "a mapping"
 	case reflect.Struct:
 		return ""
 	}

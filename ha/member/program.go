@@ -25,7 +25,7 @@ import (
 // the manager's own variables can hold secrets. The error has the last line that it wrote.
 func (p *Program) run(ctx context.Context, usual time.Duration, user *command.User, variables ...string) error {
 	limit := cmp.Or(time.Duration(p.Limit), usual)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it has not ended within %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
 	defer cancel()
 	for _, name := range []string{"PATH", "HOME", "LANG", "TZ"} {
 		if value := os.Getenv(name); value != "" {
@@ -141,7 +141,7 @@ func (t *teller) work(idle chan struct{}) {
 		c := t.current()
 		err := c.Hooks.Changed.run(context.Background(), DefaultChangedLimit, nil, c.about("GAUSSKIT_ROLE="+role, "GAUSSKIT_FORMER_ROLE="+before, fmt.Sprintf("GAUSSKIT_TERM=%d", next.Term))...)
 		if err != nil {
-			t.log.Warn("the program that is told of changes has failed", zap.Error(err))
+			t.log.Warn("hooks.changed failed", zap.Error(err))
 		}
 	}
 }
@@ -155,6 +155,6 @@ func (t *teller) wait(ctx context.Context) error {
 	case <-idle:
 		return nil
 	case <-ctx.Done():
-		return errors.New("hooks.changed has not ended in time")
+		return errors.New("hooks.changed did not finish in time")
 	}
 }

@@ -167,7 +167,7 @@ func (r *reader) merge(n *yaml.Node, key string, outer []*yaml.Node, taken map[s
 	case n == nil:
 		return
 	case n.Kind != yaml.MappingNode:
-		r.bad(n, key, "want names and values below it, not %s", kindOf(n))
+		r.bad(n, key, "want a mapping, not %s", kindOf(n))
 		return
 	case slices.Contains(outer, n):
 		r.bad(n, key, "the mapping merges itself (<<)")
@@ -202,7 +202,7 @@ func (r *reader) merge(n *yaml.Node, key string, outer []*yaml.Node, taken map[s
 func kindOf(n *yaml.Node) string {
 	switch n.Kind {
 	case yaml.MappingNode:
-		return "names and values"
+		return "a mapping"
 	case yaml.SequenceNode:
 		return "a list"
 	}
@@ -234,7 +234,7 @@ func (r *reader) fields(n *yaml.Node, key string, v reflect.Value) {
 		}
 		full := below(key, fieldName(v.Type().Field(i)))
 		if line, twice := seen[i]; twice {
-			r.bad(name, full, "is there twice, first in line %d", line)
+			r.bad(name, full, "duplicate key, first used in line %d", line)
 			return
 		}
 		seen[i] = name.Line
@@ -255,11 +255,11 @@ func (r *reader) unknown(name *yaml.Node, key string, known []string) {
 	if near := spell.Nearest(loose(name.Value), lower); near != "" {
 		near = known[slices.Index(lower, near)]
 		r.meant = append(r.meant, below(key, near))
-		text += fmt.Sprintf("; is %s meant?", near)
+		text += fmt.Sprintf("; did you mean %s?", near)
 	} else if place := placeOf(name.Value); place != "" {
 		text += " here; is " + place + " meant?"
 	} else {
-		text += "; there are " + strings.Join(known, ", ")
+		text += "; valid keys: " + strings.Join(known, ", ")
 	}
 	r.bad(name, below(key, name.Value), "%s", text)
 }
@@ -303,7 +303,7 @@ func (r *reader) entries(n *yaml.Node, key string, v reflect.Value) {
 		}
 		full := below(key, word)
 		if line, twice := seen[strings.ToLower(word)]; twice {
-			r.bad(name, full, "is there twice, first in line %d", line)
+			r.bad(name, full, "duplicate key, first used in line %d", line)
 			return
 		}
 		seen[strings.ToLower(word)] = name.Line
@@ -398,7 +398,7 @@ func setDuration(d *time.Duration, text string) error {
 	}
 	v, err := time.ParseDuration(word)
 	if err != nil {
-		return fmt.Errorf("%.40q: want a time with its unit, such as 5s or 10m", text)
+		return fmt.Errorf("%.40q: want a duration with a unit, such as 5s or 10m", text)
 	}
 	*d = v
 	return nil

@@ -120,16 +120,16 @@ func (m *Member) canServe(ctx context.Context, c *Config) error {
 func (m *Member) tellReload(done Reloaded, err error) {
 	if err != nil {
 		for _, e := range parts(err) {
-			m.log.Error("reload: not in force", zap.Error(e))
+			m.log.Error("cannot apply part of the reloaded configuration", zap.Error(e))
 		}
 	}
-	m.log.Info("reload", zap.Strings("changed", done.Changed))
+	m.log.Info("reloaded the configuration", zap.Strings("changed", done.Changed))
 	m.tellWaiting(done.Waiting)
 	if len(done.Restart) > 0 {
-		m.log.Warn("these changes wait for a restart of the manager, which leaves the database alone", zap.Strings("keys", done.Restart))
+		m.log.Warn("these changes need a restart of the manager, which does not restart the database", zap.Strings("keys", done.Restart))
 	}
 	if len(done.Ignored) > 0 {
-		m.log.Warn("these are for a new cluster and change nothing in this one: gausskit edit-config changes its settings", zap.Strings("keys", done.Ignored))
+		m.log.Warn("ignoring changes that apply only to a new cluster; use gausskit edit-config to change this cluster's settings", zap.Strings("keys", done.Ignored))
 	}
 }
 

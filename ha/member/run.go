@@ -125,7 +125,7 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 func (m *Member) serve(c *Config) {
 	if m.site != nil && m.site.takes(c) {
 		if err := m.site.show(c); err != nil {
-			logProblems(m.log.Logger, zapcore.ErrorLevel, "over HTTP all is served as before", err)
+			logProblems(m.log.Logger, zapcore.ErrorLevel, "cannot apply the new HTTP settings; keeping the old ones", err)
 		}
 		return
 	}
@@ -168,7 +168,7 @@ func (m *Member) Leave(ctx context.Context) error {
 func (m *Member) Close(ctx context.Context) error {
 	err := m.node.Close(ctx)
 	if terr := m.teller.wait(ctx); terr != nil {
-		m.log.Warn("not all was told", zap.Error(terr))
+		m.log.Warn("shutting down before hooks.changed has finished", zap.Error(terr))
 	}
 	return errors.Join(err, m.stopStoreNode(ctx), m.clean())
 }
@@ -228,7 +228,7 @@ func (m *Member) Wait(ctx context.Context) error {
 	case <-m.node.Done():
 	}
 	limit := cmp.Or(time.Duration(m.Config().StopLimit), DefaultStopLimit)
-	last, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the member has not ended within %v", limit))
+	last, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("the shutdown timed out after %v", limit))
 	defer cancel()
 	if errors.Is(context.Cause(ctx), ha.ErrLeave) {
 		half, cancel := context.WithTimeout(last, limit/2)
@@ -237,7 +237,7 @@ func (m *Member) Wait(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		m.log.Warn("the server cannot be left running: handing over", zap.Error(err))
+		m.log.Warn("cannot leave the server running; shutting it down", zap.Error(err))
 	}
 	return m.Close(last)
 }
@@ -263,7 +263,7 @@ func (m *Member) adopt() {
 			}
 		}
 		if err != nil && roleOf(m.node.Status().State) != "" {
-			logProblems(m.log.Logger, zapcore.WarnLevel, "not in force on the server that ran already", err)
+			logProblems(m.log.Logger, zapcore.WarnLevel, "cannot apply the configuration to the running server", err)
 		}
 		m.tellWaiting(waiting)
 		return
@@ -280,6 +280,6 @@ func (m *Member) putInForce() (waiting []string, err error) {
 
 func (m *Member) tellWaiting(names []string) {
 	if len(names) > 0 {
-		m.log.Info("these parameters wait for a restart of the server: gausskit restart", zap.Strings("parameters", names))
+		m.log.Info("these parameters need a server restart; run gausskit restart", zap.Strings("parameters", names))
 	}
 }

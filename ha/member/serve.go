@@ -62,7 +62,7 @@ func (s *site) serve(ctx context.Context) {
 		}
 		if err != nil && err.Error() != last {
 			last = err.Error()
-			logProblems(s.log, zap.ErrorLevel, "nothing is served over HTTP", err)
+			logProblems(s.log, zap.ErrorLevel, "cannot serve HTTP", err)
 		}
 		select {
 		case <-time.After(pause):
@@ -184,7 +184,7 @@ func (d *door) open(ctx context.Context, address string) (net.Listener, error) {
 	}
 	tcp, ok := d.first.(*net.TCPListener)
 	if !ok {
-		return nil, fmt.Errorf("%s is no TCP address", address)
+		return nil, fmt.Errorf("%s is not a TCP address", address)
 	}
 	file, err := tcp.File()
 	if err != nil {

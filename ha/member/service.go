@@ -90,7 +90,7 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	return err
 }
 
-var errAgain = errors.New("a second signal asked for the end at once")
+var errAgain = errors.New("a second signal requested an immediate exit")
 
 func (m *Member) reloadFile(ctx context.Context, path string) {
 	next, err := Load(path)
@@ -103,13 +103,13 @@ func (m *Member) reloadFile(ctx context.Context, path string) {
 
 func (m *Member) obey(ctx context.Context, s os.Signal, end context.CancelCauseFunc) {
 	if ctx.Err() != nil && s != syscall.SIGUSR1 {
-		m.log.Warn("ending at once", zap.Stringer("signal", s))
+		m.log.Warn("received a second signal; exiting immediately", zap.Stringer("signal", s))
 		now, cancel := context.WithCancelCause(context.Background())
 		cancel(errAgain)
 		_ = m.node.Close(now) // Wait returns the same error
 		return
 	}
-	m.log.Info("ending", zap.Stringer("signal", s), zap.Bool("leaveServer", s == syscall.SIGUSR1))
+	m.log.Info("received a signal; shutting down", zap.Stringer("signal", s), zap.Bool("leaveServer", s == syscall.SIGUSR1))
 	notify(m.log.Logger, daemon.SdNotifyStopping)
 	if s == syscall.SIGUSR1 {
 		end(ha.ErrLeave)
@@ -121,6 +121,6 @@ func (m *Member) obey(ctx context.Context, s os.Signal, end context.CancelCauseF
 // notify tells systemd, if it has started this program.
 func notify(log *zap.Logger, state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
-		log.Warn("cannot tell systemd", zap.Error(err))
+		log.Warn("cannot notify systemd", zap.Error(err))
 	}
 }

@@ -50,7 +50,7 @@ func (s *sites) watch(ctx context.Context, c *Config, log *zap.Logger) {
 		err := s.watchOnce(ctx, c, log)
 		if err != nil && err.Error() != last {
 			last = err.Error()
-			logProblems(log, zap.ErrorLevel, "nobody looks at the other site", err)
+			logProblems(log, zap.ErrorLevel, "cannot monitor the partner site", err)
 		}
 		select {
 		case <-time.After(lookEvery):
@@ -92,11 +92,11 @@ func (s *sites) watchOnce(ctx context.Context, c *Config, log *zap.Logger) (err 
 			learned, err := here.Learn(ctx, there)
 			switch {
 			case learned:
-				log.Info("the other site's servers have changed", zap.String("site", b.Cluster), zap.Strings("addresses", b.Addresses()))
+				log.Info("recorded the partner site's new server addresses", zap.String("site", b.Cluster), zap.Strings("addresses", b.Addresses()))
 				now = m.Look(ctx)
 			case err != nil && err.Error() != last:
 				last = err.Error()
-				log.Warn("the other site's servers have changed, and are not on record", zap.String("site", b.Cluster), zap.Error(err))
+				log.Warn("cannot record the partner site's new server addresses", zap.String("site", b.Cluster), zap.Error(err))
 			}
 		}
 		s.latest.Store(&now)

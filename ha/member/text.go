@@ -25,7 +25,7 @@ func decodeText(raw []byte) (string, error) {
 		return "", err
 	}
 	if line, column, bad := plaintext.Bad(text); bad {
-		return "", &Problem{Line: line, Column: column, Text: "a character that is not UTF-8: save the file as UTF-8"}
+		return "", &Problem{Line: line, Column: column, Text: "invalid UTF-8: save the file as UTF-8"}
 	}
 	return text, nil
 }
@@ -126,7 +126,7 @@ func parseText(text string) (*yaml.Node, layout, error) {
 		again, aerr := parseLayout(&other)
 		if (err == nil) != (aerr == nil) || err == nil && !sameTree(root, again) {
 			at := firstMixed(first.lines)
-			return nil, first, &Problem{Line: at, Column: 1, Text: "some lines are indented by tabs and others by spaces, and what belongs together depends on how wide a tab is: use spaces"}
+			return nil, first, &Problem{Line: at, Column: 1, Text: "the indentation mixes tabs and spaces, so its meaning depends on the tab width: use spaces"}
 		}
 	}
 	return root, first, err
@@ -163,7 +163,7 @@ func parseLayout(l *layout) (*yaml.Node, error) {
 	if errors.As(err, &at) {
 		return nil, &Problem{Line: at.Mark.Line, Column: l.back(at.Mark.Line, at.Mark.Column), Text: at.Message + l.hint(at)}
 	}
-	return nil, &Problem{Text: fmt.Sprint("it is not YAML: ", err)}
+	return nil, &Problem{Text: fmt.Sprint("invalid YAML: ", err)}
 }
 
 // special begins a value that YAML does not take for a text.
@@ -178,9 +178,9 @@ func (l *layout) hint(at *yaml.LoadError) string {
 	}
 	switch {
 	case strings.Contains(at.Message, "expected ':'"):
-		return ": want a colon and a blank after each key; look at the line before, too"
+		return ": want a colon and a space after each key; check the previous line, too"
 	case strings.Contains(at.Message, "mapping values"):
-		return ": a value with a colon and a blank in it needs quotes, and keys of one part begin in one column"
+		return ": quote a value that contains a colon and a space, and indent sibling keys equally"
 	}
 	return ""
 }

@@ -39,11 +39,11 @@ func (c *Config) Warnings() []*Problem {
 	}
 	for key, s := range c.secrets() {
 		if s.clear != "" && c.origin != nil {
-			list = append(list, c.origin.problem(key, "the secret itself stands in the file: write {file: PATH} or {env: NAME}"))
+			list = append(list, c.origin.problem(key, "the file contains the secret in plain text: use {file: PATH} or {env: NAME}"))
 		}
 		const others = 0o007
 		if info, err := os.Stat(s.File); err == nil && info.Mode().Perm()&others != 0 { // one that is missing is told when it is read
-			list = append(list, c.origin.problem(key, "everybody on this machine can read %s: chmod o= %[1]s", s.File))
+			list = append(list, c.origin.problem(key, "%s is world-readable: chmod o= %[1]s", s.File))
 		}
 	}
 	slices.SortFunc(list, func(a, b *Problem) int { return strings.Compare(a.Key, b.Key) })
@@ -145,8 +145,8 @@ func (k *checker) partner() {
 		k.add(true, "partner.cluster", "%v", err)
 	}
 	k.add(p.Cluster != "" && p.Cluster == k.c.Cluster, "partner.cluster", "%q is this cluster", p.Cluster)
-	k.add(p.RPO < 0, "partner.rpo", "%v: is negative", p.RPO)
-	k.add(p.RTO < 0, "partner.rto", "%v: is negative", p.RTO)
+	k.add(p.RPO < 0, "partner.rpo", "%v: must not be negative", p.RPO)
+	k.add(p.RTO < 0, "partner.rto", "%v: must not be negative", p.RTO)
 	if p.Store != nil {
 		k.add(len(p.Store.Endpoints) == 0 && p.Store.Embedded == nil, "partner.store.endpoints", missing)
 		k.store(p.Store, "partner.store")
@@ -176,8 +176,8 @@ func (k *checker) engine() {
 	}
 	switch c.Engine {
 	case PostgreSQL:
-		k.add(len(c.Replication.Peers) > 0, "replication.peers", "PostgreSQL needs none: its members find each other")
-		k.add(len(c.Replication.OtherCluster) > 0, "replication.otherCluster", "PostgreSQL needs none")
+		k.add(len(c.Replication.Peers) > 0, "replication.peers", "not used with PostgreSQL, whose members find each other through the store")
+		k.add(len(c.Replication.OtherCluster) > 0, "replication.otherCluster", "not used with PostgreSQL")
 		cfg := c.postgres()
 		k.take(cfg.Validate(), engineKeys)
 	case OpenGauss:
@@ -189,12 +189,12 @@ func (k *checker) engine() {
 			k.add(is, key, "has no effect with openGauss")
 		}
 		for i, d := range c.Setup.Databases {
-			k.add(!gaussName(d.Name, "_$"), fmt.Sprintf("setup.databases[%d].name", i), "%q: openGauss wants letters, digits, _ and $, and neither a digit nor $ first", d.Name)
+			k.add(!gaussName(d.Name, "_$"), fmt.Sprintf("setup.databases[%d].name", i), "%q: openGauss allows only letters, digits, _ and $, and a name cannot start with a digit or $", d.Name)
 		}
 		for i, r := range c.Setup.Roles {
-			k.add(!gaussName(r.Name, "_$#"), fmt.Sprintf("setup.roles[%d].name", i), "%q: openGauss wants letters, digits, _, $ and #, and neither a digit nor $ first", r.Name)
+			k.add(!gaussName(r.Name, "_$#"), fmt.Sprintf("setup.roles[%d].name", i), "%q: openGauss allows only letters, digits, _, $ and #, and a name cannot start with a digit or $", r.Name)
 			for j, o := range r.Options {
-				k.add(strings.HasSuffix(strings.ToLower(o), "bypassrls"), fmt.Sprintf("setup.roles[%d].options[%d]", i, j), "%q: openGauss does not have it", o)
+				k.add(strings.HasSuffix(strings.ToLower(o), "bypassrls"), fmt.Sprintf("setup.roles[%d].options[%d]", i, j), "%q: openGauss does not support this option", o)
 			}
 		}
 		cfg := c.opengauss()
@@ -234,18 +234,18 @@ const longestName = 63 // NAMEDATALEN of PostgreSQL, without the final zero
 func (k *checker) setup() {
 	name := func(key, name string) {
 		k.add(name == "", key, missing)
-		k.add(len(name) > longestName, key, "%q: has %d bytes, and a server keeps %d", name, len(name), longestName)
-		k.add(strings.ContainsRune(name, 0), key, "%q: has a zero byte", name)
+		k.add(len(name) > longestName, key, "%q: has %d bytes; the limit is %d", name, len(name), longestName)
+		k.add(strings.ContainsRune(name, 0), key, "%q: contains a NUL byte", name)
 	}
 	seen := map[string]bool{}
 	for i, r := range k.c.Setup.Roles {
 		key := fmt.Sprintf("setup.roles[%d]", i)
 		name(key+".name", r.Name)
-		k.add(seen[r.Name], key+".name", "%q: is there twice", r.Name)
+		k.add(seen[r.Name], key+".name", "%q: duplicate name", r.Name)
 		seen[r.Name] = true
 		for j, o := range r.Options {
 			k.add(!slices.Contains(roleOptions, strings.TrimPrefix(strings.ToLower(o), "no")), fmt.Sprintf("%s.options[%d]", key, j),
-				"%q: want %s, or one of them with no before it", o, strings.Join(roleOptions, ", "))
+				"%q: want %s, optionally prefixed with no", o, strings.Join(roleOptions, ", "))
 		}
 		for j, m := range r.MemberOf {
 			name(fmt.Sprintf("%s.memberOf[%d]", key, j), m)
@@ -255,7 +255,7 @@ func (k *checker) setup() {
 	for i, d := range k.c.Setup.Databases {
 		key := fmt.Sprintf("setup.databases[%d]", i)
 		name(key+".name", d.Name)
-		k.add(seen[d.Name], key+".name", "%q: is there twice", d.Name)
+		k.add(seen[d.Name], key+".name", "%q: duplicate name", d.Name)
 		seen[d.Name] = true
 		for j, e := range d.Extensions {
 			name(fmt.Sprintf("%s.extensions[%d]", key, j), e)
@@ -269,8 +269,8 @@ func (k *checker) programs() {
 		"server.copy": k.c.Server.Copy,
 	} {
 		k.add(len(p.Run) == 0 && p.Limit != 0, key+".run", missing)
-		k.add(len(p.Run) > 0 && !filepath.IsAbs(p.Run[0]), key+".run", "%q: want the program's absolute path; its arguments are further items of the list", first(p.Run))
-		k.add(p.Limit < 0, key+".limit", "%v: is negative", p.Limit)
+		k.add(len(p.Run) > 0 && !filepath.IsAbs(p.Run[0]), key+".run", "%q: want the program's absolute path; give its arguments as separate list items", first(p.Run))
+		k.add(p.Limit < 0, key+".limit", "%v: must not be negative", p.Limit)
 	}
 }
 
@@ -294,15 +294,15 @@ func (k *checker) rest() {
 		k.add(err != nil || perr != nil || n < 0 || n > 65535, "http.listen", "%q: want host:port, :port or off", h.Listen)
 	}
 	k.add((c.HTTP.Cert == "") != (c.HTTP.Key == ""), "http", "want cert and key, or neither")
-	k.add(c.HTTP.ClientCA != "" && c.HTTP.Cert == "", "http.clientCA", "needs http.cert and http.key: clients show certificates over TLS only")
+	k.add(c.HTTP.ClientCA != "" && c.HTTP.Cert == "", "http.clientCA", "needs http.cert and http.key: client certificates require TLS")
 	names := map[string]bool{}
 	for i, r := range c.HTTP.Clients {
 		key := fmt.Sprintf("http.clients[%d]", i)
 		k.add(r.Name == "", key+".name", missing)
-		k.add(names[r.Name], key+".name", "%q: is there twice", r.Name)
+		k.add(names[r.Name], key+".name", "%q: duplicate name", r.Name)
 		names[r.Name] = true
 		k.add(r.Token.IsZero() && r.Certificate == "", key, "want a token or a certificate")
-		k.add(r.Certificate != "" && c.HTTP.ClientCA == "", key+".certificate", "needs http.clientCA, by which it is checked")
+		k.add(r.Certificate != "" && c.HTTP.ClientCA == "", key+".certificate", "needs http.clientCA to verify it")
 	}
 	k.add(!slices.Contains(levels, strings.ToLower(c.Log.Level)), "log.level", "%q: want debug, info, warn or error", c.Log.Level)
 	k.add(!slices.Contains([]string{"", "text", "json"}, strings.ToLower(c.Log.Format)), "log.format", "%q: want text or json", c.Log.Format)

@@ -25,64 +25,64 @@ type adder = func(value float64, labels ...string)
 // families are all metrics of a member. docs/http.md has this table.
 func families() []family {
 	all := []family{
-		flag("takes_writes", "Whether load balancers send writes to this member. One member of a cluster at most has 1.", func(s *sample) bool { return s.local.TakesWrites }),
-		several(prometheus.GaugeValue, "role", "Role of the member's server: 1 for the one that it has.", "role", tellRole),
-		several(prometheus.GaugeValue, "state", "State of the member's manager: 1 for the one that it is in.", "state", tellState),
+		flag("takes_writes", "Whether load balancers send writes to this member. At most one member of a cluster reports 1.", func(s *sample) bool { return s.local.TakesWrites }),
+		several(prometheus.GaugeValue, "role", "Role of the member's server: 1 for the current role, 0 for the others.", "role", tellRole),
+		several(prometheus.GaugeValue, "state", "State of the member's manager: 1 for the current state, 0 for the others.", "state", tellState),
 		flag("server_up", "Whether the database server answers.", func(s *sample) bool { return s.local.Answers }),
-		flag("streaming", "Whether the server receives WAL from another.", func(s *sample) bool { return s.local.Streaming }),
-		flag("synchronous", "Whether writes wait for this standby, or for others of its synchronous set.", func(s *sample) bool { return s.local.Sync }),
-		flag("degraded", "Whether this primary's writes are confirmed by fewer standbys than the settings ask for.", func(s *sample) bool { return s.local.Degraded }),
-		flag("by_pledges", "Whether the primary goes on without its lease, by the word of all other members.", func(s *sample) bool { return s.local.ByPledges }),
-		flag("paused", "Whether automatic changes of roles are paused.", func(s *sample) bool { return s.local.Paused }),
-		flag("downtime", "Whether somebody works on the member.", func(s *sample) bool { return s.local.Downtime }),
-		flag("problem", "Whether the manager has a problem, which its status and log name.", func(s *sample) bool { return s.local.Problem != "" }),
-		flag("store_up", "Whether the coordination store can be used.", func(s *sample) bool { return s.local.StoreProblem == "" }),
+		flag("streaming", "Whether the server is streaming WAL from its upstream.", func(s *sample) bool { return s.local.Streaming }),
+		flag("synchronous", "Whether this standby is in the synchronous set.", func(s *sample) bool { return s.local.Sync }),
+		flag("degraded", "Whether this primary's commits are confirmed by fewer standbys than configured.", func(s *sample) bool { return s.local.Degraded }),
+		flag("by_pledges", "Whether the primary is running in fail-safe mode: without its lease, with the consent of all other members.", func(s *sample) bool { return s.local.ByPledges }),
+		flag("paused", "Whether automatic role changes are paused.", func(s *sample) bool { return s.local.Paused }),
+		flag("downtime", "Whether the member is in downtime for maintenance.", func(s *sample) bool { return s.local.Downtime }),
+		flag("problem", "Whether the manager reports a problem. Its status and log have the details.", func(s *sample) bool { return s.local.Problem != "" }),
+		flag("store_up", "Whether the coordination store is available.", func(s *sample) bool { return s.local.StoreProblem == "" }),
 		ifKnown("store_size_bytes", "Size of the largest database among the etcd members. Absent when unknown.", func(s *sample) int64 { return s.storeSize }),
 		ifKnown("store_quota_bytes", "Database size at which etcd rejects writes. Absent when unknown.", func(s *sample) int64 { return s.storeQuota }),
-		flag("manager_hangs", "Whether the manager has decided nothing for twice the TTL.", func(s *sample) bool { return s.hangs }),
-		gauge("last_decision_age_seconds", "How long ago the manager has decided last.", func(s *sample) float64 { return s.ago.Seconds() }),
+		flag("manager_hangs", "Whether the manager's control loop has not run for twice the TTL.", func(s *sample) bool { return s.hangs }),
+		gauge("last_decision_age_seconds", "Time since the manager's control loop last ran.", func(s *sample) float64 { return s.ago.Seconds() }),
 
-		gauge("wal_position_bytes", "End of the WAL that the member cannot lose in a crash.", func(s *sample) float64 { return float64(s.local.LSN) }),
-		gauge("wal_applied_position_bytes", "End of the WAL that the member has applied.", func(s *sample) float64 { return float64(s.local.Applied) }),
-		gauge("primary_wal_position_bytes", "Newest position that the member knows a primary to have reached.", func(s *sample) float64 { return float64(s.local.Newest) }),
-		gauge("lag_bytes", "How far a standby's WAL is behind the primary's last word.", func(s *sample) float64 { return float64(s.local.Lag) }),
+		gauge("wal_position_bytes", "WAL position that the member has flushed to disk.", func(s *sample) float64 { return float64(s.local.LSN) }),
+		gauge("wal_applied_position_bytes", "WAL position that the member has replayed.", func(s *sample) float64 { return float64(s.local.Applied) }),
+		gauge("primary_wal_position_bytes", "Latest WAL position of the primary that is known to this member.", func(s *sample) float64 { return float64(s.local.Newest) }),
+		gauge("lag_bytes", "How far a standby's WAL is behind the primary's last reported position.", func(s *sample) float64 { return float64(s.local.Lag) }),
 		{
-			name: "lag_seconds", help: "How long before the primary's last word a standby last had all WAL. Absent when it never had since its manager was started.",
+			name: "lag_seconds", help: "Time from when a standby last had all WAL to the primary's last report. Absent if it has not caught up since its manager started.",
 			kind: prometheus.GaugeValue, tell: func(s *sample, add adder) {
 				if s.local.LagTime < ha.Duration(ha.MaxLimit) {
 					add(time.Duration(s.local.LagTime).Seconds())
 				}
 			},
 		},
-		gauge("archive_pending_files", "WAL files that wait for the archive.", func(s *sample) float64 { return float64(s.local.Backlog.ArchiveFiles) }),
+		gauge("archive_pending_files", "Number of WAL files waiting to be archived.", func(s *sample) float64 { return float64(s.local.Backlog.ArchiveFiles) }),
 		gauge("slot_retained_bytes", "WAL held by the replication slot that is furthest behind.", func(s *sample) float64 { return float64(s.local.Backlog.SlotBytes) }),
-		several(prometheus.GaugeValue, "promotion_phase_seconds", "How long the change of roles took that made this member primary, by phase.", "phase", tellPhases),
+		several(prometheus.GaugeValue, "promotion_phase_seconds", "Duration of the role change that made this member primary, by phase.", "phase", tellPhases),
 
-		ofCluster(gauge("term", "Newest term of the cluster that the member knows. It grows with each change of primary.", func(s *sample) float64 { return float64(s.cluster.Term) })),
-		ofCluster(gauge("alarms", "Things in the cluster that need an operator, as this member knows it.", func(s *sample) float64 { return float64(len(s.cluster.Alarms())) })),
+		ofCluster(gauge("term", "Latest term of the cluster that is known to this member. It increases with each change of primary.", func(s *sample) float64 { return float64(s.cluster.Term) })),
+		ofCluster(gauge("alarms", "Number of active alarms in the cluster, as seen by this member.", func(s *sample) float64 { return float64(len(s.cluster.Alarms())) })),
 		ofCluster(family{
 			name: "alarm", help: "Active alarms of the cluster, by code, severity and subject. The subject is the member that an alarm is about, or empty.",
 			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, tell: collectAlarms,
 		}),
-		ofCluster(flag("writes_blocked", "Whether clients cannot commit, as this member knows it. The first alarm has the cause.", func(s *sample) bool {
+		ofCluster(flag("writes_blocked", "Whether clients cannot commit, as seen by this member. The first alarm has the cause.", func(s *sample) bool {
 			_, blocked := s.cluster.WritesBlocked()
 			return blocked
 		})),
-		ofCluster(gauge("members", "Members of the cluster.", func(s *sample) float64 { return float64(len(s.cluster.Members)) })),
-		ofCluster(gauge("members_alive", "Members of the cluster whose managers live.", func(s *sample) float64 { alive, _ := countMembers(s); return alive })),
-		ofCluster(gauge("successors", "Members that could take over from the primary now.", func(s *sample) float64 { _, fit := countMembers(s); return fit })),
+		ofCluster(gauge("members", "Number of members in the cluster.", func(s *sample) float64 { return float64(len(s.cluster.Members)) })),
+		ofCluster(gauge("members_alive", "Number of members whose managers are running.", func(s *sample) float64 { alive, _ := countMembers(s); return alive })),
+		ofCluster(gauge("successors", "Number of members that could take over from the primary now.", func(s *sample) float64 { _, fit := countMembers(s); return fit })),
 
 		{
-			name: "decisions_total", help: "Decisions of the manager.", kind: prometheus.CounterValue,
+			name: "decisions_total", help: "Number of runs of the manager's control loop.", kind: prometheus.CounterValue,
 			tell: func(s *sample, add adder) { add(float64(s.counts.Decisions)) },
 		},
-		several(prometheus.CounterValue, "state_changes_total", "How often the manager came into a state.", "state", func(s *sample, add adder) {
+		several(prometheus.CounterValue, "state_changes_total", "Number of times the manager has entered each state.", "state", func(s *sample, add adder) {
 			for _, state := range ha.States() {
 				add(float64(s.counts.States[state]), state.String())
 			}
 		}),
 		{
-			name: "actions_total", help: "What the manager has done to server and store, by result.", kind: prometheus.CounterValue, labels: []string{"action", "result"},
+			name: "actions_total", help: "Number of actions that the manager has performed on the server and the store, by result.", kind: prometheus.CounterValue, labels: []string{"action", "result"},
 			tell: func(s *sample, add adder) {
 				for kind, a := range s.counts.Actions {
 					add(float64(a.Done), kind.String(), "done")
@@ -90,12 +90,12 @@ func families() []family {
 				}
 			},
 		},
-		several(prometheus.CounterValue, "action_seconds_total", "How long that took.", "action", func(s *sample, add adder) {
+		several(prometheus.CounterValue, "action_seconds_total", "Total time spent on each kind of action.", "action", func(s *sample, add adder) {
 			for kind, a := range s.counts.Actions {
 				add(a.Took.Seconds(), kind.String())
 			}
 		}),
-		{name: "store_request_duration_seconds", help: "How long requests to the coordination store took, those without an answer included.", histogram: storeRequests},
+		{name: "store_request_duration_seconds", help: "Duration of requests to the coordination store, including those that timed out.", histogram: storeRequests},
 	}
 	for i := range all {
 		if all[i].tell == nil {

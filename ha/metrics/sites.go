@@ -75,22 +75,22 @@ func siteFamilies() []siteFamily {
 		}}
 	}
 	return []siteFamily{
-		each("site_seen", "Whether the site answers.", func(x *sdr.Seen) (float64, bool) { return number(x.Unseen == ""), true }),
-		each("site_takes_writes", "Whether a server of the site accepts writes. Absent when the site does not answer.", func(x *sdr.Seen) (float64, bool) {
+		each("site_seen", "Whether the site is reachable.", func(x *sdr.Seen) (float64, bool) { return number(x.Unseen == ""), true }),
+		each("site_takes_writes", "Whether a server of the site accepts writes. Absent when the site is unreachable.", func(x *sdr.Seen) (float64, bool) {
 			return number(x.Writable), x.Unseen == ""
 		}),
 		each("site_wal_position_bytes", "End of the site's WAL.", func(x *sdr.Seen) (float64, bool) { return float64(x.End), x.Unseen == "" }),
 		one("sites_rpo_bytes", "WAL that a failover to the standby site would lose now. Absent when that is not known.", func(s *sdr.Status) (float64, bool) {
 			return float64(s.RPO.Bytes), s.Standby != "" && s.RPO.Known
 		}),
-		one("sites_rpo_seconds", "How old, at most, the oldest write is that it would lose.", func(s *sdr.Status) (float64, bool) {
+		one("sites_rpo_seconds", "Upper bound on the age of the oldest write that a failover to the standby site would lose.", func(s *sdr.Status) (float64, bool) {
 			return s.RPO.Time.Seconds(), s.Standby != "" && s.RPO.Known
 		}),
-		one("sites_rto_seconds", "How long the standby site has had WAL that it has not applied.", func(s *sdr.Status) (float64, bool) {
+		one("sites_rto_seconds", "Age of the oldest WAL that the standby site has received but not replayed.", func(s *sdr.Status) (float64, bool) {
 			return s.RTO.Time.Seconds(), s.Standby != "" && s.RTO.Known
 		}),
-		one("sites_task", "Whether a task is under way, or was broken off.", func(s *sdr.Status) (float64, bool) { return number(s.Task != nil), true }),
-		one("sites_alarms", "Things between the sites that need an operator.", func(s *sdr.Status) (float64, bool) { return float64(len(s.Alarms)), true }),
-		one("sites_status_age_seconds", "How long ago the sites were looked at.", func(s *sdr.Status) (float64, bool) { return time.Since(s.At).Seconds(), true }),
+		one("sites_task", "Whether a disaster recovery task is in progress or was interrupted.", func(s *sdr.Status) (float64, bool) { return number(s.Task != nil), true }),
+		one("sites_alarms", "Number of active disaster recovery alarms.", func(s *sdr.Status) (float64, bool) { return float64(len(s.Alarms)), true }),
+		one("sites_status_age_seconds", "Time since the sites were last checked.", func(s *sdr.Status) (float64, bool) { return time.Since(s.At).Seconds(), true }),
 	}
 }

@@ -81,7 +81,7 @@ func TestCommandOnRealEtcd(t *testing.T) {
 		}
 	}
 	gausskit(0, "standby  standby", "list", "-c", right)
-	gausskit(3, "nobody can be asked", "switchover", "-c", right)
+	gausskit(3, "is not a terminal", "switchover", "-c", right)
 	gausskit(0, "is the primary, term 2", "switchover", "--yes", "-c", right)
 	gausskit(0, "switchover (anna)", "history", "-c", right)
 	gausskit(0, "m1\t", "__complete", "-c", right, "switchover", "")
