@@ -14,30 +14,29 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// Events are functions that a node calls when something happens, one at a time, in
-// order, on a goroutine of their own. A slow one delays later events and never the node;
-// when it is too far behind, events are dropped and counted. Nil fields cost nothing.
+// Events are callbacks that a node calls in order, one at a time, on a separate goroutine. A slow
+// callback delays later events but never the node. If it falls too far behind, events are dropped
+// and counted. Nil fields have no cost.
 type Events struct {
-	// StateChanged: the node went from one state to another.
+	// StateChanged is called when the node changes state.
 	StateChanged func(StateChange)
-	// Decided: a decision changed the state or ordered more than the regular renewals,
-	// observations and status reports. The record holds what was
-	// seen, done and why, with a verdict on each member when there was an
-	// election. It may share memory with the node: read it, do not change it.
+	// Decided is called for each decision that changes the state or starts more than the routine
+	// renewals, observations and status reports. The record has the input, the actions and the
+	// reason, and after an election a verdict on each member. It may share memory with the node, so
+	// do not modify it.
 	Decided func(Record)
-	// DurabilityChanged: a primary goes on with fewer confirmations than the
-	// settings ask for, with even fewer, or with more again; see
-	// [Durability].Degrade.
+	// DurabilityChanged is called when a primary enters degraded mode, changes the number of
+	// confirmations within it, or leaves it; see [Durability].Degrade.
 	DurabilityChanged func(DurabilityChange)
-	// ParentChanged: a cascade standby streams from another member from now on.
+	// ParentChanged is called when a cascade standby chooses another upstream.
 	ParentChanged func(ParentChange)
-	// Shadowed: a node in shadow mode has begun or ended an entry of its journal.
+	// Shadowed is called when a node in shadow mode starts or ends a journal entry.
 	Shadowed func(ShadowEvent)
-	// Dropped: the listener was too slow for this many events.
+	// Dropped reports how many events were dropped because the callbacks were too slow.
 	Dropped func(n int)
 }
 
-// StateChange is a node's step from one state to the next.
+// StateChange is a node's transition from one state to another.
 type StateChange struct {
 	Member  MemberID  `json:"member"`
 	From    State     `json:"from"`
@@ -49,34 +48,33 @@ type StateChange struct {
 	At      time.Time `json:"at"`
 }
 
-// DurabilityChange is a step of a primary into degraded mode, within it, or out
-// of it. It is told when it is decided: writes are confirmed by fewer only after
-// that, and by more a little later.
+// DurabilityChange is a primary's step into degraded mode, within it, or out of it. It is reported
+// when it is decided, so it precedes the change on the server.
 type DurabilityChange struct {
 	Member   MemberID  `json:"member"`
-	From     int       `json:"from"` // standbys that confirm a write, before
-	To       int       `json:"to"`   // and from now on; 0 is asynchronous
-	Want     int       `json:"want"` // what the settings ask for
+	From     int       `json:"from"` // standbys that confirmed a write before the change
+	To       int       `json:"to"`   // standbys that confirm it afterwards; 0 is asynchronous
+	Want     int       `json:"want"` // the configured number
 	Degraded bool      `json:"degraded"`
 	Term     Term      `json:"term"`
 	LSN      LSN       `json:"lsn"`
 	At       time.Time `json:"at"`
 }
 
-// ParentChange is a cascade standby's step from one parent to another. It is
-// told when it is decided; the server follows a moment later.
+// ParentChange is a cascade standby's change of upstream. It is reported when it is decided; the
+// server follows a moment later.
 type ParentChange struct {
 	Member MemberID     `json:"member"`
 	Choice ParentChoice `json:"choice"`
-	Term   Term         `json:"term"` // of the newest reign
+	Term   Term         `json:"term"` // the latest term
 	LSN    LSN          `json:"lsn"`
 	At     time.Time    `json:"at"`
 }
 
-// eventBacklog is how many events wait for a slow listener.
+// eventBacklog is the number of events that can wait for a slow callback.
 const eventBacklog = 256
 
-// eventQueue delivers events. It has no goroutine when nobody listens.
+// eventQueue delivers events. It starts no goroutine if there are no callbacks.
 type eventQueue struct {
 	to   Events
 	ch   chan func()
@@ -116,13 +114,13 @@ func (q *eventQueue) parentChanged(c ParentChange) {
 	}
 }
 
-// ShadowEvent is an entry of a shadow node's journal that has just begun, or
-// ended (Entry.End is set then).
+// ShadowEvent reports that a shadow node's journal entry has started or, if Entry.End is set,
+// ended.
 type ShadowEvent struct {
-	Member MemberID    `json:"member"` // whose node tells
+	Member MemberID    `json:"member"` // the member that reports it
 	Entry  ShadowEntry `json:"entry"`
-	// Record is, when the entry begins and says what the node would do, the
-	// decision that it would have made: it can be stored and replayed.
+	// Record is the decision that the node would have made. It is set when an entry about such a
+	// decision starts, and can be stored and replayed.
 	Record *Record `json:"record,omitempty"`
 }
 
@@ -159,7 +157,7 @@ func (q *eventQueue) push(deliver func()) {
 	}
 }
 
-// close delivers what is queued and returns when the listener is done.
+// close delivers the queued events and waits for the last callback to return.
 func (q *eventQueue) close() {
 	if q.ch != nil {
 		close(q.ch)
@@ -167,16 +165,15 @@ func (q *eventQueue) close() {
 	}
 }
 
-// journal decides what of a node's life stands in its log: changes, once each, and
-// failures when they begin, at the level that they deserve. Who reads warnings only
-// learns of all that is wrong, and that it is over. It is owned by the loop.
+// journal is the state that keeps the log free of repetition: each change is logged once, and each
+// failure when it starts and when it ends. It is owned by the loop.
 type journal struct {
 	store   lasting
 	trouble lasting
-	problem string // that was told last
+	problem string // the problem that was logged last
 
 	problems  seldom
-	failures  map[ActionKind]*seldom // of kinds that have failed
+	failures  map[ActionKind]*seldom // for each kind of action that has failed
 	greeted   bool                   // the configuration was compared with the records
 	pause     dcs.Revision
 	pauseSeen bool
@@ -184,19 +181,19 @@ type journal struct {
 	incident incidentLog
 }
 
-// How often the same is told again while it lasts, and how soon after it was over.
+// How often a persistent failure is logged again, and how soon one that recurs after a recovery is.
 const (
 	repeatAfter = 10 * time.Minute
 	againAfter  = 10 * time.Second
 )
 
-// seldom remembers what was told, so that it is not told each time that it happens.
+// seldom suppresses repeated log messages.
 type seldom struct {
 	told map[string]Instant
-	well Instant // when nothing was wrong last
+	well Instant // the last time that nothing was wrong
 }
 
-// withoutNumbers is what a text has in common with others that are told as one.
+// withoutNumbers removes digits, so that messages that differ only in numbers count as one.
 func withoutNumbers(text string) string {
 	return strings.Map(func(r rune) rune {
 		if '0' <= r && r <= '9' {
@@ -206,14 +203,14 @@ func withoutNumbers(text string) string {
 	}, text)
 }
 
-// due reports whether a text is to be told now.
+// due reports whether a message should be logged now.
 func (s *seldom) due(now Instant, text string) bool {
 	last, known := s.told[withoutNumbers(text)]
 	ago := now.Sub(last)
 	return !known || ago >= repeatAfter || s.well > last && ago >= againAfter
 }
 
-// note remembers that a text that was due is told.
+// note records that a message was logged, if it was due.
 func (s *seldom) note(now Instant, text string) {
 	if !s.due(now, text) {
 		return
@@ -224,14 +221,14 @@ func (s *seldom) note(now Instant, text string) {
 	s.told[withoutNumbers(text)] = now
 }
 
-// lasting is a state of affairs that is told when it has lasted, and when its end has.
+// lasting debounces a condition: its start and its end are logged only after they have persisted.
 type lasting struct {
 	since Instant // when it began; 0 for never
-	over  Instant // when it ended, while that is not told
+	over  Instant // when it ended, until that is logged
 	told  bool
 }
 
-// news is what is to be told of such a state of affairs now.
+// news is what to log about such a condition.
 type news uint8
 
 const (
@@ -240,7 +237,7 @@ const (
 	hasEnded
 )
 
-// step goes on to now. When the end is to be told it says how long it took.
+// step advances to now. When it returns hasEnded, it also returns how long the condition lasted.
 func (l *lasting) step(now Instant, is bool, patience time.Duration) (news, time.Duration) {
 	switch {
 	case is && l.since == 0:
@@ -264,7 +261,7 @@ func (l *lasting) step(now Instant, is bool, patience time.Duration) (news, time
 	return nothingNew, 0
 }
 
-// tellStore tells that the store was lost, and that it is back.
+// tellStore logs the start and the end of a store outage.
 func (n *Node) tellStore(now Instant, problem string) {
 	switch is, took := n.journal.store.step(now, problem != "", n.settings().StoreLimit); is {
 	case hasBegun:
@@ -274,7 +271,7 @@ func (n *Node) tellStore(now Instant, problem string) {
 	}
 }
 
-// tellProblem tells what LocalStatus.Problem says, unless it passes at once.
+// tellProblem logs LocalStatus.Problem, unless it clears quickly.
 func (n *Node) tellProblem(now Instant, problem string) {
 	j := &n.journal
 	if j.trouble.since == 0 && problem == "" {
@@ -297,8 +294,8 @@ func (n *Node) tellProblem(now Instant, problem string) {
 	}
 }
 
-// tellOutcome tells of an action that did not succeed. That the store does not answer
-// is told by tellStore, and that another node was quicker is nothing to be told.
+// tellOutcome logs an action that did not succeed. Store outages are left to tellStore, and a race
+// lost to another node is logged only at debug level.
 func (n *Node) tellOutcome(o *Outcome, superseded bool) {
 	j := &n.journal
 	of := j.failures[o.Kind]
@@ -322,25 +319,25 @@ func (n *Node) tellOutcome(o *Outcome, superseded bool) {
 		of.note(n.last, o.Detail)
 	}
 	if level > zapcore.DebugLevel {
-		j.problems.note(n.last, o.Kind.String()+": "+o.Detail) // what the status will say is told by this
+		j.problems.note(n.last, o.Kind.String()+": "+o.Detail) // do not log it again as the status's problem
 	}
 	if n.log.Core().Enabled(level) {
 		n.logEvent(level, "action failed", failedAction(o.Kind), zap.String("detail", oneLine(o.Detail, maxLogText)), zap.Stringer("action", o.Kind), zap.Stringer("result", o.Result))
 	}
 }
 
-// gravity is the level that a failure deserves: an error when the server is not in
-// the state in which it has to be.
+// gravity returns the log level for a failure. It is an error if the server is not in the state
+// that it should be in.
 func gravity(o *Outcome) zapcore.Level {
 	switch o.Fault {
-	case FaultConflict, FaultLeaseGone: // records are read again, a session is opened anew
+	case FaultConflict, FaultLeaseGone: // the node rereads the records or opens a new session
 		return zapcore.DebugLevel
 	case FaultUnavailable:
 		if l := o.Kind.Lane(); l == LaneStore || l == LaneRenew {
 			return zapcore.DebugLevel
 		}
 	case FaultNeedsRejoin:
-		return zapcore.InfoLevel // and is rejoined
+		return zapcore.InfoLevel // a rejoin follows
 	case FaultVeto:
 		return zapcore.WarnLevel
 	}
@@ -353,8 +350,8 @@ func gravity(o *Outcome) zapcore.Level {
 	return zapcore.WarnLevel
 }
 
-// tellRecords tells what the records say to an operator: what of the configuration
-// they overrule, and who stopped automation.
+// tellRecords logs what an operator should know from the records: requests, new terms, pauses, and
+// configuration that the cluster overrides.
 func (n *Node) tellRecords(c *Cluster) {
 	n.logRequest(c)
 	n.logNewTerm(c)

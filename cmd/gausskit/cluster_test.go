@@ -121,7 +121,7 @@ func TestMistakesAreUsage(t *testing.T) {
 	for args, want := range map[string]string{
 		"lst":                       `unknown command "lst"; did you mean lint or list?`,
 		"list --al":                 "unknown flag: --al",
-		"status m1":                 `gausskit status takes no arguments, and "m1" was given`,
+		"status m1":                 `gausskit status takes no arguments, but got "m1"`,
 		"status -o yaml":            `-o "yaml": want table or json`,
 		"status --etcd host":        `Endpoints[0]: "host": want host:port`,
 		"status --cluster=":         "no cluster is selected",

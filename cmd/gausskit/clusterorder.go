@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The orders about a cluster as a whole.
+// Commands that operate on a whole cluster.
 
 func (p *program) runModeCommand() *cobra.Command {
 	var stopped []string

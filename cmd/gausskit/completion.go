@@ -17,10 +17,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// completionLimit is how long somebody who has pressed the tab key waits.
+// completionLimit is the timeout for a tab completion.
 const completionLimit = 1500 * time.Millisecond
 
-// completes gives shells the words that a command takes.
+// completes registers shell completion for a command's arguments and flags.
 func (p *program) completes(cmd *cobra.Command) {
 	const files = cobra.ShellCompDirectiveDefault
 	switch cmd.Name() {
@@ -49,7 +49,7 @@ func (p *program) completes(cmd *cobra.Command) {
 	} {
 		if cmd.LocalFlags().Lookup(name) != nil {
 			if err := cmd.RegisterFlagCompletionFunc(name, words); err != nil {
-				continue // the program works without
+				continue // completion is optional
 			}
 		}
 	}
@@ -58,7 +58,7 @@ func (p *program) completes(cmd *cobra.Command) {
 	}
 }
 
-// complete asks the store for words, briefly and without complaints.
+// complete fetches completions from the store, with a short timeout and without printing errors.
 func (p *program) complete(most int, ask func(context.Context, dcs.Store) ([]string, error)) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		if len(args) >= most || p.find(cmd) != nil {
@@ -105,7 +105,7 @@ func settingNames() []string {
 	return out
 }
 
-// manCommand writes the manual pages, for packages.
+// manCommand writes the manual pages, for packaging.
 func (p *program) manCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "man DIRECTORY", Short: "Write the manual pages into a directory", Hidden: true,
@@ -115,14 +115,14 @@ func (p *program) manCommand() *cobra.Command {
 				return err
 			}
 			root := cmd.Root()
-			root.DisableAutoGenTag = true // the same pages from each build
+			root.DisableAutoGenTag = true // keep the pages reproducible
 			made := time.Unix(0, 0)
 			return doc.GenManTree(root, &doc.GenManHeader{Title: "GAUSSKIT", Section: "1", Source: "gausskit " + version(), Manual: "gausskit", Date: &made}, args[0])
 		},
 	}
 }
 
-// version is that of the module, as go install has put it into the program.
+// version returns the module version from the build information.
 func version() string {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
 		return info.Main.Version

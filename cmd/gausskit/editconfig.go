@@ -100,7 +100,7 @@ func (p *program) editConfigCommand() *cobra.Command {
 	return cmd
 }
 
-// settings reads the settings as they were given, without defaults.
+// settings reads the configured settings, without defaults.
 func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, error) {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
@@ -122,7 +122,7 @@ func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, e
 	return c.Settings, nil
 }
 
-// edition is a change of settings that is planned on what they are at that moment.
+// edition is a change of settings that is planned against their current values.
 type edition struct {
 	p      *program
 	store  dcs.Store
@@ -131,8 +131,8 @@ type edition struct {
 	next   func(ha.Settings) (ha.Settings, error)
 }
 
-// plan reads the settings before and after the plan was made: so the plan, which holds
-// only as long as nobody changes them, stands on those that next has seen.
+// plan reads the settings before and after planning. That ensures that the plan, which becomes
+// stale if they change, is based on the settings that next saw.
 func (e *edition) plan(ctx context.Context) (ha.Plan, error) {
 	now, err := e.p.settings(ctx, e.store)
 	for err == nil {
@@ -155,7 +155,7 @@ func (e *edition) plan(ctx context.Context) (ha.Plan, error) {
 	return ha.Plan{}, err
 }
 
-// fromText takes the settings from a file, or lets a person edit them.
+// fromText takes the settings from a file, or from an editor.
 func (e *edition) fromText(ctx context.Context, file string) error {
 	before, err := e.p.settings(ctx, e.store)
 	if err != nil {
@@ -194,8 +194,7 @@ func (p *program) readSettings(file string) (ha.Settings, error) {
 	return s, nil
 }
 
-// editSettings opens the settings in a person's editor, until they are valid or the
-// person gives up.
+// editSettings opens the settings in the user's editor, until they are valid or the user gives up.
 func (p *program) editSettings(before ha.Settings) (after ha.Settings, err error) {
 	editor := cmp.Or(p.env("VISUAL"), p.env("EDITOR"))
 	if editor == "" && !p.screen.in {
@@ -217,10 +216,10 @@ func (p *program) editSettings(before ha.Settings) (after ha.Settings, err error
 		return before, err
 	}
 	for {
-		// As git does it: the variable may have arguments, and the file is one more.
+		// As in git, the variable may contain arguments, and the file name is appended.
 		edit := exec.Command("sh", "-c", cmp.Or(editor, "vi")+` "$@"`, "sh", f.Name())
 		edit.Stdout, edit.Stderr = p.errOut, p.errOut
-		if in, ok := p.in.(*os.File); ok { // anything else would be read to its end
+		if in, ok := p.in.(*os.File); ok { // exec would drain any other reader
 			edit.Stdin = in
 		}
 		if err := edit.Run(); err != nil {

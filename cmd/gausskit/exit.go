@@ -14,21 +14,21 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// exitCode is what a script learns of a command. docs/command.md has the same table.
+// exitCode is the exit status of a command. docs/command.md has the same table.
 type exitCode int
 
 const (
 	exitDone      exitCode = iota
-	exitError              // anything that no other code says
-	exitUsage              // the command line, or a configuration, is wrong
+	exitError              // any error without a more specific code
+	exitUsage              // the command line or a configuration is invalid
 	exitRefused            // nothing was changed
-	exitFailed             // begun, and ended otherwise
-	exitUncertain          // no answer in time: it may still be carried out
-	exitStore              // the store was not reached, or let nobody in
-	exitFound              // lint or a check has found something
+	exitFailed             // the operation started but failed
+	exitUncertain          // timed out: the operation may still complete
+	exitStore              // the store is unreachable or denied access
+	exitFound              // lint or a check found a problem
 )
 
-// String says what the code means.
+// String describes the code.
 func (c exitCode) String() string {
 	return [...]string{
 		"done",
@@ -42,7 +42,7 @@ func (c exitCode) String() string {
 	}[c]
 }
 
-// codedError is an error whose exit code the error itself does not tell.
+// codedError attaches an explicit exit code to an error.
 type codedError struct {
 	code exitCode
 	error
@@ -50,10 +50,10 @@ type codedError struct {
 
 func (e *codedError) Unwrap() error { return e.error }
 
-// usage marks a mistake in what the user wrote.
+// usage marks an error as a mistake in the user's input.
 func usage(err error) error { return &codedError{exitUsage, err} }
 
-// codeOf finds the exit code of a command that ended with err.
+// codeOf returns the exit code for err.
 func codeOf(err error) exitCode {
 	var coded *codedError
 	switch {
@@ -62,7 +62,7 @@ func codeOf(err error) exitCode {
 	case errors.As(err, &coded):
 		return coded.code
 	case (errors.Is(err, dcs.ErrUnavailable) || errors.Is(err, dcs.ErrDenied)) && !dcs.Uncertain(err):
-		return exitStore // nothing was ordered yet
+		return exitStore // no operation was started
 	case ha.Uncertain(err):
 		return exitUncertain
 	case errors.Is(err, ha.ErrRefused), errors.Is(err, ha.ErrPlanStale):
@@ -73,9 +73,9 @@ func codeOf(err error) exitCode {
 	return exitError
 }
 
-// complain writes an error, and where to read on when the command line was wrong.
+// complain prints an error, followed by advice that depends on its exit code.
 func (p *program) complain(cmd *cobra.Command, err error) {
-	// Which package says it matters to programmers only.
+	// Remove the package prefix, which matters only to programmers.
 	text := strings.ReplaceAll("\n"+err.Error(), "\nha: ", "\n")[1:]
 	label := "gausskit: "
 	for line := range strings.SplitSeq(strings.ReplaceAll(text, ": ha: ", ": "), "\n") {
@@ -112,7 +112,7 @@ func (p *program) storeAdvice(err error) string {
 	return fmt.Sprintf("Check that etcd is running at %s, and that --etcd or store.endpoints has the right addresses.", plain(strings.Join(p.etcd.Endpoints, ", ")))
 }
 
-// explainRefusal says what was thought of each member, unless one reason was enough.
+// explainRefusal prints the verdict on each member, unless a single reason explains the refusal.
 func (p *program) explainRefusal(e *ha.RefusedError) {
 	if strings.HasPrefix(e.Why, "there is no member") {
 		fmt.Fprintln(p.errOut, "Run gausskit list to see the members. To select a cluster, use --cluster.")

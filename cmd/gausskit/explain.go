@@ -16,11 +16,11 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// explained is the answer of explain in JSON.
+// explained is the JSON output of explain.
 type explained struct {
 	Alarm    string       `json:"alarm"`
 	Code     ha.AlarmCode `json:"code,omitempty"`
-	Remedies []string     `json:"remedies"` // what to do, the most fitting first
+	Remedies []string     `json:"remedies"` // what to do, best match first
 	Pages    []string     `json:"pages,omitempty"`
 }
 
@@ -36,7 +36,7 @@ func (p *program) explainCommand() *cobra.Command {
 				if err := p.options.complete(cmd, p.env); err != nil {
 					return err
 				}
-				text := strings.Join(args, " ") // also without quotes
+				text := strings.Join(args, " ") // the text need not be quoted
 				return p.explain([]explained{explanation(text, remedy.For(text))})
 			}
 			if err := p.find(cmd); err != nil {

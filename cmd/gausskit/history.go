@@ -54,7 +54,7 @@ func (p *program) historyCommand() *cobra.Command {
 	return cmd
 }
 
-// writeTerms has one line for each term, oldest first.
+// writeTerms prints one line per term, oldest first.
 func (p *program) writeTerms(terms []ha.TermEntry) error {
 	if p.options.output == outputJSON {
 		return p.writeJSON(terms)
@@ -91,7 +91,7 @@ func termCause(r *ha.Reign) string {
 	return r.Cause
 }
 
-// writeChanges has one line for each change of the settings, and what it changed below.
+// writeChanges prints one line per change of the settings, followed by what it changed.
 func (p *program) writeChanges(changes []ha.SettingsChange) error {
 	if p.options.output == outputJSON {
 		return p.writeJSON(changes)
@@ -103,7 +103,7 @@ func (p *program) writeChanges(changes []ha.SettingsChange) error {
 			why += fmt.Sprintf("; undoes change %d", c.Undoes)
 		}
 		fmt.Fprintf(p.out, "%s  %s  %s: %s\n", p.paint(bold, fmt.Sprint("change ", c.ID)), moment(c.Wall), plain(c.By), plain(why))
-		// The plan of a change says what is different.
+		// The plan of a change lists the differences.
 		for _, step := range ha.MakePlan("", &ha.Cluster{Settings: c.Before}, ha.Order{Kind: ha.OrderConfig, Settings: &c.After}, nil).Steps {
 			fmt.Fprintf(p.out, "  %s\n", plain(step))
 		}
@@ -111,7 +111,7 @@ func (p *program) writeChanges(changes []ha.SettingsChange) error {
 	return nil
 }
 
-// moment writes a time of a record, Unix nanoseconds, as the reader's clock has it.
+// moment formats Unix nanoseconds in the local time zone.
 func moment(wall int64) string {
 	if wall == 0 {
 		return ""

@@ -63,10 +63,10 @@ func (p *program) lintCommand() *cobra.Command {
 	return cmd
 }
 
-// finding is something wrong in a file, or between files.
+// finding is a problem in a file, or an inconsistency between files.
 type finding struct {
 	Severity string `json:"severity"` // error or warning
-	Text     string `json:"text"`     // with its place
+	Text     string `json:"text"`     // includes the location
 }
 
 const (
@@ -97,7 +97,7 @@ func (p *program) writeFindings(found []finding, unchecked []string, strict bool
 	notes := p.out
 	switch {
 	case p.options.output == outputJSON:
-		notes = p.errOut // the array has problems only
+		notes = p.errOut // the JSON array holds only problems
 	case len(found) == 0 && len(unchecked) == 0:
 		fmt.Fprintln(p.out, "no problems found")
 	case len(found) == 0:
@@ -112,14 +112,14 @@ func (p *program) writeFindings(found []finding, unchecked []string, strict bool
 	return nil
 }
 
-// linter collects what is wrong with the files of one or several members.
+// linter collects the problems in the files of one or more members.
 type linter struct {
 	release   release.Release
 	members   []conf.Member
 	homes     []dss.Member
 	databases []database
 	pooled    []string // databases whose shared storage is checked
-	places    []place  // of what was found in single files
+	places    []place  // locations of the problems found in single files
 	found     []finding
 	unchecked []string // parameters whose values conf.Lint has no rule for
 	unread    []error
@@ -140,8 +140,8 @@ func (l *linter) add(fatal bool, text string) {
 	l.found = append(l.found, finding{severity, text})
 }
 
-// apart names members by what differs in their paths: m1 and m2 for /data/m1/postgresql.conf
-// and /data/m2/postgresql.conf.
+// apart names members by the part in which their paths differ: m1 and m2 for
+// /data/m1/postgresql.conf and /data/m2/postgresql.conf.
 func apart(paths []string) []string {
 	if len(paths) < 2 {
 		return paths
@@ -209,7 +209,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// file checks one file, whose kind its name tells.
+// file checks one file. Its name determines its kind.
 func (l *linter) file(path, member string) {
 	name := strings.ToLower(filepath.Base(path))
 	var err error
@@ -239,7 +239,7 @@ func (l *linter) file(path, member string) {
 	}
 }
 
-// manager checks a member's configuration of gausskit.
+// manager checks a gausskit member file.
 func (l *linter) manager(path string) {
 	cfg, err := member.Load(path)
 	if err == nil {
@@ -258,10 +258,10 @@ func (l *linter) manager(path string) {
 	}
 }
 
-// server checks a postgresql.conf with all that it includes.
+// server checks a postgresql.conf and the files that it includes.
 func (l *linter) server(path, member string) error {
 	if version, err := os.ReadFile(filepath.Join(filepath.Dir(path), "PG_VERSION")); err == nil {
-		// openGauss's is 9.2 for ever.
+		// openGauss always has version 9.2 there.
 		if n, err := strconv.Atoi(strings.TrimSpace(string(version))); err == nil && n >= 10 {
 			return fmt.Errorf("%s belongs to PostgreSQL %d, but lint checks only openGauss files; on that server, run SELECT * FROM pg_file_settings", path, n)
 		}
@@ -277,7 +277,7 @@ func (l *linter) server(path, member string) error {
 	return nil
 }
 
-// values checks values that are given as text, as if a file had them.
+// values checks name=value pairs as if they were in a postgresql.conf.
 func (l *linter) values(values []string) {
 	if len(values) == 0 {
 		return

@@ -40,8 +40,7 @@ func (p *program) listCommand() *cobra.Command {
 	return cmd
 }
 
-// listClusters shows the members of the clusters that are named, or one line for each
-// cluster that there is.
+// listClusters prints the members of the named clusters, or one line for each cluster in the store.
 func (p *program) listClusters(ctx context.Context, store dcs.Store, names []string) error {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
@@ -61,7 +60,7 @@ func (p *program) listClusters(ctx context.Context, store dcs.Store, names []str
 		}
 		clusters = append(clusters, status)
 	}
-	err := errors.Join(problems...) // one that cannot be read does not hide the others
+	err := errors.Join(problems...) // an unreadable cluster does not hide the others
 	if p.options.output == outputJSON {
 		return errors.Join(p.writeJSON(clusters), err)
 	}

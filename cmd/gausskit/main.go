@@ -1,9 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command gausskit shows and directs clusters of openGauss and PostgreSQL servers, runs a
-// member of one, and checks openGauss's configuration files. docs/command.md has all of
-// its commands.
+// Command gausskit inspects and operates openGauss and PostgreSQL clusters, runs a cluster member,
+// and checks openGauss configuration files. docs/command.md lists its subcommands.
 package main
 
 import (
@@ -23,7 +22,7 @@ import (
 )
 
 func main() {
-	helpers := member.Helpers{Guard: guard.Helper(), Store: embedded.Helper()} // first of all: they do not return in their own processes
+	helpers := member.Helpers{Guard: guard.Helper(), Store: embedded.Helper()} // must come first: they do not return in a helper process
 	p := &program{
 		helpers: helpers, in: os.Stdin, out: os.Stdout, errOut: os.Stderr, env: os.Getenv, screen: screenOf(os.Stdin, os.Stdout),
 		open: openEtcd,
@@ -31,7 +30,7 @@ func main() {
 	os.Exit(p.run(context.Background(), os.Args[1:]))
 }
 
-// store is where the managers of a cluster agree, for as long as a command needs it.
+// store is a connection to the coordination store, open for the duration of a command.
 type store interface {
 	dcs.Store
 	io.Closer
@@ -40,29 +39,29 @@ type store interface {
 func openEtcd(ctx context.Context, cfg etcd.Config) (store, error) {
 	s, err := etcd.Open(ctx, cfg)
 	if err != nil {
-		return nil, err // not s: a nil *etcd.Store is no nil store
+		return nil, err // not s, because a nil *etcd.Store is not a nil interface
 	}
 	return s, nil
 }
 
-// program is what the commands need of the world around them.
+// program holds the commands' dependencies, so that tests can replace them.
 type program struct {
-	helpers member.Helpers // for the command member: how its child processes are started
+	helpers member.Helpers // starts the child processes of gausskit member
 	in      io.Reader
 	out     io.Writer
 	errOut  io.Writer
 	env     func(string) string
 	screen  screen
 	open    func(context.Context, etcd.Config) (store, error)
-	exec    plan.Executor // runs programs on the machines of openGauss's clusters; nil: ssh
+	exec    plan.Executor // runs programs on the hosts of openGauss clusters; nil means ssh
 	options options
 	etcd    etcd.Config   // see find
-	lines   *bufio.Reader // what a person types, from in
+	lines   *bufio.Reader // the user's input, read from in
 
 	embedded *member.Config // the member file, if it describes an embedded store; see find
 }
 
-// run carries out a command line and returns the exit code.
+// run executes a command line and returns the exit code.
 func (p *program) run(ctx context.Context, args []string) int {
 	p.lines = bufio.NewReader(p.in)
 	root := p.root()
@@ -77,8 +76,8 @@ func (p *program) run(ctx context.Context, args []string) int {
 	return int(codeOf(err))
 }
 
-// interruptible ends with the first signal that asks the program to end. The command
-// member has its own way to end, so this is not for all commands.
+// interruptible returns a context that the first termination signal cancels. gausskit member does
+// not use it, because it handles signals itself.
 func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 )
 
-// memberCommand runs the manager of one server, in the foreground, as systemd wants it.
+// memberCommand runs one server's manager in the foreground, as systemd expects.
 func (p *program) memberCommand() *cobra.Command {
 	check := false
 	cmd := &cobra.Command{

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The orders about one member.
+// Commands that operate on one member.
 
 func (p *program) reinitCommand() *cobra.Command {
 	force := false
@@ -124,8 +124,8 @@ func (p *program) restartCommand() *cobra.Command {
 	return cmd
 }
 
-// restartPending restarts what waits for it. After each restart the cluster is asked
-// anew, because that decides who is next.
+// restartPending restarts the servers that have a pending restart. It rereads the status after each
+// one, because that determines which is next.
 func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary bool, f orderFlags) error {
 	for done := 0; ; done++ {
 		status, err := p.statusOf(ctx, admin)
@@ -134,7 +134,7 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 		}
 		next, note := status.RestartOrder(), ""
 		if at := slices.Index(next, status.Primary); at >= 0 && !primary {
-			next = next[:at] // who comes later waits for the primary
+			next = next[:at] // the later members must wait for the primary
 			note = fmt.Sprintf("; the primary, %s, still needs a restart: add --primary", status.Primary)
 		}
 		if len(next) == 0 && done == 0 && note == "" {
@@ -145,7 +145,7 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 			_, err := fmt.Fprintf(p.out, "%d servers restarted%s\n", done, note)
 			return err
 		}
-		if done > 2*len(status.Members) { // a member can come twice, see RestartOrder
+		if done > 2*len(status.Members) { // a member can appear twice; see RestartOrder
 			return fmt.Errorf("%s: a restart is still pending after repeated restarts; check its server's log", next[0])
 		}
 		if done == 0 && len(next) > 1 {
@@ -158,7 +158,7 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 	}
 }
 
-// names lists members for a person.
+// names formats a list of members.
 func names(members []ha.MemberID) string {
 	words := make([]string, len(members))
 	for i, m := range members {

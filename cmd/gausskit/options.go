@@ -21,20 +21,20 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 )
 
-// options are the flags that all commands have: where the cluster is, and how to answer.
+// options are the global flags, which select the cluster and the output format.
 type options struct {
 	config, etcd, prefix, cluster string
 	output                        string
 }
 
-// variables name what is used for a flag that is not given.
+// variables maps flags to the environment variables that provide their defaults.
 var variables = map[string]string{ // read-only
 	"config": "GAUSSKIT_CONFIG", "etcd": "GAUSSKIT_ETCD", "prefix": "GAUSSKIT_PREFIX", "cluster": "GAUSSKIT_CLUSTER",
 }
 
 const (
 	defaultConfig = member.DefaultFile
-	// readLimit is how long the store may take to answer a question.
+	// readLimit is the timeout for a read from the store.
 	readLimit = 10 * time.Second
 )
 
@@ -46,7 +46,7 @@ func (o *options) add(flags *pflag.FlagSet) {
 	flags.StringVarP(&o.output, "output", "o", outputTable, "output `format`: table or json")
 }
 
-// complete fills in from the environment what the command line leaves open.
+// complete sets the flags that were not given from the environment.
 func (o *options) complete(cmd *cobra.Command, env func(string) string) error {
 	for name, variable := range variables {
 		if flag := cmd.Flag(name); flag != nil && !flag.Changed && env(variable) != "" {
@@ -61,9 +61,9 @@ func (o *options) complete(cmd *cobra.Command, env func(string) string) error {
 	return nil
 }
 
-// find completes the options with what the member's configuration file has, and works out
-// how to reach the store. A flag counts for more than the file. Without --etcd there has
-// to be a file; with it only one that is named is read.
+// find completes the options from the member file, and determines how to connect to the store.
+// Flags override the file. Without --etcd a file is required; with it, a file is read only if one
+// is named.
 func (p *program) find(cmd *cobra.Command) error {
 	o := &p.options
 	if err := o.complete(cmd, p.env); err != nil {
@@ -94,9 +94,9 @@ func (p *program) find(cmd *cobra.Command) error {
 	return nil
 }
 
-// readMember reads a member's configuration as far as it says where the cluster is. What
-// else is missing or wrong in it is the member's business: at night a mistake there must
-// not keep anybody from looking, and a file with these two parts is enough elsewhere.
+// readMember reads a member file, and reports only problems with its cluster and store keys. A
+// mistake elsewhere must not block an operator during an incident, and a file with just those two
+// keys is enough on other hosts.
 func readMember(path string) (member.Config, error) {
 	cfg, err := member.Load(path)
 	if err == nil || !errors.Is(err, member.ErrConfig) {
@@ -112,7 +112,7 @@ func readMember(path string) (member.Config, error) {
 	return cfg, errors.Join(ours...)
 }
 
-// parts are the errors that errors.Join has made one of.
+// parts splits an error from errors.Join.
 func parts(err error) []error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
 		return all.Unwrap()
@@ -120,7 +120,7 @@ func parts(err error) []error {
 	return []error{err}
 }
 
-// connect opens the store that find has found.
+// connect opens the store that find selected.
 func (p *program) connect(ctx context.Context) (store, error) {
 	store, err := p.open(ctx, p.etcd)
 	if errors.Is(err, dcs.ErrInvalid) {
@@ -129,7 +129,7 @@ func (p *program) connect(ctx context.Context) (store, error) {
 	return store, err
 }
 
-// withStore opens the store for the time of a question.
+// withStore opens the store for the duration of ask.
 func (p *program) withStore(ctx context.Context, ask func(context.Context, dcs.Store) error) error {
 	store, err := p.connect(ctx)
 	if err != nil {
@@ -138,7 +138,7 @@ func (p *program) withStore(ctx context.Context, ask func(context.Context, dcs.S
 	return errors.Join(ask(ctx, store), store.Close())
 }
 
-// admin is the operator's hand on the cluster that the options name.
+// admin returns the Admin of the selected cluster.
 func (p *program) admin(store dcs.Store) (*ha.Admin, error) {
 	if p.options.cluster == "" {
 		return nil, usage(errors.New("no cluster is selected: use --cluster, or set GAUSSKIT_CLUSTER; gausskit list shows the clusters in the store"))
@@ -146,7 +146,7 @@ func (p *program) admin(store dcs.Store) (*ha.Admin, error) {
 	return ha.NewAdmin(store, p.options.cluster, p.actor()), nil
 }
 
-// actor is who stands in the records as the one who gave an order.
+// actor returns the user name to record with an operation.
 func (p *program) actor() string {
 	name := cmp.Or(p.env("SUDO_USER"), p.env("USER"), p.env("LOGNAME"))
 	if me, err := user.Current(); name == "" && err == nil {

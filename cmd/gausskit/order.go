@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// orderFlags are the flags of all commands that give an order.
+// orderFlags are the flags of all commands that start an operation.
 type orderFlags struct {
 	yes, dryRun bool
 	reason      string
@@ -32,8 +32,7 @@ func (f *orderFlags) add(cmd *cobra.Command, limit time.Duration) {
 	cmd.Flags().DurationVar(&f.limit, "timeout", limit, "how long to wait for the operation; 0 waits forever")
 }
 
-// gives makes a command one that gives an order. The order is made of the arguments each
-// time that it is planned, because it may depend on what the cluster is then.
+// gives sets up cmd to plan, confirm and run the operation that order builds from the arguments.
 func (p *program) gives(cmd *cobra.Command, limit time.Duration, order func(args []string, reason string) (ha.Order, error)) *cobra.Command {
 	var f orderFlags
 	f.add(cmd, limit)
@@ -56,11 +55,11 @@ func (p *program) gives(cmd *cobra.Command, limit time.Duration, order func(args
 	return cmd
 }
 
-// replans is how often an order is planned anew because the cluster has changed between
-// its plan and its begin.
+// replans is the maximum number of retries when the cluster changes between planning an operation
+// and starting it.
 const replans = 20
 
-// planner works out what an order would do to the cluster as it is at that moment.
+// planner plans an operation against the cluster's current state.
 type planner func(context.Context) (ha.Plan, error)
 
 func (p *program) planner(admin *ha.Admin, o ha.Order) planner {
@@ -71,7 +70,7 @@ func (p *program) planner(admin *ha.Admin, o ha.Order) planner {
 	}
 }
 
-// carryOut shows the plan of an order, has it confirmed, and waits until it is done.
+// carryOut shows an operation's plan, asks for confirmation, and waits for the result.
 func (p *program) carryOut(ctx context.Context, admin *ha.Admin, planned planner, f orderFlags) error {
 	var seen ha.Plan
 	for try := 0; ; try++ {
@@ -99,17 +98,17 @@ func (p *program) carryOut(ctx context.Context, admin *ha.Admin, planned planner
 	}
 }
 
-// sameForPeople reports whether who has confirmed one plan has confirmed the other.
+// sameForPeople reports whether a confirmation of one plan also covers the other.
 func sameForPeople(a, b *ha.Plan) bool {
 	return a.Order.Kind == b.Order.Kind && a.Primary == b.Primary && a.Target == b.Target && a.Risk == b.Risk && reflect.DeepEqual(a.Steps, b.Steps)
 }
 
-// showPlan is the answer of a dry run.
+// showPlan prints the result of a dry run.
 func (p *program) showPlan(plan ha.Plan) error {
 	err := error(nil)
 	if p.options.output == outputJSON {
 		err = p.writeJSON(plan)
-	} else if plan.Refused == "" || len(plan.Steps) > 0 { // a refusal says why by itself
+	} else if plan.Refused == "" || len(plan.Steps) > 0 { // a refusal's error already has the reason
 		writePlan(p, p.out, &plan)
 	}
 	if err == nil && plan.Refused != "" {
@@ -118,7 +117,7 @@ func (p *program) showPlan(plan ha.Plan) error {
 	return err
 }
 
-// writePlan writes what an order would do, for a person who decides about it.
+// writePlan prints a plan for the operator to review.
 func writePlan(p *program, w io.Writer, plan *ha.Plan) {
 	what := plan.Order.Kind.String()
 	if plan.Order.Kind == ha.OrderConfig {
@@ -148,7 +147,7 @@ func writePlan(p *program, w io.Writer, plan *ha.Plan) {
 	}
 }
 
-// apply carries a plan out, shows what happens meanwhile, and can be interrupted.
+// apply runs a plan and shows its progress. It can be interrupted.
 func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limit time.Duration) (ha.Answer, error) {
 	ctx, stop := interruptible(ctx)
 	defer stop()
@@ -172,7 +171,7 @@ func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limi
 	return answer, err
 }
 
-// tellProgress writes what becomes of the members, until nothing more comes.
+// tellProgress prints the members' changes until the channel is closed.
 func (p *program) tellProgress(statuses <-chan ha.ClusterStatus) {
 	begin, last := time.Now(), (*ha.ClusterStatus)(nil)
 	for s := range statuses {
@@ -183,7 +182,7 @@ func (p *program) tellProgress(statuses <-chan ha.ClusterStatus) {
 	}
 }
 
-// report tells what became of an order.
+// report prints the outcome of an operation.
 func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 	var refused *ha.RefusedError
 	if p.options.output == outputJSON && (err == nil || errors.As(err, &refused)) {
@@ -208,12 +207,12 @@ func (p *program) report(plan *ha.Plan, answer ha.Answer, err error) error {
 	return err
 }
 
-// notConfirmed is the error of an order that nobody has agreed to.
+// notConfirmed returns the error for an operation that the user did not confirm.
 func notConfirmed(why string) error {
 	return &codedError{exitRefused, errors.New("not confirmed, so nothing was changed" + why)}
 }
 
-// confirm asks a person, and is an error unless the answer is yes.
+// confirm prompts the user, and returns an error unless the answer is yes.
 func (p *program) confirm(question string) error {
 	if !p.screen.in {
 		return notConfirmed(": standard input is not a terminal; use --yes to accept the plan, or --dry-run to show it")
@@ -228,7 +227,7 @@ func (p *program) confirm(question string) error {
 	return nil
 }
 
-// ask reads one line from a person; io.EOF says that there was none.
+// ask prompts for one line. It returns io.EOF if there is no input.
 func (p *program) ask(question string) (string, error) {
 	if _, err := fmt.Fprint(p.errOut, question); err != nil {
 		return "", err
@@ -243,7 +242,7 @@ func (p *program) ask(question string) (string, error) {
 	return strings.TrimSpace(line), err
 }
 
-// memberOf is the member that a command line names, or none.
+// memberOf returns the member named in args, or "".
 func memberOf(args []string) (ha.MemberID, error) {
 	if len(args) == 0 {
 		return "", nil
@@ -255,7 +254,7 @@ func memberOf(args []string) (ha.MemberID, error) {
 	return id, nil
 }
 
-// count is for commands with so many arguments, which what names.
+// count validates the number of arguments. what describes the expected ones.
 func count(least, most int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) >= least && len(args) <= most {
@@ -265,7 +264,7 @@ func count(least, most int, what string) cobra.PositionalArgs {
 	}
 }
 
-// reasoned asks for the reason that an order needs, where somebody can be asked.
+// reasoned prompts for a missing reason, if standard input is a terminal.
 func (p *program) reasoned(reason, question string) (string, error) {
 	if reason != "" || !p.screen.in {
 		return reason, nil

@@ -19,16 +19,16 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// The formats of answers.
+// The output formats.
 const (
 	outputTable = "table"
 	outputJSON  = "json"
 )
 
-// screen is the terminal that the program talks to, if it does.
+// screen describes the terminal, if there is one.
 type screen struct {
-	in, out bool                                // whether there is a person at either end
-	size    func() (width, height int, ok bool) // nil for no terminal
+	in, out bool                                // whether input and output are terminals
+	size    func() (width, height int, ok bool) // nil without a terminal
 }
 
 func screenOf(in, out *os.File) screen {
@@ -42,7 +42,7 @@ func screenOf(in, out *os.File) screen {
 	return s
 }
 
-// style is how a text stands out on a terminal.
+// style is a terminal color or emphasis.
 type style string
 
 const (
@@ -54,7 +54,7 @@ const (
 	yellow     style = "33"
 )
 
-// paint gives a text its style where somebody sees it, and makes it safe to write.
+// paint escapes a text, and applies a style if the output is a terminal.
 func (p *program) paint(s style, text string) string {
 	text = plain(text)
 	if s == plainStyle || text == "" || !p.screen.out || p.env("NO_COLOR") != "" || p.env("TERM") == "dumb" {
@@ -63,8 +63,8 @@ func (p *program) paint(s style, text string) string {
 	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"
 }
 
-// plain makes a text safe to write to a terminal, in one line: what is no printable
-// character is written as Go writes it in a string.
+// plain makes a text safe to print on one terminal line, by escaping unprintable characters as Go
+// does in a string literal.
 func plain(text string) string {
 	if strings.IndexFunc(text, unprintable) < 0 && utf8.ValidString(text) {
 		return text
@@ -84,12 +84,13 @@ func plain(text string) string {
 	return b.String()
 }
 
-// words makes a text of package ha one for people with a shell.
+// words adapts a message from package ha for the command line, where operators use commands and
+// flags instead of Go names.
 func words(text string) string { return plain(remedy.Shell(text)) }
 
 func unprintable(r rune) bool { return !unicode.IsPrint(r) }
 
-// cell is a text of a table.
+// cell is one value in a table.
 type cell struct {
 	text  string
 	style style
@@ -98,17 +99,16 @@ type cell struct {
 // table has rows of the same length.
 type table struct {
 	head  []string
-	spare []string // columns that are left out where the terminal is narrow, in this order
+	spare []string // columns to omit on a narrow terminal, in this order
 	rows  [][]cell
 }
 
 func (t *table) add(cells ...cell) { t.rows = append(t.rows, cells) }
 
-// lastColumn is how much room the last column has at least before others are left out.
+// lastColumn is the minimum width of the last column. Below it, spare columns are omitted.
 const lastColumn = 12
 
-// widths are those of the columns; 0 is one that is left out, because nothing stands in
-// it, or for want of room.
+// widths returns the column widths. A width of 0 omits a column that is empty or does not fit.
 func (t *table) widths(room int) []int {
 	out := make([]int, len(t.head))
 	for _, row := range t.rows {
@@ -136,7 +136,7 @@ func (t *table) widths(room int) []int {
 	return out
 }
 
-// write lays the table out. What the last column has no room for goes into lines below.
+// write prints the table. The last column wraps onto further lines.
 func (t *table) write(p *program, w io.Writer) {
 	if len(t.rows) == 0 {
 		return
@@ -145,7 +145,7 @@ func (t *table) write(p *program, w io.Writer) {
 	widths := t.widths(room)
 	line := func(cells []cell) {
 		var b strings.Builder
-		at := 0 // in the line
+		at := 0 // position in the line
 		for i, c := range cells {
 			if widths[i] == 0 {
 				continue
@@ -179,7 +179,7 @@ func (t *table) write(p *program, w io.Writer) {
 	}
 }
 
-// width is that of the terminal, 0 without one.
+// width returns the terminal's width, or 0 without a terminal.
 func (p *program) width() int {
 	if p.screen.size != nil {
 		if width, _, ok := p.screen.size(); ok {
@@ -189,15 +189,14 @@ func (p *program) width() int {
 	return 0
 }
 
-// writeJSON writes a value as programs read it.
+// writeJSON prints a value as JSON.
 func (p *program) writeJSON(v any) error {
 	enc := json.NewEncoder(p.out)
 	enc.SetIndent("", "  ")
 	return enc.Encode(v)
 }
 
-// wrapped writes a text behind a label, in as many lines as the terminal needs, with the
-// later ones below the text.
+// wrapped prints a label and a text, wrapped to the terminal's width with a hanging indent.
 func (p *program) wrapped(w io.Writer, label, text string, s style) {
 	room := p.width()
 	if room > 0 {
@@ -209,8 +208,8 @@ func (p *program) wrapped(w io.Writer, label, text string, s style) {
 	}
 }
 
-// wrap breaks a text at blanks into lines of at most room characters, where it can; 0 is
-// no limit.
+// wrap breaks a text at spaces into lines of at most room characters, where possible. A room of 0
+// means no limit.
 func wrap(text string, room int) []string {
 	if room <= 0 || utf8.RuneCountInString(text) <= room {
 		return []string{text}

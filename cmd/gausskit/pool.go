@@ -18,23 +18,23 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// Resource pooling: databases on one storage. Where the DSS_HOME and the data directory of
-// a member are both given, the rules of the whole cluster judge them together.
+// Checks for resource pooling, where databases share one storage. If both the DSS_HOME and the data
+// directory of a member are given, the cluster-wide rules check them together.
 
-// database is a postgresql.conf that was read.
+// database is a parsed postgresql.conf.
 type database struct {
 	name, file string
 	settings   conf.Settings
 }
 
-// place is a line that something is wrong with.
+// place is a line that has a problem.
 type place struct {
 	file string
 	line int
 }
 
-// pool checks the members that are given whole, and takes them from those that are checked
-// in parts.
+// pool checks the members for which all files were given, and excludes them from the partial
+// checks.
 func (l *linter) pool() {
 	r, err := dms.ParseRelease(l.release.Like().String())
 	if err != nil {
@@ -63,7 +63,7 @@ func (l *linter) pool() {
 	}
 	for _, f := range respool.Lint(respool.Input{Release: l.release, Sites: []respool.Site{site}}).Findings {
 		if f.Line > 0 && slices.Contains(l.places, place{f.File, f.Line}) {
-			continue // said of the file alone
+			continue // already reported for the file itself
 		}
 		text := f.Reason + "; " + f.Mend
 		if f.Key != "" {
@@ -81,9 +81,9 @@ func (l *linter) pool() {
 	}
 }
 
-// homeOf finds the DSS_HOME of a database among those that are given. A copy of it has at
-// least the end of its path, or else the number of the instance; of several it is the one
-// nearest to the data directory. -1 is none.
+// homeOf returns the index of a database's DSS_HOME among the given ones, or -1. A copied DSS_HOME
+// is matched by the end of its path, or else by its instance number. Of several matches, the one
+// nearest to the data directory wins.
 func (l *linter) homeOf(db database) int {
 	socket := socketDir(db.settings)
 	best, most := -1, 0
@@ -112,7 +112,7 @@ func (l *linter) homeOf(db database) int {
 	return best
 }
 
-// socketDir is the DSS_HOME as a database knows it.
+// socketDir returns the DSS_HOME path from a database's settings.
 func socketDir(s conf.Settings) string {
 	if path, ok := strings.CutPrefix(s["ss_dss_conn_path"], "UDS:"); ok {
 		return filepath.Dir(path)
@@ -125,7 +125,7 @@ func readNode(db database, home string, r dms.Release) (respool.Node, error) {
 	dir := filepath.Dir(db.file)
 	n := respool.Node{Name: db.name, DSSHome: socketDir(db.settings), DataDir: dir}
 	s := dms.Settings(db.settings)
-	if url, err := s.URL(r); err == nil { // otherwise a rule says so
+	if url, err := s.URL(r); err == nil { // a rule reports the error
 		for _, e := range url.Instances {
 			if strconv.Itoa(e.ID) == db.settings["ss_instance_id"] {
 				n.Host = e.Addr.Addr().String()

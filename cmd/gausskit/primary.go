@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The orders about who is primary.
+// Commands that change the primary, or control automatic failover.
 
 // changeLimit is longer than a change of primary takes with any usual settings.
 const changeLimit = 5 * time.Minute

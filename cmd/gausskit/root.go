@@ -15,8 +15,7 @@ func (p *program) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "gausskit",
 		Short: "High availability for openGauss and PostgreSQL: inspect and operate clusters, or run a member",
-		// Errors are written in one place, and a mistake in a command line does not
-		// bury its message below a page of help.
+		// Errors are printed in one place, and a usage error is not buried under a page of help.
 		Version:       version(),
 		SilenceErrors: true, SilenceUsage: true,
 		Args: func(cmd *cobra.Command, args []string) error {

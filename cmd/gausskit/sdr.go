@@ -17,10 +17,10 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// Disaster recovery between two clusters, in the words of openGauss's gs_sdr.
+// Commands for disaster recovery between two clusters, named as in openGauss's gs_sdr.
 
-// sdrFlags are the flags of all tasks. They stand at "gausskit sdr", so that the form of
-// gs_sdr, with the task behind -t, takes them, too.
+// sdrFlags are the flags of all tasks. They are defined on "gausskit sdr", so that they also work
+// with the gs_sdr syntax, where -t names the task.
 type sdrFlags struct {
 	task, mode  string
 	yes, dryRun bool
@@ -28,12 +28,12 @@ type sdrFlags struct {
 	sites       siteFlags
 }
 
-// sdrTask is a task by the word that gs_sdr has for it.
+// sdrTask is a task, under its gs_sdr name.
 type sdrTask struct {
 	name, short, long string
-	// make gives the task; primary is what the local cluster is to be (-m).
+	// make builds the task. primary is the local cluster's new role, from -m.
 	make func(ctx context.Context, local, other sdr.Site, primary bool) (sdr.Task, error)
-	mode bool // it needs -m
+	mode bool // the task requires -m
 }
 
 var sdrTasks = [...]sdrTask{ // read-only
@@ -53,7 +53,7 @@ var sdrTasks = [...]sdrTask{ // read-only
 			"failover or start on it. With --lost, the other site is not changed."},
 }
 
-// sdrCommand is "gausskit sdr" with all below it.
+// sdrCommand returns "gausskit sdr" and its subcommands.
 func (p *program) sdrCommand() *cobra.Command {
 	f := new(sdrFlags)
 	cmd := &cobra.Command{
@@ -107,7 +107,7 @@ const (
 	sdrAbort  = "abort"
 )
 
-// runSDR does what a word says, on the sites that the flags name.
+// runSDR runs the named task on the sites that the flags select.
 func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 	limit, err := seconds(f.timeout)
 	if err != nil {
@@ -130,7 +130,7 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 		})
 	}
 	if word == sdrToken {
-		f.sites.lost, f.sites.name = true, cmp.Or(f.sites.name, "none") // nobody asks the other site
+		f.sites.lost, f.sites.name = true, cmp.Or(f.sites.name, "none") // the other site is not contacted
 		return p.withSites(ctx, cmd, &f.sites, func(ctx context.Context, local, _ sdr.Site) error {
 			st, err := local.Look(ctx)
 			if err == nil {
@@ -169,7 +169,7 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 	return usage(fmt.Errorf("-t %q: want start, stop, switchover, failover or query", word))
 }
 
-// seconds reads a time as gs_sdr does, or as other commands do.
+// seconds parses a number of seconds, as gs_sdr does, or a duration.
 func seconds(text string) (time.Duration, error) {
 	if n, err := strconv.ParseUint(text, 10, 31); err == nil {
 		return time.Duration(n) * time.Second, nil
@@ -181,7 +181,8 @@ func seconds(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// startTask makes the standby site a copy. One that was replaced by a failover returns.
+// startTask copies the primary site to the standby site, or rejoins a site that a failover
+// replaced.
 func startTask(ctx context.Context, local, other sdr.Site, primary bool) (sdr.Task, error) {
 	from, to := local, other
 	if !primary {

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 )
 
-// openSite opens the store of one of two sites. One that is away is no error here: the other
-// site is shown all the same, and each task says what it can do without this one. away is why.
+// openSite opens one site's store. An unavailable store is not an error, because the other site can
+// still be shown and some tasks can run without this one. away is the reason why it is unavailable.
 func (p *program) openSite(ctx context.Context, cfg etcd.Config) (s store, away, err error) {
 	s, err = p.open(ctx, cfg)
 	switch {
@@ -25,8 +25,8 @@ func (p *program) openSite(ctx context.Context, cfg etcd.Config) (s store, away,
 	return s, nil, err
 }
 
-// absentStore is one that was away when the command began. All calls fail with what was said
-// then.
+// absentStore stands for a store that was unavailable when the command started. Every call returns
+// that error.
 type absentStore struct{ why error }
 
 func (s absentStore) Load(context.Context, string) (dcs.Snapshot, error) {

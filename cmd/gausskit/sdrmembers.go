@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// memberSites says where the store of the other cluster is, when members of gausskit run it.
+// memberSites locates the store of a partner cluster that gausskit manages.
 type memberSites struct{ config, etcd string }
 
 func (f *memberSites) add(flags *pflag.FlagSet) {
@@ -26,13 +26,13 @@ func (f *memberSites) add(flags *pflag.FlagSet) {
 
 func (f *memberSites) given() bool { return f.config != "" || f.etcd != "" }
 
-// withMembers opens two clusters that members of gausskit run.
+// withMembers opens two clusters that gausskit manages.
 func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask askSites) (err error) {
 	if err := p.find(cmd); err != nil {
 		return err
 	}
 	if p.options.cluster == "" {
-		_, err := p.admin(nil) // says how clusters are named
+		_, err := p.admin(nil) // its error explains how to select a cluster
 		return err
 	}
 	there := p.etcd
@@ -55,7 +55,7 @@ func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFl
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	if away != nil && (!f.memberSites.given() || f.name == "") {
-		return away // nobody else knows of the other site
+		return away // only that store knows the partner's name
 	}
 	local := hasite.New(store, p.options.cluster, p.actor())
 	other, err := p.absent(ctx, f, local)

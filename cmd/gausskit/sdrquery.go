@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// sdrAnswer is the answer of a query for programs: with gs_sdr's keys beside our own.
+// sdrAnswer is the JSON output of a query. It has gs_sdr's keys in addition to gausskit's.
 type sdrAnswer struct {
 	sdr.Status
 	Cluster    string        `json:"hadr_cluster_stat"`
@@ -35,8 +35,8 @@ type ddrAnswer struct {
 	Switchover string        `json:"ddr_switchover_stat"`
 }
 
-// querySDR shows both sites. likeTool prints what gs_sdr -t query, or gs_ddr's, would, and nothing
-// else. storage is of clusters on shared storage.
+// querySDR shows both sites. With likeTool it prints only what gs_sdr -t query or gs_ddr would.
+// storage is set for clusters on shared storage.
 func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage gssdr.Storage, likeTool bool) error {
 	ctx, cancel := context.WithTimeout(ctx, sitesLimit(local))
 	defer cancel()
@@ -63,15 +63,15 @@ func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage g
 	return err
 }
 
-// newTraceID names a run as gs_sdr does. The address of the machine is made up, which the
-// lowest bit of its first byte says.
+// newTraceID generates a run ID as gs_sdr does. The node address is random, which is marked by the
+// lowest bit of its first byte.
 func newTraceID() gssdr.TraceID {
 	var chance [8]byte
 	_, _ = rand.Read(chance[:]) // never fails
 	return gssdr.NewTraceID(time.Now(), [6]byte(chance[:6]), binary.BigEndian.Uint16(chance[6:])).MadeUp()
 }
 
-// answerOf says in the tool's words how the local site, the first one, stands.
+// answerOf describes the local site, which is the first one, in the tool's terms.
 func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 	local, other := &s.Sites[0], &s.Sites[1]
 	seen := gssdr.Seen{Healthy: local.Unseen == "", Primary: local.Writable, Main: local.Role == sdr.RoleStandby, Link: gssdr.LinkDown}
@@ -83,7 +83,7 @@ func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 		}
 	} else {
 		switch {
-		case local.Role == sdr.RolePrimary, s.Standby != "" && s.Standby != local.Cluster: // the other one follows it
+		case local.Role == sdr.RolePrimary, s.Standby != "" && s.Standby != local.Cluster: // the other site follows it
 			seen.Word = gssdr.StatusArchive
 		case local.Role == sdr.RoleStandby:
 			seen.Word = gssdr.StatusRecovery
@@ -117,7 +117,7 @@ func taskWord(t *sdr.TaskStatus, local *sdr.Seen) gssdr.Status {
 	return gssdr.StatusRestore
 }
 
-// writeSDR writes how both sites stand.
+// writeSDR prints the status of both sites.
 func (p *program) writeSDR(s *sdr.Status) error {
 	t := table{head: []string{"SITE", "ROLE", "WRITES", "SERVERS", "WAL END", "PARTNER"}}
 	for i := range s.Sites {
@@ -162,7 +162,7 @@ func (p *program) writeSDR(s *sdr.Status) error {
 	return nil
 }
 
-// lines yields the lines of a text without their ends.
+// lines yields the lines of a text without their newlines.
 func lines(text string) iter.Seq[string] {
 	return strings.SplitSeq(strings.TrimRight(text, "\n"), "\n")
 }

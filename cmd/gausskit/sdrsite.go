@@ -15,11 +15,11 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// siteFlags say which clusters the two are, and how they are reached.
+// siteFlags select the two clusters and how to reach them.
 type siteFlags struct {
 	toolSites
 	memberSites
-	name  string // of the other cluster
+	name  string // the other cluster's name
 	token string
 	lost  bool
 }
@@ -32,10 +32,10 @@ func (f *siteFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.lost, "lost", false, "proceed without the other site, which is unreachable")
 }
 
-// askSites is what is done with two sites.
+// askSites is a query or task on two sites.
 type askSites func(ctx context.Context, local, other sdr.Site) error
 
-// withSites opens both sites for the time of a question or task.
+// withSites opens both sites for the duration of a query or task.
 func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask askSites) error {
 	given := 0
 	for _, is := range []bool{f.theirXML != "", f.memberSites.given(), f.token != "", f.lost} {
@@ -64,7 +64,7 @@ func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlag
 	return ask(ctx, local, other)
 }
 
-// absent gives the other site when it is not reached from here; nil when it is to be.
+// absent returns a stand-in for the other site if it will not be contacted, and nil otherwise.
 func (p *program) absent(ctx context.Context, f *siteFlags, local sdr.Site) (sdr.Site, error) {
 	if f.token != "" {
 		return p.readToken(f)
@@ -87,7 +87,7 @@ func (p *program) absent(ctx context.Context, f *siteFlags, local sdr.Site) (sdr
 	return nil, nil
 }
 
-// readToken reads what the program of the other site printed.
+// readToken reads the token that gausskit sdr printed on the other site.
 func (p *program) readToken(f *siteFlags) (sdr.Site, error) {
 	text := f.token
 	if text == "-" {

@@ -16,16 +16,16 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// sdrResult is the answer of a task for programs.
+// sdrResult is the JSON output of a task.
 type sdrResult struct {
 	Task   string     `json:"task"`
 	Plan   string     `json:"plan"`
 	Ended  bool       `json:"ended"`
 	Status sdr.Status `json:"status"`
-	Token  string     `json:"token,omitempty"` // for the program of the other site
+	Token  string     `json:"token,omitempty"` // for gausskit sdr on the other site
 }
 
-// carryOutSDR shows a task's plan, has it confirmed, and runs it or takes it back.
+// carryOutSDR shows a task's plan, asks for confirmation, and runs it or rolls it back.
 func (p *program) carryOutSDR(ctx context.Context, task sdr.Task, word string, f *sdrFlags, local, other sdr.Site) error {
 	r := task.Runner()
 	if f.dryRun {
@@ -63,7 +63,7 @@ func (p *program) carryOutSDR(ctx context.Context, task sdr.Task, word string, f
 	return p.reportSDR(ctx, word, task, f.sites.storage, local, other)
 }
 
-// asks reports whether a plan has a question of its own.
+// asks reports whether a plan contains its own confirmation prompt.
 func asks(p plan.Plan) bool {
 	return slices.ContainsFunc(p.Steps, func(s plan.Step) bool {
 		return slices.ContainsFunc(s.Do, func(op plan.Op) bool {
@@ -76,7 +76,7 @@ func asks(p plan.Plan) bool {
 	})
 }
 
-// planText is the plan as it is, safe for a terminal.
+// planText returns the plan's text, escaped for a terminal.
 func planText(p plan.Plan) string {
 	text := ""
 	for line := range lines(p.String()) {
@@ -85,7 +85,7 @@ func planText(p plan.Plan) string {
 	return text + "\n"
 }
 
-// drySDR says what each step would find.
+// drySDR prints the result of each step's check.
 func (p *program) drySDR(ctx context.Context, r *plan.Runner) error {
 	all, err := r.DryRun(ctx)
 	if err != nil {
@@ -106,7 +106,7 @@ func (p *program) drySDR(ctx context.Context, r *plan.Runner) error {
 	return nil
 }
 
-// eventText says what happens to somebody who waits.
+// eventText formats a progress event.
 func eventText(e plan.Event) string {
 	text := e.Step
 	if e.Host != "" {
@@ -134,7 +134,7 @@ func eventText(e plan.Event) string {
 	return text
 }
 
-// brokenOff gives the error of a task its code, and says how to go on.
+// brokenOff adds an exit code to a task's error, and advice on how to continue.
 func (p *program) brokenOff(err error, begun bool) error {
 	switch {
 	case errors.Is(err, plan.ErrOtherPlan):
@@ -149,7 +149,7 @@ func (p *program) brokenOff(err error, begun bool) error {
 	return &codedError{exitFailed, fmt.Errorf("%w. Run the same command to continue, or gausskit sdr abort to roll back", err)}
 }
 
-// reportSDR says how both sites stand after a task.
+// reportSDR prints the status of both sites after a task.
 func (p *program) reportSDR(ctx context.Context, word string, task sdr.Task, storage gssdr.Storage, local, other sdr.Site) error {
 	s := sdr.Query(ctx, local, other)
 	result := sdrResult{Task: word, Plan: task.Plan.Name, Ended: true, Status: s}

@@ -25,13 +25,13 @@ import (
 	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
-// toolSites are clusters that openGauss's own tools run. Their programs are called over ssh.
+// toolSites are clusters that openGauss's own tools manage. Their programs are run over ssh.
 type toolSites struct {
 	xml, theirXML      string
 	user, passwordFile string
-	password           string // refused
+	password           string // always rejected
 	disasterType       string
-	// storage is what the clusters are; empty for those that stream.
+	// storage is the kind of shared storage. It is empty for streaming clusters.
 	storage gssdr.Storage
 }
 
@@ -45,7 +45,7 @@ func (f *toolSites) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.disasterType, "disaster_type", "", "with -X, on shared storage: how WAL reaches the other site, "+string(gssdr.Dorado)+" or "+string(gssdr.Stream)+" (default: unchanged, or "+string(gssdr.Dorado)+")")
 }
 
-// toolSites gives the sites of the flags; other is nil when none is named.
+// toolSites returns the sites that the flags select. other is nil if none is named.
 func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr.Site, err error) {
 	if f.password != "" {
 		return nil, nil, usage(errors.New("-W: a password on the command line is visible to every user of this host; use --password-file, or type it at the prompt"))
@@ -79,8 +79,8 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 	return local, other, err
 }
 
-// tellApart makes sure that two files describe two clusters. Names count within one cluster only, so
-// equal ones get the address of the cluster's first server appended.
+// tellApart checks that two files describe different clusters. A name is unique only within one
+// cluster, so equal names get the address of the cluster's first server appended.
 func tellApart(a, b *gssdr.Installation) error {
 	for _, s := range a.Servers {
 		same := func(o gssdr.Server) bool {
@@ -97,7 +97,7 @@ func tellApart(a, b *gssdr.Installation) error {
 	return nil
 }
 
-// silentMachine is how long it takes to find that a machine of a cluster drops all packets.
+// silentMachine is how long it takes to detect a host that drops all packets.
 const silentMachine = 10 * time.Second
 
 // sitesLimit is the timeout for a query of both sites.
@@ -128,8 +128,8 @@ func (p *program) systemUser() string {
 	return p.env("USER")
 }
 
-// findStorage finds out how the log of a cluster on shared storage reaches the other one. As for
-// gs_ddr, only a start goes by the flag, and a cluster knows what it is.
+// findStorage determines how a shared-storage cluster's WAL reaches the other site. As with gs_ddr,
+// only start uses the flag; other tasks ask the cluster.
 func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Installation) error {
 	given := gssdr.Storage(f.disasterType)
 	switch {
@@ -181,7 +181,7 @@ func (p *program) toolConfig(x gssdr.Installation, partner string, storage gssdr
 	return c
 }
 
-// login finds out as whom the standby site streams.
+// login determines the credentials with which the standby site streams.
 func (p *program) login(f *siteFlags) (gssdr.Login, error) {
 	if f.user == "" {
 		return gssdr.Login{}, usage(errors.New("the replication user is missing: use -U with a user that has the REPLICATION attribute"))

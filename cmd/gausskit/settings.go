@@ -17,10 +17,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A cluster's settings as a text that people edit: YAML with the names of ha's JSON.
+// This file converts a cluster's settings to and from editable YAML, with the keys of their JSON
+// form.
 
-// settingsText writes settings, with those that are left out and their defaults as
-// comments.
+// settingsText formats settings. It lists the unset ones as comments, with their defaults.
 func settingsText(cluster string, s ha.Settings) (string, error) {
 	given, err := tree(s)
 	if err != nil {
@@ -55,7 +55,7 @@ func settingsText(cluster string, s ha.Settings) (string, error) {
 	return b.String(), nil
 }
 
-// tree is what JSON has of settings.
+// tree returns the settings as a generic JSON object.
 func tree(s ha.Settings) (map[string]any, error) {
 	text, err := json.Marshal(s)
 	if err != nil {
@@ -65,16 +65,16 @@ func tree(s ha.Settings) (map[string]any, error) {
 	return out, yaml.Unmarshal(text, &out) // JSON is YAML, and whole numbers stay whole
 }
 
-// parseSettings reads a text as settingsText writes it. Letter case does not count in
-// names: plans and pages have "TTL" and "Durability.K".
+// parseSettings parses the format of settingsText. Keys are case-insensitive, because plans and
+// errors write "TTL" and "Durability.K".
 func parseSettings(text []byte) (ha.Settings, error) {
-	// Tabs and the blanks of web pages mean the same to people, and are in no value.
+	// Tabs and non-breaking spaces look like spaces, and no value contains them.
 	plain := strings.NewReplacer("\t", "    ", "\u00a0", " ").Replace(string(text))
 	given := map[string]any{}
 	if err := yaml.Unmarshal([]byte(plain), &given); err != nil {
 		return ha.Settings{}, usage(fmt.Errorf("settings: %s", strings.TrimPrefix(err.Error(), "yaml: ")))
 	}
-	if len(given) == 0 { // a file that is empty by mistake would reset all
+	if len(given) == 0 { // an accidentally empty file would reset every setting
 		return ha.Settings{}, usage(errors.New("the settings file is empty; to reset a setting to its default, use --set NAME="))
 	}
 	return settingsOf(given)
@@ -95,7 +95,7 @@ func settingsOf(given map[string]any) (ha.Settings, error) {
 	return out, err
 }
 
-// named gives the names in a tree the letter case that JSON has of the fields of a type.
+// named corrects the letter case of a tree's keys to match the JSON names of a type's fields.
 func named(given map[string]any, of reflect.Type) map[string]any {
 	out := make(map[string]any, len(given))
 	for name, value := range given {
@@ -124,7 +124,7 @@ func keyOf(f reflect.StructField) string {
 	return strings.ToLower(f.Name[:1]) + f.Name[1:]
 }
 
-// change is one --set: a setting, or a part of one, and its new value; nil is the default.
+// change is one --set: the path of a setting and its new value. Nil resets it to the default.
 type change struct {
 	path  []string
 	value any
@@ -143,7 +143,7 @@ func parseChange(text string) (change, error) {
 	return c, nil
 }
 
-// with gives the settings with these changes.
+// with returns the settings with the changes applied.
 func with(s ha.Settings, changes []change) (ha.Settings, error) {
 	all, err := tree(s)
 	if err != nil {
@@ -165,7 +165,7 @@ func with(s ha.Settings, changes []change) (ha.Settings, error) {
 	return settingsOf(all)
 }
 
-// merge puts values into a tree, and takes out what has none.
+// merge copies values into a tree, and deletes the keys whose value is nil.
 func merge(into, from map[string]any, path string) error {
 	for name, value := range from {
 		below, deeper := value.(map[string]any)

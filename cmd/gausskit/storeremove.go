@@ -67,7 +67,8 @@ func (p *program) hasRecords(ctx context.Context, name ha.MemberID) (found bool,
 	return found, err
 }
 
-// removeNode retries, because the leader may change meanwhile, and must if it is the node itself.
+// removeNode retries, because the leader may change during the removal. It always does if the
+// leader is the node being removed.
 func removeNode(ctx context.Context, client *control.Client, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*readLimit)
 	defer cancel()

@@ -14,10 +14,9 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// What the linter says of settings whose values are small languages, and of members that
-// have to fit together.
+// Lint checks for parameters with structured values, and for consistency between members.
 
-// together checks replication, DCF and shared storage, of one member alone or of all.
+// together checks replication, DCF and shared storage, for one member or across all of them.
 func (l *linter) together() {
 	for _, f := range dss.LintCluster(l.homes, dss.Target{Release: l.release}) {
 		if f.Reason != dss.ReasonNoSettings { // the other file was not given
@@ -59,10 +58,10 @@ func (l *linter) channels() {
 		all = append(all, replconn.MemberSettings{Member: m.Name, Settings: s})
 		for _, f := range s.Lint() {
 			if f.Reader == replconn.ReaderSDR && !replicatesAcross(s) {
-				continue // it reads them only where two clusters are connected
+				continue // that tool reads them only when two clusters are connected
 			}
-			// What the server itself refuses or misreads is wrong; what only a tool would is a
-			// warning.
+			// It is an error if the server rejects or misreads the value, and a warning if only a
+			// tool does.
 			server := f.Reader == replconn.ReaderServer || f.Reader == replconn.ReaderCareful
 			l.add(server && (f.Code <= replconn.CodeReadsOther || f.Code == replconn.CodeTooLong), m.Name+": "+f.String())
 		}
@@ -72,7 +71,7 @@ func (l *linter) channels() {
 	}
 	mesh, conflicts := replconn.Rebuild(all)
 	for _, c := range conflicts {
-		if c.Kind != replconn.ConflictInvalid { // said above
+		if c.Kind != replconn.ConflictInvalid { // reported above
 			l.add(true, c.Error())
 		}
 	}
@@ -121,7 +120,7 @@ func (l *linter) group() {
 func (l *linter) storage() {
 	r, err := dms.ParseRelease(l.release.Like().String())
 	if err != nil {
-		return // it has none
+		return // no shared storage
 	}
 	var nodes []dms.NodeSettings
 	for _, m := range l.members {

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// How a cluster looks to a person. The same parts make up list, status and watch.
+// The human-readable views of a cluster, shared by list, status and watch.
 
-// writeHeading says in one line how the cluster is.
+// writeHeading prints a one-line summary of the cluster.
 func (p *program) writeHeading(w io.Writer, s *ha.ClusterStatus) {
 	state := p.paint(red, "no primary")
 	alarm, blocked := s.WritesBlocked()
@@ -64,10 +64,10 @@ func alarmLine(a ha.Alarm) string {
 	return words(fmt.Sprintf("%s [%s%s]", a.Text, a.Code, since(a, ", ")))
 }
 
-// shownEntries is how much of the journal of managers in shadow mode status shows.
+// shownEntries is the number of shadow mode journal entries that status shows.
 const shownEntries = 10
 
-// writeDetails tells how writes are kept, and what is under way.
+// writeDetails prints the durability mode and the operations in progress.
 func (p *program) writeDetails(w io.Writer, s *ha.ClusterStatus) {
 	say := func(label, format string, args ...any) {
 		p.wrapped(w, fmt.Sprintf("%-10s ", label), plain(fmt.Sprintf(format, args...)), plainStyle)
@@ -113,7 +113,7 @@ func pauseText(q *ha.Pause) string {
 	return fmt.Sprintf("by %s since %s%s: %s", q.By, moment(q.Wall), until(q.Until), q.Reason)
 }
 
-// durability says who decides, and how many confirm a write.
+// durability describes the mode, and how many standbys confirm a commit.
 func durability(s *ha.ClusterStatus) string {
 	d := s.Settings.Durability
 	mode := "lease mode"
@@ -154,7 +154,7 @@ func orNone(m ha.MemberID) string {
 	return string(m)
 }
 
-// writeMembers has one line for each member.
+// writeMembers prints one line per member.
 func (p *program) writeMembers(w io.Writer, s *ha.ClusterStatus) {
 	t := table{head: []string{"MEMBER", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "NOTES"}, spare: []string{"LSN", "TL"}}
 	for i := range s.Members {
@@ -196,7 +196,7 @@ func number(n uint32) string {
 	return fmt.Sprint(n)
 }
 
-// notes are what is special about a member.
+// notes returns the remarks for a member's row.
 func notes(s *ha.ClusterStatus, m *ha.MemberReport) []string {
 	var out []string
 	add := func(yes bool, format string, args ...any) {
@@ -218,7 +218,7 @@ func notes(s *ha.ClusterStatus, m *ha.MemberReport) []string {
 	return out
 }
 
-// writeAlarms lists what needs an operator.
+// writeAlarms prints the active alarms.
 func (p *program) writeAlarms(w io.Writer, s *ha.ClusterStatus) {
 	for _, a := range s.ActiveAlarms() {
 		color := yellow
@@ -229,7 +229,7 @@ func (p *program) writeAlarms(w io.Writer, s *ha.ClusterStatus) {
 	}
 }
 
-// writeClusters has one line for each cluster.
+// writeClusters prints one line per cluster.
 func (p *program) writeClusters(w io.Writer, clusters []ha.ClusterStatus) {
 	t := table{head: []string{"CLUSTER", "PRIMARY", "TERM", "MEMBERS", "ALARMS"}}
 	for i := range clusters {

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/dss/volume"
 )
 
-// volumeFlags say which volumes are looked into.
+// volumeFlags select the volumes to inspect.
 type volumeFlags struct {
 	p       *program
 	volumes []string // devices or images of one group
@@ -49,7 +49,7 @@ func (p *program) volumeCommand() *cobra.Command {
 	return cmd
 }
 
-// groups gives the names of the groups and their entry volumes.
+// groups returns the names of the groups and their entry volumes.
 func (f *volumeFlags) groups() ([]dss.VG, error) {
 	home := cmp.Or(f.home, f.p.env("DSS_HOME"))
 	if home == "" {
@@ -66,8 +66,8 @@ func (f *volumeFlags) groups() ([]dss.VG, error) {
 	return groups, nil
 }
 
-// open opens the group that a name begins with, as in "+data/base", and gives the rest of
-// the name. Without a group in the name there must be only one.
+// open opens the group that a name such as "+data/base" starts with, and returns the rest of the
+// name. The group may be omitted if there is only one.
 func (f *volumeFlags) open(name string) (*volume.Group, string, error) {
 	group, rest := "", name
 	if after, ok := strings.CutPrefix(name, "+"); ok {
@@ -98,7 +98,7 @@ func (f *volumeFlags) open(name string) (*volume.Group, string, error) {
 	return nil, rest, usage(fmt.Errorf("%q names no volume group: want one of %s, such as %s/base", name, strings.Join(known, ", "), known[0]))
 }
 
-// with opens the group of a name, tells of what is wrong with it, and does something.
+// with opens a name's group, reports its problems, and runs a function on it.
 func (f *volumeFlags) with(cmd *cobra.Command, name string, do func(context.Context, *volume.Group, string) error) error {
 	if err := f.p.options.complete(cmd, f.p.env); err != nil {
 		return err
@@ -122,7 +122,7 @@ func argument(args []string) string {
 	return args[0]
 }
 
-// listed is a file of a group, as list writes it.
+// listed is one entry in the output of list.
 type listed struct {
 	Name    string    `json:"name"`
 	Type    string    `json:"type"` // file, directory or link
@@ -157,8 +157,7 @@ func (f *volumeFlags) listCommand() *cobra.Command {
 	return cmd
 }
 
-// list reads a directory, or a file. What cannot be read is in the error, and the rest is
-// there all the same.
+// list reads a directory or a file. It returns the readable entries, and an error for the rest.
 func list(ctx context.Context, g *volume.Group, fsys *volume.FS, name string, all bool) ([]listed, error) {
 	var out []listed
 	var errs []error

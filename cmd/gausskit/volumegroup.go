@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// groupInfo is what a volume group says of itself. Sizes are in bytes.
+// groupInfo describes a volume group. Sizes are in bytes.
 type groupInfo struct {
 	Name    string       `json:"name"`
 	Created time.Time    `json:"created"`
@@ -32,8 +32,8 @@ type volumeInfo struct {
 	State  string `json:"state"`
 	Size   int64  `json:"size"`
 	Free   int64  `json:"free"`
-	Path   string `json:"path"`             // where the group's servers find it
-	Device string `json:"device,omitempty"` // what it was opened as; empty when it was not given
+	Path   string `json:"path"`             // the path that the group's servers use
+	Device string `json:"device,omitempty"` // the path that was opened; empty if the volume was not given
 }
 
 func (f *volumeFlags) infoCommand() *cobra.Command {
@@ -58,7 +58,7 @@ func (f *volumeFlags) infoCommand() *cobra.Command {
 	}
 }
 
-// groupOf is the group that a command line names, with or without its plus.
+// groupOf returns the group named in args, where the leading plus is optional.
 func groupOf(args []string) string {
 	if name := argument(args); name != "" && name[0] != '+' {
 		return "+" + name

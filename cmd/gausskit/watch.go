@@ -44,11 +44,11 @@ func (p *program) watchCommand() *cobra.Command {
 	}
 }
 
-// live is what watch knows.
+// live is the state of the watch command.
 type live struct {
-	status  *ha.ClusterStatus // nil before the first
-	problem error             // why there is no newer one
-	since   time.Time         // of the problem
+	status  *ha.ClusterStatus // nil until the first one arrives
+	problem error             // why the status is not being updated
+	since   time.Time         // when the problem started
 	events  []event
 	store   ha.Warnings // about the store itself
 }
@@ -62,14 +62,14 @@ type event struct {
 // maxEvents is more than a screen shows.
 const maxEvents = 200
 
-// watch follows the cluster until the person ends it. It looks at the records itself,
-// because it has to say so when there are none to be had: what it shows is old then.
+// watch follows the cluster until the user interrupts it. It watches the store directly, so that it
+// can mark the view as outdated when the store is unavailable.
 func (p *program) watch(ctx context.Context, store dcs.Store) error {
 	var l live
-	tick := time.NewTicker(time.Second) // the window may have another size
+	tick := time.NewTicker(time.Second) // also picks up a resized window
 	defer tick.Stop()
 	if p.onScreen() {
-		fmt.Fprint(p.out, "\x1b[?1049h\x1b[?25l") // the other screen, no cursor
+		fmt.Fprint(p.out, "\x1b[?1049h\x1b[?25l") // alternate screen, hidden cursor
 		defer func() {
 			fmt.Fprint(p.out, "\x1b[?25h\x1b[?1049l")
 			p.writeLive(&l)
@@ -82,7 +82,7 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return nil // that is how it ends
+			return nil // the normal way to exit
 		case <-tick.C:
 			if !p.onScreen() {
 				continue
@@ -105,7 +105,7 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 			if err := p.learn(&l, keys, u); err != nil {
 				return err
 			}
-			if errors.Is(u.Err, dcs.ErrWentBack) { // that watch has nothing more to tell
+			if errors.Is(u.Err, dcs.ErrWentBack) { // that watch delivers nothing more
 				updates = store.Watch(ctx, keys.State())
 			}
 		}
@@ -115,10 +115,10 @@ func (p *program) watch(ctx context.Context, store dcs.Store) error {
 	}
 }
 
-// onScreen reports whether the output is a terminal that a person looks at.
+// onScreen reports whether watch draws a full-screen view.
 func (p *program) onScreen() bool { return p.screen.size != nil && p.options.output != outputJSON }
 
-// learn takes in what the store says, and writes what is new where there is no screen.
+// learn applies an update from the store. Without a full-screen view, it prints the changes.
 func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 	c, err := (*ha.Cluster)(nil), u.Err
 	if err == nil {
@@ -159,7 +159,7 @@ func (p *program) learn(l *live, keys ha.Keys, u dcs.Update) error {
 	return nil
 }
 
-// draw writes the screen anew, line over line, so that it does not flicker.
+// draw redraws the screen by overwriting each line, which avoids flicker.
 func (p *program) draw(l *live) {
 	width, height, ok := p.screen.size()
 	if !ok {
@@ -172,7 +172,7 @@ func (p *program) draw(l *live) {
 	fmt.Fprint(p.out, "\x1b[H"+strings.Join(lines, "\r\n")+"\x1b[J")
 }
 
-// screenLines is the view, and as many of the latest changes as there is room for.
+// screenLines returns the view, followed by as many recent changes as fit.
 func (p *program) screenLines(l *live, width, height int) []string {
 	var b bytes.Buffer
 	if l.status == nil {
@@ -202,7 +202,7 @@ func (p *program) screenLines(l *live, width, height int) []string {
 	return append(lines, p.paint(faint, foot))
 }
 
-// writeLive leaves on the ordinary screen how the cluster was when the person left.
+// writeLive prints the final status on the normal screen when the user exits.
 func (p *program) writeLive(l *live) {
 	if l.status != nil {
 		p.writeHeading(p.out, l.status)
@@ -211,7 +211,8 @@ func (p *program) writeLive(l *live) {
 	}
 }
 
-// clip cuts a line to a width. Colours have none, and end with the line.
+// clip truncates a line to a width. Color codes have no width, and are reset at the end of the
+// line.
 func clip(line string, width int) string {
 	at, shown := 0, 0
 	for at < len(line) {
@@ -229,7 +230,7 @@ func clip(line string, width int) string {
 	return line
 }
 
-// changes are what has become of the members since a former status.
+// changes describes how the members have changed since an earlier status.
 func changes(old, now *ha.ClusterStatus) []string {
 	if old == nil {
 		return nil
@@ -268,7 +269,7 @@ func changes(old, now *ha.ClusterStatus) []string {
 	return out
 }
 
-// alarmChanges are the alarms that have come or gone, and the pause.
+// alarmChanges describes the alarms that were raised or cleared, and a change of the pause.
 func alarmChanges(old, now *ha.ClusterStatus) []string {
 	var before []ha.Alarm
 	var out []string

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// whenHelp says which forms a moment has.
+// whenHelp lists the accepted time formats.
 const whenHelp = "2h (from now), 03:00 (next occurrence), \"2026-12-24 03:00\" or 2026-12-24T03:00:00+01:00"
 
-// parseWhen reads a moment in the ways in which people write one. A time without a zone
-// is one of now's; one without a day is the next.
+// parseWhen parses the formats in whenHelp. A time without a zone is in now's zone. A time without
+// a date is its next occurrence.
 func parseWhen(text string, now time.Time) (time.Time, error) {
 	if d, err := time.ParseDuration(text); err == nil && d > 0 {
 		return now.Add(d).Round(time.Second), nil
@@ -33,7 +33,7 @@ func parseWhen(text string, now time.Time) (time.Time, error) {
 	return time.Time{}, usage(fmt.Errorf("invalid time %q: want %s", text, whenHelp))
 }
 
-// parseOptionalWhen is parseWhen of what may be left out.
+// parseOptionalWhen is like parseWhen, but accepts an empty text.
 func parseOptionalWhen(text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil

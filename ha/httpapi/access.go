@@ -17,22 +17,22 @@ import (
 	"go.uber.org/zap"
 )
 
-// caller is who has sent a request below /api/.
+// caller is the sender of a request under /api/.
 type caller struct {
-	name     string // of a client; empty for nobody known
+	name     string // the client's name; empty if anonymous
 	mayOrder bool
 	isMember bool
 	byToken  bool
 }
 
-// identify finds the client of a request. Whoever shows a token is judged by it alone.
+// identify authenticates a request. If the request has a token, only the token counts.
 func (h *Handler) identify(r *http.Request) (caller, error) {
 	if header := r.Header.Get("Authorization"); header != "" {
 		scheme, token, _ := strings.Cut(header, " ")
 		if !strings.EqualFold(scheme, "Bearer") {
 			return caller{}, problem(CodeUnauthorized, `send "Authorization: Bearer TOKEN"`, "unsupported scheme in the Authorization header")
 		}
-		// All are compared, and by their hashes, so that the time tells nothing of them.
+		// Compare the hashes of all tokens, so that timing reveals nothing about them.
 		given, found := sha256.Sum256([]byte(token)), -1
 		for i := range h.cfg.Clients {
 			if t := h.cfg.Clients[i].Token; t != "" {
@@ -62,8 +62,8 @@ func (c *Client) caller(byToken bool) caller {
 	return caller{name: c.Name, mayOrder: !c.ReadOnly && !c.Member, isMember: c.Member, byToken: byToken}
 }
 
-// admit lets a request below /api/ in, or says why not. The log has who was turned away with
-// an order, or with a token that nobody has.
+// admit authorizes a request under /api/, or returns the reason for rejecting it. Rejected
+// operations and invalid tokens are logged.
 func (h *Handler) admit(r *http.Request, orders bool) (caller, error) {
 	c, err := h.allow(r, orders)
 	if err != nil && (orders || r.Header.Get("Authorization") != "") && h.denials.take("", time.Now()) {
@@ -96,8 +96,8 @@ func (h *Handler) allow(r *http.Request, orders bool) (caller, error) {
 	return c, nil
 }
 
-// knownHost reports whether a request is meant for this handler. A page of another site
-// can have its own name lead to this address and read the answer then; such a name has a
+// knownHost reports whether the Host header may name this handler. It prevents DNS rebinding, where
+// another site points its own name at this address to read the response. Such a name always has a
 // dot.
 func (h *Handler) knownHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
@@ -108,21 +108,21 @@ func (h *Handler) knownHost(host string) bool {
 		slices.ContainsFunc(h.cfg.Hosts, func(known string) bool { return strings.EqualFold(known, host) })
 }
 
-// Limits of the API, for each client; all without a name are one.
+// API limits per client. All anonymous requests count as one client.
 const (
-	requestRate  = 50  // requests in a second, in the long run
-	requestBurst = 200 // at once, after a pause
-	maxBusy      = 32  // under way, streams and waits for an answer aside
-	maxListeners = 32  // streams, and waits for an answer
+	requestRate  = 50  // sustained requests per second
+	requestBurst = 200 // burst size
+	maxBusy      = 32  // concurrent requests, excluding streams and waits for an operation
+	maxListeners = 32  // concurrent streams and waits for an operation
 
-	denialRate, denialBurst = 1, 10 // lines in the log about requests that were turned away
+	denialRate, denialBurst = 1, 10 // log lines about rejected requests
 )
 
-// rates count what each client may still ask.
+// rates is a token bucket per client.
 type rates struct {
 	mu           sync.Mutex
-	second, once float64              // how much in a second, and at once after a pause
-	left         map[string]allowance // has one entry for each configured client, and one for all others
+	second, once float64              // refill per second, and bucket size
+	left         map[string]allowance // one entry per configured client, and one for all others
 }
 
 type allowance struct {
@@ -130,7 +130,7 @@ type allowance struct {
 	at       time.Time
 }
 
-// take takes one request from what a client may ask, if anything is left.
+// take consumes one request from a client's bucket, and reports whether there was one left.
 func (r *rates) take(client string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -148,15 +148,15 @@ func (r *rates) take(client string, now time.Time) bool {
 	return ok
 }
 
-// seats limit how much of something each client has at once, so that one cannot take it from
-// the others. All without a name are one client.
+// seats limits concurrency per client, so that one client cannot starve the others. All anonymous
+// requests count as one client.
 type seats struct {
 	mu    sync.Mutex
 	each  int
 	taken map[string]int
 }
 
-// take returns what frees the seat, and nil when the client has no more.
+// take returns a function that frees the seat, or nil if the client is at its limit.
 func (s *seats) take(client string) (free func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -171,8 +171,8 @@ func (s *seats) take(client string) (free func()) {
 	}
 }
 
-// isJSON reports whether the body of a request is called JSON. A form of another site's
-// page cannot do that.
+// isJSON reports whether the request's Content-Type is JSON. A cross-site HTML form cannot send
+// that type.
 func isJSON(r *http.Request) bool {
 	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	return err == nil && (kind == "application/json" || kind == "application/merge-patch+json")

@@ -14,31 +14,31 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// storeLimit is how long the store may take to answer a question.
+// storeLimit is the timeout for a read from the store.
 const storeLimit = 5 * time.Second
 
-// Status is the answer of /api/v1/clusters/{cluster}.
+// Status is the response of /api/v1/clusters/{cluster}.
 type Status struct {
 	ha.ClusterStatus
-	// Alarms are what needs an operator, as [ha.ClusterStatus.Alarms] words it.
+	// Alarms are the texts of the active alarms, from [ha.ClusterStatus.Alarms].
 	Alarms []string `json:"alarms"`
 	// ActiveAlarms are the same alarms in the same order, with code, severity and start time.
 	ActiveAlarms []ha.Alarm `json:"activeAlarms"`
 	// WritesBlocked says that clients cannot commit, even if Writable is true.
 	WritesBlocked bool `json:"writesBlocked"`
-	// Remedies say what to do about each alarm, in its place; empty for the ones of which the
-	// manual has nothing.
+	// Remedies has advice for each alarm, at the same index. An entry is empty if the manual has no
+	// advice.
 	Remedies []string `json:"remedies"`
-	// Stale says why the store cannot be asked now: then the rest is what the member
-	// beside this handler heard last.
+	// Stale is the reason why the store is unavailable. When it is set, the other fields are the
+	// local member's last known state.
 	Stale string `json:"stale,omitempty"`
 }
 
-// SettingsAnswer is the answer of /api/v1/clusters/{cluster}/settings.
+// SettingsAnswer is the response of /api/v1/clusters/{cluster}/settings.
 type SettingsAnswer struct {
-	Given   ha.Settings         `json:"given"`   // what is left out has its default
-	InForce ha.Settings         `json:"inForce"` // with the defaults
-	Changes []ha.SettingsChange `json:"changes"` // the newest, oldest first
+	Given   ha.Settings         `json:"given"`   // as configured; omitted settings have their defaults
+	InForce ha.Settings         `json:"inForce"` // with the defaults filled in
+	Changes []ha.SettingsChange `json:"changes"` // the most recent changes, oldest first
 }
 
 func statusOfCluster(s ha.ClusterStatus, stale string) Status {
@@ -57,7 +57,7 @@ func statusOfCluster(s ha.ClusterStatus, stale string) Status {
 	return out
 }
 
-// remedies say what to do about each alarm, in its place.
+// remedies returns the advice for each alarm, at the same index.
 func remedies(alarms []string) []string {
 	out := make([]string, len(alarms))
 	for i, alarm := range alarms {
@@ -91,8 +91,8 @@ func unknownCluster(cluster string) *Error {
 	return problem(CodeNotFound, "GET /api/v1/clusters lists the clusters that are served here", "cluster %q is not served here", cluster)
 }
 
-// status asks the store for a cluster's status. What the node beside the handler knows
-// takes its place while the store is away.
+// status reads a cluster's status from the store. If the store is unavailable, it returns the local
+// node's last known state.
 func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 	known := func(why string) (Status, bool) {
 		if admin != h.own {

@@ -18,68 +18,64 @@ import (
 	"go.uber.org/zap"
 )
 
-// Config says what a handler serves, and to whom. Node or Store is required.
+// Config selects what a handler serves, and who may use it. Node or Store is required.
 type Config struct {
-	// Node is the member beside which the handler runs: the health checks are about it,
-	// and its cluster is served.
+	// Node is the local member. The health checks report on it, and the API serves its cluster.
 	Node *ha.Node
-	// Store has the clusters that are served besides: all that it knows.
+	// Store makes the API also serve every cluster in that store.
 	Store dcs.Store
 
-	// Clients are who may use the API below /api/. Health checks are open to everybody.
+	// Clients may use the API under /api/. Health checks need no authentication.
 	Clients []Client
-	// OpenRead lets everybody read there who can reach the handler. Orders need a
-	// client all the same.
+	// OpenRead allows reading the API without authentication. Operations still require a client.
 	OpenRead bool
-	// Hosts are names with a dot by which browsers reach the handler. Addresses, and
-	// names without a dot, always do. It counts for requests without a token, and keeps
-	// other sites' pages from reading with a name of theirs that leads here.
+	// Hosts are the domain names to accept in the Host header of requests without a token, which
+	// prevents DNS rebinding. IP addresses and names without a dot are always accepted.
 	Hosts []string
 
-	// Tags are what health checks may ask for with tag_NAME=VALUE. With noloadbalance
-	// set to "true" the member gets no reads.
+	// Tags are name-value pairs that a health check can require with tag_NAME=VALUE. With
+	// noloadbalance set to "true", the checks for read traffic fail.
 	Tags map[string]string
-	// OrderWait is how long the answer to an order may take; after that the order goes on
-	// and the caller gets its ID. Default 1 min.
+	// OrderWait is how long a request waits for an operation to finish. After that the operation
+	// continues, and the caller gets its ID. Default 1 min.
 	OrderWait time.Duration
-	// Metrics is what readers get at /metrics, for instance that of ha/metrics; nil for
-	// nothing.
+	// Metrics serves /metrics, for example the handler from ha/metrics. It may be nil.
 	Metrics http.Handler
-	// Sites gives the newest status of the node's cluster and of the one at the other site,
-	// from [sdr.Monitor.Watch] for instance, and false before the first one. Nil for no other.
+	// Sites returns the latest status of the node's cluster and its partner, for example from
+	// [sdr.Monitor.Watch], or false if there is none yet. Leave it nil without a partner.
 	Sites func() (sdr.Status, bool)
-	// Page is what browsers get at "/". Without one they get the check /primary, as all
-	// others do there.
+	// Page serves "/" to browsers. Other clients, and browsers if Page is nil, get the /primary
+	// check there.
 	Page http.Handler
-	// Logger has a line for each order: who, from where, what, and what came of it.
-	// Silent when nil.
+	// Logger records each operation: the client, its address, the request and the outcome. Nil
+	// disables logging.
 	Logger *zap.Logger
 }
 
-// Client is a person or a program that may use the API. It is known by its token or by
-// its certificate.
+// Client is a person or a program that may use the API. It authenticates with a token or a
+// certificate.
 type Client struct {
-	// Name stands in the records of the client's orders.
+	// Name is recorded with the client's operations.
 	Name string
-	// Token is sent as "Authorization: Bearer TOKEN": 16 visible characters or more.
+	// Token is sent as "Authorization: Bearer TOKEN". It must have at least 16 visible characters.
 	Token Secret
-	// Certificate is the common name, or a DNS name, of the client's TLS certificate. The
-	// server must demand or accept certificates, and check them: see [crypto/tls.Config].
+	// Certificate is the common name, or a DNS name, of the client's TLS certificate. The server
+	// must request and verify client certificates; see [crypto/tls.Config].
 	Certificate string
-	// ReadOnly clients give no orders.
+	// ReadOnly prevents the client from starting operations.
 	ReadOnly bool
-	// Member clients are the managers of the cluster's other members, and nobody else. They
-	// ask for pledges (see [AskMembers] and ha.Settings.FailSafe), and may do nothing else.
+	// Member marks the client that the other members' managers use. It may only send fail-safe
+	// requests; see [AskMembers] and ha.Settings.FailSafe. Give its credentials to no other client.
 	Member bool
 	// PledgeKey is the secret that a Member client signs with; see [Members.SignedWith]. The
 	// default is Token. Set it if an older release has sent Token without TLS.
 	PledgeKey Secret
 }
 
-// Secret is text that prints as stars.
+// Secret is a string that prints as asterisks.
 type Secret string
 
-// String gives stars, and nothing for no secret.
+// String returns asterisks, or "" for an empty secret.
 func (s Secret) String() string {
 	if s == "" {
 		return ""
@@ -87,17 +83,16 @@ func (s Secret) String() string {
 	return "***"
 }
 
-// GoString gives stars.
+// GoString returns asterisks.
 func (s Secret) GoString() string { return strconv.Quote(s.String()) }
 
-// MarshalText gives stars.
+// MarshalText returns asterisks.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// minToken is how long a token is at least: nobody guesses 16 random characters.
+// minToken is the minimum length of a token. Sixteen random characters cannot be guessed.
 const minToken = 16
 
-// ErrConfig is wrapped by the error of a configuration that does not hold together. The
-// error lists all violations.
+// ErrConfig is wrapped by the error for an invalid configuration, which lists all violations.
 var ErrConfig = errors.New("httpapi: invalid configuration")
 
 // Validate returns all violations at once, joined, or nil.

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package httpapi serves a member, or many clusters, over HTTP: health checks for load
-// balancers, status and history as JSON, operators' orders, and a stream of changes.
+// balancers, status and history as JSON, operations such as a switchover, and a stream of changes.
 //
 //	api, err := httpapi.New(httpapi.Config{Node: node, Clients: []httpapi.Client{{Name: "anna", Token: token}}})
 //	if err != nil {
@@ -11,16 +11,16 @@
 //	defer api.Close()
 //	return api.Serve(ctx, listener, nil)
 //
-// A [Handler] is an [net/http.Handler], so it also fits into a server that a program has
-// already. [Handler.Serve] adds limits of time and of connections.
+// A [Handler] is an [net/http.Handler], so it can be mounted in an existing server.
+// [Handler.Serve] adds timeouts and connection limits.
 //
-// Promised: a request never waits for the node's loop, and the loop never for a request.
-// /primary says yes on one member of a cluster at a time, as [ha.LocalStatus].TakesWrites
-// does. Nobody gives an order without a token or a client certificate that [Config] names.
+// A request never blocks the node's loop, and never waits for it. /primary passes on at most
+// one member of a cluster at a time, like [ha.LocalStatus].TakesWrites. Every operation
+// requires a token or a client certificate that is listed in [Config].
 //
-// Not promised: that a load balancer has heard the newest answer. Writes that it still
-// sends to a former primary are refused or wait there.
+// A load balancer may still act on an outdated health check. Writes that it sends to a former
+// primary are rejected or block there.
 //
-// docs/http.md has the paths, and the limits. The description for programs is served as
+// docs/http.md lists the paths and limits. An OpenAPI description is served at
 // /api/v1/openapi.json.
 package httpapi

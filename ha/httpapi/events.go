@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	heartbeat = 10 * time.Second // at most so long nothing is sent in a stream
+	heartbeat = 10 * time.Second // longest silence on a stream
 	pace      = 100 * time.Millisecond
 )
 
-// serveEvents streams what changes, as server-sent events: "status" has a [Status] of the
-// cluster, "member" the [ha.LocalStatus] of the member beside this handler. Both come
-// first as they are. A slow client misses statuses in between, never the last one, and
-// one that takes nothing is cut off.
+// serveEvents streams changes as server-sent events. A "status" event has the cluster's [Status],
+// and a "member" event has the local member's [ha.LocalStatus]. The stream starts with the current
+// value of each. A slow client may miss intermediate values but always gets the latest. A client
+// that stops reading is disconnected.
 func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
 	c, err := h.admit(r, false)
 	if err != nil {
@@ -45,7 +45,7 @@ func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
 	defer context.AfterFunc(h.ctx, cancel)()
 
 	w.Header().Set("Content-Type", "text/event-stream")
-	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold events back
+	w.Header().Set("X-Accel-Buffering", "no") // nginx would otherwise buffer events
 	s := stream{w: w, rc: http.NewResponseController(w)}
 	if s.send([]byte("retry: 2000\n\n")) != nil {
 		return
@@ -57,7 +57,7 @@ func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
 	h.follow(ctx, &s, admin, members)
 }
 
-// follow streams until the client, the node or the handler has gone.
+// follow streams until the client disconnects, or the node or the handler is closed.
 func (h *Handler) follow(ctx context.Context, s *stream, admin *ha.Admin, members <-chan ha.LocalStatus) {
 	clusters := admin.Watch(ctx)
 	beat := time.NewTicker(heartbeat)
@@ -67,8 +67,7 @@ func (h *Handler) follow(ctx context.Context, s *stream, admin *ha.Admin, member
 		last = next
 		return s.event("status", fmt.Sprint(next.Revision), next)
 	}
-	// The watch is silent while the store is away: then the last status is sent again, and
-	// says so.
+	// The watch delivers nothing during a store outage, so resend the last status, marked as stale.
 	stale := func(why string) error {
 		if last.Cluster == "" || (why == "") == (last.Stale == "") {
 			return nil
@@ -86,7 +85,7 @@ func (h *Handler) follow(ctx context.Context, s *stream, admin *ha.Admin, member
 			}
 			quiet, err = false, status(statusOfCluster(c, ""))
 		case m, ok := <-members:
-			if !ok { // the node has ended, and with it what this stream is about
+			if !ok { // the node was closed, so there is nothing left to stream
 				return
 			}
 			if err = s.event("member", "", m); err == nil {
@@ -101,14 +100,14 @@ func (h *Handler) follow(ctx context.Context, s *stream, admin *ha.Admin, member
 		case <-ctx.Done():
 			return
 		}
-		select { // many changes at once are one
+		select { // coalesce a burst of changes
 		case <-time.After(pace):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// ping says why the store does not answer, and nothing when it does.
+// ping returns the reason why the store is unavailable, or "".
 func (h *Handler) ping(ctx context.Context, admin *ha.Admin) string {
 	ctx, cancel := context.WithTimeout(ctx, storeLimit)
 	defer cancel()
@@ -118,14 +117,14 @@ func (h *Handler) ping(ctx context.Context, admin *ha.Admin) string {
 	return ""
 }
 
-// stream writes to a client that may be slow, or gone.
+// stream writes to a client that may be slow or disconnected.
 type stream struct {
 	w  http.ResponseWriter
 	rc *http.ResponseController
 }
 
 func (s *stream) send(text []byte) error {
-	_ = s.rc.SetWriteDeadline(time.Now().Add(answerLimit)) // not every server has them
+	_ = s.rc.SetWriteDeadline(time.Now().Add(answerLimit)) // not every server supports deadlines
 	if _, err := s.w.Write(text); err != nil {
 		return err
 	}
@@ -141,6 +140,6 @@ func (s *stream) event(name, id string, v any) error {
 	if id != "" {
 		fmt.Fprintf(&b, "id: %s\n", id)
 	}
-	fmt.Fprintf(&b, "event: %s\ndata: %s\n\n", name, data) // JSON has no line ends
+	fmt.Fprintf(&b, "event: %s\ndata: %s\n\n", name, data) // the JSON contains no newlines
 	return s.send(b.Bytes())
 }

@@ -18,19 +18,20 @@ import (
 	"go.uber.org/zap"
 )
 
-// Handler serves what its [Config] says. All methods may be called from any goroutine.
+// Handler serves the health checks and the API that its [Config] selects. It is safe for concurrent
+// use.
 type Handler struct {
 	cfg            Config
-	own            *ha.Admin // of the node's cluster; nil without a node
+	own            *ha.Admin // for the node's cluster; nil without a node
 	log            *zap.Logger
 	mux            *http.ServeMux
-	patterns       []string // of the mux, which does not tell them
+	patterns       []string // registered with the mux, which cannot list them
 	cross          *http.CrossOriginProtection
 	rates, denials rates
-	ctx            context.Context // ends with Close
+	ctx            context.Context // canceled by Close
 	end            context.CancelFunc
-	heir           atomic.Pointer[Handler] // answers in its place; see Replace
-	checksClients  atomic.Bool             // Serve checks clients' certificates
+	heir           atomic.Pointer[Handler] // the handler that replaced this one; see Replace
+	checksClients  atomic.Bool             // Serve verifies client certificates
 
 	busy, listeners seats
 	survey          survey
@@ -38,16 +39,16 @@ type Handler struct {
 	unsignedWarning sync.Once
 }
 
-// endpoint answers a request below /api/ that was admitted.
+// endpoint handles an authorized request under /api/.
 type endpoint func(http.ResponseWriter, *http.Request, caller) (any, error)
 
-// route is an endpoint by pattern.
+// route maps a pattern to an endpoint.
 type route struct {
 	pattern string
 	serve   endpoint
-	orders  bool // it needs a client that may give orders
-	waits   bool // for something that others do
-	changes bool // something, so the query may have params only
+	orders  bool // requires a client that may start operations
+	waits   bool // blocks until an operation finishes
+	changes bool // has side effects, so the query may contain only params
 	params  []string
 }
 
@@ -67,8 +68,8 @@ func (h *Handler) routes() []route {
 	}
 }
 
-// New returns the handler of a valid configuration. Call Close when it is not used any
-// more; that leaves the node and the store as they are.
+// New validates cfg and returns a handler. Call Close when done with it. Close does not close the
+// node or the store.
 func New(cfg Config) (*Handler, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -90,7 +91,7 @@ func New(cfg Config) (*Handler, error) {
 	}
 	h.ctx, h.end = context.WithCancel(context.Background())
 	for path, c := range checkPaths() {
-		for _, method := range []string{"GET ", "OPTIONS "} { // GET means HEAD, too
+		for _, method := range []string{"GET ", "OPTIONS "} { // GET also matches HEAD
 			h.handle(method+path, h.serveCheck(c))
 		}
 	}
@@ -108,16 +109,16 @@ func New(cfg Config) (*Handler, error) {
 	return h, nil
 }
 
-// handle registers what answers a pattern.
+// handle registers the function for a pattern.
 func (h *Handler) handle(pattern string, f http.HandlerFunc) {
 	h.patterns = append(h.patterns, pattern)
 	h.mux.HandleFunc(pattern, f)
 }
 
-// Replace lets another handler, with another configuration, answer from now on what comes
-// to this one, and what [Handler.Serve] accepts: no connection is closed. Requests that are
-// under way end as they began, and streams end. It can be called again and again; Close ends
-// the newest one as well.
+// Replace forwards all later requests to next, including those that [Handler.Serve] accepts, so
+// that the configuration can change without closing connections. Requests in progress finish on the
+// old handler, and its streams end. Replace can be called repeatedly. Close also closes the latest
+// replacement.
 func (h *Handler) Replace(next *Handler) {
 	next.warnOfCertificates(h.checksClients.Load())
 	if last := h.heir.Swap(next); last != nil {
@@ -126,7 +127,7 @@ func (h *Handler) Replace(next *Handler) {
 	h.end()
 }
 
-// ServeHTTP answers a request.
+// ServeHTTP implements [net/http.Handler].
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if next := h.heir.Load(); next != nil {
 		next.ServeHTTP(w, r)
@@ -135,12 +136,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	rc := http.NewResponseController(w)
-	_ = rc.SetWriteDeadline(time.Now().Add(h.cfg.OrderWait + answerLimit)) // not every server has them
+	_ = rc.SetWriteDeadline(time.Now().Add(h.cfg.OrderWait + answerLimit)) // not every server supports deadlines
 	h.mux.ServeHTTP(w, canonicalCheck(r))
-	_ = rc.SetWriteDeadline(time.Time{}) // the connection may go on with somebody else's answers
+	_ = rc.SetWriteDeadline(time.Time{}) // another handler may reuse the connection
 }
 
-// serveAPI answers one kind of requests below /api/.
+// serveAPI returns the handler for one route under /api/.
 func (h *Handler) serveAPI(of route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		c, err := h.admit(r, of.orders)
@@ -174,7 +175,7 @@ func (h *Handler) serveAPI(of route) http.HandlerFunc {
 	}
 }
 
-// serveUnknown tells what is wrong with a path or a method.
+// serveUnknown rejects an unknown path or an unsupported method.
 func (h *Handler) serveUnknown(w http.ResponseWriter, r *http.Request) {
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch} {
 		other := r.Clone(r.Context())
@@ -190,7 +191,7 @@ func (h *Handler) serveUnknown(w http.ResponseWriter, r *http.Request) {
 	writeError(w, problem(CodeNotFound, "/api/v1/openapi.json lists all paths", "no such path"))
 }
 
-// Close ends all streams, and lets no request wait any longer. What was ordered goes on.
+// Close ends all streams and unblocks all waiting requests. Operations that have started continue.
 func (h *Handler) Close() {
 	h.end()
 	if next := h.heir.Load(); next != nil {
@@ -198,8 +199,7 @@ func (h *Handler) Close() {
 	}
 }
 
-// serveRoot gives browsers the page, and load balancers the answer that they get at
-// /primary.
+// serveRoot serves the page to browsers, and the /primary check to all other clients.
 func (h *Handler) serveRoot(w http.ResponseWriter, r *http.Request) {
 	if h.cfg.Page != nil && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html") {
 		h.cfg.Page.ServeHTTP(w, r)
@@ -220,7 +220,7 @@ func (h *Handler) serveMetrics(w http.ResponseWriter, r *http.Request) {
 	h.cfg.Metrics.ServeHTTP(w, r)
 }
 
-// writeJSON sends a value with its length, so that a connection can be used again.
+// writeJSON sends a value with a Content-Length, so that the connection can be reused.
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	var body bytes.Buffer
 	enc := json.NewEncoder(&body)
@@ -231,5 +231,5 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Content-Length", strconv.Itoa(body.Len()))
 	w.WriteHeader(status)
-	_, _ = w.Write(body.Bytes()) // a client that has gone needs no answer
+	_, _ = w.Write(body.Bytes()) // fails only if the client has disconnected
 }

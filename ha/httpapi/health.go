@@ -16,15 +16,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// check is what a load balancer, or a supervisor, asks of a member.
+// check is a kind of health check, as used by load balancers and supervisors.
 type check uint8
 
 const (
 	checkPrimary check = iota
 	checkStandbyLeader
-	checkLeader // one of the two
+	checkLeader // primary or main standby
 	checkReplica
-	checkReadOnly // a replica, or a leader
+	checkReadOnly // replica or leader
 	checkSync
 	checkReadOnlySync
 	checkAsync
@@ -33,7 +33,7 @@ const (
 	checkReadiness
 )
 
-// checkPaths are the checks by path, with the names that Patroni has for them.
+// checkPaths maps paths to checks. The paths are the same as Patroni's.
 func checkPaths() map[string]check {
 	return map[string]check{
 		"/primary": checkPrimary, "/master": checkPrimary, "/read-write": checkPrimary,
@@ -48,11 +48,11 @@ func checkPaths() map[string]check {
 	}
 }
 
-// HealthAnswer is the answer to a health check, with status 200 for yes and 503 for no. GET
-// has it in the body; HEAD and OPTIONS have the status alone.
+// HealthAnswer is the response to a health check. The status is 200 if the check passes and 503 if
+// it fails. Only GET returns this body; HEAD and OPTIONS return just the status.
 type HealthAnswer struct {
 	OK     bool        `json:"ok"`
-	Why    string      `json:"why,omitempty"` // of a no
+	Why    string      `json:"why,omitempty"` // why the check failed
 	Member ha.MemberID `json:"member,omitempty"`
 	Role   ha.Role     `json:"role"`
 	State  ha.State    `json:"state"`
@@ -60,17 +60,17 @@ type HealthAnswer struct {
 
 // limits are the parameters of a check.
 type limits struct {
-	lag     ha.Bytes // with hasLag
+	lag     ha.Bytes // valid if hasLag is set
 	hasLag  bool
-	written bool   // mode=write: log counts when it is received, not when it is applied
+	written bool   // mode=write: measure received WAL instead of replayed WAL
 	state   string // replication_state
 	tags    map[string]string
 }
 
 const streaming = "streaming"
 
-// readLimits reads the parameters of a check. What it does not know is an error: who
-// sends it expects something of it.
+// readLimits parses the parameters of a check. An unknown parameter is an error, because the caller
+// expects it to have an effect.
 func readLimits(rawQuery string) (limits, error) {
 	l := limits{tags: map[string]string{}}
 	query, err := url.ParseQuery(rawQuery)
@@ -141,14 +141,14 @@ func canonicalCheck(r *http.Request) *http.Request {
 	return r
 }
 
-// member is what a node says of itself, and how long ago it has said so.
+// member is a node's local status and its age.
 type member struct {
 	ha.LocalStatus
 	ago   time.Duration
 	hangs bool
 }
 
-// judge answers a check: the reason of a no, and "" for yes. It is pure.
+// judge evaluates a check, and returns why it fails, or "" if it passes. It is a pure function.
 func judge(c check, s *member, l *limits, tags map[string]string) string {
 	mainStandby := s.Role == ha.RoleMainStandby && s.Primary == s.Member && s.Answers
 	leads := s.TakesWrites || mainStandby
@@ -204,7 +204,7 @@ func judge(c check, s *member, l *limits, tags map[string]string) string {
 	return ""
 }
 
-// judgeReplica says why a member is not one that serves reads as a standby.
+// judgeReplica returns why a member cannot serve reads as a standby, or "".
 func judgeReplica(s *member, l *limits, tags map[string]string) string {
 	standbys := []ha.Role{ha.RoleStandby, ha.RoleCascade}
 	switch {
@@ -261,8 +261,7 @@ func judgeTags(l *limits, tags map[string]string) string {
 	return ""
 }
 
-// serveCheck answers one from memory: nothing here waits for the store, the server or the
-// node.
+// serveCheck answers a check from memory. It never waits for the store, the server or the node.
 func (h *Handler) serveCheck(c check) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if h.cfg.Node == nil {
@@ -294,7 +293,7 @@ func (h *Handler) serveCheck(c check) http.HandlerFunc {
 	}
 }
 
-// maxLag is how far behind a member may be that is ready, when the check does not say.
+// maxLag is the lag limit of the readiness check when the request has none.
 func (h *Handler) maxLag() ha.Bytes {
 	c, _ := h.cfg.Node.Cluster()
 	return c.Settings.WithDefaults().MaxLag

@@ -15,5 +15,5 @@ var openAPI string // read-only
 
 func serveOpenAPI(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write([]byte(openAPI)) // a client that has gone needs no answer
+	_, _ = w.Write([]byte(openAPI)) // fails only if the client has disconnected
 }

@@ -17,37 +17,36 @@ import (
 	"go.uber.org/zap"
 )
 
-// OrderRequest is the body of an order.
+// OrderRequest is the request body for an operation.
 type OrderRequest struct {
 	ha.Order
-	// State is that of a plan of the same order ([ha.Plan].State): the order is
-	// carried out only if the cluster is still as that plan saw it. Empty for whatever the
-	// cluster is like.
+	// State is the state from an earlier plan of the same operation ([ha.Plan].State). If it is
+	// set, the operation runs only if the cluster has not changed since that plan.
 	State string `json:"state,omitempty"`
 }
 
-// OrderResult is the answer to an order that was accepted.
+// OrderResult is the response to an accepted operation.
 type OrderResult struct {
-	// ID finds the answer again, at /api/v1/clusters/{cluster}/orders/{id}. An order that is
-	// done at once may have none.
+	// ID identifies the operation at /api/v1/clusters/{cluster}/orders/{id}. It may be empty for an
+	// operation that completes immediately.
 	ID string `json:"id,omitempty"`
-	// Done is false while the order is carried out; the HTTP status is 202 then.
+	// Done is false while the operation is in progress. The HTTP status is then 202.
 	Done   bool       `json:"done"`
-	Answer *ha.Answer `json:"answer,omitempty"` // when it is done
+	Answer *ha.Answer `json:"answer,omitempty"` // set when the operation is done
 }
 
 const (
-	maxBody     = 64 << 10 // bytes of a request
-	maxRetries  = 20       // of an order while the cluster changes between plan and order
-	maxDocument = 32       // levels of JSON
+	maxBody     = 64 << 10 // size of a request body
+	maxRetries  = 20       // when the cluster changes between planning and applying
+	maxDocument = 32       // nesting depth of JSON
 )
 
-// readBody reads one JSON value, strictly.
+// readBody reads one JSON value, and rejects unknown fields.
 func readBody(w http.ResponseWriter, r *http.Request, into any) error {
 	return readJSON(w, r, into, true)
 }
 
-// readJSON reads one JSON value. Unless it is strict, names that it does not know are left out.
+// readJSON reads one JSON value. Unless strict is set, it ignores unknown fields.
 func readJSON(w http.ResponseWriter, r *http.Request, into any, strict bool) error {
 	body, err := readBytes(w, r)
 	if err != nil {
@@ -62,7 +61,7 @@ func readBytes(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 		return nil, problem(CodeMediaType, "send Content-Type: application/json", "the Content-Type is not application/json")
 	}
 	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(time.Now().Add(bodyLimit)) // not every server has them
+	_ = rc.SetReadDeadline(time.Now().Add(bodyLimit)) // not every server supports deadlines
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	_ = rc.SetReadDeadline(time.Time{})
 	var large *http.MaxBytesError
@@ -92,7 +91,7 @@ func decodeJSON(body []byte, into any, strict bool) error {
 	return nil
 }
 
-// existing returns the admin of a cluster that there is.
+// existing returns the admin of a cluster, or an error if the cluster does not exist.
 func (h *Handler) existing(ctx context.Context, cluster string) (*ha.Admin, error) {
 	admin, err := h.admin(cluster)
 	if err != nil || admin == h.own {
@@ -145,9 +144,8 @@ func dryRun(r *http.Request, admin *ha.Admin, plan func(context.Context, *ha.Adm
 	return plan(ctx, admin)
 }
 
-// carryOut plans and applies, and leaves an entry in the log of who wanted what, and what
-// came of it. The order does not end with the request: who hangs up has ordered all the
-// same.
+// carryOut plans and applies an operation, and logs the client, the request and the outcome. The
+// operation continues if the client disconnects.
 func (h *Handler) carryOut(r *http.Request, c caller, admin *ha.Admin, plan func(context.Context, *ha.Admin) (ha.Plan, error), again bool) (any, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, h.cfg.OrderWait)
 	defer cancel()
@@ -183,12 +181,12 @@ func (h *Handler) carryOut(r *http.Request, c caller, admin *ha.Admin, plan func
 	return result, nil
 }
 
-// audit says whose order it is, and where it came from.
+// audit returns the log fields that identify the client and its address.
 func (h *Handler) audit(r *http.Request, c caller, admin *ha.Admin) []zap.Field {
 	return []zap.Field{zap.String("client", c.name), zap.String("from", r.RemoteAddr), zap.String("cluster", admin.Cluster())}
 }
 
-// orderFields says what is ordered.
+// orderFields returns the log fields that describe an operation.
 func orderFields(o *ha.Order) []zap.Field {
 	text, err := json.Marshal(o)
 	if err != nil {
@@ -197,7 +195,7 @@ func orderFields(o *ha.Order) []zap.Field {
 	return []zap.Field{zap.Stringer("order", o.Kind), zap.ByteString("details", text)}
 }
 
-// getOrder waits for the answer to an order that goes on.
+// getOrder waits for the result of an operation in progress.
 func (h *Handler) getOrder(_ http.ResponseWriter, r *http.Request, _ caller) (any, error) {
 	admin, err := h.existing(r.Context(), r.PathValue("cluster"))
 	if err != nil {
@@ -218,7 +216,8 @@ func (h *Handler) getOrder(_ http.ResponseWriter, r *http.Request, _ caller) (an
 	return OrderResult{ID: id, Done: true, Answer: &answer}, nil
 }
 
-// patchSettings changes some of the settings: RFC 7396, so null brings a default back.
+// patchSettings applies a JSON merge patch (RFC 7396) to the settings. A null resets a setting to
+// its default.
 func (h *Handler) patchSettings(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 	var patch map[string]any
 	if err := readBody(w, r, &patch); err != nil {
@@ -237,8 +236,8 @@ func (h *Handler) patchSettings(w http.ResponseWriter, r *http.Request, c caller
 	return h.carryOut(r, c, admin, plan, true)
 }
 
-// planPatch plans a change of the settings that are in force when the plan is made: one
-// that somebody else changes meanwhile is read again.
+// planPatch plans a patch against the current settings. If they change concurrently, it reads them
+// again.
 func planPatch(ctx context.Context, admin *ha.Admin, patch map[string]any, reason string) (ha.Plan, error) {
 	for {
 		before, err := admin.Plan(ctx, ha.Order{Kind: ha.OrderConfig})

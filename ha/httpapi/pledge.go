@@ -16,7 +16,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// pledgePath is where managers ask each other.
+// pledgePath is the path for fail-safe requests between managers.
 const pledgePath = "/api/v1/member/pledge"
 
 // signingKey is the secret that a client signs pledge requests with, or empty.
@@ -75,10 +75,10 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 		return problem(CodeUnauthorized, "get a new challenge", "the challenge has expired or was already used")
 	}
 	var q ha.PledgeRequest
-	if err := decodeJSON(body, &q, false); err != nil { // a newer release may ask more
+	if err := decodeJSON(body, &q, false); err != nil { // a newer release may send more fields
 		return err
 	}
-	q.Claim = claim // the signature proves that the sender means this one
+	q.Claim = claim // the signature proves that the request is for this data directory
 	a, err := h.pledge(r.Context(), q)
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set(signatureHeader, newSigner(h.cfg.Clients[client].signingKey(), claim).answer(signature, answer))
-	_, _ = w.Write(answer) // a client that has gone needs no answer
+	_, _ = w.Write(answer) // fails only if the client has disconnected
 	return nil
 }
 
@@ -103,7 +103,7 @@ func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (
 		return nil, problem(CodeNotFound, "send the request to a member", "this server does not run a member")
 	}
 	var q ha.PledgeRequest
-	if err := readJSON(w, r, &q, false); err != nil { // a newer release may ask more
+	if err := readJSON(w, r, &q, false); err != nil { // a newer release may send more fields
 		return nil, err
 	}
 	if r.TLS == nil {

@@ -19,21 +19,21 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Members asks the managers of other members over their handlers: it is the
-// [ha.Config].Pledges of a node. The address of a manager is the URL of its handler,
-// "https://10.0.0.2:8008", without a path. Each handler needs a client with Member that has
-// the same token, or the name in the certificate that TLS has.
+// Members sends fail-safe requests to the other managers over HTTP. Use it as a node's
+// [ha.Config].Pledges. A manager's address is the URL of its handler without a path, such as
+// "https://10.0.0.2:8008". Each handler needs a Member client with the same token, or with the name
+// in the TLS client certificate.
 //
-// Requests and answers are signed with the token, which is not sent. A handler that cannot
-// sign, such as one of an older release, is asked only over TLS with a verified
-// certificate; otherwise AskPledge fails.
+// Requests and responses are signed with the token, which is not sent. A handler that cannot sign,
+// such as one of an older release, is contacted only over TLS with a verified certificate;
+// otherwise AskPledge fails.
 type Members struct {
 	token, key Secret
 	secure     *tls.Config
 }
 
-// AskMembers returns what asks with a token, which may be empty, and over TLS as secure says;
-// nil is the system's authorities and no certificate.
+// AskMembers returns a Members that authenticates with token, which may be empty. secure configures
+// TLS; nil means the system's CAs and no client certificate.
 func AskMembers(token Secret, secure *tls.Config) *Members {
 	return &Members{token: token, key: token, secure: secure}
 }
@@ -47,7 +47,8 @@ var _ ha.PledgeAsker = (*Members)(nil)
 
 // AskPledge asks the manager at q.Address.
 func (m *Members) AskPledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
-	// An idle connection may be dead, and there is no time to find out: each call has its own.
+	// An idle connection may be dead, and there is no time to find out, so each call opens a new
+	// one.
 	transport := &http.Transport{TLSClientConfig: m.secure, TLSHandshakeTimeout: 5 * time.Second}
 	defer transport.CloseIdleConnections()
 	call := pledgeCall{transport, q.Address}

@@ -13,38 +13,38 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Error is the answer to a request below /api/ that was not carried out.
+// Error is the response to a request under /api/ that failed.
 type Error struct {
 	Code    Code   `json:"code"`
 	Message string `json:"message"`
-	Do      string `json:"do"` // what to do about it
-	// Uncertain: the order may have been carried out all the same, or may be later.
+	Do      string `json:"do"` // suggested action
+	// Uncertain means that the operation may have completed anyway, or may still complete.
 	Uncertain bool `json:"uncertain,omitempty"`
-	// Verdicts and Obstacles are the reasons of a refusal, by member.
+	// Verdicts and Obstacles are the reasons for a refusal, per member.
 	Verdicts  []ha.Verdict  `json:"verdicts,omitempty"`
 	Obstacles []ha.Obstacle `json:"obstacles,omitempty"`
 }
 
-// Error gives the message.
+// Error returns the message.
 func (e *Error) Error() string { return e.Message }
 
-// Code is what a program branches on. Each has one HTTP status.
+// Code classifies an error for programs. Each code maps to one HTTP status.
 type Code string
 
-// The codes.
+// The error codes.
 const (
-	CodeInvalid      Code = "invalid"      // 400: the request cannot be read
-	CodeUnauthorized Code = "unauthorized" // 401: no token or certificate, or an unknown one
-	CodeForbidden    Code = "forbidden"    // 403: this client, site or host may not
+	CodeInvalid      Code = "invalid"      // 400: the request is malformed
+	CodeUnauthorized Code = "unauthorized" // 401: the token or certificate is missing or unknown
+	CodeForbidden    Code = "forbidden"    // 403: this client, origin or host is not allowed
 	CodeNotFound     Code = "not found"    // 404: no such path, cluster or member
-	CodeMethod       Code = "method"       // 405: the path has other methods
-	CodeRefused      Code = "refused"      // 409: the cluster says no, and nothing was changed
+	CodeMethod       Code = "method"       // 405: the path does not support this method
+	CodeRefused      Code = "refused"      // 409: the operation was refused, and nothing was changed
 	CodeStale        Code = "stale"        // 409: the cluster has changed since the plan was made
 	CodeTooLarge     Code = "too large"    // 413: the body is too long
 	CodeMediaType    Code = "media type"   // 415: the Content-Type is not application/json
-	CodeTooMany      Code = "too many"     // 429: more requests than the limit
-	CodeFailed       Code = "failed"       // 500: an order was begun and ended otherwise
-	CodeUnavailable  Code = "unavailable"  // 503: the store does not answer, or the handler ends
+	CodeTooMany      Code = "too many"     // 429: a rate or concurrency limit was exceeded
+	CodeFailed       Code = "failed"       // 500: the operation started but failed
+	CodeUnavailable  Code = "unavailable"  // 503: the store is unavailable, or the handler is closing
 )
 
 // statusOf is the HTTP status of a code.
@@ -78,7 +78,7 @@ func problem(code Code, do, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Do: do}
 }
 
-// asError says of any error what the client gets.
+// asError converts any error to the response for the client.
 func asError(err error) *Error {
 	var known *Error
 	var refused *ha.RefusedError

@@ -15,24 +15,24 @@ import (
 	"go.uber.org/zap"
 )
 
-// Limits of Serve. A member shares its process, and so its file descriptors, with this
-// server: clients that hang, or come in thousands, must not use them up.
+// Limits of Serve. The server shares its file descriptors with the member's manager, so slow or
+// numerous clients must not be able to exhaust them.
 const (
-	maxConnections  = 1024 // at once
-	maxPerAddress   = 128  // of them from one address
+	maxConnections  = 1024 // concurrent connections
+	maxPerAddress   = 128  // concurrent connections from one address
 	headerLimit     = 5 * time.Second
-	bodyLimit       = 15 * time.Second // to send the body of a request
-	answerLimit     = 15 * time.Second // to take an answer, or a part of a stream
+	bodyLimit       = 15 * time.Second // timeout for reading a request body
+	answerLimit     = 15 * time.Second // timeout for writing a response or a stream event
 	idleLimit       = 2 * time.Minute
 	maxHeaderBytes  = 16 << 10
-	shutdownPatient = 2 * time.Second // for requests under way when the server ends
+	shutdownPatient = 2 * time.Second // grace period for requests in progress at shutdown
 )
 
-// Serve answers on a listener until ctx ends, or the listener fails, and closes it, with
-// TLS unless secure is nil. Requests that are under way when ctx ends get two seconds
-// (shutdownPatient), and streams end at once. It does not call Close.
+// Serve serves HTTP on l, with TLS unless secure is nil, until ctx is canceled or the listener
+// fails. It then closes the listener. On cancellation, requests in progress get two seconds to
+// finish, and streams end immediately. Serve does not call Close.
 func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config) error {
-	errorLog, err := zap.NewStdLogAt(h.log, zap.DebugLevel) // of clients that hang up in the middle
+	errorLog, err := zap.NewStdLogAt(h.log, zap.DebugLevel) // reports clients that disconnect early
 	if err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config)
 	return err
 }
 
-// warnOfCertificates tells of clients that cannot be known. Health checks have to be answered
-// all the same.
+// warnOfCertificates warns about clients that cannot authenticate because the server does not
+// verify certificates. That is not an error, because health checks must still be served.
 func (h *Handler) warnOfCertificates(checked bool) {
 	for _, c := range h.cfg.Clients {
 		if c.Certificate != "" && !checked {
@@ -77,7 +77,7 @@ func (h *Handler) warnOfCertificates(checked bool) {
 	}
 }
 
-// limited is a listener that hangs up at once on connections beyond the limits.
+// limited is a listener that immediately closes connections beyond the limits.
 type limited struct {
 	net.Listener
 	mu   sync.Mutex
@@ -99,7 +99,7 @@ func (l *limited) Accept() (net.Conn, error) {
 		if l.take(host) {
 			return &counted{Conn: c, end: sync.OnceFunc(func() { l.give(host) })}, nil
 		}
-		_ = c.Close() // nobody has been told anything yet
+		_ = c.Close() // nothing was sent on it yet
 	}
 }
 
@@ -123,7 +123,7 @@ func (l *limited) give(host string) {
 	}
 }
 
-// counted is a connection that is taken off the count when it is closed.
+// counted is a connection that releases its place in the limits when it is closed.
 type counted struct {
 	net.Conn
 	end func()

@@ -9,14 +9,14 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// Sites is the answer of /api/v1/sites: two clusters at two sites, of which one can take the
-// place of the other.
+// Sites is the response of /api/v1/sites: the state of a primary cluster and its standby cluster at
+// another site.
 type Sites struct {
 	sdr.Status
-	// Alarms are what needs an operator, of both clusters and between them.
+	// Alarms are the active alarms of both clusters and of the replication between them.
 	Alarms []string `json:"alarms"`
-	// Remedies say what to do about each alarm, in its place; empty for the ones of which the
-	// manual has nothing.
+	// Remedies has advice for each alarm, at the same index. An entry is empty if the manual has no
+	// advice.
 	Remedies []string `json:"remedies"`
 }
 

@@ -15,26 +15,28 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Overview is the answer of /api/v1/clusters: all clusters that are served, by name.
+// Overview is the response of /api/v1/clusters: all served clusters, sorted by name.
 type Overview struct {
 	Clusters []Summary `json:"clusters"`
-	// Reading: not all have been read yet, as after the first request of all. Ask again.
+	// Reading means that some clusters have not been read yet, as can happen on the first request.
+	// Repeat the request.
 	Reading bool `json:"reading,omitempty"`
-	// Problem is why the newest look at the store has failed; the rest is older then.
+	// Problem is the error from the latest read of the store. When it is set, the other fields are
+	// from an earlier read.
 	Problem string `json:"problem,omitempty"`
 }
 
-// Summary is a cluster in a few words.
+// Summary is the short status of one cluster.
 type Summary struct {
 	Cluster  string      `json:"cluster"`
 	Primary  ha.MemberID `json:"primary,omitempty"`
 	Writable bool        `json:"writable"`
 	Term     ha.Term     `json:"term"`
 	Members  int         `json:"members"`
-	Alive    int         `json:"alive"` // of them
+	Alive    int         `json:"alive"` // members whose managers are running
 	Paused   bool        `json:"paused,omitempty"`
 	Alarms   []string    `json:"alarms"`
-	At       time.Time   `json:"at"` // when that was read
+	At       time.Time   `json:"at"` // when this status was read
 	// WritesBlocked says that clients cannot commit, even if Writable is true.
 	WritesBlocked bool `json:"writesBlocked,omitempty"`
 	// Problem is why its records could not be read.
@@ -58,25 +60,24 @@ func summaryOf(s *ha.ClusterStatus, at time.Time) Summary {
 }
 
 const (
-	surveyLimit   = 30 * time.Second       // for a look at all clusters
-	surveyPatient = 100 * time.Millisecond // so long an answer waits for it
-	surveyFresh   = 2 * time.Second        // so long it is good enough for others
-	surveyors     = 16                     // requests to the store at once
+	surveyLimit   = 30 * time.Second       // timeout for reading all clusters
+	surveyPatient = 100 * time.Millisecond // how long a request waits for that read
+	surveyFresh   = 2 * time.Second        // how long the result is cached
+	surveyors     = 16                     // concurrent requests to the store
 )
 
-// survey looks at all clusters of a store when somebody asks, once for all who ask
-// meanwhile. Nobody asks, nothing happens.
+// survey reads all clusters of a store on demand. Concurrent requests share one read.
 type survey struct {
 	store dcs.Store
 
 	mu      sync.Mutex
 	known   map[string]Summary
-	running chan struct{} // closed when the look that is under way has ended; nil for none
-	read    time.Time     // when the newest one ended
+	running chan struct{} // closed when the current read ends; nil if there is none
+	read    time.Time     // when the latest read ended
 	problem string
 }
 
-// look returns what is known, after waiting a moment for what is not.
+// look returns the cached overview, after waiting briefly for a refresh.
 func (s *survey) look(ctx, end context.Context) Overview {
 	s.mu.Lock()
 	if s.running == nil && time.Since(s.read) >= surveyFresh && end.Err() == nil {
@@ -104,7 +105,7 @@ func (s *survey) look(ctx, end context.Context) Overview {
 	return out
 }
 
-// run reads all clusters. It ends with the handler.
+// run reads all clusters. It stops when the handler is closed.
 func (s *survey) run(end context.Context) {
 	ctx, cancel := context.WithTimeout(end, surveyLimit)
 	defer cancel()
@@ -119,7 +120,7 @@ func (s *survey) run(end context.Context) {
 		})
 	}
 	for _, name := range names {
-		if ha.MemberID(name).Validate() == nil { // else it is another program's
+		if ha.MemberID(name).Validate() == nil { // other names belong to other programs
 			todo <- name
 		}
 	}
@@ -152,7 +153,7 @@ func (s *survey) readOne(ctx context.Context, name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case err != nil: // what was known stays, with its time
+	case err != nil: // keep the previous summary and its time
 		old := s.known[name]
 		old.Cluster, old.Problem = name, err.Error()
 		if old.Alarms == nil {
@@ -166,7 +167,7 @@ func (s *survey) readOne(ctx context.Context, name string) {
 	}
 }
 
-// unknown reports whether the store has nothing of a cluster.
+// unknown reports whether the store has no records of a cluster.
 func unknown(s *ha.ClusterStatus) bool { return s.Term == 0 && len(s.Members) == 0 && s.SystemID == "" }
 
 func (h *Handler) getClusters(_ http.ResponseWriter, r *http.Request, _ caller) (any, error) {

@@ -136,8 +136,8 @@ func fileExpiry(path string, authorities bool) (time.Time, bool) {
 	return expiry(certs, authorities)
 }
 
-// expiry returns when certificates stop working: a chain with the first one that expires,
-// a list of authorities with the last, because such a list often keeps retired ones.
+// expiry returns when certificates stop working. A chain expires with its earliest certificate. A
+// CA list expires with its latest, because such a list often keeps retired CAs.
 func expiry(certs []*x509.Certificate, authorities bool) (time.Time, bool) {
 	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 	switch {

@@ -15,18 +15,16 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// Engine is what a member does with its database: a [*postgres.Engine] or an
-// [*opengauss.Engine].
+// Engine controls a member's database. It is a [*postgres.Engine] or an [*opengauss.Engine].
 type Engine interface {
 	ha.Engine
-	// SetParameters changes the server's parameters while it runs, and names those that
-	// wait for its restart.
+	// SetParameters changes the running server's parameters, and returns those that need a restart.
 	SetParameters(ctx context.Context, parameters map[string]string) (waiting []string, err error)
-	// SetAccess changes the rules for clients while it runs.
+	// SetAccess changes the running server's pg_hba.conf rules for clients.
 	SetAccess(ctx context.Context, rules []string) error
-	// LogFile is where the server writes before it has read its configuration.
+	// LogFile returns the file that the server logs to before it has read its configuration.
 	LogFile() string
-	// Close ends what the engine does in the background. The server runs on.
+	// Close stops the engine's background work. The server keeps running.
 	Close() error
 }
 
@@ -35,8 +33,8 @@ var (
 	_ Engine = (*opengauss.Engine)(nil)
 )
 
-// NewEngine makes the engine of a configuration. It looks at the machine, and touches
-// neither data nor server. The logger may be nil.
+// NewEngine creates the engine for a configuration. It inspects the host, but does not touch the
+// data or the server. The logger may be nil.
 func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
 	password, err := c.Replication.Password.Read()
 	if err != nil {
@@ -72,14 +70,14 @@ func NewEngine(c *Config, log *zap.Logger) (Engine, error) {
 	return e, nil
 }
 
-// machineProblems gives what an engine says of this machine the keys of the file.
+// machineProblems maps an engine's errors about this host to the keys of the file.
 func (c *Config) machineProblems(err error) error {
 	k := &checker{c: c}
 	k.take(err, engineKeys)
 	return joined(k.list)
 }
 
-// postgres is the engine's configuration, without secrets, programs and logger.
+// postgres returns the engine's configuration, without secrets, programs and logger.
 func (c *Config) postgres() postgres.Config {
 	host, port := splitAddress(c.Address)
 	s := &c.Server
@@ -103,14 +101,14 @@ func (c *Config) opengauss() opengauss.Config {
 		host, port := splitAddress(p.Address)
 		cfg.Peers = append(cfg.Peers, opengauss.Peer{Member: p.Name, Host: host, Port: port})
 	}
-	const channels = 8 // a server has no more to another cluster
+	const channels = 8 // a server's limit for channels to another cluster
 	if cfg.OtherCluster = c.Replication.OtherCluster; len(cfg.OtherCluster) == 0 && c.StandbyOf != nil && len(c.StandbyOf.Addresses) <= channels {
 		cfg.OtherCluster = c.StandbyOf.Addresses
 	}
 	return cfg
 }
 
-// EngineKind is a kind of database.
+// EngineKind is a type of database server.
 type EngineKind uint8
 
 // The databases that a member can run.
@@ -119,7 +117,7 @@ const (
 	OpenGauss
 )
 
-// String gives the name as a configuration has it.
+// String returns the name that is used in the configuration.
 func (e EngineKind) String() string {
 	switch e {
 	case PostgreSQL:
@@ -130,10 +128,10 @@ func (e EngineKind) String() string {
 	return fmt.Sprintf("engine %d", e)
 }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (e EngineKind) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 
-// UnmarshalText reads the names that people use, whatever their letter case.
+// UnmarshalText accepts the common names of each engine, in any letter case.
 func (e *EngineKind) UnmarshalText(text []byte) error {
 	switch strings.ToLower(string(text)) {
 	case "postgresql", "postgres", "pg":

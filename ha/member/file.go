@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxPEM is far above the size of a system's bundle of authorities.
+	// maxPEM is far above the size of a system's CA bundle.
 	maxPEM = 16 << 20
 	// readTimeout bounds the reading of one file.
 	readTimeout = 5 * time.Second

@@ -10,20 +10,20 @@ import (
 	"strings"
 )
 
-// ErrConfig is matched by the error of a configuration that cannot be read, or does not
-// hold together. The error lists all that is wrong, a [Problem] each.
+// ErrConfig matches the error for a configuration that is unparsable or invalid. That error has one
+// [Problem] per mistake.
 var ErrConfig = errors.New("member: invalid configuration")
 
-// Problem is one thing that is wrong with a configuration, or worth a warning.
+// Problem is one error or warning in a configuration.
 type Problem struct {
-	File   string // empty when it was given as text
-	Line   int    // from 1; 0 is the file as a whole
-	Column int    // from 1
+	File   string // empty if the configuration was not read from a file
+	Line   int    // starts at 1; 0 means the whole file
+	Column int    // starts at 1
 	Key    string // such as "store.endpoints[0]"; may be empty
-	Text   string // what is wrong, and what is right
+	Text   string // what is wrong, and how to fix it
 }
 
-// Error gives "FILE:LINE:COLUMN: KEY: TEXT", as editors read it.
+// Error returns "FILE:LINE:COLUMN: KEY: TEXT", a format that editors recognize.
 func (p *Problem) Error() string {
 	var b strings.Builder
 	if p.File != "" {
@@ -44,19 +44,19 @@ func (p *Problem) Error() string {
 // Is makes each problem match [ErrConfig].
 func (p *Problem) Is(target error) bool { return target == ErrConfig }
 
-// origin is what is known of the text that a configuration comes from.
+// origin describes the text that a configuration was parsed from.
 type origin struct {
 	file   string
 	layout layout
 	at     map[string]position // by key
 
-	warnings []*Problem // of the reader
+	warnings []*Problem // found while parsing
 }
 
-// position is a place in the text that YAML was made of.
+// position is a location in the text that was passed to the YAML parser.
 type position struct{ line, column int }
 
-// find gives the place of a key, or of the nearest one around it.
+// find returns the position of a key, or of its nearest parent.
 func (o *origin) find(key string) position {
 	if o == nil {
 		return position{}
@@ -73,7 +73,7 @@ func (o *origin) find(key string) position {
 	}
 }
 
-// problem makes a problem with a key, at its place in the file.
+// problem returns a Problem at a key's position in the file.
 func (o *origin) problem(key, format string, args ...any) *Problem {
 	return o.report(o.find(key), key, fmt.Sprintf(format, args...))
 }
@@ -88,7 +88,8 @@ func (o *origin) report(at position, key, text string) *Problem {
 	return p
 }
 
-// shorten cuts the middle out of a text that quotes a huge value: the end says what is wrong.
+// shorten removes the middle of a text that quotes a huge value. It keeps the end, which says what
+// is wrong.
 func shorten(text string, limit int) string {
 	if len(text) <= limit {
 		return text
@@ -96,15 +97,15 @@ func shorten(text string, limit int) string {
 	return strings.ToValidUTF8(text[:limit/2]+"..."+text[len(text)-limit/2:], "")
 }
 
-// DefaultFile is where the program gausskit looks for the configuration of its machine.
+// DefaultFile is the default path of the gausskit command's configuration.
 const DefaultFile = "/etc/gausskit/member.yaml"
 
 // maxFile is far above what a configuration needs.
 const maxFile = 1 << 20
 
-// Load reads the configuration of a member from a YAML or JSON file, and checks it. The
-// error lists all that is wrong, each with its line, and matches [ErrConfig]; one of the
-// file system does not.
+// Load reads and validates a member's configuration from a YAML or JSON file. A validation error
+// lists every problem with its line, and matches [ErrConfig]. A file system error does not match
+// it.
 func Load(path string) (Config, error) {
 	text, err := readFile(path, maxFile)
 	if errors.Is(err, errTooLarge) {
@@ -116,7 +117,7 @@ func Load(path string) (Config, error) {
 	return Parse(path, text)
 }
 
-// Parse is [Load] for a text that is there already. The name is for errors.
+// Parse is like [Load], for text in memory. name appears in errors.
 func Parse(name string, text []byte) (Config, error) {
 	fail := func(err error) (Config, error) {
 		var p *Problem
@@ -149,7 +150,7 @@ func Parse(name string, text []byte) (Config, error) {
 		return c, joined(limited(found))
 	}
 	for _, p := range c.problems() {
-		// What could not be read, or has another name in the file, is not missing as well.
+		// Do not also report a key as missing if its value was invalid or its name was misspelled.
 		unread := slices.ContainsFunc(r.found, func(f *Problem) bool { return f.Key != "" && strings.HasPrefix(f.Key, p.Key) })
 		if p.Text != missing || !unread && !slices.Contains(r.meant, p.Key) {
 			found = append(found, p)

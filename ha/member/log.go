@@ -23,7 +23,7 @@ type Logger struct {
 	out   *output
 }
 
-// NewLogger makes the logger of a configuration. Close it at the end.
+// NewLogger creates the logger for a configuration. Close it when done.
 func NewLogger(l Log) (*Logger, error) {
 	text := zap.NewProductionEncoderConfig()
 	text.EncodeTime = zapcore.ISO8601TimeEncoder
@@ -40,7 +40,7 @@ func NewLogger(l Log) (*Logger, error) {
 	return out, nil
 }
 
-// Set changes the level and opens the file again, which may have been moved away.
+// Set changes the level and reopens the file, which may have been rotated.
 func (l *Logger) Set(to Log) error {
 	level, err := zapcore.ParseLevel(cmp.Or(to.Level, "info"))
 	if err != nil {
@@ -53,13 +53,13 @@ func (l *Logger) Set(to Log) error {
 	return nil
 }
 
-// Close closes the file. What is logged afterwards is lost.
+// Close closes the file. Later log lines are discarded.
 func (l *Logger) Close() error { return l.out.open(os.DevNull) }
 
-// output is where a log goes: the standard error, or a file.
+// output is the log's destination: standard error or a file.
 type output struct {
 	mu   sync.Mutex
-	file *os.File // nil for the standard error
+	file *os.File // nil for standard error
 }
 
 func (o *output) open(path string) error {
@@ -92,12 +92,12 @@ func (o *output) Write(line []byte) (int, error) {
 	return o.file.Write(line)
 }
 
-// Sync is for zap: each line is written at once.
+// Sync does nothing, because lines are not buffered.
 func (o *output) Sync() error { return nil }
 
 var _ zapcore.WriteSyncer = (*output)(nil)
 
-// logProblems writes each thing that is wrong on a line of its own.
+// logProblems logs each joined error on its own line.
 func logProblems(log *zap.Logger, level zapcore.Level, what string, err error) {
 	for _, e := range parts(err) {
 		log.Log(level, what, zap.Error(e))

@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/watchdog"
 )
 
-// NodeConfig is what package ha wants to know for a configuration: with the programs in
-// the place of hooks, and without a watchdog.
+// NodeConfig converts a configuration to an [ha.Config]. The hooks run the configured programs. The
+// watchdog is not set.
 func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config {
 	cfg := ha.Config{
 		Cluster: c.Cluster, Name: c.Name, Address: c.Address, Engine: e, Store: store, Tags: c.Tags, Settings: c.Settings, Source: c.StandbyOf,
@@ -41,19 +41,19 @@ func NodeConfig(c *Config, e Engine, store dcs.Store, log *zap.Logger) ha.Config
 	return cfg
 }
 
-// WriteProbe says what follows when writes fail on a member's server.
+// WriteProbe is the action to take when test writes fail on a member's server.
 type WriteProbe uint8
 
-// What can follow.
+// The write probe's actions.
 const (
-	ProbeHandsOver WriteProbe = iota // another member becomes primary, if one could
-	ProbeTells                       // an alarm
-	ProbeOff                         // nobody looks
+	ProbeHandsOver WriteProbe = iota // hand over, if another member can be promoted
+	ProbeTells                       // only raise an alarm
+	ProbeOff                         // do not probe
 )
 
 var writeProbes = [...]string{"handOver", "tell", "off"} // read-only
 
-// String gives the name as a configuration has it.
+// String returns the name that is used in the configuration.
 func (w WriteProbe) String() string {
 	if int(w) < len(writeProbes) {
 		return writeProbes[w]
@@ -61,7 +61,7 @@ func (w WriteProbe) String() string {
 	return fmt.Sprintf("write probe %d", w)
 }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (w WriteProbe) MarshalText() ([]byte, error) {
 	if int(w) >= len(writeProbes) {
 		return nil, errors.New(w.String())
@@ -69,7 +69,7 @@ func (w WriteProbe) MarshalText() ([]byte, error) {
 	return []byte(writeProbes[w]), nil
 }
 
-// UnmarshalText reads the form of String, whatever its letter case.
+// UnmarshalText parses the text of String, in any letter case.
 func (w *WriteProbe) UnmarshalText(text []byte) error {
 	for i, name := range writeProbes {
 		if strings.EqualFold(name, string(text)) {
@@ -80,8 +80,8 @@ func (w *WriteProbe) UnmarshalText(text []byte) error {
 	return fmt.Errorf("%q: want %s", text, strings.Join(writeProbes[:], ", "))
 }
 
-// writeProbe makes the probe, unless the configuration wants none. Where the database says
-// who is primary, a manager has nothing to hand over.
+// writeProbe returns the probe, unless it is disabled. There is none with DCF or shared storage,
+// where the database chooses the primary and the manager cannot hand over.
 func writeProbe(c *Config, e Engine) (ha.Probe, bool) {
 	var p ha.Probe
 	switch e := e.(type) {
@@ -99,11 +99,11 @@ func writeProbe(c *Config, e Engine) (ha.Probe, bool) {
 	return p, true
 }
 
-// Stopper is an [ha.Watchdog] that can be given up. Closing it leaves one that is armed
-// as it is, for the next manager.
+// Stopper is an [ha.Watchdog] that can be closed. An armed watchdog stays armed after Close, for
+// the next manager.
 type Stopper interface {
 	ha.Watchdog
-	Close() error // gives it up
+	Close() error // releases it
 }
 
 var (
@@ -111,9 +111,9 @@ var (
 	_ Stopper = (*watchdog.Device)(nil)
 )
 
-// NewWatchdog makes what stops the server when its manager cannot: the guard where
-// [Config].Guard is set, the machine's device where one is named, both, or nil for none. A
-// system that has no guard is an error only where the mode is required.
+// NewWatchdog returns the watchdog for a configuration: the guard if [Config].Guard is set, the
+// host's device if one is configured, both, or nil. A platform without guard support is an error
+// only in mode required.
 func NewWatchdog(c *Config, log *zap.Logger) (Stopper, error) {
 	if c.Watchdog.Mode == ha.WatchdogOff || c.Settings.Arbitration != ha.ArbitrationGrant {
 		return nil, nil

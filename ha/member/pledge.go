@@ -19,10 +19,10 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// How the managers of a cluster ask each other when the store is away: over what each of
-// them serves over HTTP, known by what only members have.
+// In fail-safe mode, managers contact each other over HTTP during a store outage. They authenticate
+// with keys that only members have.
 
-// memberClient is the name of the other members' managers.
+// memberClient is the client name for the other members' managers.
 const memberClient = "the other members"
 
 // memberKeys are derived from the replication password, which all members share.
@@ -52,8 +52,7 @@ func (c *Config) memberKeys() (memberKeys, error) {
 	return keys, err
 }
 
-// managerAddress is where the others find what this member serves; empty when it serves
-// nothing.
+// managerAddress returns the URL at which other members reach this manager, or "" if HTTP is off.
 func (c *Config) managerAddress() string {
 	if c.HTTP.Listen == off {
 		return ""
@@ -72,7 +71,7 @@ func (c *Config) managerAddress() string {
 	return scheme + net.JoinHostPort(host, port)
 }
 
-// asker asks the other members' managers, with the authorities of the last reload.
+// asker sends fail-safe requests to the other managers, using the CAs from the last reload.
 type asker struct {
 	members atomic.Pointer[httpapi.Members]
 }
@@ -110,7 +109,7 @@ func (m *Member) checkFailSafe() {
 			return
 		}
 		text, err := "", m.askSuccessors()
-		if err != nil && failed { // once can be a restart
+		if err != nil && failed { // a single failure may be just a restart
 			text = "fail-safe mode is not possible: " + err.Error()
 		}
 		failed = err != nil

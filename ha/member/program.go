@@ -21,8 +21,9 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// run runs a program of the site's own. It gets PATH, HOME, LANG and what is told here:
-// the manager's own variables can hold secrets. The error has the last line that it wrote.
+// run runs a configured program. It passes only PATH, HOME, LANG and the given variables, because
+// the manager's environment can hold secrets. An error includes the last line of the program's
+// output.
 func (p *Program) run(ctx context.Context, usual time.Duration, user *command.User, variables ...string) error {
 	limit := cmp.Or(time.Duration(p.Limit), usual)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v", limit))
@@ -47,7 +48,7 @@ func (p *Program) run(ctx context.Context, usual time.Duration, user *command.Us
 	return fmt.Errorf("%s: %w", p.Run[0], err)
 }
 
-// about is what every program is told.
+// about returns the environment variables that every program gets.
 func (c *Config) about(more ...string) []string {
 	return append([]string{"GAUSSKIT_CLUSTER=" + c.Cluster, "GAUSSKIT_MEMBER=" + string(c.Name), "GAUSSKIT_DATA_DIR=" + c.DataDir}, more...)
 }
@@ -61,7 +62,7 @@ func (c *Config) firstCopy(ctx context.Context, up ha.Upstream) error {
 	return c.Server.Copy.run(ctx, DefaultCopyLimit, as.User, c.about("GAUSSKIT_UPSTREAM="+up.Address)...)
 }
 
-// hook asks the programs that may say no.
+// hook runs the programs that can veto a role change.
 func hook(current func() *Config) ha.Hook {
 	return func(ctx context.Context, info ha.HookInfo) error {
 		c := current()
@@ -76,17 +77,17 @@ func hook(current func() *Config) ha.Hook {
 	}
 }
 
-// teller runs the program that is told of changes, one after the other. What has changed
-// again meanwhile is not told any more.
+// teller runs hooks.changed, one instance at a time. It skips changes that are superseded while
+// they wait.
 type teller struct {
 	current func() *Config
 	log     *zap.Logger
 
 	mu      sync.Mutex
-	next    *ha.StateChange // that waits; nil for none
+	next    *ha.StateChange // the pending change, or nil
 	running bool
-	told    string        // the role that was told last
-	idle    chan struct{} // closed while nothing runs
+	told    string        // the role that was last reported
+	idle    chan struct{} // closed while no hook is running
 }
 
 func newTeller(current func() *Config, log *zap.Logger) *teller {
@@ -95,7 +96,7 @@ func newTeller(current func() *Config, log *zap.Logger) *teller {
 	return t
 }
 
-// roleOf is what a state is to people outside; "" is none, a step on the way.
+// roleOf returns the role to report for a state, or "" for a transitional state.
 func roleOf(s ha.State) string {
 	switch s {
 	case ha.StatePrimary, ha.StateLeading:
@@ -146,7 +147,7 @@ func (t *teller) work(idle chan struct{}) {
 	}
 }
 
-// wait returns when all was told, or ctx ends.
+// wait returns when all changes have been reported, or ctx is done.
 func (t *teller) wait(ctx context.Context) error {
 	t.mu.Lock()
 	idle := t.idle

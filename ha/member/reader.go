@@ -21,21 +21,21 @@ import (
 	"github.com/gausskit/gausskit/internal/spell"
 )
 
-// reader fills a configuration from a YAML tree. The library's own decoder ends at the
-// first unknown name of a struct, takes `on` for a truth where a text is wanted, and does
-// not know what was meant.
+// reader fills a configuration from a YAML tree. The library's decoder is not used, because it
+// stops at the first unknown key, reads `on` as a boolean where a string is expected, and suggests
+// no corrections.
 type reader struct {
 	origin *origin
 	found  []*Problem
-	meant  []string // keys that a misspelt one stands for
-	left   int      // nodes that may still be read: an alias can stand for many
+	meant  []string // keys for which a misspelling was found
+	left   int      // remaining node budget; one alias can expand to many nodes
 }
 
 // Limits on the work that a file can cause, however its aliases and merge keys expand.
 const (
 	maxNodes     = 50_000
 	bytesPerNode = 64  // a long text counts as several nodes
-	maxMerges    = 32  // nested in each other
+	maxMerges    = 32  // nesting depth of merge keys
 	maxSmall     = 100 // nodes of a secret or of failBack
 	maxProblems  = 100
 )
@@ -72,16 +72,16 @@ func (r *reader) read(root *yaml.Node, c *Config) {
 		root = root.Content[0]
 	}
 	r.value(root, "", reflect.ValueOf(c).Elem())
-	c.Cluster = strings.ToLower(c.Cluster) // names have no capitals
+	c.Cluster = strings.ToLower(c.Cluster) // names are lower case
 }
 
-// value reads a node into v. What is wrong is noted, and v left as it is.
+// value reads a node into v. On an error it records a problem and leaves v unchanged.
 func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 	if n = r.visit(n); n == nil {
 		return
 	}
 	if n.Kind == yaml.ScalarNode && n.Tag == "!!null" {
-		return // as good as left out
+		return // the same as an omitted key
 	}
 	switch {
 	case v.Kind() == reflect.Pointer:
@@ -106,11 +106,11 @@ func isScalar(v reflect.Value) bool {
 	return text || v.Kind() != reflect.Struct && v.Kind() != reflect.Map && v.Kind() != reflect.Slice
 }
 
-// json reads what has a text form of its own in JSON.
+// json reads a value whose type has its own JSON form.
 func (r *reader) json(n *yaml.Node, key string, v reflect.Value) {
 	var plain any
 	if n.Kind == yaml.ScalarNode {
-		plain = n.Value // a password of digits is a text
+		plain = n.Value // a password of digits is still a string
 	} else if !r.isSmall(n, new(maxSmall)) {
 		r.bad(n, key, "is too large, or contains itself")
 		return
@@ -127,7 +127,7 @@ func (r *reader) json(n *yaml.Node, key string, v reflect.Value) {
 	}
 }
 
-// fieldName is how a configuration names a field.
+// fieldName returns the configuration key of a field.
 func fieldName(f reflect.StructField) string {
 	name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 	if name == "" {
@@ -144,8 +144,7 @@ func fieldName(f reflect.StructField) string {
 	return strings.ToLower(f.Name[:1]) + f.Name[1:]
 }
 
-// loose is a name without what people write in more ways than one: dataDir, data_dir,
-// data-dir.
+// loose normalizes a key, so that dataDir, data_dir and data-dir are equal.
 func loose(name string) string {
 	return strings.ToLower(strings.Map(func(c rune) rune {
 		if c == '_' || c == '-' || unicode.IsSpace(c) {
@@ -155,13 +154,14 @@ func loose(name string) string {
 	}, name))
 }
 
-// pairs yields the entries of a mapping, and those of merged ones (<<) that it does not have itself.
+// pairs yields the entries of a mapping, and the entries of merged mappings (<<) that it does not
+// override.
 func (r *reader) pairs(n *yaml.Node, key string, take func(name, value *yaml.Node)) {
 	r.merge(n, key, nil, map[string]bool{}, take)
 }
 
-// merge is pairs for a mapping that those in outer merge. taken has the names that have
-// precedence.
+// merge implements pairs for a mapping that is merged into those in outer. taken has the keys that
+// take precedence.
 func (r *reader) merge(n *yaml.Node, key string, outer []*yaml.Node, taken map[string]bool, take func(name, value *yaml.Node)) {
 	switch {
 	case n == nil:
@@ -264,7 +264,7 @@ func (r *reader) unknown(name *yaml.Node, key string, known []string) {
 	r.bad(name, below(key, name.Value), "%s", text)
 }
 
-// placeOf finds a key that stands elsewhere in a configuration.
+// placeOf returns the correct location of a key that was put in the wrong section.
 func placeOf(name string) string {
 	var found []string
 	var walk func(t reflect.Type, key string)
@@ -298,7 +298,7 @@ func (r *reader) entries(n *yaml.Node, key string, v reflect.Value) {
 	seen := map[string]int{}
 	r.pairs(n, key, func(name, value *yaml.Node) {
 		word := strings.TrimSpace(name.Value)
-		if key != "http.tags" { // servers and libpq know no letter case in names
+		if key != "http.tags" { // server and libpq parameter names are case-insensitive
 			word = strings.ToLower(word)
 		}
 		full := below(key, word)
@@ -315,7 +315,7 @@ func (r *reader) entries(n *yaml.Node, key string, v reflect.Value) {
 	v.Set(out)
 }
 
-// list takes a single value for a list of one.
+// list reads a list. It accepts a single value as a list of one.
 func (r *reader) list(n *yaml.Node, key string, v reflect.Value) {
 	items := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {
@@ -333,8 +333,8 @@ func (r *reader) list(n *yaml.Node, key string, v reflect.Value) {
 	v.Set(out)
 }
 
-// scalar reads a single value from its text as it is in the file: a port stays a text
-// where a text is wanted, and so does `on`.
+// scalar parses a value from its literal text, so that a port number or `on` stays a string where a
+// string is expected.
 func (r *reader) scalar(n *yaml.Node, key string, v reflect.Value) {
 	if n.Kind != yaml.ScalarNode {
 		r.bad(n, key, "want %s, not %s", wanted(v), kindOf(n))
@@ -352,7 +352,7 @@ func setScalar(v reflect.Value, text string) error {
 	case *time.Duration:
 		return setDuration(at, text)
 	case *ha.MemberID:
-		*at = ha.MemberID(strings.ToLower(text)) // names have no capitals
+		*at = ha.MemberID(strings.ToLower(text)) // names are lower case
 		return nil
 	case encoding.TextUnmarshaler:
 		if err := at.UnmarshalText([]byte(text)); err != nil {
@@ -387,7 +387,7 @@ func setScalar(v reflect.Value, text string) error {
 	return nil
 }
 
-// setDuration reads "1m30s", also as people write it: "5 s", "2 min", "1 d".
+// setDuration parses "1m30s", and informal forms such as "5 s", "2 min" and "1 d".
 func setDuration(d *time.Duration, text string) error {
 	word := strings.ToLower(strings.Join(strings.Fields(text), ""))
 	word = strings.Replace(word, "min", "m", 1)

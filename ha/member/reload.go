@@ -15,18 +15,18 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Reloaded is what has come of a new configuration.
+// Reloaded is the result of a reload.
 type Reloaded struct {
-	Changed []string // keys that are in force
-	Waiting []string // the server's parameters that wait for its restart
-	Restart []string // keys that the next manager reads; its start is no event for the database
-	Ignored []string // keys that are for a new cluster, and change nothing in this one
+	Changed []string // keys that were applied
+	Waiting []string // server parameters that need a server restart
+	Restart []string // keys that need a manager restart, which does not affect the database
+	Ignored []string // keys that apply only to a new cluster
 }
 
-// Reload puts in force what of a new configuration can be changed while the member runs:
-// the server's parameters and the rules for clients, programs, logging, renewed files. A configuration
-// that is invalid, or that the server refuses, is an error; then the old one goes on, but
-// for what had been changed before.
+// Reload applies the parts of a new configuration that can change while the member runs: server
+// parameters, pg_hba.conf rules, programs, logging and renewed files. It fails if the configuration
+// is invalid or the server rejects it. The old configuration then stays in effect, except for the
+// parts that were already applied.
 func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	m.reloads.Lock()
 	defer m.reloads.Unlock()
@@ -45,7 +45,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	m.logWarnings(next.Warnings())
 	var done Reloaded
 	var errs []error
-	// A reload also opens the log anew, whose file may have been moved away.
+	// A reload also reopens the log file, which may have been rotated.
 	if err := m.log.Set(next.Log); err != nil {
 		errs = append(errs, next.origin.problem("log", "%v", err))
 		next.Log = now.Log
@@ -56,7 +56,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 		errs = append(errs, err)
 		next.HTTP = now.HTTP
 	}
-	keep := now // what counts afterwards
+	keep := now // the configuration in effect afterwards
 	for _, key := range differences(&now, &next) {
 		switch part := strings.Split(key, "."); {
 		case key == "server.parameters":
@@ -100,7 +100,7 @@ func (m *Member) Reload(ctx context.Context, next Config) (Reloaded, error) {
 	return done, errors.Join(errs...)
 }
 
-// canServe finds out whether all that is served over HTTP is there, and opens the address.
+// canServe checks that the HTTP server's files and secrets are usable, and opens its address.
 func (m *Member) canServe(ctx context.Context, c *Config) error {
 	if c.HTTP.Listen == off {
 		return nil
@@ -133,7 +133,7 @@ func (m *Member) tellReload(done Reloaded, err error) {
 	}
 }
 
-// differences names the keys in which two configurations differ, down to the second level.
+// differences returns the keys in which two configurations differ, down to the second level.
 func differences(a, b *Config) []string {
 	var keys []string
 	var walk func(x, y reflect.Value, key string, depth int)

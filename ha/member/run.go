@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// Member is a member that runs.
+// Member is a running member.
 type Member struct {
 	log    *Logger
 	store  closer
@@ -32,24 +32,24 @@ type Member struct {
 
 	storeNode control.Process // nil with an external etcd
 
-	life    context.Context // of what runs beside the node
+	life    context.Context // for the goroutines that run beside the node
 	end     context.CancelFunc
 	workers sync.WaitGroup
-	reloads sync.Mutex // one at a time
-	site    *site      // what is served over HTTP; changed by reloads alone, as is unserve
-	unserve func()     // ends it
+	reloads sync.Mutex // serializes reloads
+	site    *site      // the HTTP server; only reloads change it and unserve
+	unserve func()     // stops the HTTP server
 	door    door
 	asker   *asker               // nil if the member cannot ask the others
 	files   map[string]fileState // as of the last reload
-	address string               // of the manager, as the other members know it
-	partner *sites               // nil for no other site
+	address string               // the manager's URL, as published to the other members
+	partner *sites               // nil without a partner
 }
 
 type closer interface{ Close() error }
 
-// Start starts a member. It returns before the member has a role; etcd may be away. ctx
-// bounds only the start. Errors are mistakes in the configuration, which match
-// [ErrConfig], and faults of the machine, such as a directory that is missing.
+// Start starts a member, and returns before the member has a role. It succeeds even if etcd is
+// unavailable. ctx applies only to the start. It fails for an invalid configuration, with an error
+// that matches [ErrConfig], or for a problem on the host, such as a missing directory.
 func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	}
 	m.asker, _ = node.Pledges.(*asker)
 	m.address = node.ManagerAddress
-	node.Hook = hook(m.Config) // which a reload changes
+	node.Hook = hook(m.Config) // picks up reloads
 	if m.node, err = ha.Start(ctx, node); err != nil {
 		return nil, err
 	}
@@ -120,8 +120,8 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	return m, nil
 }
 
-// serve serves by a configuration. Where the address or TLS has changed, what was served
-// before ends then.
+// serve applies a configuration to the HTTP server. If the address or the use of TLS has changed,
+// it replaces the server.
 func (m *Member) serve(c *Config) {
 	if m.site != nil && m.site.takes(c) {
 		if err := m.site.show(c); err != nil {
@@ -145,17 +145,17 @@ func (m *Member) serve(c *Config) {
 	}
 }
 
-// Config is the configuration that counts now. It must not be changed.
+// Config returns the current configuration. The caller must not modify it.
 func (m *Member) Config() *Config { return m.cfg.Load() }
 
-// Node is the member's node: its status, its operator's view, its changes.
+// Node returns the member's node, which provides its status, its [ha.Admin] and its events.
 func (m *Member) Node() *ha.Node { return m.node }
 
-// Engine is what the member's database is run by.
+// Engine returns the engine that controls the member's database.
 func (m *Member) Engine() Engine { return m.engine }
 
-// Leave ends the manager and leaves the server running, a primary as well; see
-// [ha.Node.Leave]. When it returns an error other than [ha.ErrClosed], the member goes on.
+// Leave stops the manager and leaves the server running, even as a primary; see [ha.Node.Leave].
+// After an error other than [ha.ErrClosed], the member keeps running.
 func (m *Member) Leave(ctx context.Context) error {
 	if err := m.node.Leave(ctx); err != nil {
 		return err
@@ -163,8 +163,8 @@ func (m *Member) Leave(ctx context.Context) error {
 	return m.clean()
 }
 
-// Close ends the member in order: a primary hands over first, then the server stops. When
-// ctx ends before that, the server is stopped at once.
+// Close shuts the member down gracefully: a primary hands over, and then the server stops. If ctx
+// is done first, the server is stopped immediately.
 func (m *Member) Close(ctx context.Context) error {
 	err := m.node.Close(ctx)
 	if terr := m.teller.wait(ctx); terr != nil {
@@ -180,10 +180,10 @@ func (m *Member) stopStoreNode(ctx context.Context) error {
 	return m.storeNode.Stop(ctx)
 }
 
-// clean gives up what the member has opened.
+// clean releases the member's resources.
 func (m *Member) clean() error {
 	m.end()
-	m.reloads.Lock() // one that is under way may still start something
+	m.reloads.Lock() // a reload in progress may still start goroutines
 	m.unserve = nil
 	m.reloads.Unlock()
 	m.workers.Wait()
@@ -207,9 +207,9 @@ func (m *Member) clean() error {
 	return errors.Join(errs...)
 }
 
-// Run runs a member until ctx ends, and then ends it in order, within
-// [Config].StopLimit and a few seconds. With [ha.ErrLeave] as the cause of ctx's end it
-// leaves the server running, for the next manager; where that cannot be, it hands over.
+// Run runs a member until ctx is done, and then shuts it down gracefully, within [Config].StopLimit
+// plus a few seconds. If the cause of the cancellation is [ha.ErrLeave], Run leaves the server
+// running for the next manager, or hands over if it cannot.
 func Run(ctx context.Context, cfg Config) error {
 	if cfg.Witness {
 		return runWitness(ctx, cfg, "", nil)
@@ -221,7 +221,7 @@ func Run(ctx context.Context, cfg Config) error {
 	return m.Wait(ctx)
 }
 
-// Wait is the second half of [Run].
+// Wait does what [Run] does after starting the member.
 func (m *Member) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -242,7 +242,7 @@ func (m *Member) Wait(ctx context.Context) error {
 	return m.Close(last)
 }
 
-// adopt gives a server that ran already what has changed in the configuration meanwhile.
+// adopt applies the configuration to a server that was already running when the manager started.
 func (m *Member) adopt() {
 	for status := range m.node.Watch(m.life) {
 		if status.Role != ha.RoleUnknown && roleOf(status.State) != "" {
@@ -254,7 +254,7 @@ func (m *Member) adopt() {
 		m.reloads.Lock()
 		waiting, err := m.putInForce()
 		m.reloads.Unlock()
-		if errors.Is(err, postgres.ErrNotManaged) { // another program has set the server up: the node is about to take it over
+		if errors.Is(err, postgres.ErrNotManaged) { // another program configured the server, and the node is about to take it over
 			select {
 			case <-time.After(pause):
 				continue

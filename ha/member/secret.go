@@ -12,26 +12,26 @@ import (
 	"strings"
 )
 
-// Secret says where a secret is: in a file, or in a variable of the environment. It
-// is written as {file: /etc/gausskit/password} or {env: PASSWORD}. A text in its place
-// is the secret itself; that works, and [Config.Warnings] warns of it.
+// Secret refers to a secret in a file or an environment variable, written as {file:
+// /etc/gausskit/password} or {env: PASSWORD}. A plain string is taken as the secret itself, which
+// [Config.Warnings] warns about.
 type Secret struct {
-	File string // the text of the file, without the line end
+	File string // the file that holds the secret; a final newline is ignored
 	Env  string // the name of the variable
 
 	clear string
 }
 
-// masked is what is shown of a secret.
+// masked is displayed instead of a secret.
 const masked = "***"
 
-// ClearSecret is a secret that a program has got by its own means.
+// ClearSecret wraps a secret value that the caller already has.
 func ClearSecret(text string) Secret { return Secret{clear: text} }
 
-// IsZero reports whether there is none.
+// IsZero reports whether the secret is unset.
 func (s Secret) IsZero() bool { return s == Secret{} }
 
-// Read gets the secret. No secret is no error.
+// Read returns the secret's value. An unset secret is not an error.
 func (s Secret) Read() (string, error) {
 	switch {
 	case s.File != "" && s.Env != "":
@@ -60,7 +60,7 @@ func (s Secret) Read() (string, error) {
 	return s.clear, nil
 }
 
-// String says where the secret is, and never what it is.
+// String returns the secret's location, never its value.
 func (s Secret) String() string {
 	switch {
 	case s.File != "":
@@ -73,7 +73,7 @@ func (s Secret) String() string {
 	return ""
 }
 
-// GoString gives the form of String.
+// GoString returns the same text as String.
 func (s Secret) GoString() string { return s.String() }
 
 // secretText is the text form of a secret.
@@ -82,7 +82,7 @@ type secretText struct {
 	Env  string `json:"env,omitempty" yaml:"env,omitempty"`
 }
 
-// MarshalJSON writes where the secret is.
+// MarshalJSON writes the secret's location.
 func (s Secret) MarshalJSON() ([]byte, error) {
 	if s.clear != "" {
 		return json.Marshal(masked)

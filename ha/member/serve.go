@@ -23,9 +23,9 @@ import (
 	"github.com/gausskit/gausskit/ha/metrics"
 )
 
-// Serve serves health checks, metrics and the API of a node as a configuration says, until
-// ctx ends. What fails is logged and tried again: an address that is taken, a certificate
-// or a token that is missing must not keep a member from its duties.
+// Serve serves a node's health checks, metrics and API until ctx is done. It logs failures and
+// retries, because a busy port or a missing certificate or token must not stop the member from
+// managing its server.
 func Serve(ctx context.Context, c *Config, node *ha.Node, log *zap.Logger) {
 	var d door
 	defer d.close()
@@ -36,18 +36,18 @@ func Serve(ctx context.Context, c *Config, node *ha.Node, log *zap.Logger) {
 	(&site{node: node, log: log, door: &d, cfg: c, partner: partner}).serve(ctx)
 }
 
-// site is what is served at one address.
+// site is the HTTP server at one address.
 type site struct {
 	node *ha.Node
 	log  *zap.Logger
 	door *door
-	// partner is how the cluster and the one at the other site stand; nil for no other.
+	// partner has the status of both sites. It is nil without a partner.
 	partner *sites
 
 	mu      sync.Mutex
-	cfg     *Config          // the newest
+	cfg     *Config          // the latest configuration
 	handler *httpapi.Handler // nil while nothing is served
-	secure  *tls.Config      // of new connections; nil without TLS
+	secure  *tls.Config      // for new connections; nil without TLS
 }
 
 func (s *site) serve(ctx context.Context) {
@@ -115,7 +115,7 @@ func (s *site) begin(ctx context.Context) (*httpapi.Handler, *tls.Config, net.Li
 	return handler, secure, l, nil
 }
 
-// show serves by another configuration from now on, and no connection is closed.
+// show switches to another configuration without closing connections.
 func (s *site) show(c *Config) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,12 +127,11 @@ func (s *site) show(c *Config) error {
 		s.handler.Replace(next)
 		s.secure = secure
 	}
-	s.cfg = c // what begins later goes by it
+	s.cfg = c // a later restart of the server uses it
 	return nil
 }
 
-// takes reports whether a configuration can be served at the same address, to clients that
-// speak as before.
+// takes reports whether a configuration has the same address and the same use of TLS.
 func (s *site) takes(c *Config) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +140,7 @@ func (s *site) takes(c *Config) bool {
 
 func (h *HTTP) address() string { return cmp.Or(h.Listen, DefaultHTTP) }
 
-// handler makes what is served, and how.
+// handler builds the HTTP handler and its TLS configuration.
 func (c *Config) handler(node *ha.Node, partner *sites, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
 	secure, err := c.HTTP.tls()
 	if err != nil {
@@ -161,16 +160,15 @@ func (c *Config) handler(node *ha.Node, partner *sites, log *zap.Logger) (*httpa
 	return h, secure, nil
 }
 
-// door keeps an address open while a server there gives way to one that speaks otherwise,
-// with TLS or without: a load balancer that is turned away twice in a row takes the member
-// for dead.
+// door keeps a port open while its server is replaced, as when TLS is turned on or off. A load
+// balancer marks a member as down after two refused connections in a row.
 type door struct {
 	mu      sync.Mutex
 	address string
-	first   net.Listener // open as long as the door is; nil for none
+	first   net.Listener // keeps the port open; nil if there is none
 }
 
-// open gives a listener of its own to whoever serves next.
+// open returns a separate listener for the next server.
 func (d *door) open(ctx context.Context, address string) (net.Listener, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -196,7 +194,7 @@ func (d *door) open(ctx context.Context, address string) (net.Listener, error) {
 
 func (d *door) shut() {
 	if d.first != nil {
-		_ = d.first.Close() // nobody accepts from it
+		_ = d.first.Close() // nothing accepts connections from it
 		d.first = nil
 	}
 }
@@ -207,7 +205,7 @@ func (d *door) close() {
 	d.shut()
 }
 
-// HTTPConfig is what package httpapi wants to know for a configuration.
+// HTTPConfig converts a configuration to an [httpapi.Config].
 func HTTPConfig(c *Config, node *ha.Node, log *zap.Logger) (httpapi.Config, error) {
 	cfg := httpapi.Config{Node: node, Page: page.Handler(), Metrics: metrics.Handler(node), OpenRead: c.HTTP.OpenRead, Hosts: c.HTTP.Hosts, Tags: c.HTTP.tags(), Logger: log}
 	var errs []error
@@ -239,7 +237,8 @@ func (h *HTTP) tags() map[string]string {
 	return all
 }
 
-// tls reads the certificate for each connection, so that one that was renewed is used.
+// tls returns a configuration that rereads the certificate for each connection, so that a renewal
+// takes effect.
 func (h *HTTP) tls() (*tls.Config, error) {
 	if h.Cert == "" {
 		return nil, nil

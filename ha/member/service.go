@@ -20,14 +20,14 @@ import (
 	"github.com/gausskit/gausskit/ha/guard"
 )
 
-// RunFile runs the member of a configuration file as a service, and obeys signals:
+// RunFile runs the member of a configuration file as a service, and handles signals:
 //
-//	SIGTERM, SIGINT  end in order: hand over, and stop the server; a second one ends at once
-//	SIGUSR1          end, and leave the server running for the next manager
-//	SIGHUP           read the file again
+//	SIGTERM, SIGINT  hand over and stop the server; a second signal exits immediately
+//	SIGUSR1          exit, and leave the server running for the next manager
+//	SIGHUP           reload the file
 //
-// After this call a crash ends the process with SIGABRT, not with exit status 2.
-// It tells systemd when it has started. helper comes from [guard.Helper].
+// After this call, a crash ends the process with SIGABRT instead of exit status 2. RunFile notifies
+// systemd when the member has started. helper comes from [guard.Helper].
 func RunFile(ctx context.Context, path string, helper guard.Command) error {
 	return RunFileWith(ctx, path, Helpers{Guard: helper})
 }
@@ -64,7 +64,7 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	over := make(chan struct{})
 	var listener sync.WaitGroup
 	reloads := make(chan struct{}, 1)
-	listener.Go(func() { // apart from the other signals, which a slow reload must not delay
+	listener.Go(func() { // separate from the other signals, which a slow reload must not delay
 		for range reloads {
 			m.reloadFile(ctx, path)
 		}
@@ -118,7 +118,7 @@ func (m *Member) obey(ctx context.Context, s os.Signal, end context.CancelCauseF
 	}
 }
 
-// notify tells systemd, if it has started this program.
+// notify sends a state to systemd, if systemd started this process.
 func notify(log *zap.Logger, state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
 		log.Warn("cannot notify systemd", zap.Error(err))

@@ -18,7 +18,7 @@ import (
 
 func (s *Setup) isZero() bool { return len(s.Roles)+len(s.Databases)+len(s.Program.Run) == 0 }
 
-// setUp makes the roles and databases of a new cluster, and runs the site's program.
+// setUp creates the roles and databases of a new cluster, and runs setup.program.
 func (c *Config) setUp(ctx context.Context, connString string) error {
 	server, err := engine.ParseConfig(connString, false)
 	if err != nil {
@@ -74,8 +74,8 @@ func execute(ctx context.Context, cfg *pgx.ConnConfig, statements []string) erro
 	return nil
 }
 
-// gaussScripts makes the roles and databases of a new cluster of openGauss. Who owns a
-// database may make tables in it, as in PostgreSQL.
+// gaussScripts returns the SQL that creates the roles and databases of a new openGauss cluster. As
+// in PostgreSQL, a database's owner may create tables in it.
 func (c *Config) gaussScripts(context.Context) ([]opengauss.Script, error) {
 	first := opengauss.Script{}
 	add := func(s *opengauss.Script, text string) { s.Statements = append(s.Statements, opengauss.Secret(text)) }
@@ -110,8 +110,8 @@ func (c *Config) gaussScripts(context.Context) ([]opengauss.Script, error) {
 	return scripts, nil
 }
 
-// head is the statement that makes a role, without its password. superuser is the server's
-// word for one.
+// head returns the CREATE ROLE statement without the password. superuser is the server's keyword
+// for that attribute.
 func (r *Role) head(superuser string) string {
 	options := []string{"LOGIN"}
 	if len(r.Options) > 0 {
@@ -123,7 +123,7 @@ func (r *Role) head(superuser string) string {
 	return "CREATE ROLE " + quoted(r.Name) + " " + strings.Join(options, " ")
 }
 
-// grants make roles members of others, when all are there.
+// grants returns the statements for role memberships, which run after all roles exist.
 func (c *Config) grants() []string {
 	var out []string
 	for _, r := range c.Setup.Roles {

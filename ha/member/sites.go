@@ -16,13 +16,13 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// lookEvery is how often a member looks at both sites.
+// lookEvery is the interval at which a member checks both sites.
 const lookEvery = 5 * time.Second
 
-// sites keeps how this cluster and its partner stand, for who asks over HTTP.
+// sites holds the status of this cluster and its partner, for the HTTP API.
 type sites struct {
 	latest atomic.Pointer[sdr.Status]
-	own    *etcd.Store // of the manager, so that the process has one login; nil for none
+	own    *etcd.Store // the manager's connection, reused to avoid a second login; may be nil
 }
 
 // newSites returns nil for a cluster without a partner.
@@ -33,7 +33,7 @@ func newSites(c *Config, own *etcd.Store) *sites {
 	return &sites{own: own}
 }
 
-// status is the newest one, and false before the first.
+// status returns the latest status, or false if there is none yet.
 func (s *sites) status() (sdr.Status, bool) {
 	if now := s.latest.Load(); now != nil {
 		return *now, true
@@ -41,7 +41,8 @@ func (s *sites) status() (sdr.Status, bool) {
 	return sdr.Status{}, false
 }
 
-// watch looks at both sites until ctx ends. The other site's etcd gets a connection of its own.
+// watch monitors both sites until ctx is done. It opens a separate connection to the other site's
+// etcd.
 func (s *sites) watch(ctx context.Context, c *Config, log *zap.Logger) {
 	if s == nil {
 		return
@@ -87,8 +88,8 @@ func (s *sites) watchOnce(ctx context.Context, c *Config, log *zap.Logger) (err 
 	last := ""
 	for now := range m.Watch(ctx, lookEvery) {
 		if a, b := &now.Sites[0], &now.Sites[1]; a.Partner == b.Cluster && b.Unseen == "" && (len(a.Unknown(b.State)) > 0 || len(a.Known) > len(b.Addresses())) {
-			// A server of the other site was added, has moved or is gone: without this the
-			// clusters lose sight of each other in the course of time.
+			// Record servers that were added, moved or removed at the other site. Otherwise the
+			// clusters would eventually be unable to find each other.
 			learned, err := here.Learn(ctx, there)
 			switch {
 			case learned:

@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 )
 
-// OpenStore makes the store of a configuration. It connects when it can: an etcd that is
-// away is no error, and calls fail until it is back. Errors are mistakes: a missing file,
-// a secret that is not there. The logger may be nil.
+// OpenStore opens the store for a configuration. It connects in the background, so an unavailable
+// etcd is not an error; calls fail until etcd is back. It fails only for mistakes such as a missing
+// file or secret. The logger may be nil.
 func OpenStore(c *Config, log *zap.Logger) (*etcd.Store, error) {
 	cfg, err := c.storeConfig()
 	if err != nil {
@@ -27,13 +27,13 @@ func OpenStore(c *Config, log *zap.Logger) (*etcd.Store, error) {
 	return etcd.Dial(cfg)
 }
 
-// StoreConfig says how [OpenStore] reaches etcd, for programs that open it in their own
-// way: an operator's command wants to hear at once that etcd is away.
+// StoreConfig returns the etcd configuration that [OpenStore] uses. It is for programs that connect
+// differently, such as a command that should fail immediately if etcd is unavailable.
 func (c *Config) StoreConfig() (etcd.Config, error) { return c.storeConfig() }
 
 func (c *Config) storeConfig() (etcd.Config, error) { return c.etcdConfig(&c.Store, "store") }
 
-// etcdConfig says how a store is reached that stands under a key of the configuration.
+// etcdConfig returns the connection settings for the store under a configuration key.
 func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
 	if s.Embedded != nil || (s == &c.Store && c.hasNoStore()) {
 		return c.embeddedClient(s, key)
@@ -60,8 +60,7 @@ func (c *Config) etcdConfig(s *Store, key string) (etcd.Config, error) {
 	return cfg, errors.Join(err, terr)
 }
 
-// client reads the files. The certificate is read again for each connection, also by a
-// program that uses the result itself.
+// client reads the files. The returned configuration rereads the certificate for each connection.
 func (t *TLS) client() (*tls.Config, error) {
 	out := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
 	if t.CA != "" {

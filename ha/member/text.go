@@ -14,11 +14,10 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// Files as people save them: in the encodings of Windows, with the blanks of web
-// pages, and indented by tabs, which YAML forbids.
+// This file normalizes YAML as people save it: in Windows encodings, with non-breaking spaces from
+// web pages, and indented with tabs, which YAML forbids.
 
-// decodeText gives the text of a file that is in UTF-8 or UTF-16, without its
-// byte-order mark.
+// decodeText decodes UTF-8 or UTF-16, and removes a byte order mark.
 func decodeText(raw []byte) (string, error) {
 	text, err := plaintext.Decode(raw)
 	if err != nil {
@@ -30,24 +29,24 @@ func decodeText(raw []byte) (string, error) {
 	return text, nil
 }
 
-// layout is the text with its blanks as YAML wants them, and the way back.
+// layout is the text with normalized indentation. It can map positions back to the file.
 type layout struct {
-	lines []string // as they are in the file
+	lines []string // the original lines
 	text  string
-	width int // of a tab
+	width int // tab width
 }
 
-// afterKey finds the hard blank of a web page between a key and its value.
+// afterKey matches a non-breaking space between a key and its value.
 var afterKey = regexp.MustCompile(`^([\s\x{a0}-]*\w+:)\x{a0}`) // read-only
 
-// newLayout replaces the tabs and hard blanks by which lines are indented.
+// newLayout replaces tabs and non-breaking spaces in the indentation.
 func newLayout(text string, width int) layout {
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 	l := layout{lines: strings.Split(text, "\n"), width: width}
 	out := make([]string, len(l.lines))
 	for i, line := range l.lines {
 		line = afterKey.ReplaceAllString(line, "$1 ")
-		if strings.HasPrefix(line, "```") { // copied with the frame that pages have around examples
+		if strings.HasPrefix(line, "```") { // a Markdown code fence, copied along with an example
 			line = ""
 		}
 		out[i] = l.expand(line)
@@ -56,7 +55,7 @@ func newLayout(text string, width int) layout {
 	return l
 }
 
-// indent is how many bytes of a line are its indentation, dashes of lists included.
+// indent returns the length of a line's indentation in bytes, including list dashes.
 func indent(line string) int {
 	for i, r := range line {
 		dash := r == '-' && i+1 < len(line) && (line[i+1] == ' ' || line[i+1] == '\t')
@@ -67,7 +66,7 @@ func indent(line string) int {
 	return len(line)
 }
 
-// expand writes the indentation of a line with spaces alone.
+// expand rewrites a line's indentation with spaces.
 func (l *layout) expand(line string) string {
 	n := indent(line)
 	if !strings.ContainsAny(line[:n], "\t\u00a0") {
@@ -92,7 +91,7 @@ func (l *layout) expand(line string) string {
 	return b.String() + line[n:]
 }
 
-// back gives the column in the file of a column in the text.
+// back maps a column in the normalized text to the column in the file.
 func (l *layout) back(line, column int) int {
 	if line < 1 || line > len(l.lines) {
 		return column
@@ -112,8 +111,8 @@ func (l *layout) back(line, column int) int {
 	return n + 1
 }
 
-// parseText reads a text as YAML, which JSON is as well. Lines that are indented by
-// tabs mean what they look like; where that depends on how wide a tab is, nobody can say.
+// parseText parses YAML or JSON. It accepts indentation with tabs, unless the meaning would depend
+// on the tab width.
 func parseText(text string) (*yaml.Node, layout, error) {
 	const usual = 8
 	first := newLayout(text, usual)
@@ -166,10 +165,10 @@ func parseLayout(l *layout) (*yaml.Node, error) {
 	return nil, &Problem{Text: fmt.Sprint("invalid YAML: ", err)}
 }
 
-// special begins a value that YAML does not take for a text.
+// special matches a value that starts with a YAML indicator character.
 var special = regexp.MustCompile("(?::|-|,|\\[)[ \t]+([*&!%@`])") // read-only
 
-// hint says what people most often did when YAML's own words do not help them.
+// hint names the usual mistake behind a YAML error whose own message is unhelpful.
 func (l *layout) hint(at *yaml.LoadError) string {
 	if n := at.Mark.Line; n >= 1 && n <= len(l.lines) {
 		if m := special.FindStringSubmatch(l.lines[n-1]); m != nil {

@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// Validate returns all that is wrong with a configuration as far as that can be seen
-// without looking at the machine, a [Problem] each, or nil.
+// Validate checks everything that does not depend on the host. It returns one [Problem] per
+// mistake, joined, or nil.
 func (c *Config) Validate() error { return joined(c.problems()) }
 
 // Warnings returns what is valid but probably not intended: keys without effect, and secrets
@@ -42,7 +42,7 @@ func (c *Config) Warnings() []*Problem {
 			list = append(list, c.origin.problem(key, "the file contains the secret in plain text: use {file: PATH} or {env: NAME}"))
 		}
 		const others = 0o007
-		if info, err := os.Stat(s.File); err == nil && info.Mode().Perm()&others != 0 { // one that is missing is told when it is read
+		if info, err := os.Stat(s.File); err == nil && info.Mode().Perm()&others != 0 { // a missing file is reported when it is read
 			list = append(list, c.origin.problem(key, "%s is world-readable: chmod o= %[1]s", s.File))
 		}
 	}
@@ -116,7 +116,7 @@ func (k *checker) databaseMember() {
 	k.rest()
 }
 
-// inOrder sorts problems as the file has them.
+// inOrder sorts problems by their position in the file.
 func inOrder(a, b *Problem) int {
 	return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Key, b.Key))
 }
@@ -134,7 +134,7 @@ func (k *checker) store(s *Store, key string) {
 	k.add(s.TLS != (TLS{}) && slices.ContainsFunc(s.Endpoints, func(e string) bool { return strings.HasPrefix(e, "http://") }), key+".endpoints", "http does not use %s.tls: want https", key)
 }
 
-// partner wants another cluster, and a store where there is one of its own.
+// partner checks that the partner is another cluster, and checks its store if it has one.
 func (k *checker) partner() {
 	p := k.c.Partner
 	if p == nil {
@@ -153,7 +153,8 @@ func (k *checker) partner() {
 	}
 }
 
-// node lets package ha judge what it is given. It asks an engine for its abilities only.
+// node runs the validation of package ha. That uses the engine only to see which interfaces it
+// implements.
 func (k *checker) node() {
 	c := k.c
 	cfg := ha.Config{
@@ -168,9 +169,9 @@ func (k *checker) node() {
 
 func (k *checker) engine() {
 	c := *k.c
-	c.Address = cmp.Or(c.Address, "127.0.0.1:5432") // that something is missing was said
+	c.Address = cmp.Or(c.Address, "127.0.0.1:5432") // a missing address was already reported
 	c.Name = cmp.Or(c.Name, "m")
-	if !filepath.IsAbs(c.DataDir) { // other paths follow from it
+	if !filepath.IsAbs(c.DataDir) { // other paths are derived from it
 		k.add(c.DataDir != "", "dataDir", "%q: want an absolute path", c.DataDir)
 		c.DataDir = "/data"
 	}
@@ -204,8 +205,8 @@ func (k *checker) engine() {
 	}
 }
 
-// gaussName reports whether openGauss makes something of this name (gram.y:
-// IsValidIdent); a missing one is told elsewhere.
+// gaussName reports whether openGauss accepts a name (gram.y: IsValidIdent). An empty name is
+// reported elsewhere.
 func gaussName(name, special string) bool {
 	for i, r := range name {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
@@ -217,13 +218,13 @@ func gaussName(name, special string) bool {
 	return true
 }
 
-// host and port of an address, which package ha has judged.
+// splitAddress splits an address that package ha has validated.
 func splitAddress(address string) (host string, port int) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return "", 0
 	}
-	port, _ = strconv.Atoi(text) // 0 is told as no port
+	port, _ = strconv.Atoi(text) // 0 is reported as a missing port
 	return host, port
 }
 
@@ -311,7 +312,7 @@ func (k *checker) rest() {
 
 const off = "off"
 
-// What the parts say of their own fields, and which keys those are here.
+// These tables map the field names in other packages' errors to configuration keys.
 var (
 	nodeKeys = map[string]string{ // read-only
 		"Cluster": "cluster", "Name": "name", "Address": "address", "Tags": "tags", "settings: ": "settings", "source: ": "standbyOf", "Source": "standbyOf",
@@ -324,10 +325,10 @@ var (
 	}
 )
 
-// field is how the parts begin what they say: the path of a field, and an index.
+// field matches the start of such an error: a field path and an optional index.
 var field = regexp.MustCompile(`^(settings: |source: )?([A-Z]\w*(?:\.[A-Z]\w*)*)(\[\d+\])?(?:, [A-Z]\w*)*:? ?`) // read-only
 
-// take notes what a part says, one problem a line, under the keys of the configuration.
+// take records another package's errors, one problem per line, under the configuration's keys.
 func (k *checker) take(err error, keys map[string]string) {
 	for _, text := range lines(err) {
 		if len(k.list) > maxProblems {
@@ -363,7 +364,7 @@ func (k *checker) take(err error, keys map[string]string) {
 	}
 }
 
-// nearer finds which entry of a list or table a text is about.
+// nearer returns the key of the list or map entry that an error refers to.
 func (k *checker) nearer(key, text string) string {
 	switch key {
 	case "server.parameters", "replication.params":
@@ -386,7 +387,7 @@ func (k *checker) nearer(key, text string) string {
 	return key
 }
 
-// settingKey is how a configuration names a field of Go.
+// settingKey converts a Go field name to a configuration key.
 func settingKey(name string) string {
 	if name == strings.ToUpper(name) {
 		return strings.ToLower(name)
@@ -394,7 +395,7 @@ func settingKey(name string) string {
 	return strings.ToLower(name[:1]) + name[1:]
 }
 
-// lines parts what was joined.
+// lines splits a joined error.
 func lines(err error) []string {
 	if err == nil {
 		return nil

@@ -178,7 +178,7 @@ func tellPhases(s *sample, add adder) {
 	}
 }
 
-// countMembers counts those whose managers live, and those that could take over.
+// countMembers counts the members whose managers are running, and those that could take over.
 func countMembers(s *sample) (alive, fit float64) {
 	for i := range s.cluster.Members {
 		m := &s.cluster.Members[i]

@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// New returns the collector of a node. It may be registered together with those of other
-// nodes in one program: each has its cluster and member as labels.
+// New returns the collector for a node. Collectors of several nodes can share a registry, because
+// their metrics have cluster and member labels.
 func New(node *ha.Node) prometheus.Collector {
 	c := &collector{node: node, all: families()}
 	labels := prometheus.Labels{"cluster": node.Admin().Cluster(), "member": string(node.Status().Member)}
@@ -25,8 +25,8 @@ func New(node *ha.Node) prometheus.Collector {
 	return c
 }
 
-// Handler is the page that Prometheus reads: the node, what Go's runtime and the process
-// need, and further collectors, such as that of [NewSites].
+// Handler serves the node's metrics, the Go runtime and process metrics, and those of additional
+// collectors such as [NewSites].
 func Handler(node *ha.Node, more ...prometheus.Collector) http.Handler {
 	r := prometheus.NewRegistry()
 	for _, c := range append([]prometheus.Collector{New(node), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})}, more...) {
@@ -46,14 +46,14 @@ type collector struct {
 	all  []family
 }
 
-// Describe sends what the collector can tell.
+// Describe implements [prometheus.Collector].
 func (c *collector) Describe(out chan<- *prometheus.Desc) {
 	for i := range c.all {
 		out <- c.all[i].desc
 	}
 }
 
-// Collect asks the node, once for all metrics.
+// Collect implements [prometheus.Collector]. It reads the node's state once for all metrics.
 func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s := sample{local: c.node.Status(), counts: c.node.Counts()}
 	space := c.node.StoreSpace()
@@ -72,19 +72,19 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// sample is what a node says at one moment.
+// sample is a snapshot of a node's state.
 type sample struct {
 	local   ha.LocalStatus
 	counts  ha.Counts
 	cluster ha.ClusterStatus
-	known   bool // cluster is
+	known   bool // whether cluster is set
 	ago     time.Duration
 	hangs   bool
 
 	storeSize, storeQuota int64 // 0 if unknown
 }
 
-// storeRequests sorts requests as Prometheus wants it: each bucket has those below, too.
+// storeRequests converts the request counts to the cumulative buckets that Prometheus expects.
 func storeRequests(s *sample) (count uint64, sum float64, buckets map[float64]uint64) {
 	buckets = map[float64]uint64{}
 	for _, b := range s.counts.Store {

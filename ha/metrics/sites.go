@@ -10,9 +10,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// NewSites returns the collector of two sites, between which package sdr keeps disaster
-// recovery. Prometheus does not wait for a site: latest gives the newest status that the
-// program has, from [sdr.Monitor.Watch] for instance, and false before the first one.
+// NewSites returns the collector for two disaster recovery sites; see package sdr. A scrape never
+// waits for a site. latest returns the most recent status, for example from [sdr.Monitor.Watch], or
+// false if there is none yet.
 func NewSites(latest func() (sdr.Status, bool)) prometheus.Collector {
 	c := &siteCollector{latest: latest, all: siteFamilies()}
 	for i := range c.all {
@@ -35,14 +35,14 @@ type siteFamily struct {
 	desc       *prometheus.Desc
 }
 
-// Describe sends what the collector can tell.
+// Describe implements [prometheus.Collector].
 func (c *siteCollector) Describe(out chan<- *prometheus.Desc) {
 	for i := range c.all {
 		out <- c.all[i].desc
 	}
 }
 
-// Collect tells of the newest status.
+// Collect implements [prometheus.Collector]. It reports the latest status.
 func (c *siteCollector) Collect(out chan<- prometheus.Metric) {
 	s, ok := c.latest()
 	if !ok {

@@ -212,12 +212,12 @@ func (e *Engine) archiveRest(ctx context.Context, patience time.Duration) error 
 		return ended(ctx, "the archive")
 	}
 	if err != nil { // a copy mends that, and must not cost the WAL
-		e.log.Warn("cannot read how WAL is archived", zap.Error(err))
+		e.log.Warn("cannot read the archive settings", zap.Error(err))
 	} else if !a.On {
 		return nil
 	}
 	if len(names) > 0 {
-		e.log.Info("archiving the WAL files that the primary has left", zap.Int("files", len(names)))
+		e.log.Info("archiving WAL files left over from this member's time as primary", zap.Int("files", len(names)))
 		if err := e.archiveAll(ctx, a, names, patience); err != nil {
 			return err
 		}
@@ -245,7 +245,7 @@ func (e *Engine) archiveAll(ctx context.Context, a archiving, names []string, pa
 					return ended(ctx, "the archive")
 				}
 				works = false
-				e.log.Warn("the archive does not accept WAL now: the files that wait for it are kept in the run directory", zap.String("file", name), zap.Error(err))
+				e.log.Warn("cannot archive WAL; keeping the unarchived files in the run directory", zap.String("file", name), zap.Error(err))
 			}
 		}
 		if !works {
@@ -397,7 +397,7 @@ func (e *Engine) archiveAside() {
 				return
 			}
 			if err := e.giveAside(ctx, names); err != nil && ctx.Err() == nil {
-				e.log.Warn("WAL files still wait for the archive", zap.Int("files", len(e.aside())), zap.String("directory", e.runPath(asideDir)), zap.Error(err))
+				e.log.Warn("WAL files are still waiting to be archived", zap.Int("files", len(e.aside())), zap.String("directory", e.runPath(asideDir)), zap.Error(err))
 			}
 			select {
 			case <-time.After(wait):

@@ -45,7 +45,7 @@ func (e *Engine) completeArchive() {
 				return
 			}
 			if err != nil && ctx.Err() == nil {
-				e.log.Warn("a restore from the archive may not get past the last change of the primary yet", zap.Error(err))
+				e.log.Warn("cannot complete the archive after the promotion; a restore may stop at the last change of primary", zap.Error(err))
 			}
 			wait = min(2*wait, most)
 		}
@@ -146,7 +146,7 @@ func (e *Engine) fillHistory(ctx context.Context, a archiving, name string) erro
 	case err != nil:
 		return err
 	}
-	e.log.Info("archived a timeline's history", zap.String("file", name))
+	e.log.Info("archived a timeline history file", zap.String("file", name))
 	return e.writeStatus(name, ".done")
 }
 
@@ -198,7 +198,7 @@ func (e *Engine) fillSegments(ctx context.Context, a archiving, own uint32) erro
 		if err := e.give(ctx, a, name, filepath.Join("pg_wal", name)); err != nil {
 			return err
 		}
-		e.log.Info("archived a segment that the former primary had not", zap.String("file", name))
+		e.log.Info("archived a WAL segment that the former primary had not archived", zap.String("file", name))
 	}
 	return nil
 }

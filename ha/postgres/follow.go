@@ -68,8 +68,10 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	if !standby {
 		return ha.ErrWrongMode
 	}
-	e.log.Info("following", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
-	if up.Address != "" {
+	if up.Address == "" {
+		e.log.Info("disconnecting from the upstream")
+	} else {
+		e.log.Info("setting the upstream", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
 		if _, err := e.password(false); err != nil {
 			return err
 		}

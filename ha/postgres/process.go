@@ -196,7 +196,7 @@ func (e *Engine) clear() error {
 		err = atomicfile.Remove(lock)
 	}
 	if err = errors.Join(err, atomicfile.Remove(e.path(pidFileName))); err != nil {
-		e.log.Warn("cannot remove the lock files of a server that is gone", zap.Error(err))
+		e.log.Warn("cannot remove the lock files of an exited server", zap.Error(err))
 	}
 	return nil
 }

@@ -165,7 +165,7 @@ func (e *Engine) enoughRoom(ctx context.Context, mode ha.StartMode) []string {
 			return options
 		}
 		if has, err := strconv.Atoi(strings.TrimSpace(out)); err == nil && has < c.Room[i] {
-			e.log.Warn("raising a setting to the value of the server that wrote the WAL",
+			e.log.Warn("raising a setting to the primary's value, which recovery requires",
 				zap.String("setting", r.name), zap.Int("from", has), zap.Int("to", c.Room[i]))
 			options = append(options, "-c", fmt.Sprintf("%s=%d", r.name, c.Room[i]))
 		}

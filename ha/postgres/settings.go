@@ -240,11 +240,11 @@ func (e *Engine) putDuty(d duty) error {
 	if withInclude(string(text)) == string(text) {
 		// Config.Access may have changed since the last manager. Roles wait for nothing.
 		if err := e.editFiles(); err != nil {
-			e.log.Warn("cannot write the access rules", zap.Error(err))
+			e.log.Warn("cannot write pg_hba.conf", zap.Error(err))
 		}
 		return e.writeDuty(d)
 	}
-	e.log.Info("taking over the configuration of a server that another program has set up")
+	e.log.Info("taking over the configuration of a server that another program configured")
 	return e.writeFiles(d)
 }
 

@@ -51,7 +51,7 @@ func (e *Engine) ensureSlot(ctx context.Context, up ha.Upstream) error {
 		if !e.slotLost(ctx, up, name) {
 			return nil
 		}
-		e.log.Info("creating a lost replication slot again", zap.String("upstream", string(up.Member)), zap.String("slot", name))
+		e.log.Info("recreating a lost replication slot", zap.String("upstream", string(up.Member)), zap.String("slot", name))
 		if _, err = ask(ctx, conn, "DROP_REPLICATION_SLOT "+name); err == nil {
 			err = create()
 		}
@@ -113,7 +113,7 @@ func (e *Engine) reserveSlots(ctx context.Context, srv server, members []ha.Memb
 		return err
 	})
 	if err != nil && !hasCode(err, codeDuplicateObject) { // else its member was quicker
-		e.log.Info("no replication slots for the synchronous members yet", zap.Error(err)) // there may be no room for more
+		e.log.Info("cannot create replication slots for the synchronous standbys yet", zap.Error(err)) // there may be no room for more
 	}
 }
 
@@ -197,12 +197,12 @@ func (e *Engine) keepSlot(ctx context.Context, up ha.Upstream) {
 	full := hasCode(err, codeNoSlot)
 	e.slots.noteFull(up.Address, full)
 	if full {
-		e.log.Warn("the upstream has no place for this member's replication slot: raise max_replication_slots there. Until this server is started again, the upstream does not keep the log that it needs while it is away",
+		e.log.Warn("the upstream has no free replication slot for this member; raise max_replication_slots there. Until this server restarts, the upstream does not retain WAL for it while it is disconnected",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
 		return // nobody would use one that is made later
 	}
 	if err != nil {
-		e.log.Info("no replication slot yet", zap.String("upstream", string(up.Member)), zap.Error(err))
+		e.log.Info("cannot create this member's replication slot yet", zap.String("upstream", string(up.Member)), zap.Error(err))
 	}
 	e.watchSlot(up, err != nil)
 	e.noteEntry(up, err)
@@ -285,7 +285,7 @@ func (e *Engine) leaveSlot(old, now ha.Upstream) {
 			select {
 			case <-tick.C:
 			case <-leave.Done():
-				e.log.Info("the slot on the former upstream stays", zap.String("upstream", string(old.Member)), zap.Error(err))
+				e.log.Info("cannot drop this member's slot on the former upstream", zap.String("upstream", string(old.Member)), zap.Error(err))
 				return
 			}
 		}
@@ -323,7 +323,7 @@ func (e *Engine) forgetSlots(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
 	defer cancel()
 	if err := e.dropIdleSlots(ctx); err != nil {
-		e.log.Info("replication slots for other members stay", zap.Error(err))
+		e.log.Info("cannot drop other members' replication slots", zap.Error(err))
 	}
 }
 
@@ -337,7 +337,7 @@ func (e *Engine) boundSlots(ctx context.Context, most int64) error {
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)
 		AND CASE WHEN NOT pg_is_in_recovery() THEN pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > $2::bigint END`, slotPrefix, most)
 	if dropped != "" {
-		e.log.Warn("dropped replication slots that kept too much WAL for members that are away", zap.String("slots", dropped))
+		e.log.Warn("dropped replication slots that retained too much WAL for disconnected members", zap.String("slots", dropped))
 	}
 	if hasCode(err, codeObjectInUse, codeNotInState) {
 		return nil // its standby came back in this moment, or this is none

@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package page is the page on which a person sees a cluster, or many, and directs them. It
-// asks the API of package httpapi, beside which it is served:
+// Package page is the web page on which an operator inspects and operates clusters. It uses
+// the API of package httpapi, which also serves it:
 //
 //	api, err := httpapi.New(httpapi.Config{Node: node, Page: page.Handler()})
 //
-// It is one document that fetches nothing from elsewhere, and runs no script but its own.
+// The page is a single document. It loads no external resources and runs only its own scripts.
 package page

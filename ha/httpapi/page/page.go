@@ -16,10 +16,10 @@ import (
 //go:embed site
 var site embed.FS // read-only
 
-// scripts stand in the document in this order: each uses the ones before it.
+// scripts are inlined in this order, because each uses the ones before it.
 var scripts = [...]string{"dom.js", "api.js", "judge.js", "view.js", "orders.js", "main.js"} // read-only
 
-// Handler serves the page. The API has to be reached at api/v1/ beside it.
+// Handler serves the page. The API must be reachable at the relative path api/v1/.
 func Handler() http.Handler {
 	document, policy := assemble()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -35,12 +35,12 @@ func Handler() http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")
-		_, _ = w.Write(document) // a browser that has gone needs no page
+		_, _ = w.Write(document) // fails only if the browser has disconnected
 	})
 }
 
-// assemble puts style and scripts into the document, and says by their hashes that a
-// browser runs nothing else: a text from a cluster cannot become a script.
+// assemble inlines the style and the scripts, and returns a Content-Security-Policy that allows
+// only their hashes. Text from a cluster therefore cannot run as a script.
 func assemble() (document []byte, policy string) {
 	style := read("page.css")
 	var script []byte
@@ -57,7 +57,7 @@ func assemble() (document []byte, policy string) {
 func read(name string) []byte {
 	text, err := site.ReadFile("site/" + name)
 	if err != nil {
-		return nil // TestPage asks for each
+		return nil // TestPage checks that each file exists
 	}
 	return text
 }

@@ -8,7 +8,7 @@ const token = {
 // Refusal is an answer that says no, with what to do about it.
 class Refusal extends Error {
   constructor(status, body) {
-    super(body.message || `the answer is HTTP ${status}`);
+    super(body.message || `the server returned HTTP ${status}`);
     Object.assign(this, { status, code: body.code, todo: body.do, uncertain: body.uncertain, verdicts: body.verdicts || [] });
   }
 }

@@ -3,7 +3,7 @@
 // headline is the sentence that a person reads first, and how bad it is.
 function headline(s, local) {
   const primary = s.primary, alarms = s.alarms.length;
-  if (s.shadow && !s.term) return { tone: alarms ? "warn" : "ok", text: "Another manager directs this cluster" };
+  if (s.shadow && !s.term) return { tone: alarms ? "warn" : "ok", text: "Another HA manager controls this cluster" };
   if (s.source) {
     const main = s.source.main;
     if (!main) return { tone: "bad", text: "No member follows the other cluster" };
@@ -20,7 +20,7 @@ function headline(s, local) {
 
 // otherSite says how the cluster at the other site stands to this one; empty without one.
 function otherSite(s) {
-  const silent = (of) => (of.status?.lost ? ", which does not answer" : "");
+  const silent = (of) => (of.status?.lost ? ", which is unreachable" : "");
   if (s.source?.main) return `${s.source.main} lacks ${s.source.lag}${s.source.lagTime ? `, ${s.source.lagTime}` : ""} of ${s.source.cluster}${silent(s.source)}`;
   if (s.partner?.cluster) return `the cluster at the other site is ${s.partner.cluster}${silent(s.partner)}`;
   return "";
@@ -58,7 +58,7 @@ function activity(m, s) {
   if (m.status.state !== m.role) return m.status.state;
   if (!m.status.running) return "its server is not running";
   if (m.role === "primary") return kind(m, s) === "primary" ? kinds.primary : "writes are blocked";
-  return m.status.streaming ? kinds.standby : "does not stream";
+  return m.status.streaming ? kinds.standby : "not streaming";
 }
 
 // sameAlarm ignores counts and sizes in the text.
@@ -88,12 +88,12 @@ function changes(old, s) {
   if (s.primary !== old.primary) out.push(s.primary ? `${s.primary} has become primary` : `${old.primary} is no longer primary`);
   const commits = (x) => x.writable && !x.writesBlocked;
   if (commits(s) !== commits(old)) out.push(commits(s) ? `${s.primary} accepts writes` : "no server accepts writes");
-  if (!!s.pause !== !!old.pause) out.push(s.pause ? `automatic changes are paused: ${s.pause.reason}` : "automatic changes go on");
-  if (s.request && s.request.id !== old.request?.id) out.push(`${s.request.by || "somebody"} has ordered a ${s.request.kind}${s.request.to ? ` to ${s.request.to}` : ""}`);
+  if (!!s.pause !== !!old.pause) out.push(s.pause ? `automatic changes are paused: ${s.pause.reason}` : "automatic changes have resumed");
+  if (s.request && s.request.id !== old.request?.id) out.push(`${s.request.by || "an operator"} requested a ${s.request.kind}${s.request.to ? ` to ${s.request.to}` : ""}`);
   for (const m of s.members) {
     const before = old.members.find((o) => o.name === m.name);
     if (!before) out.push(`${m.name} has joined`);
-    else if (before.alive !== m.alive) out.push(m.alive ? `${m.name}: its manager is back` : `${m.name}: its manager is gone`);
+    else if (before.alive !== m.alive) out.push(m.alive ? `${m.name}: its manager is back` : `${m.name}: its manager is not running`);
     else if (before.status.state !== m.status.state) out.push(`${m.name}: ${before.status.state} → ${m.status.state}`);
     else if (kind(before, old) !== kind(m, s) && m.name !== s.primary) out.push(`${m.name}: ${activity(m, s)}`);
   }

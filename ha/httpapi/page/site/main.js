@@ -63,7 +63,7 @@ async function readHistory(cluster) {
 function lost(err) {
   state.problem = err;
   live.className = "bad";
-  live.textContent = err.status ? err.message : "no connection to this member: what you see may be old";
+  live.textContent = err.status ? err.message : "no connection to this member: this view may be outdated";
   if (err.status === 401) logIn(open);
   draw();
 }

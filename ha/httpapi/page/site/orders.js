@@ -2,16 +2,16 @@
 
 const words = {
   switchover: { title: (o) => `Switch over${o.to ? ` to ${o.to}` : ""}`, act: "Switch over" },
-  failover: { title: (o) => `Fail over${o.to ? ` to ${o.to}` : ""}`, act: "Fail over", force: "Also when data may be lost" },
-  pause: { title: () => "Pause automatic changes of roles", act: "Pause", reason: true },
-  resume: { title: () => "Let automatic changes go on", act: "Resume" },
+  failover: { title: (o) => `Fail over${o.to ? ` to ${o.to}` : ""}`, act: "Fail over", force: "Proceed even if data may be lost" },
+  pause: { title: () => "Pause automatic role changes", act: "Pause", reason: true },
+  resume: { title: () => "Resume automatic role changes", act: "Resume" },
   approve: { title: () => "Approve the failover", act: "Approve" },
-  cancel: { title: () => "Cancel what is ordered", act: "Cancel the order" },
+  cancel: { title: () => "Cancel the scheduled operation", act: "Cancel the operation" },
   restart: { title: (o) => `Restart the server of ${o.member}`, act: "Restart" },
-  reinit: { title: (o) => `Throw away the data of ${o.member} and copy it anew`, act: "Copy anew", force: "Also when another member's data is being copied, or nobody else has it" },
+  reinit: { title: (o) => `Discard the data of ${o.member} and copy it again`, act: "Copy again", force: "Proceed even if another member is being copied, or no other member has this data" },
   downtime: { title: (o) => `Downtime of ${o.member}`, act: "Begin", reason: true },
   "end downtime": { title: (o) => `End the downtime of ${o.member}`, act: "End it" },
-  remove: { title: (o) => `Remove ${o.member} from the cluster's records`, act: "Remove", force: "Also when it may be needed" },
+  remove: { title: (o) => `Remove ${o.member} from the cluster's records`, act: "Remove", force: "Proceed even if the member may be needed" },
 };
 
 const dialog = document.getElementById("dialog");
@@ -30,7 +30,7 @@ function openOrder(cluster, order) {
   async function look() {
     const mine = ++stage;
     go.disabled = true;
-    if (word.reason && !reason.value.trim()) return seen.replaceChildren(el("p", { class: "quiet" }, "Say why, for those who see it later."));
+    if (word.reason && !reason.value.trim()) return seen.replaceChildren(el("p", { class: "quiet" }, "Enter a reason, so that other operators know why."));
     try {
       const next = await send(`${path}/plans`, wanted());
       if (mine !== stage) return;
@@ -84,14 +84,14 @@ function planned(plan) {
     plan.refused && el("p", { class: "note bad" }, `Not possible now: ${plan.refused}`),
     !plan.refused && plan.steps?.length > 0 && el("ol", {}, plan.steps.map((s) => el("li", {}, s))),
     plan.risk && el("p", { class: "note warn" }, `Risk: ${plan.risk}`),
-    plan.verdicts?.length > 0 && el("details", {}, el("summary", {}, "What is thought of each member"),
+    plan.verdicts?.length > 0 && el("details", {}, el("summary", {}, "Assessment of each member"),
       el("ul", {}, plan.verdicts.map((v) => el("li", {}, `${v.member}: ${v.reason}${v.why ? ` (${v.why})` : ""}`)))),
   ].filter(Boolean);
 }
 
 function refusal(err) {
   return el("div", { class: "note bad", role: "alert" }, el("strong", {}, err.message), err.todo && el("p", {}, `What to do: ${err.todo}`),
-    err.uncertain && el("p", {}, "It may have been carried out all the same."));
+    err.uncertain && el("p", {}, "The operation may have completed anyway."));
 }
 
 function show(title, children) {
@@ -104,7 +104,7 @@ const showKey = () => { document.getElementById("key").textContent = token.get()
 // logIn asks for the token, and goes on with what needed it.
 function logIn(then) {
   const field = el("input", { id: "token", type: "password", autocomplete: "off", required: true });
-  const form = el("form", {}, el("p", {}, "This needs the token of a client that the member's configuration names. It stays in this tab until you close it."),
+  const form = el("form", {}, el("p", {}, "Enter the token of a client from the member's configuration. It is kept in this tab until you close it."),
     el("label", {}, "Token", field),
     el("div", { class: "row" }, token.get() && el("button", { type: "button", "data-do": "forget" }, "Log out"), el("button", { class: "main" }, "Log in")));
   form.addEventListener("submit", (event) => {

@@ -17,8 +17,8 @@ function showNow(s, local) {
     el("p", { class: "quiet" }, s.cluster),
     el("h1", {}, text),
     facts.length > 0 && el("p", {}, `${facts.join("; ")}.`),
-    store && el("p", { class: "note warn" }, `The store does not answer: this is what ${local?.member || "this member"} heard last. ${local?.writable ? "It accepts writes all the same. " : ""}${store}`),
-    s.pause && el("p", { class: "note warn" }, `Automatic changes of roles are paused by ${s.pause.by || "somebody"}: ${s.pause.reason} `, s.pause.until ? el("span", {}, "until ", when(s.pause.until)) : "",
+    store && el("p", { class: "note warn" }, `The store is unavailable. This is the last state known to ${local?.member || "this member"}. ${local?.writable ? "It still accepts writes. " : ""}${store}`),
+    s.pause && el("p", { class: "note warn" }, `Automatic role changes were paused by ${s.pause.by || "an operator"}: ${s.pause.reason} `, s.pause.until ? el("span", {}, "until ", when(s.pause.until)) : "",
       el("span", { class: "do" }, button("Resume…", { kind: "resume" }))),
     s.scheduled && el("p", { class: "note warn" }, `A switchover${s.scheduled.to ? ` to ${s.scheduled.to}` : ""} is planned for `, when(s.scheduled.notBefore), el("span", { class: "do" }, button("Cancel it…", { kind: "cancel" }))));
 }
@@ -55,15 +55,15 @@ function showSites(x, own) {
   const alarms = x.alarms.map((alarm, i) => ({ alarm, todo: x.remedies[i] })).filter((a) => !a.alarm.startsWith(`${own}: `)); // those stand above
   const old = Date.now() - moment(x.at) > 30e3;
   return el("section", {}, el("h2", {}, "Two sites"),
-    old && el("p", { class: "note warn" }, "This was seen at ", when(x.at), ", and not since."),
+    old && el("p", { class: "note warn" }, "Last updated at ", when(x.at), "."),
     el("div", { class: "sites" }, x.sites.map(site)),
     x.standby && (x.rpo.known
-      ? measure("rpo", `A failover to ${x.standby} would lose ${x.rpo.least ? "at least " : ""}${volume(size(x.rpo.bytes))} of WAL${x.safe ? `, and nothing that is older than ${span(x.rpo.time / 1e9)}` : ""}.`, x.rpo, x.targets?.rpo,
+      ? measure("rpo", `A failover to ${x.standby} would lose ${x.rpo.least ? "at least " : ""}${volume(size(x.rpo.bytes))} of WAL${x.safe ? `, none of it older than ${span(x.rpo.time / 1e9)}` : ""}.`, x.rpo, x.targets?.rpo,
         x.targets?.rpoBytes && { text: x.targets.rpoBytes, part: size(x.rpo.bytes) / size(x.targets.rpoBytes) })
       : el("p", { "data-key": "rpo" }, `What a failover to ${x.standby} would lose is not known.`)),
-    x.standby && x.rto.known && measure("rto", size(x.rto.bytes) ? `Before that ${x.standby} has to apply ${volume(size(x.rto.bytes))}, which it has had for ${span(x.rto.time / 1e9)}.` : `${x.standby} has applied all that it has received.`,
+    x.standby && x.rto.known && measure("rto", size(x.rto.bytes) ? `${x.standby} must first replay ${volume(size(x.rto.bytes))}, which has been pending for ${span(x.rto.time / 1e9)}.` : `${x.standby} has replayed all WAL that it has received.`,
       x.rto, x.targets?.rto),
-    x.task && el("p", { class: "note warn" }, `Under way: ${x.task.name}${x.task.of ? `, ${x.task.done} of ${x.task.of} steps are done` : ""}.`),
+    x.task && el("p", { class: "note warn" }, `In progress: ${x.task.name}${x.task.of ? `, ${x.task.done} of ${x.task.of} steps are done` : ""}.`),
     alarms.length > 0 && el("ul", { class: "alarms" }, alarms.map((a) => el("li", { class: "note warn" }, el("strong", {}, a.alarm), a.todo && el("p", {}, a.todo)))));
 }
 
@@ -74,7 +74,7 @@ function showMember(s, m) {
   const orders = [];
   if (!primary && current) orders.push(button("Make it primary…", { kind: s.writable ? "switchover" : "failover", to: m.name }));
   if (m.alive) orders.push(button("Restart…", { kind: "restart", member: m.name, primary, force: true }));
-  if (!primary && m.alive) orders.push(button("Copy anew…", { kind: "reinit", member: m.name }));
+  if (!primary && m.alive) orders.push(button("Copy again…", { kind: "reinit", member: m.name }));
   orders.push(m.downtime ? button("End downtime…", { kind: "end downtime", member: m.name }) : button("Downtime…", { kind: "downtime", member: m.name }));
   if (!m.alive) orders.push(button("Remove…", { kind: "remove", member: m.name }));
   return el("article", { class: `member ${k}`, "aria-label": `member ${m.name}` },
@@ -82,9 +82,9 @@ function showMember(s, m) {
       el("span", { class: "quiet small" }, activity(m, s))),
     el("dl", { class: "facts" },
       fact("lag", primary || !current ? "" : `${m.lag}${m.lagTime ? `, ${m.lagTime}` : ""}`), fact("address", st.address), fact("zone", st.tags?.zone), fact(current ? "position" : "last position", st.lsn),
-      fact("guard", current ? m.guard : ""), fact("cannot take over:", current ? m.against : ""), fact("downtime:", m.downtime?.reason), fact("under way:", m.order?.kind)),
+      fact("guard", current ? m.guard : ""), fact("cannot take over:", current ? m.against : ""), fact("downtime:", m.downtime?.reason), fact("in progress:", m.order?.kind)),
     current && st.problem && el("p", { class: "note warn" }, st.problem),
-    el("details", { "data-key": m.name }, el("summary", {}, `Orders for ${m.name}`), el("div", { class: "do" }, orders)));
+    el("details", { "data-key": m.name }, el("summary", {}, `Actions for ${m.name}`), el("div", { class: "do" }, orders)));
 }
 
 function showMembers(s) {
@@ -118,7 +118,7 @@ function showTimeline(s, seen, log, history, now) {
     el("div", { class: "lanes" }, s.members.map((m) => lane(m.name))),
     el("p", { class: "legend" }, Object.entries(kinds).map(([k, text]) => el("span", {}, el("span", { class: "lane" }, el("i", { class: k })), text))),
     el("ol", { class: "events", tabindex: "0", "aria-label": "Events since this page was opened, the newest first" },
-      log.length ? log.map((e) => el("li", { "data-key": e.id }, when(e.at), e.text)) : el("li", { class: "quiet" }, "Since this page was opened nothing has changed.")));
+      log.length ? log.map((e) => el("li", { "data-key": e.id }, when(e.at), e.text)) : el("li", { class: "quiet" }, "Nothing has changed since this page was opened.")));
 }
 
 function showHistory(history) {
@@ -146,15 +146,15 @@ function showOverview(all, filter) {
     .sort((a, b) => bad(b) - bad(a) || a.cluster.localeCompare(b.cluster, undefined, { numeric: true }));
   const down = all.clusters.filter((c) => bad(c) === 2).length, alarmed = all.clusters.filter((c) => bad(c) === 1).length;
   const tone = down ? "bad" : alarmed ? "warn" : "ok";
-  const words = down ? `${down} of ${all.clusters.length} clusters accept no writes` : alarmed ? `All accept writes, ${alarmed} of ${all.clusters.length} have alarms` : `All ${all.clusters.length} clusters are well`;
+  const words = down ? `${down} of ${all.clusters.length} clusters accept no writes` : alarmed ? `All accept writes, ${alarmed} of ${all.clusters.length} have alarms` : `All ${all.clusters.length} clusters are healthy`;
   return [
-    el("section", { class: `now ${tone}` }, el("h1", {}, words), all.problem && el("p", { class: "note warn" }, all.problem), all.reading && el("p", {}, "Not all have been read yet.")),
+    el("section", { class: `now ${tone}` }, el("h1", {}, words), all.problem && el("p", { class: "note warn" }, all.problem), all.reading && el("p", {}, "Some clusters are still loading.")),
     el("label", {}, "Show clusters, members or alarms with", el("input", { id: "filter", type: "search", autocomplete: "off" })),
     el("div", { class: "wide" }, el("table", {},
       el("thead", {}, el("tr", {}, ["Cluster", "Primary", "Members", "What is wrong"].map((h) => el("th", { scope: "col" }, h)))),
       el("tbody", {}, shown.slice(0, 200).map((c) => el("tr", { "data-key": c.cluster, class: ["", "trouble warn", "trouble bad"][bad(c)] },
         el("td", {}, el("a", { href: `#${encodeURIComponent(c.cluster)}` }, c.cluster)), el("td", {}, c.primary ? `${c.primary}${c.writable && !c.writesBlocked ? "" : ", writes are blocked"}` : "none"),
         el("td", {}, `${c.alive} of ${c.members}`), el("td", {}, c.problem || c.alarms.join("; "), c.paused && " (paused)")))))),
-    shown.length > 200 && el("p", { class: "quiet" }, `${shown.length - 200} more: type a part of the name.`),
+    shown.length > 200 && el("p", { class: "quiet" }, `${shown.length - 200} more: type part of a name to filter.`),
   ];
 }
