@@ -43,7 +43,7 @@ func TestSwitchoverByHTTP(t *testing.T) {
 		if r := l.status().Reign; r.Actor != "anna" || r.Why != "new kernel" {
 			l.Errorf("the record says %+v", r)
 		}
-		for _, line := range []string{"order", "operation completed"} {
+		for _, line := range []string{"operation requested", "operation completed"} {
 			entries := l.log.FilterMessage(line).All()
 			if len(entries) != 1 || entries[0].ContextMap()["client"] != "anna" || entries[0].ContextMap()["from"] == "" || entries[0].ContextMap()["cluster"] != "orders" {
 				l.Errorf("log lines %q: %+v", line, entries)
