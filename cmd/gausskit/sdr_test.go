@@ -136,7 +136,7 @@ func TestSDR(t *testing.T) {
 	if a := l.sdr("no\n", "switchover -m disaster_standby"+toSouth); a.code != exitRefused || !strings.Contains(a.errOut, "plan: switchover from north to south") || !strings.Contains(a.errOut, "not confirmed, so nothing was changed") {
 		t.Errorf("not confirmed: %v", a)
 	}
-	if after := l.sdr("", "query"+toSouth).out; strings.Contains(after, "Under way") != strings.Contains(before, "Under way") {
+	if after := l.sdr("", "query"+toSouth).out; strings.Contains(after, "In progress") != strings.Contains(before, "In progress") {
 		t.Errorf("something was begun:\n%s", after)
 	}
 	if a := l.sdr("yes\n", "-t switchover -m disaster_standby"+toSouth); a.code != exitDone || !strings.HasSuffix(a.out, "Successfully do streaming disaster recovery switchover.\n") {
@@ -269,18 +269,18 @@ func TestSDRWithAProgramForEachSite(t *testing.T) {
 func TestSDRMistakes(t *testing.T) {
 	l := newSites(t)
 	for args, want := range map[string]string{
-		"start" + toSouth:                 "start needs to know what this cluster is to be: give -m primary or -m disaster_standby",
+		"start" + toSouth:                 "start needs this cluster's new role: use -m primary or -m disaster_standby",
 		"start -m standby" + toSouth:      `-m "standby": want primary or disaster_standby`,
 		"-t begin" + toSouth:              `-t "begin": want start, stop, switchover, failover or query`,
-		"query --time-out=soon":           `--time-out "soon": want seconds, as 1200, or a time, as 20m`,
-		"query --lost --token x":          "want one of them",
+		"query --time-out=soon":           `--time-out "soon": want seconds, such as 1200, or a duration, such as 20m`,
+		"query --lost --token x":          "use only one of",
 		"switchover -m primary --token x": "invalid token",
 	} {
 		if a := l.sdr("", args); a.code != exitUsage || !strings.Contains(a.errOut, want) {
 			t.Errorf("%s: want %q:\n%v", args, want, a)
 		}
 	}
-	if a := l.sdr("", "abort"+toSouth); a.code != exitRefused || !strings.Contains(a.errOut, "no task is under way") {
+	if a := l.sdr("", "abort"+toSouth); a.code != exitRefused || !strings.Contains(a.errOut, "no task is in progress") {
 		t.Errorf("nothing to take back: %v", a)
 	}
 }

@@ -93,7 +93,7 @@ func TestSitesWithTheSameNames(t *testing.T) {
 	if told := strings.Join(exec.told, "\n"); !strings.Contains(a.errOut, "from north-192.168.0.1 to north-192.168.1.1") || !strings.Contains(told, "192.168.1.2 ") {
 		t.Errorf("%v\n%s", a, told)
 	}
-	if a := l.tools(exec, "query", "-X", north, "--partner-xml", north); a.code != exitUsage || !strings.Contains(a.errOut, "both have the machine 192.168.0.1") {
+	if a := l.tools(exec, "query", "-X", north, "--partner-xml", north); a.code != exitUsage || !strings.Contains(a.errOut, "both list the host 192.168.0.1") {
 		t.Errorf("one file for both sites: %v", a)
 	}
 }
@@ -148,7 +148,7 @@ result:
 	other, _ := clusterFiles(t)
 	for args, want := range map[string]string{
 		"query --disaster_type san -X " + north:                                `--disaster_type "san": want dorado or stream`,
-		"query --disaster_type dorado -X " + other:                             "its file does not say enable_dss",
+		"query --disaster_type dorado -X " + other:                             "does not set enable_dss",
 		"query --disaster_type dorado -X " + north + " --partner-xml " + other: "want both or none",
 	} {
 		if a := l.tools(exec, strings.Fields(args)...); a.code != exitUsage || !strings.Contains(a.errOut, want) {
@@ -162,15 +162,15 @@ func TestToolSitesMistakes(t *testing.T) {
 	north, south := clusterFiles(t)
 	for args, want := range map[string]string{
 		"query -X /no/file":                                 "no such file",
-		"start -X " + north:                                 "start needs to know what this cluster is to be: give -m primary or -m disaster_standby",
+		"start -X " + north:                                 "start needs this cluster's new role: use -m primary or -m disaster_standby",
 		"start -m standby -X " + north:                      `-m "standby": want primary or disaster_standby`,
 		"-t begin -X " + north:                              `-t "begin": want start, stop, switchover, failover or query`,
-		"query --time-out=soon -X " + north:                 `--time-out "soon": want seconds, as 1200, or a time, as 20m`,
-		"query --lost --token x -X " + north:                "want one of them",
+		"query --time-out=soon -X " + north:                 `--time-out "soon": want seconds, such as 1200, or a duration, such as 20m`,
+		"query --lost --token x -X " + north:                "use only one of",
 		"query --token x -X " + north:                       "invalid token",
-		"query --partner south -X " + north:                 "how is south reached?",
-		"start -m primary -W Secret_4U -X " + north:         "every user of this machine can read a password",
-		"query --partner-xml " + south + " --lost -X north": "want one of them",
+		"query --partner south -X " + north:                 "cannot reach south",
+		"start -m primary -W Secret_4U -X " + north:         "a password on the command line is visible",
+		"query --partner-xml " + south + " --lost -X north": "use only one of",
 	} {
 		a := l.tools(new(away), strings.Fields(args)...)
 		if a.code != exitUsage || !strings.Contains(a.errOut, want) || strings.Contains(a.errOut, "Secret_4U") {

@@ -260,7 +260,7 @@ func TestSetupOfOpenGauss(t *testing.T) {
 	must(t, cfg.Validate())
 	named := cfg
 	named.Setup.Databases = []member.Database{{Name: "order-book"}}
-	if err := named.Validate(); err == nil || !strings.Contains(err.Error(), `"order-book": openGauss wants letters`) {
+	if err := named.Validate(); err == nil || !strings.Contains(err.Error(), `"order-book": openGauss allows only letters`) {
 		t.Errorf("a name that openGauss refuses: %v", err)
 	}
 	start := func() member.Engine {
@@ -302,7 +302,7 @@ func TestHooksSayNo(t *testing.T) {
 	}{
 		"yes":     {`test "$GAUSSKIT_PHASE $GAUSSKIT_TERM $GAUSSKIT_TO" = "switchover 7 m2"`, 0, ""},
 		"no":      {"echo first >&2; echo the tape is torn >&2; exit 3", 0, "the tape is torn"},
-		"forever": {"sleep 1000 & wait", 50 * time.Millisecond, "it has not ended within 50ms"},
+		"forever": {"sleep 1000 & wait", 50 * time.Millisecond, "timed out after 50ms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := member.Config{Cluster: "orders", Name: "m1"}
@@ -328,7 +328,7 @@ func TestServeTriesAgain(t *testing.T) {
 	must(t, err)
 	eventually(t, "a line in the log", func() bool {
 		text, err := os.ReadFile(cfg.Log.File)
-		return err == nil && strings.Contains(string(text), "nothing is served over HTTP")
+		return err == nil && strings.Contains(string(text), "cannot serve HTTP")
 	})
 	must(t, taken.Close())
 	eventually(t, "an answer", func() bool { return lives(cfg.HTTP.Listen) })

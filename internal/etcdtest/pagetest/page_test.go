@@ -71,7 +71,7 @@ func newClusterWith(t *testing.T, settings ha.Settings) *testbed.Cluster {
 	c, err := testbed.Open(ctx, testbed.Config{
 		Name: cluster, Dir: dir, Members: []ha.MemberID{"m1", "m2", "m3"}, Binaries: bin,
 		Settings: settings,
-		Now: func() time.Duration { return time.Since(began) }, Hooks: testbed.Hooks{Failed: func(err error) { t.Error(err) }},
+		Now:      func() time.Duration { return time.Since(began) }, Hooks: testbed.Hooks{Failed: func(err error) { t.Error(err) }},
 	})
 	t.Cleanup(func() {
 		if err := c.Close(); err != nil {
@@ -192,13 +192,13 @@ func TestSwitchoverByAClick(t *testing.T) {
 	if old == to {
 		to = "m2"
 	}
-	b.do(chromedp.Click(`//summary[.="Orders for ` + string(to) + `"]`))
+	b.do(chromedp.Click(`//summary[.="Actions for ` + string(to) + `"]`))
 	b.do(chromedp.Click(chromedp.CSS(`article[aria-label="member ` + string(to) + `"] button`)))
 	b.shows("dialog", "Switch over to "+string(to))
 	b.await(`document.querySelectorAll("dialog li").length > 1`) // the steps of the plan
 	b.picture("plan")
 	b.press("Switch over")
-	b.shows("dialog", "This needs the token") // nobody has logged in
+	b.shows("dialog", "Enter the token") // nobody has logged in
 	b.do(chromedp.SendKeys(chromedp.CSS("#token"), token+"\r"))
 	b.await(`document.querySelectorAll("dialog li").length > 1`)
 	b.press("Switch over")
@@ -309,7 +309,7 @@ func TestTwoSites(t *testing.T) {
 	b.shows("h2", "Two sites")
 	b.shows(`[aria-label="site north"]`, "accepts writes")
 	b.shows(`[aria-label="site south"]`, "2 of 2")
-	b.shows(".measure", "A failover to south would lose 0 B of WAL, and nothing that is older than")
+	b.shows(".measure", "A failover to south would lose 0 B of WAL, none of it older than")
 	b.shows(".measure", "The target is 60 s, 64 MiB.")
 	b.picture("sites")
 	b.do(chromedp.EmulateViewport(360, 740))
@@ -341,7 +341,7 @@ func TestOtherSite(t *testing.T) {
 	for status, want := range map[string]string{
 		`{}`: "",
 		`{partner: {cluster: "south", status: {}}}`:                              "the cluster at the other site is south",
-		`{partner: {cluster: "south", status: {lost: 1}}}`:                       "the cluster at the other site is south, which does not answer",
+		`{partner: {cluster: "south", status: {lost: 1}}}`:                       "the cluster at the other site is south, which is unreachable",
 		`{source: {cluster: "north", main: "s1", lag: "12 MiB", lagTime: "3s"}}`: "s1 lacks 12 MiB, 3s of north",
 		`{source: {cluster: "north", lag: "0 B"}}`:                               "",
 	} {
