@@ -169,15 +169,15 @@ name: m3
 	}
 	want := []string{
 		"1:1: cluster: \"or ders\": want 1 to 63 of",
-		"3:1: adress: no such key; is address meant?",
+		"3:1: adress: no such key; did you mean address?",
 		"4:1: dataDir: \"var/lib/orders/m1\": want an absolute path",
-		"6:3: store.endpoint: no such key; is endpoints meant?",
+		"6:3: store.endpoint: no such key; did you mean endpoints?",
 		"8:3: replication.password: \"secret\": want an absolute path",
 		"9:12: replication.params.host: \"host\": want",
 		"12:5: server.parameters.primary_conninfo: primary_conninfo is managed by the engine",
 		"15:7: server.access[1]: \"hostss orders app 10.0.0.0/8 scram-sha-256\": want a rule",
 		"17:8: settings.ttl: \"5\": want a duration with a unit",
-		"18:3: settings.k: no such key here; is settings.durability.k meant?",
+		"18:3: settings.k: no such key here; did you mean settings.durability.k?",
 		"19:19: settings.durability.k: \"x\": want a whole number",
 		"19:30: settings.durability.quorum: \"maybe\": want true or false",
 		"20:3: settings.elections: no such key",
@@ -211,7 +211,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		"Latin 1":           {"# caf\xe9\n" + text, "m:1:6: invalid UTF-8"},
 		"tabs and blanks":   {"cluster: a\nstore:\n\tendpoints: x\n        prefix: y\n", "m:3:1: the indentation mixes tabs and spaces"},
 		"half a character":  {"\xff\xfea\x00b", "m: it is UTF-16, and ends within a character"},
-		"too large":         {strings.Repeat("# much\n", 200_000), "m: it has 1400000 bytes"},
+		"too large":         {strings.Repeat("# much\n", 200_000), "m: the file has 1400000 bytes"},
 		"a list":            {"- a\n", "m:1:1: want a mapping, not a list"},
 		"too many by alias": {bomb(), "m: the file has too many values"},
 	} {
@@ -305,7 +305,7 @@ func TestSecretsStayHidden(t *testing.T) {
 	if got, err := c.Replication.Password.Read(); got != secret || err != nil {
 		t.Errorf("the password is %q, %v", got, err)
 	}
-	if w := c.Warnings(); len(w) != 1 || !strings.Contains(w[0].Error(), "m:12:3: replication.password: the secret itself") {
+	if w := c.Warnings(); len(w) != 1 || !strings.Contains(w[0].Error(), "m:12:3: replication.password: the file contains the secret") {
 		t.Errorf("warnings: %v", w)
 	}
 	for _, shown := range []string{shown(t, c), fmt.Sprint(c), fmt.Sprintf("%+v %#v", c, c), fmt.Sprint(c.Warnings())} {

@@ -257,7 +257,7 @@ func (r *reader) unknown(name *yaml.Node, key string, known []string) {
 		r.meant = append(r.meant, below(key, near))
 		text += fmt.Sprintf("; did you mean %s?", near)
 	} else if place := placeOf(name.Value); place != "" {
-		text += " here; is " + place + " meant?"
+		text += " here; did you mean " + place + "?"
 	} else {
 		text += "; valid keys: " + strings.Join(known, ", ")
 	}
