@@ -228,7 +228,7 @@ func settingRules(fields []settingLeaf) []string {
 	slices.SortFunc(names, func(a, b string) int { return len(b) - len(a) }) // the longest that fits
 	name := regexp.MustCompile(`\b(` + strings.Join(names, "|") + `)\b`)
 	value := regexp.MustCompile(name.String() + ` -?[0-9][0-9a-zµ.]*`)
-	level := regexp.MustCompile(`^Fencing [a-z ]+: (with Arbitration)`)
+	level := regexp.MustCompile(`^Fencing [a-z ]+: (not allowed with Arbitration)`)
 	var rules []string
 	try := func(s ha.Settings) {
 		err := s.Validate()
