@@ -114,15 +114,15 @@ func warningsOf(list []Warning) Warnings {
 		}
 	}
 	slices.SortFunc(kept, func(a, b Warning) int { return cmp.Compare(a.Code, b.Code) })
-	var b strings.Builder
+	var lines []string
 	for _, w := range kept {
 		since := ""
 		if !w.Since.IsZero() {
 			since = strconv.FormatInt(w.Since.UnixMilli(), 10)
 		}
-		b.WriteString(string(w.Code) + "\t" + since + "\t" + w.Text + "\n")
+		lines = append(lines, string(w.Code)+"\t"+since+"\t"+w.Text+"\n")
 	}
-	return Warnings{lines: b.String()}
+	return Warnings{lines: strings.Join(lines, "")}
 }
 
 // oneLine replaces each run of spaces and control characters by one space, and shortens
