@@ -51,7 +51,7 @@ const (
 // garbage.
 //
 // IFILE is not listed because it is not a parameter.
-var table = [...]entry{
+var table = [...]entry{ // read-only
 	{Param: Param{Name: "CEPH_CONFIG", Kind: KindPath, Default: "/etc/ceph/ceph.conf"}, in: every},
 	{Param: Param{Name: "CLUSTER_RUN_MODE", Kind: KindEnum, Default: "cluster_primary", Values: "cluster_primary|cluster_standby", Rule: RuleEqual}, in: from501, setcfg: fromRC1},
 	{Param: Param{Name: "DELAY_CLEAN_INTERVAL", Kind: KindInt, Unit: UnitSecond, Default: "5", Min: 5, Max: 1000000}, in: fromRC1, setcfg: fromRC1,
