@@ -12,31 +12,31 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Site is one of the two clusters, in the hands of whatever runs it: nodes of
-// package ha, or openGauss's own tools. A task is a plan made of what each site has
-// to do for it.
+// Site is one of the two clusters, together with the software that operates it: nodes of package
+// ha, or openGauss's own tools. A task is a plan built from the steps that each site contributes.
 type Site interface {
-	// Name is the cluster's, unique among the two.
+	// Name returns the cluster's name, which must differ from the other site's.
 	Name() string
-	// Look says where the site stands, and changes nothing. A site that does not
-	// answer is an error that matches [ErrUnseen]: it may do anything meanwhile.
+	// Look returns the site's state without changing anything. If the site is unreachable, the
+	// error matches [ErrUnseen], and nothing can be assumed about what the site is doing.
 	Look(ctx context.Context) (State, error)
-	// Steps are what the site does for a part of a task with the other site as
-	// partner. Making them changes nothing. They read what the other has to tell, such
-	// as the end of its WAL, from its Look when they run.
-	// Their names are unique among the site's for one task.
+	// Steps returns the site's steps for one part of a task with other as its partner. Building the
+	// steps changes nothing. When they run, they get facts about the other site, such as the end of
+	// its WAL, from its Look method. Their names must be unique among the site's steps for one
+	// task.
 	Steps(p Part, other Site) ([]plan.Step, error)
-	// Refuse is a standby's durable word that it does not become the primary by
-	// [PartTake] of what the other site yielded, so that the other can take it back. It
-	// matches [ErrTaken] when the word comes too late.
+	// Refuse makes a standby durably reject the pending switchover: it will not become the primary
+	// through [PartTake] at the position that the other site yielded, so the other site can resume
+	// writes. The error matches [ErrTaken] if it is too late.
 	Refuse(ctx context.Context, yielded State) error
-	// Progress keeps how far a task is where each later run for this site finds it,
-	// whichever program runs it, and keeps two from working on it. Nil for none.
+	// Progress returns a store for the progress of tasks, or nil if the site has none. Every later
+	// run for this site, by any program, must find the progress there, and the store's lock keeps
+	// two runs from working on a task at once.
 	Progress() plan.Store
 }
 
-// Preflight is an optional ability of a [Site]. A start, switchover or failover consults it before
-// it changes either site.
+// Preflight is an optional interface of a [Site]. A start, switchover or failover consults it
+// before it changes either site.
 type Preflight interface {
 	// Ready returns an error if the site could not complete the part now. It changes nothing.
 	Ready(ctx context.Context, p Part) error
@@ -46,81 +46,81 @@ type Preflight interface {
 }
 
 var (
-	// ErrUnseen: the site does not answer. Nothing is known of it.
+	// ErrUnseen means that the site is unreachable and its state is unknown.
 	ErrUnseen = errors.New("sdr: the site is unreachable")
-	// ErrTaken: the site is the primary already, or cannot be kept from becoming it. What
-	// led to that can only go on; the way back is another switchover.
+	// ErrTaken means that the site is already the primary, or cannot be prevented from becoming it.
+	// The task can only be resumed; reversing it takes another switchover.
 	ErrTaken = errors.New("sdr: the site has taken over")
 )
 
-// Part is what one site does within a task.
+// Part is one site's share of a task.
 type Part string
 
 // The parts.
 const (
-	PartOffer    Part = "offer"    // primary: let the other site copy this one and stream from it
-	PartJoin     Part = "join"     // become the copy of the other site; own data are replaced
-	PartYield    Part = "yield"    // primary: accept no writes any more, durably, and tell where its WAL ends
-	PartTake     Part = "take"     // standby: become the primary, with all WAL of the other, which has yielded; not when refused
-	PartFollow   Part = "follow"   // after PartYield: stream from the other site, the primary now
-	PartFence    Part = "fence"    // keep all servers that can be reached from accepting writes
-	PartSeize    Part = "seize"    // standby: become the primary without the other site's word
-	PartSettle   Part = "settle"   // put back what was changed for the time of the task
-	PartDissolve Part = "dissolve" // primary: let the other site in no longer, and forget it
-	PartLeave    Part = "leave"    // standby: cease to follow, and stay without writes
+	PartOffer    Part = "offer"    // primary: allow the other site to copy this one and stream from it
+	PartJoin     Part = "join"     // become a copy of the other site, replacing the local data
+	PartYield    Part = "yield"    // primary: durably stop accepting writes, and report where the WAL ends
+	PartTake     Part = "take"     // standby: become the primary with all WAL of the site that yielded, unless refused
+	PartFollow   Part = "follow"   // after PartYield: stream from the new primary site
+	PartFence    Part = "fence"    // stop all reachable servers from accepting writes
+	PartSeize    Part = "seize"    // standby: become the primary without the other site's cooperation
+	PartSettle   Part = "settle"   // revert the temporary changes of the task
+	PartDissolve Part = "dissolve" // primary: stop admitting the other site, and forget it
+	PartLeave    Part = "leave"    // standby: stop following, and remain read-only
 )
 
-// Role is what a site is in its relation.
+// Role is a site's role in its disaster recovery relation.
 type Role string
 
 // The roles.
 const (
-	RoleUnknown Role = ""           // not everything was seen that would tell
-	RoleAlone   Role = "alone"      // in no relation
-	RolePrimary Role = "primary"    // its clients write
-	RoleStandby Role = "standby"    // it receives the other site's WAL
-	RoleYielded Role = "yielded"    // it was primary, and accepts no writes so that the other can take over
-	RoleOld     Role = "superseded" // it was primary, and the other site has been promoted without its word
+	RoleUnknown Role = ""           // too little is known to determine the role
+	RoleAlone   Role = "alone"      // not in a relation
+	RolePrimary Role = "primary"    // serves clients' writes
+	RoleStandby Role = "standby"    // receives the other site's WAL
+	RoleYielded Role = "yielded"    // former primary that stopped accepting writes so that the other site can take over
+	RoleOld     Role = "superseded" // former primary; the other site was promoted without its cooperation
 )
 
-// State is where a site stands, as it was seen.
+// State is the observed state of a site.
 type State struct {
 	Cluster string    `json:"cluster"`
-	At      time.Time `json:"at"` // by the clock of who looked
+	At      time.Time `json:"at"` // by the observer's clock
 	Role    Role      `json:"role"`
-	// Writable: a server of it accepts writes.
+	// Writable reports whether a server of the site accepts writes.
 	Writable bool `json:"writable"`
-	// Partner is the other cluster of the relation; empty without one.
+	// Partner is the other cluster of the relation, or empty if there is none.
 	Partner string   `json:"partner,omitempty"`
 	Members []Member `json:"members,omitempty"`
-	// Known are the addresses at which the site looks for the partner's servers, where it has
-	// them on record.
+	// Known lists the addresses of the partner's servers, if the site has recorded them.
 	Known []string `json:"known,omitempty"`
-	// End is where its WAL ends: what the primary has flushed, what the main standby
-	// has received and flushed, or, of RoleYielded, all that was ever acknowledged.
+	// End is the end of the site's WAL: the position flushed by the primary, the position received
+	// and flushed by the main standby, or, for RoleYielded, a position that covers every
+	// acknowledged commit.
 	End wal.LSN `json:"end"`
-	// Applied is how far a standby has applied that WAL.
+	// Applied is the position up to which a standby has replayed the WAL.
 	Applied  wal.LSN `json:"applied,omitempty"`
-	Timeline uint32  `json:"timeline,omitempty"` // of that WAL; openGauss has terms instead
+	Timeline uint32  `json:"timeline,omitempty"` // timeline of the WAL; openGauss has terms instead
 	Term     uint64  `json:"term,omitempty"`
-	// Age is how much older than At, at most, the word on End may be.
+	// Age is the maximum age of End at the time At.
 	Age time.Duration `json:"age,omitempty"`
-	// Safe is, of a standby, up to when it has all that the other site acknowledged, as
-	// far as it can tell alone. Zero for not known.
+	// Safe is the time up to which a standby has every commit that the other site acknowledged, as
+	// far as the standby alone can determine. Zero if unknown.
 	Safe time.Time `json:"safe,omitzero"`
-	// Lag is how much a standby lacks of what the primary has told, and LagTime for how
-	// long it has not had all of it.
+	// Lag is how far a standby is behind the position that the primary reported, and LagTime is how
+	// long it has been behind.
 	Lag     wal.Bytes     `json:"lag,omitempty"`
 	LagTime time.Duration `json:"lagTime,omitempty"`
-	// Refused is, of a standby, where the WAL ended that the other site yielded last and
-	// that it will not take; see [Site].
+	// Refused is the WAL end position of the last switchover that this standby rejected. See
+	// [Site].
 	Refused wal.LSN `json:"refused,omitempty"`
-	// Unfit is, of a standby, why none of its servers could become the primary now; empty when
-	// one could, and when that is not known.
+	// Unfit explains why no server of a standby site could become the primary now. It is empty if
+	// one could, or if that is unknown.
 	Unfit string `json:"unfit,omitempty"`
-	// Seized: it became the primary without the other site's word.
+	// Seized reports whether the site became the primary without the other site's cooperation.
 	Seized bool `json:"seized,omitempty"`
-	// Open is what is left to do, or contradicts, for people.
+	// Open lists unfinished work and inconsistencies, in human-readable form.
 	Open []string `json:"open,omitempty"`
 }
 
@@ -128,7 +128,7 @@ type State struct {
 type Member struct {
 	Name    string `json:"name"`
 	Address string `json:"address,omitempty"` // host:port
-	Role    string `json:"role"`              // in the words of its database
+	Role    string `json:"role"`              // in the database's own terms
 	State   string `json:"state,omitempty"`   // likewise
 	Seen    bool   `json:"seen"`
 	Main    bool   `json:"main,omitempty"` // the one that streams from the other site

@@ -13,59 +13,59 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// Status is both sites as they were seen at one time.
+// Status is a snapshot of both sites.
 type Status struct {
 	At    time.Time `json:"at"`
 	Sites [2]Seen   `json:"sites"`
-	// Primary is the site that accepts writes, and Standby the one that follows it; empty
-	// for none, or when that is not known.
+	// Primary is the site that accepts writes, and Standby is the site that follows it. Each is
+	// empty if there is none or it is unknown.
 	Primary string `json:"primary,omitempty"`
 	Standby string `json:"standby,omitempty"`
-	// Task is under way, or was broken off; see [Unfinished].
+	// Task is the task that is running or was interrupted. See [Unfinished].
 	Task *TaskStatus `json:"task,omitempty"`
-	// RPO is what a failover at this moment would lose: WAL that the primary site has told
-	// of and the other has not received, and how old, at most, the oldest write is that may
-	// be missing. RTO is what the other has received and not applied yet, which it has to
-	// before it accepts writes.
+	// RPO is what a failover would lose now: the WAL that the primary site has reported and the
+	// standby site has not received, and the maximum age of the oldest write that may be missing.
+	// RTO is the WAL that the standby site has received but must still replay before it can accept
+	// writes.
 	RPO Measure `json:"rpo"`
 	RTO Measure `json:"rto"`
-	// Safe is At less the time of RPO: whatever happens afterwards, a failover to the standby
-	// site loses nothing that was acknowledged before. Zero when that is not known.
+	// Safe is At minus the time of RPO. Whatever happens later, a failover to the standby site
+	// loses no commit that was acknowledged before Safe. Zero if unknown.
 	Safe time.Time `json:"safe,omitzero"`
-	// Targets are those of the [Monitor].
+	// Targets are the targets of the [Monitor].
 	Targets Targets `json:"targets,omitzero"`
-	// Alarms are for people: what contradicts, is left to do, or misses its target.
+	// Alarms describe inconsistencies, unfinished work and missed targets, in human-readable form.
 	Alarms []string `json:"alarms,omitempty"`
 }
 
-// Seen is a site as it was seen, or why it was not.
+// Seen is the observed state of a site, or the reason why it could not be observed.
 type Seen struct {
 	State
-	Unseen string `json:"unseen,omitempty"` // why nothing is known of it
+	Unseen string `json:"unseen,omitempty"` // why the site's state is unknown
 }
 
-// TaskStatus is how far a task is.
+// TaskStatus is the progress of a task.
 type TaskStatus struct {
 	Name string    `json:"name"`
-	Done int       `json:"done"`           // steps
-	Of   int       `json:"of,omitempty"`   // all steps; 0 when this version has another plan
-	Step string    `json:"step,omitempty"` // begun and not ended
-	At   time.Time `json:"at,omitzero"`    // of the last change
+	Done int       `json:"done"`           // number of completed steps
+	Of   int       `json:"of,omitempty"`   // total number of steps; 0 if this version builds a different plan
+	Step string    `json:"step,omitempty"` // the step that was started and has not finished
+	At   time.Time `json:"at,omitzero"`    // time of the last change
 }
 
 // Measure is a distance in WAL.
 type Measure struct {
 	Known bool      `json:"known"`
 	Bytes wal.Bytes `json:"bytes"`
-	// Time is how old the newest WAL is, at most, that has come to the end of the distance:
-	// nanoseconds in JSON.
+	// Time is the maximum age of the newest WAL that has covered the distance. In JSON it is in
+	// nanoseconds.
 	Time time.Duration `json:"time"`
-	// Least: it may be more, since the primary site has not been seen for a while, or, in a
-	// first look, since nothing is known of the time before.
+	// Least means that the values are lower bounds, because the primary site has been unreachable
+	// for a while, or because this is the first observation and there is no history.
 	Least bool `json:"least,omitempty"`
 }
 
-// String says it in words.
+// String returns a human-readable description.
 func (m Measure) String() string {
 	if !m.Known {
 		return "not known"
@@ -77,30 +77,30 @@ func (m Measure) String() string {
 	return text
 }
 
-// Targets are what the operator wants of a relation; 0 for no target.
+// Targets are the operator's recovery objectives. A zero field sets no target.
 type Targets struct {
 	RPO      time.Duration `json:"rpo,omitempty"`
 	RPOBytes wal.Bytes     `json:"rpoBytes,omitempty"`
 	RTO      time.Duration `json:"rto,omitempty"`
 }
 
-// Monitor measures two sites. Its first look has no times: they come of what it has seen
-// before. Methods may be called from several goroutines.
+// Monitor measures the replication between two sites. Times are derived from earlier observations,
+// so the first observation has none. It is safe for concurrent use.
 type Monitor struct {
 	A, B    Site
 	Targets Targets
 
 	mu      sync.Mutex
 	writer  string // the primary site
-	written track  // where its WAL ended
-	arrived track  // where the standby's did
+	written track  // history of the primary site's WAL end
+	arrived track  // history of the standby site's WAL end
 }
 
-// Query looks at two sites once.
+// Query observes two sites once.
 func Query(ctx context.Context, a, b Site) Status { return (&Monitor{A: a, B: b}).Look(ctx) }
 
-// Look looks at both sites, at the same time, and changes nothing. What does not answer is
-// said in the status.
+// Look observes both sites concurrently, without changing anything. An unreachable site is reported
+// in the status.
 func (m *Monitor) Look(ctx context.Context) Status {
 	var s Status
 	var wait sync.WaitGroup
@@ -127,8 +127,8 @@ func seen(ctx context.Context, s Site) Seen {
 	return Seen{State: state}
 }
 
-// Watch delivers a status at once and then each time that every has passed, until ctx ends;
-// then the channel is closed. A slow receiver misses statuses in between, never the last.
+// Watch sends a status immediately and then at the given interval. It closes the channel when ctx
+// is done. A slow receiver misses intermediate statuses, but never the latest one.
 func (m *Monitor) Watch(ctx context.Context, every time.Duration) <-chan Status {
 	out := make(chan Status, 1)
 	go func() {

@@ -1,19 +1,18 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dcs says what package ha needs from a coordination store: a small,
-// linearizable map of keys whose entries can be bound to leases.
+// Package dcs defines what package ha needs from a coordination store: a small, linearizable
+// key-value store whose entries can be attached to leases.
 //
-// The contract is [Store]; the words of its methods are law, and
-// hatest.TestDCS checks them on any implementation. Two come with the SDK:
-// dcs/memory for tests and single programs, dcs/etcd for real clusters.
+// [Store] is the contract. Its method comments are normative, and hatest.TestDCS checks any
+// implementation against them. The SDK includes two implementations: dcs/memory for tests and
+// single programs, and dcs/etcd for real clusters.
 //
-// Promised by a Store: reads and transactions are linearizable; a transaction
-// happens whole or not at all; a lease never ends before its time to live has
-// passed since the store received the last renewal, unless it is revoked.
+// A Store guarantees that reads and transactions are linearizable, that transactions are atomic,
+// and that a lease, unless it is revoked, never expires before its time to live has passed since
+// the store received the last renewal.
 //
-// Not promised: that an entry bound to a lease disappears at once when the
-// lease ends (etcd looks twice a second), that a watch delivers each
-// intermediate value, and that a request that failed did not happen: see
-// [Uncertain].
+// A Store does not guarantee that an entry disappears immediately when its lease expires (etcd
+// checks twice per second), that a watch delivers every intermediate value, or that a failed
+// request had no effect; see [Uncertain].
 package dcs

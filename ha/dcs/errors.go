@@ -6,53 +6,52 @@ package dcs
 import "errors"
 
 var (
-	// ErrConflict: a condition of the transaction did not hold. Nothing
-	// changed; load again and decide again.
+	// ErrConflict means that a condition of the transaction failed. Nothing changed; reload and
+	// decide again.
 	ErrConflict = errors.New("dcs: conflict")
 
-	// ErrLeaseNotFound: the lease has ended or never was. Nothing changed.
+	// ErrLeaseNotFound means that the lease has expired or never existed. Nothing changed.
 	ErrLeaseNotFound = errors.New("dcs: lease not found")
 
-	// ErrUnavailable: the store did not answer, or could not (no leader, no
-	// quorum, time-out, connection lost). Try again.
+	// ErrUnavailable means that the store did not or could not respond (no leader, no quorum,
+	// timeout, connection lost). Retry the request.
 	ErrUnavailable = errors.New("dcs: store unavailable")
 
-	// ErrFull: the store has reached its quota and rejects writes. Such an error matches
-	// ErrUnavailable, too.
+	// ErrFull means that the store has reached its quota and rejects writes. Such an error also
+	// matches ErrUnavailable.
 	ErrFull = errors.New("dcs: store is full")
 
-	// ErrDenied: the store refused user, password, token or certificate.
+	// ErrDenied means that the store rejected the user, password, token or certificate.
 	ErrDenied = errors.New("dcs: access denied")
 
-	// ErrInvalid: the request itself is wrong (see Txn.Validate), or larger
-	// than the store accepts. Nothing changed; trying again does not help.
+	// ErrInvalid means that the request is malformed (see Txn.Validate) or too large for the store.
+	// Nothing changed, and retrying does not help.
 	ErrInvalid = errors.New("dcs: invalid request")
 
-	// ErrWentBack: the store has an older state than it had, because it was restored from a
-	// backup, or is another one. A watch that says so delivers nothing any more; a new one
-	// begins with what the store has now.
+	// ErrWentBack means that the store's state is older than before, because it was restored from a
+	// backup or replaced. A watch delivers nothing after this error; a new watch starts from the
+	// store's current state.
 	ErrWentBack = errors.New("dcs: the store's revision went backwards")
 
-	// ErrClosed: the store's client was closed. Final.
+	// ErrClosed means that the store's client was closed. The condition is permanent.
 	ErrClosed = errors.New("dcs: store closed")
 )
 
-// Uncertain reports whether the request that gave err may have been carried
-// out all the same, now or later. It is false for nil and for errors that say
-// that nothing changed.
+// Uncertain reports whether the request that returned err may still have been executed, or may be
+// later. It is false for nil and for errors that guarantee that nothing changed.
 func Uncertain(err error) bool {
 	var u interface{ Uncertain() bool }
 	return errors.As(err, &u) && u.Uncertain()
 }
 
-// UnavailableError is an [ErrUnavailable] with its circumstances.
+// UnavailableError is an [ErrUnavailable] with details.
 type UnavailableError struct {
-	Op      string // method of Store, in lower case: "commit"
-	MayHave bool   // the request may have been carried out, or may be later
-	Cause   error  // what the client library said; may be nil
+	Op      string // the Store method in lower case, such as "commit"
+	MayHave bool   // the request may have been executed, or may be later
+	Cause   error  // the client library's error; may be nil
 }
 
-// Error says what was asked and why there is no answer.
+// Error names the request and the reason why it failed.
 func (e *UnavailableError) Error() string {
 	s := "dcs: " + e.Op + ": store unavailable"
 	if e.MayHave {
@@ -64,7 +63,7 @@ func (e *UnavailableError) Error() string {
 	return s
 }
 
-// Unwrap gives both the sentinel and the cause.
+// Unwrap returns both the sentinel and the cause.
 func (e *UnavailableError) Unwrap() []error {
 	if e.Cause == nil {
 		return []error{ErrUnavailable}
@@ -72,5 +71,5 @@ func (e *UnavailableError) Unwrap() []error {
 	return []error{ErrUnavailable, e.Cause}
 }
 
-// Uncertain is asked by the function of the same name.
+// Uncertain is called by the package function [Uncertain].
 func (e *UnavailableError) Uncertain() bool { return e.MayHave }

@@ -9,17 +9,16 @@ import (
 	"strings"
 )
 
-// Lister is what a [Store] can be besides: one that tells which names it has
-// without sending what stands under them. [Names] uses it.
+// Lister is an optional interface of a [Store] that can list names without transferring the entries
+// under them. [Names] uses it.
 type Lister interface {
-	// Names returns, sorted, the names directly below prefix: of each key that
-	// begins with it the part up to the next slash, or to the end. Keys that change
-	// meanwhile may be missed.
+	// Names returns the sorted names directly under prefix. For each key with that prefix, the name
+	// is the part up to the next slash or the end. Keys that change concurrently may be missed.
 	Names(ctx context.Context, prefix string) ([]string, error)
 }
 
-// Names returns, sorted, the names directly below prefix, as [Lister] describes it.
-// A store that is no Lister is read whole below the prefix.
+// Names returns the sorted names directly under prefix, as described for [Lister]. If the store is
+// not a Lister, it loads all entries under the prefix.
 func Names(ctx context.Context, s Store, prefix string) ([]string, error) {
 	if l, ok := s.(Lister); ok {
 		return l.Names(ctx, prefix)

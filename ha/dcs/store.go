@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// Revision counts the changes of a store. It grows with every transaction
-// that changes something, never repeats, and orders all snapshots.
+// Revision is a store's change counter. It increases with every transaction that changes something,
+// never repeats, and orders all snapshots.
 type Revision int64
 
-// LeaseID names a lease. Zero is no lease.
+// LeaseID identifies a lease. Zero means no lease.
 type LeaseID int64
 
 // Entry is one key with its value.
@@ -24,11 +24,11 @@ type Entry struct {
 	Key      string   `json:"key"`
 	Value    []byte   `json:"value"`
 	Modified Revision `json:"modified"`        // revision of the last change
-	Lease    LeaseID  `json:"lease,omitempty"` // lease whose end removes the entry; 0 for none
+	Lease    LeaseID  `json:"lease,omitempty"` // the entry is removed when this lease expires; 0 for none
 }
 
-// Snapshot is all entries below a prefix at one revision, sorted by key.
-// Receivers must not change it: it may be shared.
+// Snapshot holds all entries under a prefix at one revision, sorted by key. It may be shared, so
+// receivers must not modify it.
 type Snapshot struct {
 	Revision Revision `json:"revision"`
 	Entries  []Entry  `json:"entries"`
@@ -45,15 +45,15 @@ func (s Snapshot) Get(key string) (Entry, bool) {
 	return s.Entries[i], true
 }
 
-// Cond is a condition of a transaction: the entry was last changed at
-// Modified. Zero demands that the key is absent.
+// Cond is a condition of a transaction: the entry must have been last changed at revision Modified.
+// Zero requires the key to be absent.
 type Cond struct {
 	Key      string   `json:"key"`
 	Modified Revision `json:"modified"`
 }
 
-// Op is one change of a transaction: it puts Value, bound to Lease when that
-// is not zero, or deletes the key. Deleting an absent key is no error.
+// Op is one change in a transaction. It either puts Value, attached to Lease if that is not zero,
+// or deletes the key. Deleting an absent key is not an error.
 type Op struct {
 	Key    string  `json:"key"`
 	Value  []byte  `json:"value,omitempty"`
@@ -61,17 +61,16 @@ type Op struct {
 	Delete bool    `json:"delete,omitempty"`
 }
 
-// Txn changes several entries at once, if all its conditions hold.
-// A key may stand in at most one Op. Without an Op it only asks whether the
-// conditions hold.
+// Txn changes several entries atomically if all of its conditions hold. A key may appear in at most
+// one Op. A Txn without an Op only tests the conditions.
 type Txn struct {
 	If   []Cond `json:"if,omitempty"`
 	Then []Op   `json:"then"`
 }
 
-// Validate returns an [ErrInvalid] that names all faults of the transaction:
-// empty keys, keys in more than one Op, negative revisions and leases, deletes
-// that carry a value or a lease. Stores call it before they do anything.
+// Validate returns an [ErrInvalid] that lists all mistakes in the transaction: empty keys, keys in
+// more than one Op, negative revisions and leases, and deletes with a value or a lease. Stores call
+// it before they do anything else.
 func (t Txn) Validate() error {
 	var faults []error
 	for i, c := range t.If {
@@ -102,55 +101,50 @@ func (t Txn) Validate() error {
 	return fmt.Errorf("%w: %w", ErrInvalid, errors.Join(faults...))
 }
 
-// Update is what a watch delivers: the newest snapshot, or an error that says
-// why no newer one can be had right now. After an error the watch goes on by
-// itself; the next update without an error is current again.
+// Update is what a watch delivers: the latest snapshot, or an error that explains why no newer one
+// is available. The watch recovers from an error by itself, and the next update without an error is
+// current again.
 type Update struct {
 	Snapshot Snapshot
 	Err      error
 }
 
-// Store is a linearizable map of keys with leases. All methods may be called
-// from several goroutines. They block until the store has answered or ctx
-// ends, and never longer; a ctx without a deadline may block for ever.
+// Store is a linearizable key-value store with leases. It is safe for concurrent use. Methods block
+// until the store responds or ctx is done, so without a deadline they may block forever.
 //
-// Errors wrap one of the sentinels of this package: [ErrConflict],
-// [ErrLeaseNotFound], [ErrUnavailable], [ErrDenied], [ErrInvalid],
-// [ErrClosed]. When ctx ends first it is an ErrUnavailable that wraps the
-// context's error as well. An error of a method that changes something is to be
-// taken as "may have happened" when [Uncertain] says so.
+// Errors wrap one of this package's sentinels: [ErrConflict], [ErrLeaseNotFound], [ErrUnavailable],
+// [ErrDenied], [ErrInvalid] or [ErrClosed]. If ctx is done first, the error is an ErrUnavailable
+// that also wraps the context's error. If [Uncertain] is true for the error of a method that
+// changes something, assume that the change may have happened.
 type Store interface {
-	// Load reads all entries whose key begins with prefix. The read is
-	// linearizable: it sees every transaction that ended before it began.
+	// Load reads all entries whose key starts with prefix. The read is linearizable: it sees every
+	// transaction that finished before it started.
 	Load(ctx context.Context, prefix string) (Snapshot, error)
 
-	// Commit carries out a transaction and returns the revision of its
-	// changes; of a transaction that changes nothing, the store's revision.
-	// When a condition does not hold nothing changes and the error is
-	// ErrConflict; otherwise a put on a lease that is gone changes nothing
-	// and gives ErrLeaseNotFound.
+	// Commit executes a transaction and returns the revision of its changes, or the store's
+	// revision if it changes nothing. If a condition fails, nothing changes and the error is
+	// ErrConflict. Otherwise, if a put uses an expired lease, nothing changes and the error is
+	// ErrLeaseNotFound.
 	Commit(ctx context.Context, txn Txn) (Revision, error)
 
-	// Watch delivers the entries below prefix, first as they are and then
-	// after changes, until ctx ends; then the channel is closed. A slow
-	// receiver misses intermediate snapshots, never the last one. Revisions
-	// never go back. The watch survives lost connections and compaction, but
-	// not a store that has gone back ([ErrWentBack]). It owns one goroutine at
-	// most, which ends with ctx. A store that is closed delivers ErrClosed and
-	// then nothing more.
+	// Watch delivers the current entries under prefix, and then a new snapshot after each change.
+	// It closes the channel when ctx is done. A slow receiver misses intermediate snapshots, but
+	// never the latest. Revisions never decrease. The watch survives lost connections and
+	// compaction, but not a store whose revision went backwards ([ErrWentBack]). It uses at most
+	// one goroutine, which exits when ctx is done. A closed store delivers ErrClosed and nothing
+	// more.
 	Watch(ctx context.Context, prefix string) <-chan Update
 
-	// Grant makes a lease that ends ttl after the store received the
-	// request, or later; stores may round ttl up. A ttl that is not positive
-	// gives ErrInvalid.
+	// Grant creates a lease that expires no earlier than ttl after the store received the request.
+	// Stores may round ttl up. A ttl that is not positive returns ErrInvalid.
 	Grant(ctx context.Context, ttl time.Duration) (LeaseID, error)
 
-	// KeepAlive starts the lease's time to live again. ErrLeaseNotFound says
-	// that the lease has ended: its entries are gone or about to go. Callers
-	// count the new end from the moment before they called.
+	// KeepAlive restarts the lease's time to live. ErrLeaseNotFound means that the lease has
+	// expired, and its entries are or will soon be removed. Callers must compute the new expiry
+	// from the time before the call.
 	KeepAlive(ctx context.Context, id LeaseID) error
 
-	// Revoke ends a lease and removes its entries at once. Revoking a lease
-	// that is gone is no error.
+	// Revoke ends a lease and removes its entries immediately. Revoking an expired lease is not an
+	// error.
 	Revoke(ctx context.Context, id LeaseID) error
 }

@@ -19,11 +19,11 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// accessRecord, in the run directory, has the rules for clients that the engine has
-// written: those that are taken away again must not let anybody in any more.
+// accessRecord, in the run directory, lists the client rules that the engine has written, so that
+// it can remove those that are no longer configured.
 const accessRecord = "access"
 
-// parseAccess reads rules of pg_hba.conf, one each.
+// parseAccess parses pg_hba.conf rules, one per string.
 func parseAccess(texts []string) (rules []conf.HBARule, err error) {
 	var errs []error
 	for _, text := range texts {
@@ -42,11 +42,11 @@ func parseAccess(texts []string) (rules []conf.HBARule, err error) {
 	return rules, errors.Join(errs...)
 }
 
-// access are Config.Access, or what SetAccess has put in their place.
+// accessRules returns Config.Access, or the rules that SetAccess replaced it with.
 func (e *Engine) accessRules() []string { return *e.access.Load() }
 
-// admitClients makes the rules for clients hold, in their order, and ends those that were
-// given before and are not any more.
+// admitClients writes the client rules in their configured order, and removes earlier rules that
+// are no longer configured.
 func (e *Engine) admitClients(h *conf.HBA, before []string) error {
 	next, err := parseAccess(e.accessRules())
 	if err != nil {
@@ -61,7 +61,7 @@ func (e *Engine) admitClients(h *conf.HBA, before []string) error {
 			h.Unset(rule)
 		}
 	}
-	for _, rule := range slices.Backward(next) { // each goes in front of those that it is to come before
+	for _, rule := range slices.Backward(next) { // in reverse, because each rule is inserted before the later ones
 		if err := h.Set(rule); err != nil {
 			return err
 		}
@@ -85,11 +85,11 @@ func (e *Engine) recordAccess() error {
 	return atomicfile.Write(e.runPath(accessRecord), []byte(strings.Join(rules, "\n")+"\n"), 0o600, e.owner)
 }
 
-// SetAccess puts rules in the place of [Config].Access, all of them, while the server
-// runs: new sessions go by them a moment later. With an error nothing was changed. A
-// server that is down gets them when it is started.
+// SetAccess replaces all of [Config].Access while the server is running. New sessions use the rules
+// a moment later. After an error nothing has changed. A stopped server gets the rules when it
+// starts.
 //
-// They hold for this engine. A program that is started again gives them in its Config.
+// The rules apply only to this Engine. A restarted program must pass them in its Config.
 func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
 	if _, err := parseAccess(rules); err != nil {
 		return fmt.Errorf("opengauss: config: Access: %w", err)
@@ -101,7 +101,7 @@ func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
 			return err
 		}
 		old := e.access.Swap(&next)
-		if state != ha.DataPresent { // whoever makes the data writes the file
+		if state != ha.DataPresent { // the file is written when the data is created
 			return nil
 		}
 		srv, err := e.find()

@@ -11,17 +11,17 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// admit writes who of the members of both clusters may log in, into pg_hba.conf:
+// admit writes the pg_hba.conf rules for the members of both clusters:
 //
-//   - the operating system's user without a password. gs_ctl rewinds over such a
-//     session and has no password to give. openGauss lets nobody in by this rule but
-//     its own tools, and them from the addresses in its channels alone; it knows them
-//     by the name that they give themselves, though. So who controls a member's
-//     machine can become the first user of the others. The rule is for one user, one
-//     database and single addresses;
-//   - Config.User with its password, so that the engines can ask each other.
+//   - A trust rule for the operating system user. gs_ctl rewinds over such a
+//     session and cannot supply a password. openGauss applies this rule only to its
+//     own tools connecting from the addresses in its channels, but it recognizes
+//     them by the name that they report. Anyone who controls a member's machine can
+//     therefore act as the initial user of the other members. The rule is limited
+//     to one user, one database and single addresses.
+//   - A password rule for Config.User, so that the engines can query each other.
 //
-// Clients come in by Config.Access.
+// Clients are admitted by Config.Access.
 func (e *Engine) admit(ctx context.Context) error {
 	before, err := e.accessBefore()
 	if err != nil {

@@ -19,21 +19,21 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// askerName is what sessions with other members call themselves.
+// askerName is the application name of sessions with other members.
 const askerName = "gausskit:ask"
 
-// spareAccount is for how long a server that has refused the password is not
-// given it again: a tenth failure locks the account (failed_login_attempts).
+// spareAccount is how long the password is withheld from a server that rejected it, because the
+// tenth failure locks the account (failed_login_attempts).
 const spareAccount = 10 * time.Minute
 
-// asker asks other members.
+// asker is a session for querying other members.
 type asker = postmaster.PeerSession[*pgconn.PgConn]
 
 func newAsker() *asker {
 	return postmaster.NewPeerSession(func(c *pgconn.PgConn) { _ = c.Conn().Close() })
 }
 
-// notPrimaryError is the answer of a server that is none.
+// notPrimaryError is the response of a server that is not a primary.
 type notPrimaryError struct{ HAState }
 
 // Error names role and state.
@@ -41,14 +41,14 @@ func (e notPrimaryError) Error() string {
 	return fmt.Sprintf("the server is %s, %s", FormatRole(e.Role), e.State)
 }
 
-// AskPeer implements ha.PeerAsker: it asks the server of another member for its
-// role, as Config.User in database postgres, over a session that is kept for ten
-// seconds. A server that refuses the session by its rules, or because it has too
-// many, has answered; so has one that wants a password where none is configured.
-// One that starts, stops, steps down or waits to be told its role has not.
+// AskPeer implements ha.PeerAsker. It queries the role of another member's server, as Config.User
+// in database postgres, over a session that is kept for ten seconds. A server counts as responding
+// if it rejects the session because of its rules or its connection limit, or if it requests a
+// password and none is configured. A server that is starting, stopping, stepping down or waiting
+// for its role does not.
 //
-// A server that has refused the password is not given it again for ten minutes:
-// openGauss locks accounts. That it asks for one is answer enough.
+// A server that has rejected the password is not sent it again for ten minutes, because openGauss
+// locks accounts. Its request for a password counts as a response.
 func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	connect := func(ctx context.Context) (*pgconn.PgConn, error) { return e.connectPeer(ctx, peer) }
 	err := e.asker.Ask(ctx, string(peer.Member)+" at "+peer.Address, connect, func(ctx context.Context, conn *pgconn.PgConn) (wrong, err error) {
@@ -64,7 +64,7 @@ func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	return e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, err))
 }
 
-// stateOver asks for role and state over a session.
+// stateOver queries role and state over a session.
 func stateOver(ctx context.Context, conn *pgconn.PgConn) (HAState, error) {
 	all, err := ask(ctx, conn, stateQuery)
 	if err != nil {
@@ -76,7 +76,7 @@ func stateOver(ctx context.Context, conn *pgconn.PgConn) (HAState, error) {
 	return ReadHAState(all[0][0])
 }
 
-// connectPeer makes a session with another member.
+// connectPeer opens a session with another member.
 func (e *Engine) connectPeer(ctx context.Context, up ha.Upstream) (*pgconn.PgConn, error) {
 	cfg, err := e.peerConfig(up)
 	if err != nil {
@@ -88,8 +88,8 @@ func (e *Engine) connectPeer(ctx context.Context, up ha.Upstream) (*pgconn.PgCon
 	return conn, err
 }
 
-// peerConfig is how to log in to another member. A server that has refused the
-// password lately gets none.
+// peerConfig returns the login configuration for another member. It omits the password if that
+// server rejected it recently.
 func (e *Engine) peerConfig(up ha.Upstream) (*pgconn.Config, error) {
 	p, err := e.cfg.peerAt(up)
 	if err != nil {
@@ -102,14 +102,14 @@ func (e *Engine) peerConfig(up ha.Upstream) (*pgconn.Config, error) {
 	return cfg, err
 }
 
-// noteRefusal keeps that a server has refused the password that it was given.
+// noteRefusal records that a server rejected the password.
 func (e *Engine) noteRefusal(up ha.Upstream, cfg *pgconn.Config, err error) {
 	if cfg.Password != "" && errors.Is(err, gausspgx.ErrWrongPassword) {
 		e.refused.note(up.Address)
 	}
 }
 
-// refusals are the servers that have refused the password, by address.
+// refusals tracks the servers that have rejected the password, by address.
 type refusals struct {
 	mu sync.Mutex
 	at map[string]time.Time
@@ -147,27 +147,27 @@ func (r *refusals) lately(address string) bool {
 	return ok && time.Since(at) < spareAccount
 }
 
-// connectOnce makes a session that never becomes two.
+// connectOnce opens a session over exactly one connection.
 func connectOnce(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
 	defer engine.OneConnection(cfg)()
 	return pgconn.ConnectConfig(ctx, cfg)
 }
 
-// refusesSession reports whether an error is the answer of a server that runs:
-// it knows its own rules (class 28), has no room (53300), or wants what we do not
-// have or do not give.
+// refusesSession reports whether err is a rejection by a running server: by its authentication
+// rules (class 28), by its connection limit (53300), or because it requires credentials that are
+// unavailable or withheld.
 func refusesSession(err error) bool {
 	return hasCode(err, "28000", "28P01", "53300") ||
 		errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)
 }
 
-// answers reports whether an error is what a server said, and not that it was silent.
+// answers reports whether err is a response from the server, as opposed to silence.
 func answers(err error) bool {
 	var answer *pgconn.PgError
 	return errors.As(err, &answer)
 }
 
-// hasCode reports whether err is a server's answer with one of the SQLSTATEs.
+// hasCode reports whether err is a server error with one of the SQLSTATEs.
 func hasCode(err error, codes ...string) bool {
 	var answer *pgconn.PgError
 	return errors.As(err, &answer) && slices.Contains(codes, answer.Code)

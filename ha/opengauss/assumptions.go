@@ -20,7 +20,7 @@ import (
 // assumptions checks what an open session and a successful SetSync do not prove: that the
 // server admits new sessions, and that commits still wait for the synchronous set.
 type assumptions struct {
-	written   atomic.Pointer[string] // synchronous_standby_names as last written; nil before
+	written   atomic.Pointer[string] // synchronous_standby_names as last written; initially nil
 	effective atomic.Pointer[string] // written, once the server was seen to use it
 	gap       engine.SyncGap
 	admission engine.Admission

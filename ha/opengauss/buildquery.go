@@ -14,18 +14,18 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// BuildState is how far the copying of a server's data is.
+// BuildState is the state of a build, which copies a server's data.
 type BuildState string
 
 // The states.
 const (
-	BuildFailed    BuildState = "Build failed" // or none was ever tried
+	BuildFailed    BuildState = "Build failed" // or no build was ever attempted
 	BuildRunning   BuildState = "Building"
-	BuildCompleted BuildState = "Build completed" // the last build; it stays so afterwards
+	BuildCompleted BuildState = "Build completed" // the last build succeeded; the state persists
 )
 
-// BuildQuery is the answer of "gs_ctl querybuild". It comes from files, so the
-// role is that of the server only while the server runs.
+// BuildQuery is the output of "gs_ctl querybuild". It is read from files, so the role is accurate
+// only while the server is running.
 type BuildQuery struct {
 	Role     ha.Role
 	Channels int // configured channels
@@ -33,16 +33,16 @@ type BuildQuery struct {
 	IsSync   bool
 	Progress *BuildProgress // nil unless State is BuildRunning
 	Extra    Row
-	Log      []string // lines of the output that are no part of the answer
+	Log      []string // output lines that are not part of the result
 }
 
-// BuildProgress is how far a running build is.
+// BuildProgress is the progress of a running build.
 type BuildProgress struct {
 	Mode      string // "Full" or "Incremental"; empty for the other kinds
 	Done      Size
 	Total     Size          // estimated
 	Percent   int           // 0 to 100
-	Remaining time.Duration // estimated, in whole seconds; negative: not known
+	Remaining time.Duration // estimated, in whole seconds; negative if unknown
 	Extra     Row
 }
 
@@ -63,7 +63,7 @@ func buildColumns() []column[BuildQuery] {
 
 const fieldBuildMode = "build_mode"
 
-// progressColumns leaves build_mode out: only two kinds of builds have it.
+// progressColumns omits build_mode, which only two kinds of build have.
 func progressColumns() []column[BuildProgress] {
 	return []column[BuildProgress]{
 		sizeColumn("data_synchronized", func(p *BuildProgress) *Size { return &p.Done }),
@@ -76,8 +76,8 @@ func progressColumns() []column[BuildProgress] {
 	}
 }
 
-// ParseBuildQuery reads what "gs_ctl querybuild" printed. Errors wrap
-// [ErrFormat]. Source: pg_ctl.cpp (display_build_query).
+// ParseBuildQuery parses the output of "gs_ctl querybuild". Errors wrap [ErrFormat]. Source:
+// pg_ctl.cpp (display_build_query).
 func ParseBuildQuery(output string) (BuildQuery, error) {
 	var q BuildQuery
 	parts, log := splitSections(output)
@@ -111,7 +111,7 @@ func ParseBuildQuery(output string) (BuildQuery, error) {
 	return q, nil
 }
 
-// String writes the answer as gs_ctl prints it, without the lines of Log.
+// String formats the result as gs_ctl prints it, without the lines of Log.
 func (q BuildQuery) String() string {
 	var b strings.Builder
 	b.WriteString(" " + string(SectionHA) + "\n")
@@ -136,8 +136,7 @@ type Size struct {
 
 var sizeUnits = [...]string{"kB", "MB", "GB", "TB"}
 
-// SizeOf gives the size that gs_ctl shows for a number of kilobytes
-// (pg_ctl.cpp: show_datasize).
+// SizeOf returns the size that gs_ctl shows for a number of kilobytes (pg_ctl.cpp: show_datasize).
 func SizeOf(kilobytes uint64) Size {
 	unit, divisor := uint8(0), uint64(1)
 	for int(unit) < len(sizeUnits)-1 && kilobytes/divisor >= 1024 {
@@ -172,12 +171,12 @@ func ParseSize(s string) (Size, error) {
 	return Size{}, errors.New("want a number with two decimals and kB, MB, GB or TB")
 }
 
-// Bytes gives the amount as precisely as it was shown.
+// Bytes returns the amount, to the precision that was shown.
 func (s Size) Bytes() ha.Bytes {
 	return ha.Bytes(float64(s.hundredths) / 100 * float64(int64(1024)<<(10*s.unit)))
 }
 
-// String gives the form of [ParseSize].
+// String returns the form that [ParseSize] reads.
 func (s Size) String() string {
 	return fmt.Sprintf("%d.%02d%s", s.hundredths/100, s.hundredths%100, sizeUnits[s.unit])
 }

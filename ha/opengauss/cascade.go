@@ -14,18 +14,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A standby of openGauss receives from a primary alone, a cascade standby from a
-// standby alone, and which of them a server is it is told when it starts. So the
-// upstream is asked what it is, and a server that is the wrong kind is started
-// again.
+// In openGauss a standby streams only from a primary, and a cascade standby only from a standby.
+// The kind is fixed when the server starts. The engine therefore queries the upstream's role, and
+// restarts a server that is of the wrong kind.
 
-// roleBehind is the role of a standby behind an upstream. Where the upstream
-// cannot be asked it is what it was the last time: a standby, if it never could.
+// roleBehind returns the role that a standby needs to follow an upstream. If the upstream cannot be
+// queried, it returns the previous role, or standby if there is none.
 func (e *Engine) roleBehind(ctx context.Context, up ha.Upstream) ha.Role {
 	return e.askRoleBehind(ctx, up, e.lastRoleBehind(up))
 }
 
-// askRoleBehind is roleBehind where last is what it was the last time.
+// askRoleBehind is roleBehind with the previous role given as last.
 func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role) ha.Role {
 	if up.Address == "" || e.cfg.DCF {
 		return ha.RoleStandby
@@ -41,7 +40,7 @@ func (e *Engine) askRoleBehind(ctx context.Context, up ha.Upstream, last ha.Role
 	return last
 }
 
-// lastRoleBehind is what the role behind an upstream was the last time.
+// lastRoleBehind returns the role that was last used to follow an upstream.
 func (e *Engine) lastRoleBehind(up ha.Upstream) ha.Role {
 	if _, ok := e.isMarked(cascadeMarker); ok {
 		if last, err := e.readUpstream(); err == nil && last.Address == up.Address {
@@ -51,10 +50,10 @@ func (e *Engine) lastRoleBehind(up ha.Upstream) ha.Role {
 	return ha.RoleStandby
 }
 
-// cascadeMarker stands in the run directory of a cascade standby.
+// cascadeMarker exists in the run directory of a cascade standby.
 const cascadeMarker = "cascade"
 
-// rememberRole keeps the role of a standby for a start without its upstream.
+// rememberRole saves a standby's role for a start at which its upstream is unreachable.
 func (e *Engine) rememberRole(role ha.Role) error {
 	if role == ha.RoleCascade {
 		return e.mark(cascadeMarker, "receives from a standby")
@@ -62,17 +61,16 @@ func (e *Engine) rememberRole(role ha.Role) error {
 	return e.unmark(cascadeMarker)
 }
 
-// askWhether asks whether another member is a standby that is fed. One that is
-// not may be about to be promoted: who is told to follow it then, follows the
-// primary that it will be. Not so a main standby, which waits for the next primary of
-// the other cluster. A standby of another cluster is followed for the WAL
-// that it has, so it is not waited for. It takes a password: nobody comes in from
-// elsewhere without one.
+// askWhether reports whether another member is a streaming standby. A standby that is not streaming
+// may be about to be promoted, so a member told to follow it treats it as the future primary. There
+// are two exceptions. A main standby is only waiting for the other cluster's next primary. A
+// standby of another cluster is followed for the WAL that it has, without waiting for a promotion.
+// The query needs a password, as all remote logins do.
 func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 	if e.cfg.Password == "" {
 		return false, errNoPassword
 	}
-	const limit = 3 * time.Second // a wrong guess costs a start
+	const limit = 3 * time.Second // a wrong guess costs a restart
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	cfg, err := e.peerConfig(up)
@@ -93,29 +91,29 @@ func (e *Engine) askWhether(ctx context.Context, up ha.Upstream) (bool, error) {
 		return r != nil, err
 	}
 	lock, err := c.ConnLock(ctx)
-	return err == nil && e.isMain(lock.ConnLock), nil // a server without channels does not say
+	return err == nil && e.isMain(lock.ConnLock), nil // a server without channels does not report its lock
 }
 
-// isMain reports whether a lock is that of a main standby: it lets in a server of the
-// other cluster.
+// isMain reports whether l is the lock of a main standby, which admits a server of the other
+// cluster.
 func (e *Engine) isMain(l ConnLock) bool {
 	_, address := e.upstreamOf(l)
 	return slices.ContainsFunc(e.otherCluster(), func(p Peer) bool { return p.address() == address })
 }
 
-// kindCheck is what was found out about a standby that is not fed.
+// kindCheck holds the result of checking the kind of a standby that is not streaming.
 type kindCheck struct {
 	mu      sync.Mutex
-	address string // of the upstream that was asked
+	address string // the upstream that was queried
 	asked   time.Time
 	asking  bool
 	wrong   bool
 }
 
-// isWrongKind reports whether a standby in a role is the wrong kind for what
-// its upstream has become: then the upstream refuses it, and the server calls
-// that "Disconnected" like any other refusal. The upstream is asked in the
-// background, once a second at most; until it has answered, nothing is wrong.
+// isWrongKind reports whether a standby is the wrong kind for its upstream's current role. The
+// upstream then rejects it, which the server reports as "Disconnected" like any other rejection.
+// The upstream is queried in the background, at most once per second. Until it has responded, the
+// result is false.
 func (e *Engine) isWrongKind(up ha.Upstream, role ha.Role) bool {
 	const pause = time.Second
 	k := &e.kind
@@ -140,7 +138,7 @@ func (e *Engine) isWrongKind(up ha.Upstream, role ha.Role) bool {
 	return k.wrong
 }
 
-// forget is for a server that starts: what was found out is old.
+// forget discards the result when the server starts.
 func (k *kindCheck) forget() {
 	k.mu.Lock()
 	defer k.mu.Unlock()

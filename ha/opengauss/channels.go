@@ -11,13 +11,13 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// The first receiver of a server that was started goes to its first channel, whomever the
-// server may receive from: it finds that out when it has connected. What it hears there it
-// holds against every upstream: that its WAL does not fit, for instance, from a former
-// primary that lives. So the upstream has the first channel at a start.
+// After a start, the server's first WAL receiver connects to the first channel regardless of the
+// connection lock, which it reads only once connected. The server applies the result of that
+// connection to every upstream, for example a WAL mismatch with a former primary that is still
+// running. The upstream is therefore given the first channel at a start.
 
-// keepOrder leaves the channels of a file as they are where only their order is another. A
-// server that runs would hang up on those that have changed places.
+// keepOrder leaves a file's channels unchanged if only their order differs, because a running
+// server would disconnect the channels that moved.
 func keepOrder(f *conf.File, want map[string]string) {
 	var names, old, now []string
 	for n := range replconn.SlotsPerKind {

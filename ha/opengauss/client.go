@@ -17,19 +17,18 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Client asks one server about its state over SQL, on a connection that it
-// keeps and opens anew when it breaks. It needs a user with sysadmin rights: the
-// views hide their columns from others. Methods may be called from any
-// goroutine and take turns.
+// Client queries the state of one server over SQL. It keeps its connection open and reconnects when
+// it breaks. The user needs sysadmin rights, because the views hide their columns from other users.
+// Methods are safe for concurrent use and are serialized.
 type Client struct {
 	logins *logins
-	sem    chan struct{} // held by who uses conn
+	sem    chan struct{} // held while conn is in use
 	conn   *pgconn.PgConn
-	left   atomic.Pointer[context.CancelFunc] // ends a question that nobody waits for any more
+	left   atomic.Pointer[context.CancelFunc] // cancels an abandoned query
 }
 
-// NewClient makes a client for a configuration of pgx that logs in to openGauss:
-// one that gausspgx has prepared. It does not connect.
+// NewClient returns a client for a pgx configuration that gausspgx has prepared for openGauss. It
+// does not connect.
 func NewClient(cfg *pgconn.Config) *Client {
 	return newClient(&logins{ways: []*pgconn.Config{cfg}})
 }
@@ -38,7 +37,7 @@ func newClient(l *logins) *Client {
 	return &Client{logins: l, sem: make(chan struct{}, 1)}
 }
 
-// Close hangs up. The client can be used again.
+// Close closes the connection. The client can be used again.
 func (c *Client) Close() {
 	c.giveUp()
 	c.sem <- struct{}{}
@@ -46,7 +45,7 @@ func (c *Client) Close() {
 	c.drop()
 }
 
-// hangUp is Close where nobody uses the connection, and nothing otherwise.
+// hangUp closes the connection if it is idle, and otherwise does nothing.
 func (c *Client) hangUp() {
 	c.giveUp()
 	select {
@@ -67,17 +66,18 @@ func (c *Client) drop() {
 	c.conn = nil
 }
 
-// giveUp ends a question that nobody waits for any more.
+// giveUp cancels an abandoned query.
 func (c *Client) giveUp() {
 	if end := c.left.Swap(nil); end != nil {
 		(*end)()
 	}
 }
 
-// lookLimit is how long a question goes on that nobody waits for any more.
+// lookLimit is how long an abandoned query may keep running.
 const lookLimit = 10 * time.Second
 
-// look is rows for statements that change nothing. They outlast ctx: see [engine.Outlast].
+// look is like rows, for read-only statements. They keep running after ctx is done; see
+// [engine.Outlast].
 func (c *Client) look(ctx context.Context, sql string) ([][]Row, error) {
 	if err := c.take(ctx); err != nil {
 		return nil, err
@@ -94,8 +94,8 @@ func (c *Client) look(ctx context.Context, sql string) ([][]Row, error) {
 	return all, err
 }
 
-// rows runs statements, in one round trip where there are several, and gives
-// the rows of each. An error of the server keeps the connection.
+// rows runs one or more statements in a single round trip and returns the rows of each. A server
+// error does not close the connection.
 func (c *Client) rows(ctx context.Context, sql string) ([][]Row, error) {
 	if err := c.take(ctx); err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (c *Client) take(ctx context.Context) error {
 	}
 }
 
-// talk is rows for who has taken the connection.
+// talk is like rows, for a caller that already holds the connection.
 func (c *Client) talk(ctx context.Context, sql string) ([][]Row, error) {
 	fresh := c.conn == nil || c.conn.IsClosed()
 	for {
@@ -131,7 +131,7 @@ func (c *Client) talk(ctx context.Context, sql string) ([][]Row, error) {
 			return found, err
 		}
 		c.drop()
-		// A kept connection breaks when the server was started again.
+		// A reused connection fails if the server has restarted.
 		if fresh || ctx.Err() != nil {
 			return nil, err
 		}
@@ -163,7 +163,7 @@ func ask(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]Row, error) 
 	return all, nil
 }
 
-// one runs a statement that gives one row.
+// one runs a statement that returns one row.
 func (c *Client) one(ctx context.Context, sql string) (Row, error) {
 	all, err := c.look(ctx, sql)
 	if err != nil {
@@ -175,7 +175,7 @@ func (c *Client) one(ctx context.Context, sql string) (Row, error) {
 	return all[0][0], nil
 }
 
-// Field gives the value of a field, "" when there is none.
+// Field returns the value of a field, or "" if there is none.
 func (r Row) Field(name string) string {
 	for _, f := range r {
 		if f.Name == name {
@@ -187,7 +187,7 @@ func (r Row) Field(name string) string {
 
 const stateQuery = "SELECT * FROM pg_stat_get_stream_replications()"
 
-// State asks for role and state.
+// State queries role and state.
 func (c *Client) State(ctx context.Context) (HAState, error) {
 	row, err := c.one(ctx, stateQuery)
 	if err != nil {
@@ -196,14 +196,13 @@ func (c *Client) State(ctx context.Context) (HAState, error) {
 	return ReadHAState(row)
 }
 
-// Downstream is a sender and the name of the standby that it feeds.
+// Downstream is a WAL sender and the name of its standby.
 type Downstream struct {
-	Name string // application_name of the standby; empty when it is not known
+	Name string // application_name of the standby; empty if unknown
 	Sender
 }
 
-// Senders asks whom the server feeds. Builds are among them, with the state
-// [SenderBackup].
+// Senders returns the server's WAL senders. Builds are included, with the state [SenderBackup].
 func (c *Client) Senders(ctx context.Context) ([]Downstream, error) {
 	all, err := c.look(ctx, "SELECT * FROM pg_stat_get_wal_senders(); SELECT pid, application_name FROM pg_stat_replication")
 	if err != nil {
@@ -227,8 +226,8 @@ func (c *Client) Senders(ctx context.Context) ([]Downstream, error) {
 	return found, nil
 }
 
-// standbyName takes the name out of "WalSender to Standby[dn2]", which the
-// server makes of it (walsender.cpp: set_application_name).
+// standbyName extracts the standby's name from the server's form "WalSender to Standby[dn2]"
+// (walsender.cpp: set_application_name).
 func standbyName(application string) string {
 	const prefix = "WalSender to "
 	if len(application) < len(prefix) || application[:len(prefix)] != prefix || application[len(application)-1] != ']' {
@@ -242,7 +241,7 @@ func standbyName(application string) string {
 	return application
 }
 
-// Receiver asks who feeds the server; nil when nobody does.
+// Receiver returns the server's WAL receiver, or nil if there is none.
 func (c *Client) Receiver(ctx context.Context) (*Receiver, error) {
 	all, err := c.look(ctx, "SELECT * FROM pg_stat_get_wal_receiver()")
 	if err != nil {
@@ -255,8 +254,8 @@ func (c *Client) Receiver(ctx context.Context) (*Receiver, error) {
 	return &r, err
 }
 
-// Paxos asks what DCF knows. Without DCF it is an error of the server, or an
-// answer without Info.
+// Paxos queries the state of DCF. Without DCF the server returns an error, or a result without
+// Info.
 func (c *Client) Paxos(ctx context.Context) (Paxos, error) {
 	row, err := c.one(ctx, "SELECT * FROM get_paxos_replication_info()")
 	if err != nil {
@@ -265,14 +264,14 @@ func (c *Client) Paxos(ctx context.Context) (Paxos, error) {
 	return ReadPaxos(row)
 }
 
-// Position is how far a server's log is.
+// Position is a server's position in the WAL.
 type Position struct {
-	Term     ha.Term // of the last record that it wrote or applied
-	Received ha.LSN  // flushed by the receiver since it was started; 0 when there was none
-	Applied  ha.LSN  // applied; 0 on a primary that was started as one
+	Term     ha.Term // of the last record that it wrote or replayed
+	Received ha.LSN  // flushed by the receiver since it started; 0 if there was no receiver
+	Applied  ha.LSN  // replayed; 0 on a server that was started as a primary
 }
 
-// Position asks how far the WAL is.
+// Position queries the WAL position.
 func (c *Client) Position(ctx context.Context) (Position, error) {
 	row, err := c.one(ctx, "SELECT pg_last_xlog_receive_location() AS received, term, lsn FROM pg_last_xlog_replay_location()")
 	if err != nil {
@@ -299,7 +298,7 @@ func readPosition(row Row) (p Position, err error) {
 	return p, nil
 }
 
-// WritePosition asks a primary where its WAL ends.
+// WritePosition queries the end of a primary's WAL.
 func (c *Client) WritePosition(ctx context.Context) (ha.LSN, error) {
 	row, err := c.one(ctx, "SELECT pg_current_xlog_location()")
 	if err != nil {
@@ -312,7 +311,7 @@ func (c *Client) WritePosition(ctx context.Context) (ha.LSN, error) {
 	return lsn, nil
 }
 
-// Setting asks what value a parameter has. It says what this session sees.
+// Setting returns the value of a parameter as this session sees it.
 func (c *Client) Setting(ctx context.Context, name string) (string, error) {
 	if !isGucName(name) {
 		return "", fmt.Errorf("opengauss: %q is not a valid parameter name", name)
@@ -324,7 +323,7 @@ func (c *Client) Setting(ctx context.Context, name string) (string, error) {
 	return row[0].Value, nil
 }
 
-// Checkpoint makes the server write out what a stop would have to write.
+// Checkpoint flushes the data that a shutdown would otherwise have to write.
 func (c *Client) Checkpoint(ctx context.Context) error {
 	_, err := c.rows(ctx, "CHECKPOINT")
 	return err

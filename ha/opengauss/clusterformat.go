@@ -19,10 +19,9 @@ const (
 	widthResource = 8
 )
 
-// String writes the tables as "cm_ctl query -Cv" does, with the columns that
-// have a value: addresses (-i), ports (-p), paths (-d), zones (-z ALL). Servers
-// of one group stand on one line. Without tables it writes what "gs_om -t
-// status" does.
+// String formats the tables like "cm_ctl query -Cv", with the columns that have values: addresses
+// (-i), ports (-p), paths (-d) and zones (-z ALL). The servers of one group share a line. Without
+// tables it uses the format of "gs_om -t status".
 func (s ClusterStatus) String() string {
 	var b strings.Builder
 	if len(s.CMServers)+len(s.ETCD)+len(s.Resources)+len(s.Datanodes) == 0 {
@@ -65,8 +64,7 @@ func (s ClusterStatus) fields(b *strings.Builder) {
 	}
 }
 
-// widest gives the length of the longest text, at least least, and 0 when all
-// are empty and least is 0.
+// widest returns the length of the longest text, or least if that is greater.
 func widest[T any](list []T, least int, text func(T) string) int {
 	w := least
 	for _, v := range list {

@@ -13,13 +13,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// ClusterState is the state of a whole cluster in the words of CM and OM.
+// ClusterState is the state of a whole cluster as CM and OM report it.
 type ClusterState string
 
 // The states.
 const (
 	ClusterStateNormal         ClusterState = "Normal"
-	ClusterStateDegraded       ClusterState = "Degraded"    // some member is not well
+	ClusterStateDegraded       ClusterState = "Degraded"    // a member is unhealthy
 	ClusterStateUnavailable    ClusterState = "Unavailable" // there is not exactly one healthy primary
 	ClusterStateStarting       ClusterState = "Starting"
 	ClusterStateRedistributing ClusterState = "Redistributing"
@@ -32,18 +32,18 @@ type ClusterStatus struct {
 	Name           string // only "gs_om -t status" without --detail
 	State          ClusterState
 	Redistributing bool
-	Balanced       *bool // every primary is where it was installed; nil when it is not shown
+	Balanced       *bool // every primary is on its original node; nil if not shown
 	CurrentAZ      string
-	IsPaused       bool // CM only watches
+	IsPaused       bool // CM monitors but does not act
 	CMServers      []Manager
 	ETCD           []Manager
-	Resources      []Manager // DSS and others that CM keeps
+	Resources      []Manager // DSS and other resources that CM manages
 	Datanodes      []Datanode
 	Extra          Row      // other "name : value" lines
-	Log            []string // other lines, as "(no need to switchover datanodes)"
+	Log            []string // other lines, such as "(no need to switchover datanodes)"
 }
 
-// Manager is a server of CM or etcd, or a resource that CM keeps.
+// Manager is a CM or etcd server, or a resource that CM manages.
 type Manager struct {
 	AZ       string
 	NodeID   int
@@ -67,7 +67,7 @@ type Datanode struct {
 	Static StaticRole
 	Role   ClusterRole
 	State  DBState
-	Detail string // in brackets behind the state: a percentage or the reason of "Need repair"
+	Detail string // the text in brackets after the state: a percentage, or the reason for "Need repair"
 	Group  int    // line of the table; servers on one line are one replication group
 }
 
@@ -85,15 +85,15 @@ const (
 // ClusterRole is the role that a server has, as CM or OM sees it.
 type ClusterRole string
 
-// Roles that are none of [ParseRole]'s.
+// Roles that [ParseRole] does not accept.
 const (
-	ClusterRoleDown    ClusterRole = "Down" // CM does not know; the process may live
+	ClusterRoleDown    ClusterRole = "Down" // unknown to CM; the process may still be running
 	ClusterRoleDeleted ClusterRole = "Deleted"
 	ClusterRoleOffline ClusterRole = "Offline"
 )
 
-// Role gives the role in this package's words. OM shows only the first word of
-// a role: "Main", "Cascade".
+// Role converts the role to an ha.Role. OM shows only the first word of a role, such as "Main" or
+// "Cascade".
 func (r ClusterRole) Role() ha.Role {
 	switch r {
 	case "Main":
@@ -104,7 +104,7 @@ func (r ClusterRole) Role() ha.Role {
 	return PeerRole(r).Role()
 }
 
-// The tables by title, blanks inside folded.
+// The table titles, with inner whitespace collapsed.
 const (
 	tableCM       = "CMServer State"
 	tableETCD     = "ETCD State"
@@ -113,10 +113,9 @@ const (
 	tableDatanode = "Datanode State"
 )
 
-// ParseClusterStatus reads the output. Columns are told apart by their form,
-// because the tools compute their widths. The error wraps [ErrFormat] when
-// there is no cluster state or a line of a table is not whole. The blocks of
-// "cm_ctl query -v" without -C are another format, which it refuses.
+// ParseClusterStatus parses the output. It recognizes columns by their content, because the tools
+// compute their widths. The error wraps [ErrFormat] if the cluster state is missing or a table line
+// is incomplete. The block format of "cm_ctl query -v" without -C is rejected.
 //
 // Source: CM's ctl_query.cpp and ctl_query_base.cpp; DbClusterInfo.py of OM.
 func ParseClusterStatus(output string) (ClusterStatus, error) {
@@ -152,7 +151,7 @@ func (p *clusterParser) line(line string) error {
 	case p.isTable():
 		titles := titlesOf(text)
 		if titles == nil && p.header == nil && (strings.HasPrefix(text, "node ") || strings.HasPrefix(text, "AZ ")) {
-			titles = strings.Fields(strings.Split(text, "|")[0]) // one with titles that are new
+			titles = strings.Fields(strings.Split(text, "|")[0]) // a header with unknown titles
 		}
 		if titles != nil {
 			if p.header == nil {
@@ -171,9 +170,8 @@ func (p *clusterParser) line(line string) error {
 	return nil
 }
 
-// titlesOf reads the header of a table, nil when a line is none. The columns are as
-// wide as their longest value, so titles can touch. Those of a line that was folded
-// come again.
+// titlesOf parses a table header, and returns nil if the line is not one. Columns are as wide as
+// their longest value, so titles can run together. The titles repeat in a wrapped line.
 func titlesOf(text string) []string {
 	var titles []string
 	for rest := strings.NewReplacer(" ", "", "|", "").Replace(text); rest != ""; {
@@ -216,11 +214,11 @@ func (p *clusterParser) tableLine(line, text string) error {
 		*list = append(*list, m)
 		return nil
 	}
-	if n := len(p.s.Datanodes); n > 0 && strings.HasPrefix(text, "|") { // folded before the bar
+	if n := len(p.s.Datanodes); n > 0 && strings.HasPrefix(text, "|") { // the line was wrapped before the bar
 		p.group = p.s.Datanodes[n-1].Group
 	}
 	for _, part := range strings.Split(text, "|") {
-		if strings.TrimSpace(part) == "" { // the line was folded here
+		if strings.TrimSpace(part) == "" { // the line was wrapped here
 			continue
 		}
 		d, err := p.datanode(strings.Fields(part))
@@ -230,7 +228,7 @@ func (p *clusterParser) tableLine(line, text string) error {
 		d.Group = p.group
 		p.s.Datanodes = append(p.s.Datanodes, d)
 	}
-	if !strings.HasSuffix(text, "|") { // else its group goes on in the next line
+	if !strings.HasSuffix(text, "|") { // otherwise the group continues on the next line
 		p.group++
 	}
 	return nil
@@ -287,7 +285,7 @@ func (w *words) number(what string) (int, error) {
 	return int(n), nil
 }
 
-// node reads what every line begins with: [az] node_id node_name [node_ip].
+// node parses the start of every line: [az] node_id node_name [node_ip].
 func (p *clusterParser) node(w *words, az *string, id *int, name, ip *string) (err error) {
 	if len(*w) > 0 && strings.Trim((*w)[0], "0123456789") != "" {
 		*az = w.next()
@@ -327,8 +325,8 @@ func (p *clusterParser) datanode(w words) (d Datanode, err error) {
 	if err := p.node(&w, &d.AZ, &d.NodeID, &d.Node, &d.IP); err != nil {
 		return d, err
 	}
-	// OM writes the port, with a header of its own, before the instance id; CM
-	// writes it behind, without.
+	// OM prints the port before the instance ID, with a header. CM prints it afterwards, without
+	// one.
 	if slices.Contains(p.header, "port") {
 		if d.Port, err = w.number("port"); err != nil {
 			return d, err
@@ -368,7 +366,7 @@ func (p *clusterParser) datanode(w words) (d Datanode, err error) {
 	return d, nil
 }
 
-// Primaries gives the datanodes that are primary, in the order of the table.
+// Primaries returns the primary datanodes in table order.
 func (s ClusterStatus) Primaries() []Datanode {
 	var found []Datanode
 	for _, d := range s.Datanodes {
@@ -379,7 +377,7 @@ func (s ClusterStatus) Primaries() []Datanode {
 	return found
 }
 
-// yesNo is how the tools write a bool.
+// yesNo formats a bool as the tools do.
 func yesNo(b bool) string {
 	if b {
 		return "Yes"

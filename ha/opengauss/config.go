@@ -26,106 +26,102 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// Config says where a member's database is and how it is run. The zero value
-// of an optional field means the default in its comment.
+// Config describes a member's database and how to run it. The zero value of an optional field
+// selects the default in its comment.
 type Config struct {
-	Member  ha.MemberID // required; standbys are known to their primary by it
+	Member  ha.MemberID // required; the name by which the primary knows this standby
 	DataDir string      // required; absolute. Created by Init and by Rejoin
 
-	// Host is the IP address under which the other members reach the server;
-	// openGauss compares addresses as text, so a name will not do. Default
-	// 127.0.0.1.
+	// Host is the IP address at which the other members reach the server. A host name does not
+	// work, because openGauss compares addresses as text. Default 127.0.0.1.
 	Host string
-	// Port is where clients connect; required, 1 to 65530. The server also
-	// takes Port+1, for replication.
+	// Port is the port for clients; required, 1 to 65530. The server also uses Port+1 for
+	// replication.
 	Port int
 	// Listen is the value of listen_addresses. Default Host.
 	Listen string
 
-	// Peers are the other members, at most 8: the server needs a channel to each
-	// before it can send them its WAL. Another upstream that Follow is given gets
-	// a channel that is free.
+	// Peers are the other members, at most 8. The server needs a channel to a member before it can
+	// send WAL to it. If Follow is given an upstream that is not a peer, it uses a free channel.
 	Peers []Peer
 
-	// OtherCluster are the members of another cluster that follows this one, or that
-	// this one follows: the addresses of their servers, IP:port, at most 8. This
-	// member lets them fetch its WAL, by the server's channels to another cluster
-	// (cross_cluster_replconninfoN), and their engines ask what it is. Both clusters
-	// need it, with the same User and Password. Whom this one follows at the moment
-	// package ha says. A primary waits for all its channels before it removes WAL,
-	// and of another cluster one member streams at a time: with more than one here
-	// it keeps max_size_for_xlog_prune of WAL.
+	// OtherCluster lists the servers (IP:port, at most 8) of another cluster that follows this one
+	// or that this one follows. This member lets them fetch its WAL through its cross-cluster
+	// channels (cross_cluster_replconninfoN), and lets their engines query its role. Both clusters
+	// need the setting, and the same User and Password. Package ha decides which server this member
+	// currently follows. A primary waits for all of its channels before it removes WAL, but only
+	// one member of another cluster streams at a time, so with more than one entry the primary
+	// retains max_size_for_xlog_prune of WAL.
 	OtherCluster []string
 
-	// Home is the installation, $GAUSSHOME. Default: the variable's value.
+	// Home is the installation directory. Default: the value of $GAUSSHOME.
 	Home string
-	// OSUser is whom the server runs as when this process is root; openGauss
-	// refuses to be root. Default omm, or nobody where there is no such user. Must
-	// be empty or the current user when this process is not root.
+	// OSUser is the user that runs the server if this process is root, because openGauss refuses to
+	// run as root. Default omm, or nobody if that user does not exist. If this process is not root,
+	// it must be empty or the current user.
 	OSUser string
 
-	// RunDir is a directory beside the data directory for what must outlive it:
-	// the claim, the log of the server's start, the Unix socket. Default DataDir +
-	// ".run".
+	// RunDir is a directory next to the data directory for files that must outlive it: the claim,
+	// the startup log and the Unix socket. Default DataDir + ".run".
 	RunDir string
 
-	// SavedWAL says where Rejoin saves the WAL that the upstream lacks, and how much of it.
+	// SavedWAL sets where Rejoin saves the WAL that the upstream lacks, and how much of it.
 	SavedWAL ha.WALSaving
 
-	// User and Password are for the sessions of the engines with each other's
-	// servers, over Host and Port, and are the same on all members. Init makes the
-	// user, a system administrator. Without a password no member can be asked what it
-	// is. In a database that somebody else has made, create the user: openGauss lets
-	// its first user in from the server's own machine alone. Default gausskit, or
-	// the operating system's user where Host is 127.0.0.1 or ::1.
+	// User and Password are the account with which the engines connect to each other's servers at
+	// Host and Port. They must be the same on all members. Init creates the user as a system
+	// administrator. Without a password, other members cannot be queried for their role. In a
+	// database that Init did not create, create the user yourself, because openGauss admits its
+	// initial user only from the server's own machine. Default gausskit, or the operating system
+	// user if Host is 127.0.0.1 or ::1.
 	//
-	// Into its own server the engine comes over the Unix socket, as the operating
-	// system's user, who is openGauss's first user and needs no password there.
+	// The engine connects to its own server over the Unix socket as the operating system user, who
+	// is openGauss's initial user and needs no password there.
 	User     string
 	Password Secret
 
-	// DCF says that the database elects its primary by itself: every member is
-	// started as a standby, and the engine only asks for an election.
+	// DCF states that the database elects its primary itself. Every member starts as a standby, and
+	// the engine only requests elections.
 	DCF bool
 
-	// Parameters are further settings of the server, such as shared_buffers, the
-	// same on all members. What the engine manages is refused. [Engine.SetParameters]
-	// changes them while the server runs.
+	// Parameters are additional server settings, such as shared_buffers, and must be the same on
+	// all members. Settings that the engine manages are rejected. [Engine.SetParameters] changes
+	// them while the server is running.
 	Parameters map[string]string
 
-	// Access are rules of pg_hba.conf for clients, such as
-	// "host orders app 10.0.0.0/8 sha256", the same on all members. The first one that
-	// fits a client decides. [Engine.SetAccess] changes them while the server runs.
+	// Access lists pg_hba.conf rules for clients, such as "host orders app 10.0.0.0/8 sha256", and
+	// must be the same on all members. The first matching rule applies. [Engine.SetAccess] changes
+	// them while the server is running.
 	Access []string
 
-	// Setup gives what Init runs in a new database before anybody can connect, to make
-	// roles and databases. When it fails, Init has, and leaves no data. Members that begin
-	// at the same time may each call it; what counts is the database that the cluster is
-	// made of.
+	// Setup returns the scripts that Init runs in a new database before any client can connect, for
+	// example to create roles and databases. If it fails, Init fails and leaves no data. Members
+	// that start at the same time may each call it, but only one of their databases becomes the
+	// cluster's.
 	Setup func(ctx context.Context) ([]Script, error)
 
-	// InitOptions are further options of gs_initdb, such as --locale=C.
+	// InitOptions are additional options for gs_initdb, such as --locale=C.
 	InitOptions []string
 
-	// Release is what a server counts as whose own release package release does
-	// not know: a vendor's build, or one that came out later. Servers of releases
-	// that it knows count as what they are. Parameters that no release has are
-	// left to an unknown server to judge. Default: it is refused.
+	// Release is the release to assume for a server that package release does not know, such as a
+	// vendor's build or a newer release. It has no effect on known releases. Parameters that no
+	// known release has are passed to an unknown server unchecked. Default: an unknown server is
+	// rejected.
 	Release release.Release
 
-	// ReadRecord reads the WAL of a stopped server. Default ReadRecord: the
-	// WAL is in pg_xlog. Where it is elsewhere (shared storage), give another.
+	// ReadRecord reads the WAL of a stopped server. Default ReadRecord, which reads pg_xlog. Set
+	// another function if the WAL is elsewhere (shared storage).
 	ReadRecord func(dataDir string, at ha.LSN) (LogRecord, error)
 
-	// Progress is called with the progress of copies. It must be quick.
+	// Progress is called with the progress of copies. It must return quickly.
 	Progress func(BuildProgress)
 
-	// Logger tells what the engine does. Default: silent.
+	// Logger receives the engine's log messages. Default: no logging.
 	Logger *zap.Logger
 }
 
-// Script is statements that Config.Setup has run in a database, one after the other. They
-// may hold passwords.
+// Script is a list of statements from Config.Setup, which run in order in one database. They may
+// contain passwords.
 type Script struct {
 	Database   string // postgres when empty
 	Statements []Secret
@@ -135,12 +131,12 @@ type Script struct {
 type Peer struct {
 	Member ha.MemberID
 	Host   string // IP address
-	Port   int    // where clients connect
+	Port   int    // port for clients
 }
 
 func (p Peer) address() string { return net.JoinHostPort(p.Host, strconv.Itoa(p.Port)) }
 
-// maxPort leaves room for the ports that are derived.
+// maxPort leaves room for the derived ports.
 const maxPort = 65530
 
 func (p Peer) endpoint() (replconn.Endpoint, error) {
@@ -154,8 +150,7 @@ func (p Peer) endpoint() (replconn.Endpoint, error) {
 	return replconn.DeriveEndpoint(host, uint16(p.Port))
 }
 
-// withDefaults fills in what was left empty, except what depends on the
-// machine.
+// withDefaults fills in empty fields, except those that depend on the machine.
 func (c Config) withDefaults() Config {
 	set := func(s *string, v string) {
 		if *s == "" {
@@ -188,13 +183,13 @@ func (c Config) withDefaults() Config {
 
 func (c Config) self() Peer { return Peer{c.Member, c.Host, c.Port} }
 
-// maxSocketPath is what fits into sockaddr_un on Linux, with its final zero.
+// maxSocketPath is the longest path that fits in sockaddr_un on Linux with its terminating NUL.
 const maxSocketPath = 107
 
 func (c Config) socketPath() string { return filepath.Join(c.RunDir, ".s.PGSQL."+strconv.Itoa(c.Port)) }
 
-// Validate reports all problems that can be seen without looking at the
-// machine, one per line, each with the field, its value and the rule.
+// Validate reports all problems that can be found without inspecting the machine, one per line,
+// each with the field, its value and the rule.
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	v := &problems{}
@@ -264,7 +259,7 @@ func (c Config) validatePeers(v *problems) {
 	}
 }
 
-// settingName is how the server's settings are named.
+// settingName matches the name of a server setting.
 var settingName = regexp.MustCompile(`^[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?$`) // read-only
 
 var userName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`) // read-only
@@ -293,7 +288,7 @@ func (c Config) validateParameters(v *problems) {
 	}
 }
 
-// problems collects what is wrong with a configuration.
+// problems collects the errors in a configuration.
 type problems struct{ list []error }
 
 func (p *problems) add(field, format string, args ...any) {
@@ -322,7 +317,7 @@ func (p *problems) peer(field string, peer Peer) {
 	}
 }
 
-// peerAt finds the peer with an address, and makes one of another upstream.
+// peerAt returns the peer at an upstream's address, or builds a Peer for an unknown upstream.
 func (c Config) peerAt(up ha.Upstream) (Peer, error) {
 	host, text, err := net.SplitHostPort(up.Address)
 	if err != nil {
@@ -342,7 +337,7 @@ func (c Config) peerAt(up ha.Upstream) (Peer, error) {
 	return p, nil
 }
 
-// memberAt names the member that has an address, "" when none is known.
+// memberAt returns the member at an address, or "" if none is known.
 func (c Config) memberAt(address string) ha.MemberID {
 	for _, p := range append(slices.Clone(c.Peers), c.self()) {
 		if p.address() == address {

@@ -18,36 +18,35 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// ConnMode says from whom a standby may receive.
+// ConnMode restricts the upstreams from which a standby may stream.
 type ConnMode int32
 
 // The modes, with the server's numbers (knl_instance.h: connection_mode). CM's
 // messages count from 1.
 const (
 	ConnAny       ConnMode = iota // tries all its channels in turn
-	ConnOnly                      // one upstream alone; CM calls it lock2
-	ConnForbidden                 // nobody: its WAL cannot grow any more; CM calls it lock1
+	ConnOnly                      // only one upstream; CM calls it lock2
+	ConnForbidden                 // no upstream, so its WAL cannot grow; CM calls it lock1
 	numConnModes
 )
 
 var connModes = [numConnModes]string{"polling_connection", "specify_connection", "prohibit_connection"} // read-only
 
-// String gives the server's word.
+// String returns the server's name for the mode.
 func (m ConnMode) String() string { return enum.Name(m, connModes[:]) }
 
-// ConnLock is whom a standby may receive from. The server keeps it in
-// disable_conn_file in the data directory and obeys it in whatever role it is:
-// forbidden means that no receiver is started. What is locked stays so across
-// restarts and promotions, with one reservation: a server that starts reads the
-// file only when its first receiver has connected. That one can have gone to any
-// channel; it takes no WAL from whom it may not.
+// ConnLock restricts the upstreams from which a standby may stream. The server stores it in
+// disable_conn_file in the data directory and obeys it in every role; when streaming is forbidden,
+// it starts no receiver. The lock persists across restarts and promotions, with one caveat: a
+// starting server reads the file only after its first receiver has connected. That receiver may
+// connect to any channel, but accepts no WAL from a forbidden upstream.
 //
-// Source: postmaster.cpp (disable_conn, set_disable_conn_mode), walreceiver.cpp
-// (WalReceiverMain, RefuseConnect), walreceiverfuncs.cpp (SetWalRcvConninfo).
+// Source: postmaster.cpp (disable_conn, set_disable_conn_mode), walreceiver.cpp (WalReceiverMain,
+// RefuseConnect), walreceiverfuncs.cpp (SetWalRcvConninfo).
 type ConnLock struct {
 	Mode ConnMode
-	Host netip.Addr // of the only upstream, as "remotehost" of a channel has it; host names cannot be used
-	Port uint16     // its HA port, as "remoteport" of a channel has it
+	Host netip.Addr // the only upstream, as in a channel's "remotehost"; host names cannot be used
+	Port uint16     // its HA port, as in a channel's "remoteport"
 }
 
 // ConnLockFile is the name of the file in the data directory.
@@ -70,8 +69,8 @@ func (l ConnLock) check() error {
 	return nil
 }
 
-// ParseConnLock reads the bytes of the file. A file of another length ends each
-// receiver that reads it. Errors wrap [ErrFormat].
+// ParseConnLock parses the file's content. A file of the wrong length terminates every receiver
+// that reads it. Errors wrap [ErrFormat].
 func ParseConnLock(b []byte) (ConnLock, error) {
 	if len(b) != connLockSize {
 		return ConnLock{}, fmt.Errorf("%w: %s: %d bytes, want %d", ErrFormat, ConnLockFile, len(b), connLockSize)
@@ -92,7 +91,7 @@ func ParseConnLock(b []byte) (ConnLock, error) {
 	return l, nil
 }
 
-// MarshalBinary gives the file's bytes.
+// MarshalBinary returns the file's content.
 func (l ConnLock) MarshalBinary() ([]byte, error) {
 	if err := l.check(); err != nil {
 		return nil, err
@@ -106,16 +105,16 @@ func (l ConnLock) MarshalBinary() ([]byte, error) {
 	return b, nil
 }
 
-// ConnLockState is what read_disable_conn_file() gives.
+// ConnLockState is the result of read_disable_conn_file().
 type ConnLockState struct {
 	ConnLock
-	// RedoDone says that a standby without upstream has applied all WAL that it
-	// has; false while it is connected.
+	// RedoDone reports that a standby without an upstream has replayed all of its WAL. It is false
+	// while the standby is connected.
 	RedoDone bool
 }
 
-// ConnLock asks for the lock in force. The server answers only when
-// replconninfo1 begins with localhost and localport.
+// ConnLock queries the current lock. The server responds only if replconninfo1 starts with
+// localhost and localport.
 func (c *Client) ConnLock(ctx context.Context) (ConnLockState, error) {
 	row, err := c.one(ctx, "SELECT * FROM read_disable_conn_file()")
 	if err != nil {
@@ -157,20 +156,19 @@ func readConnLock(row Row) (ConnLockState, error) {
 	return s, nil
 }
 
-// nobody is an upstream that no channel has. A standby that may receive from it
-// alone hangs up on any other.
+// nobody is a lock on an upstream that is in no channel. A standby with this lock disconnects from
+// every real upstream.
 var nobody = ConnLock{Mode: ConnOnly, Host: netip.IPv4Unspecified(), Port: 1} // read-only
 
-// isDeaf reports whether a lock lets a standby receive from nobody.
+// isDeaf reports whether a lock prevents a standby from streaming at all.
 func (l ConnLock) isDeaf() bool { return l.Mode == ConnForbidden || l == nobody }
 
-// Lock says whom the standby may receive from, and returns when the server has
-// written it down. A standby that receives from somebody else is disconnected.
+// Lock sets the upstreams from which the standby may stream, and returns when the server has saved
+// the lock. A standby that is streaming from another upstream is disconnected.
 //
-// To forbid all is granted only to a standby without upstream that has applied
-// what it has. So one that has an upstream is made to hang up first; when ctx ends
-// before the lock is granted, the result is uncertain, and it can be that the standby
-// receives from nobody already.
+// The server grants a lock that forbids all upstreams only if the standby has no upstream and has
+// replayed all of its WAL. A connected standby is therefore disconnected first. If ctx is done
+// before the lock is granted, the result is uncertain, and the standby may already be disconnected.
 func (c *Client) Lock(ctx context.Context, l ConnLock) error {
 	if err := l.check(); err != nil {
 		return err
@@ -181,7 +179,7 @@ func (c *Client) Lock(ctx context.Context, l ConnLock) error {
 	return c.disableConn(ctx, l)
 }
 
-// disableConn asks for a lock once.
+// disableConn requests a lock once.
 func (c *Client) disableConn(ctx context.Context, l ConnLock) error {
 	host, port := "", 0
 	if l.Mode == ConnOnly {
@@ -197,29 +195,28 @@ func (c *Client) disableConn(ctx context.Context, l ConnLock) error {
 	return fmt.Errorf("opengauss: %s: %w", l.Mode, err)
 }
 
-// forbid lets the standby receive from nobody.
+// forbid stops the standby from streaming from any upstream.
 //
-// A standby that has no upstream says that redo is done, and 50 ms later has its
-// next receiver started, again and again. "Redo done" is taken back when one has
-// connected (xlog.cpp: XLogPageRead; walreceiver.cpp: WalReceiverMain). A lock that
-// is granted while a receiver starts ends that one before it has noted that it
-// runs, and the server waits for it for 3 to 5 s before it starts another
-// (walreceiverfuncs.cpp: WalRcvInProgress). So the lock is asked for as soon as redo
-// is seen to become done; where it was done before, between returns at a moment when
-// no receiver is about to start.
+// A standby without an upstream repeats a cycle: it reports that redo is done, and starts its next
+// receiver 50 ms later. "Redo done" is cleared when a receiver connects (xlog.cpp: XLogPageRead;
+// walreceiver.cpp: WalReceiverMain). A lock granted while a receiver is starting terminates that
+// receiver before it has registered as running, and the server then waits 3 to 5 s before it starts
+// another (walreceiverfuncs.cpp: WalRcvInProgress). So forbid requests the lock as soon as it sees
+// redo become done. If redo was already done, it calls between, which returns at a moment when no
+// receiver is about to start.
 //
-// Before redo is done, recovery reads the end of its WAL ten times, and sleeps for
-// 100 ms after each (xlog.cpp: ReadRecord). A signal ends such a sleep: wake sends one, or
-// reports that it cannot, and then the server reads its configuration again. Two are left
-// alone: a signal that comes when redo is done would shorten those 50 ms. Recovery that has
-// read nothing new since it last did so does not do it again, and then the first signal may
-// come too late already. So after hanging up on an upstream that lives, the moment after a
-// signal is left to between, too. Where the upstream is dead it is not: each receiver more
-// that is turned away at once can hold up a promotion (walreceiverfuncs.cpp: KillWalRcvWriter).
+// Before redo is done, recovery reads the end of its WAL ten times and sleeps for 100 ms after each
+// read (xlog.cpp: ReadRecord). A signal interrupts such a sleep. wake sends one; if it reports that
+// it cannot, the server is made to reload its configuration instead. Two sleeps are left
+// uninterrupted, because a signal that arrives once redo is done would shorten the 50 ms. Recovery
+// skips the sleeps if it has read nothing new since the last time, and then even the first signal
+// may be too late. After disconnecting from a live upstream, forbid therefore also calls between
+// after a signal. It does not do so if the upstream is dead, because each additional receiver that
+// is rejected immediately can delay a promotion (walreceiverfuncs.cpp: KillWalRcvWriter).
 func (c *Client) forbid(ctx context.Context, between func(context.Context), wake func() bool) error {
 	const (
 		look      = 2 * time.Millisecond
-		hangAgain = 100 * time.Millisecond // one that has connected since
+		hangAgain = 100 * time.Millisecond // for a receiver that has connected since
 		justNow   = 25 * time.Millisecond  // half of the time to the next receiver
 		wakeAgain = 10 * time.Millisecond
 		mostWakes = 8
@@ -235,7 +232,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 		case err == nil && !s.RedoDone:
 			undone = asked
 			switch r, err := c.Receiver(ctx); {
-			case err != nil: // it is asked again
+			case err != nil: // retried in the next iteration
 			case r != nil && time.Since(hungUp) > hangAgain:
 				hungUp, wakes = time.Now(), 0
 				if err := c.disableConn(ctx, nobody); err != nil {
@@ -251,7 +248,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 					return fmt.Errorf("opengauss: wake up recovery: %w", err)
 				}
 			}
-		default: // a server without channels does not say
+		default: // a server without channels does not report its lock
 			if time.Since(undone) > justNow || !hungUp.IsZero() && woken.After(undone) {
 				between(ctx)
 			}
@@ -266,8 +263,7 @@ func (c *Client) forbid(ctx context.Context, between func(context.Context), wake
 	}
 }
 
-// isNotRedone reports whether the server wants to be asked again (postmaster.cpp:
-// disable_conn).
+// isNotRedone reports whether the server asks the caller to retry (postmaster.cpp: disable_conn).
 func isNotRedone(err error) bool {
 	var answer *pgconn.PgError
 	return errors.As(err, &answer) && strings.Contains(answer.Message, "could not add lock when DN is not redo all xlog")

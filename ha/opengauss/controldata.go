@@ -15,17 +15,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// ControlData is what "pg_controldata" prints about a data directory, or about
-// the data volume group of a shared-storage cluster.
+// ControlData is the output of "pg_controldata" for a data directory, or for the data volume group
+// of a shared-storage cluster.
 //
-// openGauss selects no new timeline when it promotes: Timeline and
-// DatabaseTimeline say nothing about divergence.
+// openGauss does not switch timelines at a promotion, so Timeline and DatabaseTimeline do not
+// indicate divergence.
 type ControlData struct {
 	ControlVersion   uint64
 	CatalogVersion   uint64
 	SystemID         uint64 // the same on all members of a cluster
 	State            ControlState
-	Modified         time.Time // wall clock of the machine, taken as UTC: the output names no zone
+	Modified         time.Time // the machine's wall clock, read as UTC because the output has no zone
 	Checkpoint       ha.LSN
 	PriorCheckpoint  ha.LSN
 	Redo             ha.LSN // where replay would begin
@@ -65,8 +65,8 @@ type ControlData struct {
 	Warnings         []string
 }
 
-// ControlState is the state of a database in its control file. While the
-// server runs it is that of the last checkpoint.
+// ControlState is the database state in the control file. While the server is running, it is the
+// state at the last checkpoint.
 type ControlState string
 
 // The states (pg_controldata.cpp: dbState).
@@ -77,11 +77,11 @@ const (
 	ControlShuttingDown     ControlState = "shutting down"
 	ControlCrashRecovery    ControlState = "in crash recovery"
 	ControlArchiveRecovery  ControlState = "in archive recovery" // a standby
-	ControlProduction       ControlState = "in production"       // a primary, also one that was killed
+	ControlProduction       ControlState = "in production"       // a primary, even one that was killed
 )
 
-// ErrChecksum is the error for a control file whose checksum does not fit its
-// content: pg_controldata prints a warning and exits 0.
+// ErrChecksum means that the control file's checksum does not match its content. pg_controldata
+// only prints a warning and exits 0.
 var ErrChecksum = errors.New("opengauss: control file checksum mismatch")
 
 func controlColumns() []column[ControlData] {
@@ -128,7 +128,7 @@ func controlColumns() []column[ControlData] {
 	}
 }
 
-// The words of pg_controldata, in the order of their numbers.
+// The strings that pg_controldata prints, in numeric order.
 var (
 	clusterStatusTexts = [...]string{"in on-demand build", "in on-demand redo", "normal"} // read-only
 	runModeTexts       = [...]string{"primary cluster", "standby cluster"}                // read-only
@@ -145,26 +145,24 @@ func reformColumns() []column[dms.Control] {
 	}
 }
 
-// isReformRequired names what every release prints; 5.0.0 prints no more.
+// isReformRequired reports whether every release prints the field. 5.0.0 prints no others.
 func isReformRequired(name string) bool {
 	return name == "Stable instances list" || name == "Primary instance ID"
 }
 
-// controlTitle and reformTitle stand before the two parts when there are two.
+// controlTitle and reformTitle head the two parts of the output, if it has both.
 const (
 	controlTitle = "pg_control data"
 	reformTitle  = "reformer data (last page id 64)"
 	controlPad   = 38
 )
 
-// ParseControlData reads the output of pg_controldata for one instance: with
-// shared storage, releases 5.0 to 6.0 print every instance unless -I names one.
-// A file whose checksum
-// does not fit is returned with an error that wraps [ErrChecksum]; other errors
-// wrap [ErrFormat].
+// ParseControlData parses the output of pg_controldata for one instance. With shared storage,
+// releases 5.0 to 6.0 print every instance unless -I selects one. On a checksum mismatch it returns
+// the data together with an error that wraps [ErrChecksum]. Other errors wrap [ErrFormat].
 func ParseControlData(output string) (ControlData, error) {
 	var d ControlData
-	parts := map[bool]Row{} // by whether it is of the reform page
+	parts := map[bool]Row{} // keyed by whether the part is the reform page
 	inReform, inWarning := false, false
 	for line := range strings.Lines(plain(output)) {
 		line = strings.TrimSpace(line)
@@ -189,7 +187,7 @@ func ParseControlData(output string) (ControlData, error) {
 		columns := slices.DeleteFunc(reformColumns(), func(c column[dms.Control]) bool {
 			return !isReformRequired(c.name) && !slices.ContainsFunc(rows, func(f Field) bool { return f.Name == c.name })
 		})
-		d.Reform = &dms.Control{State: dms.ClusterNormal} // where the release has no word for it
+		d.Reform = &dms.Control{State: dms.ClusterNormal} // the default for releases that do not print the state
 		if err := readRow("pg_controldata", columns, rows, d.Reform, &d.Extra); err != nil {
 			return ControlData{}, err
 		}
@@ -202,8 +200,7 @@ func ParseControlData(output string) (ControlData, error) {
 	return d, nil
 }
 
-// String writes the output of pg_controldata as release 7.0 does, without its
-// warnings.
+// String formats the data like pg_controldata of release 7.0, without its warnings.
 func (d ControlData) String() string {
 	var b strings.Builder
 	if d.Reform != nil {
@@ -234,8 +231,8 @@ func uintColumn[T any, U ~uint32 | ~uint64](name string, at func(*T) *U) column[
 	}, func(v *T) string { return strconv.FormatUint(uint64(*at(v)), 10) }}
 }
 
-// timeColumn reads a time as C prints it. pg_controldata goes by the language of
-// its user: another form costs this field alone, and a warning says so.
+// timeColumn parses a time in the C locale. pg_controldata uses its user's locale; with another
+// format only this field is lost, and a warning is added.
 func timeColumn(name string, at func(*ControlData) *time.Time) column[ControlData] {
 	return column[ControlData]{name, func(d *ControlData, s string) error {
 		t, err := time.Parse(time.ANSIC, s)

@@ -24,16 +24,15 @@ import (
 
 // Files in the run directory.
 const (
-	// brokenMarker stands there while the data directory is between two states:
-	// made, rewound, or copied.
+	// brokenMarker exists while the data directory is being created, rewound or copied.
 	brokenMarker = "incomplete"
-	// builtMarker stands there from the end of a build to the first start: the
-	// control file of such data is the primary's.
+	// builtMarker exists from the end of a build until the first start. In that time the control
+	// file is still the primary's.
 	builtMarker  = "built"
 	upstreamFile = "upstream.json"
 )
 
-// dataState looks at the data directory.
+// dataState inspects the data directory.
 func (e *Engine) dataState() (ha.DataState, error) {
 	names, state, err := engine.Entries(e.cfg.DataDir, func() bool { return true })
 	if state == ha.DataNone && err == nil {
@@ -49,7 +48,7 @@ func (e *Engine) dataState() (ha.DataState, error) {
 		return ha.DataUnknown, err
 	}
 	if why, _ := e.isMarked(brokenMarker); why == initMark {
-		return ha.DataNone, nil // half a new database is worth no more than nothing
+		return ha.DataNone, nil // a partly initialized database counts as no data
 	}
 	control, err := engine.Exists(e.path(controlFile))
 	switch {
@@ -57,7 +56,7 @@ func (e *Engine) dataState() (ha.DataState, error) {
 		return ha.DataUnknown, err
 	case broken || slices.Contains(names, buildMarker):
 		return ha.DataBroken, nil
-	case control && slices.Contains(names, "pg_xlog") && slices.Contains(names, "pg_csnlog"): // openGauss alone has both
+	case control && slices.Contains(names, "pg_xlog") && slices.Contains(names, "pg_csnlog"): // only openGauss has both
 		return ha.DataPresent, nil
 	case e.damagedOwn(names):
 		return ha.DataPresent, nil
@@ -93,7 +92,7 @@ func (e *Engine) usable() error {
 	return e.repairPermissions()
 }
 
-// leftRole says as what the data was left.
+// leftRole returns the role in which the data was last used.
 func (e *Engine) leftRole(ctx context.Context) (ha.Role, error) {
 	if built, err := engine.Exists(e.runPath(builtMarker)); err != nil || built {
 		return ha.RoleStandby, err
@@ -108,7 +107,7 @@ func (e *Engine) leftRole(ctx context.Context) (ha.Role, error) {
 	return ha.RolePrimary, nil
 }
 
-// controlCache keeps what pg_controldata said until the control file changes.
+// controlCache caches the output of pg_controldata until the control file changes.
 type controlCache struct {
 	mu struct {
 		sync.Mutex
@@ -118,9 +117,8 @@ type controlCache struct {
 	}
 }
 
-// readControl runs pg_controldata, unless its file is the one of last time. A
-// file that was written within the last moments is read again: its time stamp
-// may be too coarse to tell a second write.
+// readControl runs pg_controldata, unless the control file is unchanged. A file that was written
+// very recently is read again, because its timestamp may be too coarse to reveal a second write.
 func (e *Engine) readControl(ctx context.Context) (ControlData, error) {
 	info, err := os.Stat(e.path(controlFile))
 	if err != nil {
@@ -145,7 +143,7 @@ func (e *Engine) readControl(ctx context.Context) (ControlData, error) {
 	return d, nil
 }
 
-// makeDir creates a directory for the server's user alone.
+// makeDir creates a directory that only the server's user can access.
 func (e *Engine) makeDir(dir string) error { return engine.MakeDir(dir, e.owner) }
 
 func (e *Engine) mark(name, why string) error {
@@ -157,13 +155,13 @@ func (e *Engine) mark(name, why string) error {
 
 func (e *Engine) unmark(name string) error { return atomicfile.Remove(e.runPath(name)) }
 
-// isMarked reports what a marker says; ok is false when there is none.
+// isMarked returns the content of a marker file. ok is false if it does not exist.
 func (e *Engine) isMarked(name string) (why string, ok bool) {
 	text, err := os.ReadFile(e.runPath(name))
 	return strings.TrimSpace(string(text)), err == nil
 }
 
-// rememberUpstream keeps the name of an upstream: the server keeps its address.
+// rememberUpstream saves an upstream's name, because the server stores only its address.
 func (e *Engine) rememberUpstream(up ha.Upstream) error {
 	text, err := json.Marshal(up)
 	if err != nil {
@@ -183,7 +181,7 @@ func (e *Engine) readUpstream() (up ha.Upstream, err error) {
 	return up, json.Unmarshal(text, &up)
 }
 
-// writeLock tells a stopped server from whom it may receive.
+// writeLock writes the connection lock of a stopped server.
 func (e *Engine) writeLock(l ConnLock) error {
 	b, err := l.MarshalBinary()
 	if err != nil {
@@ -192,8 +190,7 @@ func (e *Engine) writeLock(l ConnLock) error {
 	return atomicfile.Write(e.path(ConnLockFile), b, 0o600, e.owner)
 }
 
-// readLock reads what a server was told; without a file it may receive from
-// anybody.
+// readLock reads the connection lock. Without the file, the server may stream from any upstream.
 func (e *Engine) readLock() (ConnLock, error) {
 	b, err := os.ReadFile(e.path(ConnLockFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -205,7 +202,7 @@ func (e *Engine) readLock() (ConnLock, error) {
 	return ParseConnLock(b)
 }
 
-// emptyDir removes what is in a directory, and leaves the directory.
+// emptyDir removes the contents of a directory, but not the directory itself.
 func emptyDir(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

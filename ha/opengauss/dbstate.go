@@ -8,24 +8,24 @@ import (
 	"slices"
 )
 
-// DBState is how a server is doing, in the server's own words. A word of a
-// later release is kept as it is; [DBState.IsKnown] tells.
+// DBState is a server's state as the server reports it. Values from later releases are preserved;
+// see [DBState.IsKnown].
 //
-// Source: postmaster.cpp (wal_get_db_state_string, get_local_dbstate); the
-// last eight are CM's (cm_misc.cpp).
+// Source: postmaster.cpp (wal_get_db_state_string, get_local_dbstate); the last eight are CM's
+// (cm_misc.cpp).
 type DBState string
 
 // The states that a server reports.
 const (
 	StateUnknown       DBState = "Unknown"
-	StateNormal        DBState = "Normal"         // does what its role asks
-	StateNeedRepair    DBState = "Need repair"    // a standby without upstream: see [Detail] before you rebuild
-	StateStarting      DBState = "Starting"       // or the receiver is not online yet; with DMS: reform runs
+	StateNormal        DBState = "Normal"         // working normally in its role
+	StateNeedRepair    DBState = "Need repair"    // a standby without an upstream; check [Detail] before you rebuild
+	StateStarting      DBState = "Starting"       // or the receiver is not online yet; with DMS, a reform is running
 	StateWaitPromoting DBState = "Wait promoting" // asked the primary to step down
 	StateDemoting      DBState = "Demoting"
 	StatePromoting     DBState = "Promoting"
 	StateBuilding      DBState = "Building" // its data is being copied
-	StateCatchup       DBState = "Catchup"  // receives, and is behind
+	StateCatchup       DBState = "Catchup"  // streaming, but behind
 	StateCoredump      DBState = "Coredump" // the process is writing a core file
 )
 
@@ -45,8 +45,8 @@ var dbStates = [...]DBState{
 	StateBuilding, StateCatchup, StateCoredump,
 }
 
-// IsKnown reports whether the state is one of this package's constants. CM's
-// spelling "CoreDump" is not: CM shows it for no server.
+// IsKnown reports whether the state is one of this package's constants. CM's spelling "CoreDump" is
+// not, because CM never shows it for a server.
 func (s DBState) IsKnown() bool {
 	return slices.Contains(dbStates[:], s) || slices.Contains([]DBState{StateManuallyStopped, StateDiskDamaged,
 		StatePortConflicting, StateBuildFailed, StateReadOnly}, s)
@@ -59,12 +59,12 @@ type Rebuild int32
 // The reasons, with the server's numbers.
 const (
 	RebuildNone       Rebuild = iota // nothing is wrong, or nothing is known yet
-	RebuildWAL                       // the upstream has no longer, or never had, the WAL this standby needs
+	RebuildWAL                       // the upstream no longer has, or never had, the WAL that this standby needs
 	RebuildConnect                   // the upstream cannot be reached: wait, do not rebuild
 	RebuildTimeline                  // another timeline
 	RebuildSystemID                  // another database system
 	RebuildVersion                   // another version of the server
-	RebuildMode                      // the upstream is not in a role that can feed it
+	RebuildMode                      // the upstream's role does not allow streaming to this standby
 	RebuildDCFLogLoss                // DCF has lost log entries
 	numRebuilds
 )
@@ -74,7 +74,7 @@ var rebuildTexts = [numRebuilds]Detail{
 	"Version not matched", "Mode not matched", "DCF log loss",
 }
 
-// String gives the reason as detail_information shows it.
+// String returns the reason as detail_information shows it.
 func (r Rebuild) String() string {
 	if 0 <= r && r < numRebuilds {
 		return string(rebuildTexts[r])
@@ -82,9 +82,9 @@ func (r Rebuild) String() string {
 	return fmt.Sprintf("Rebuild(%d)", int32(r))
 }
 
-// NeedsBuild reports whether only "gs_ctl build" helps. An upstream that is
-// away or in the wrong role is none of these: most standbys that say "Need
-// repair" heal by themselves.
+// NeedsBuild reports whether only "gs_ctl build" can repair the standby. That is not the case if
+// the upstream is unreachable or in the wrong role: most standbys in "Need repair" recover by
+// themselves.
 func (r Rebuild) NeedsBuild() bool {
 	switch r {
 	case RebuildWAL, RebuildTimeline, RebuildSystemID, RebuildVersion, RebuildDCFLogLoss:
@@ -93,20 +93,19 @@ func (r Rebuild) NeedsBuild() bool {
 	return false
 }
 
-// Detail is detail_information: one of the constants, the text of a
-// [Rebuild], or, when the server did not answer, the reason why.
+// Detail is the value of detail_information: one of the constants, the text of a [Rebuild], or the
+// reason why the server did not respond.
 type Detail string
 
-// Details that are no reason for a rebuild.
+// Details that do not call for a rebuild.
 const (
 	DetailNormal       Detail = "Normal"
-	DetailConnecting   Detail = "Connecting..." // no receiver runs yet, or not any more
+	DetailConnecting   Detail = "Connecting..." // no receiver is running
 	DetailDisconnected Detail = "Disconnected"
 	DetailAccessDenied Detail = "Access denied" // gs_ctl could not even try
 )
 
-// Rebuild gives the reason that the detail names, [RebuildNone] for any other
-// text.
+// Rebuild returns the reason that the detail names, or [RebuildNone] for any other text.
 func (d Detail) Rebuild() Rebuild {
 	return Rebuild(max(slices.Index(rebuildTexts[:], d), 0))
 }

@@ -12,10 +12,10 @@ import (
 	"syscall"
 )
 
-// dialAs connects to a Unix socket as another user of this machine, which takes
-// root. openGauss lets its first user in without a password when the process at the
-// other end is that user's (hba.cpp: check_hba), and the kernel says whose it was
-// when it connected. Only the thread that connects changes its user, and back.
+// dialAs connects to a Unix socket as another local user, which requires root. openGauss admits its
+// initial user without a password if the peer process belongs to that user (hba.cpp: check_hba),
+// and the kernel reports the credentials at connect time. Only the connecting thread switches its
+// user, and switches back afterwards.
 func dialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
 	type result struct {
 		conn net.Conn
@@ -34,9 +34,9 @@ func dialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
 					_ = r.conn.Close()
 				}
 				done <- result{err: errors.Join(r.err, err)}
-				return // the thread ends with its goroutine: nobody else gets it
+				return // the locked thread exits with this goroutine, so it is never reused
 			}
-			// A change of user forbids core files of the whole process.
+			// Switching users disables core dumps for the whole process.
 			_, _, _ = syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_DUMPABLE, dumpable, 0)
 		}
 		runtime.UnlockOSThread()
@@ -46,8 +46,8 @@ func dialAs(ctx context.Context, uid int, path string) (net.Conn, error) {
 	return r.conn, r.err
 }
 
-// becomeThread changes the effective user of this thread alone; that of package
-// syscall changes all of the process.
+// becomeThread changes the effective user of this thread only. The function in package syscall
+// changes all threads.
 func becomeThread(uid int) error {
 	const keep = ^uintptr(0)
 	if _, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, keep, uintptr(uid), keep); errno != 0 {

@@ -10,7 +10,7 @@ import (
 	"net"
 )
 
-// dialAs connects as who this process is: openGauss runs on Linux only.
+// dialAs connects as the current user, because openGauss runs only on Linux.
 func dialAs(ctx context.Context, _ int, path string) (net.Conn, error) {
 	var d net.Dialer
 	return d.DialContext(ctx, "unix", path)

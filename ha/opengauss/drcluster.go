@@ -17,23 +17,23 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// ErrStandbyCluster: the member belongs to the standby cluster of a disaster
-// recovery that gs_sdr or gs_ddr has set up. Its main standby receives from the primary
-// of another cluster, its other members are cascade standbys behind it. A manager that
-// knows of one cluster alone promotes none of them, and tells none whom to follow: both
-// clusters would have a primary. One whose cluster follows the other by its record
-// takes the members of a streaming one over: see [ha.Upstream].TakeOver.
+// ErrStandbyCluster means that the member belongs to a disaster recovery standby cluster that
+// gs_sdr or gs_ddr set up. That cluster's main standby streams from another cluster's primary, and
+// its other members are cascade standbys. A manager that knows only one cluster neither promotes
+// such a member nor changes its upstream, because both clusters could end up with a primary. If the
+// records say that the managed cluster follows the other one, the manager adopts the members of a
+// streaming standby cluster; see [ha.Upstream].TakeOver.
 var ErrStandbyCluster = errors.New("opengauss: the server belongs to a disaster recovery standby cluster")
 
-// runModes are the parameters that say which of two clusters a member is of: by
-// streaming, and by storage that replicates itself.
+// runModes are the parameters that assign a member to the primary or standby cluster, for streaming
+// and for storage replication.
 var runModes = [...]string{streamMode, "cluster_run_mode"} // read-only
 
 const streamMode = "stream_cluster_run_mode"
 
-// refuseStandbyCluster returns ErrStandbyCluster for a member whose configuration
-// says that it is of the standby cluster, unless it may be taken over. Channels to the
-// other cluster alone are no reason: the members of the primary cluster have them, too.
+// refuseStandbyCluster returns ErrStandbyCluster if the member's configuration assigns it to a
+// standby cluster, unless it may be adopted. Channels to the other cluster do not count, because
+// members of the primary cluster have them too.
 func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
 	c, err := conf.Load(e.path(confFile))
 	switch {
@@ -49,8 +49,7 @@ func (e *Engine) refuseStandbyCluster(up ha.Upstream) error {
 	return nil
 }
 
-// standbyMode is the parameter that says of a member that it is of a standby cluster; no
-// name for none.
+// standbyMode returns the parameter that assigns the member to a standby cluster, or an empty name.
 func standbyMode(c *conf.Config) (name string, s conf.Setting) {
 	for _, name := range runModes {
 		if s, ok := c.Get(name); ok && strings.EqualFold(s.Value, "cluster_standby") {
@@ -60,8 +59,8 @@ func standbyMode(c *conf.Config) (name string, s conf.Setting) {
 	return "", s
 }
 
-// ofOtherTool reports whether a server that runs is one of such a cluster: by its role, or
-// by its configuration.
+// ofOtherTool reports whether a running server belongs to such a standby cluster, by its role or
+// its configuration.
 func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 	if s.Role == ha.RoleMainStandby {
 		return true, nil
@@ -74,14 +73,14 @@ func (e *Engine) ofOtherTool(s HAState) (bool, error) {
 	return name != "", nil
 }
 
-// TakesOver implements ha.ServerTaker: servers that gs_sdr has set up are taken over where
-// the managers' records allow that.
+// TakesOver implements ha.ServerTaker. The engine adopts servers that gs_sdr set up, if the
+// cluster's records allow it.
 func (e *Engine) TakesOver() bool { return true }
 
-// takeIn makes a standby like all others of a server that gs_sdr has set up: with this
-// engine's channels, behind the upstream that it is given, and without the line that said
-// whose it is. The server is started again for that; until then nothing is changed. What it
-// has received stays, since whatever it followed wrote the same WAL.
+// takeIn converts a server that gs_sdr set up into an ordinary standby: it gets this engine's
+// channels and the given upstream, and loses the run mode line. That requires a restart, and
+// nothing is changed before then. The WAL that it has received is kept, because its previous
+// upstream wrote the same WAL.
 func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
 	if err := e.refuseStandbyCluster(up); err != nil {
 		return err
@@ -100,9 +99,9 @@ func (e *Engine) takeIn(ctx context.Context, up ha.Upstream, s HAState) error {
 	return e.launch(ctx, duty{upstream: up, sync: guardNames, as: role}, ha.StartStandby)
 }
 
-// isExpected finds out whether a server of the other cluster lets this member receive: by
-// an address in its channels (hba.cpp: is_node_internal_connection). A main standby of
-// gs_sdr comes in otherwise, and would be cut off by its take-over.
+// isExpected checks that a server of the other cluster admits this member by an address in its
+// channels (hba.cpp: is_node_internal_connection). A gs_sdr main standby is admitted differently,
+// so adopting it could cut it off.
 func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 	cfg, err := e.peerConfig(up)
 	if err != nil {
@@ -125,8 +124,8 @@ func (e *Engine) isExpected(ctx context.Context, up ha.Upstream) error {
 	return fmt.Errorf("%s has no replication channel to %s: start the managers of that cluster first, with this member in Config.OtherCluster", up.Address, e.cfg.Host)
 }
 
-// mayChange reports whether the engine may make a running server a primary, or tell
-// it whom to follow. A main standby is another's to order.
+// mayChange returns nil if the engine may promote a running server or change its upstream. A main
+// standby is controlled by another tool.
 func mayChange(s HAState) error {
 	switch s.Role {
 	case ha.RoleStandby, ha.RoleCascade:

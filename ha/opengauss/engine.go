@@ -22,25 +22,25 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Engine runs the openGauss server of one member. Make it with New. All methods
-// may be called from any goroutine.
+// Engine runs the openGauss server of one member. Create it with New. It is safe for concurrent
+// use.
 //
-// What package ha calls a timeline is openGauss's term: the server counts no
-// timelines, and writes its term into every record of its WAL.
+// What package ha calls a timeline is openGauss's term. The server does not use timelines, and
+// writes its term into every WAL record.
 type Engine struct {
 	cfg      Config
 	params   atomic.Pointer[map[string]string] // see parameters
 	access   atomic.Pointer[[]string]          // see accessRules
 	in       Installation
 	release  release.Release
-	mayKnow  bool             // parameters that no table has; see findRelease
-	owner    atomicfile.Owner // whom files belong to
+	mayKnow  bool             // the server may know unlisted parameters; see findRelease
+	owner    atomicfile.Owner // owner of the files that the engine writes
 	userName string
 	log      *zap.Logger
 
 	tool   *Tool
 	native *Native
-	own    *logins // to this member's server
+	own    *logins // logins to this member's server
 	client *Client // kept open for the operations
 	watch  *Client // kept open for Observe
 	asker  *asker  // for AskPeer
@@ -60,11 +60,11 @@ type Engine struct {
 	keep      keeper
 	assumed   assumptions
 	stream    *postmaster.Stream
-	syncSure  atomic.Int64  // server whose commits are known to wait
-	known     atomic.Int64  // server whose database was noted as an upstream's, see knowSystem
+	syncSure  atomic.Int64  // the server whose commits are known to wait for standbys
+	known     atomic.Int64  // the server whose database was recorded as an upstream's; see knowSystem
 	patience  time.Duration // see halt
 
-	// background ends with Close, which waits for what runs on it.
+	// background is canceled by Close, which waits for the work that uses it.
 	background context.Context
 	end        context.CancelFunc
 	workers    sync.WaitGroup
@@ -85,11 +85,11 @@ var (
 	_ ha.RestartChecker = (*Engine)(nil)
 )
 
-// applicationName is what our sessions call themselves. It is no member's name.
+// applicationName is the application name of the engine's sessions. It is never a member's name.
 const applicationName = "gausskit:manager"
 
-// New checks the configuration against its rules and against this machine, and
-// reports all problems at once. It touches neither data nor server.
+// New validates the configuration, checks it against this machine, and reports all problems at
+// once. It does not touch the data or the server.
 func New(cfg Config) (*Engine, error) {
 	list := []error{cfg.Validate()}
 	cfg = cfg.withDefaults()
@@ -114,7 +114,7 @@ func New(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// install finds the programs, whom they run as and their release.
+// install finds the programs, the user that runs them, and their release.
 func (e *Engine) install() error {
 	v := &problems{}
 	if err := e.findUser(); err != nil {
@@ -152,36 +152,35 @@ func (e *Engine) connectTools() error {
 	return err
 }
 
-// findUser settles whom the server runs as.
+// findUser determines the user that runs the server.
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "openGauss", "omm", "nobody")
 	e.userName, e.in.User, e.owner = a.Name, a.User, a.Owner
 	return err
 }
 
-// Upstream is this member as others follow it.
+// Upstream describes this member as an upstream for other members.
 func (e *Engine) Upstream() ha.Upstream {
 	return ha.Upstream{Member: e.cfg.Member, Address: net.JoinHostPort(e.cfg.Host, strconv.Itoa(e.cfg.Port))}
 }
 
-// ServerRelease is the release of the programs, or what they count as: see
-// Config.Release.
+// ServerRelease returns the release of the programs, or the assumed one; see Config.Release.
 func (e *Engine) ServerRelease() release.Release { return e.release }
 
 // LogFile is the path of the file that the server writes its output to before it
 // opens its own log.
 func (e *Engine) LogFile() string { return e.runPath(logName) }
 
-// Tool gives the programs for this data directory, for what the engine does not
-// do by itself. Do not change the server behind a running manager's back.
+// Tool returns the tools for this data directory, for operations that the engine does not perform
+// itself. Do not use them to change a server that a running manager controls.
 func (e *Engine) Tool() *Tool { return e.tool }
 
-// Native gives the requests that gs_ctl makes, for what the engine does not do
-// by itself: members and roles of a DCF group, finishing redo.
+// Native returns the native gs_ctl requests, for operations that the engine does not perform
+// itself, such as changing the members and roles of a DCF group or finishing redo.
 func (e *Engine) Native() *Native { return e.native }
 
-// Close ends what the engine does in the background, closes its connections and
-// releases the claim. The server runs on. Close is the last call.
+// Close stops the engine's background work, closes its connections and releases the claim. The
+// server keeps running. Close must be the last call.
 func (e *Engine) Close() error {
 	e.end()
 	e.workers.Wait()
@@ -191,7 +190,7 @@ func (e *Engine) Close() error {
 	return e.Release()
 }
 
-// failed names operation and data directory in an error.
+// failed adds the operation and the data directory to an error.
 func (e *Engine) failed(op string, err error) error {
 	if err == nil {
 		return nil
@@ -199,13 +198,12 @@ func (e *Engine) failed(op string, err error) error {
 	return fmt.Errorf("opengauss: %s %s: %w", op, e.cfg.DataDir, err)
 }
 
-// do does one operation when it is its turn, and names it in an error.
+// do runs one operation, serialized with the others, and names it in any error.
 func (e *Engine) do(ctx context.Context, op string, f func(context.Context) error) error {
 	return e.failed(op, e.ops.Do(ctx, f))
 }
 
-// poll calls done every few milliseconds until it says true or fails, or ctx
-// ends.
+// poll calls done every few milliseconds until it returns true or an error, or ctx is done.
 func poll(ctx context.Context, waiting string, done func() (bool, error)) error {
 	return engine.Poll(ctx, lookEvery, waiting, done)
 }

@@ -12,14 +12,14 @@ import (
 
 const claimName = "claim"
 
-// Claim locks the file "claim" in the run directory, beside the data directory,
-// so that a copy of the data does not carry it away.
+// Claim locks the file "claim" in the run directory. The file is outside the data directory so that
+// a copy of the data does not include it.
 func (e *Engine) Claim(ctx context.Context) (string, error) {
 	id, err := engine.Claim(ctx, &e.claim, e.runPath(claimName), e.owner)
 	return id, e.failed("claim", err)
 }
 
-// Release frees the lock of Claim. Without a claim it does nothing.
+// Release releases the lock of Claim. Without a claim it does nothing.
 func (e *Engine) Release() error { return e.failed("release", e.claim.Release()) }
 
 // KeepNote implements ha.NoteKeeper, with the file "note" in the run directory.
@@ -44,18 +44,17 @@ func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
 	return text, e.failed("read saved records", err)
 }
 
-// Notify pokes the channel when the server ends or appears, from the moment
-// that it returns. The end is seen at once where the kernel has pidfds (Linux
-// 5.3) and within 50 ms elsewhere; a server that somebody else starts within
-// 250 ms. It is poked, too, when the thread ends that receives WAL from an upstream
-// (ha.Observation.Watched): at once where the kernel has pidfds of threads (Linux 6.9), within
-// 200 ms elsewhere.
+// Notify signals the channel when the server exits or appears, starting from the moment it returns.
+// An exit is detected immediately if the kernel has pidfds (Linux 5.3), and otherwise within 50 ms.
+// A server started by another program is detected within 250 ms. The channel is also signaled when
+// the WAL receiver thread exits (ha.Observation.Watched): immediately if the kernel has pidfds for
+// threads (Linux 6.9), and otherwise within 200 ms.
 func (e *Engine) Notify(ctx context.Context) <-chan struct{} {
 	e.stream.Listen(ctx)
 	return postmaster.Watcher{PID: e.pid, Ended: e.reap, Also: e.stream.Ends(), Workers: &e.workers}.Notify(ctx, e.background)
 }
 
-// pid is the process of the server, 0 when none is there.
+// pid returns the server's process ID, or 0 if it is not running.
 func (e *Engine) pid() int {
 	file, err := readPIDFile(e.cfg.DataDir)
 	if err != nil || file.PID <= 0 || !postmaster.Alive(file.PID) {
@@ -64,6 +63,6 @@ func (e *Engine) pid() int {
 	return file.PID
 }
 
-// reap collects the status of a server that this engine has started, so that it
-// does not stay as a zombie. How it ended is for who started it.
+// reap collects the exit status of a server that this engine started, so that no zombie remains.
+// The code that started the server handles the status.
 func (e *Engine) reap() { _, _ = e.child.Reap(serverProgram) }

@@ -16,21 +16,20 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Group is what a member of a DCF group knows of it: who was elected, by whom,
-// and how far the log is.
+// Group is one member's view of its DCF group: the leader, the nodes and the log position.
 type Group struct {
 	Member ha.MemberID
-	State  HAState // Role is what the database made of the election
+	State  HAState // Role is the database role that resulted from the election
 	Paxos  Paxos
-	Leader ha.MemberID // "" when none is known, or none of Config.Peers has its address
+	Leader ha.MemberID // "" if unknown, or if its address is not in Config.Peers
 }
 
-// GroupMember is the ability of an engine whose database elects its primary by
-// itself. It is found by type assertion, and works when Config.DCF is set.
+// GroupMember is implemented by an engine whose database elects its primary itself. Find it with a
+// type assertion. It works only if Config.DCF is set.
 type GroupMember interface {
-	// Group asks this member what its group has elected.
+	// Group returns this member's view of its group.
 	Group(ctx context.Context) (Group, error)
-	// SetRunMode is that of ha.GroupMember.
+	// SetRunMode is the method of ha.GroupMember.
 	SetRunMode(ctx context.Context, mode ha.RunMode, votes int) error
 	// Promote asks the group to elect this member.
 	Promote(ctx context.Context, spec ha.PromoteSpec) error
@@ -42,16 +41,16 @@ var (
 	_ ha.GroupChanger = (*Engine)(nil)
 )
 
-// Elected reports whether this member was elected and the database has taken
-// the role: it accepts writes. There is a moment between the two.
+// Elected reports whether this member was elected and the database has assumed the role, so that it
+// accepts writes. There is a short delay between the two.
 func (g Group) Elected() bool {
 	return g.State.Role == ha.RolePrimary && g.Paxos.Info != nil && g.Paxos.Info.Role == dcf.RoleLeader
 }
 
-// errNoDCF: the member is not configured for DCF.
+// errNoDCF means that the member is not configured for DCF.
 var errNoDCF = errors.New("the member is not in a DCF group")
 
-// Group asks this member what its DCF group has elected. Config.DCF must be set.
+// Group returns this member's view of its DCF group. Config.DCF must be set.
 func (e *Engine) Group(ctx context.Context) (Group, error) {
 	if !e.cfg.DCF {
 		return Group{}, e.failed("group", errNoDCF)
@@ -71,8 +70,8 @@ func (e *Engine) Group(ctx context.Context) (Group, error) {
 	return g, nil
 }
 
-// leader names the member that leads. Members have one address for clients and
-// DCF; where several share it, only this member can say that it leads itself.
+// leader returns the member that is the leader. Members use one address for clients and DCF. If
+// several share an address, this member can only tell whether it is the leader itself.
 func (e *Engine) leader(info dcf.StreamInfo) ha.MemberID {
 	if info.Leader == nil {
 		return ""
@@ -92,11 +91,10 @@ func (e *Engine) leader(info dcf.StreamInfo) ha.MemberID {
 	return found
 }
 
-// SetRunMode lets this member elect with the given number of votes (minority),
-// or with a majority again (normal, votes 0), and returns when the library has
-// taken it. Nothing in the database guards it: two members in minority mode are
-// two primaries. Who calls it must hold the cluster's grant, and know that all
-// members but this one are fenced. See [Tool.SetRunMode].
+// SetRunMode lets this member elect a leader with the given number of votes (minority), or with a
+// majority again (normal, votes 0). It returns when the library has accepted the mode. The database
+// has no safeguard: two members in minority mode are two primaries. The caller must hold the
+// cluster's grant and know that all other members are fenced. See [Tool.SetRunMode].
 func (e *Engine) SetRunMode(ctx context.Context, mode ha.RunMode, votes int) error {
 	if !e.cfg.DCF {
 		return e.failed("set run mode", errNoDCF)
@@ -113,9 +111,9 @@ func (e *Engine) SetRunMode(ctx context.Context, mode ha.RunMode, votes int) err
 	return e.failed("set run mode", e.native.SetRunMode(ctx, to, votes))
 }
 
-// ChangeGroup asks the group for a change of one of its nodes, over this member's
-// server: the leader's for a node that joins or leaves, the member's own for a
-// role. It returns when the server was asked, or has the group's answer to a role.
+// ChangeGroup requests a change to one node of the group through this member's server. Call it on
+// the leader to add or remove a node, and on the node itself to change its role. It returns when
+// the request has been sent or, for a role, when the group has responded.
 func (e *Engine) ChangeGroup(ctx context.Context, change ha.GroupChange) error {
 	if !e.cfg.DCF {
 		return e.failed("change group", errNoDCF)
@@ -147,18 +145,17 @@ func (e *Engine) ChangeGroup(ctx context.Context, change ha.GroupChange) error {
 	return e.failed("change group", err)
 }
 
-// single: the library calls the only node of a group its leader from the start on,
-// without an election, and openGauss promotes a server only when one was held.
+// single describes a group of one node. The library makes that node the leader without an election,
+// but openGauss promotes a server only after an election.
 const single = "its DCF group has only one node, which openGauss never makes primary: add a second node to " + dcf.ParamConfig
 
-// observeLeader adds what a member of a group knows that the database has made
-// primary.
+// observeLeader adds the group state of a member that the database has made primary.
 func (e *Engine) observeLeader(ctx context.Context, o *ha.Observation) error {
 	p, err := e.watch.Paxos(ctx)
 	switch {
 	case err != nil:
 		return err
-	case p.Info == nil: // started by hand as a primary: its writes hang
+	case p.Info == nil: // started manually as a primary, so its writes hang
 		o.Problem, o.Writable = "DCF is not running in the server", false
 		return nil
 	}
@@ -167,17 +164,17 @@ func (e *Engine) observeLeader(ctx context.Context, o *ha.Observation) error {
 	return nil
 }
 
-// groupRoles are the roles of DCF as package ha has them.
+// groupRoles maps DCF roles to those of package ha.
 var groupRoles = map[dcf.Role]ha.GroupRole{ // read-only
 	dcf.RoleLeader: ha.GroupLeader, dcf.RoleFollower: ha.GroupFollower, dcf.RoleLogger: ha.GroupLogger, dcf.RolePassive: ha.GroupPassive,
 	dcf.RolePreCandidate: ha.GroupCandidate, dcf.RoleCandidate: ha.GroupCandidate,
 }
 
-// group is what the server says of the group, with the weights of the
-// dcf_config in Config.Parameters: the library's report has none. A node that is
-// not in that has weight 1, as one that was added later.
+// group converts the server's report on the group. The report has no weights, so they come from
+// dcf_config in Config.Parameters. A node that is not listed there has weight 1, like one that was
+// added later.
 func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
-	// Of a passive node the library always says that it is in no majority.
+	// The library always reports that a passive node is not part of a majority.
 	g := &ha.Group{
 		Node: info.LocalNodeID, Role: groupRoles[info.Role], Term: ha.Term(info.Term), Index: info.Last,
 		Majority: info.Leader != nil && (info.InMajority || info.Role == dcf.RolePassive),
@@ -215,8 +212,8 @@ func (e *Engine) group(info *dcf.StreamInfo) *ha.Group {
 	return g
 }
 
-// configuredGroup is what a member without data is going to be in its group. From
-// the first start on the group's own record counts.
+// configuredGroup returns the planned group of a member without data. After the first start, the
+// group's own record applies.
 func (e *Engine) configuredGroup() (*ha.Group, error) {
 	listed, err := dcf.Parse(e.parameters()[dcf.ParamConfig])
 	if err != nil {
@@ -248,7 +245,7 @@ func (e *Engine) configuredGroup() (*ha.Group, error) {
 	return g, nil
 }
 
-// observeFollower adds what a member of a group knows that does not lead.
+// observeFollower adds the group state of a member that is not the leader.
 func (e *Engine) observeFollower(ctx context.Context, o *ha.Observation) error {
 	p, err := e.watch.Paxos(ctx)
 	if err != nil {

@@ -25,18 +25,17 @@ import (
 
 const (
 	initMark = "initialisation"
-	// initQuiet is how long a gs_initdb that hangs may have written nothing.
+	// initQuiet is how long gs_initdb may write nothing before it counts as hung.
 	initQuiet = 10 * time.Minute
-	// passName is the file with the first user's password, where Config has none.
+	// passName is the file with the initial user's password, if Config has none.
 	passName = "pass"
 )
 
-// Init runs gs_initdb as the server's user. The first user, who is
-// administrator, has that user's name, by which gs_ctl comes in, and
-// Config.Password; without one a random password is made and kept in RunDir/pass.
-// Config.User is made, too, with the same password and the rights of a system
-// administrator, which the views of openGauss want. An initialisation that was
-// interrupted is begun anew.
+// Init runs gs_initdb as the server's user. The initial user, an administrator, has that user's
+// name, which gs_ctl logs in with. Its password is Config.Password, or else a random one that is
+// saved in RunDir/pass. Init also creates Config.User with the same password and with system
+// administrator rights, which openGauss's views require. An interrupted initialization is started
+// over.
 func (e *Engine) Init(ctx context.Context) error {
 	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
 }
@@ -49,7 +48,7 @@ func (e *Engine) init(ctx context.Context) error {
 	if state != ha.DataNone {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
-	if why, _ := e.isMarked(brokenMarker); why == initMark { // what an earlier one has left
+	if why, _ := e.isMarked(brokenMarker); why == initMark { // left by an earlier attempt
 		if err := emptyDir(e.cfg.DataDir); err != nil {
 			return err
 		}
@@ -71,7 +70,7 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := errors.Join(e.mark(brokenMarker, initMark), e.aboutToServe()); err != nil {
 		return err
 	}
-	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take minutes, in which nothing else happens
+	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take minutes, with no other log output
 	if err := e.fill(ctx); err != nil {
 		if cerr := emptyDir(e.cfg.DataDir); cerr != nil {
 			return fmt.Errorf("%w (cleanup also failed: %w)", err, cerr)
@@ -85,17 +84,17 @@ func (e *Engine) init(ctx context.Context) error {
 	return errors.Join(e.unmark(builtMarker), e.unmark(brokenMarker))
 }
 
-// fill makes the database in the empty data directory.
+// fill creates the database in the empty data directory.
 func (e *Engine) fill(ctx context.Context) error {
 	password := e.cfg.Password
 	if password == "" {
-		// Characters of three kinds, as gs_initdb wants them.
+		// gs_initdb requires three kinds of characters.
 		password = Secret("Gk_" + rand.Text())
 		if err := atomicfile.Write(e.runPath(passName), []byte(string(password)+"\n"), 0o600, e.owner); err != nil {
 			return err
 		}
 	}
-	// It may take minutes on a busy machine, but writes all the time.
+	// It may take minutes on a busy machine, but it writes continuously.
 	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
 	err := e.tool.Init(made, InitOptions{
 		Node: nodeName, User: e.userName, Password: password, DCF: e.cfg.DCF, Options: withEncoding(e.cfg.InitOptions), owner: e.owner,
@@ -115,10 +114,10 @@ func (e *Engine) fill(ctx context.Context) error {
 	return err
 }
 
-// createUser makes the engines' user in a database that no server has been started
-// on: "gaussdb --single" takes statements from its input, as for gs_initdb, opens no
-// port and needs no majority of a DCF group. It ends well whatever they come to, so
-// it is asked whether the user is there.
+// createUser creates the engines' user in a database that has never been started. It uses "gaussdb
+// --single", as gs_initdb does, which reads statements from its input, opens no port and needs no
+// DCF majority. That command succeeds even if a statement fails, so createUser checks that the user
+// exists.
 func (e *Engine) createUser(ctx context.Context) error {
 	name, quote := e.user(), strings.NewReplacer("'", "''")
 	cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", "postgres"}})
@@ -131,12 +130,12 @@ func (e *Engine) createUser(ctx context.Context) error {
 	if err == nil {
 		err = errors.New("the user does not exist afterwards")
 	}
-	// The server may repeat the statement, with the password in it.
+	// The server may echo the statement, including the password.
 	why := strings.ReplaceAll(whyFailed(string(out.Stderr)+string(out.Stdout)), string(e.cfg.Password), "***")
 	return fmt.Errorf("opengauss: create user %s: %w: %s", name, err, why)
 }
 
-// setUp runs what Config.Setup gives, as createUser does its statement.
+// setUp runs the scripts of Config.Setup in the same way as createUser.
 func (e *Engine) setUp(ctx context.Context) error {
 	scripts, err := e.cfg.Setup(ctx)
 	if err != nil {
@@ -146,7 +145,7 @@ func (e *Engine) setUp(ctx context.Context) error {
 		database := cmp.Or(s.Database, "postgres")
 		cmd := e.in.cmd(Program{Name: serverProgram, Args: []string{"--single", "-D", e.cfg.DataDir, "-c", "enable_dcf=off", database}})
 		for _, text := range s.Statements {
-			if strings.ContainsAny(string(text), "\r\n\x00") { // a line is a statement
+			if strings.ContainsAny(string(text), "\r\n\x00") { // each line is one statement
 				return errors.New("a statement contains a newline or NUL byte")
 			}
 			cmd.Stdin = append(cmd.Stdin, text+";\n"...)
@@ -165,7 +164,7 @@ func (e *Engine) setUp(ctx context.Context) error {
 
 var passwordText = regexp.MustCompile(`(?i)(password|identified\s+by)(\s+)'(?:[^']|'')*'?`) // read-only
 
-// withoutPasswords is for statements that a server repeats.
+// withoutPasswords masks the passwords in statements that a server echoes.
 func withoutPasswords(text string) string { return passwordText.ReplaceAllString(text, "$1$2'***'") }
 
 // nodeName is pgxc_node_name of a new database, and so of all its copies. The name is part of the

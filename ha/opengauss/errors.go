@@ -11,27 +11,26 @@ import (
 )
 
 var (
-	// ErrUnsupported: the release lacks what was asked for.
+	// ErrUnsupported means that the release lacks the requested feature.
 	ErrUnsupported = errors.New("opengauss: not supported by this release")
-	// ErrWouldDestroy: the data is, or may be, that of a primary, and what was
-	// asked for would replace it.
+	// ErrWouldDestroy means that the operation would replace data that is, or may be, a primary's.
 	ErrWouldDestroy = errors.New("opengauss: would destroy a primary's data")
-	// ErrPasswordArgument: the tool takes the password on its command line only.
+	// ErrPasswordArgument means that the tool accepts the password only on its command line.
 	ErrPasswordArgument = errors.New("opengauss: the password would be visible in the process list")
-	// ErrForeignData: the directory holds something that must not be touched:
-	// no database at all, or one of another cluster.
+	// ErrForeignData means that the directory contains data that must not be touched: files that
+	// are not a database, or another cluster's database.
 	ErrForeignData = errors.New("opengauss: the data directory contains foreign data")
-	// ErrPortInUse: another program listens on one of the member's ports.
+	// ErrPortInUse means that another program is listening on one of the member's ports.
 	ErrPortInUse = errors.New("opengauss: port is in use")
-	// errNoPassword: another member cannot be asked without one.
+	// errNoPassword means that other members cannot be queried, because no password is configured.
 	errNoPassword = errors.New("opengauss: no password is configured")
-	// ErrPermission: owner or mode of a file or directory keeps the server from
+	// ErrPermission means that the owner or mode of a file or directory prevents the server from
 	// working.
 	ErrPermission = errors.New("opengauss: wrong owner or permissions")
 )
 
-// uncertain marks err, unless it is nil, as that of an action that may have happened.
+// uncertain marks a non-nil err as the error of an action that may have happened.
 func uncertain(err error) error { return engine.Uncertain(err) }
 
-// ended turns the end of ctx into an error that says what was waited for.
+// ended returns an error for a done ctx that names what was being awaited.
 func ended(ctx context.Context, waiting string) error { return engine.Ended(ctx, waiting) }

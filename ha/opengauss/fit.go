@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// fitting is what two servers have found out about their logs.
+// fitting is the result of two servers comparing their WAL.
 type fitting uint8
 
 const (
@@ -20,9 +20,8 @@ const (
 	misfit
 )
 
-// fits waits until the server streams, or says that only a build helps; at most
-// for patience. The state is the server's own; for a misfit its detail names the
-// reason.
+// fits waits, at most for patience, until the server is streaming or reports that it needs a build.
+// It returns the server's own state, whose detail names the reason for a mismatch.
 func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duration) (s HAState, found fitting, err error) {
 	const askTerm, answerLimit = 500 * time.Millisecond, 5 * time.Second
 	began := time.Now()
@@ -32,7 +31,7 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 		defer cancel()
 		now, err := e.client.State(within)
 		if err != nil {
-			// Between two states it refuses sessions, which is an answer, too.
+			// While it changes state the server rejects sessions, which counts as a response.
 			if answers(err) {
 				heard = time.Now()
 			}
@@ -65,11 +64,11 @@ func (e *Engine) fits(ctx context.Context, up ha.Upstream, patience time.Duratio
 	return s, found, err
 }
 
-// outranks says why a standby does not follow a primary that lives, where its server
-// notes no reason: the term of its WAL, or of its memory, is above the primary's
-// (libpqwalreceiver.cpp: IdentifyRemoteVersion). It was promoted, and what it wrote
-// then the primary does not have. From outside it looks like a standby whose upstream
-// is away. "" says that it is not so, or that the primary cannot be asked.
+// outranks explains why a standby does not follow a live primary when the server records no reason:
+// the term in its WAL or its memory is higher than the primary's (libpqwalreceiver.cpp:
+// IdentifyRemoteVersion). Such a standby was promoted earlier and wrote WAL that the primary lacks,
+// but it looks like a standby with an unreachable upstream. outranks returns "" if that is not the
+// case, or if the primary cannot be queried.
 func (e *Engine) outranks(ctx context.Context, up ha.Upstream) Detail {
 	if e.cfg.Password == "" {
 		return ""
@@ -78,7 +77,7 @@ func (e *Engine) outranks(ctx context.Context, up ha.Upstream) Detail {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	p, _, err := e.askSource(ctx, up.Address)
-	if err != nil || !p.Writable || p.Timeline == 0 { // a server can say 0 for "not known"
+	if err != nil || !p.Writable || p.Timeline == 0 { // a server can report 0 for unknown
 		return ""
 	}
 	own, err := e.client.Position(ctx)

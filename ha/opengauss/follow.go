@@ -16,10 +16,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Follow gives the standby a channel to the upstream where it has none, and lets
-// it receive from that upstream alone, by the lock of connections that CM uses.
-// The server keeps both across restarts. A standby behind a standby is a cascade
-// standby: the server is started again where that changes.
+// Follow gives the standby a channel to the upstream if it has none, and restricts it to that
+// upstream with the connection lock that CM uses. The server keeps both across restarts. A standby
+// that follows a standby must be a cascade standby, so the server is restarted if its kind changes.
 func (e *Engine) Follow(ctx context.Context, up ha.Upstream) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {
@@ -52,17 +51,17 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		return e.takeIn(ctx, up, s)
 	}
 	if e.cfg.DCF {
-		return nil // the group decides who feeds whom
+		return nil // the group determines the replication topology
 	}
-	if up.Address == "" { // to receive from nobody takes no channel
+	if up.Address == "" { // detaching needs no channel
 		if err := e.rememberUpstream(up); err != nil {
 			return err
 		}
 		return e.detach(ctx)
 	}
 	e.log.Info("following", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
-	// A server that has just become primary may not let anybody in for a second. The
-	// standby goes there at once, and finds out meanwhile whether it is of the right kind.
+	// A server that has just been promoted may reject logins for a second. Point the standby at it
+	// immediately, and check in the meantime whether the standby is of the right kind.
 	last, why := e.lastRoleBehind(up), e.mustForget(ctx, s, lock, up)
 	if why == "" {
 		if err := e.turnTo(ctx, up, lock); err != nil {
@@ -83,7 +82,7 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	return e.launch(ctx, duty{upstream: up, sync: guardNames, as: role}, ha.StartStandby)
 }
 
-// turnTo makes a standby that runs receive from an upstream.
+// turnTo points a running standby at an upstream.
 func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) error {
 	if err := errors.Join(e.rememberUpstream(up), e.aboutToServe()); err != nil {
 		return err
@@ -101,17 +100,18 @@ func (e *Engine) turnTo(ctx context.Context, up ha.Upstream, lock ConnLock) erro
 	return nil
 }
 
-// mustForget says what a standby's server remembers that keeps it from following, ""
-// for nothing. A new start makes it forget.
+// mustForget describes the in-memory state that keeps a standby from following, or returns "" if
+// there is none. A restart clears that state. There are three cases:
 //
-//   - That only a build helps: as long as that stands no receiver is started,
-//     whoever the upstream is by now (walreceiverfuncs.cpp: RequestXLogStreaming).
-//     It says nothing about an upstream that the server has not tried.
-//   - The term of a promotion that did not happen: it follows nobody with a lower one
-//     (libpqwalreceiver.cpp: IdentifyRemoteVersion). And the promotion may still come.
-//   - What it calls itself to its upstream: a reload does not change that (guc.cpp:
-//     set_config_option), and by that name it counts for commits there. A standby that
-//     somebody else has started has another.
+//   - The server needs a build. While that is set it starts no receiver, even for a
+//     new upstream (walreceiverfuncs.cpp: RequestXLogStreaming), although the result
+//     says nothing about an upstream that it has not tried.
+//   - The server remembers the term of a promotion that did not happen, and follows no
+//     upstream with a lower term (libpqwalreceiver.cpp: IdentifyRemoteVersion). The
+//     promotion may also still take place.
+//   - The server has the wrong application name, which a reload does not change
+//     (guc.cpp: set_config_option) and by which the upstream counts it for commits.
+//     This happens if another program started the standby.
 func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha.Upstream) string {
 	if name, known := e.calledItself(); known && name != e.applicationName(up) {
 		return "it connects to its upstream under the name " + name
@@ -125,8 +125,8 @@ func (e *Engine) mustForget(ctx context.Context, s HAState, want ConnLock, up ha
 	return ""
 }
 
-// calledItself is the name that the server was started with, by its file: whoever changes that
-// here starts the server again.
+// calledItself returns the application name that the server was started with. It reads the
+// configuration file, because the engine restarts the server whenever it changes that name.
 func (e *Engine) calledItself() (name string, known bool) {
 	f, err := conf.Open(e.path(confFile))
 	if err != nil {
@@ -136,9 +136,8 @@ func (e *Engine) calledItself() (name string, known bool) {
 	return s.Value, true
 }
 
-// wake ends the sleep of recovery, which looks for an upstream every half second as
-// long as it may have none (walreceiverfuncs.cpp: RequestXLogStreaming): any signal
-// does.
+// wake interrupts the sleep of recovery, which checks for an upstream only every half second while
+// it has none (walreceiverfuncs.cpp: RequestXLogStreaming). Any signal will do.
 func (e *Engine) wake() error {
 	srv, err := findServer(e.cfg.DataDir)
 	if err != nil || srv.pid == 0 {
@@ -147,13 +146,13 @@ func (e *Engine) wake() error {
 	return postmaster.Signal(srv.pid, syscall.SIGHUP)
 }
 
-// wakeOnce is for [Client.forbid].
+// wakeOnce is the wake function for [Client.forbid].
 func (e *Engine) wakeOnce() bool {
 	srv, err := findServer(e.cfg.DataDir)
 	return err == nil && srv.pid != 0 && wakeRecovery(srv.pid)
 }
 
-// detach makes the standby receive from nobody, and waits until its receiver is gone.
+// detach stops the standby from streaming, and waits until its receiver has exited.
 func (e *Engine) detach(ctx context.Context) error {
 	e.log.Info("detaching the standby from its upstream")
 	if err := e.client.forbid(ctx, e.betweenReceivers, e.wakeOnce); err != nil {
@@ -168,9 +167,9 @@ func (e *Engine) detach(ctx context.Context) error {
 	})
 }
 
-// Detach makes the standby hang up, and forbids it to receive from anybody by the
-// lock of connections that CM uses for its elections. The server grants that when it
-// has applied all that it has: its position is final then.
+// Detach disconnects the standby and forbids all upstreams, with the connection lock that CM uses
+// for its elections. The server grants the lock once it has replayed all of its WAL, so its
+// position is then final.
 func (e *Engine) Detach(ctx context.Context) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {

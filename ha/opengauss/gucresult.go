@@ -9,23 +9,22 @@ import (
 	"strings"
 )
 
-// GucResult is what came of a run of gs_guc.
+// GucResult is the result of running gs_guc.
 //
-// Done and Requested speak of the file: gs_guc asks neither the server whether
-// it accepts a value nor whether it has taken it over. A value that the server
-// refuses stays in the file and can keep it from starting; a parameter that
-// needs a restart is written and reported like any other. Ask the server.
+// Done and Requested refer only to the file. gs_guc does not check whether the server accepts or
+// has applied a value. A value that the server rejects stays in the file and can prevent it from
+// starting, and a parameter that needs a restart is reported like any other. Query the server to be
+// sure.
 type GucResult struct {
 	ExitCode int
-	// Outcome: Done for set and check, Requested for reload ("server
-	// signaled"), and the failures of gs_ctl. After a reload that is
-	// NotRunning the file has been changed.
+	// Outcome is Done for set and check, Requested for reload ("server signaled"), or one of the
+	// failures of gs_ctl. If a reload reports NotRunning, the file has still been changed.
 	Outcome  Outcome
-	Line     string      // the line that decided
+	Line     string      // the line that determined the outcome
 	Changes  []GucChange // lines of files that were written
 	Values   []GucValue  // what "gs_guc check" found
 	Total    int         // instances, or values for check
-	Failed   int         // of them
+	Failed   int         // how many of Total failed
 	Notices  []string    // what cluster_guc.conf says about the parameter, without "NOTICE:"
 	Warnings []string
 	Errors   []string
@@ -38,7 +37,7 @@ type GucChange struct {
 	File string
 }
 
-// GucValue is what a configuration file says.
+// GucValue is a value in a configuration file.
 type GucValue struct {
 	Node  string
 	Name  string
@@ -47,7 +46,7 @@ type GucValue struct {
 	File  string
 }
 
-// HasChanged reports whether a file was written, whatever came afterwards.
+// HasChanged reports whether a file was written, regardless of the outcome.
 func (r GucResult) HasChanged() bool { return len(r.Changes) > 0 }
 
 // Err is nil for Done, Already and Requested, and a [*CommandError] for the
@@ -66,15 +65,15 @@ const (
 	gucSignaled = "server signaled"
 )
 
-// ReadGuc reads what a run of gs_guc printed on standard output. exit is its
-// exit code, -1 when a signal ended it. Source: pg_guc.cpp, cluster_guc.cpp.
+// ReadGuc parses the standard output of gs_guc. exit is its exit code, or -1 if a signal terminated
+// it. Source: pg_guc.cpp, cluster_guc.cpp.
 func ReadGuc(exit int, output string) GucResult {
 	r := GucResult{ExitCode: exit}
 	var success, failure, signaled bool
 	output = decoded(output)
 	for line := range strings.Lines(output) {
 		line = strings.TrimSpace(plainBesideQuotes(line))
-		// "ALL: " stands before the verdict on all nodes.
+		// "ALL: " precedes the result for all nodes.
 		switch verdict := strings.TrimSpace(strings.TrimPrefix(line, "ALL: ")); {
 		case verdict == gucSuccess:
 			success = true
@@ -90,7 +89,8 @@ func ReadGuc(exit int, output string) GucResult {
 	return r
 }
 
-// plainBesideQuotes leaves a value in quotes as it is: an odd blank in it stands in the file.
+// plainBesideQuotes normalizes a line except for its quoted value, because unusual whitespace there
+// is really in the file.
 func plainBesideQuotes(line string) string {
 	from, to := strings.Index(line, "='"), strings.LastIndexByte(line, '\'')
 	if from < 0 {
@@ -135,7 +135,7 @@ func (r *GucResult) line(line string) {
 	}
 }
 
-// totals reads "instances: 1. Failed instances: 0." and the like of check.
+// totals parses "instances: 1. Failed instances: 0." and the equivalent line of check.
 func (r *GucResult) totals(text string) {
 	total, failed, ok := strings.Cut(text, ". Failed ")
 	if !ok {
@@ -204,7 +204,7 @@ func decisive(r *GucResult, output string) string {
 	return last
 }
 
-// String gives the outcome and what was done, for people.
+// String returns a human-readable summary of the outcome and the changes.
 func (r GucResult) String() string {
 	s := fmt.Sprintf("gs_guc: %s (exit code %d)", r.Outcome, r.ExitCode)
 	if r.Line != "" {

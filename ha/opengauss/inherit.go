@@ -21,14 +21,13 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// A build leaves postgresql.conf out (basebackup.cpp: sendDir), and configuration
-// sync, which would bring it later, is off. So a member that has none gets its
-// upstream's settings. They are asked for over SQL: the file itself openGauss shows
-// to its first user alone, who cannot come in from elsewhere.
+// A build omits postgresql.conf (basebackup.cpp: sendDir), and configuration sync, which would
+// deliver it later, is off. A member without the file therefore inherits its upstream's settings.
+// They are queried over SQL, because openGauss shows the file itself only to its initial user, who
+// cannot log in remotely.
 
-// inherit makes the configuration of a member that has none, or none but what an
-// engine writes. An upstream that does not say what it has does not keep the member
-// from being made.
+// inherit creates the configuration of a member that has none, or only what the engine writes. If
+// the upstream does not report its settings, the member is still created.
 func (e *Engine) inherit(ctx context.Context, up ha.Upstream) error {
 	text, err := os.ReadFile(e.path(confFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -70,8 +69,7 @@ func (e *Engine) isBare(f *conf.File) bool {
 	return true
 }
 
-// sampleConf is the file that gs_initdb begins with, for its comments. Nothing in it
-// is set.
+// sampleConf returns the sample file that gs_initdb starts from, for its comments. It sets nothing.
 func (e *Engine) sampleConf() *conf.File {
 	text, err := os.ReadFile(filepath.Join(e.in.Home, "share", "postgresql", "postgresql.conf.sample"))
 	if err != nil {
@@ -88,8 +86,8 @@ func (e *Engine) sampleConf() *conf.File {
 	return f
 }
 
-// settingsOf asks an upstream for what its configuration files set. One that has just
-// been started cuts sessions off for a while, so it is asked again.
+// settingsOf queries the settings from an upstream's configuration files. It retries, because a
+// server that has just started drops sessions for a while.
 func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) {
 	if e.cfg.Password == "" {
 		return nil, errNoPassword
@@ -120,7 +118,7 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 	var found []Guc
 	for _, row := range all[0] {
 		value, unit := row.Field("setting"), row.Field("unit")
-		if value != "0" && value != "-1" && !strings.ContainsAny(unit, "0123456789") { // pages are a unit that no file takes
+		if value != "0" && value != "-1" && !strings.ContainsAny(unit, "0123456789") { // configuration files do not accept pages as a unit
 			value += unit
 		}
 		found = append(found, Guc{row.Field("name"), value})
@@ -128,8 +126,8 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 	return found, nil
 }
 
-// adopt writes an upstream's settings, but for those that belong to a member, and
-// those that a server of this release would not start with.
+// adopt writes an upstream's settings, except those that are member-specific or would prevent a
+// server of this release from starting.
 func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 	for _, s := range theirs {
 		if belongsToMember(s) || isManaged(s.Name) || !e.knows(s.Name) {
@@ -142,12 +140,12 @@ func (e *Engine) adopt(f *conf.File, theirs []Guc) error {
 	return nil
 }
 
-// ownPlaces are parameters of a member that configuration sync carries over although
-// they name its files. pgxc_node_name is not among them: a copy needs its source's, see nodeName.
+// ownPlaces are parameters that name a member's own files, but that configuration sync copies
+// anyway. pgxc_node_name is not included, because a copy needs its source's value; see nodeName.
 var ownPlaces = [...]string{"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file"} // read-only
 
-// belongsToMember reports whether a setting is not for another member. A directory
-// for logs below the data directory is each member's own by itself.
+// belongsToMember reports whether a setting must not be copied to another member. A log directory
+// inside the data directory is already per member.
 func belongsToMember(s Guc) bool {
 	if s.Name == "log_directory" && !filepath.IsAbs(s.Value) {
 		return false

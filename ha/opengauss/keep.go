@@ -13,23 +13,22 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// A server that was started with sync_config_strategy = all_node, as every one
-// was that the engine has not started, sends its postgresql.conf to its standbys
-// each time that it reads it again. They take it, whatever their own strategy is,
-// and keep their own lines of a list alone (conf.IsMemberOwn). The guard and the
-// channels are in that list, and what else the engine manages is the same on all
-// members, but for wal_receiver_timeout, which a primary has no upstream for, and
-// unix_socket_directory. These two are written again.
+// A server started with sync_config_strategy = all_node, which includes every server that the
+// engine did not start, sends its postgresql.conf to its standbys on each reload. The standbys
+// accept it regardless of their own strategy, and keep only a fixed list of their own lines
+// (conf.IsMemberOwn). That list includes the guard and the channels. The other managed settings are
+// the same on all members, except wal_receiver_timeout, which a primary does not need, and
+// unix_socket_directory. The engine rewrites these two.
 
-// keeper holds what a standby was configured for by this engine.
+// keeper holds the settings that this engine gave a standby.
 type keeper struct {
 	mu      sync.Mutex
-	silence string // wal_receiver_timeout; "" for nothing to keep
+	silence string // wal_receiver_timeout; "" if there is nothing to maintain
 	looked  time.Time
 	busy    bool
 }
 
-// configured is for every file that the engine writes: with which silence.
+// configured records the wal_receiver_timeout of each file that the engine writes.
 func (k *keeper) configured(d duty, silence string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -45,8 +44,7 @@ func (k *keeper) wanted() string {
 	return k.silence
 }
 
-// begin reports whether what was told is something else than got, and it is time
-// to tell it again.
+// begin reports whether got differs from the configured value and it is time to rewrite it.
 func (k *keeper) begin(got string) bool {
 	const pause = time.Second
 	k.mu.Lock()
@@ -64,9 +62,9 @@ func (k *keeper) end() {
 	k.busy = false
 }
 
-// keepSettings tells a standby in the background, once a second at most, what
-// this engine has told it before, if it has something else. Where this engine
-// has told it nothing, it is left alone.
+// keepSettings restores the settings that this engine gave a standby if they have changed. It works
+// in the background, at most once per second. A standby that this engine has not configured is left
+// alone.
 func (e *Engine) keepSettings(ctx context.Context) error {
 	if e.keep.wanted() == "" {
 		return nil
@@ -85,7 +83,7 @@ func (e *Engine) keepSettings(ctx context.Context) error {
 		defer cancel()
 		ctx, leave, err := e.ops.Enter(ctx)
 		if err != nil {
-			return // a stop came first, or something that takes long: both configure it
+			return // a stop or a long operation is in progress; both reconfigure the server
 		}
 		defer leave()
 		if err := e.restoreSettings(ctx); err != nil {
@@ -95,8 +93,8 @@ func (e *Engine) keepSettings(ctx context.Context) error {
 	return nil
 }
 
-// restoreSettings writes again what configuration sync overwrites, unless an
-// operation has done so meanwhile, or has given the server another duty.
+// restoreSettings rewrites the settings that configuration sync overwrote, unless an operation has
+// since done so or has given the server another duty.
 func (e *Engine) restoreSettings(ctx context.Context) error {
 	want := e.keep.wanted()
 	got, err := e.client.Setting(ctx, silenceName)

@@ -11,13 +11,13 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-// noDatabase is the SQLSTATE for a database that is not there: somebody has dropped
-// "postgres", which the server itself does not need.
+// noDatabase is the SQLSTATE for a missing database. It occurs if "postgres", which the server
+// itself does not need, was dropped.
 const noDatabase = "3D000"
 
-// lastSeen is what a server said when it was asked with success the last time. One that
-// has no room for the manager's session, or refuses it, has answered: it lives, and is
-// what it was.
+// lastSeen is the last successful observation of a server. A server that rejects the manager's
+// session, for example at its connection limit, has still responded: it is alive and keeps its
+// role.
 type lastSeen struct {
 	mu  sync.Mutex
 	pid int
@@ -31,7 +31,7 @@ func (l *lastSeen) keep(pid int, o ha.Observation) {
 	l.pid, l.obs, l.age = pid, o, monotime.Start()
 }
 
-// recall gives what the server of a process has said, false when that is nothing.
+// recall returns the last observation of the server with this PID, or false if there is none.
 func (l *lastSeen) recall(pid int, o *ha.Observation) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -42,12 +42,12 @@ func (l *lastSeen) recall(pid int, o *ha.Observation) bool {
 	o.Repeated = true
 	o.Receivers = engine.Aged(l.obs.Receivers, l.age.Since())
 	if o.Role == ha.RoleStandby && o.Group == nil && o.Storage == nil {
-		o.Recovering = true // it may have confirmed more since: this is no position for an election
+		o.Recovering = true // it may have confirmed more WAL since, so an election must not use this position
 	}
 	return true
 }
 
-// stillReceives reports whether WAL may still arrive at a server that cannot be asked.
+// stillReceives reports whether a server that cannot be queried may still be receiving WAL.
 func stillReceives(pid int) bool {
 	has, known := hasReceiver(pid)
 	return has || !known

@@ -13,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// locksParam is the one parameter of which a standby must not have less than its WAL was
-// written with: it would not start, and one that runs ends when it reads of a higher
-// value (xlog.cpp: CheckRequiredParameterValues). PostgreSQL has four more.
+// locksParam is the only parameter that must be at least as high on a standby as when its WAL was
+// written. Otherwise the standby does not start, and a running one exits when it replays a higher
+// value (xlog.cpp: CheckRequiredParameterValues). PostgreSQL has four more such parameters.
 const locksParam = "max_locks_per_transaction"
 
-// locks are its values in the server and in the file; 0 is not known.
+// locks holds the values of locksParam in the server and in the file; 0 means unknown.
 type locks struct{ has, next int }
 
 func locksOf(file conf.Settings, rows []Row) (l locks) {
@@ -39,8 +39,8 @@ func locksOf(file conf.Settings, rows []Row) (l locks) {
 	return l
 }
 
-// observeRestart says what a restart would change. With a file that has less than the WAL
-// of a standby needs there is nothing that a restart could bring: it would fail.
+// observeRestart reports what a restart would change. It reports nothing if the file has a lower
+// value than a standby's WAL needs, because the restart would fail.
 func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *ha.Observation) {
 	names, l, err := e.afterRestart(ctx, pid)
 	if err != nil {
@@ -57,7 +57,7 @@ func (e *Engine) observeRestart(ctx context.Context, pid int, standby bool, o *h
 	}
 }
 
-// afterRestart is pendingRestart with what it has found of locksParam.
+// afterRestart is like pendingRestart, and also returns the values of locksParam.
 func (e *Engine) afterRestart(ctx context.Context, pid int) ([]string, locks, error) {
 	names, err := e.pendingRestart(ctx, pid)
 	e.restart.mu.Lock()

@@ -10,24 +10,23 @@ import (
 	"time"
 )
 
-// LogLine is one message of gs_ctl. What other programs and libraries print in
-// between has no time.
+// LogLine is one message of gs_ctl. Lines from other programs and libraries have no time.
 type LogLine struct {
-	Time time.Time // wall clock of the machine, taken as UTC; zero for lines without a prefix
+	Time time.Time // the machine's wall clock, read as UTC; zero for lines without a prefix
 	PID  int       // of the tool
 	Node string    // pgxc_node_name; empty for most commands
-	Text string    // without prefix and line end
+	Text string    // without the prefix and newline
 }
 
 const logTime = "2006-01-02 15:04:05.000"
 
-// logPrefix is in front of a message, which is not always at the start of a
-// line: some messages end without a line end (lib/elog/elog.cpp).
+// logPrefix matches the start of a message. That is not always the start of a line, because some
+// messages lack a newline (lib/elog/elog.cpp).
 //
 // read-only
 var logPrefix = regexp.MustCompile(`\[(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3})\]\[(\d{1,10})\]\[([^\[\]\n]*)\]\[gs_ctl\]: ?`)
 
-// ParseLog takes the output of gs_ctl apart. Empty lines are left out.
+// ParseLog splits the output of gs_ctl into messages, omitting empty lines.
 func ParseLog(output string) []LogLine {
 	var log []LogLine
 	add := func(l LogLine, text string) {
@@ -46,14 +45,14 @@ func ParseLog(output string) []LogLine {
 		add(current, output[at:m[0]])
 		current = LogLine{Node: output[m[6]:m[7]]}
 		current.PID, _ = strconv.Atoi(output[m[4]:m[5]])         // ten digits always fit
-		current.Time, _ = time.Parse(logTime, output[m[2]:m[3]]) // a time that is none stays zero
+		current.Time, _ = time.Parse(logTime, output[m[2]:m[3]]) // an invalid time stays zero
 		at = m[1]
 	}
 	add(current, output[at:])
 	return log
 }
 
-// String writes the message as gs_ctl does, without the line end.
+// String formats the message as gs_ctl does, without the newline.
 func (l LogLine) String() string {
 	if l.Time.IsZero() {
 		return l.Text

@@ -19,17 +19,16 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Who may come in, and from where (auth.cpp, hba.cpp, postinit.cpp): the first user
-// over the Unix socket, 127.0.0.1 and ::1 alone, there without a password when the
-// process is of the operating system's user with the same name; every other user
-// with a password, from where pg_hba.conf has a rule; openGauss's own tools as the
-// first user, without a password where a rule says trust, from the server's own
-// machine and the addresses in its channels.
+// openGauss's login rules (auth.cpp, hba.cpp, postinit.cpp): The initial user can connect only over
+// the Unix socket, 127.0.0.1 and ::1, and needs no password if the process belongs to the operating
+// system user of the same name. Every other user needs a password and a rule in pg_hba.conf.
+// openGauss's own tools connect as the initial user from the server's own machine and from the
+// addresses in its channels, without a password if a rule says trust.
 
-// defaultUser is the engines' user where they log in to each other over a network.
+// defaultUser is the user with which engines log in to each other over a network.
 const defaultUser = "gausskit"
 
-// user is whom this engine logs in as at other members.
+// user returns the user with which this engine logs in to other members.
 func (e *Engine) user() string {
 	switch {
 	case e.cfg.Password == "":
@@ -42,8 +41,8 @@ func (e *Engine) user() string {
 	return defaultUser
 }
 
-// isLoopback reports whether openGauss takes who comes from an address for somebody
-// of its own machine (hba.cpp: IsLoopBackAddr). Others below 127.0.0.0 it does not.
+// isLoopback reports whether openGauss treats a client address as local (hba.cpp: IsLoopBackAddr).
+// It does not for other addresses in 127.0.0.0/8.
 func isLoopback(host string) bool { return host == "127.0.0.1" || host == "::1" }
 
 // ConnString returns a connection string for this member's server as the
@@ -61,7 +60,7 @@ func connString(host string, port int, user, database string) string {
 	return fmt.Sprintf("host='%s' port=%d user='%s' dbname='%s' sslmode=prefer", quote.Replace(host), port, quote.Replace(user), quote.Replace(database))
 }
 
-// loginConfig is how to log in somewhere as somebody, with Config.Password.
+// loginConfig returns the configuration for a login with Config.Password.
 func (e *Engine) loginConfig(host string, port int, user string) (*pgconn.Config, error) {
 	cfg, err := engine.ParseConfig(connString(host, port, user, "postgres"), false)
 	if err != nil {
@@ -74,17 +73,17 @@ func (e *Engine) loginConfig(host string, port int, user string) (*pgconn.Config
 	return &cfg.Config, nil
 }
 
-// logins are the ways into one server, the best first. The one that was the right
-// one is tried first the next time.
+// logins lists the ways to log in to one server, in order of preference. The one that last
+// succeeded is tried first.
 type logins struct {
 	ways  []*pgconn.Config
 	right atomic.Int32
 }
 
-// ownLogins are the ways into this member's server: over the Unix socket as the
-// operating system's user, who is the first user of what Init makes. A database
-// whose first user is another is entered as Config.User, over the socket, or over
-// TCP where somebody else has started the server with another socket.
+// ownLogins returns the ways to log in to this member's server. The first is the Unix socket as the
+// operating system user, who is the initial user of a database created by Init. If the initial user
+// is different, the engine logs in as Config.User over the socket, or over TCP if another program
+// started the server with a different socket.
 func (e *Engine) ownLogins() (*logins, error) {
 	l := &logins{}
 	add := func(host, user string) error {
@@ -109,8 +108,8 @@ func (e *Engine) ownLogins() (*logins, error) {
 	return l, add(e.cfg.Host, e.user())
 }
 
-// connect tries one way after the other until a server has let us in, or has
-// refused us for another reason than who we are. open makes the session.
+// connect tries each login until one succeeds, or the server rejects one for a reason other than
+// authentication. open creates the session.
 func (l *logins) connect(ctx context.Context, open func(context.Context, *pgconn.Config) (*pgconn.PgConn, error)) (*pgconn.PgConn, error) {
 	var why error
 	first := int(l.right.Load())
@@ -133,14 +132,14 @@ func (l *logins) connect(ctx context.Context, open func(context.Context, *pgconn
 	return nil, why
 }
 
-// refusesUser reports whether a server has refused who we are.
+// refusesUser reports whether err is an authentication failure.
 func refusesUser(err error) bool {
 	return hasCode(err, "28000", "28P01") || errors.Is(err, gausspgx.ErrNoPassword) || errors.Is(err, gausspgx.ErrDowngrade)
 }
 
-// peerLogin is how to log in to another member: from Config.Host, which its rules
-// name. Where that is no address of this machine, as in some containers, the system
-// chooses.
+// peerLogin returns the login configuration for another member. It connects from Config.Host, which
+// that member's rules name. If that is not a local address, as in some containers, the system
+// chooses one.
 func (e *Engine) peerLogin(p Peer) (*pgconn.Config, error) {
 	cfg, err := e.loginConfig(p.Host, p.Port, e.user())
 	if err != nil {
@@ -164,9 +163,8 @@ func dialFrom(ctx context.Context, host, network, address string) (net.Conn, err
 	return d.DialContext(ctx, network, address)
 }
 
-// sessionParams are the settings that the statements of the engine's sessions depend
-// on: no function that a user has made may stand for one of the server's, and no time
-// limit that is meant for users ends them.
+// sessionParams returns the settings that the engine's statements depend on. User-defined functions
+// must not shadow the server's, and timeouts meant for users must not cancel the statements.
 func sessionParams(name string) map[string]string {
 	return map[string]string{"application_name": name, "search_path": "pg_catalog", "statement_timeout": "0"}
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// LSNQuery is the answer of "gs_ctl query -L": it reads the log's files and
-// works without a server. The exit code is 0 whatever the answer.
+// LSNQuery is the output of "gs_ctl query -L", which reads the WAL files and needs no server. Its
+// exit code is always 0.
 type LSNQuery struct {
-	Max    ha.LSN // where the last whole record of the WAL on disk begins
-	Report string // what the tool says about the position it was asked for
+	Max    ha.LSN // start of the last complete WAL record on disk
+	Report string // the tool's report on the requested position
 }
 
-// ParseLSNQuery reads the answer. Source: pg_ctl.cpp (do_lsn_query).
+// ParseLSNQuery parses the output. Source: pg_ctl.cpp (do_lsn_query).
 func ParseLSNQuery(output string) (LSNQuery, error) {
 	_, answer, ok := strings.Cut(plain(output), "LSN query result:")
-	// Without its line end the number may be cut short: a report always follows.
+	// A report always follows, so a number without a newline may be truncated.
 	line, report, ended := strings.Cut(strings.TrimLeft(answer, " \t\r\n"), "\n")
 	text, isMax := strings.CutPrefix(strings.TrimSpace(line), "MAX_LSN: ")
 	if !ok || !ended || !isMax {
@@ -33,7 +33,7 @@ func ParseLSNQuery(output string) (LSNQuery, error) {
 	return LSNQuery{Max: lsn, Report: strings.TrimSpace(report)}, nil
 }
 
-// String writes the answer as gs_ctl prints it.
+// String formats the result as gs_ctl prints it.
 func (q LSNQuery) String() string {
 	return "LSN query result:\n   MAX_LSN: " + q.Max.String() + "\n" + q.Report + "\n"
 }

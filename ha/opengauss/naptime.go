@@ -10,10 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// The server's thread "global stats" hears that it must end only in its sleep, not
-// while it reads statistics just before (globalstats.cpp: GlobalStatsTrackerMain).
-// An orderly stop waits for it, so the sleep is as short as the server takes: it is
-// 20 s otherwise.
+// The server's "global stats" thread notices a shutdown request only while it sleeps, not while it
+// reads statistics just before (globalstats.cpp: GlobalStatsTrackerMain). A clean shutdown waits
+// for that thread, so its sleep is set to the minimum instead of the default of 20 s.
 const (
 	napParam = "ustore_attr"
 	napKey   = "ustats_tracker_naptime"
@@ -21,8 +20,7 @@ const (
 	napSep   = ";"
 )
 
-// withShortNap adds the short sleep to a value of ustore_attr, unless that names a
-// sleep of its own.
+// withShortNap adds the short sleep to a value of ustore_attr, unless the value already sets one.
 func withShortNap(value string) string {
 	value = strings.Trim(value, "; \t")
 	for part := range strings.SplitSeq(value, napSep) {
@@ -36,8 +34,8 @@ func withShortNap(value string) string {
 	return value + napSep + shortNap
 }
 
-// shortenNap writes the short sleep for the next start: the thread reads it then
-// alone. What else the file says there stays.
+// shortenNap writes the short sleep for the next start, which is the only time that the thread
+// reads it. The rest of the value is preserved.
 func (e *Engine) shortenNap(ctx context.Context) error {
 	if !e.knows(napParam) {
 		return nil

@@ -23,17 +23,16 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Native makes the requests that gs_ctl makes of a running server, without
-// gs_ctl: a file in the data directory and SIGUSR1 to the server, under gs_ctl's
-// lock and with its guards. gs_ctl looks once a second what became of it; Native
-// every few milliseconds. Files are written whole and synced before the signal,
-// and what the server has not taken when ctx ends is removed again: left behind
-// it would take effect at the next signal, whatever that is about.
+// Native sends gs_ctl's requests to a running server without using gs_ctl. A request is a file in
+// the data directory followed by SIGUSR1, under gs_ctl's lock and with its checks. gs_ctl polls for
+// the result once per second; Native polls every few milliseconds. Files are written atomically and
+// synced before the signal. A request that the server has not read when ctx is done is removed,
+// because it would otherwise take effect at the next, unrelated signal.
 //
-// It works on the machine of the server, as its user or as root.
+// Native must run on the server's machine, as its user or as root.
 //
-// Source: pg_ctl.cpp (do_failover, do_switchover, do_notify, do_set_run_mode),
-// xlog.cpp (CheckPromoteSignal and its kin), postmaster.cpp (sigusr1_handler).
+// Source: pg_ctl.cpp (do_failover, do_switchover, do_notify, do_set_run_mode), xlog.cpp
+// (CheckPromoteSignal and related functions), postmaster.cpp (sigusr1_handler).
 type Native struct {
 	dataDir string
 	client  *Client
@@ -41,13 +40,12 @@ type Native struct {
 	owner   atomicfile.Owner
 }
 
-// Owner is whom files belong to: a struct of UID and GID, both int, and Set, which is
-// true. The zero Owner is the user of this process.
+// Owner is the owner of files: a struct with the ints UID and GID, and Set, which must be true. The
+// zero Owner is the user of this process.
 type Owner = atomicfile.Owner
 
-// NewNative makes requests of the server of a data directory. client is asked
-// for the role. owner is whom the files belong to; the zero Owner is the user of
-// this process.
+// NewNative returns a Native for the server of a data directory. client is used to query the role.
+// owner is the owner of the request files; the zero Owner is the user of this process.
 func NewNative(dataDir string, client *Client, r release.Release, owner Owner) (*Native, error) {
 	if !filepath.IsAbs(dataDir) {
 		return nil, fmt.Errorf("opengauss: data directory %q: want an absolute path", dataDir)
@@ -55,9 +53,9 @@ func NewNative(dataDir string, client *Client, r release.Release, owner Owner) (
 	return &Native{dataDir: filepath.Clean(dataDir), client: client, release: r, owner: owner}, nil
 }
 
-// The files that requests are made of.
+// The files that make up requests.
 const (
-	fileTerm              = "term_file" // stays: a primary looks at it at every signal
+	fileTerm              = "term_file" // never removed: a primary reads it at every signal
 	fileFailover          = "failover"
 	fileSwitchover        = "switchover"
 	fileSwitchoverTimeout = "switchover_timeout"
@@ -72,13 +70,13 @@ const (
 	fileSetRunModeStatus  = "setrunmodestatus"
 )
 
-// requestFiles are those that a server takes as a command when it finds them.
+// requestFiles are the files that a server executes as commands when it finds them.
 var requestFiles = [...]string{ // read-only
 	fileFailover, fileSwitchover, fileSwitchoverTimeout, fileFinishRedo, "primary", "standby", "cascade_standby",
 	fileAddMember, fileRemoveMember, fileChangeRole, fileSetRunMode,
 }
 
-// clearRequests removes what was asked of a server that did not live to see it.
+// clearRequests removes requests that a server exited without reading.
 func clearRequests(dataDir string) error {
 	var errs []error
 	for _, name := range requestFiles {
@@ -92,8 +90,8 @@ const (
 	ctlLockSize = 1024
 )
 
-// lockCtl takes the lock of gs_ctl (pg_ctl.cpp: pg_ctl_lock), which is given
-// back by closing. It does not wait: ErrBusy.
+// lockCtl takes gs_ctl's lock (pg_ctl.cpp: pg_ctl_lock), which closing the file releases. It
+// returns ErrBusy instead of waiting.
 func lockCtl(dataDir string, owner atomicfile.Owner, c Command) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(dataDir, ctlLock), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
@@ -116,7 +114,7 @@ func lockCtl(dataDir string, owner atomicfile.Owner, c Command) (*os.File, error
 	return f, nil
 }
 
-// visit is one request under way.
+// visit is one request in progress.
 type visit struct {
 	n       *Native
 	command Command
@@ -126,7 +124,7 @@ type visit struct {
 	dcf     bool
 }
 
-// enter takes the lock and finds the server and what it is.
+// enter takes the lock, finds the server and queries its role.
 func (n *Native) enter(ctx context.Context, c Command) (*visit, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, uncertain(fmt.Errorf("opengauss: %s was not run: %w", c, err))
@@ -167,8 +165,8 @@ func (v *visit) look(ctx context.Context) error {
 	return nil
 }
 
-// isPending reports whether a server that runs waits to be told its role. It lets no
-// ordinary client in then (postmaster.cpp: ProcessStartupPacket).
+// isPending reports whether a running server is waiting to be assigned a role. It rejects ordinary
+// clients in that state (postmaster.cpp: ProcessStartupPacket).
 func isPending(dataDir string) bool {
 	s, err := readStateFile(dataDir)
 	return err == nil && s.Mode == ModePending
@@ -181,10 +179,10 @@ func isDCF(dataDir string) (bool, error) {
 		return false, err
 	}
 	on, err := c.Effective().Value("enable_dcf")
-	return err == nil && on.Bool(), nil // a value that is none keeps the server from starting
+	return err == nil && on.Bool(), nil // an invalid value prevents the server from starting
 }
 
-func (v *visit) leave() { _ = v.lock.Close() } // which gives the lock back
+func (v *visit) leave() { _ = v.lock.Close() } // releases the lock
 
 func (v *visit) refuse(format string, args ...any) error {
 	return &CommandError{Command: v.command, ExitCode: -1, Outcome: Refused, Line: fmt.Sprintf(format, args...)}
@@ -197,7 +195,7 @@ func (v *visit) write(name string, content []byte) error {
 	return atomicfile.Write(v.path(name), content, 0o600, v.n.owner)
 }
 
-// signal wakes the server up. A server that is gone is an error.
+// signal wakes the server. It fails if the server has exited.
 func (v *visit) signal() error {
 	dir, err := os.Stat(v.n.dataDir)
 	if err == nil && !worksIn(v.pid, dir) {
@@ -209,8 +207,7 @@ func (v *visit) signal() error {
 	return postmaster.Signal(v.pid, syscall.SIGUSR1)
 }
 
-// take removes requests that the server has not read, and reports whether
-// there was one.
+// take removes requests that the server has not read, and reports whether there were any.
 func (v *visit) take(names ...string) (unread bool, err error) {
 	for _, name := range names {
 		rerr := os.Remove(v.path(name))
@@ -224,8 +221,8 @@ func (v *visit) take(names ...string) (unread bool, err error) {
 	return unread, err
 }
 
-// writeTerm stores the term of a promotion. It is written with each request,
-// because a server reads it again at each.
+// writeTerm stores the term of a promotion. It is written with every request, because the server
+// rereads it each time.
 func (v *visit) writeTerm(term ha.Term) error {
 	if term == 0 || term > maxTerm {
 		return fmt.Errorf("opengauss: term %d: want 1 to %d", term, maxTerm)
@@ -234,15 +231,15 @@ func (v *visit) writeTerm(term ha.Term) error {
 }
 
 const (
-	// lookEvery is how often a server is asked what became of a request.
+	// lookEvery is the interval for polling the result of a request.
 	lookEvery = 5 * time.Millisecond
-	// askAgain is how often gs_ctl repeats the request for a failover: one that
-	// comes before the server is ready for it is dropped.
+	// askAgain is the interval at which gs_ctl repeats a failover request. The server drops a
+	// request that arrives before it is ready.
 	askAgain = time.Second
 )
 
-// await asks for the role until it is one of want. again is called whenever a
-// request has to be repeated; it may be nil.
+// await polls the role until it is one of want. again, which may be nil, is called whenever the
+// request must be repeated.
 func (v *visit) await(ctx context.Context, again func() error, want ...ha.Role) error {
 	return v.until(ctx, askAgain, again, func() (bool, error) {
 		s, err := v.n.client.State(ctx)
@@ -250,8 +247,8 @@ func (v *visit) await(ctx context.Context, again func() error, want ...ha.Role) 
 	})
 }
 
-// until looks until something is done, and calls again, which may be nil, every so
-// often. It ends with the server.
+// until polls done until it returns true, and periodically calls again, which may be nil. It fails
+// if the server exits.
 func (v *visit) until(ctx context.Context, every time.Duration, again func() error, done func() (bool, error)) error {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
@@ -277,8 +274,8 @@ func (v *visit) until(ctx context.Context, every time.Duration, again func() err
 	}
 }
 
-// timedOut says that a request was made and nothing is known of what became of
-// it, or, when it was unread, that it was taken back.
+// timedOut returns the error for a request whose outcome is unknown or, if it was unread, that was
+// withdrawn.
 func (v *visit) timedOut(ctx context.Context, unread bool, waiting string) error {
 	if unread {
 		return uncertain(fmt.Errorf("opengauss: %s: the request was withdrawn because the server did not read it: %w", v.command, context.Cause(ctx)))

@@ -18,14 +18,13 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// int32LE writes a number as the server's machine has it.
+// int32LE encodes a number in the server's byte order.
 func int32LE(n int32) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(n)) }
 
-// maxDCFSeconds is the longest time limit in seconds that DCF can count in
-// milliseconds.
+// maxDCFSeconds is the longest timeout in seconds that DCF can represent in milliseconds.
 const maxDCFSeconds = 2147483
 
-// wholeSeconds is what ctx has left, and gs_ctl's default without a deadline.
+// wholeSeconds returns the time left in ctx, or gs_ctl's default if it has no deadline.
 func wholeSeconds(ctx context.Context) int32 {
 	limit := DefaultLimit
 	if deadline, ok := ctx.Deadline(); ok {
@@ -34,9 +33,9 @@ func wholeSeconds(ctx context.Context) int32 {
 	return int32(min(max((limit+time.Second-1)/time.Second, 1), maxDCFSeconds))
 }
 
-// SetRunMode lets this node elect with fewer votes than a majority (minority,
-// votes above 0), or with a majority again (normal, votes 0), and returns when
-// the library has taken it. Nothing guards it: see [Tool.SetRunMode].
+// SetRunMode lets this node elect a leader with fewer votes than a majority (minority, votes above
+// 0), or with a majority again (normal, votes 0). It returns when the library has accepted the
+// mode. There is no safeguard; see [Tool.SetRunMode].
 func (n *Native) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int) error {
 	if err := checkRunMode(mode, votes); err != nil {
 		return err
@@ -51,8 +50,7 @@ func (n *Native) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int) er
 	return v.requestStatus(ctx, fileSetRunMode, request, fileSetRunModeStatus)
 }
 
-// ChangeRole makes this node a follower or passive. The leader cannot be
-// changed.
+// ChangeRole makes this node a follower or passive. The leader's role cannot be changed.
 func (n *Native) ChangeRole(ctx context.Context, to dcf.Role) error {
 	request, err := roleRequest(n.release, to)
 	if err != nil {
@@ -61,7 +59,7 @@ func (n *Native) ChangeRole(ctx context.Context, to dcf.Role) error {
 	return n.changeNode(ctx, request)
 }
 
-// roleRequest is what the server of a release reads when a node's role is to change.
+// roleRequest returns the request for a role change in the format of the given release.
 func roleRequest(r release.Release, to dcf.Role) (string, error) {
 	var request, former string
 	switch to {
@@ -90,8 +88,8 @@ func (n *Native) ChangeElection(ctx context.Context, group, priority int) error 
 	return n.changeNode(ctx, fmt.Sprintf("-1_%d_%d", group, priority))
 }
 
-// electable refuses a release that is known to have no way of changing a DCF node's
-// group and priority.
+// electable rejects a release that is known not to support changing a DCF node's group and
+// priority.
 func electable(r release.Release) error {
 	if r == release.Unknown || r.Can(release.DCFElection) {
 		return nil
@@ -114,9 +112,9 @@ func (n *Native) changeNode(ctx context.Context, request string) error {
 	return v.requestStatus(ctx, fileChangeRole, []byte(request), fileChangeRoleStatus)
 }
 
-// AddMember adds a node to the group, as passive or as a logger; it runs on the
-// leader. It returns when the leader has the node in its list, and a majority has yet
-// to confirm that. A node that is in the group already, at that address, is an answer.
+// AddMember adds a node to the group as passive or as a logger. Call it on the leader. It returns
+// when the node is in the leader's list, before a majority has confirmed the change. It succeeds if
+// the node is already in the group at that address.
 func (n *Native) AddMember(ctx context.Context, m DCFMember) error {
 	if err := m.check(); err != nil {
 		return err
@@ -138,15 +136,15 @@ func (n *Native) AddMember(ctx context.Context, m DCFMember) error {
 	})
 }
 
-// groupSettles is how long a node has to have been in the group before it may leave. The
-// others connect to a new node within a second or two, and the server of one that has no
-// connection yet crashes when the node leaves (DCF, mec_api.c: mec_close_node_pipe).
+// groupSettles is how long a node must have been in the group before it may leave. The other nodes
+// connect to a new node within a second or two, and a server that is not yet connected crashes when
+// the node leaves (DCF, mec_api.c: mec_close_node_pipe).
 const groupSettles = 5 * time.Second
 
-// RemoveMember removes a node from the group; it runs on the leader, which cannot
-// leave itself. It returns when the leader's list lacks the node, and a majority has yet
-// to confirm that. The removed node does not learn of it: stop it. The call takes 5 s at
-// least: servers that have not connected to a node yet crash when it leaves.
+// RemoveMember removes a node from the group. Call it on the leader, which cannot remove itself. It
+// returns when the node is no longer in the leader's list, before a majority has confirmed the
+// change. The removed node is not notified, so stop it. The call takes at least 5 s, because
+// servers that have not yet connected to a node crash when it leaves.
 func (n *Native) RemoveMember(ctx context.Context, id int) error {
 	if err := checkNode(id); err != nil {
 		return err
@@ -166,8 +164,8 @@ func nodeIn(info dcf.StreamInfo, id int) int {
 	return slices.IndexFunc(info.Nodes, func(n dcf.NodeInfo) bool { return n.ID == id })
 }
 
-// newMemberRequest writes NewNodeInfo (replicainternal.h) as gs_ctl fills it:
-// stream 1, one second to wait.
+// newMemberRequest encodes NewNodeInfo (replicainternal.h) as gs_ctl does: stream 1, with a wait of
+// one second.
 func newMemberRequest(m DCFMember) []byte {
 	const (
 		size, ipAt, ipLen, portAt, roleAt, waitAt = 84, 8, 64, 72, 76, 80
@@ -192,14 +190,14 @@ func newMemberRequest(m DCFMember) []byte {
 type groupRequest struct {
 	file    string
 	content []byte
-	after   time.Duration // from when the leader is known to show the group as it was
-	// state says whether the group is as asked for, or cannot become so.
+	after   time.Duration // delay after the leader is seen to list the unchanged group
+	// state reports whether the group is as requested, or an error if it cannot be.
 	state func(dcf.StreamInfo) (bool, error)
 }
 
-// changeGroup makes a request until the leader's list shows it. The server tells its log
-// alone that the library refused, which it does as long as the change before is not
-// complete (DCF, metadata.c: md_set_status).
+// changeGroup repeats a request until the leader's list reflects it. The library rejects the
+// request while the previous change is incomplete, and the server reports that only in its log
+// (DCF, metadata.c: md_set_status).
 func (n *Native) changeGroup(ctx context.Context, r groupRequest) error {
 	v, err := n.enterDCF(ctx, CommandMember)
 	if err != nil {
@@ -234,12 +232,11 @@ func (n *Native) changeGroup(ctx context.Context, r groupRequest) error {
 	return errors.Join(uncertain(err), terr)
 }
 
-// groupAgain is how often a change of the group is asked for: the server waits up to 3 s
-// for the library before it reads the next request.
+// groupAgain is the interval for repeating a group change. The server waits up to 3 s for the
+// library before it reads the next request.
 const groupAgain = 5 * time.Second
 
-// group asks the leader whether the group is as wanted. A server that does not answer
-// says nothing.
+// group asks the leader whether the group is as requested. A failed query counts as no information.
 func (v *visit) group(ctx context.Context, state func(dcf.StreamInfo) (bool, error)) (bool, error) {
 	p, err := v.n.client.Paxos(ctx)
 	if err != nil || p.Info == nil {
@@ -267,13 +264,13 @@ const (
 	statusTimedOut = 1
 )
 
-// requestStatus makes a request and waits for the file with its result: a little longer
-// than the server may take, which drops requests without a word while DCF does not run.
+// requestStatus sends a request and waits for its result file. It waits only slightly longer than
+// the server may take, because the server silently drops requests while DCF is not running.
 func (v *visit) requestStatus(ctx context.Context, file string, request []byte, statusFile string) error {
 	const grace = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(wholeSeconds(ctx))*time.Second+grace)
 	defer cancel()
-	if _, err := v.take(statusFile); err != nil { // of an earlier request
+	if _, err := v.take(statusFile); err != nil { // left by an earlier request
 		return err
 	}
 	if ctx.Err() != nil {
@@ -302,8 +299,7 @@ func (v *visit) requestStatus(ctx context.Context, file string, request []byte, 
 	return errors.Join(err, terr, serr)
 }
 
-// status waits for a result: a number of four bytes. The server creates the
-// file before it writes the number.
+// status waits for a four-byte result. The server creates the file before it writes the number.
 func (v *visit) status(ctx context.Context, file string) (int32, error) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()

@@ -13,17 +13,16 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Failover makes a standby the primary with a term, or a cascade standby a
-// standby, and returns when it is so. A primary stays one. The server applies
-// all WAL that it has received before. Nothing looks whether another primary
-// lives: that is the caller's duty.
+// Failover promotes a standby to primary with the given term, or a cascade standby to standby, and
+// returns when the server has the role. A primary is left unchanged. The server first replays all
+// WAL that it has received. The caller must ensure that no other primary is running.
 func (n *Native) Failover(ctx context.Context, term ha.Term) error {
 	v, err := n.enter(ctx, CommandFailover)
 	if err != nil {
 		return err
 	}
 	defer v.leave()
-	want := []ha.Role{ha.RolePrimary, ha.RoleNormal} // the latter without channels
+	want := []ha.Role{ha.RolePrimary, ha.RoleNormal} // the latter if it has no channels
 	switch role := v.before.Role; {
 	case v.dcf:
 		return v.refuse("failover is not supported in DCF mode: the group elects its leader")
@@ -43,12 +42,12 @@ func (n *Native) Failover(ctx context.Context, term ha.Term) error {
 		}
 		return v.signal()
 	}
-	if err := ctx.Err(); err != nil { // last look: from here on it may happen
+	if err := ctx.Err(); err != nil { // last check: after this the failover may happen
 		return ended(ctx, "the failover")
 	}
 	again := request
 	if want[0] == ha.RoleStandby {
-		again = nil // a second request would go one rank further
+		again = nil // a second request would promote it once more
 	}
 	err = request()
 	if err == nil {
@@ -61,20 +60,19 @@ func (n *Native) Failover(ctx context.Context, term ha.Term) error {
 	return errors.Join(uncertain(err), terr)
 }
 
-// The ways of stepping down (replicainternal.h: DemoteMode).
+// The demotion modes (replicainternal.h: DemoteMode).
 const (
 	demoteFast    = 2
 	demoteExtreme = 3
 )
 
-// Switchover makes a standby change roles with its primary, or a cascade
-// standby with its standby, both alive, and returns when this server has its
-// new role. extreme lets the other step down without a checkpoint. When ctx
-// ends first, the request is taken back where the release can; it may have
-// happened all the same.
+// Switchover swaps the roles of a standby and its primary, or of a cascade standby and its standby,
+// and returns when this server has its new role. Both servers must be running. extreme lets the
+// other server step down without a checkpoint. If ctx is done first, the request is withdrawn if
+// the release supports that, but it may still have taken effect.
 //
-// The server drops the request silently when no upstream is connected; that is
-// refused here.
+// The server silently drops the request if no upstream is connected, so Switchover rejects that
+// case.
 func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) error {
 	v, err := n.enter(ctx, CommandSwitchover)
 	if err != nil {
@@ -107,7 +105,7 @@ func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) err
 	if _, err := v.take(fileSwitchoverStatus, fileSwitchoverTimeout); err != nil {
 		return err
 	}
-	if v.dcf { // gs_ctl writes it behind the signal, too late for a quick server
+	if v.dcf { // gs_ctl writes this after the signal, which is too late for a fast server
 		if err := v.write(fileTimeout, int32LE(wholeSeconds(ctx))); err != nil {
 			return err
 		}
@@ -131,8 +129,8 @@ func (n *Native) Switchover(ctx context.Context, term ha.Term, extreme bool) err
 	return errors.Join(uncertain(err), terr)
 }
 
-// awaitSwitchover waits for the role, and with DCF for the word of the group,
-// which comes first when it says no.
+// awaitSwitchover waits for the role. With DCF it also watches for the group's response, which
+// arrives first if it is a rejection.
 func (v *visit) awaitSwitchover(ctx context.Context, want []ha.Role) error {
 	if !v.dcf {
 		return v.await(ctx, nil, want...)
@@ -156,7 +154,7 @@ func (v *visit) awaitSwitchover(ctx context.Context, want []ha.Role) error {
 	return err
 }
 
-// cancelSwitchover takes a request back that the server has read.
+// cancelSwitchover withdraws a request that the server has already read.
 func (v *visit) cancelSwitchover() error {
 	if !v.n.release.Can(release.SwitchoverCancel) {
 		return nil
@@ -167,9 +165,8 @@ func (v *visit) cancelSwitchover() error {
 	return v.signal()
 }
 
-// Notify tells a pending server its role: primary (with a term), standby or
-// cascade standby; or a normal one that it is primary. It returns when the
-// server has the role.
+// Notify assigns a pending server its role: primary (with a term), standby or cascade standby. It
+// can also make a normal server a primary. It returns when the server has the role.
 func (n *Native) Notify(ctx context.Context, as ha.Role, term ha.Term) error {
 	v, err := n.enter(ctx, CommandNotify)
 	if err != nil {
@@ -206,8 +203,8 @@ func (n *Native) Notify(ctx context.Context, as ha.Role, term ha.Term) error {
 	return errors.Join(uncertain(err), terr)
 }
 
-// FinishRedo makes a standby stop waiting for WAL that is missing: what it
-// misses is lost. It returns when the server was asked.
+// FinishRedo makes a standby stop waiting for missing WAL, which is then lost. It returns when the
+// request has been sent.
 func (n *Native) FinishRedo(ctx context.Context) error {
 	v, err := n.enter(ctx, CommandFinishRedo)
 	if err != nil {

@@ -19,10 +19,9 @@ import (
 // observeLimit bounds an observation whose context has no earlier deadline.
 const observeLimit = 5 * time.Second
 
-// Observe asks the server over a connection that stays open. Only when the
-// server does not run or does not answer, its files are read: the control file,
-// and while a process lives the state file. A server that does not answer within
-// 5 s, or before ctx ends, does not answer.
+// Observe queries the server over a persistent connection. It reads files only if the server is not
+// running or does not respond: the control file, and the state file while a process exists. A
+// server counts as unresponsive after 5 s, or when ctx is done.
 func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
@@ -33,7 +32,7 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)
 	}
-	if derr != nil && srv.blind == nil { // what it answers from memory says nothing of its writes
+	if derr != nil && srv.blind == nil { // responses from memory do not prove that it can write
 		srv.blind, srv.astray = derr, srv.pid != 0
 	}
 	e.reap()
@@ -78,7 +77,7 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	return o, nil
 }
 
-// observeServer asks the server.
+// observeServer queries the server.
 func (e *Engine) observeServer(ctx context.Context, pid int, o *ha.Observation) error {
 	s, err := e.watch.State(ctx)
 	if err != nil {
@@ -97,7 +96,7 @@ func (e *Engine) observeServer(ctx context.Context, pid int, o *ha.Observation) 
 	if s.Role == ha.RolePrimary || s.Role == ha.RoleNormal {
 		err := e.observePrimary(ctx, o)
 		if e.leads(s.Role) {
-			o.Role = ha.RolePrimary // as its manager knows it
+			o.Role = ha.RolePrimary // the role as the manager sees it
 		}
 		return err
 	}
@@ -113,15 +112,14 @@ func (e *Engine) observeServer(ctx context.Context, pid int, o *ha.Observation) 
 	return nil
 }
 
-// systemID names the database. It is read from the control file, where it is
-// written once.
+// systemID returns the database's system identifier from the control file. It never changes.
 func (e *Engine) systemID(ctx context.Context) (string, error) {
 	d, err := e.readControl(ctx)
 	return strconv.FormatUint(d.SystemID, 10), err
 }
 
-// observePrimary adds what a primary knows. A primary that steps down is
-// writable until its role says otherwise.
+// observePrimary adds the state of a primary. A primary that is stepping down counts as writable
+// until its role changes.
 func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err error) {
 	o.Writable = true
 	if o.LSN, err = e.watch.WritePosition(ctx); err != nil {
@@ -136,7 +134,7 @@ func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err err
 	}
 	o.Receivers = receiversOf(senders)
 	values, err := e.watch.settings(ctx, "synchronous_standby_names", "most_available_sync", "synchronous_commit", "enable_stream_replication", "fsync")
-	if err != nil || o.Role == ha.RoleNormal { // no commit of a normal server waits
+	if err != nil || o.Role == ha.RoleNormal { // commits on a normal server never wait
 		return err
 	}
 	o.Sync, err = syncInForce(values[0], values[1], values[2], values[3])
@@ -152,7 +150,7 @@ func (e *Engine) observePrimary(ctx context.Context, o *ha.Observation) (err err
 	return nil
 }
 
-// settings asks for the values of several parameters at once.
+// settings queries the values of several parameters at once.
 func (c *Client) settings(ctx context.Context, names ...string) ([]string, error) {
 	all, err := c.look(ctx, "SHOW "+strings.Join(names, "; SHOW "))
 	if err != nil {
@@ -168,8 +166,8 @@ func (c *Client) settings(ctx context.Context, names ...string) ([]string, error
 	return values, nil
 }
 
-// syncInForce says what commits wait for. Settings under which the server
-// acknowledges what no standby has are asynchronous, whatever the names say.
+// syncInForce returns the set that commits wait for. If other settings let the server acknowledge
+// commits that no standby has, the result is asynchronous regardless of the names.
 func syncInForce(names, mostAvailable, commit, stream string) (ha.SyncSet, error) {
 	set, err := ParseSyncNames(names)
 	if err != nil || set.K == 0 {
@@ -187,9 +185,8 @@ func syncInForce(names, mostAvailable, commit, stream string) (ha.SyncSet, error
 	return set, nil
 }
 
-// receiversOf lists the standbys among the senders. A member can have two for a
-// moment, when it has connected again before the old connection is given up: the
-// one that streams counts.
+// receiversOf lists the standbys among the senders. A member that reconnects before its old
+// connection times out briefly has two senders, and the streaming one is used.
 func receiversOf(senders []Downstream) []ha.Receiver {
 	var found []ha.Receiver
 	for _, s := range senders {
@@ -213,7 +210,7 @@ func receiversOf(senders []Downstream) []ha.Receiver {
 	return found
 }
 
-// observeStandby adds what a server knows that is not primary.
+// observeStandby adds the state of a server that is not a primary.
 func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *ha.Observation) error {
 	o.LSN, o.Applied = max(p.Received, p.Applied), p.Applied
 	if s.NeedsBuild() {
@@ -224,7 +221,7 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 	}
 	if e.cfg.DCF {
 		err := e.observeFollower(ctx, o)
-		o.Streaming = o.Streaming && !s.NeedsBuild() // it hears the leader, and takes no WAL
+		o.Streaming = o.Streaming && !s.NeedsBuild() // it is connected to the leader but accepts no WAL
 		return err
 	}
 	r, err := e.watch.Receiver(ctx)
@@ -237,30 +234,30 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 	}
 	lock, err := e.watch.ConnLock(ctx)
 	if err != nil || lock.Mode == ConnAny {
-		// The server wants a channel to answer, and until a receiver has connected it
-		// does not know what is in the file.
+		// The server reports the lock only if it has a channel, and it does not read the file until
+		// a receiver has connected.
 		if lock.ConnLock, err = e.readLock(); err != nil {
 			return err
 		}
 	}
-	o.Streaming = streams && !lock.isDeaf() // one that has connected hangs up
+	o.Streaming = streams && !lock.isDeaf() // a receiver that has connected will disconnect
 	o.Recovering = r == nil && p.Received == 0 && !lock.RedoDone
 	o.Upstream, o.Address = e.upstreamOf(lock.ConnLock)
 	if o.Address != "" && r == nil && s.State == StateNeedRepair && e.isWrongKind(ha.Upstream{Member: o.Upstream, Address: o.Address}, s.Role) {
-		o.Address = "" // it does not follow, until it is told to once more
+		o.Address = "" // not following until it is told to again
 	}
 	if lock.Mode == ConnAny && r != nil {
-		// Somebody else's doing. It calls itself something else there, so it is to be told to
-		// follow once more: a commit waits for names.
+		// Another program changed the upstream. The standby has a different name there, and commits
+		// wait by name, so it must be told to follow again.
 		o.Address, o.Upstream = r.upstream(), ""
 	}
 	return nil
 }
 
-// observeFiles says what the files of a server tell that does not answer.
+// observeFiles adds the state found in the files of a server that does not respond.
 func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	var errs []error
-	if o.Data == ha.DataPresent && o.Running && e.wroteSince(stateFile) { // an older one is about the server before
+	if o.Data == ha.DataPresent && o.Running && e.wroteSince(stateFile) { // an older file describes the previous server process
 		s, err := readStateFile(e.cfg.DataDir)
 		errs = append(errs, err)
 		o.Role, o.Timeline = s.Mode.Role(), uint32(s.Term)
@@ -283,12 +280,11 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	return errors.Join(errs...)
 }
 
-// firstTerm is what a server counts from (knl_instance.h).
+// firstTerm is a server's initial term (knl_instance.h).
 const firstTerm = 1
 
-// measureStopped adds where the WAL of a stopped server ends, and its term: that
-// of the last record which the control file knows. After an orderly stop of a
-// primary it is the end of all.
+// measureStopped adds the WAL end and term of a stopped server, taken from the last record that the
+// control file refers to. After a clean shutdown of a primary, that is the true end of the WAL.
 func (e *Engine) measureStopped(d ControlData, o *ha.Observation) error {
 	r, err := e.cfg.ReadRecord(e.cfg.DataDir, d.Checkpoint)
 	if err != nil {
@@ -300,7 +296,7 @@ func (e *Engine) measureStopped(d ControlData, o *ha.Observation) error {
 	return nil
 }
 
-// Checkpoint makes the server write out what a stop would have to write.
+// Checkpoint flushes the data that a shutdown would otherwise have to write.
 func (e *Engine) Checkpoint(ctx context.Context) error {
 	return e.failed("checkpoint", e.client.Checkpoint(ctx))
 }

@@ -20,20 +20,20 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// parameters are Config.Parameters, or what SetParameters has put in their place.
+// parameters returns Config.Parameters, or the values that SetParameters replaced them with.
 func (e *Engine) parameters() map[string]string { return *e.params.Load() }
 
-// SetParameters puts parameters in the place of [Config].Parameters, all of them, while
-// the server runs: what a reload changes is in force when it returns, and no session
-// notices. Those that are left out have the server's defaults again. It returns the names
-// of all settings whose new value waits for a restart ([ha.Admin.Restart]).
+// SetParameters replaces all of [Config].Parameters while the server is running. Settings that a
+// reload can change are in effect when it returns, and no session is interrupted. Omitted
+// parameters revert to the server's defaults. It returns the names of all settings whose new value
+// requires a restart ([ha.Admin.Restart]).
 //
-// They are checked as [New] checks them, and by what is known of the server's release:
-// with an error nothing was changed. A server that is down gets them when it is started.
+// The parameters are validated as in [New], and against the server's release. After an error
+// nothing has changed. A stopped server gets the parameters when it starts.
 //
-// They hold for this engine. A program that is started again gives them in its Config; for
-// a server that runs on meanwhile it calls SetParameters with them, too, which changes
-// nothing where nothing is to be changed.
+// The parameters apply only to this Engine. A restarted program must pass them in its Config and,
+// if the server kept running, also call SetParameters, which does nothing if they are already in
+// effect.
 func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string) (waiting []string, err error) {
 	v, next := &problems{}, e.cfg
 	next.Parameters = maps.Clone(parameters)
@@ -57,7 +57,7 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if err != nil {
 		return nil, err
 	}
-	if state != ha.DataPresent { // whoever makes the data writes the file
+	if state != ha.DataPresent { // the file is written when the data is created
 		e.params.Store(&next)
 		return nil, nil
 	}
@@ -90,7 +90,7 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	}
 	if len(changed) > 0 {
 		e.log.Info("changed the server's parameters", zap.Strings("settings", changed))
-		// A value that this session's user or database has of its own never comes.
+		// The value never appears if this session's user or database overrides it.
 		const limit = 10 * time.Second
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
@@ -127,8 +127,8 @@ func (e *Engine) recordParameters(parameters map[string]string) error {
 	return atomicfile.Write(e.runPath(parametersRecord), []byte(text), 0o600, e.owner)
 }
 
-// writeParameters changes the file from some values to others, and returns the names of
-// those that were something else in it. What the server would not start with is refused.
+// writeParameters replaces the old values in the file with next, and returns the names whose values
+// changed. It rejects values that would prevent the server from starting.
 func (e *Engine) writeParameters(ctx context.Context, old, next map[string]string) (changed []string, err error) {
 	names := slices.Collect(maps.Keys(next))
 	for name := range old {

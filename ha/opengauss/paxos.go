@@ -12,12 +12,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Paxos is the section of DCF. get_paxos_replication_info() has the same
-// columns.
+// Paxos is the DCF section of "gs_ctl query". get_paxos_replication_info() has the same columns.
 type Paxos struct {
 	Write, Commit                       ha.LSN          // of the group's log
 	LocalWrite, LocalFlush, LocalReplay ha.LSN          // of this server
-	Info                                *dcf.StreamInfo // nil when DCF does not run in this server
+	Info                                *dcf.StreamInfo // nil if DCF is not running in this server
 	Extra                               Row
 }
 
@@ -59,9 +58,9 @@ func readInfo(text string) (dcf.StreamInfo, error) {
 	return info, nil
 }
 
-// Follower is a node of a DCF group as the server that feeds it sees it, what
-// [Sender] is without DCF: gs_paxos_stat_replication(), which releases from 3.0
-// on have. Positions are those of the database's log.
+// Follower is a node of a DCF group as seen by the server that sends to it. It is the DCF
+// equivalent of [Sender], and a row of gs_paxos_stat_replication(), which exists since release 3.0.
+// Positions refer to the database's WAL.
 type Follower struct {
 	LocalRole, PeerRole                          ha.Role
 	LocalNode, PeerNode                          dcf.Role // in the group
@@ -115,11 +114,11 @@ func ReadFollower(row Row) (f Follower, err error) {
 	return f, err
 }
 
-// Row gives the row that [ReadFollower] reads.
+// Row returns the row that [ReadFollower] reads.
 func (f Follower) Row() Row { return rowOf(followerColumns(), &f, f.Extra) }
 
-// Followers asks the leader of a DCF group how far each follower is. Without DCF
-// it is an error of the server.
+// Followers queries the leader of a DCF group for each follower's position. Without DCF the server
+// returns an error.
 func (c *Client) Followers(ctx context.Context) ([]Follower, error) {
 	return readAll(ctx, c, "SELECT * FROM gs_paxos_stat_replication()", ReadFollower)
 }

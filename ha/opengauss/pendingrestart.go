@@ -15,28 +15,27 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// The server does not say which of its settings wait for a restart: its
-// pg_settings has no such column, and a reload that finds such a change only
-// writes a line into the log ("cannot be changed without restarting", guc.cpp).
-// So what the file says of the parameters that take a restart is compared with
-// what the server has.
+// The server does not report which settings require a restart. Its pg_settings has no such column,
+// and a reload only logs "cannot be changed without restarting" (guc.cpp). The engine therefore
+// compares the file with the running values of the parameters that need a restart.
 
-// settingsQuery asks for them. Values stand in the parameter's unit, without it.
+// settingsQuery selects the parameters that need a restart. Values are in the parameter's unit,
+// without a suffix.
 const settingsQuery = "SELECT name, setting, unit, vartype, source, boot_val FROM pg_settings WHERE context = 'postmaster'"
 
-// restartCheck is what the last comparison gave. It holds as long as neither
-// the server nor the files are others.
+// restartCheck caches the last comparison. It is valid until the server process or the files
+// change.
 type restartCheck struct {
 	mu     sync.Mutex
 	pid    int
-	files  map[string]os.FileInfo // that were read; nil when there was none
-	names  []string               // that wait for a restart
+	files  map[string]os.FileInfo // the files that were read; a missing file is nil
+	names  []string               // parameters that require a restart
 	locks  locks
-	theirs bool // the configuration is that of a member of a disaster recovery's standby cluster
+	theirs bool // the configuration belongs to a disaster recovery standby cluster
 	err    error
 }
 
-// fileInfo describes a file, nil when there is none.
+// fileInfo returns a file's info, or nil if it does not exist.
 func fileInfo(path string) os.FileInfo {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -45,8 +44,8 @@ func fileInfo(path string) os.FileInfo {
 	return info
 }
 
-// sameContent reports whether a file is still what it was: editors of this file
-// put a new one in its place.
+// sameContent reports whether a file is unchanged. Programs that edit this file replace it with a
+// new one.
 func sameContent(a, b os.FileInfo) bool {
 	if a == nil || b == nil {
 		return a == nil && b == nil
@@ -54,8 +53,8 @@ func sameContent(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }
 
-// pendingRestart gives the parameters that have another value in the file than
-// in the server, and can change only when the server is started again.
+// pendingRestart returns the parameters whose value in the file differs from the running value and
+// can change only at a restart.
 func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) {
 	k := &e.restart
 	k.mu.Lock()
@@ -64,7 +63,7 @@ func (e *Engine) pendingRestart(ctx context.Context, pid int) ([]string, error) 
 		return k.names, k.err
 	}
 	main := e.path(confFile)
-	files := map[string]os.FileInfo{main: fileInfo(main)} // before it is read
+	files := map[string]os.FileInfo{main: fileInfo(main)} // before the file is read
 	c, broken := conf.Load(main)
 	if c == nil {
 		return nil, broken
@@ -97,8 +96,8 @@ func (k *restartCheck) unchanged() bool {
 	return true
 }
 
-// waiting compares a file's settings with rows of settingsQuery. What the server
-// has from its command line, or has decided by itself, no file changes.
+// waiting compares a file's settings with the rows of settingsQuery. It skips values that came from
+// the command line or that the server chose itself, because no file changes those.
 func waiting(file conf.Settings, rows []Row) (names []string) {
 	for _, row := range rows {
 		name, has := row.Field("name"), row.Field("setting")
@@ -108,7 +107,7 @@ func waiting(file conf.Settings, rows []Row) (names []string) {
 		}
 		text, set := file[strings.ToLower(name)]
 		if !set && source == "default" {
-			continue // the server may have worked it out, as it does for some directories
+			continue // the server may have computed the value, as it does for some directories
 		}
 		if !set {
 			text = row.Field("boot_val")
@@ -117,7 +116,7 @@ func waiting(file conf.Settings, rows []Row) (names []string) {
 		is, err := p.Parse(has)
 		want, werr := p.Parse(text)
 		if err != nil || werr != nil {
-			continue // a value that keeps the server from starting is lint's to find
+			continue // lint reports values that prevent the server from starting
 		}
 		if is != want && (p.Kind != conf.KindText || !samePath(has, text)) {
 			names = append(names, name)
@@ -149,8 +148,8 @@ func paramOf(row Row) conf.Param {
 	return p
 }
 
-// samePath reports whether two texts are the same but for letter case, which
-// enums ignore, or for what the server takes out of paths.
+// samePath reports whether two values are equal, ignoring letter case, as enums do, or the server's
+// normalization of paths.
 func samePath(a, b string) bool {
 	if strings.HasPrefix(a, "/") && strings.HasPrefix(b, "/") {
 		return path.Clean(a) == path.Clean(b)
@@ -158,8 +157,7 @@ func samePath(a, b string) bool {
 	return strings.EqualFold(a, b)
 }
 
-// ofOtherTool reports whether the files that were read last are those of a member of a
-// disaster recovery's standby cluster.
+// ofOtherTool reports whether the files last read belong to a disaster recovery standby cluster.
 func (k *restartCheck) ofOtherTool() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()

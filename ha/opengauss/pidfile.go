@@ -17,22 +17,22 @@ import (
 
 const pidFileName = "postmaster.pid"
 
-// PIDFile is postmaster.pid, one fact per line (miscinit.cpp:
-// CreateLockFile, AddToDataDirLockFile). The server writes the first lines
-// before it opens its sockets and the others later, so all but the process id
-// may be missing. It outlives a killed server.
+// PIDFile is the content of postmaster.pid, one value per line (miscinit.cpp: CreateLockFile,
+// AddToDataDirLockFile). The server writes the first lines before it opens its sockets and the rest
+// later, so everything but the process ID may be missing. The file remains after a server is
+// killed.
 type PIDFile struct {
 	PID       int    // process id; negative for a server in single-user mode
-	DataDir   string // as the server was told
+	DataDir   string // as passed to the server
 	Started   int64  // Unix time in seconds
 	Port      int
 	SocketDir string
 	Listen    string // first address that is neither localhost nor *
-	// ShmKey and ShmID name the server's shared memory, written when it has some.
+	// ShmKey and ShmID identify the server's shared memory, once it has been created.
 	ShmKey, ShmID uint64
 }
 
-// ParsePIDFile reads the text. Errors wrap [ErrFormat].
+// ParsePIDFile parses the file's text. Errors wrap [ErrFormat].
 func ParsePIDFile(text string) (PIDFile, error) {
 	lines := strings.Split(text, "\n")
 	line := func(i int) string {
@@ -73,7 +73,7 @@ func ParsePIDFile(text string) (PIDFile, error) {
 	return p, nil
 }
 
-// String writes the file as the server does (sysv_shmem.cpp for its last line).
+// String formats the file as the server does (sysv_shmem.cpp for the last line).
 func (p PIDFile) String() string {
 	text := fmt.Sprintf("%d\n%s\n%d\n%d\n%s\n%s\n", p.PID, p.DataDir, p.Started, p.Port, p.SocketDir, p.Listen)
 	if p.ShmKey != 0 || p.ShmID != 0 {
@@ -85,13 +85,13 @@ func (p PIDFile) String() string {
 // serverProgram is the name of the server's process.
 const serverProgram = "gaussdb"
 
-// server is the processes that run on a data directory, whoever started them.
+// server describes the processes running on a data directory, regardless of who started them.
 type server struct {
-	pid    int     // of the server; 0 when there is none
-	file   PIDFile // what postmaster.pid says, if it is about this server
-	others []int   // processes of it that the pid file does not know
-	astray bool    // it works in what was the data directory once
-	blind  error   // why the data directory cannot be looked at; nil when it can
+	pid    int     // the server's PID; 0 if there is none
+	file   PIDFile // the content of postmaster.pid, if it refers to this server
+	others []int   // server processes that are not in the pid file
+	astray bool    // running in a directory that is no longer the data directory
+	blind  error   // why the data directory cannot be inspected; otherwise nil
 }
 
 func worksIn(pid int, dir os.FileInfo) bool { return postmaster.WorksIn(pid, dir, serverProgram) }
@@ -99,10 +99,9 @@ func worksIn(pid int, dir os.FileInfo) bool { return postmaster.WorksIn(pid, dir
 // runs reports whether any process can still write.
 func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 
-// findServer looks for the processes of a data directory. The pid file is
-// believed only when its process lives, is a gaussdb, and works in this
-// directory: files go stale and process ids are used again. A process that cannot be
-// looked at is an error, never "no server".
+// findServer finds the processes of a data directory. Pid files go stale and process IDs are
+// reused, so it trusts the file only if the process is a live gaussdb running in this directory. A
+// process that cannot be inspected is an error, never "no server".
 func findServer(dataDir string) (server, error) {
 	dir, err := os.Stat(dataDir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -120,7 +119,7 @@ func findServer(dataDir string) (server, error) {
 			return server{}, fmt.Errorf("process %d of %s: %w", file.PID, pidFileName, postmaster.ErrUnseen)
 		}
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrFormat) { // it may be being written
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrFormat) { // the file may be partly written
 		return server{}, err
 	}
 	others, err := postmaster.ProcessesIn(dir, serverProgram)

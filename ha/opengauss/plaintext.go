@@ -12,17 +12,17 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// colour is a terminal's code for one, or what is left of a code.
+// colour matches a terminal color code, or the remains of one.
 //
 // read-only
 var colour = regexp.MustCompile(`\x1b(\[[0-9;]*[mK])?`)
 
-// plain takes off what a text gains on its way from a terminal to a reader: see
-// [decoded] and [plainBlanks].
+// plain removes the artifacts that text picks up when it is copied from a terminal; see [decoded]
+// and [plainBlanks].
 func plain(text string) string { return plainBlanks(decoded(text)) }
 
-// decoded undoes a byte-order mark, UTF-16 as PowerShell writes it, a terminal's colours,
-// and carriage returns in place of line ends.
+// decoded handles a byte-order mark, PowerShell's UTF-16, terminal colors, and carriage returns
+// used as newlines.
 func decoded(text string) string {
 	if whole, err := plaintext.Decode([]byte(text)); err == nil {
 		text = whole
@@ -33,8 +33,8 @@ func decoded(text string) string {
 	return colour.ReplaceAllString(text, "")
 }
 
-// plainBlanks makes blanks of those of typesetting, and drops those without width. Bytes
-// that are no UTF-8 stay as they are.
+// plainBlanks replaces typographic spaces with plain ones and drops zero-width characters. Invalid
+// UTF-8 is left unchanged.
 func plainBlanks(text string) string {
 	var b strings.Builder
 	b.Grow(len(text))

@@ -16,16 +16,16 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// errAstray: the server lives, and its directory is not where it was.
+// errAstray means that the server is running, but its directory has moved.
 var errAstray = errors.New("its server is still running in a directory that was moved or mounted over")
 
-// serverRecord is a file in the run directory that names the server for the next
-// manager: the data directory may have gone elsewhere meanwhile.
+// serverRecord is a file in the run directory that identifies the server for the next manager, in
+// case the data directory has moved by then.
 const serverRecord = "server"
 
-// find looks for the processes of this member's server: those that work in the data
-// directory, and those of a server that was seen there before. That one goes on, and
-// accepts writes, when its directory is moved or mounted over.
+// find finds the processes of this member's server: those running in the data directory, and those
+// of a server seen there earlier. Such a server keeps running and accepting writes if its directory
+// is moved or mounted over.
 func (e *Engine) find() (server, error) {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -42,17 +42,17 @@ func (e *Engine) find() (server, error) {
 	return srv, err
 }
 
-// findBlind is find for a directory that cannot be looked at.
+// findBlind is find for a directory that cannot be inspected.
 func (e *Engine) findBlind(why error) (server, error) {
 	pid, others, err := e.server.Blind(why, serverProgram)
 	return server{pid: pid, others: others, astray: pid != 0, blind: why}, err
 }
 
-// remember notes which server runs.
+// remember records which server is running.
 func (e *Engine) remember(pid int) {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if err != nil {
-		return // whoever looks for the server will say so
+		return // the next search for the server reports the error
 	}
 	defer func() {
 		if err := e.volume().Remember(); err != nil {
@@ -67,9 +67,9 @@ func (e *Engine) remember(pid int) {
 	}
 }
 
-// observeAstray says what is known of a server without a data directory. Nothing can be
-// configured there, and it does not come back after it has ended, so it counts as one
-// that does not answer. What it could be told to write matters.
+// observeAstray observes a server that has lost its data directory. It cannot be configured, and
+// cannot be restarted once it exits, so it counts as unresponsive. What matters is whether it can
+// still accept writes.
 func (e *Engine) observeAstray(ctx context.Context, srv server, o *ha.Observation) {
 	o.Role = ha.RolePrimary
 	if s, err := e.watch.State(ctx); err == nil && !e.leads(s.Role) {

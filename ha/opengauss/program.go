@@ -16,30 +16,29 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// Program is one run of a program of openGauss: its name in $GAUSSHOME/bin, and
-// its arguments. No shell is between, and no argument holds a secret.
+// Program is one invocation of an openGauss program: its name in $GAUSSHOME/bin and its arguments.
+// No shell is involved, and no argument contains a secret.
 type Program struct {
 	Name string // "gs_ctl"
 	Args []string
 }
 
-// String gives the command line for people.
+// String returns a human-readable command line.
 func (p Program) String() string { return strings.Join(append([]string{p.Name}, p.Args...), " ") }
 
-// Output is what came of a run.
+// Output is the result of running a program.
 type Output struct {
-	Exit   int    // exit code; -1 when a signal ended it
-	Stdout string // where all of them write their messages, errors too
+	Exit   int    // exit code; -1 if a signal terminated it
+	Stdout string // all the programs write their messages here, including errors
 	Stderr string
 }
 
-// Runner runs a program and waits for its end. An exit code is no error: an
-// error means that the program could not be run, or that ctx ended first and
-// the program was ended with it.
+// Runner runs a program and waits for it to exit. A non-zero exit code is not an error. An error
+// means that the program could not be run, or that it was terminated because ctx was done.
 type Runner func(ctx context.Context, p Program) (Output, error)
 
-// forbidden are the characters that gs_ctl refuses in every argument
-// (check_input_for_security in pg_ctl.cpp).
+// forbidden are the characters that gs_ctl rejects in any argument (check_input_for_security in
+// pg_ctl.cpp).
 const forbidden = "|;&$<>`\\!\n"
 
 func checkArgument(what, value string) error {
@@ -49,21 +48,20 @@ func checkArgument(what, value string) error {
 	return nil
 }
 
-// User is whom a program runs as: a struct of UID, GID and Groups (supplementary
-// ones), all uint32. Only root can run as somebody else.
+// User is the user that a program runs as: a struct of UID, GID and the supplementary Groups, all
+// uint32. Only root can run programs as another user.
 type User = command.User
 
 // Installation is a set of openGauss's programs on this machine.
 type Installation struct {
 	Home string   // $GAUSSHOME
-	User *User    // whom the programs run as; nil is the user of this process
-	Env  []string // further variables, as name=value
+	User *User    // the user that runs the programs; nil is the user of this process
+	Env  []string // additional variables, as name=value
 }
 
-// environment is what the programs and the server get to see: messages in
-// English, the installation's own libraries, and nothing of the caller's. There
-// is no GAUSSLOG: with it every gs_ctl would take a lock that all runs of a user
-// share, and fail when another has it.
+// environment returns the environment of the programs and the server: English messages, the
+// installation's own libraries, and nothing from the caller. GAUSSLOG is not set, because every
+// gs_ctl would then take a per-user lock and fail if another run held it.
 func (in Installation) environment() []string {
 	return slices.Concat([]string{
 		"LC_ALL=C", "GAUSSHOME=" + in.Home, "LD_LIBRARY_PATH=" + filepath.Join(in.Home, "lib"),
@@ -71,7 +69,7 @@ func (in Installation) environment() []string {
 	}, in.Env)
 }
 
-// cmd is the program ready to run.
+// cmd builds the command for a program.
 func (in Installation) cmd(p Program) command.Cmd {
 	return command.Cmd{Path: filepath.Join(in.Home, "bin", p.Name), Args: p.Args, Env: in.environment(), User: in.User}
 }
@@ -87,21 +85,21 @@ func (in Installation) Run(ctx context.Context, p Program) (Output, error) {
 	case errors.As(err, &exit):
 		o.Exit = exit.Code
 	case errors.Is(err, exec.ErrWaitDelay):
-		// The program ended well; the server that it started has its output.
+		// The program succeeded, but the server that it started holds its output open.
 	case err != nil:
 		return o, fmt.Errorf("opengauss: %s: %w", p.Name, err)
 	}
 	return o, nil
 }
 
-// serverPrograms are what an installation must have.
+// serverPrograms are the programs that an installation must have.
 var serverPrograms = [...]string{"gaussdb", "gs_ctl", "gs_guc", "gs_initdb", "pg_controldata"} // read-only
 
-// ErrNoInstallation: the programs of openGauss were not found.
+// ErrNoInstallation means that the openGauss programs were not found.
 var ErrNoInstallation = errors.New("opengauss: no installation found")
 
-// FindInstallation looks for openGauss: in home, or where home is empty in
-// $GAUSSHOME. The error wraps [ErrNoInstallation] and names what is missing.
+// FindInstallation looks for openGauss in home, or in $GAUSSHOME if home is empty. The error wraps
+// [ErrNoInstallation] and names what is missing.
 func FindInstallation(home string) (Installation, error) {
 	if home == "" {
 		home = os.Getenv("GAUSSHOME")

@@ -16,13 +16,12 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Promote puts the synchronous set in force and asks the server for a failover,
-// natively; the server applies all WAL that it has received first. The term of
-// the failover is PromoteSpec.Timeline, or the one after the server's own where
-// that is higher: the server ignores a term that is not new.
+// Promote applies the synchronous set and sends the server a native failover request. The server
+// first replays all WAL that it has received. The new term is PromoteSpec.Timeline, or the server's
+// own term plus one if that is higher, because the server ignores a term that is not new.
 //
-// Promoting a primary sets its synchronous set. With DCF the group is asked to
-// elect this member.
+// On a primary, Promote only sets the synchronous set. With DCF it asks the group to elect this
+// member.
 func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {
@@ -69,7 +68,7 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	}
 	e.log.Info("promoting", zap.Uint64("term", uint64(term)), zap.String("synchronous_standby_names", names))
 	e.quieten(ctx)
-	if s.Role == ha.RoleCascade { // one rank at a time
+	if s.Role == ha.RoleCascade { // a cascade standby must become a standby first
 		err = e.native.Failover(ctx, term)
 	}
 	if err == nil {
@@ -79,23 +78,22 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 		return errors.Join(err, e.mark(promotionMarker, strconv.FormatUint(uint64(term), 10)))
 	}
 	e.syncSure.Store(0)
-	// A lock says nothing to a primary, but would keep one that steps down by
-	// itself from receiving. CM lifts it as well.
+	// The lock does not affect a primary, but would keep it from streaming if it stepped down by
+	// itself. CM releases it too.
 	if err := e.client.Lock(ctx, ConnLock{}); err != nil {
 		e.log.Info("cannot release the replication connection lock", zap.Error(err))
 	}
 	return nil
 }
 
-// promotionMarker stands in the run directory from a promotion that failed to the next
-// start: the server may remember its term, or still carry it out.
+// promotionMarker exists in the run directory from a failed promotion until the next start. In that
+// time the server may remember the term, or still carry out the promotion.
 const promotionMarker = "promotion"
 
-// quieten makes a standby that is about to be promoted start no receivers any more.
-// The promotion waits for the end of one that runs. One that is turned away at once,
-// as it is when the upstream is dead, can miss the end of its own writer for 20 s
-// (walreceiverfuncs.cpp: KillWalRcvWriter). It is no condition: what is applied, and
-// whether it may, is for the promotion itself.
+// quieten stops a standby that is about to be promoted from starting more receivers. A promotion
+// waits for a running receiver to exit, and a receiver that is rejected immediately, as with a dead
+// upstream, can wait 20 s for its own writer (walreceiverfuncs.cpp: KillWalRcvWriter). This is only
+// an optimization; the promotion itself decides what is replayed and whether it may proceed.
 func (e *Engine) quieten(ctx context.Context) {
 	const limit = time.Second
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -105,14 +103,13 @@ func (e *Engine) quieten(ctx context.Context) {
 	}
 }
 
-// leads reports whether a role is that of a primary. A server without channels is
-// called normal, also when it was started as a primary (postmaster.cpp:
-// check_and_reset_ha_listen_port).
+// leads reports whether a role is that of a primary. A server without channels reports itself as
+// normal, even if it was started as a primary (postmaster.cpp: check_and_reset_ha_listen_port).
 func (e *Engine) leads(role ha.Role) bool {
 	return role == ha.RolePrimary || role == ha.RoleNormal && len(e.cfg.Peers) == 0
 }
 
-// running asks the server that has to run for its state.
+// running queries the state of a server that must be running.
 func (e *Engine) running(ctx context.Context) (HAState, error) {
 	if err := ctx.Err(); err != nil {
 		return HAState{}, ended(ctx, "the server")
@@ -128,9 +125,8 @@ func (e *Engine) running(ctx context.Context) (HAState, error) {
 	return s, uncertain(err)
 }
 
-// reconfigure writes the settings of a duty, makes the server read them, and
-// waits until it has them. A server that finds the file locked ignores the
-// signal, so it is repeated.
+// reconfigure writes the settings of a duty, reloads the server, and waits until it has applied
+// them. The signal is repeated, because a server that finds the file locked ignores it.
 func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	want, err := e.settings(d)
 	if err != nil {
@@ -140,7 +136,7 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	if err != nil {
 		return err
 	}
-	// What an earlier call has written the server may not have read.
+	// The server may not have read what an earlier call wrote.
 	for _, name := range []string{"synchronous_standby_names", "wal_receiver_timeout"} {
 		if _, ok := want[name]; ok {
 			changed = append(changed, name)
@@ -149,8 +145,8 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	return e.reload(ctx, want, changed)
 }
 
-// reload makes the server read its configuration until parameters have their
-// values; those that take a restart are left alone.
+// reload reloads the server's configuration until the parameters have their values. Parameters that
+// need a restart are skipped.
 func (e *Engine) reload(ctx context.Context, want map[string]string, names []string) error {
 	const again = 500 * time.Millisecond
 	var asked time.Time
@@ -181,9 +177,9 @@ func (e *Engine) reload(ctx context.Context, want map[string]string, names []str
 	})
 }
 
-// hasSetting reports whether the server has a value, or can have it only after a
-// restart. Values are compared by what they mean. What the server calls itself no
-// session sees, having a name of its own; it changes with the channels only.
+// hasSetting reports whether the server has a value, or needs a restart to get it. Values are
+// compared by meaning. The server's application_name cannot be checked, because each session has
+// its own; it changes only together with the channels.
 func (e *Engine) hasSetting(ctx context.Context, name, want string) (bool, error) {
 	if needsRestart(name) || name == "application_name" {
 		return true, nil

@@ -10,21 +10,21 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Source says where an answer of "gs_ctl query" comes from.
+// Source is the origin of the output of "gs_ctl query".
 type Source uint8
 
 // The sources.
 const (
-	// SourceServer: the server itself answered over SQL.
+	// SourceServer means that the server itself responded over SQL.
 	SourceServer Source = iota
-	// SourceStateFile: the server's process lives but did not answer, and
-	// gs_ctl printed the file gaussdb.state, exit code 0. Role and state are
-	// the last that somebody wrote there: a frozen primary reads "Primary",
-	// "Normal". HA.Detail says why the server did not answer.
+	// SourceStateFile means that the server's process exists but did not respond, so gs_ctl printed
+	// the file gaussdb.state and exited 0. Role and state are the last ones written there, so a
+	// frozen primary shows "Primary" and "Normal". HA.Detail explains why the server did not
+	// respond.
 	SourceStateFile
 )
 
-// String gives "server" or "state file".
+// String returns "server" or "state file".
 func (s Source) String() string {
 	switch s {
 	case SourceServer:
@@ -35,24 +35,24 @@ func (s Source) String() string {
 	return "Source(" + strconv.Itoa(int(s)) + ")"
 }
 
-// Query is the answer of "gs_ctl query".
+// Query is the output of "gs_ctl query".
 type Query struct {
 	Source   Source
 	HA       HAState
 	IsSync   bool      // replicates synchronously; known only from the state file
-	Senders  []Sender  // whom this server feeds; none in DCF mode
-	Receiver *Receiver // who feeds this server; nil when nobody does, and in DCF mode
-	DCF      bool      // the answer has the section of DCF instead of senders and receiver
+	Senders  []Sender  // the server's WAL senders; none in DCF mode
+	Receiver *Receiver // the server's WAL receiver; nil if there is none, and in DCF mode
+	DCF      bool      // the output has the DCF section instead of senders and receiver
 	Paxos    *Paxos    // nil without DCF
-	// Failed lists the sections whose SQL failed: they are empty because
-	// nothing is known, not because there is nothing.
+	// Failed lists the sections whose SQL failed. Their content is unknown, although they appear
+	// empty.
 	Failed []Section
-	// Log has the other lines of the output, in their order: gs_ctl's own
-	// messages, and those of libraries it loads.
+	// Log holds the other output lines in order: gs_ctl's own messages and those of the libraries
+	// that it loads.
 	Log []string
 }
 
-// IsLive reports whether the server itself said that it has its role.
+// IsLive reports whether the role came from the server itself.
 func (q Query) IsLive() bool { return q.Source == SourceServer && !q.isFailed(SectionHA) }
 
 func (q Query) isFailed(s Section) bool {
@@ -64,7 +64,7 @@ func (q Query) isFailed(s Section) bool {
 	return false
 }
 
-// Section is a part of gs_ctl's output, by its title.
+// Section is the title of a part of gs_ctl's output.
 type Section string
 
 // The sections.
@@ -80,7 +80,7 @@ const (
 	serverTitleWidth         = 20
 )
 
-// HAState is the first section: what a server is and how it is. The view
+// HAState is the first section, with the server's role and state. The view
 // pg_stat_get_stream_replications() has the same columns.
 type HAState struct {
 	Role     ha.Role
@@ -90,7 +90,7 @@ type HAState struct {
 	Extra    Row // fields of a later release
 }
 
-// NeedsBuild reports whether the server says that only a build brings it back.
+// NeedsBuild reports whether the server says that only a build can repair it.
 func (h HAState) NeedsBuild() bool {
 	return h.State == StateNeedRepair && h.Detail.Rebuild().NeedsBuild()
 }
@@ -124,27 +124,27 @@ func locationColumns[T any](at func(*T) *Locations) []column[T] {
 	}
 }
 
-// SenderState is what a sender is doing.
+// SenderState is the state of a WAL sender.
 type SenderState string
 
 // The states of senders.
 const (
 	SenderStartup   SenderState = "Startup"
-	SenderBackup    SenderState = "Backup" // feeds a build
+	SenderBackup    SenderState = "Backup" // sending data for a build
 	SenderCatchup   SenderState = "Catchup"
 	SenderStreaming SenderState = "Streaming"
 	SenderUnknown   SenderState = "Unknown"
 )
 
-// SyncState is a standby's part in synchronous replication.
+// SyncState is a standby's role in synchronous replication.
 type SyncState string
 
-// The parts.
+// The synchronization states.
 const (
-	SyncAsync     SyncState = "Async"     // nobody waits for it
+	SyncAsync     SyncState = "Async"     // commits do not wait for it
 	SyncSync      SyncState = "Sync"      // commits wait for it
-	SyncQuorum    SyncState = "Quorum"    // commits wait for some of those with this state
-	SyncPotential SyncState = "Potential" // takes over when a Sync standby goes
+	SyncQuorum    SyncState = "Quorum"    // commits wait for a quorum of the standbys in this state
+	SyncPotential SyncState = "Potential" // takes over if a Sync standby disconnects
 )
 
 // Sender is one downstream of the server. The view
@@ -159,7 +159,7 @@ type Sender struct {
 	SyncPercent   int
 	SyncState     SyncState
 	SyncPriority  int  // 0: asynchronous
-	MostAvailable bool // most_available_sync is on: commits do not wait for standbys that are gone
+	MostAvailable bool // most_available_sync is on: commits do not wait for disconnected standbys
 	Channel       Channel
 	Extra         Row
 }
@@ -194,7 +194,8 @@ type Receiver struct {
 	Extra       Row
 }
 
-// upstream is where clients find the server at the other end: replication has the next port.
+// upstream returns the client address of the server at the other end. Its replication port is the
+// client port plus one.
 func (r *Receiver) upstream() string {
 	return Peer{Host: r.Channel.Remote.Host, Port: r.Channel.Remote.Port - 1}.address()
 }
@@ -226,8 +227,8 @@ func ReadHAState(row Row) (h HAState, err error) {
 	return h, err
 }
 
-// ReadSender reads a row of pg_stat_get_wal_senders(). A user without the
-// right to see it gets empty columns, which is an error here.
+// ReadSender reads a row of pg_stat_get_wal_senders(). A user without sufficient rights gets empty
+// columns, which ReadSender reports as an error.
 func ReadSender(row Row) (s Sender, err error) {
 	err = readRow(string(SectionSenders), senderColumns(), row, &s, &s.Extra)
 	return s, err
@@ -239,8 +240,7 @@ func ReadReceiver(row Row) (r Receiver, err error) {
 	return r, err
 }
 
-// String writes the answer as gs_ctl prints it, byte for byte, without the
-// lines of Log.
+// String formats the result exactly as gs_ctl prints it, without the lines of Log.
 func (q Query) String() string {
 	var b strings.Builder
 	if q.Source == SourceStateFile {
@@ -297,9 +297,8 @@ func pad(b *strings.Builder, s string, width int) {
 	}
 }
 
-// writeStateFile writes the layout of pg_ctl.cpp (display_query). The reason
-// why there was no connection comes from libpq and ends in a line end of its
-// own; "Access denied" is gs_ctl's and does not.
+// writeStateFile writes the layout of pg_ctl.cpp (display_query). The connection error comes from
+// libpq and has its own newline, while gs_ctl's "Access denied" does not.
 func (q Query) writeStateFile(b *strings.Builder) {
 	h := q.HA
 	if h.Detail != DetailAccessDenied {

@@ -9,15 +9,12 @@ import (
 	"strings"
 )
 
-// ParseQuery reads what "gs_ctl query" printed on standard output, in either
-// of its two layouts. Lines that belong to no section are allowed anywhere and
-// kept in Log. White space carries no meaning: a shell takes the last line ends
-// away, a terminal adds blanks. The error wraps [ErrFormat] when there is no state
-// in the output, or when something is missing from it; [ReadQuery] says why there
-// is none.
+// ParseQuery parses the standard output of "gs_ctl query" in either of its two layouts. Lines
+// outside any section may appear anywhere and are kept in Log. Whitespace is not significant,
+// because shells strip trailing newlines and terminals add spaces. The error wraps [ErrFormat] if
+// the output has no state or is incomplete; [ReadQuery] explains why there is no state.
 //
-// Source of the layouts: pg_ctl.cpp (do_query, display_query), streamutil.cpp
-// (exe_sql).
+// Source of the layouts: pg_ctl.cpp (do_query, display_query), streamutil.cpp (exe_sql).
 func ParseQuery(output string) (Query, error) {
 	var q Query
 	parts, log := splitSections(output)
@@ -53,7 +50,7 @@ func ParseQuery(output string) (Query, error) {
 	return q, nil
 }
 
-// part is the text of a section, taken apart.
+// part is the parsed text of a section.
 type part struct {
 	title  Section
 	rows   []Row
@@ -103,8 +100,7 @@ func cutShort(s Section) error {
 	return fmt.Errorf("%w: gs_ctl query: section %q is truncated", ErrFormat, s)
 }
 
-// usable reports whether a section of the server has rows, and checks that it
-// is whole.
+// usable reports whether a section has rows, and checks that it is complete.
 func (q *Query) usable(p part) (bool, error) {
 	switch {
 	case p.failed:
@@ -162,8 +158,8 @@ func (q *Query) readPaxos(p part) error {
 	return err
 }
 
-// splitSections takes the output apart. Lines of no section are the log. A row
-// ends where a name comes again, not at an empty line: those come and go.
+// splitSections splits the output into sections and log lines. A row ends where a field name
+// repeats, because empty lines are not reliable separators.
 func splitSections(output string) (parts []part, log []string) {
 	output = plain(output)
 	s := splitter{fileLayout: hasSyncMode(output)}
@@ -173,8 +169,8 @@ func splitSections(output string) (parts []part, log []string) {
 	return s.parts, s.log
 }
 
-// hasSyncMode reports whether the state file is shown: only that layout has
-// the line, and only there a value can go over several lines.
+// hasSyncMode reports whether the output shows the state file. Only that layout has the line, and
+// only there can a value span several lines.
 func hasSyncMode(output string) bool {
 	for line := range strings.Lines(output) {
 		if f, ok := fieldOf(line); ok && f.Name == fieldSyncMode {
@@ -186,7 +182,7 @@ func hasSyncMode(output string) bool {
 
 type splitter struct {
 	fileLayout bool
-	inDetail   bool // the value of detail_information goes on
+	inDetail   bool // the value of detail_information continues
 	parts      []part
 	log        []string
 }
@@ -228,7 +224,7 @@ func (s *splitter) line(line string) {
 	}
 }
 
-// add puts a field into the last row, or begins the next one.
+// add appends a field to the last row, or starts a new row.
 func (p *part) add(f Field) {
 	last := len(p.rows) - 1
 	if last < 0 || slices.ContainsFunc(p.rows[last], func(other Field) bool { return other.Name == f.Name }) {
@@ -247,9 +243,9 @@ func titleOf(line string) (Section, bool) {
 	return "", false
 }
 
-// fieldOf reads the line of a field: the name, blanks, a colon, the value. gs_ctl
-// indents it by a tab or by blanks. Where that was lost, a word of a log is told
-// from a name by its form.
+// fieldOf parses a field line: the name, spaces, a colon and the value. gs_ctl indents it with a
+// tab or spaces. If the indentation was lost, a field name is distinguished from log text by its
+// form.
 func fieldOf(line string) (Field, bool) {
 	rest := strings.TrimLeft(line, " \t")
 	end := 0

@@ -20,18 +20,17 @@ import (
 // (postmaster.cpp: GaussdbThreadGate).
 const receiverThread = "WALreceiver"
 
-// hasReceiver reports whether a server has such a thread, also one that only starts
-// or tries to connect: no view shows those. known is false where the threads of a
-// process cannot be seen.
+// hasReceiver reports whether a server has a receiver thread, including one that is starting or
+// connecting, which no view shows. known is false if the threads of a process cannot be inspected.
 func hasReceiver(pid int) (has, known bool) {
 	tid, known := findReceiver(pid)
 	return tid != 0, known
 }
 
-// findReceiver returns the thread itself, 0 for none.
+// findReceiver returns the ID of the receiver thread, or 0.
 func findReceiver(pid int) (tid int, known bool) { return findThread(pid, receiverThread) }
 
-// findThread returns a thread of a server by its name, 0 for none.
+// findThread returns the ID of a server's thread with the given name, or 0.
 func findThread(pid int, thread string) (tid int, known bool) {
 	tasks := filepath.Join("/proc", strconv.Itoa(pid), "task")
 	dir, err := os.Open(tasks)
@@ -44,7 +43,7 @@ func findThread(pid int, thread string) (tid int, known bool) {
 		return 0, false
 	}
 	for _, task := range names {
-		name, err := os.ReadFile(filepath.Join(tasks, task, "comm")) // it may have ended
+		name, err := os.ReadFile(filepath.Join(tasks, task, "comm")) // the thread may have exited
 		if err == nil && strings.TrimSpace(string(name)) == thread {
 			tid, err := strconv.Atoi(task)
 			return tid, err == nil
@@ -53,9 +52,9 @@ func findThread(pid int, thread string) (tid int, known bool) {
 	return 0, true
 }
 
-// watchStream watches the thread of a server that was seen to stream, and enters that its end
-// will be told. Silence is the server's own matter: it ends the thread for that, and no view
-// shows it, so there is nothing to look for.
+// watchStream watches the receiver thread of a streaming server, and records in o that its exit
+// will be reported. It cannot watch for a silent upstream, which no view shows; the server itself
+// terminates the thread in that case.
 func (e *Engine) watchStream(pid int, o *ha.Observation) {
 	tid, heard := e.stream.Watched()
 	if heard && tid == 0 {
@@ -73,9 +72,9 @@ func (e *Engine) watchStream(pid int, o *ha.Observation) {
 	}
 }
 
-// silenceBefore is how long the upstream had said nothing when the receiver ended: all the time
-// that the receiver allows where it says nothing now either, and else none, for then it has
-// hung up.
+// silenceBefore returns how long the upstream had been silent when the receiver exited. That is the
+// receiver's whole timeout if the upstream is still silent now. Otherwise it is zero, because the
+// upstream closed the connection.
 func (e *Engine) silenceBefore() time.Duration {
 	allowed, err := time.ParseDuration(e.keep.wanted())
 	up, uerr := e.readUpstream()
@@ -93,17 +92,17 @@ func (e *Engine) silenceBefore() time.Duration {
 // recoveryThread reads the WAL on a standby.
 const recoveryThread = "startup"
 
-// wakeRecovery ends a sleep of the thread that reads the WAL. The signal is the one by which
-// the server's threads wake each other; without a message it means nothing else (gs_signal.cpp).
-// It reports false where there is no such thread to be seen.
+// wakeRecovery interrupts a sleep of the thread that reads the WAL. It uses the signal with which
+// the server's threads wake each other, which has no other effect without a message
+// (gs_signal.cpp). It returns false if the thread cannot be found.
 func wakeRecovery(pid int) bool {
 	tid, _ := findThread(pid, recoveryThread)
 	return tid != 0 && postmaster.SignalThread(pid, tid, syscall.SIGUSR2) == nil
 }
 
-// hurry gets a standby that was told its upstream to connect there. When a receiver has
-// ended, recovery reads the end of its WAL ten times and sleeps for 100 ms after each, before
-// it has another one started (xlog.cpp: ReadRecord).
+// hurry speeds up a standby's connection to its new upstream. After a receiver exits, recovery
+// reads the end of its WAL ten times, sleeping for 100 ms after each read, before it starts another
+// receiver (xlog.cpp: ReadRecord).
 func (e *Engine) hurry(ctx context.Context) {
 	const (
 		most    = 300 * time.Millisecond
@@ -114,7 +113,7 @@ func (e *Engine) hurry(ctx context.Context) {
 	if err != nil || srv.pid == 0 {
 		return
 	}
-	var since time.Time // when a receiver was there, none before
+	var since time.Time // when a receiver appeared; zero until then
 	for began := time.Now(); time.Since(began) < most && pauseFor(ctx, between); {
 		switch has, known := hasReceiver(srv.pid); {
 		case has && since.IsZero():
@@ -130,9 +129,9 @@ func (e *Engine) hurry(ctx context.Context) {
 	}
 }
 
-// betweenReceivers returns at a moment when no receiver of the server is about to
-// start: when one has just ended, the next is 50 ms away. One that has lived for a
-// while is past its start, and where none comes, none is wanted.
+// betweenReceivers returns at a moment when no receiver is about to start. That is the case just
+// after one has exited, because the next follows in 50 ms; when one has been running for a while;
+// and when none appears at all.
 func (e *Engine) betweenReceivers(ctx context.Context) {
 	const (
 		look    = time.Millisecond

@@ -11,22 +11,22 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Redo is how far and how fast a server applies WAL, as it says itself
-// (redo_statistic.cpp). A standby cannot be promoted before it has applied all.
+// Redo is the WAL replay position and speed that a server reports (redo_statistic.cpp). A standby
+// cannot be promoted until it has replayed all of its WAL.
 type Redo struct {
 	Node        string    // pgxc_node_name
-	Start       ha.LSN    // where it began to apply when it was started
-	StartedAt   time.Time // zero when it never did
-	Caught      ha.LSN    // the last record of the WAL that it had when it was started; 0 until that is applied
-	CaughtAt    time.Time // when it was
-	Oldest      int64     // number of the oldest file of the WAL that is left
+	Start       ha.LSN    // where replay began at startup
+	StartedAt   time.Time // zero if replay never started
+	Caught      ha.LSN    // the last WAL record that it had at startup; 0 until that is replayed
+	CaughtAt    time.Time // when Caught was replayed
+	Oldest      int64     // number of the oldest remaining WAL segment
 	Consistent  ha.LSN    // the data is consistent from here on
 	Read        ha.LSN    // the record that was read last
-	Applied     ha.LSN    // end of the last record that was applied; 0 on a primary that was started as one
+	Applied     ha.LSN    // end of the last replayed record; 0 on a server that was started as a primary
 	Received    ha.LSN    // end of the WAL that it has received; 0 on a primary
 	Written     ha.LSN    // end of its own WAL on a primary, 0 on a standby
-	BytesPerSec int64     // of the last stretch of WAL that was applied
-	Workers     string    // a table of those that apply in parallel, for people
+	BytesPerSec int64     // replay speed over the most recent WAL
+	Workers     string    // a human-readable table of the parallel replay workers
 	ReadLog     RedoWait
 	ReadData    RedoWait
 	WriteData   RedoWait
@@ -35,13 +35,13 @@ type Redo struct {
 	Extra       Row
 }
 
-// RedoWait is how often applying WAL has waited for something, and how long.
+// RedoWait is how often and how long WAL replay has waited for something.
 type RedoWait struct {
 	Count int64
 	Total time.Duration // whole microseconds
 }
 
-// Left is how much WAL the server has received and not applied, in bytes.
+// Left returns the number of bytes of WAL that are received but not replayed.
 func (r Redo) Left() uint64 {
 	if r.Received <= r.Applied {
 		return 0
@@ -55,7 +55,7 @@ func redoColumns() []column[Redo] {
 		positionColumn("redo_start_ptr", func(r *Redo) *ha.LSN { return &r.Start }),
 		stampColumn("redo_start_time", func(r *Redo) *time.Time { return &r.StartedAt }),
 		stampColumn("redo_done_time", func(r *Redo) *time.Time { return &r.CaughtAt }),
-		intColumn("curr_time", func(r *Redo) *int64 { return &r.Oldest }), // named so, but it is the oldest segment
+		intColumn("curr_time", func(r *Redo) *int64 { return &r.Oldest }), // despite its name, the oldest segment
 		positionColumn("min_recovery_point", func(r *Redo) *ha.LSN { return &r.Consistent }),
 		positionColumn("read_ptr", func(r *Redo) *ha.LSN { return &r.Read }),
 		positionColumn("last_replayed_read_ptr", func(r *Redo) *ha.LSN { return &r.Applied }),
@@ -87,10 +87,10 @@ func ReadRedo(row Row) (r Redo, err error) {
 	return r, err
 }
 
-// Row gives the row that [ReadRedo] reads.
+// Row returns the row that [ReadRedo] reads.
 func (r Redo) Row() Row { return rowOf(redoColumns(), &r, r.Extra) }
 
-// Redo asks how far and how fast the server applies WAL.
+// Redo queries the server's WAL replay position and speed.
 func (c *Client) Redo(ctx context.Context) (Redo, error) {
 	row, err := c.one(ctx, "SELECT * FROM local_redo_stat()")
 	if err != nil {
@@ -99,17 +99,16 @@ func (c *Client) Redo(ctx context.Context) (Redo, error) {
 	return ReadRedo(row)
 }
 
-// Recovery is how long a standby would need until it can be promoted, as its
-// upstream reckons it from what the standby reports (walsender.cpp:
-// LogCtrlCalculateCurrentRTO).
+// Recovery is the time that a standby would need before it can be promoted, as its upstream
+// estimates it from the standby's reports (walsender.cpp: LogCtrlCalculateCurrentRTO).
 type Recovery struct {
 	Node, Standby string  // pgxc_node_name of the upstream; the standby's application_name
 	Channel       Channel // of the upstream
-	// Needs is the time to write and apply all that the standby has received, in
-	// whole seconds; negative when it is not known yet.
+	// Needs is the time to write and replay all WAL that the standby has received, in whole
+	// seconds. It is negative if not yet known.
 	Needs time.Duration
-	// Target is recovery_time_target, 0 for none. The upstream slows its own
-	// writes down to keep to it, by Brake at a time.
+	// Target is recovery_time_target, or 0. To meet it, the upstream throttles its own writes by
+	// Brake at a time.
 	Target, Brake time.Duration
 	Extra         Row
 }
@@ -135,15 +134,15 @@ func ReadRecovery(row Row) (r Recovery, err error) {
 	return r, err
 }
 
-// Row gives the row that [ReadRecovery] reads.
+// Row returns the row that [ReadRecovery] reads.
 func (r Recovery) Row() Row { return rowOf(recoveryColumns(), &r, r.Extra) }
 
-// Recoveries asks how long each standby of the server would need.
+// Recoveries queries the recovery time of each of the server's standbys.
 func (c *Client) Recoveries(ctx context.Context) ([]Recovery, error) {
 	return readAll(ctx, c, "SELECT * FROM local_recovery_status()", ReadRecovery)
 }
 
-// positionColumn is for positions that a view gives as decimal numbers.
+// positionColumn is a column for positions that a view returns as decimal numbers.
 func positionColumn[T any](name string, at func(*T) *ha.LSN) column[T] {
 	return column[T]{name, func(v *T, s string) error {
 		n, err := strconv.ParseUint(s, 10, 64)
@@ -152,7 +151,7 @@ func positionColumn[T any](name string, at func(*T) *ha.LSN) column[T] {
 	}, func(v *T) string { return strconv.FormatUint(uint64(*at(v)), 10) }}
 }
 
-// spanColumn is for times that are counted in units.
+// spanColumn is a column for durations counted in the given unit.
 func spanColumn[T any](name string, unit time.Duration, at func(*T) *time.Duration) column[T] {
 	return column[T]{name, func(v *T, s string) error {
 		n, err := parseDecimal(s)
@@ -164,8 +163,8 @@ func spanColumn[T any](name string, unit time.Duration, at func(*T) *time.Durati
 	}, func(v *T) string { return strconv.FormatInt(int64(*at(v)/unit), 10) }}
 }
 
-// stampColumn is for points in time as the server stores them: microseconds
-// since the year 2000, 0 for none.
+// stampColumn is a column for the server's timestamps: microseconds since the year 2000, or 0 for
+// none.
 func stampColumn[T any](name string, at func(*T) *time.Time) column[T] {
 	epoch := time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC).UnixMicro()
 	return column[T]{name, func(v *T, s string) error {

@@ -16,18 +16,18 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Rejoin first lets the member try to follow: the servers themselves find out
-// whether its WAL is part of the upstream's. If it is not, gs_ctl rewinds the
-// data (build -b incremental); what cannot be rewound is copied (build -b full).
+// Rejoin first lets the member try to follow, so that the servers themselves determine whether its
+// WAL is a prefix of the upstream's. If it is not, gs_ctl rewinds the data (build -b incremental).
+// Data that cannot be rewound is copied (build -b full).
 //
-// gs_ctl chooses whom it copies from among the channels of the configuration;
-// for the time of a build the upstream's is the only one there.
+// gs_ctl picks its source from the configured channels, so during a build only the upstream's
+// channel is configured.
 //
-// Data of another database than the upstream's is never replaced, but for what
-// Init has made and nobody has written to: ErrForeignData. The servers' verdict
-// says whose it is, so also before a copy that was asked for the member tries to
-// follow. Data on which no server starts is copied over when that is asked for
-// and its database was found to be an upstream's before.
+// Data from a different database than the upstream's is never replaced (ErrForeignData), unless
+// Init created it and it was never written to. The servers' verdict identifies the database, so the
+// member tries to follow even before a requested copy. Data on which no server can start is
+// overwritten if a copy is requested and the data was earlier found to belong to an upstream's
+// database.
 func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
 }
@@ -53,7 +53,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if state == ha.DataForeign {
 		return fmt.Errorf("%w: it does not contain an openGauss database", ErrForeignData)
 	}
-	// An upstream that cannot be reached is found out before anything changes.
+	// Detect an unreachable upstream before changing anything.
 	if err := e.reach(ctx, up); err != nil {
 		return err
 	}
@@ -79,11 +79,11 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.rejoinServed(ctx, spec)
 }
 
-// rejoinGroup brings a member of a DCF group back. The library itself brings a
-// WAL up to date, or takes away what no majority had; so what is not to be
-// copied is only started. What is to be copied is not started before: a node
-// with a log of its own has a vote. Whose database the two are the caller knows
-// (ha does not order a copy over data of another one, docs/safeguards.md#whose-data-it-is).
+// rejoinGroup brings a member of a DCF group back. The library itself updates the WAL and removes
+// entries that no majority had, so without a copy the server is simply started. Before a copy it is
+// not started, because a node with its own log has a vote. The caller must have checked the
+// database's identity (ha never requests a copy over another database's data,
+// docs/safeguards.md#whose-data-it-is).
 func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
 		return e.copy(ctx, spec, errors.New("a copy was requested"))
@@ -91,14 +91,14 @@ func (e *Engine) rejoinGroup(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.start(ctx, ha.StartSpec{Mode: ha.StartStandby})
 }
 
-// rejoinServed rejoins data that somebody may have written to.
+// rejoinServed rejoins data that may have been written to.
 func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	up := spec.Upstream
 	s, fits, err := e.tryFollow(ctx, up)
 	var broken *CommandError
 	switch {
 	case spec.Copy && errors.As(err, &broken) && e.isKnownSystem(ctx):
-		// The two servers cannot compare their databases, but they have before.
+		// The servers cannot compare their databases now, but they did earlier.
 		return e.copy(ctx, spec, err)
 	case err != nil:
 		return err
@@ -115,7 +115,7 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	case fits == fit:
 		return nil
 	}
-	if e.roleBehind(ctx, up) == ha.RoleCascade { // gs_ctl rewinds to a primary's WAL alone
+	if e.roleBehind(ctx, up) == ha.RoleCascade { // gs_ctl can rewind only to a primary's WAL
 		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	}
 	if err := e.haltAndSave(ctx, spec); err != nil {
@@ -135,8 +135,8 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.copy(ctx, spec, failure)
 }
 
-// rejoinUnserved rejoins what Init has made and nobody has written to. Nothing
-// is lost with it.
+// rejoinUnserved rejoins data that Init created and that was never written to, so replacing it
+// loses nothing.
 func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 	if spec.Copy {
 		return e.copy(ctx, spec, errors.New("a copy was requested"))
@@ -149,7 +149,7 @@ func (e *Engine) rejoinUnserved(ctx context.Context, spec ha.RejoinSpec) error {
 		return nil
 	case fits == unknownFit:
 		return fmt.Errorf("upstream %s at %s is not sending WAL: %s, %s", spec.Upstream.Member, spec.Upstream.Address, s.State, s.Detail)
-	case s.Detail.Rebuild() != RebuildSystemID: // it is the upstream's after all
+	case s.Detail.Rebuild() != RebuildSystemID: // the database is the upstream's after all
 		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	case spec.NoCopy:
 		if err := e.spare(ctx); err != nil {
@@ -167,7 +167,7 @@ func (e *Engine) copyUnless(ctx context.Context, spec ha.RejoinSpec, why error) 
 	return e.copy(ctx, spec, why)
 }
 
-// reach finds out whether the upstream's server listens where it sends from.
+// reach checks that the upstream is listening on its replication port.
 func (e *Engine) reach(ctx context.Context, up ha.Upstream) error {
 	p, err := e.cfg.peerAt(up)
 	if err != nil {
@@ -188,8 +188,8 @@ func (e *Engine) reach(ctx context.Context, up ha.Upstream) error {
 	return conn.Close()
 }
 
-// tryFollow makes the member a standby of the upstream as it is, and waits for
-// what the two find out.
+// tryFollow starts the member as a standby of the upstream with its current data, and waits for the
+// servers' verdict.
 func (e *Engine) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fitting, error) {
 	const patience = 15 * time.Second
 	srv, err := findServer(e.cfg.DataDir)
@@ -211,9 +211,9 @@ func (e *Engine) tryFollow(ctx context.Context, up ha.Upstream) (HAState, fittin
 	return e.fits(ctx, up, patience)
 }
 
-// followRunning makes a standby that runs follow. What runs as something else,
-// or does not answer, is stopped: its data stand that like a crash. So is one that
-// says that only a build helps: that it may have found out about another upstream.
+// followRunning makes a running standby follow the upstream. A server that has another role or does
+// not respond is stopped, which affects its data like a crash. So is a server that needs a build,
+// because that verdict may concern another upstream.
 func (e *Engine) followRunning(ctx context.Context, up ha.Upstream) (done bool, err error) {
 	const patience = 2 * time.Second
 	asked, cancel := context.WithTimeout(ctx, patience)

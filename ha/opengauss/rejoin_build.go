@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// copy replaces the data by the upstream's.
+// copy replaces the data with the upstream's.
 func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error {
 	e.log.Info("copying the data from the upstream", zap.String("upstream", string(spec.Upstream.Member)), zap.NamedError("why", why))
 	if err := e.haltAndSave(ctx, spec); err != nil {
@@ -29,9 +29,9 @@ func (e *Engine) copy(ctx context.Context, spec ha.RejoinSpec, why error) error 
 	return nil
 }
 
-// buildMode is the kind of a build from an upstream. One over the channels to another
-// cluster spares this member's pg_hba.conf, and names the directories of tablespaces
-// after this one; new data gets the other's rules, or no client would be let in.
+// buildMode returns the kind of build to use with an upstream. A cross-cluster build preserves this
+// member's pg_hba.conf and names the tablespace directories after this member. New data gets the
+// other cluster's rules, because otherwise no client would be admitted.
 func (e *Engine) buildMode(ctx context.Context, up ha.Upstream, mode BuildMode) (BuildMode, error) {
 	ours, err := engine.Exists(e.path(hbaFile))
 	if err != nil {
@@ -69,7 +69,7 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 		return err
 	}
 	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: e.cfg.Progress}
-	if mode == BuildStandbyFull { // which would look for a source in the other cluster first
+	if mode == BuildStandbyFull { // that mode would look for a source in the other cluster first
 		if o.From, err = e.channelTo(up); err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func (e *Engine) runBuild(ctx context.Context, o BuildOptions) error {
 	return err
 }
 
-// channelTo is the channel to an upstream.
+// channelTo returns the channel to an upstream.
 func (e *Engine) channelTo(up ha.Upstream) (*replconn.Channel, error) {
 	p, err := e.cfg.peerAt(up)
 	if err != nil {
@@ -114,13 +114,12 @@ func (e *Engine) channelTo(up ha.Upstream) (*replconn.Channel, error) {
 	return &replconn.Channel{Local: local, Remote: remote}, err
 }
 
-// paxosFiles hold the index of a DCF group. gs_initdb makes them; gs_ctl writes into
-// them at the end of a build, and fails where they are not there (backup.cpp:
-// UpdatePaxosIndexFile).
+// paxosFiles hold the index of a DCF group. gs_initdb creates them. gs_ctl writes to them at the
+// end of a build, and fails if they are missing (backup.cpp: UpdatePaxosIndexFile).
 var paxosFiles = [...]string{"paxosindex", "paxosindex.backup"} // read-only
 
-// prepareBuild writes what gs_ctl reads, and what a build leaves out because it
-// belongs to a member. gs_ctl refuses a configuration with an include.
+// prepareBuild writes the files that gs_ctl reads, and the member-specific files that a build
+// omits. gs_ctl rejects a configuration with an include.
 func (e *Engine) prepareBuild(ctx context.Context, up ha.Upstream) error {
 	if err := e.inherit(ctx, up); err != nil {
 		return err
@@ -134,7 +133,7 @@ func (e *Engine) prepareBuild(ctx context.Context, up ha.Upstream) error {
 			}
 		}
 	}
-	// gs_ctl replaces it by the primary's, unless that fails half-way.
+	// gs_ctl replaces the file with the primary's, unless the build fails midway.
 	if found, err := engine.Exists(e.path(hbaFile)); err != nil {
 		return err
 	} else if !found {
@@ -142,7 +141,7 @@ func (e *Engine) prepareBuild(ctx context.Context, up ha.Upstream) error {
 			return err
 		}
 	}
-	// gs_ctl's own marks of a build that was interrupted keep conf from editing.
+	// gs_ctl's markers from an interrupted build prevent package conf from editing.
 	if err := atomicfile.Remove(e.path(buildMarker)); err != nil {
 		return err
 	}

@@ -30,8 +30,8 @@ func (e *Engine) SetAside(ctx context.Context) error {
 	})
 }
 
-// repairPermissions removes the permissions for which the server would refuse its data
-// directory or its private key: it accepts none for the group or others.
+// repairPermissions removes group and other permissions from the data directory and the private
+// key, because the server rejects them.
 func (e *Engine) repairPermissions() error {
 	const private, write = 0o077, 0o022
 	r := engine.Restricter{UID: e.owner.UID, Log: e.log}

@@ -33,49 +33,47 @@ const (
 	CommandSetRunMode       Command = "setrunmode"
 	CommandStartWalReceiver Command = "startwalrcv"
 
-	// Programs beside gs_ctl, for [CommandError] only.
+	// Programs other than gs_ctl, used only in a [CommandError].
 	CommandGuc         Command = "gs_guc"
 	CommandInit        Command = "gs_initdb"
 	CommandControlData Command = "pg_controldata"
 	CommandServer      Command = "gaussdb"
 )
 
-// changes reports whether the command changes anything: only then can an
-// outcome be uncertain.
+// changes reports whether the command changes anything. Only then can its outcome be uncertain.
 func (c Command) changes() bool {
 	return c != CommandStatus && c != CommandQuery && c != CommandQueryBuild && c != CommandControlData
 }
 
-// Outcome says what came of a command. It is read from what the tool printed;
-// the exit code decides only where the text says nothing.
+// Outcome is the result of a command. It is derived from the tool's output; the exit code is used
+// only if the output is inconclusive.
 type Outcome uint8
 
 // The outcomes.
 const (
-	// Unclear: the output says neither that it worked nor that it did not,
-	// because it was cut off or is of a release this package does not know.
+	// Unclear means that the output reports neither success nor failure, because it is truncated or
+	// from an unknown release.
 	Unclear Outcome = iota
-	// Done: the tool saw that what was asked for is so.
+	// Done means that the tool confirmed the requested state.
 	Done
-	// Already: it was so before; nothing was done. "gs_ctl failover" and
-	// "switchover" call a primary's role so, and "start" a running server,
-	// whatever its role.
+	// Already means that the state was already as requested, so nothing was done. It is the outcome
+	// of "gs_ctl failover" and "switchover" on a primary, and of "start" on a running server in any
+	// role.
 	Already
-	// Requested: the server was asked, and nobody waited for what came of it.
+	// Requested means that the request was sent without waiting for the result.
 	Requested
-	// NotRunning: there is no server, or the process that postmaster.pid names
-	// is another.
+	// NotRunning means that there is no server, or that postmaster.pid names another process.
 	NotRunning
-	// Refused: the tool will not do that here: wrong role, wrong mode, wrong
+	// Refused means that the tool rejected the command because of the role, the mode or an
 	// argument.
 	Refused
-	// Busy: another gs_ctl holds the lock. Nothing was done; try again. For
-	// start and restart the exit code is 0.
+	// Busy means that another gs_ctl holds the lock. Nothing was done, so retry. For start and
+	// restart the exit code is 0.
 	Busy
-	// TimedOut: the time ended first. It may still happen. For switchover and
+	// TimedOut means that the command timed out, but may still take effect. For switchover and
 	// start the exit code is 0.
 	TimedOut
-	// Failed: the tool says that it did not work.
+	// Failed means that the tool reported a failure.
 	Failed
 	numOutcomes
 )
@@ -84,10 +82,10 @@ var outcomeNames = [numOutcomes]string{
 	"unclear", "done", "already", "requested", "not running", "refused", "busy", "timed out", "failed",
 }
 
-// String gives the outcome in lower case, "timed out" for instance.
+// String returns the outcome in lower case, such as "timed out".
 func (o Outcome) String() string { return enum.Name(o, outcomeNames[:]) }
 
-// What a [CommandError] is, for errors.Is.
+// The errors that a [CommandError] matches with errors.Is.
 var (
 	ErrUnclear    = errors.New("opengauss: the output reports neither success nor failure")
 	ErrNotRunning = errors.New("opengauss: server is not running")
@@ -99,15 +97,15 @@ var (
 
 var outcomeErrors = [numOutcomes]error{ErrUnclear, nil, nil, nil, ErrNotRunning, ErrRefused, ErrBusy, ErrTimedOut, ErrFailed}
 
-// Result is what came of a run of gs_ctl.
+// Result is the result of running gs_ctl.
 type Result struct {
 	Command  Command
 	ExitCode int
 	Outcome  Outcome
-	Line     string // the line that decided, without its prefix; may be empty
+	Line     string // the line that determined the outcome, without its prefix; may be empty
 	Log      []LogLine
 
-	output string // of a build: all that it printed
+	output string // the whole output of a build
 }
 
 // IsUncertain reports whether the command may have changed something, or may
@@ -125,15 +123,15 @@ func (r Result) Err() error {
 	return &CommandError{Command: r.Command, ExitCode: r.ExitCode, Outcome: r.Outcome, Line: r.Line}
 }
 
-// CommandError says how a command of gs_ctl, or gs_guc, did not work.
+// CommandError describes a failed command of gs_ctl or gs_guc.
 type CommandError struct {
 	Command  Command
-	ExitCode int // can be 0; -1 when there is none: a signal ended it, or no tool was run
+	ExitCode int // can be 0; -1 if a signal terminated the tool or no tool was run
 	Outcome  Outcome
 	Line     string // the decisive line of its output
 }
 
-// Error gives command, outcome, exit code and the decisive line.
+// Error returns the command, the outcome, the exit code and the decisive line.
 func (e *CommandError) Error() string {
 	tool := "gs_ctl " + string(e.Command)
 	switch e.Command {
@@ -155,13 +153,13 @@ func (e *CommandError) Is(target error) bool {
 	return e.Outcome < numOutcomes && target == outcomeErrors[e.Outcome]
 }
 
-// Uncertain reports whether the command may have worked all the same.
+// Uncertain reports whether the command may have succeeded anyway.
 func (e *CommandError) Uncertain() bool {
 	return Result{Command: e.Command, Outcome: e.Outcome}.IsUncertain()
 }
 
-// ReadResult reads what a run of gs_ctl printed on standard output. exit is its
-// exit code, -1 when a signal ended it.
+// ReadResult parses the standard output of gs_ctl. exit is its exit code, or -1 if a signal
+// terminated it.
 func ReadResult(c Command, exit int, output string) Result {
 	r := Result{Command: c, ExitCode: exit, Log: ParseLog(plain(output))}
 	for i := len(r.Log) - 1; i >= 0; i-- {
@@ -175,7 +173,7 @@ func ReadResult(c Command, exit int, output string) Result {
 	return r
 }
 
-// settle weighs the exit code against the text.
+// settle reconciles the exit code with the output.
 func (r *Result) settle() {
 	switch {
 	case r.Outcome == Unclear && r.ExitCode == 0 && !r.Command.changes(), r.Outcome == Unclear && r.ExitCode == 0 && r.Command == CommandFinishRedo:
@@ -185,7 +183,7 @@ func (r *Result) settle() {
 			r.Outcome = Done
 		}
 	case (r.Outcome == Done || r.Outcome == Already || r.Outcome == Requested) && r.ExitCode > 0:
-		// What was done first did not last.
+		// The command failed after an initial success.
 		r.Outcome = Failed
 	case r.Outcome == Unclear && r.ExitCode > 0:
 		r.Outcome = Failed
@@ -196,8 +194,8 @@ func (r *Result) settle() {
 	if r.Line == "" && r.Outcome == Failed && len(r.Log) > 0 {
 		r.Line = strings.TrimSpace(r.Log[len(r.Log)-1].Text)
 	}
-	// A primary that was asked to become primary says "completed", too: only
-	// the waiting tells the difference.
+	// Promoting a server that is already primary also prints "completed". Only the waiting message
+	// distinguishes the two cases.
 	if r.Outcome == Done && (r.Command == CommandFailover || r.Command == CommandSwitchover) && !r.waited() {
 		r.Outcome = Already
 	}
@@ -212,8 +210,8 @@ func (r *Result) waited() bool {
 	return false
 }
 
-// ReadQuery reads a run of "gs_ctl query": the answer, or a [*CommandError]
-// that says why there is none.
+// ReadQuery parses a run of "gs_ctl query". It returns the result, or a [*CommandError] that
+// explains why there is none.
 func ReadQuery(exit int, output string) (Query, error) {
 	if exit == 0 {
 		return ParseQuery(output)
@@ -221,8 +219,8 @@ func ReadQuery(exit int, output string) (Query, error) {
 	return Query{}, ReadResult(CommandQuery, exit, output).Err()
 }
 
-// ReadBuildQuery reads a run of "gs_ctl querybuild". When no build was ever
-// tried gs_ctl answers "Build failed" with exit code 1, or not at all.
+// ReadBuildQuery parses a run of "gs_ctl querybuild". If no build was ever attempted, gs_ctl prints
+// "Build failed" with exit code 1, or no result at all.
 func ReadBuildQuery(exit int, output string) (BuildQuery, error) {
 	q, err := ParseBuildQuery(output)
 	if err == nil || exit == 0 {

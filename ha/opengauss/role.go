@@ -17,9 +17,9 @@ var roleTexts = [...]string{
 	ha.RoleMainStandby: "Main Standby", ha.RolePending: "Pending", ha.RoleNormal: "Normal",
 }
 
-// ParseRole reads a local role as openGauss writes it, "Cascade Standby" for
-// instance. Letter case counts, as it does for CM. A text that is no role is an
-// error that wraps [ErrFormat]: who acts on a role must not guess it.
+// ParseRole parses a local role as openGauss writes it, such as "Cascade Standby". It is
+// case-sensitive, like CM. An unknown role is an error that wraps [ErrFormat], because callers must
+// not act on a guessed role.
 func ParseRole(text string) (ha.Role, error) {
 	i := slices.Index(roleTexts[:], text)
 	if i < 0 {
@@ -40,14 +40,13 @@ func FormatRole(r ha.Role) string {
 // the roles of [ParseRole] it can be one of the constants below.
 type PeerRole string
 
-// Peers that have no role of their own in a cluster.
+// Peers that have no regular role in a cluster.
 const (
-	PeerSecondary      PeerRole = "Secondary"              // keeps WAL for a standby that is away; has no data
+	PeerSecondary      PeerRole = "Secondary"              // stores WAL for a disconnected standby, and has no data
 	PeerStandbyCluster PeerRole = "StandbyCluster_Standby" // a member of the standby cluster, over shared storage
 )
 
-// Role gives the peer's role in this package's words, [ha.RoleUnknown] for one
-// that has none.
+// Role converts the peer's role to an ha.Role, or [ha.RoleUnknown] if there is no equivalent.
 func (p PeerRole) Role() ha.Role {
 	r, err := ParseRole(string(p))
 	if err != nil {
@@ -66,7 +65,7 @@ const (
 	ModePrimary                          // accepts writes
 	ModeStandby                          // receives from the primary
 	ModeCascade                          // receives from a standby
-	ModePending                          // waits to be told its role
+	ModePending                          // waiting to be assigned a role
 	ModeRecovery                         // inside the server only
 	ModeStandbyCluster                   // inside the server only
 	ModeMainStandby                      // first standby of a standby cluster
@@ -78,8 +77,7 @@ var modeRoles = [numModes]ha.Role{
 	ModePending: ha.RolePending, ModeMainStandby: ha.RoleMainStandby,
 }
 
-// Role gives the role that the mode stands for, [ha.RoleUnknown] for those
-// that are no role.
+// Role returns the role for the mode, or [ha.RoleUnknown] for modes that are not roles.
 func (m ServerMode) Role() ha.Role {
 	if 0 <= m && m < numModes {
 		return modeRoles[m]
@@ -87,13 +85,13 @@ func (m ServerMode) Role() ha.Role {
 	return ha.RoleUnknown
 }
 
-// ModeOf gives the mode that stands for a role.
+// ModeOf returns the mode for a role.
 func ModeOf(r ha.Role) ServerMode {
 	return ServerMode(max(slices.Index(modeRoles[:], r), 0))
 }
 
-// String gives the text that gs_ctl shows for the mode, and the name for the
-// two that it never shows.
+// String returns the text that gs_ctl shows for the mode, or the mode's name for the two that it
+// never shows.
 func (m ServerMode) String() string {
 	switch {
 	case m == ModeRecovery:

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// ErrFormat is the error for a text or file that is not in the form that
-// openGauss writes: cut short, of another program, or damaged.
+// ErrFormat means that a text or file is not in openGauss's format, because it is truncated,
+// damaged or from another program.
 var ErrFormat = errors.New("opengauss: unexpected format")
 
 // Field is a name and its value, as gs_ctl prints it and as a view returns it.
@@ -23,22 +23,21 @@ type Field struct{ Name, Value string }
 // Row is the fields of one record, in their order.
 type Row []Field
 
-// column says how one field of T is read and written. Each section of gs_ctl's
-// output is a table of columns: the order of the table is that of the output.
+// column describes how to read and write one field of T. Each section of gs_ctl's output has a
+// table of columns, in output order.
 type column[T any] struct {
 	name string
 	set  func(*T, string) error
 	get  func(*T) string
 }
 
-// readRow fills *v from row. Every column must be there; a field that no
-// column knows goes to extra.
+// readRow fills *v from row. Every column is required. Unknown fields go to extra.
 func readRow[T any](what string, columns []column[T], row Row, v *T, extra *Row) error {
 	seen := make([]bool, len(columns))
 	known, before := 0, len(*extra)
 fields:
 	for i, f := range row {
-		// In the usual order the column is where the field is.
+		// In the usual order, the field's index is the column's index.
 		at := i - (len(*extra) - before)
 		if at >= len(columns) || columns[at].name != f.Name {
 			at = 0
@@ -70,7 +69,7 @@ fields:
 	return nil
 }
 
-// rowOf writes v as a row, with extra behind.
+// rowOf converts v to a row, followed by extra.
 func rowOf[T any](columns []column[T], v *T, extra Row) Row {
 	row := make(Row, 0, len(columns)+len(extra))
 	for _, c := range columns {
@@ -163,18 +162,18 @@ type Channel struct {
 	Local, Remote Endpoint
 }
 
-// Endpoint is one end of a channel. Host is an IP address, or a name where the
-// server was given one.
+// Endpoint is one end of a channel. Host is an IP address, or a name if the server was configured
+// with one.
 type Endpoint struct {
 	Host string
 	Port int // -1 or 0 when there is none, as on a Unix socket
 }
 
-// String gives "host:port", an IPv6 address without brackets as openGauss
-// writes it. Use [net.JoinHostPort] to dial.
+// String returns "host:port". Like openGauss, it writes an IPv6 address without brackets. Use
+// [net.JoinHostPort] to dial.
 func (e Endpoint) String() string { return e.Host + ":" + strconv.Itoa(e.Port) }
 
-// Address gives the form that package net dials.
+// Address returns the endpoint in the form that package net dials.
 func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(e.Port)) }
 
 func parseEndpoint(s string) (Endpoint, error) {
@@ -189,7 +188,7 @@ func parseEndpoint(s string) (Endpoint, error) {
 	return Endpoint{s[:i], int(port)}, nil
 }
 
-// The arrows say which way the WAL flows.
+// The arrows show the direction in which the WAL flows.
 const (
 	arrowSender   = "-->"
 	arrowReceiver = "<--"

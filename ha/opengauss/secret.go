@@ -5,10 +5,10 @@ package opengauss
 
 import "strconv"
 
-// Secret is text that prints as stars.
+// Secret is a string that prints as asterisks.
 type Secret string
 
-// String gives stars, and nothing for no secret.
+// String returns asterisks, or "" for an empty secret.
 func (s Secret) String() string {
 	if s == "" {
 		return ""
@@ -16,8 +16,8 @@ func (s Secret) String() string {
 	return "***"
 }
 
-// GoString gives stars.
+// GoString returns asterisks.
 func (s Secret) GoString() string { return strconv.Quote(s.String()) }
 
-// MarshalText gives stars.
+// MarshalText returns asterisks.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }

@@ -21,24 +21,24 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// secureDir is the directory of a member's data in which the files for a streaming
-// disaster recovery lie: the keys, above all.
+// secureDir is the subdirectory of a member's data that holds the files for streaming disaster
+// recovery, mainly the keys.
 const secureDir = "gs_secure_files"
 
-// SecureFilesOptions say from where secure files are copied.
+// SecureFilesOptions selects the source of the secure files.
 type SecureFilesOptions struct {
-	// Remote is a connection string as [gausspgx.ParseConfig] takes it, without the
-	// password: host and port of a member of the other cluster, the user, sslmode.
-	// The port is the one for replication and tools: that for SQL, plus one. That member's
-	// pg_hba.conf needs a rule for the database "replication", which "all" does not stand for.
+	// Remote is a connection string for [gausspgx.ParseConfig], without the password. It gives the
+	// host and port of a member of the other cluster, the user and sslmode. The port is the
+	// replication port, which is the SQL port plus one. That member's pg_hba.conf needs a rule for
+	// the database "replication", which "all" does not match.
 	Remote   string
 	Password Secret
 }
 
-// CopySecureFiles is "gs_ctl build -b copy_secure_files" without gs_ctl, which takes
-// the password on its command line alone: it replaces this member's
-// gs_secure_files by that of a member of another cluster. Servers run on, on both
-// sides. Nothing is replaced when it fails, or when there is nothing to copy.
+// CopySecureFiles replaces this member's gs_secure_files with that of a member of another cluster.
+// It is equivalent to "gs_ctl build -b copy_secure_files" but avoids gs_ctl, which accepts the
+// password only on its command line. The servers on both sides keep running. Nothing is replaced if
+// it fails or there is nothing to copy.
 func (n *Native) CopySecureFiles(ctx context.Context, o SecureFilesOptions) error {
 	const what = "opengauss: copy secure files: %w"
 	lock, err := lockCtl(n.dataDir, n.owner, CommandBuild)
@@ -59,8 +59,8 @@ func (n *Native) CopySecureFiles(ctx context.Context, o SecureFilesOptions) erro
 	return nil
 }
 
-// fetchSecureFiles asks for the files as gs_ctl does (backup.cpp,
-// CopySecureFilesMain), over a replication connection.
+// fetchSecureFiles requests the files over a replication connection, as gs_ctl does (backup.cpp,
+// CopySecureFilesMain).
 func fetchSecureFiles(ctx context.Context, o SecureFilesOptions) ([]sentFile, error) {
 	cfg, err := gausspgx.ParseConfig(o.Remote)
 	if err != nil {
@@ -101,16 +101,16 @@ func fetchSecureFiles(ctx context.Context, o SecureFilesOptions) ([]sentFile, er
 
 // sentFile is a file as a server's backup sends it.
 type sentFile struct {
-	name string // below gs_secure_files, with slashes
+	name string // relative to gs_secure_files, with slashes
 	data []byte
 }
 
-// sentFiles reads the blocks of such a backup (basebackup.cpp, _tarWriteHeader and
-// sendFile): one with name, mode, size and kind of a file, then its content, and
-// what fills it up to 512 bytes in a block of its own.
+// sentFiles parses the blocks of such a backup (basebackup.cpp, _tarWriteHeader and sendFile). Each
+// file has a header block with name, mode, size and type, then its content, and then a separate
+// block that pads it to a multiple of 512 bytes.
 type sentFiles struct {
 	files   []sentFile
-	left    int // of the file at hand
+	left    int // bytes remaining in the current file
 	padding int
 	total   int
 }
@@ -119,7 +119,7 @@ const (
 	sentNameSize = 1024
 	sentSizeAt   = 1048
 	sentKindAt   = 1080
-	maxSent      = 16 << 20 // keys and a few lines of text are much less
+	maxSent      = 16 << 20 // far more than the keys and a few lines of text need
 )
 
 func (s *sentFiles) take(block []byte) error {
@@ -144,7 +144,7 @@ func (s *sentFiles) take(block []byte) error {
 	return s.begin(block)
 }
 
-// begin reads the head of a file or directory.
+// begin parses the header of a file or directory.
 func (s *sentFiles) begin(head []byte) error {
 	raw, _, _ := bytes.Cut(head[:sentNameSize], []byte{0})
 	name, ok := strings.CutPrefix(string(raw), secureDir+"/")
@@ -155,7 +155,7 @@ func (s *sentFiles) begin(head []byte) error {
 		if head[sentKindAt] != '5' {
 			return fmt.Errorf("%w: %q is not a directory", ErrFormat, raw)
 		}
-		return nil // made with its files
+		return nil // directories are created along with their files
 	}
 	digits, _, _ := bytes.Cut(head[sentSizeAt:sentKindAt], []byte{0})
 	size, err := strconv.ParseUint(strings.TrimSpace(string(digits)), 8, 31)
@@ -178,8 +178,8 @@ func (s *sentFiles) end() error {
 	return nil
 }
 
-// replaceDir puts a directory with these files in the place of path. What was there
-// goes when the new one is whole.
+// replaceDir replaces path with a directory that has these files. The old directory is removed once
+// the new one is complete.
 func replaceDir(path string, files []sentFile, owner atomicfile.Owner) error {
 	fresh, old := path+".new", path+".old"
 	if err := errors.Join(os.RemoveAll(fresh), os.RemoveAll(old)); err != nil {

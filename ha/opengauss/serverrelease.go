@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// findRelease asks the programs for their release. One that the tables do not
-// describe counts as another, and may know parameters that they do not have.
+// findRelease queries the programs for their release. An unknown release is treated as the
+// configured one, and may support parameters that the tables do not list.
 func (e *Engine) findRelease(ctx context.Context) error {
 	r, err := ReadRelease(ctx, e.in.Run)
 	if errors.Is(err, release.ErrUnknown) {
@@ -32,15 +32,14 @@ func (e *Engine) findRelease(ctx context.Context) error {
 	return err
 }
 
-// knows reports whether the servers know a parameter, as far as anybody can
-// tell.
+// knows reports whether the server supports a parameter, as far as can be determined.
 func (e *Engine) knows(name string) bool {
 	in := conf.Known(name)
 	return in.Has(e.release) || in == 0 && e.mayKnow
 }
 
-// checkKnown finds parameters that the release does not know: its servers would
-// not start.
+// checkKnown reports parameters that the release does not support, which would prevent the server
+// from starting.
 func (e *Engine) checkKnown(v *problems) {
 	if len(e.cfg.OtherCluster) > 0 && !e.knows(crossPrefix+"1") {
 		v.add("OtherCluster", "release %s does not support channels to another cluster", e.release)

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// managedNames are the parameters that the engine writes, beside the channels.
+// managedNames are the parameters that the engine writes, in addition to the channels.
 var managedNames = [...]string{ // read-only
 	"port", "listen_addresses", "unix_socket_directory", "application_name", "synchronous_standby_names",
 	"most_available_sync", "synchronous_commit", "hot_standby", "sync_config_strategy", "wal_receiver_timeout", "enable_dcf",
@@ -30,8 +30,8 @@ func isManaged(name string) bool {
 	return slices.Contains(managedNames[:], name) || strings.HasPrefix(name, "replconninfo")
 }
 
-// Settings that a member has where Parameters say nothing: roles can change
-// only where every member can send, and be read from while it receives.
+// Defaults for settings that Parameters omits. Roles can change only if every member can send WAL
+// and serve reads while it streams.
 const (
 	walLevel       = "hot_standby"
 	maxSenders     = "16"
@@ -39,17 +39,17 @@ const (
 	defaultSilence = 6 * time.Second // the server's own wal_receiver_timeout
 )
 
-// duty is what a server is configured for: from whom it receives and whom its
-// commits wait for.
+// duty is what a server is configured for: its upstream, and the standbys that its commits wait
+// for.
 type duty struct {
 	upstream ha.Upstream
 	sync     string  // synchronous_standby_names
-	only     bool    // the upstream's channel is the only one, for a build
-	as       ha.Role // a standby's kind, where the upstream was asked already
+	only     bool    // configure only the upstream's channel, for a build
+	as       ha.Role // the kind of standby, if the upstream has already been queried
 	starts   bool    // for a server that is about to be started
 }
 
-// ownValues are the values of the parameters that do not depend on a duty.
+// ownValues returns the values of the parameters that do not depend on a duty.
 func ownValues(parameters map[string]string) map[string]string {
 	s := map[string]string{"wal_level": walLevel, "max_wal_senders": maxSenders, "max_replication_slots": maxSlots}
 	maps.Copy(s, parameters)
@@ -59,7 +59,7 @@ func ownValues(parameters map[string]string) map[string]string {
 	return s
 }
 
-// settings are the values of the managed parameters for a duty.
+// settings returns the values of the managed parameters for a duty.
 func (e *Engine) settings(d duty) (map[string]string, error) {
 	s := ownValues(e.parameters())
 	maps.Copy(s, map[string]string{
@@ -70,8 +70,7 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 		s["synchronous_standby_names"], s["most_available_sync"], s["synchronous_commit"] = d.sync, "off", "on"
 		s["enable_stream_replication"] = "on" // without it no commit waits
 	}
-	// What one member is told is not for the others, and the copy that the
-	// primary sends would take it back.
+	// Each member has its own settings, which configuration sync from the primary would overwrite.
 	if conf.Known("sync_config_strategy").Has(e.release) {
 		s["sync_config_strategy"] = "none_node"
 	}
@@ -88,8 +87,8 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 	return s, err
 }
 
-// silence is how long an upstream may say nothing: its receiver asks for a sign of life
-// after half of that (walreceiver.cpp: WalRcvrProcessData).
+// silence returns how long an upstream may stay silent. The receiver pings it after half of that
+// time (walreceiver.cpp: WalRcvrProcessData).
 func silence(up ha.Upstream) string {
 	const least = 100 * time.Millisecond
 	d := defaultSilence
@@ -99,8 +98,8 @@ func silence(up ha.Upstream) string {
 	return strconv.FormatInt(d.Milliseconds(), 10) + "ms"
 }
 
-// channels are the values of replconninfo1 to 8: one for each peer by its name,
-// then one for an upstream that is no peer. Those that are left over are empty.
+// channels returns the values of replconninfo1 to 8: one per peer, ordered by name, then one for an
+// upstream that is not a peer. The remaining ones are empty.
 func (e *Engine) channels(d duty) (map[string]string, error) {
 	peers := slices.Clone(e.cfg.Peers)
 	if d.upstream.Address != "" {
@@ -125,10 +124,10 @@ func (e *Engine) channels(d duty) (map[string]string, error) {
 	return e.channelsTo(peers, ownChannel)
 }
 
-const ownChannel = "replconninfo" // of the own cluster, before a number
+const ownChannel = "replconninfo" // prefix of the channels within the cluster
 
-// channelsTo writes a channel to each peer, and leaves the others of their kind
-// empty.
+// channelsTo returns a channel for each peer, and empty values for the remaining settings with that
+// prefix.
 func (e *Engine) channelsTo(peers []Peer, prefix string) (map[string]string, error) {
 	local, err := e.cfg.self().endpoint()
 	if err != nil {
@@ -146,9 +145,9 @@ func (e *Engine) channelsTo(peers []Peer, prefix string) (map[string]string, err
 			return nil, err
 		}
 		if prefix == ownChannel {
-			// Without these ports a server has no thread for heartbeats (postmaster.cpp:
-			// NeedHeartbeat). With one, it ends up to a second later, and gives up a
-			// receiver whose stream is well when heartbeats alone stay away.
+			// Without these ports a server starts no heartbeat thread (postmaster.cpp:
+			// NeedHeartbeat). That thread delays shutdown by up to a second, and terminates a
+			// healthy receiver if only the heartbeats are lost.
 			local.HeartbeatPort, remote.HeartbeatPort = 0, 0
 		}
 		v := replconn.ValueOf(replconn.Channel{Local: local, Remote: remote})
@@ -167,7 +166,7 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed []string, err e
 	if err != nil {
 		return nil, err
 	}
-	var dropped []string // a running server loses them by SetParameters, which reloads
+	var dropped []string // on a running server SetParameters removes them, and reloads
 	if d.starts {
 		if dropped, err = e.droppedParameters(want); err != nil {
 			return nil, err
@@ -184,7 +183,7 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed []string, err e
 			keepOrder(f, want)
 		}
 		for _, name := range slices.Sorted(maps.Keys(want)) {
-			f.Spell(name) // or configuration sync would not know it for ours
+			f.Spell(name) // otherwise configuration sync would not treat it as member-specific
 			old, is := f.Get(name)
 			if is && old.Value == want[name] || !is && want[name] == "" && strings.Contains(name, "replconninfo") {
 				continue
@@ -215,7 +214,7 @@ const (
 	hbaFile  = "pg_hba.conf"
 )
 
-// lint refuses a configuration from which the server would not start.
+// lint rejects a configuration with which the server would not start.
 func (e *Engine) lint() error {
 	c, err := conf.Load(e.path(confFile))
 	if c == nil || err != nil {
@@ -224,8 +223,9 @@ func (e *Engine) lint() error {
 	return e.judge(c)
 }
 
-// CheckRestart implements ha.RestartChecker: it judges postgresql.conf as a start does, but for
-// what a start writes anew. What shows only when the server starts is not found.
+// CheckRestart implements ha.RestartChecker. It checks postgresql.conf as a start does, except for
+// the settings that a start rewrites. It cannot find problems that appear only when the server
+// starts.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", func(context.Context) error {
 		c, err := conf.Load(e.path(confFile))
@@ -248,7 +248,7 @@ func (e *Engine) CheckRestart(ctx context.Context) error {
 	})
 }
 
-// judge says what would keep a server from starting.
+// judge returns the problems that would prevent a server from starting.
 func (e *Engine) judge(c *conf.Config) error {
 	var errs []error
 	for _, p := range conf.Lint(c, e.release) {
@@ -259,7 +259,7 @@ func (e *Engine) judge(c *conf.Config) error {
 	return errors.Join(errs...)
 }
 
-// lockFor is whom a member may receive from.
+// lockFor returns the connection lock for following an upstream.
 func (e *Engine) lockFor(up ha.Upstream) (ConnLock, error) {
 	if up.Address == "" {
 		return ConnLock{Mode: ConnForbidden}, nil
@@ -276,8 +276,8 @@ func (e *Engine) lockFor(up ha.Upstream) (ConnLock, error) {
 	return ConnLock{Mode: ConnOnly, Host: addr, Port: end.Port}, err
 }
 
-// upstreamOf is the upstream that a lock names: its address is that of clients,
-// one below the port that the server receives from.
+// upstreamOf returns the upstream that a lock names. The address has the client port, which is one
+// below the replication port in the lock.
 func (e *Engine) upstreamOf(l ConnLock) (ha.MemberID, string) {
 	if l.Mode != ConnOnly || l.isDeaf() {
 		return "", ""
@@ -292,19 +292,19 @@ func (e *Engine) upstreamOf(l ConnLock) (ha.MemberID, string) {
 	return "", address
 }
 
-// path is that of a file in the data directory.
+// path returns the path of a file in the data directory.
 func (e *Engine) path(name string) string { return filepath.Join(e.cfg.DataDir, name) }
 
-// runPath is that of a file in the run directory.
+// runPath returns the path of a file in the run directory.
 func (e *Engine) runPath(name string) string { return filepath.Join(e.cfg.RunDir, name) }
 
-// needsRestart reports whether a server takes a change only at its next start.
+// needsRestart reports whether a change to a parameter takes effect only at the next start.
 func needsRestart(name string) bool {
 	p, ok := conf.ParamByName(name)
 	return ok && p.Apply == conf.ApplyRestart || !ok && name != "listen_addresses" && name != "application_name"
 }
 
-// sameSetting compares two values of a parameter by what they mean.
+// sameSetting compares two values of a parameter by meaning.
 func sameSetting(name, a, b string) bool {
 	p, ok := conf.ParamByName(name)
 	if !ok {

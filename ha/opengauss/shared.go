@@ -27,40 +27,39 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// SharedConfig says where one member's instance is in a cluster whose members
-// share a storage, with DSS and DMS. Directories, files of DSS and the instance
-// itself (gs_initdb) have been made before: package respool plans that.
+// SharedConfig describes one member's instance in a cluster on shared storage with DSS and DMS. The
+// directories, the DSS files and the instance itself (gs_initdb) must already exist; package
+// respool plans their creation.
 type SharedConfig struct {
-	// Config is that of the database's instance. Peers, DCF, Parameters and
-	// InitOptions are not used: its postgresql.conf is left as it is. The server's
-	// Unix socket is made in RunDir unless that file says otherwise.
+	// Config describes the database instance. Peers, DCF, Parameters and InitOptions are not used,
+	// because postgresql.conf is left unchanged. The server's Unix socket is created in RunDir
+	// unless that file sets another directory.
 	Config Config
-	// DSS runs dsscmd for the member's dssserver; Path and Home are required.
-	// dssserver stands beside dsscmd.
+	// DSS runs dsscmd for the member's dssserver; Path and Home are required. dssserver must be in
+	// the same directory as dsscmd.
 	DSS dss.Cmd
 	// Instance is INST_ID of the dssserver and ss_instance_id of the database.
 	Instance int
-	// Unfenced says that the volumes are plain files: they know no hosts, so this
-	// engine registers none and can fence none. See ha.Config.Fencer.
+	// Unfenced states that the volumes are plain files, which do not track hosts. The engine then
+	// neither registers nor fences hosts. See ha.Config.Fencer.
 	Unfenced bool
-	// SystemID reads which database the storage holds. Default: pg_control is read
-	// from the volume group of its data, without a server. That is done in any case where
-	// the cluster is one of two (ss_disaster_mode).
+	// SystemID returns the system identifier of the database on the storage. Default: read
+	// pg_control from the data volume group, without a server. The default is always used if the
+	// cluster is one of a pair (ss_disaster_mode).
 	SystemID func() (uint64, error)
 }
 
-// SharedEngine runs the two servers of one member that share a storage with the
-// others': dssserver, and gaussdb after it. It is an ha.Engine for
-// ha.ArbitrationStorage. Both find out from CM's agent who shares the storage and who
-// is primary: serve its socket (package ha/cmagent) before the node is started.
-// Make it with NewShared. All methods may be called from any goroutine.
+// SharedEngine runs the two servers of a member on shared storage: dssserver, and then gaussdb. It
+// implements ha.Engine for ha.ArbitrationStorage. Both servers learn the members and the primary
+// from CM's agent, so serve its socket (package ha/cmagent) before starting the node. Create it
+// with NewShared. It is safe for concurrent use.
 type SharedEngine struct {
 	cfg  SharedConfig
-	db   *Engine // of the instance: its programs, processes and sessions
+	db   *Engine // provides the instance's programs, processes and sessions
 	dss  postmaster.Child
-	home os.FileInfo // of DSS
+	home os.FileInfo // the DSS home directory
 
-	stored func() (storedControl, error) // readStored; simulated storages have no volumes of DSS
+	stored func() (storedControl, error) // readStored, except on simulated storage, which has no DSS volumes
 }
 
 var (
@@ -70,7 +69,7 @@ var (
 	_ ha.Notifier        = (*SharedEngine)(nil)
 )
 
-// errShared: what would move or copy data.
+// errShared is returned by operations that would move or copy data.
 var errShared = errors.New("opengauss: all members share one database; there is nothing to follow or to copy")
 
 const (
@@ -78,9 +77,8 @@ const (
 	dssPIDFile = "process/dss.process"
 )
 
-// NewShared checks the configuration, and reports all problems at once; one is
-// an Instance that dss_inst.ini or postgresql.conf contradicts. It touches neither
-// data nor servers.
+// NewShared validates the configuration and reports all problems at once, including an Instance
+// that contradicts dss_inst.ini or postgresql.conf. It does not touch the data or the servers.
 func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 	list := []error{cfg.DSS.Validate()}
 	if cfg.Instance < 0 || cfg.Instance >= ha.MaxInstances {
@@ -113,10 +111,10 @@ func NewShared(cfg SharedConfig) (*SharedEngine, error) {
 	return e, nil
 }
 
-// dssPID is the process of this member's dssserver, 0 when none is there. One that
-// is a zombie is gone.
+// dssPID returns the PID of this member's dssserver, or 0 if it is not running. A zombie counts as
+// not running.
 func (e *SharedEngine) dssPID() (int, error) {
-	_, _ = e.dss.Reap(dssProgram) // how it ended is for who started it
+	_, _ = e.dss.Reap(dssProgram) // the code that started it handles the exit status
 	text, err := os.ReadFile(filepath.Join(e.cfg.DSS.Home, dssPIDFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
@@ -127,14 +125,14 @@ func (e *SharedEngine) dssPID() (int, error) {
 	if pid, err := strconv.Atoi(strings.Trim(string(text), " \x00\r\n\t")); err == nil && postmaster.WorksIn(pid, e.home, dssProgram) {
 		return pid, nil
 	}
-	pids, err := postmaster.ProcessesIn(e.home, dssProgram) // one that has not written the file yet
+	pids, err := postmaster.ProcessesIn(e.home, dssProgram) // a process that has not written its pid file yet
 	if err != nil || len(pids) == 0 {
 		return 0, err
 	}
 	return pids[0], nil
 }
 
-// Observe asks the database, and the storage whether it knows this host.
+// Observe queries the database, and checks whether this host is registered at the storage.
 func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
@@ -183,8 +181,8 @@ func (e *SharedEngine) Observe(ctx context.Context) (ha.Observation, error) {
 	return o, nil
 }
 
-// observeStorage says which database the storage holds, and where its log ends, which matters
-// when nobody runs it and another cluster may follow.
+// observeStorage adds the identity of the database on the storage and the end of its WAL. The
+// latter matters when no server is running and another cluster may follow this one.
 func (e *SharedEngine) observeStorage(o *ha.Observation) error {
 	if !o.Storage.Dual {
 		id, err := e.cfg.SystemID()
@@ -197,7 +195,7 @@ func (e *SharedEngine) observeStorage(o *ha.Observation) error {
 	if c.systemID != 0 {
 		o.SystemID = strconv.FormatUint(c.systemID, 10)
 	}
-	o.Storage.Follows, o.Storage.Together = c.follows, c.together // also where the log cannot be read
+	o.Storage.Follows, o.Storage.Together = c.follows, c.together // even if the WAL cannot be read
 	if err != nil {
 		return err
 	}
@@ -206,7 +204,7 @@ func (e *SharedEngine) observeStorage(o *ha.Observation) error {
 	return nil
 }
 
-// observeLog asks who leads how far the log is.
+// observeLog queries the WAL position if this server is the primary or the main standby.
 func (e *SharedEngine) observeLog(ctx context.Context, o *ha.Observation) error {
 	if o.Role != ha.RolePrimary && o.Role != ha.RoleMainStandby {
 		return nil
@@ -222,9 +220,9 @@ func (e *SharedEngine) observeLog(ctx context.Context, o *ha.Observation) error 
 	return err
 }
 
-// ask asks the database for its state, and reports whether it has said anything. When
-// another member is lost, sessions wait for the reform without it, so where the answer
-// takes long the postmaster is asked for something that it knows by itself.
+// ask queries the database's state, and reports whether the server responded at all. After another
+// member fails, sessions block until the reform has finished. If the query is slow, ask therefore
+// sends the postmaster a request that it can answer by itself.
 func (e *SharedEngine) ask(ctx context.Context) (state HAState, spoke bool, err error) {
 	asked, end := context.WithCancel(ctx)
 	defer end()
@@ -249,8 +247,8 @@ func (e *SharedEngine) ask(ctx context.Context) (state HAState, spoke bool, err 
 	return state, <-sign || err == nil || errors.As(err, &answer), err
 }
 
-// speaks asks a server whether it takes TLS: whatever it says, its postmaster accepts
-// connections. That needs neither a login nor a page.
+// speaks asks a server whether it supports TLS. Any response proves that its postmaster accepts
+// connections, and needs neither a login nor a data page.
 func speaks(ctx context.Context, cfg *pgconn.Config) bool {
 	network, address := pgconn.NetworkAddress(cfg.Host, cfg.Port)
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
@@ -270,8 +268,8 @@ func speaks(ctx context.Context, cfg *pgconn.Config) bool {
 	return n == 1
 }
 
-// dataState looks for an instance that gs_initdb has made. What clients have
-// written is on the storage.
+// dataState checks for an instance created by gs_initdb. The clients' data is on the shared
+// storage.
 func (e *SharedEngine) dataState() (ha.DataState, error) {
 	entries, err := os.ReadDir(e.db.cfg.DataDir)
 	switch {
@@ -290,7 +288,7 @@ func (e *SharedEngine) dataState() (ha.DataState, error) {
 	return ha.DataPresent, nil
 }
 
-// Promote makes the servers change roles, as gs_ctl switchover does.
+// Promote swaps the servers' roles, like gs_ctl switchover.
 func (e *SharedEngine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 	ctx, leave, err := e.db.ops.Enter(ctx)
 	if err != nil {
@@ -301,8 +299,9 @@ func (e *SharedEngine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 	return e.db.failed("promote", err)
 }
 
-// FenceHost kicks a host off the storage, and returns nil with proof only. Who is not
-// registered there kicks nobody, so a host on which no server runs is registered first.
+// FenceHost evicts a host from the storage, and returns nil only if that is verified. Only a
+// registered host can evict another, so this host is registered first if no server is running on
+// it.
 func (e *SharedEngine) FenceHost(ctx context.Context, instance int) error {
 	if e.cfg.Unfenced {
 		return fmt.Errorf("opengauss: cannot fence instance %d: volumes in plain files do not support fencing", instance)
@@ -330,19 +329,19 @@ func (e *SharedEngine) FenceHost(ctx context.Context, instance int) error {
 	return err
 }
 
-// Follow is refused.
+// Follow always fails, because all members share one database.
 func (e *SharedEngine) Follow(context.Context, ha.Upstream) error { return errShared }
 
-// Detach is refused.
+// Detach always fails, because all members share one database.
 func (e *SharedEngine) Detach(context.Context) error { return errShared }
 
-// Rejoin is refused.
+// Rejoin always fails, because all members share one database.
 func (e *SharedEngine) Rejoin(context.Context, ha.RejoinSpec) error { return errShared }
 
 // Claim locks the file "claim" in the run directory.
 func (e *SharedEngine) Claim(ctx context.Context) (string, error) { return e.db.Claim(ctx) }
 
-// Release frees the lock of Claim.
+// Release releases the lock of Claim.
 func (e *SharedEngine) Release() error { return e.db.Release() }
 
 // KeepNote implements ha.NoteKeeper.
@@ -363,14 +362,14 @@ func (e *SharedEngine) SavedRecords(ctx context.Context) (string, error) {
 	return e.db.SavedRecords(ctx)
 }
 
-// Notify pokes the channel when the database's server ends or appears. It ends
-// soon after its dssserver.
+// Notify signals the channel when gaussdb exits or appears. gaussdb exits soon after its dssserver
+// does.
 func (e *SharedEngine) Notify(ctx context.Context) <-chan struct{} { return e.db.Notify(ctx) }
 
 // ConnString returns a connection string for this member's database as the engine's own
 // user, without its password; see Config.User.
 func (e *SharedEngine) ConnString(database string) string { return e.db.ConnString(database) }
 
-// Close closes connections and releases the claim. The servers run on. Close is
-// the last call.
+// Close closes connections and releases the claim. The servers keep running. Close must be the last
+// call.
 func (e *SharedEngine) Close() error { return e.db.Close() }

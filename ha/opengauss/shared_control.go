@@ -23,19 +23,19 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// What a database on a shared storage says of itself while none of its servers runs. It is
-// read from the volumes, without a dssserver.
+// This file reads the state of a database on shared storage while none of its servers is running.
+// It reads the volumes directly, without a dssserver.
 
-// storedControl is the file pg_control there.
+// storedControl is the content of pg_control on the shared storage.
 type storedControl struct {
 	systemID uint64
 	state    ControlState
-	last     LogRecord // of the log, as far as the file knows
-	follows  bool      // the database is that of a standby cluster
-	together int       // members of the last reform
+	last     LogRecord // the last WAL record that the file refers to
+	follows  bool      // the database belongs to a standby cluster
+	together int       // number of members in the last reform
 }
 
-// readStored reads pg_control, and the record that it names in the log.
+// readStored reads pg_control and the WAL record that it refers to.
 func (e *SharedEngine) readStored() (c storedControl, err error) {
 	data, err := e.openGroup(dms.ParamDataVG, dms.ParamVG)
 	if err != nil {
@@ -67,7 +67,7 @@ func (e *SharedEngine) readStored() (c storedControl, err error) {
 	return c, nil
 }
 
-// openGroup opens the volume group that the first of these parameters names which is set.
+// openGroup opens the volume group named by the first of these parameters that is set.
 func (e *SharedEngine) openGroup(params ...string) (*volume.Group, error) {
 	c, err := conf.Load(e.db.path(confFile))
 	if c == nil {
@@ -93,7 +93,7 @@ func (e *SharedEngine) openGroup(params ...string) (*volume.Group, error) {
 	return nil, fmt.Errorf("%s does not set %s", e.db.path(confFile), params[0])
 }
 
-// readSystemID reads which database the storage holds.
+// readSystemID reads the system identifier of the database on the storage.
 func (e *SharedEngine) readSystemID() (id uint64, err error) {
 	g, err := e.openGroup(dms.ParamDataVG, dms.ParamVG)
 	if err != nil {
@@ -107,8 +107,8 @@ func (e *SharedEngine) readSystemID() (id uint64, err error) {
 	return binary.LittleEndian.Uint64(b), nil
 }
 
-// SystemIDOnVolume reads which database the volume group of an entry volume
-// holds, without a server: the first field of its file pg_control.
+// SystemIDOnVolume returns the system identifier of the database in the volume group of an entry
+// volume. It reads the first field of pg_control, and needs no server.
 func SystemIDOnVolume(entry string) (id uint64, err error) {
 	g, err := volume.OpenGroup(entry)
 	if err != nil {
@@ -122,8 +122,8 @@ func SystemIDOnVolume(entry string) (id uint64, err error) {
 	return binary.LittleEndian.Uint64(b), nil
 }
 
-// The layout of pg_control on a shared storage (pg_control.h, ss_dms_recovery.h): the control
-// data on the first page, and what reforms go by on the one after those of 64 instances.
+// The layout of pg_control on shared storage (pg_control.h, ss_dms_recovery.h). The control data is
+// on the first page, and the reform data is on the page after those of the 64 instances.
 const (
 	controlSize   = 228 // with its checksum
 	controlPage   = 8192
@@ -132,8 +132,8 @@ const (
 	reformStandby = 1 // RUN_MODE_STANDBY
 )
 
-// readControlFile reads both parts, one after the other. The second one is missing in older
-// releases. At least the first 8 bytes are there.
+// readControlFile reads and concatenates both parts. Older releases lack the second part. The
+// result has at least 8 bytes.
 func readControlFile(dir fs.FS) (b []byte, err error) {
 	f, err := dir.Open("pg_control")
 	if err != nil {
@@ -155,8 +155,8 @@ func readControlFile(dir fs.FS) (b []byte, err error) {
 	return b, nil
 }
 
-// parse reads the rest of what readControlFile has read: where the last checkpoint begins, up
-// to where a standby has to replay, and how large the log's segments are.
+// parse decodes the rest of the result of readControlFile: the start of the last checkpoint, the
+// minimum recovery point, and the WAL segment size.
 func (c *storedControl) parse(b []byte) (checkpoint, least ha.LSN, segment uint64, err error) {
 	const (
 		atState, atCheckpoint, atMin, atSegment, atSum = 20, 32, 136, 204, 224

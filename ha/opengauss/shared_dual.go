@@ -18,30 +18,30 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Two clusters, each on a storage of its own, the second of which takes the log of the first:
-// docs/second-site.md. Servers are told by a flag which of the two they are of, and the first
-// one that starts writes that into the storage for all (postmaster.cpp: SSDisasterRefreshMode).
-// Where the log comes from stands in cross_cluster_replconninfoN.
+// This file handles two clusters on separate storage, where the second receives the first's WAL;
+// see docs/second-site.md. A flag tells each server which cluster it belongs to, and the first
+// server to start records that on the storage for all (postmaster.cpp: SSDisasterRefreshMode).
+// cross_cluster_replconninfoN names the source of the WAL.
 
-// runMode is what a server is told about its cluster.
+// runMode is the cluster role that a server is started with.
 type runMode string
 
 const (
-	runAlone   runMode = "" // there is no other cluster: the server would not heed it
+	runAlone   runMode = "" // there is no other cluster, so the server would ignore the flag
 	runPrimary runMode = "cluster_primary"
 	runStandby runMode = "cluster_standby"
 )
 
-// dualMode is how the log of one cluster reaches the other.
+// dualMode is how the WAL of one cluster reaches the other.
 type dualMode string
 
 const (
 	dualNone   dualMode = "single"
 	dualStream dualMode = "stream" // over a connection
-	dualArray  dualMode = "dorado" // the storage array copies the volume group of the log
+	dualArray  dualMode = "dorado" // the storage array replicates the WAL volume group
 )
 
-// dualMode reads it from postgresql.conf.
+// dualMode reads the mode from postgresql.conf.
 func (e *SharedEngine) dualMode() (dualMode, error) {
 	c, err := conf.Load(e.db.path(confFile))
 	if c == nil {
@@ -70,7 +70,8 @@ func (e *SharedEngine) FindSource(ctx context.Context, addresses []string) ([]ha
 	return e.db.FindSource(ctx, addresses)
 }
 
-// setRunMode makes both servers start as those of a primary cluster, or of a standby cluster.
+// setRunMode configures both servers to start as members of a primary cluster or of a standby
+// cluster.
 func (e *SharedEngine) setRunMode(following bool) (runMode, error) {
 	dual, err := e.dualMode()
 	if err != nil {
@@ -88,12 +89,13 @@ func (e *SharedEngine) setRunMode(following bool) (runMode, error) {
 	return mode, e.tellDSS(following && dual == dualArray)
 }
 
-// followsFile, in the run directory, says that this engine has told dssserver that the log is
-// another cluster's. Where somebody else has, a server of a primary cluster is not started.
+// followsFile, in the run directory, records that this engine configured dssserver for another
+// cluster's WAL. If another tool did that, the engine does not start a server as a member of a
+// primary cluster.
 const followsFile = "follows"
 
-// tellDSS tells dssserver whether a storage array copies the log from another cluster: it does
-// not write to it then.
+// tellDSS tells dssserver whether a storage array replicates the WAL from another cluster, in which
+// case dssserver does not write to it.
 func (e *SharedEngine) tellDSS(copied bool) error {
 	const name = "CLUSTER_RUN_MODE" // cluster_primary by default
 	file := dss.InstPath(e.cfg.DSS.Home)

@@ -17,9 +17,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// checkInstance compares the number of the instance with what its two servers
-// read. By it the host is registered, listed and fenced: with another one the
-// wrong host would be. A database that is not made yet has no file.
+// checkInstance compares the instance number with the configuration of the two servers. The host is
+// registered, listed and fenced by that number, so a mismatch would affect the wrong host. A
+// database that has not been created yet has no file to check.
 func (cfg SharedConfig) checkInstance() error {
 	inst, err := dss.OpenInst(dss.InstPath(cfg.DSS.Home))
 	if err != nil {

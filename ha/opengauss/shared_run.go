@@ -22,9 +22,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Start registers this host at the storage, starts dssserver, waits until it is
-// open, and then starts gaussdb. It returns when both run: the database may still
-// be waiting for its first reform. Servers that run are left alone.
+// Start registers this host at the storage, starts dssserver, waits until it is open, and then
+// starts gaussdb. It returns when both are running, although the database may still be waiting for
+// its first reform. Running servers are left alone.
 func (e *SharedEngine) Start(ctx context.Context, _ ha.StartSpec) error {
 	return e.db.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, false) })
 }
@@ -41,9 +41,8 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	if srv.pid != 0 && storage != 0 {
 		return nil
 	}
-	// One without the other is of no use, and what is left of it would be in the
-	// way. From here on no server of this member runs: only then may the host be
-	// registered.
+	// One server is useless without the other, and its leftover processes would interfere. The host
+	// may also be registered only while no server of this member is running.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
@@ -63,10 +62,9 @@ func (e *SharedEngine) start(ctx context.Context, following bool) error {
 	return e.startDatabase(ctx, mode)
 }
 
-// prepare makes sure of what both servers need and do not make. CM's library, which
-// is in both, opens its log before it does anything else, and makes the last directory
-// of its path only. Without an agent to talk to dssserver waits for ever, and gaussdb
-// ends at once.
+// prepare provides what both servers need but do not create. CM's library, which both use, opens
+// its log first of all, and creates only the last directory of its path. Without an agent,
+// dssserver waits forever and gaussdb exits immediately.
 func (e *SharedEngine) prepare() error {
 	if err := e.db.makeDir(e.db.cfg.RunDir); err != nil {
 		return err
@@ -85,7 +83,7 @@ func (e *SharedEngine) prepare() error {
 	return nil
 }
 
-// valueOf is what a variable of an environment says: the last word counts.
+// valueOf returns the value of a variable in an environment. The last entry wins.
 func valueOf(env []string, name string) (value string) {
 	for _, e := range env {
 		if v, ok := strings.CutPrefix(e, name+"="); ok {
@@ -95,8 +93,8 @@ func valueOf(env []string, name string) (value string) {
 	return value
 }
 
-// register gives this host the right to write to the storage. No server of this member
-// may run then.
+// register gives this host the right to write to the storage. No server of this member may be
+// running.
 func (e *SharedEngine) register(ctx context.Context) error {
 	if e.cfg.Unfenced {
 		return nil
@@ -118,7 +116,7 @@ func (e *SharedEngine) startDSS(ctx context.Context) error {
 	}
 	e.dss.Started(pid)
 	e.db.log.Info("started dssserver", zap.Int("pid", pid))
-	var silent error // why the last question had no answer
+	var silent error // why the last query failed
 	err = poll(ctx, "dssserver to open", func() (bool, error) {
 		if ended, err := e.dss.Reap(dssProgram); ended {
 			return false, fmt.Errorf("dssserver exited, see %s: %w", log.Name(), errors.Join(err, errGone))
@@ -162,8 +160,8 @@ func (e *SharedEngine) startDatabase(ctx context.Context, mode runMode) error {
 	})
 }
 
-// environment is what the servers get to see: where dssserver is, where CM's library
-// finds its agent and writes its log, and where the socket goes.
+// environment returns the servers' environment, which locates dssserver, the agent and log of CM's
+// library, and the socket.
 func (e *SharedEngine) environment() []string {
 	env := append(e.db.in.environment(), "DSS_HOME="+e.cfg.DSS.Home, "GAUSSLOG="+e.db.runPath("log"), "PGHOST="+e.db.cfg.RunDir)
 	return append(env, e.cfg.DSS.Env...)
@@ -177,8 +175,8 @@ func (e *SharedEngine) logFile(name string) (*os.File, error) {
 	return os.OpenFile(e.db.runPath(name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 }
 
-// Stop ends gaussdb, and then dssserver, and returns when no process of either is
-// left. It ends what another method is doing.
+// Stop stops gaussdb and then dssserver, and returns when no process of either remains. It cancels
+// any operation in progress.
 func (e *SharedEngine) Stop(ctx context.Context, how ha.StopMode) error {
 	leave, err := e.db.ops.EnterStop(ctx)
 	if err != nil {

@@ -13,23 +13,22 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Slot is a replication slot. A server keeps the WAL from Restart on for whoever
-// uses it, also when that one is gone: the slot of a member that was taken out of
-// the cluster for good has to be dropped ([Client.DropSlot]), or WAL piles up
-// until max_size_for_xlog_prune.
+// Slot is a replication slot. A server retains the WAL from Restart onward for the slot's consumer,
+// even if that consumer is gone. Drop the slot of a permanently removed member ([Client.DropSlot]),
+// or WAL accumulates up to max_size_for_xlog_prune.
 //
-// A standby uses the slot with the name of its application_name on its upstream.
+// On its upstream, a standby uses the slot named after its application_name.
 type Slot struct {
 	Name              string
-	Plugin            string // what decodes the WAL of a logical slot
+	Plugin            string // the output plugin of a logical slot
 	Kind              string // "physical" or "logical"
 	DatabaseID        int64  // of a logical slot
 	Database          string
-	Active            bool  // somebody uses it now
+	Active            bool  // currently in use
 	Xmin, CatalogXmin int64 // oldest transaction whose rows are kept; 0 for none
 	Restart           ha.LSN
-	Dummy             bool   // of a standby that has WAL but no data
-	Confirmed         ha.LSN // up to where the reader of a logical slot has it; 0 for others
+	Dummy             bool   // belongs to a standby that has WAL but no data
+	Confirmed         ha.LSN // position confirmed by a logical slot's consumer; 0 for other slots
 	Extra             Row
 }
 
@@ -49,7 +48,7 @@ func slotColumns() []column[Slot] {
 	}
 }
 
-// orNull is for a column that is NULL instead of zero.
+// orNull adapts a column that uses NULL instead of zero.
 func orNull[T any](c column[T]) column[T] {
 	get := c.get
 	c.get = func(v *T) string {
@@ -61,12 +60,12 @@ func orNull[T any](c column[T]) column[T] {
 	return c
 }
 
-// Row gives the slot as a row of pg_replication_slots.
+// Row returns the slot as a row of pg_replication_slots.
 func (s Slot) Row() Row { return rowOf(slotColumns(), &s, s.Extra) }
 
 // ReadSlot reads a row of pg_replication_slots or pg_get_replication_slots().
 func ReadSlot(row Row) (s Slot, err error) {
-	// The function has no database's name, releases before 3.1.0 no confirmed_flush.
+	// The function has no database name, and releases before 3.1.0 have no confirmed_flush.
 	row = slices.Clone(row)
 	for _, name := range []string{"database", "confirmed_flush"} {
 		if !slices.ContainsFunc(row, func(f Field) bool { return f.Name == name }) {
@@ -77,7 +76,7 @@ func ReadSlot(row Row) (s Slot, err error) {
 	return s, err
 }
 
-// Slots asks for whom the server keeps WAL.
+// Slots queries the server's replication slots.
 func (c *Client) Slots(ctx context.Context) ([]Slot, error) {
 	return readAll(ctx, c, "SELECT * FROM pg_replication_slots", ReadSlot)
 }
@@ -99,13 +98,12 @@ func readAll[T any](ctx context.Context, c *Client, sql string, read func(Row) (
 	return found, nil
 }
 
-// DropSlot removes a slot, so that the WAL that it kept can go. It refuses that
-// while the slot is in use: the server itself refuses it for logical slots alone, and
-// drops the slot of a standby with a warning (slot.cpp: ReplicationSlotAcquire). A
-// standby that comes back gets a new one, but has to be copied when the WAL that it
-// needs is gone.
+// DropSlot removes a slot, so that the WAL that it retained can be removed. It rejects a slot that
+// is in use; the server itself does that only for logical slots, and drops a standby's slot with a
+// warning (slot.cpp: ReplicationSlotAcquire). A returning standby gets a new slot, but needs a copy
+// if the WAL that it requires is gone.
 func (c *Client) DropSlot(ctx context.Context, name string) error {
-	// What the server takes for a name (slot.cpp: ReplicationSlotValidateName).
+	// The names that the server accepts (slot.cpp: ReplicationSlotValidateName).
 	if name == "" || len(name) > 63 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_?.-") != "" {
 		return fmt.Errorf("opengauss: drop slot %q: the name must have at most 63 characters from a-z, 0-9, _, ?, . and -", name)
 	}

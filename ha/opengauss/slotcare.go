@@ -21,9 +21,9 @@ import (
 
 var _ ha.SlotKeeper = (*Engine)(nil)
 
-// slotOwnersFile, in the run directory, lists every name that a member of the cluster has
-// had. A standby's slot is named after it, so only this tells the slot of a removed member
-// from that of another program.
+// slotOwnersFile, in the run directory, lists every name that a member of the cluster has had. A
+// standby's slot is named after the standby, so only this list distinguishes a removed member's
+// slot from another program's.
 const slotOwnersFile = "slot-owners"
 
 // KeepSlots implements [ha.SlotKeeper]: it drops the idle physical slots of present and

@@ -16,30 +16,28 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// A standby cluster of openGauss, where each server has its own disk, is made of
-// what its server does in any cluster: the main standby is a standby behind the
-// other cluster's primary, over a channel of its own (replconninfoN), and the others
-// are cascade standbys behind it. The role "Main Standby" is another thing there:
-// a server that was started as one (-M hadr_main_standby) logs in to the other
-// cluster with a password that gs_sdr has put into the database, and ignores every
-// request for a failover (postmaster.cpp: handle_promote_signal). On such
-// servers a receiver does not read cross_cluster_replconninfoN
-// (walreceiverfuncs.cpp: GetRepConnArray); those channels are by what an upstream
-// knows whom to let in (hba.cpp: is_node_internal_connection), and where gs_ctl
-// finds what it builds from.
+// Without shared storage, a standby cluster is built from ordinary openGauss roles. The main
+// standby is a standby of the other cluster's primary, over its own channel (replconninfoN), and
+// the other members are its cascade standbys. The server's role "Main Standby" is something else: a
+// server started with -M hadr_main_standby logs in to the other cluster with a password that gs_sdr
+// stored in the database, and ignores every failover request (postmaster.cpp:
+// handle_promote_signal). Without shared storage, a receiver does not read
+// cross_cluster_replconninfoN (walreceiverfuncs.cpp: GetRepConnArray). Those channels only tell an
+// upstream which addresses to admit (hba.cpp: is_node_internal_connection), and tell gs_ctl where
+// to find a build source.
 
-// crossPrefix begins the names of the channels to another cluster.
+// crossPrefix is the prefix of the settings for channels to another cluster.
 const crossPrefix = "cross_cluster_replconninfo"
 
-// isAbroad reports whether an upstream is a server of another cluster: members
+// isAbroad reports whether an upstream is a server of another cluster. Only members of this cluster
 // have names.
 func isAbroad(up ha.Upstream) bool { return up.Address != "" && up.Member == "" }
 
-// knownAs is what a server calls itself to an upstream (application_name). A name for
-// another cluster's server has a dot, which no member's has, so it never counts for
-// the synchronous set there. It is also the name of the slot that the receiver makes
-// at its upstream: 61 bytes at most, and no slash (walreceiverfuncs.cpp:
-// set_rcv_slot_name, slot.cpp: ReplicationSlotValidateName).
+// knownAs returns the application_name that a server uses with an upstream. The name used with
+// another cluster contains a dot, which no member name does, so it never counts toward the
+// synchronous set there. It is also the name of the slot that the receiver creates on its upstream,
+// so it has at most 61 bytes and no slash (walreceiverfuncs.cpp: set_rcv_slot_name, slot.cpp:
+// ReplicationSlotValidateName).
 func knownAs(m ha.MemberID, up ha.Upstream) string {
 	if up.As == "" {
 		return string(m)
@@ -70,21 +68,21 @@ func (e *Engine) applicationName(up ha.Upstream) string {
 	return knownAs(e.cfg.Member, up)
 }
 
-// otherCluster are the members of the other cluster.
+// otherCluster returns the members of the other cluster.
 func (e *Engine) otherCluster() []Peer {
 	var all []Peer
 	for _, a := range e.cfg.OtherCluster {
-		if p, err := e.cfg.peerAt(ha.Upstream{Address: a}); err == nil { // Validate has seen them
+		if p, err := e.cfg.peerAt(ha.Upstream{Address: a}); err == nil { // Validate has checked the addresses
 			all = append(all, p)
 		}
 	}
 	return all
 }
 
-// crossChannels are the values of cross_cluster_replconninfo1 to 8: for a build from
-// another cluster that upstream alone, for any other none, else the members that are
-// configured: gs_ctl takes what it finds for a source. Where
-// none are, and none ever was followed, they are somebody else's.
+// crossChannels returns the values of cross_cluster_replconninfo1 to 8. gs_ctl uses any of these
+// channels as a build source, so a build from another cluster gets only its upstream, and any other
+// build gets none. Otherwise the configured members are used. If none are configured and none was
+// ever followed, the channels belong to another tool and are left alone.
 func (e *Engine) crossChannels(d duty) (map[string]string, error) {
 	peers := e.otherCluster()
 	if !e.knows(crossPrefix+"1") || len(peers) == 0 && !isAbroad(d.upstream) {
@@ -103,11 +101,11 @@ func (e *Engine) crossChannels(d duty) (map[string]string, error) {
 	return e.channelsTo(peers, crossPrefix)
 }
 
-// FindSource implements ha.SourceFinder: it asks all servers at the same time, as
-// Config.User in database postgres, with Config.Password. So both have to be those of
-// the members there, whose Config.OtherCluster names this one. One that has not
-// answered in three quarters of the time left counts as gone. Cascade standbys
-// come last: nobody of another cluster can follow them.
+// FindSource implements ha.SourceFinder. It queries all servers concurrently, as Config.User with
+// Config.Password in database postgres. The other cluster's members must therefore use the same
+// account, and list this member in their Config.OtherCluster. A server that has not responded
+// within three quarters of the remaining time counts as unreachable. Cascade standbys come last,
+// because a member of another cluster cannot follow them.
 func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer, error) {
 	if e.cfg.Password == "" {
 		return nil, e.failed("find source", errNoPassword)
@@ -141,7 +139,7 @@ func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer,
 	return append(peers, cascades...), nil
 }
 
-// askSource asks a server of another cluster what it is.
+// askSource queries the role of a server of another cluster.
 func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, ha.Role, error) {
 	up := ha.Upstream{Address: address}
 	cfg, err := e.peerConfig(up)
@@ -183,7 +181,7 @@ func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, ha.Rol
 	return p, s.Role, err
 }
 
-// systemID asks whose database it is.
+// systemID queries the database's system identifier.
 func (c *Client) systemID(ctx context.Context) (string, error) {
 	row, err := c.one(ctx, "SELECT system_identifier FROM pg_control_system()")
 	if err != nil {

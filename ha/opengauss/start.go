@@ -19,16 +19,15 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Start starts the server in a session of its own, so that it outlives this
-// process, or takes over the one that runs. It runs the server itself, as CM
-// does: gs_ctl would look once a second.
+// Start starts the server in its own session, so that it outlives this process, or adopts the one
+// that is running. Like CM, it runs the server directly, because gs_ctl polls only once per second.
 //
-// Whether data of a former primary fits its upstream the two servers find out
-// when the one connects to the other: Start waits for that, and stops the server
-// again when it does not. An upstream that cannot be reached proves nothing.
+// The servers determine whether a former primary's data matches its upstream when they connect.
+// Start waits for that, and stops the server again on a mismatch. An unreachable upstream proves
+// nothing.
 //
-// Data of a standby that is to be primary is started as a standby and promoted,
-// with the term after its own.
+// To start a standby's data as a primary, Start starts it as a standby and promotes it with the
+// next term.
 func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 	return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
 }
@@ -72,7 +71,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		if err := e.launch(ctx, duty{sync: guardNames}, ha.StartStandby); err != nil {
 			return err
 		}
-		if err := e.awaitAnswer(ctx, ha.StartPrimary); err != nil { // launch is content with a recovery under way
+		if err := e.awaitAnswer(ctx, ha.StartPrimary); err != nil { // launch returns even if recovery is still in progress
 			return err
 		}
 		return e.promote(ctx, ha.PromoteSpec{Term: spec.Term, Sync: spec.Sync})
@@ -84,8 +83,8 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	return e.launch(ctx, duty{sync: names}, ha.StartPrimary)
 }
 
-// startStandby starts stopped data as a standby, and sees to it that data of a
-// former primary fits.
+// startStandby starts a stopped server as a standby, and checks that a former primary's data
+// matches the upstream.
 func (e *Engine) startStandby(ctx context.Context, left ha.Role, up ha.Upstream) error {
 	if err := e.launch(ctx, duty{upstream: up, sync: guardNames}, ha.StartStandby); err != nil {
 		return err
@@ -104,8 +103,8 @@ func (e *Engine) startStandby(ctx context.Context, left ha.Role, up ha.Upstream)
 	return fmt.Errorf("%w: %s: %s", ha.ErrNeedsRejoin, up.Member, s.Detail)
 }
 
-// takeOver checks that the server that runs has the mode asked for, and brings
-// upstream or synchronous set in line.
+// takeOver checks that the running server is in the requested mode, and updates its upstream or
+// synchronous set.
 func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	if err := e.awaitAnswer(ctx, ha.StartStandby); err != nil {
 		return err
@@ -145,9 +144,9 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 
 const logName = "server.log"
 
-// launch configures and starts the server and waits until it answers.
+// launch configures and starts the server, and waits until it responds.
 func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
-	// What a killed server has left would keep this one out, or tell it to be another.
+	// Leftovers of a killed server would block this start or change the server's role.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
@@ -202,9 +201,9 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode) error {
 	return errors.Join(e.unmark(builtMarker), e.unmark(promotionMarker))
 }
 
-// relock tells a standby once more whom it may receive from. The file that says so it
-// reads only when its first receiver has connected, to whichever channel comes first,
-// and what it finds out there would stand against its own upstream.
+// relock sets a standby's connection lock again. The server reads the lock file only after its
+// first receiver has connected to the first channel, and would apply the result of that connection
+// to its real upstream.
 func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) {
 	if mode != ha.StartStandby || e.cfg.DCF || up.Address == "" {
 		return
@@ -218,7 +217,7 @@ func (e *Engine) relock(ctx context.Context, up ha.Upstream, mode ha.StartMode) 
 	}
 }
 
-// prepare writes what a server is to find when it starts.
+// prepare writes the files that a server reads at startup.
 func (e *Engine) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
 	if err := e.makeDir(e.cfg.RunDir); err != nil {
 		return err
@@ -231,7 +230,7 @@ func (e *Engine) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
 		return err
 	}
 	if mode == ha.StartPrimary || e.cfg.DCF {
-		lock = ConnLock{} // it would outlive the role
+		lock = ConnLock{} // the lock would outlast the standby role
 	}
 	if err := e.writeLock(lock); err != nil {
 		return err
@@ -249,11 +248,11 @@ func (e *Engine) prepare(ctx context.Context, d duty, mode ha.StartMode) error {
 	return e.lint()
 }
 
-// recoveryGrace is how long a standby may take to accept connections before
-// Start is content with a recovery that is under way.
+// recoveryGrace is how long Start waits for a standby to accept connections before it settles for a
+// recovery in progress.
 const recoveryGrace = time.Second
 
-// awaitUp waits until the server that was started answers.
+// awaitUp waits until the newly started server responds.
 func (e *Engine) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to start", func() (bool, error) {
@@ -268,8 +267,8 @@ func (e *Engine) awaitUp(ctx context.Context, logBegin int64, mode ha.StartMode)
 	})
 }
 
-// recovering reports whether the files say that recovery is under way, in the words of
-// the server that runs now: one that was killed has left "in archive recovery", too.
+// recovering reports whether the files show a recovery in progress. They must have been written by
+// the running server, because a killed server also leaves "in archive recovery".
 func (e *Engine) recovering(ctx context.Context) bool {
 	srv, err := findServer(e.cfg.DataDir)
 	if err != nil || srv.pid == 0 || !e.wroteSince(controlFile) {
@@ -279,14 +278,14 @@ func (e *Engine) recovering(ctx context.Context) bool {
 	return err == nil && (d.State == ControlArchiveRecovery || d.State == ControlCrashRecovery)
 }
 
-// wroteSince reports whether the server that runs has written a file of the data
-// directory since it was started: its pid file is older.
+// wroteSince reports whether the running server has written a file in the data directory, that is,
+// whether the file is newer than the pid file.
 func (e *Engine) wroteSince(name string) bool {
 	file, started := fileInfo(e.path(name)), fileInfo(e.path(pidFileName))
 	return file != nil && started != nil && file.ModTime().After(started.ModTime())
 }
 
-// startFailure says why the server ended, in the words of its log.
+// startFailure explains why the server exited, quoting its log.
 func (e *Engine) startFailure(exit error, logBegin int64) error {
 	text, err := engine.ReadLog(e.LogFile(), logBegin)
 	if err != nil {
@@ -302,10 +301,10 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 	return failure
 }
 
-// errGone: the server ended while somebody waited for it.
+// errGone means that the server exited during a wait.
 var errGone = errors.New("the server has exited")
 
-// awaitAnswer waits until a server that runs can be asked.
+// awaitAnswer waits until a running server can be queried.
 func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to respond", func() (bool, error) {
@@ -317,8 +316,8 @@ func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
 	})
 }
 
-// lost is for who waits for a server's answer and got an error: the wait has no end when
-// the server is gone.
+// lost handles a failed query during a wait. It returns an error if the server has exited, because
+// the wait would never end.
 func (e *Engine) lost(err error) error {
 	srv, ferr := findServer(e.cfg.DataDir)
 	if ferr != nil || srv.pid != 0 {
@@ -327,8 +326,8 @@ func (e *Engine) lost(err error) error {
 	return uncertain(fmt.Errorf("%w: %w", errGone, err))
 }
 
-// portsFree finds out who has the ports before the server does. A predecessor
-// that was killed is gone for us a moment before the kernel closes its sockets.
+// portsFree checks that the ports are free before the server tries to bind them. It waits briefly,
+// because a killed server disappears a moment before the kernel closes its sockets.
 func (e *Engine) portsFree(ctx context.Context) error {
 	const patience = 250 * time.Millisecond
 	began := time.Now()
@@ -346,9 +345,9 @@ func (e *Engine) portsFree(ctx context.Context) error {
 	})
 }
 
-// clear removes the lock files of a server that is gone: their number may
-// belong to somebody else by now. On a disk that became read-only, or does not answer,
-// they stay: the server is gone all the same.
+// clear removes the lock files of a server that has exited, because their PID may have been reused.
+// If the disk is read-only or unresponsive the files remain, but the server still counts as
+// stopped.
 func (e *Engine) clear() {
 	e.reap()
 	errs := []error{clearRequests(e.cfg.DataDir)}

@@ -12,21 +12,20 @@ import (
 	"github.com/gausskit/gausskit/internal/enum"
 )
 
-// The sizes of gaussdb.state. The longer one says which channel is in use. A
-// release without that member writes 72 bytes, too, because the compiler
-// rounds up, and what it leaves at the end means nothing: see
-// release.StateFileChannel.
+// The sizes of gaussdb.state. The longer form records the channel in use. A release without that
+// field also writes 72 bytes because of struct padding, and the trailing bytes are then
+// meaningless; see release.StateFileChannel.
 const (
 	StateFileSize      = 72
 	StateFileSizeShort = 68
 )
 
-// StateFile is gaussdb.state, which the server and gs_ctl write into the data
-// directory. It outlives the server: after kill -9 it goes on saying "primary,
-// normal". Never believe it without a living process.
+// StateFile is the content of gaussdb.state, which the server and gs_ctl write to the data
+// directory. It outlives the server: after kill -9 it still says "primary, normal". Trust it only
+// while the server process exists.
 //
-// Source: replicainternal.h (GaussState), written raw on a little-endian
-// machine with 64 bits.
+// Source: replicainternal.h (GaussState), written as a raw struct on a 64-bit little-endian
+// machine.
 type StateFile struct {
 	Mode       ServerMode
 	Channels   int32 // configured channels
@@ -46,10 +45,10 @@ type BuildInfo struct {
 	Done      uint64 // kB
 	Total     uint64 // kB, estimated
 	Percent   int32  // -1: failed
-	Remaining int32  // seconds, estimated; -1: not known
+	Remaining int32  // seconds, estimated; -1: unknown
 }
 
-// DBState gives the state in the words of "gs_ctl query".
+// DBState returns the state as "gs_ctl query" reports it.
 func (s StateFile) DBState() DBState { return dbStates[s.State] }
 
 // BuildMode is a kind of build, with the server's numbers. CM numbers them
@@ -76,12 +75,12 @@ var buildModeNames = [numBuildModes]string{
 	"cross_cluster_incremental", "cross_cluster_standby_full", "check",
 }
 
-// String gives the word of "gs_ctl build -b", and "none".
+// String returns the argument of "gs_ctl build -b", or "none".
 func (m BuildMode) String() string { return enum.Name(m, buildModeNames[:]) }
 
-// ParseStateFile reads the bytes of gaussdb.state, 68 or 72 of them. A file
-// that is being replaced can be missing or short for an instant: read again.
-// A role, state or progress that cannot be is an error that wraps [ErrFormat].
+// ParseStateFile parses the 68 or 72 bytes of gaussdb.state. While the file is being replaced it
+// can briefly be missing or short, so retry. An impossible role, state or progress is an error that
+// wraps [ErrFormat].
 func ParseStateFile(b []byte) (StateFile, error) {
 	if len(b) != StateFileSize && len(b) != StateFileSizeShort {
 		return StateFile{}, fmt.Errorf("%w: gaussdb.state: %d bytes, want %d or %d", ErrFormat, len(b), StateFileSizeShort, StateFileSize)
@@ -119,7 +118,7 @@ func (s StateFile) check(sync byte) error {
 	return nil
 }
 
-// MarshalBinary gives the file's bytes: 72, or 68 without a channel.
+// MarshalBinary returns the file's content: 72 bytes, or 68 without a channel.
 func (s StateFile) MarshalBinary() ([]byte, error) {
 	if err := s.check(bit(s.IsSync)); err != nil {
 		return nil, err
@@ -146,9 +145,9 @@ func (s StateFile) MarshalBinary() ([]byte, error) {
 	return b, nil
 }
 
-// BuildQuery gives the answer that "gs_ctl querybuild" takes from the file
-// (pg_ctl.cpp: display_build_query). Channels is counted in postgresql.conf by
-// the tool; here it is what the file says.
+// BuildQuery returns the result that "gs_ctl querybuild" derives from the file (pg_ctl.cpp:
+// display_build_query). The tool counts Channels in postgresql.conf, whereas this method uses the
+// file's value.
 func (s StateFile) BuildQuery() BuildQuery {
 	q := BuildQuery{Role: s.Mode.Role(), Channels: int(s.Channels), State: BuildCompleted, IsSync: s.IsSync}
 	switch {

@@ -11,18 +11,18 @@ import (
 	"go.uber.org/zap"
 )
 
-// looseMarker stands in the run directory while statements may still run that were
-// begun without a synchronous set.
+// looseMarker exists in the run directory while statements that started without a synchronous set
+// may still be running.
 const looseMarker = "loose"
 
-// activityQuery lists the sessions. The server's own threads have no client's port.
+// activityQuery lists the sessions. The server's own threads have no client port.
 const activityQuery = "SELECT pid, sessionid, application_name, client_port, state, query_start FROM pg_stat_activity"
 
-// awaitStatements waits for the end of all clients' statements that were begun before
-// every session was told to read the configuration again.
+// awaitStatements waits for all client statements that started before every session was signaled to
+// reload the configuration.
 func (e *Engine) awaitStatements(ctx context.Context) error {
-	// The postmaster tells the sessions one after the other, and takes new ones when it
-	// is through: what begins after this connection knows the configuration.
+	// The postmaster signals the sessions one by one, and accepts new connections only afterwards.
+	// Statements that start after this connection therefore use the new configuration.
 	conn, err := e.own.connect(ctx, connectOnce)
 	if err != nil {
 		return uncertain(err)
@@ -58,8 +58,8 @@ func (e *Engine) awaitStatements(ctx context.Context) error {
 	})
 }
 
-// runningStatements names the statements of clients in rows of activityQuery. A
-// session that does not tell its state may run one.
+// runningStatements identifies the client statements in the rows of activityQuery. A session that
+// does not report its state is assumed to be running one.
 func runningStatements(rows []Row) map[string]bool {
 	all := map[string]bool{}
 	for _, row := range rows {
@@ -72,5 +72,5 @@ func runningStatements(rows []Row) map[string]bool {
 	return all
 }
 
-// ownPrefix begins the names of the engine's own sessions, which write no rows.
+// ownPrefix is the name prefix of the engine's own sessions, which write no rows.
 const ownPrefix = "gausskit:"

@@ -18,9 +18,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Stop sends the signals of gs_ctl itself and waits until no process of the data
-// directory is left. It ends what another method is doing. A frozen server only
-// obeys StopKill.
+// Stop sends the same signals as gs_ctl, and waits until no process of the data directory remains.
+// It cancels any operation in progress. Only StopKill stops a frozen server.
 func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 	leave, err := e.ops.EnterStop(ctx)
 	if err != nil {
@@ -47,12 +46,13 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 			sent = srv.pid
 			return false, postmaster.Signal(srv.pid, sig)
 		}
-		// A session that was just being made may not hear of the end, and the server
-		// waits until its client hangs up.
+		// A session that is just starting may miss the shutdown signal, and the server then waits
+		// until its client disconnects.
 		e.client.hangUp()
 		e.watch.hangUp()
 		for _, pid := range srv.others {
-			// One that has no pid file yet, or any more: nobody waits for these.
+			// Kill processes without a pid file, which are either starting or exiting, instead of
+			// waiting for them.
 			if err := postmaster.Signal(pid, syscall.SIGKILL); err != nil {
 				return false, err
 			}
@@ -70,12 +70,12 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 	return nil
 }
 
-// sessionsEnd is how long a standby's server may take to end in order.
+// sessionsEnd is the timeout for a clean shutdown of a standby.
 const sessionsEnd = 30 * time.Second
 
-// halt stops the server for a new start or a new copy: in order, and at once when that
-// does not end, which costs a standby nothing but time. An application's session can
-// keep the server as one of ours can, see stop.
+// halt stops the server before a restart or a copy. It tries a clean shutdown, and falls back to an
+// immediate one, which costs a standby only time. An application's session can block the shutdown
+// in the same way as the engine's; see stop.
 func (e *Engine) halt(ctx context.Context) error {
 	orderly, cancel := context.WithTimeout(ctx, e.patience)
 	defer cancel()

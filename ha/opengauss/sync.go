@@ -16,20 +16,19 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// SetSync writes synchronous_standby_names and returns when the server acts on
-// it, which a reload alone does not say: commits are released by the senders,
-// each by what it has read, and whether commits wait at all is told by whoever
-// reads the configuration first.
+// SetSync writes synchronous_standby_names and returns when the server enforces it. A reload alone
+// does not guarantee that: each WAL sender releases commits according to the configuration that it
+// has read, and the first process to read the configuration decides whether commits wait at all.
 //
-//   - A sender shows what it has read by its priority, 1 for the members of an
-//     ANY list and 0 for others.
-//   - A change of k leaves no trace there. So a list with FIRST is set in
-//     between, in which each member has a priority of its own above 1; FIRST k
-//     demands at least what ANY k does.
-//   - From asynchronous to synchronous, a checkpoint is made: the checkpointer
-//     reads the configuration before it begins one. And the end of the statements
-//     that run is waited for: a session looks whether commits wait at all in its own
-//     copy of the configuration, which it renews between two commands.
+//   - A sender's priority shows which configuration it has read: 1 for the
+//     members of an ANY list, and 0 for others.
+//   - A change of k does not affect the priorities. SetSync therefore first sets
+//     a FIRST list, in which each member has a distinct priority above 1. FIRST k
+//     is at least as strict as ANY k.
+//   - To switch from asynchronous to synchronous, SetSync runs a checkpoint,
+//     because the checkpointer reads the configuration before it starts one. It
+//     also waits for running statements, because a session consults its own copy
+//     of the configuration, which it refreshes only between commands.
 func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
 	return e.do(ctx, "set sync", func(ctx context.Context) error { return e.setSync(ctx, set) })
 }
@@ -61,7 +60,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		return uncertain(err)
 	}
 	before, err := ParseSyncNames(old)
-	unknown := err != nil // somebody else's value
+	unknown := err != nil // a value that another program wrote
 	if names != old {
 		e.log.Info("changing the synchronous set", zap.String("from", old), zap.String("to", names))
 	}
@@ -89,8 +88,8 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}); err != nil {
 		return err
 	}
-	// That some session shows a value says nothing of the shared memory that
-	// commits go by: an earlier change may have ended before its checkpoint.
+	// A session's value says nothing about the shared memory that commits use, because an earlier
+	// change may have been interrupted before its checkpoint.
 	if loose || set.K > 0 && e.syncSure.Load() != int64(srv.pid) {
 		if err := e.client.Checkpoint(ctx); err != nil {
 			return uncertain(err)
@@ -111,11 +110,11 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	return nil
 }
 
-// stepSync sets a list that demands at least what set does, and in which every
-// member has a priority that no list with ANY gives it.
+// stepSync sets an intermediate list that is at least as strict as set, and that gives every member
+// a priority that no ANY list would.
 func (e *Engine) stepSync(ctx context.Context, set ha.SyncSet) error {
 	list := append([]string{`"` + guardName + `"`}, engine.QuoteNames(set.Members)...)
-	k := min(set.K, len(list)) // the server refuses more than there are
+	k := min(set.K, len(list)) // the server rejects a k above the number of names
 	between := fmt.Sprintf("FIRST %d (%s)", k, strings.Join(list, ","))
 	return e.applySync(ctx, between, func(m ha.MemberID) int {
 		if i := slices.Index(set.Members, m); i >= 0 {
@@ -125,8 +124,8 @@ func (e *Engine) stepSync(ctx context.Context, set ha.SyncSet) error {
 	})
 }
 
-// applySync writes a value and waits until all senders that could release a
-// commit show the priority that it gives them.
+// applySync writes a value and waits until every sender that could release a commit shows its new
+// priority.
 func (e *Engine) applySync(ctx context.Context, names string, priority func(ha.MemberID) int) error {
 	if err := e.reconfigure(ctx, duty{sync: names}); err != nil {
 		return err
@@ -137,7 +136,7 @@ func (e *Engine) applySync(ctx context.Context, names string, priority func(ha.M
 			return false, uncertain(err)
 		}
 		for _, s := range senders {
-			// Senders that stream to no standby of this cluster count for nobody.
+			// Senders that do not stream to a standby of this cluster never release commits.
 			if s.State != SenderStreaming || s.PeerRole.Role() != ha.RoleStandby {
 				continue
 			}

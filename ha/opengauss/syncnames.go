@@ -18,14 +18,14 @@ const (
 	guardNames = engine.GuardNames
 )
 
-// formatSync writes a synchronous set as synchronous_standby_names has it:
-// ANY 1 ("m2","m3"), and nothing for K of zero. A K above the number of members,
-// for which writes wait, has the guard as one more.
+// formatSync formats a synchronous set for synchronous_standby_names, such as ANY 1 ("m2","m3"), or
+// "" if K is zero. If K exceeds the number of members, which blocks writes, the list is padded with
+// the guard.
 func formatSync(s ha.SyncSet) (string, error) {
 	if s.K == 0 {
 		return "", nil
 	}
-	const most = 256 // more is a mistake, and a list that the server would choke on
+	const most = 256 // more is a mistake, and too long a list for the server
 	if s.K < 0 || s.K > most {
 		return "", fmt.Errorf("synchronous set: k is %d, want 0 to %d", s.K, most)
 	}
@@ -35,17 +35,17 @@ func formatSync(s ha.SyncSet) (string, error) {
 		}
 	}
 	names := engine.QuoteNames(s.Members)
-	for i := len(names); i < s.K; i++ { // the server refuses more than there are
+	for i := len(names); i < s.K; i++ { // the server rejects a k above the number of names
 		names = append(names, fmt.Sprintf(`"%s%d"`, guardName, i))
 	}
 	return fmt.Sprintf("ANY %d (%s)", s.K, strings.Join(names, ",")), nil
 }
 
-// ParseSyncNames reads a value of synchronous_standby_names as a synchronous
-// set: a list, which means FIRST 1; k (list); FIRST k (list); ANY k (list).
-// FIRST promises at least what ANY promises, so both become the same set. "*",
-// several groups, and names that are no member's have no equal and are an error
-// that wraps [ErrFormat]. Source: syncrep_gram.y, syncrep_scanner.l.
+// ParseSyncNames parses a value of synchronous_standby_names as a synchronous set. It accepts a
+// plain list (meaning FIRST 1), k (list), FIRST k (list) and ANY k (list). FIRST guarantees at
+// least what ANY does, so both yield the same set. "*", multiple groups and invalid member names
+// have no equivalent, and are errors that wrap [ErrFormat]. Source: syncrep_gram.y,
+// syncrep_scanner.l.
 func ParseSyncNames(value string) (ha.SyncSet, error) {
 	var members []ha.MemberID
 	guards := 0

@@ -17,13 +17,13 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// Tool runs the programs of openGauss for one data directory: gs_ctl, gs_guc,
-// gs_initdb, pg_controldata. A method that changes something asks for the role
-// afterwards: what the tool says and exits with decides only when nobody can be
-// asked. An error for which [ha.Uncertain] is true may have happened.
+// Tool runs openGauss's programs for one data directory: gs_ctl, gs_guc, gs_initdb and
+// pg_controldata. A method that changes something queries the role afterwards, and relies on the
+// tool's output and exit code only if that query is not possible. If [ha.Uncertain] is true for an
+// error, the operation may have happened.
 //
-// Methods may be called from any goroutine. gs_ctl itself lets one command at a
-// time change a data directory and answers [ErrBusy] to the others.
+// Tool is safe for concurrent use. gs_ctl itself allows only one command at a time to change a data
+// directory, and the others fail with [ErrBusy].
 type Tool struct {
 	dataDir string
 	run     Runner
@@ -31,23 +31,22 @@ type Tool struct {
 	log     string
 }
 
-// ToolConfig says which programs run on which data.
+// ToolConfig selects the programs and the data directory of a [Tool].
 type ToolConfig struct {
-	// DataDir is the data directory, an absolute path without the characters
-	// that gs_ctl refuses.
+	// DataDir is the absolute path of the data directory. It must not contain characters that
+	// gs_ctl rejects.
 	DataDir string
-	// Run runs the programs: Installation.Run, or something that runs them
-	// elsewhere.
+	// Run runs the programs. Use Installation.Run, or a function that runs them remotely.
 	Run Runner
-	// Release is what the options are chosen for. Unknown has no capability;
-	// ReadRelease asks.
+	// Release determines which options are used. Unknown has no capabilities; use ReadRelease to
+	// find the release.
 	Release release.Release
-	// Log is the file that a server started by the tool writes to, its option
-	// -l. Default /dev/null: the server has a log of its own.
+	// Log is the output file of a server that the tool starts (option -l). Default /dev/null,
+	// because the server has its own log.
 	Log string
 }
 
-// NewTool checks the configuration. It touches nothing.
+// NewTool validates the configuration. It does not access any files.
 func NewTool(cfg ToolConfig) (*Tool, error) {
 	if !filepath.IsAbs(cfg.DataDir) {
 		return nil, fmt.Errorf("opengauss: data directory %q: want an absolute path", cfg.DataDir)
@@ -76,11 +75,10 @@ func ReadRelease(ctx context.Context, run Runner) (release.Release, error) {
 	return release.Parse(out.Stdout)
 }
 
-// DefaultLimit is how long gs_ctl waits when it is not told.
+// DefaultLimit is gs_ctl's default timeout.
 const DefaultLimit = 60 * time.Second
 
-// seconds writes a time limit as gs_ctl wants it: whole seconds, at least one,
-// no more than ctx has left.
+// seconds formats a timeout for gs_ctl: whole seconds, at least one, and no more than ctx has left.
 func seconds(ctx context.Context, limit time.Duration) string {
 	if limit <= 0 {
 		limit = DefaultLimit
@@ -92,12 +90,11 @@ func seconds(ctx context.Context, limit time.Duration) string {
 	return strconv.FormatInt(max(n, 1), 10)
 }
 
-// collision is what gs_ctl says when another run of the same user is writing to
-// the same log directory; nothing was done then.
+// collision is gs_ctl's message when another run by the same user is writing to the same log
+// directory. The command has then done nothing.
 const collision = "another gs_ctl command is running, init_log failed!"
 
-// ctl runs one command of gs_ctl. A collision over the log directory is tried
-// again until ctx ends.
+// ctl runs one gs_ctl command. After a collision on the log directory it retries until ctx is done.
 func (t *Tool) ctl(ctx context.Context, c Command, args ...string) (Output, error) {
 	p := Program{Name: "gs_ctl", Args: slices.Concat([]string{string(c), "-D", t.dataDir}, args)}
 	for _, a := range p.Args {
@@ -126,7 +123,7 @@ func (t *Tool) ctl(ctx context.Context, c Command, args ...string) (Output, erro
 	}
 }
 
-// pauseFor waits and reports whether ctx has not ended meanwhile.
+// pauseFor waits for d, and returns false if ctx is done first.
 func pauseFor(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -155,9 +152,9 @@ func (t *Tool) do(ctx context.Context, c Command, args ...string) (Result, error
 	return r, r.Err()
 }
 
-// become runs a command after which the server must have one of the roles, and
-// lets the role decide. A role that is reached makes a command that ran out of
-// time a success, one that is not reached makes "completed" uncertain.
+// become runs a command after which the server must have one of the roles, and judges the result by
+// the role. A timeout counts as success if the role was reached, and "completed" counts as
+// uncertain if it was not.
 func (t *Tool) become(ctx context.Context, c Command, want []ha.Role, args ...string) (Result, error) {
 	r, err := t.do(ctx, c, args...)
 	if ctx.Err() != nil || r.ExitCode < 0 || r.Outcome == Refused || r.Outcome == Busy || r.Outcome == NotRunning {

@@ -18,52 +18,48 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// BuildOptions say how a member's data is made anew.
+// BuildOptions controls how a member's data is rebuilt.
 type BuildOptions struct {
 	// Mode is the kind of build. BuildAuto tries to rewind up to three times
 	// and then copies, unless the primary cannot be reached.
 	Mode BuildMode
-	// As is the role in which the server is started afterwards: standby, the
-	// default; cascade standby; main standby.
+	// As is the role in which the server starts afterwards: standby (the default), cascade standby
+	// or main standby.
 	As ha.Role
-	// From is the channel to copy from, for a full build of any kind. By default
-	// the tool tries the channels of the configuration one after the other, for
-	// BuildStandbyFull those to another cluster first. It also lifts the tool's
-	// refusal to build over a server that runs as primary.
+	// From is the channel to copy from, for any kind of full build. By default the tool tries the
+	// configured channels in turn, starting with those to another cluster for BuildStandbyFull.
+	// Setting From also disables the tool's refusal to build over a running primary.
 	From *replconn.Channel
-	// Term is that of the primary to copy from, 0 for any.
+	// Term is the term of the primary to copy from, or 0 for any.
 	Term ha.Term
-	// ReceiveLimit is how long the primary may send nothing; 0 leaves it to the
-	// tool (120 s).
+	// ReceiveLimit is how long the primary may stay silent; 0 uses the tool's default (120 s).
 	ReceiveLimit time.Duration
-	// VerifyCommit fails when a commit of this member is not in the primary's
-	// WAL, instead of throwing it away.
+	// VerifyCommit makes the build fail, instead of discarding data, if a commit of this member is
+	// missing from the primary's WAL.
 	VerifyCommit bool
 	// KeepStopped leaves the server stopped afterwards.
 	KeepStopped bool
-	// Discard says that this member's data may be lost although it is that of a
-	// primary. gs_ctl refuses to build over a primary that runs, and destroys
-	// one that is stopped.
+	// Discard allows this member's data to be lost even if it is a primary's. gs_ctl refuses to
+	// build over a running primary, but destroys a stopped one.
 	Discard bool
-	// Progress is called about twice a second with what the tool says of its
-	// progress. It must be quick.
+	// Progress is called about twice per second with the progress that the tool reports. It must
+	// return quickly.
 	Progress func(BuildProgress)
 }
 
-// buildWords are the words of -b (pg_ctl.cpp). An unknown one would mean auto.
+// buildWords are the arguments of -b (pg_ctl.cpp). gs_ctl treats an unknown one as auto.
 var buildWords = map[BuildMode]string{
 	BuildAuto: "auto", BuildFull: "full", BuildIncremental: "incremental", BuildStandbyFull: "standby_full",
 	BuildCrossClusterFull: "cross_cluster_full", BuildCrossClusterIncremental: "cross_cluster_incremental",
 	BuildCrossClusterStandbyFull: "cross_cluster_standby_full", BuildCheck: "check",
 }
 
-// Build makes the data of this member anew, from the primary or from a standby,
-// and starts the server. A running server is stopped first, also by
-// [BuildCheck]. A build that ends early leaves data that no server starts from,
-// until a build succeeds; that may be so when the error is uncertain.
+// Build rebuilds this member's data from the primary or a standby, and starts the server. A running
+// server is stopped first, even for [BuildCheck]. An interrupted build leaves data on which no
+// server starts until a build succeeds; this may be the case after an uncertain error.
 //
-// [BuildCopySecureFiles] needs a password that gs_ctl reads from its command
-// line alone: ErrPasswordArgument. [Native.CopySecureFiles] does the same without.
+// [BuildCopySecureFiles] fails with ErrPasswordArgument, because gs_ctl accepts its password only
+// on the command line. Use [Native.CopySecureFiles] instead.
 func (t *Tool) Build(ctx context.Context, o BuildOptions) (Result, error) {
 	if o.As == ha.RoleUnknown {
 		o.As = ha.RoleStandby
@@ -92,8 +88,8 @@ func (t *Tool) Build(ctx context.Context, o BuildOptions) (Result, error) {
 	return r, err
 }
 
-// buildMarker stands in data that a build has not finished (backup.cpp,
-// pg_rewind.cpp); no server starts while it does.
+// buildMarker exists in the data directory during an unfinished build (backup.cpp, pg_rewind.cpp),
+// and prevents the server from starting.
 const buildMarker = "build_completed.start"
 
 func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
@@ -120,7 +116,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	}
 	args := slices.Concat([]string{"-b", word}, mode, []string{"-l", t.log})
 	if o.From != nil {
-		// gs_ctl copies WAL alone then, and takes nothing back (DoIncBuild).
+		// gs_ctl would then only copy WAL, without rewinding (DoIncBuild).
 		if o.Mode == BuildAuto || o.Mode == BuildIncremental || o.Mode == BuildCrossClusterIncremental {
 			return nil, fmt.Errorf("%w: build %s from a given channel: gs_ctl would not rewind; put the channel in the configuration instead", ErrUnsupported, word)
 		}
@@ -128,7 +124,7 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 		if err := v.Validate(); err != nil {
 			return nil, fmt.Errorf("opengauss: build: channel: %w", err)
 		}
-		args = append(args, "--connect-string="+v.String()) // 2.1.0 and 3.0.0 do not know -C
+		args = append(args, "--connect-string="+v.String()) // 2.1.0 and 3.0.0 do not support -C
 	}
 	if o.Term != 0 {
 		option, err := termOption(o.Term)
@@ -152,11 +148,11 @@ func (t *Tool) buildArguments(o BuildOptions) ([]string, error) {
 	return args, nil
 }
 
-// refusePrimary returns ErrWouldDestroy when the data is a primary's, running
-// or stopped, and when nobody can tell.
+// refusePrimary returns ErrWouldDestroy if the data belongs to a running or stopped primary, or if
+// that cannot be determined.
 func (t *Tool) refusePrimary(ctx context.Context) error {
 	if _, err := os.Lstat(filepath.Join(t.dataDir, buildMarker)); err == nil {
-		return nil // broken already
+		return nil // the data is already unusable
 	}
 	if q, err := t.Query(ctx); err == nil && q.HA.Role == ha.RolePrimary {
 		return fmt.Errorf("%w: the server is running as %s", ErrWouldDestroy, FormatRole(q.HA.Role))
@@ -198,7 +194,7 @@ func (t *Tool) follow(ctx context.Context, report func(BuildProgress)) (stop fun
 		for pauseFor(ctx, every) {
 			s, err := readStateFile(t.dataDir)
 			if err != nil {
-				continue // being replaced, or gone while the directory is cleared
+				continue // the file is being replaced, or was removed with the directory's contents
 			}
 			p := s.BuildQuery().Progress
 			if p == nil || p.Percent == last.Percent && p.Done == last.Done {

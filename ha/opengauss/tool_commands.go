@@ -14,14 +14,14 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// startModes are the words of -M (postmaster.cpp).
+// startModes are the arguments of -M (postmaster.cpp).
 var startModes = map[ha.Role]string{
 	ha.RolePrimary: "primary", ha.RoleStandby: "standby", ha.RoleCascade: "cascade_standby", ha.RolePending: "pending",
 	ha.RoleNormal: "normal", ha.RoleMainStandby: "hadr_main_standby",
 }
 
-// modeOption gives -M for a role. A server that is started without it comes up
-// as Normal and becomes Primary at its next reload, so there is no default.
+// modeOption returns the -M option for a role. There is no default, because a server started
+// without it comes up as Normal and becomes Primary at its next reload.
 func (t *Tool) modeOption(as ha.Role) ([]string, error) {
 	mode, ok := startModes[as]
 	if !ok {
@@ -33,15 +33,15 @@ func (t *Tool) modeOption(as ha.Role) ([]string, error) {
 	return []string{"-M", mode}, nil
 }
 
-// Start starts the server in a role and waits until it answers, at most for
-// limit (0: [DefaultLimit]). A server that runs already has to have that role.
-// With DCF every member is started as a standby, the database elects.
+// Start starts the server in a role and waits at most limit (0: [DefaultLimit]) until it responds.
+// A server that is already running must have that role. With DCF, start every member as a standby;
+// the database elects the primary.
 func (t *Tool) Start(ctx context.Context, as ha.Role, limit time.Duration) (Result, error) {
 	return t.start(ctx, CommandStart, as, "-t", seconds(ctx, limit), "-l", t.log)
 }
 
-// Restart stops the server, fast or at once, and starts it in a role. Limits
-// are as for Start.
+// Restart stops the server in fast or immediate mode and starts it in a role. limit is as for
+// Start.
 func (t *Tool) Restart(ctx context.Context, how ha.StopMode, as ha.Role, limit time.Duration) (Result, error) {
 	mode, err := stopOption(how)
 	if err != nil {
@@ -56,7 +56,7 @@ func (t *Tool) start(ctx context.Context, c Command, as ha.Role, args ...string)
 		return Result{Command: c}, err
 	}
 	want := []ha.Role{as}
-	if as == ha.RoleStandby { // under DCF a standby that was elected
+	if as == ha.RoleStandby { // with DCF, the standby may have been elected
 		want = append(want, ha.RolePrimary)
 	}
 	return t.become(ctx, c, want, append(mode, args...)...)
@@ -72,8 +72,8 @@ func stopOption(how ha.StopMode) (string, error) {
 	return "", fmt.Errorf("opengauss: gs_ctl does not support stop mode %v", how)
 }
 
-// Stop stops the server, fast or at once, and waits until its process is gone.
-// A server that does not run is no error.
+// Stop stops the server in fast or immediate mode and waits until its process has exited. It is not
+// an error if the server is not running.
 func (t *Tool) Stop(ctx context.Context, how ha.StopMode, limit time.Duration) (Result, error) {
 	mode, err := stopOption(how)
 	if err != nil {
@@ -96,11 +96,11 @@ func (t *Tool) Stop(ctx context.Context, how ha.StopMode, limit time.Duration) (
 	return r, err
 }
 
-// Reload makes the server read its configuration. Nothing tells whether it
-// took it over: a value that it refuses it only logs.
+// Reload makes the server reload its configuration. It cannot confirm the new values, because the
+// server only logs those that it rejects.
 func (t *Tool) Reload(ctx context.Context) (Result, error) { return t.do(ctx, CommandReload) }
 
-// IsRunning reports whether the server's process lives; a frozen one does, too.
+// IsRunning reports whether the server's process exists, even if it is frozen.
 func (t *Tool) IsRunning(ctx context.Context) (bool, error) {
 	r, err := t.do(ctx, CommandStatus)
 	if r.Outcome == NotRunning {
@@ -109,8 +109,8 @@ func (t *Tool) IsRunning(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// Query asks what the server is. Where the server does not answer, the answer
-// is that of its state file: see [Query.IsLive].
+// Query returns the server's role and state. If the server does not respond, the result comes from
+// its state file; see [Query.IsLive].
 func (t *Tool) Query(ctx context.Context) (Query, error) {
 	out, err := t.ctl(ctx, CommandQuery)
 	if err != nil {
@@ -119,7 +119,7 @@ func (t *Tool) Query(ctx context.Context) (Query, error) {
 	return ReadQuery(out.Exit, out.Stdout)
 }
 
-// QueryBuild asks how far a build is.
+// QueryBuild returns the progress of a build.
 func (t *Tool) QueryBuild(ctx context.Context) (BuildQuery, error) {
 	out, err := t.ctl(ctx, CommandQueryBuild)
 	if err != nil {
@@ -128,8 +128,8 @@ func (t *Tool) QueryBuild(ctx context.Context) (BuildQuery, error) {
 	return ReadBuildQuery(out.Exit, out.Stdout)
 }
 
-// QueryLSN reads the log's files: where the last whole record begins, and
-// whether there is a record at the given position. It needs no server.
+// QueryLSN reads the WAL files to find the start of the last complete record, and whether there is
+// a record at the given position. It needs no server.
 func (t *Tool) QueryLSN(ctx context.Context, at ha.LSN) (LSNQuery, error) {
 	out, err := t.ctl(ctx, CommandQuery, "-L", at.String())
 	if err != nil {
@@ -141,8 +141,8 @@ func (t *Tool) QueryLSN(ctx context.Context, at ha.LSN) (LSNQuery, error) {
 	return ParseLSNQuery(out.Stdout)
 }
 
-// termOption gives -T. gs_ctl's own default is 1, which is never newer than
-// what a server has: a term must be said.
+// termOption returns the -T option. A term is required, because gs_ctl's default of 1 is never
+// newer than the server's term.
 func termOption(term ha.Term) ([]string, error) {
 	if term == 0 || term > maxTerm {
 		return nil, fmt.Errorf("opengauss: term %d: want 1 to %d", term, maxTerm)
@@ -154,16 +154,15 @@ func termOption(term ha.Term) ([]string, error) {
 // (XLOG_MASK_TERM).
 const maxTerm = 1<<31 - 1
 
-// Failover makes a standby the primary with a term, or a cascade standby a
-// standby. Nothing looks whether another primary lives: that is the caller's
-// duty. gs_ctl asks the server once a second; [Native.Failover] does not wait
-// for the full second.
+// Failover promotes a standby to primary with the given term, or a cascade standby to standby. The
+// caller must ensure that no other primary is running. gs_ctl polls the server once per second;
+// [Native.Failover] avoids that delay.
 func (t *Tool) Failover(ctx context.Context, term ha.Term, limit time.Duration) (Result, error) {
 	return t.promote(ctx, CommandFailover, term, "-t", seconds(ctx, limit))
 }
 
-// Switchover makes a standby change roles with its primary, both alive. extreme
-// lets the primary step down without a checkpoint.
+// Switchover swaps the roles of a standby and its primary, which must both be running. extreme lets
+// the primary step down without a checkpoint.
 func (t *Tool) Switchover(ctx context.Context, term ha.Term, extreme bool, limit time.Duration) (Result, error) {
 	args := []string{"-t", seconds(ctx, limit)}
 	if extreme {
@@ -172,8 +171,8 @@ func (t *Tool) Switchover(ctx context.Context, term ha.Term, extreme bool, limit
 	return t.promote(ctx, CommandSwitchover, term, args...)
 }
 
-// promote runs a command that raises the server by one rank: the role before
-// says which role is to come.
+// promote runs a command that promotes the server by one level. The current role determines the
+// expected new role.
 func (t *Tool) promote(ctx context.Context, c Command, term ha.Term, args ...string) (Result, error) {
 	option, err := termOption(term)
 	if err != nil {
@@ -193,8 +192,8 @@ func (t *Tool) promote(ctx context.Context, c Command, term ha.Term, args ...str
 	return t.become(ctx, c, want, append(option, args...)...)
 }
 
-// Notify tells a pending server its role: primary (with a term), standby or
-// cascade standby; or a normal one that it is primary.
+// Notify assigns a pending server its role: primary (with a term), standby or cascade standby. It
+// can also make a normal server a primary.
 func (t *Tool) Notify(ctx context.Context, as ha.Role, term ha.Term, limit time.Duration) (Result, error) {
 	args := []string{"-M", startModes[as], "-t", seconds(ctx, limit)}
 	switch as {
@@ -211,8 +210,8 @@ func (t *Tool) Notify(ctx context.Context, as ha.Role, term ha.Term, limit time.
 	return t.become(ctx, CommandNotify, []ha.Role{as}, args...)
 }
 
-// FinishRedo makes a standby stop waiting for WAL that is missing: what it
-// misses is lost. It returns when the server was asked.
+// FinishRedo makes a standby stop waiting for missing WAL, which is then lost. It returns when the
+// request has been sent.
 func (t *Tool) FinishRedo(ctx context.Context) (Result, error) {
 	return t.do(ctx, CommandFinishRedo)
 }

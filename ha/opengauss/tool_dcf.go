@@ -13,15 +13,15 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// DCFMember is a node to be added to a DCF group. gs_ctl knows stream 1 only,
-// and adds every node as passive; [Tool.ChangeRole] on the node makes it a
-// follower afterwards.
+// DCFMember is a node to add to a DCF group. gs_ctl supports only stream 1, and adds every node as
+// passive. Call [Tool.ChangeRole] on the node afterwards to make it a follower.
 type DCFMember struct {
 	ID   int        // 1 to 255
-	Addr netip.Addr // of DCF; IPv4, or IPv6 where the release takes it
-	Port uint16     // of DCF
-	// Role is passive, the default, or logger. The server takes both (postmaster.cpp,
-	// handle_add_member_signal), gs_ctl can ask for passive only: use [Native.AddMember].
+	Addr netip.Addr // DCF address; IPv4, or IPv6 if the release supports it
+	Port uint16     // DCF port
+	// Role is passive (the default) or logger. The server accepts both (postmaster.cpp,
+	// handle_add_member_signal), but gs_ctl can request only passive; use [Native.AddMember] for a
+	// logger.
 	Role dcf.Role
 }
 
@@ -45,9 +45,9 @@ func checkNode(id int) error {
 	return nil
 }
 
-// AddMember adds a node to the group; it runs on the leader. It returns when the
-// server was asked: what became of it is in the nodes of [Paxos]. The library refuses it
-// in silence while the change before is not complete. [Native.AddMember] waits for the node.
+// AddMember adds a node to the group. Call it on the leader. It returns when the request has been
+// sent; check the nodes in [Paxos] for the result. The library silently rejects the request while
+// the previous change is incomplete. [Native.AddMember] waits for the node to appear.
 func (t *Tool) AddMember(ctx context.Context, m DCFMember) (Result, error) {
 	if err := m.check(); err != nil {
 		return Result{Command: CommandMember}, err
@@ -58,9 +58,9 @@ func (t *Tool) AddMember(ctx context.Context, m DCFMember) (Result, error) {
 	return t.do(ctx, CommandMember, "-O", "add", "-u", strconv.Itoa(m.ID), "-i", m.Addr.String(), "-e", strconv.Itoa(int(m.Port)))
 }
 
-// RemoveMember removes a node from the group; it runs on the leader and is
-// asked for like AddMember. The removed node does not learn of it: stop it. The call takes
-// 5 s at least, see [Native.RemoveMember].
+// RemoveMember removes a node from the group. Like AddMember, it runs on the leader and only sends
+// the request. The removed node is not notified, so stop it. The call takes at least 5 s; see
+// [Native.RemoveMember].
 func (t *Tool) RemoveMember(ctx context.Context, id int) (Result, error) {
 	if err := checkNode(id); err != nil {
 		return Result{Command: CommandMember}, err
@@ -97,11 +97,10 @@ func (t *Tool) ChangeElection(ctx context.Context, group, priority int, limit ti
 	return t.do(ctx, CommandChangeRole, "-O", "change", "-G", strconv.Itoa(group), "--priority="+strconv.Itoa(priority), "-t", seconds(ctx, limit))
 }
 
-// SetRunMode lets this node elect with fewer votes than a majority (minority,
-// votes above 0), or with a majority again (normal, votes 0). Nothing guards
-// it: two nodes in minority mode are two leaders, and a follower of a healthy
-// group that is set so deposes the leader. A node that is set to normal and has
-// no majority exits.
+// SetRunMode lets this node elect a leader with fewer votes than a majority (minority, votes above
+// 0), or with a majority again (normal, votes 0). There is no safeguard: two nodes in minority mode
+// are two leaders, and a follower of a healthy group deposes the leader when it is set to minority
+// mode. A node that is set to normal without a majority exits.
 func (t *Tool) SetRunMode(ctx context.Context, mode dcf.RunMode, votes int, limit time.Duration) (Result, error) {
 	if err := checkRunMode(mode, votes); err != nil {
 		return Result{Command: CommandSetRunMode}, err

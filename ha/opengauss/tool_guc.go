@@ -15,10 +15,9 @@ import (
 // Guc is a parameter and its value, without quotes.
 type Guc struct{ Name, Value string }
 
-// GucSet writes parameters into postgresql.conf by gs_guc, which makes the
-// server read them when reload is true. It says nothing about what the server
-// made of them: see [GucResult]. Package conf edits the file without gs_guc's
-// limits (one line of 1024 bytes, no '#', quotes).
+// GucSet writes parameters to postgresql.conf with gs_guc, and reloads the server if reload is
+// true. It does not report whether the server applied them; see [GucResult]. Package conf edits the
+// file without gs_guc's limits (lines of 1024 bytes, no '#', no quotes).
 func (t *Tool) GucSet(ctx context.Context, reload bool, settings ...Guc) (GucResult, error) {
 	verb := "set"
 	if reload {
@@ -35,7 +34,7 @@ func (t *Tool) GucSet(ctx context.Context, reload bool, settings ...Guc) (GucRes
 	return t.guc(ctx, args)
 }
 
-// GucUnset comments parameters out, the last line of each.
+// GucUnset comments out the last line of each parameter.
 func (t *Tool) GucUnset(ctx context.Context, reload bool, names ...string) (GucResult, error) {
 	verb := "set"
 	if reload {
@@ -51,7 +50,7 @@ func (t *Tool) GucUnset(ctx context.Context, reload bool, names ...string) (GucR
 	return t.guc(ctx, args)
 }
 
-// GucCheck reads what postgresql.conf says about parameters.
+// GucCheck reads the values of parameters from postgresql.conf.
 func (t *Tool) GucCheck(ctx context.Context, names ...string) (GucResult, error) {
 	args := []string{"check", "-D", t.dataDir}
 	for _, n := range names {
@@ -94,8 +93,8 @@ func isGucName(name string) bool {
 	})
 }
 
-// gucArgument writes name=value as gs_guc wants it: texts, and they alone,
-// between quotes. What it would write wrongly is refused.
+// gucArgument formats name=value for gs_guc, quoting only string values. It rejects values that
+// gs_guc would write incorrectly.
 func gucArgument(s Guc) (string, error) {
 	if !isGucName(s.Name) {
 		return "", fmt.Errorf("opengauss: gs_guc: %q is not a valid parameter name", s.Name)

@@ -13,21 +13,20 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// InitOptions say how a new database is made.
+// InitOptions controls how a new database is created.
 type InitOptions struct {
 	Node string // pgxc_node_name; required
-	User string // the first user, who is administrator; default: the user the program runs as
-	// Password is the first user's. gs_initdb wants at least eight characters of
-	// three kinds. It is handed over in a file for the server's user alone, which
-	// is removed afterwards.
+	User string // the initial user, an administrator; default: the user that runs the program
+	// Password is the initial user's password. gs_initdb requires at least eight characters of
+	// three kinds. It is passed in a temporary file that only the server's user can read.
 	Password Secret
 	DCF      bool     // the database is for a DCF group
-	Options  []string // further options, such as --locale=C
+	Options  []string // additional options, such as --locale=C
 
-	owner atomicfile.Owner // whom the password file belongs to
+	owner atomicfile.Owner // owner of the password file
 }
 
-// Init makes a new database in the data directory.
+// Init creates a new database in the data directory.
 func (t *Tool) Init(ctx context.Context, o InitOptions) error {
 	if o.Node == "" || strings.ContainsAny(o.Node, forbidden+"' \"") {
 		return fmt.Errorf("opengauss: gs_initdb: invalid node name %q", o.Node)
@@ -38,7 +37,7 @@ func (t *Tool) Init(ctx context.Context, o InitOptions) error {
 		}
 	}
 	if info, err := os.Stat(t.dataDir); err == nil && !o.owner.Set && os.Getuid() == 0 {
-		o.owner = atomicfile.OwnerOf(info) // whom gs_initdb runs as: it refuses root
+		o.owner = atomicfile.OwnerOf(info) // the user that runs gs_initdb, which refuses to run as root
 	}
 	file, err := secretFile(o.Password, o.owner)
 	if err != nil {
@@ -78,8 +77,8 @@ func secretFile(s Secret, owner atomicfile.Owner) (string, error) {
 	return f.Name(), nil
 }
 
-// whyFailed finds the line of a program's output that says why it failed. Advice
-// and what was cleared up come behind it.
+// whyFailed returns the output line that explains why a program failed. It is not the last line,
+// because hints and cleanup messages follow it.
 func whyFailed(text string) string {
 	for _, word := range []string{"FATAL:", "PANIC:", "ERROR:", "could not", "fail", " is invalid", "is not ", "must contain", "unrecognized", "mandatory", "no data directory"} {
 		for line := range strings.Lines(text) {

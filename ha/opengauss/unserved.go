@@ -17,12 +17,11 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// unservedMarker stands in the run directory as long as nobody can have
-// written to the database that Init has made. It is not in the data directory,
-// which is copied as a whole by builds, and by people.
+// unservedMarker exists in the run directory as long as the database that Init created cannot have
+// been written to. It is outside the data directory, which builds and operators copy as a whole.
 const unservedMarker = "unserved"
 
-// markUnserved writes the marker. Init does so before it calls the data whole.
+// markUnserved writes the marker. Init calls it before it marks the data as complete.
 func (e *Engine) markUnserved(ctx context.Context) error {
 	d, err := e.readControl(ctx)
 	if err != nil {
@@ -35,8 +34,8 @@ func (e *Engine) markUnserved(ctx context.Context) error {
 	return e.mark(unservedMarker, text)
 }
 
-// unserved reports whether nobody can have written to the data. Nothing that
-// cannot be read counts as that.
+// unserved reports whether the data cannot have been written to. It returns false if anything
+// cannot be read.
 func (e *Engine) unserved(ctx context.Context) bool {
 	b, ok := engine.ReadBirth(e.runPath(unservedMarker))
 	if !ok {
@@ -50,8 +49,7 @@ func (d ControlData) birth() engine.Birth {
 	return engine.Birth{SystemID: strconv.FormatUint(d.SystemID, 10), Checkpoint: d.Checkpoint}
 }
 
-// bornAs reports whether data is what Init has left, and was at most started
-// as a standby since.
+// bornAs reports whether the data is as Init left it, apart from having been started as a standby.
 func (d ControlData) bornAs(b engine.Birth) bool {
 	switch d.State {
 	case ControlShutDown, ControlShutDownRecovery, ControlArchiveRecovery:
@@ -60,13 +58,12 @@ func (d ControlData) bornAs(b engine.Birth) bool {
 	return false
 }
 
-// aboutToServe takes the marker away for good before a server begins that
-// could be written to, by a client or by an upstream.
+// aboutToServe permanently removes the marker before the server can be written to by a client or an
+// upstream.
 func (e *Engine) aboutToServe() error { return e.unmark(unservedMarker) }
 
-// aboutToLaunch does the same before any start, but for one as a standby of
-// nobody on data that still is what Init has left. A member of a DCF group can
-// be elected as soon as it runs.
+// aboutToLaunch removes the marker before any start, except a start as a detached standby on data
+// that is still as Init left it. A member of a DCF group can be elected as soon as it runs.
 func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if _, err := os.Lstat(e.runPath(unservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -78,9 +75,8 @@ func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) e
 	return e.aboutToServe()
 }
 
-// spare gives new data back its marker, which it had before it tried to follow
-// an upstream that turned out to be of another database: nothing can have come
-// from there. It follows nobody any more then.
+// spare restores the marker of new data that tried to follow an upstream with a different database,
+// from which no WAL can have arrived. It also detaches the standby.
 func (e *Engine) spare(ctx context.Context) error {
 	if err := e.follow(ctx, ha.Upstream{}); err != nil {
 		return err
@@ -88,11 +84,11 @@ func (e *Engine) spare(ctx context.Context) error {
 	return e.markUnserved(ctx)
 }
 
-// systemMarker holds the identifier of the database that was last found to be
-// an upstream's: this member has streamed with it, or it was copied.
+// systemMarker holds the identifier of the database that was last found to match an upstream's,
+// because this member streamed from it or was copied from it.
 const systemMarker = "system"
 
-// rememberSystem keeps the identifier of data that is known to be an upstream's.
+// rememberSystem records the identifier of data that is known to match an upstream's.
 func (e *Engine) rememberSystem(ctx context.Context) error {
 	id, err := e.systemID(ctx)
 	if err != nil {
@@ -104,8 +100,8 @@ func (e *Engine) rememberSystem(ctx context.Context) error {
 	return atomicfile.Write(e.runPath(systemMarker), []byte(id+"\n"), 0o600, e.owner)
 }
 
-// knowSystem is rememberSystem for a standby that is seen to stream, once for each server
-// and in the background: when it was started the upstream may have been too busy to say.
+// knowSystem calls rememberSystem in the background for a streaming standby, once per server
+// process. At startup the upstream may have been too busy to give a verdict.
 func (e *Engine) knowSystem(pid int) {
 	if e.known.Swap(int64(pid)) == int64(pid) || e.background.Err() != nil {
 		return
@@ -117,14 +113,14 @@ func (e *Engine) knowSystem(pid int) {
 	})
 }
 
-// hasSystem reports whether the data is of a database.
+// hasSystem reports whether the data has the given system identifier.
 func (e *Engine) hasSystem(ctx context.Context, systemID string) bool {
 	id, err := e.systemID(ctx)
 	return err == nil && id == systemID
 }
 
-// isKnownSystem reports whether the data is of the database that was last found
-// to be an upstream's, whatever state it is in.
+// isKnownSystem reports whether the data, in whatever state, belongs to the database that was last
+// found to match an upstream's.
 func (e *Engine) isKnownSystem(ctx context.Context) bool {
 	known, ok := e.isMarked(systemMarker)
 	id, err := e.systemID(ctx)

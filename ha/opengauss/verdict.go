@@ -8,19 +8,18 @@ import (
 	"strings"
 )
 
-// verdict says what a line of gs_ctl's output means.
+// verdict maps a line of gs_ctl's output to an outcome.
 type verdict struct {
 	text    string // part of the line
 	outcome Outcome
 	of      []Command // nil: every command
 }
 
-// verdicts is read in its order; the first that fits a line counts, and the
-// last line that any fits decides. Source: pg_ctl.cpp and the messages of a
-// real server.
+// verdicts is searched in order. The first match determines a line's outcome, and the last matching
+// line determines the command's. Source: pg_ctl.cpp and the messages of a real server.
 //
-// A build ends by starting the server, and a restart begins by stopping it:
-// that is why "server stopped" counts for stop alone.
+// A build ends by starting the server, and a restart begins by stopping it, so "server stopped"
+// applies only to stop.
 var verdicts = [...]verdict{
 	{"gs_ctl command is still running", Busy, nil},
 	{"another gs_ctl command is running", Busy, nil},

@@ -15,15 +15,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// LogRecord is where a record of the write-ahead log ends, and its term.
+// LogRecord holds the end position and the term of a WAL record.
 type LogRecord struct {
 	End  ha.LSN // where the next record begins
 	Term ha.Term
 }
 
-// The layout of the WAL (xlog_basic.h, xlog_internal.h): segments of 16 MiB, or
-// 1 GiB on a shared storage, in pages of 8 KiB, each page with a header that is longer on the first page of a
-// segment. A record begins with its length and its term.
+// The WAL layout (xlog_basic.h, xlog_internal.h). Segments have 16 MiB, or 1 GiB on shared storage,
+// and consist of 8 KiB pages. Each page has a header, which is longer on a segment's first page. A
+// record starts with its length and its term.
 const (
 	walSegment     = 16 << 20
 	walPage        = 8192
@@ -35,19 +35,19 @@ const (
 	maxRecord      = 1 << 30
 )
 
-// walName names the segment of the WAL that holds the byte at lsn, where segments have
-// that size. openGauss never leaves the first timeline.
+// walName returns the name of the WAL segment that contains lsn, for the given segment size.
+// openGauss always uses the first timeline.
 func walName(lsn ha.LSN, segment uint64) string {
 	return fmt.Sprintf("00000001%08X%08X", uint64(lsn)>>32, uint64(lsn)&0xFFFFFFFF/segment)
 }
 
-// ReadRecord reads the head of the record that begins at lsn in pg_xlog of a
-// data directory. Errors wrap [ErrFormat] where there is no record.
+// ReadRecord reads the header of the WAL record that starts at the given position, from pg_xlog in
+// a data directory. The error wraps [ErrFormat] if there is no record.
 func ReadRecord(dataDir string, at ha.LSN) (LogRecord, error) {
 	return readRecord(os.DirFS(filepath.Join(dataDir, "pg_xlog")), at, walSegment)
 }
 
-// readRecord reads it in a directory of segments that have that size.
+// readRecord reads a record header from a directory of segments of the given size.
 func readRecord(dir fs.FS, at ha.LSN, segment uint64) (LogRecord, error) {
 	if uint64(at)%walAlign != 0 || uint64(at)%walPage < walShortHeader {
 		return LogRecord{}, fmt.Errorf("%w: WAL record at %v: not a valid record position", ErrFormat, at)
@@ -56,7 +56,7 @@ func readRecord(dir fs.FS, at ha.LSN, segment uint64) (LogRecord, error) {
 	if err != nil {
 		return LogRecord{}, fmt.Errorf("opengauss: WAL record at %v: %w", at, err)
 	}
-	var head [8]byte // in the byte order of the server's machine, which is this one
+	var head [8]byte // in native byte order, because the server runs on this machine
 	if r, ok := f.(io.ReaderAt); ok {
 		_, err = r.ReadAt(head[:], int64(uint64(at)%segment))
 	} else {
@@ -72,9 +72,8 @@ func readRecord(dir fs.FS, at ha.LSN, segment uint64) (LogRecord, error) {
 	return LogRecord{End: recordEnd(at, length, segment), Term: ha.Term(term)}, nil
 }
 
-// recordEnd returns where the record of length bytes that begins at lsn ends:
-// headers of the pages that it crosses are not part of its length, and records
-// are aligned.
+// recordEnd returns the end of the record of length bytes that starts at the given position. It
+// accounts for the page headers that the record crosses, and for alignment.
 func recordEnd(at ha.LSN, length uint32, segment uint64) ha.LSN {
 	pos, left := uint64(at), uint64(length)
 	for {

@@ -17,14 +17,13 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// proberName is what the session of a write probe calls itself.
+// proberName is the application name of a write probe's session.
 const proberName = "gausskit:probe"
 
-// DefaultSlowWrite is when a write is slow.
+// DefaultSlowWrite is the default duration at which a write counts as slow.
 const DefaultSlowWrite = time.Second
 
-// WriteProbeConfig says how a server's writes are judged. The zero value is
-// good.
+// WriteProbeConfig holds the settings of a write probe. The zero value is valid.
 type WriteProbeConfig struct {
 	// Name of the probe, see ha.Probe. Default "write".
 	Name string
@@ -32,28 +31,26 @@ type WriteProbeConfig struct {
 	Slow time.Duration
 }
 
-// WriteProbe returns a probe that writes on this member's server, as a client
-// would: an ha.Probe with the default pauses, a Limit of 5 s and no Uses; set
-// those. It finds what questions do not: a disk on which WAL cannot be flushed,
-// one that is full, a server that answers and cannot work.
+// WriteProbe returns a probe that writes to this member's server as a client would. The ha.Probe
+// has the default intervals, a Limit of 5 s and no Uses, which the caller must set. It detects
+// failures that read-only checks miss: a disk on which WAL cannot be flushed, a full disk, and a
+// server that responds but cannot do any work.
 //
-// On a primary it calls gs_write_term_log(), as CM does: one record of WAL with
-// the term in it, on disk when the function returns (slotfuncs.cpp:
-// write_term_log), and no table is touched. The session has synchronous_commit =
-// local: it waits for no standby. So a primary without its quorum, whose clients
-// wait, is healthy here: waiting is what it is told to do, and another primary
-// would lose nothing and win nothing by it. Release 2.1 lacks the function: its
-// WAL is not checked. On every server the probe lets a question spill half a
-// megabyte to a temporary file, where the data are.
+// On a primary it calls gs_write_term_log(), as CM does. That function writes and flushes one WAL
+// record with the term (slotfuncs.cpp: write_term_log), and touches no table. The session uses
+// synchronous_commit = local, so it does not wait for standbys. A primary without its quorum, whose
+// clients are blocked, therefore counts as healthy: it is configured to wait, and another primary
+// would do no better. Release 2.1 lacks the function, so its WAL is not checked. On every server
+// the probe also makes a query spill half a megabyte to a temporary file on the data disk.
 //
-// The verdicts: healthy, suspect when a check took Slow or the server has no
-// room for a session, dead when the server reports that it cannot write
-// (SQLSTATE classes 53, 58 and XX; 42501 for a temporary file) or does not answer within the probe's Limit.
-// A server that does not run, starts or stops is unknown: that is for the
-// engine's observations.
+// The verdict is suspect if a check takes Slow or longer, or if the server has reached its
+// connection limit. It is dead if the server reports that it cannot write (SQLSTATE classes 53, 58
+// and XX; 42501 for a temporary file) or does not respond within the probe's Limit. It is unknown
+// if the server is stopped, starting or stopping, which the engine's observations cover. Otherwise
+// it is healthy.
 //
-// It uses one connection, and no second one while that is not answered, however
-// long that takes. Engine.Close ends it.
+// The probe uses one connection, and never opens a second while the first is unanswered.
+// Engine.Close closes it.
 func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 	w := &engine.WriteProbe[*pgconn.PgConn]{
 		Slow: cmp.Or(cfg.Slow, DefaultSlowWrite), Life: e.background, Workers: &e.workers,
@@ -66,7 +63,7 @@ func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 	return ha.Probe{Name: cmp.Or(cfg.Name, "write"), Limit: 5 * time.Second, Check: w.Check, Writes: true}
 }
 
-// tryWrite writes over the session of a write probe, and says what.
+// tryWrite writes over a write probe's session, and describes what it wrote.
 func (e *Engine) tryWrite(ctx context.Context, conn *pgconn.PgConn) (detail string, err error) {
 	s, err := stateOver(ctx, conn)
 	if err != nil {
@@ -86,7 +83,7 @@ func (e *Engine) tryWrite(ctx context.Context, conn *pgconn.PgConn) (detail stri
 	return detail, err
 }
 
-// connectProbe makes the session of a write probe.
+// connectProbe opens the session of a write probe.
 func (e *Engine) connectProbe(ctx context.Context) (*pgconn.PgConn, error) {
 	return e.own.connect(ctx, func(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
 		cfg.RuntimeParams = sessionParams(proberName)

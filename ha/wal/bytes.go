@@ -14,7 +14,7 @@ import (
 // Bytes is a number of bytes, such as a lag limit: 16 * wal.MiB.
 type Bytes uint64
 
-// Sizes for writing limits.
+// Units for byte counts.
 const (
 	KiB Bytes = 1 << 10
 	MiB Bytes = 1 << 20
@@ -26,9 +26,8 @@ var byteUnits = [...]struct { // read-only, largest first
 	size   Bytes
 }{{"GiB", GiB}, {"MiB", MiB}, {"KiB", KiB}}
 
-// ParseBytes reads a whole number with an optional unit: B, KiB, MiB or GiB.
-// kB, MB and GB, as the servers' settings write them, mean the same powers of
-// two.
+// ParseBytes parses a whole number with an optional unit: B, KiB, MiB or GiB. As in server
+// settings, kB, MB and GB mean the same powers of two.
 func ParseBytes(s string) (Bytes, error) {
 	digits := strings.TrimRight(s, "BGKMik")
 	n, err := strconv.ParseUint(strings.TrimSpace(digits), 10, 64)
@@ -53,7 +52,7 @@ func ParseBytes(s string) (Bytes, error) {
 	return Bytes(n) * unit, nil
 }
 
-// String writes the number with the largest unit that divides it.
+// String formats the number with the largest unit that divides it.
 func (b Bytes) String() string {
 	for _, u := range byteUnits {
 		if b >= u.size && b%u.size == 0 {
@@ -63,11 +62,10 @@ func (b Bytes) String() string {
 	return strconv.FormatUint(uint64(b), 10) + " B"
 }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (b Bytes) MarshalText() ([]byte, error) { return []byte(b.String()), nil }
 
-// UnmarshalJSON reads the text form. A bare number is refused: its unit would be a
-// guess.
+// UnmarshalJSON parses the text form. A bare number is rejected, because its unit is ambiguous.
 func (b *Bytes) UnmarshalJSON(text []byte) error {
 	var s string
 	if err := json.Unmarshal(text, &s); err != nil {
@@ -76,7 +74,7 @@ func (b *Bytes) UnmarshalJSON(text []byte) error {
 	return b.UnmarshalText([]byte(s))
 }
 
-// UnmarshalText reads what ParseBytes reads.
+// UnmarshalText accepts the same forms as ParseBytes.
 func (b *Bytes) UnmarshalText(text []byte) error {
 	n, err := ParseBytes(string(text))
 	if err != nil {

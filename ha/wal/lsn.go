@@ -9,9 +9,8 @@ import (
 	"strings"
 )
 
-// LSN is a byte position in the write-ahead log, 64 bits wide. It is written
-// as two hexadecimal halves, "16/B374D848", and compared as a number: as text
-// 2/5C8 would sort behind 2/1000.
+// LSN is a 64-bit byte position in the write-ahead log. It is written as two hexadecimal halves,
+// such as "16/B374D848". Compare LSNs as numbers: as text, 2/5C8 would sort after 2/1000.
 type LSN uint64
 
 // ParseLSN reads the form X/Y: one to eight hexadecimal digits on each side.
@@ -42,8 +41,7 @@ func parseHalf(s string) (uint64, error) {
 	return n, nil
 }
 
-// String gives the form X/Y with upper-case digits and no leading zeros, as
-// the servers print it.
+// String returns the form X/Y with upper-case digits and no leading zeros, as the servers print it.
 func (l LSN) String() string {
 	var buf [17]byte
 	b := appendUpperHex(buf[:0], uint32(l>>32))
@@ -62,7 +60,7 @@ func appendUpperHex(b []byte, n uint32) []byte {
 	return b
 }
 
-// MarshalText gives the form X/Y.
+// MarshalText returns the form X/Y.
 func (l LSN) MarshalText() ([]byte, error) { return []byte(l.String()), nil }
 
 // UnmarshalText reads the form X/Y.

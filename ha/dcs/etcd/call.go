@@ -21,8 +21,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// repeatable says whether a request may be sent again although an earlier one
-// may have been carried out.
+// repeatable states whether a request may be resent even though an earlier attempt may have been
+// executed.
 type repeatable bool
 
 const (
@@ -30,8 +30,8 @@ const (
 	anyway repeatable = true
 )
 
-// do runs one request: attempt after attempt while that is safe and may help.
-// attempt notes in the verdict when it may have been carried out.
+// do runs one request, and retries it as long as that is safe and may help. attempt records in the
+// verdict whether it may have been executed.
 func (s *Store) do(ctx context.Context, op string, again repeatable, attempt func(ctx context.Context, v *verdict) error) error {
 	if err := ctx.Err(); err != nil {
 		return &dcs.UnavailableError{Op: op, Cause: err}
@@ -57,11 +57,11 @@ func (s *Store) do(ctx context.Context, op string, again repeatable, attempt fun
 	}
 }
 
-// attempts is how often a request is tried: each member of etcd gets a chance
-// to be the one without a leader, or about to stop.
+// attempts returns how often a request is tried. It allows for each etcd member in turn being
+// leaderless or about to stop.
 func (s *Store) attempts() int { return 1 + len(s.endpoints) }
 
-// join returns a context that ends with ctx or with the store.
+// join returns a context that is done when ctx is done or the store is closed.
 func (s *Store) join(ctx context.Context) (context.Context, func()) {
 	joined, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(s.life, cancel)
@@ -71,26 +71,25 @@ func (s *Store) join(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// unary is do for a request with one answer.
+// unary is do for a request with a single response.
 //
-// The client library repeats requests by itself, up to a hundred times. That
-// is stopped by ending the request's context in two cases: when a server says
-// that the request was cancelled or late while our context still runs (it may
-// have been carried out, and the library would repeat transactions, too), and
-// when new tokens do not help.
+// The client library retries requests by itself, up to a hundred times. unary stops that by
+// canceling the request's context in two cases: when a server reports a cancellation or timeout
+// although the caller's context is still live (the request may have been executed, and the library
+// would even repeat transactions), and when new tokens do not help.
 func (s *Store) unary(ctx context.Context, op string, again repeatable, call func(context.Context, ...grpc.CallOption) error) error {
 	return s.do(ctx, op, again, func(ctx context.Context, v *verdict) error {
 		ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 		defer cancel()
 		var to peer.Peer
-		var last error // of the attempt after which the client library was stopped
+		var last error // error of the attempt after which the client library was stopped
 		tokens := 0
 		finished := func(err error) {
 			if err == nil || last != nil {
 				return
 			}
-			// gRPC fills in the peer when the request gets a stream on a
-			// connection. Without one it was never sent.
+			// gRPC fills in the peer when the request gets a stream on a connection. Without a
+			// peer, the request was never sent.
 			v.mayHave = v.mayHave || (to.Addr != nil && classify(err) == lost)
 			if oldToken(err) {
 				tokens++
@@ -105,19 +104,18 @@ func (s *Store) unary(ctx context.Context, op string, again repeatable, call fun
 	})
 }
 
-// maxTokens is how many tokens may be refused in one attempt. The first may
-// have expired, the second may be older than a change of users or roles.
+// maxTokens is how many tokens may be rejected in one attempt. The first may have expired, and the
+// second may predate a change of users or roles.
 const maxTokens = 3
 
-// oldToken reports whether etcd has rejected a request that a new token may get through.
+// oldToken reports whether etcd rejected a request that may succeed with a new token.
 func oldToken(err error) bool {
 	is := rpctypes.Error(err)
 	return errors.Is(is, rpctypes.ErrInvalidAuthToken) || errors.Is(is, rpctypes.ErrAuthOldRevision) || errors.Is(is, rpctypes.ErrUserEmpty)
 }
 
-// newPauses returns the pauses between attempts: short at first, two seconds at
-// most, without end, and scattered so that many members do not come back at the
-// same moment.
+// newPauses returns the backoff between attempts. It starts short, grows to at most two seconds,
+// never gives up, and has jitter so that members do not all retry at the same moment.
 func newPauses() *backoff.ExponentialBackOff {
 	b := backoff.NewExponentialBackOff()
 	b.InitialInterval = 25 * time.Millisecond
@@ -128,7 +126,7 @@ func newPauses() *backoff.ExponentialBackOff {
 	return b
 }
 
-// pause waits and reports whether ctx still runs.
+// pause waits, and returns false if ctx is done first.
 func pause(ctx context.Context, pauses *backoff.ExponentialBackOff) bool {
 	timer := time.NewTimer(pauses.NextBackOff())
 	defer timer.Stop()
@@ -140,5 +138,5 @@ func pause(ctx context.Context, pauses *backoff.ExponentialBackOff) bool {
 	}
 }
 
-// errEmpty is an answer without what it must have.
+// errEmpty reports a response that lacks a required part.
 func errEmpty(what string) error { return fmt.Errorf("etcd: response without %s", what) }

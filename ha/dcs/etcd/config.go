@@ -29,22 +29,22 @@ import (
 // DefaultDialTimeout is used when [Config].DialTimeout is zero.
 const DefaultDialTimeout = 5 * time.Second
 
-// Secret is a text that prints as "***" with every verb and in JSON. Convert it
-// to string to use it.
+// Secret is a string that prints as "***" with every verb and in JSON. Convert it to string to use
+// it.
 type Secret string
 
-// masked is what is shown of a secret.
+// masked is printed in place of a secret.
 const masked = "***"
 
 // Format prints "***", or nothing when the secret is empty.
 func (s Secret) Format(f fmt.State, _ rune) {
 	text, err := s.MarshalText()
 	if err == nil {
-		_, _ = f.Write(text) // fmt keeps its writers' errors to itself
+		_, _ = f.Write(text) // fmt does not report write errors
 	}
 }
 
-// MarshalText gives "***", or nothing when the secret is empty.
+// MarshalText returns "***", or nothing if the secret is empty.
 func (s Secret) MarshalText() ([]byte, error) {
 	if s == "" {
 		return nil, nil
@@ -52,19 +52,19 @@ func (s Secret) MarshalText() ([]byte, error) {
 	return []byte(masked), nil
 }
 
-// Config says how to reach etcd.
+// Config holds the connection settings for etcd.
 type Config struct {
-	// Endpoints are the client addresses of the etcd members: "host:port",
-	// or a URL with http or https. All have the same scheme. Required.
+	// Endpoints are the client addresses of the etcd members, each "host:port" or an http or https
+	// URL. All must use the same scheme. Required.
 	Endpoints []string
-	// TLS is how to check the servers and, with a certificate, how to show
-	// who we are. With https endpoints, nil uses the system's authorities.
-	// Its ServerName, when set, is expected of all servers.
+	// TLS configures server verification and, optionally, a client certificate. With https
+	// endpoints, nil uses the system's certificate authorities. If its ServerName is set, all
+	// servers must present that name.
 	TLS *tls.Config
 	// ReloadTLS, if set together with TLS, is called for each new connection, so that renewed
 	// certificates and authorities take effect. When it fails, the last good value is used.
 	ReloadTLS func() (*tls.Config, error) `json:"-"`
-	// User and Password authenticate against etcd; both or neither.
+	// User and Password are the credentials for etcd authentication. Set both or neither.
 	User     string
 	Password Secret
 	// ReloadPassword, if set, is called for each login, so that a changed password takes
@@ -75,16 +75,16 @@ type Config struct {
 	DialTimeout time.Duration
 	// Dialer opens the connections to the endpoints; nil uses TCP.
 	Dialer func(ctx context.Context, address string) (net.Conn, error) `json:"-"`
-	// Prefix goes before every key, so that several stores can share one
-	// etcd. A slash is added unless it ends with one, so that "/c1" and
-	// "/c10" are apart. Empty uses the keys as they are.
+	// Prefix is prepended to every key, so that several stores can share one etcd. A trailing slash
+	// is added if it is missing, so that "/c1" and "/c10" do not overlap. If it is empty, keys are
+	// used unchanged.
 	Prefix string
 	// Scope is the part of the keys below Prefix that [Open] checks access to, such as
 	// "orders/" for a user that may use only that cluster. Empty checks below Prefix itself.
 	Scope string
-	// Logger hears what the client library has to say, each thing once a minute at
-	// most and nothing of an orderly stop, and a warning of a server that is too old;
-	// nil is silence.
+	// Logger receives the client library's messages, and a warning if a server is too old. Each
+	// message is logged at most once per minute, and those caused by a clean shutdown are dropped.
+	// Nil disables logging.
 	Logger *zap.Logger
 }
 
@@ -155,13 +155,13 @@ func checkEndpoint(endpoint string) (string, error) {
 	return scheme, nil
 }
 
-// Open connects to etcd and reads once, so that a wrong address, certificate,
-// user or password is found here: what etcd denies at once, what cannot be
-// reached after DialTimeout. The store owns the connection: Close ends it.
+// Open connects to etcd and performs one read, so that a wrong address, certificate, user or
+// password is detected immediately. An unreachable etcd is reported after DialTimeout. The store
+// owns the connection, and Close closes it.
 //
-// That suits programs for operators. The manager of a database wants [Dial]: a
-// node watches its server only from ha.Start on, and one that comes back after a
-// crash while etcd is away would stop here.
+// Open suits operator tools. A database manager should use [Dial], because a node monitors its
+// server only after ha.Start, and a manager that restarts while etcd is unreachable would fail
+// here.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	s, err := cfg.connect()
 	if err != nil {
@@ -176,9 +176,8 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// check reads until an answer comes, or one that no patience will change. It
-// does not wait for a connection inside gRPC, which would hide why there is
-// none.
+// check retries a read until it succeeds or fails permanently. It does not wait for a connection
+// inside gRPC, which would hide the reason for a connection failure.
 func (s *Store) check(ctx context.Context, scope string) error {
 	var last error
 	for pauses := newPauses(); ; {
@@ -195,9 +194,8 @@ func (s *Store) check(ctx context.Context, scope string) error {
 	}
 }
 
-// client translates the configuration. The pauses between attempts to connect
-// are short: gRPC's default grows to two minutes, which would be added to the
-// length of every outage.
+// client converts the configuration for the client library. It uses a short reconnect backoff,
+// because gRPC's default grows to two minutes, which would prolong every outage.
 func (c Config) client(life context.Context, secure func() *tls.Config) clientv3.Config {
 	logger := c.Logger
 	if logger == nil {
@@ -208,7 +206,7 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 		MinConnectTimeout: c.DialTimeout,
 	})}
 	if c.TLS != nil && c.TLS.ServerName != "" {
-		// Otherwise gRPC puts each endpoint's host in its place.
+		// Otherwise gRPC replaces the name with each endpoint's host.
 		options = append(options, grpc.WithAuthority(c.TLS.ServerName))
 	}
 	if c.TLS != nil && c.ReloadTLS != nil {
@@ -223,9 +221,8 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 		TLS:         c.TLS,
 		DialTimeout: c.DialTimeout,
 		Logger:      quieted(life, logger),
-		// Ten seconds is the shortest that gRPC allows. The time-out is also
-		// how long sent data may stay without acknowledgement by the other
-		// machine's kernel.
+		// Ten seconds is gRPC's minimum. The timeout also limits how long sent data may remain
+		// unacknowledged by the peer's kernel.
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 2 * time.Second,
 		MaxCallRecvMsgSize:   math.MaxInt32,
@@ -234,7 +231,7 @@ func (c Config) client(life context.Context, secure func() *tls.Config) clientv3
 	}
 }
 
-// closerFunc is an io.Closer made of a function.
+// closerFunc adapts a function to io.Closer.
 type closerFunc func() error
 
 var _ io.Closer = closerFunc(nil)

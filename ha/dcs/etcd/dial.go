@@ -18,12 +18,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Dial makes a store that connects when it can, as the manager of a database wants
-// it: one that is started while etcd is away has to look after its server all the
-// same. It asks nothing, so its only errors are mistakes in cfg, which match
-// dcs.ErrInvalid. Calls fail with dcs.ErrUnavailable until there is a connection,
-// and with dcs.ErrDenied when etcd refuses the user. The store owns the connection:
-// Close ends it.
+// Dial returns a store that connects in the background. Database managers need this, because a
+// manager started while etcd is unreachable must still look after its server. Dial sends no
+// request, so it fails only for mistakes in cfg, with an error that matches dcs.ErrInvalid. Calls
+// fail with dcs.ErrUnavailable until there is a connection, and with dcs.ErrDenied if etcd rejects
+// the user. The store owns the connection, and Close closes it.
 func Dial(cfg Config) (*Store, error) {
 	s, err := cfg.connect()
 	if err != nil {
@@ -62,8 +61,8 @@ func (c Config) connect() (*Store, error) {
 	return s, nil
 }
 
-// latest returns a function that gives the newest value that reload has returned without
-// an error, or else first. reload may be nil.
+// latest returns a function that yields the last value that reload returned without an error, or
+// else first. reload may be nil.
 func latest[T any](first T, reload func() (T, error)) func() T {
 	var mu sync.Mutex
 	return func() T {
@@ -80,7 +79,7 @@ func latest[T any](first T, reload func() (T, error)) func() T {
 	}
 }
 
-// reloadingTLS gets the TLS configuration again for each connection.
+// reloadingTLS reloads the TLS configuration for each connection.
 type reloadingTLS struct {
 	credentials.TransportCredentials
 	config func() *tls.Config
@@ -99,5 +98,5 @@ func (r *reloadingTLS) Clone() credentials.TransportCredentials {
 // configError is a mistake in a Config.
 type configError struct{ error }
 
-// Unwrap gives the problems, and what they are to a caller.
+// Unwrap returns dcs.ErrInvalid and the problems.
 func (e *configError) Unwrap() []error { return []error{dcs.ErrInvalid, e.error} }

@@ -1,73 +1,66 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package etcd keeps the state of clusters in etcd 3.4 or later.
+// Package etcd stores cluster state in etcd 3.4 or later.
 //
-// [Dial] is for managers of databases: it connects when it can, so that one which is
-// started while etcd is away looks after its server all the same. [Open] is for
-// operators' programs: it waits for an answer, so that mistakes show at once. Both
-// take a [Config] and own their connection. [New] uses a client that the program has
-// already, so that many clusters share one: each has a store of its own with a
-// prefix of its own, and closing a store leaves the client alone.
+// [Dial] is for database managers. It connects in the background, so a manager started while etcd
+// is unreachable still looks after its server. [Open] is for operator tools. It waits for a
+// response, so mistakes show up immediately. Both take a [Config] and own their connection. [New]
+// uses an existing client, so that many clusters can share one. Each cluster then has its own store
+// and prefix, and closing a store does not close the client.
 //
 //	store, err := etcd.Dial(etcd.Config{Endpoints: []string{"http://10.0.0.1:2379"}, Prefix: "/gausskit"})
 //
 // # Why not etcd's own helpers
 //
-// The adapter makes leases and transactions itself. The helpers in
-// client/v3/concurrency (Session, Election, Mutex) are not used, because a
-// fence must not be built on them:
+// The adapter manages leases and transactions itself. The helpers in client/v3/concurrency
+// (Session, Election, Mutex) are not safe for fencing:
 //
-//   - issue 19597: Campaign goes on waiting after its session has ended, and
-//     may then report success although no key of it is in the store;
-//   - issue 22123: Resign forgets that it leads although its request failed, and
-//     the next Resign says that all is well while the key is still there;
+//   - issue 19597: Campaign keeps waiting after its session has ended, and may
+//     then report success although its key is not in the store;
+//   - issue 22123: Resign forgets its leadership even if its request fails, and
+//     the next Resign reports success while the key still exists;
 //   - issue 22082: a repeated Unlock deletes the lock of a later holder;
-//   - issue 17623: a Campaign that has waited longer than the auth token lives
-//     fails with the token;
-//   - Session.Done counts the lease from the arrival of the reply and looks at
-//     it once a second, so it may fire after the store has let the key go.
+//   - issue 17623: a Campaign that waits longer than the auth token's lifetime
+//     fails when the token expires;
+//   - Session.Done measures the lease from the arrival of the response and checks
+//     it once per second, so it may fire after the store has deleted the key.
 //
-// Whoever holds a lease of this package counts it from the moment before the
-// call of Grant or KeepAlive that succeeded last, on the monotonic clock.
+// The holder of a lease from this package must measure it on the monotonic clock, from just before
+// the last successful call of Grant or KeepAlive.
 //
-// # What is uncertain
+// # Uncertain outcomes
 //
-// A request may be carried out although no answer came. [dcs.Uncertain] is true
-// exactly then: the request was handed to a connection, and its answer was lost
-// or does not exclude that it happened. It is false for a request that found no
-// connection, and for answers with which etcd refuses (no leader, too many
-// requests). "No space" is uncertain: etcd may apply the write that crosses its
-// quota and still report that error. etcd's client sends a transaction again when a server says
-// that a deadline has passed; here it is never sent again, since the second one
-// could report a conflict with the first.
+// A request may be executed although no response arrives. [dcs.Uncertain] is true exactly if the
+// request was handed to a connection, and its response was lost or does not rule out that it was
+// executed. It is false for a request that found no connection, and for explicit rejections by etcd
+// (no leader, too many requests). "No space" is uncertain, because etcd may apply the write that
+// crosses its quota and still report that error. etcd's client resends a transaction when a server
+// reports an exceeded deadline. This package never does, because the second attempt could report a
+// conflict with the first.
 //
 // # Cost
 //
-// KeepAlive sends one message on a stream that stays open: one small message
-// each way for each renewal. etcd's KeepAliveOnce opens a stream for each
-// renewal, and with user and password it authenticates for each as well. A
-// watch is one stream, on which it sends one small message when it has heard
-// nothing for three seconds. A member that is idle, with one lease of five
-// seconds, makes 0.93 requests a second.
+// KeepAlive uses a persistent stream, so a renewal costs one small message in each direction. In
+// contrast, etcd's KeepAliveOnce opens a stream for each renewal, and also authenticates each time
+// if a user and password are set. A watch is one stream, on which it sends one small message after
+// three seconds of silence. An idle member with one five-second lease makes 0.93 requests per
+// second.
 //
-// With [Dial] and [Open], a store runs one login at a time, with a timeout of its
-// own and growing pauses after failures; requests wait for it. With [New], the
-// client's own logins apply.
+// With [Dial] and [Open], a store runs one login at a time, with its own timeout and exponential
+// backoff, and requests wait for it. With [New], the client handles logins itself.
 //
 // # Not promised
 //
-// A request to a machine that has vanished waits until its context ends, or,
-// with a client that [Open] made, until the machine has acknowledged nothing
-// for two seconds; then another member of etcd is asked. A watch moves to
-// another member when its own has been silent for five seconds. The caller
-// gives each KeepAlive a context that leaves time for another one.
+// A request to a machine that has disappeared waits until its context is done. With a client
+// created by [Open], it waits only until the machine has acknowledged nothing for two seconds, and
+// then tries another etcd member. A watch moves to another member after five seconds of silence.
+// The caller must give each KeepAlive a context that leaves time for another attempt.
 //
-// Use etcd 3.4.42, 3.5.28, 3.6.9 or later. Before, linearizable reads could be stale
-// (issue 20418), renewals of revoked leases were confirmed (pull request 20615), a
-// watch could miss a deletion (19249), and leases could end early when a leader was
-// stuck (issue 15247). [Dial] and [Open] tell [Config].Logger of a server that is older; Debian
-// 12 has such a one. A lease of less than etcd's
-// shortest (1.5 times the election time-out, rounded up to seconds: 2 s by
-// default) is lengthened by the server.
+// Use etcd 3.4.42, 3.5.28, 3.6.9 or later. In earlier versions, linearizable reads could be stale
+// (issue 20418), renewals of revoked leases were confirmed (pull request 20615), a watch could miss
+// a deletion (19249), and leases could expire early when a leader was stuck (issue 15247). [Dial]
+// and [Open] log a warning to [Config].Logger for an older server, such as the one in Debian 12.
+// The server extends a lease that is shorter than its minimum (1.5 times the election timeout,
+// rounded up to seconds; 2 s by default).
 package etcd

@@ -17,22 +17,21 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// class is what an error of etcd or gRPC means for us.
+// class is the category of an etcd or gRPC error.
 type class uint8
 
 const (
-	lost      class = iota // no answer, or one that leaves the outcome open
-	refused                // etcd cannot now, and did not
-	denied                 // etcd does not let us
-	invalid                // the request is wrong
-	leaseGone              // the lease has ended
+	lost      class = iota // no response, or one that leaves the outcome unknown
+	refused                // etcd temporarily rejected the request without executing it
+	denied                 // authentication or authorization failed
+	invalid                // the request is malformed
+	leaseGone              // the lease has expired
 )
 
-// classes lists the answers of etcd whose gRPC code does not say enough.
-// Whatever etcd says before it proposes a change, or instead of applying it,
-// is certain (etcdserver/v3_server.go, etcdserver/apply); whatever it says while
-// it waits for a change that it has proposed is lost: time-outs, a server that
-// stops, a leader that changes.
+// classes lists the etcd errors whose gRPC code is not specific enough. An error returned before
+// etcd proposes a change, or instead of applying it, is definite (etcdserver/v3_server.go,
+// etcdserver/apply). An error returned while it waits for a proposed change leaves the outcome
+// unknown: timeouts, a server shutdown and a leader change.
 //
 // read-only
 var classes = map[string]class{
@@ -47,12 +46,12 @@ var classes = map[string]class{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCNotSupportedForLearner): refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCRequestTooManyRequests): refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCCorrupt):                refused,
-	rpctypes.ErrorDesc(rpctypes.ErrGRPCCompacted):              refused, // of a watch or a read; load again
+	rpctypes.ErrorDesc(rpctypes.ErrGRPCCompacted):              refused, // for a watch or a read; reload
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCFutureRev):              refused,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthOldRevision):        refused, // users or roles have just changed
 
-	rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionDenied):     denied, // also by a watch, without its code
-	rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken):     denied, // the same
+	rpctypes.ErrorDesc(rpctypes.ErrGRPCPermissionDenied):     denied, // a watch also returns this, without its code
+	rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthToken):     denied, // likewise
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCAuthFailed):           denied,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCUserEmpty):            denied,
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCUserNotFound):         denied,
@@ -65,7 +64,7 @@ var classes = map[string]class{
 	rpctypes.ErrorDesc(rpctypes.ErrGRPCInvalidAuthMgmt):      denied,
 }
 
-// classify says what an error means. err is not nil.
+// classify returns the class of a non-nil error.
 func classify(err error) class {
 	text := rpctypes.ErrorDesc(err)
 	if c, ok := classes[text]; ok {
@@ -73,9 +72,9 @@ func classify(err error) class {
 	}
 	switch {
 	case strings.Contains(text, "authentication handshake failed"), strings.Contains(text, "remote error: tls:"):
-		return denied // certificates
-	case strings.Contains(text, "trying to send message larger than max"), // by our side of the connection
-		strings.Contains(text, "received message larger than max"): // by the server's
+		return denied // a certificate was rejected
+	case strings.Contains(text, "trying to send message larger than max"), // the client's limit
+		strings.Contains(text, "received message larger than max"): // the server's limit
 		return invalid
 	}
 	switch code(err) {
@@ -103,20 +102,20 @@ func code(err error) codes.Code {
 	return status.FromContextError(err).Code()
 }
 
-// verdict is what became of a request, over all attempts.
+// verdict is the outcome of a request across all attempts.
 type verdict struct {
 	err     error // of the last attempt
-	mayHave bool  // some attempt may have been carried out, or may be later
+	mayHave bool  // an attempt may have been executed, or may be later
 	closed  bool  // the store or its client was closed
 }
 
-// explain turns the verdict into an error of package dcs. ctx is the caller's.
+// explain converts the verdict to an error of package dcs. ctx is the caller's context.
 func (v *verdict) explain(ctx context.Context, op string) error {
 	text := rpctypes.ErrorDesc(v.err)
 	cause := v.err
 	ended := ctx.Err()
 	if ended == nil && code(v.err) == codes.DeadlineExceeded {
-		ended = context.DeadlineExceeded // the server was quicker than our own clock
+		ended = context.DeadlineExceeded // the server noticed the deadline before the local timer did
 	}
 	c := classify(v.err)
 	overdue := code(v.err) == codes.DeadlineExceeded || code(v.err) == codes.Canceled
@@ -133,7 +132,7 @@ func (v *verdict) explain(ctx context.Context, op string) error {
 		return fmt.Errorf("dcs: %s: %w", op, dcs.ErrClosed)
 	case errors.Is(rpctypes.Error(v.err), rpctypes.ErrNoSpace):
 		cause = fmt.Errorf("%w: %w", dcs.ErrFull, v.err)
-	case c == denied: // time ran out while connections were refused
+	case c == denied: // the request timed out while connections were being denied
 		cause = fmt.Errorf("%w: %w: %s", cmp.Or(ended, v.err), dcs.ErrDenied, text)
 	case ended != nil && text != ended.Error():
 		cause = fmt.Errorf("%w: %s", ended, text)

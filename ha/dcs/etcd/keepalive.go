@@ -18,9 +18,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// KeepAlive is described at dcs.Store. It is one message on a stream that stays
-// open between calls. When the lease has ended but etcd has not yet removed its
-// entries, the answer comes after it has.
+// KeepAlive is described at dcs.Store. It sends one message on a stream that stays open between
+// calls. If the lease has expired but etcd has not yet removed its entries, the response arrives
+// after they are removed.
 func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 	err := s.do(ctx, "keepalive", anyway, func(ctx context.Context, v *verdict) error {
 		return s.renew(ctx, id, v)
@@ -31,8 +31,8 @@ func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 	return err
 }
 
-// renew asks once. A stream that was idle may have broken unnoticed: then the
-// next one is tried, and when there is none left, a new one.
+// renew sends one renewal. An idle stream may have broken unnoticed, so it tries the other idle
+// streams and then a new one.
 func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *verdict) error {
 	for tokens := 0; ; {
 		r := s.renewals.take()
@@ -66,14 +66,13 @@ func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *verdict) error {
 	}
 }
 
-// renewal is a stream for renewals of any lease, one at a time.
+// renewal is a stream that renews any lease, one at a time.
 type renewal struct {
 	stream pb.Lease_LeaseKeepAliveClient
 	cancel context.CancelFunc
 }
 
-// openRenewal opens a stream that lives as long as the store. Opening ends with
-// ctx.
+// openRenewal opens a stream that lives as long as the store. ctx limits only the opening.
 func (s *Store) openRenewal(ctx context.Context) (*renewal, error) {
 	life, cancel := context.WithCancel(clientv3.WithRequireLeader(s.life))
 	stop := context.AfterFunc(ctx, cancel)
@@ -86,14 +85,14 @@ func (s *Store) openRenewal(ctx context.Context) (*renewal, error) {
 	return &renewal{stream: stream, cancel: cancel}, nil
 }
 
-// ask renews a lease and returns its time to live in seconds, 0 when it has
-// ended, and whether the stream can be used again. When ctx ends the stream
-// does: an answer that comes later must not be taken for the next one's.
+// ask renews a lease. It returns the time to live in seconds (0 if the lease has expired), and
+// whether the stream can be reused. If ctx is done, the stream is closed, so that a late response
+// is not mistaken for the next one.
 func (r *renewal) ask(ctx context.Context, id dcs.LeaseID) (ttl int64, healthy bool, err error) {
 	stop := context.AfterFunc(ctx, r.cancel)
 	err = r.stream.Send(&pb.LeaseKeepAliveRequest{ID: int64(id)})
 	var resp *pb.LeaseKeepAliveResponse
-	if err == nil || errors.Is(err, io.EOF) { // EOF: the reason is with the receiver
+	if err == nil || errors.Is(err, io.EOF) { // on EOF, Recv returns the real error
 		resp, err = r.stream.Recv()
 	}
 	healthy = stop() && err == nil
@@ -109,11 +108,11 @@ func (r *renewal) ask(ctx context.Context, id dcs.LeaseID) (ttl int64, healthy b
 	return resp.GetTTL(), healthy, nil
 }
 
-// maxIdle is how many streams a store keeps for renewals. A member renews one
-// or two leases; others come only when renewals are slow and overlap.
+// maxIdle is how many idle renewal streams a store keeps. A member renews one or two leases, so
+// more streams are needed only if slow renewals overlap.
 const maxIdle = 4
 
-// renewals keeps the streams that nobody uses right now.
+// renewals is the pool of idle streams.
 type renewals struct {
 	mu struct {
 		sync.Mutex
@@ -122,7 +121,7 @@ type renewals struct {
 	}
 }
 
-// take returns an idle stream, the last one used, or nil.
+// take returns the most recently used idle stream, or nil.
 func (p *renewals) take() *renewal {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -135,7 +134,7 @@ func (p *renewals) take() *renewal {
 	return r
 }
 
-// put keeps a stream, or ends it when there are enough.
+// put returns a stream to the pool, or closes it if the pool is full.
 func (p *renewals) put(r *renewal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -146,7 +145,7 @@ func (p *renewals) put(r *renewal) {
 	p.mu.idle = append(p.mu.idle, r)
 }
 
-// close ends the idle streams. Those in use end with the store's life.
+// close closes the idle streams. Streams in use are closed when the store's context is canceled.
 func (p *renewals) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -27,8 +27,8 @@ const (
 	maxLoginBackoff = 10 * time.Second
 	// reconnectBackoff follows a login that did not reach a server, and so cost nothing.
 	reconnectBackoff = 100 * time.Millisecond
-	// suspectAfter is how long requests may time out before the token is replaced. An etcd
-	// that was restored does not reject a token from its future: it blocks the request.
+	// suspectAfter is how long requests may time out before the token is replaced. A restored etcd
+	// does not reject a token that is newer than its own state; it blocks the request instead.
 	suspectAfter = 5 * time.Second
 )
 
@@ -50,8 +50,8 @@ type loginConn struct {
 	token     *string       // nil when a login is needed; empty when etcd needs no token
 	confirmed time.Time     // when a request last succeeded, or a login ended
 	running   chan struct{} // closed when the current login ends; nil if none is running
-	err       error         // of the last login
-	notBefore time.Time     // of the next login
+	err       error         // error of the last login
+	notBefore time.Time     // earliest time of the next login
 	backoff   *backoff.ExponentialBackOff
 }
 

@@ -8,30 +8,29 @@ import (
 	"time"
 )
 
-// The machine at the other end of a watch may vanish without a word: often it
-// is the very machine whose database has just failed. A watch that waits in
-// silence would then miss the end of the primary's lease. So it asks, and goes
-// elsewhere when no answer comes: within five seconds, which is not longer than
-// a lease of the default length lasts.
+// The etcd machine that serves a watch can disappear silently, and is often the machine whose
+// database has just failed. A passive watch would then miss the expiry of the primary's lease. The
+// watch therefore requests progress, and moves to another member if there is no response. That
+// takes at most five seconds, the default lease duration.
 const (
-	pulseQuiet  = 3 * time.Second // without a message, until a watch asks
-	pulseAnswer = 2 * time.Second // for an answer
+	pulseQuiet  = 3 * time.Second // silence after which a watch requests progress
+	pulseAnswer = 2 * time.Second // timeout for the response
 )
 
-// pulse calls dead when the other side does not answer. It needs no goroutine.
+// pulse calls dead if the peer does not respond. It needs no goroutine.
 type pulse struct {
 	dead func()
 
 	mu struct {
 		sync.Mutex
 		timer   *time.Timer
-		ask     func() // nil while an answer is awaited
+		ask     func() // nil while waiting for a response
 		stopped bool
 		died    bool
 	}
 }
 
-// newPulse awaits a first answer for so long.
+// newPulse returns a pulse that waits up to patience for the first response.
 func newPulse(patience time.Duration, dead func()) *pulse {
 	p := &pulse{dead: dead}
 	p.mu.Lock()
@@ -40,8 +39,7 @@ func newPulse(patience time.Duration, dead func()) *pulse {
 	return p
 }
 
-// beat is called with every message. After some silence it will call ask, in a
-// goroutine of the timer.
+// beat is called for every message. After a period of silence the timer's goroutine calls ask.
 func (p *pulse) beat(ask func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -52,7 +50,7 @@ func (p *pulse) beat(ask func()) {
 	p.mu.timer.Reset(pulseQuiet)
 }
 
-// stop ends the pulse and reports whether it had called dead.
+// stop stops the pulse and reports whether it had called dead.
 func (p *pulse) stop() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +66,7 @@ func (p *pulse) fire() {
 	}
 }
 
-// next says what to do now that the time is up.
+// next returns the action to take when the timer fires.
 func (p *pulse) next() func() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

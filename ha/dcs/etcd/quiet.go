@@ -12,12 +12,12 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// quietCore is between the client library and the user's logger. The library warns of
-// each attempt that fails, several times a second while etcd is away, and of requests
-// that their caller has ended, as an orderly stop does.
+// quietCore filters the client library's messages before they reach the user's logger. The library
+// warns about every failed attempt, several times per second while etcd is unreachable, and about
+// requests that the caller canceled, as in a clean shutdown.
 type quietCore struct {
-	zapcore.Core                 // one line a minute of each kind
-	life         context.Context // of the connection
+	zapcore.Core                 // passes each kind of message once per minute
+	life         context.Context // the connection's lifetime
 }
 
 // quieted wraps a logger for the client library.
@@ -32,7 +32,7 @@ func (q *quietCore) With(fields []zapcore.Field) zapcore.Core {
 	return &quietCore{q.Core.With(fields), q.life}
 }
 
-// Check lets Write decide, which sees the fields.
+// Check defers the decision to Write, which can see the fields.
 func (q *quietCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	if q.Enabled(e.Level) {
 		return ce.AddCore(e, q)
@@ -40,7 +40,7 @@ func (q *quietCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.Ch
 	return ce
 }
 
-// Write passes on what somebody wants to know.
+// Write forwards the entries that are worth logging.
 func (q *quietCore) Write(e zapcore.Entry, fields []zapcore.Field) error {
 	if q.life.Err() != nil {
 		return nil

@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Store is a dcs.Store in etcd. Make it with [Open] or [New].
+// Store is a dcs.Store backed by etcd. Create it with [Dial], [Open] or [New].
 type Store struct {
 	conn      grpc.ClientConnInterface
 	endpoints []string                                        // members of etcd
@@ -34,9 +34,9 @@ type Store struct {
 	leases pb.LeaseClient
 	watch  pb.WatchClient
 
-	life      context.Context // ends with Close, or with the client
+	life      context.Context // canceled by Close, or when the client is closed
 	end       context.CancelFunc
-	owned     io.Closer // what Close closes besides; nil for a shared client
+	owned     io.Closer // also closed by Close; nil for a shared client
 	closeOnce sync.Once
 	closeErr  error
 
@@ -47,11 +47,10 @@ type Store struct {
 
 var _ dcs.Store = (*Store)(nil)
 
-// New makes a store of the keys below prefix (see [Config].Prefix) that uses
-// client, and leaves it to its owner. Many stores may share one client. Its
-// DialKeepAliveTime should be 10 s and its DialKeepAliveTimeout 2 s, and
-// grpc.WithConnectParams should keep the pauses between attempts to connect at 1 s
-// at most, as [Dial] and [Open] do: gRPC's default grows to two minutes.
+// New returns a store for the keys under prefix (see [Config].Prefix). It uses client but does not
+// own it, so many stores can share one client. Configure the client as [Dial] and [Open] do: a
+// DialKeepAliveTime of 10 s, a DialKeepAliveTimeout of 2 s, and grpc.WithConnectParams with a
+// reconnect backoff of at most 1 s, because gRPC's default grows to two minutes.
 func New(client *clientv3.Client, prefix string) *Store {
 	return newStore(client.Ctx(), client.ActiveConnection(), client.Endpoints(), prefix)
 }
@@ -73,8 +72,8 @@ func newStore(life context.Context, conn grpc.ClientConnInterface, endpoints []s
 	return s
 }
 
-// Close ends all requests and watches of this store with dcs.ErrClosed, and
-// the connection when Open made it. Leases live on until their time is up.
+// Close fails all requests and watches of this store with dcs.ErrClosed, and closes the connection
+// if the store owns it. Leases remain until they expire.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
 		s.end()
@@ -99,21 +98,21 @@ func (s *Store) Load(ctx context.Context, prefix string) (dcs.Snapshot, error) {
 	if err != nil {
 		var u *dcs.UnavailableError
 		if errors.As(err, &u) {
-			u.MayHave = false // nothing to be had: a read changes nothing
+			u.MayHave = false // a read changes nothing
 		}
 		return dcs.Snapshot{}, err
 	}
 	return s.snapshot(resp), nil
 }
 
-// rangeOf asks for all keys below prefix.
+// rangeOf builds a request for all keys under prefix.
 func (s *Store) rangeOf(prefix string) *pb.RangeRequest {
 	key, end := s.span(prefix)
 	return &pb.RangeRequest{Key: key, RangeEnd: end}
 }
 
-// span returns the first key of a range and the first one behind it, in etcd's
-// notation: a single zero byte stands for the least key and for no end.
+// span returns the first key of a range and the first key after it, in etcd's notation, where a
+// single zero byte means the smallest key or no upper bound.
 func (s *Store) span(prefix string) (key, end []byte) {
 	whole := s.prefix + prefix
 	if whole == "" {
@@ -142,7 +141,7 @@ func (s *Store) entry(kv *mvccpb.KeyValue) dcs.Entry {
 	}
 }
 
-// Commit is described at dcs.Store. It is sent once: see the package comment.
+// Commit is described at dcs.Store. The transaction is sent only once; see the package comment.
 func (s *Store) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if err := txn.Validate(); err != nil {
 		return 0, fmt.Errorf("dcs: commit: %w", err)
@@ -164,8 +163,8 @@ func (s *Store) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	return dcs.Revision(resp.GetHeader().GetRevision()), nil
 }
 
-// request translates a transaction. When a condition does not hold, etcd reads
-// the keys of the conditions instead, so that the error can name the one.
+// request converts a transaction for etcd. If a condition fails, etcd reads the conditions' keys
+// instead, so that the error can name the failed one.
 func (s *Store) request(txn dcs.Txn) *pb.TxnRequest {
 	req := &pb.TxnRequest{}
 	for _, c := range txn.If {
@@ -195,7 +194,7 @@ func (s *Store) request(txn dcs.Txn) *pb.TxnRequest {
 	return req
 }
 
-// conflict names the first condition that does not hold.
+// conflict returns an error that names the first failed condition.
 func conflict(conds []dcs.Cond, resp *pb.TxnResponse) error {
 	for i, r := range resp.GetResponses() {
 		if i >= len(conds) {
@@ -223,9 +222,8 @@ func names(ops []dcs.Op) string {
 	return strings.Join(keys, ", ")
 }
 
-// Grant is described at dcs.Store. The ttl is rounded up to seconds, and to
-// etcd's shortest. A grant whose answer is lost leaves a lease without entries
-// that ends by itself.
+// Grant is described at dcs.Store. The ttl is rounded up to whole seconds and to etcd's minimum. If
+// the response is lost, an empty lease remains until it expires.
 func (s *Store) Grant(ctx context.Context, ttl time.Duration) (dcs.LeaseID, error) {
 	if ttl <= 0 {
 		return 0, fmt.Errorf("dcs: grant: ttl %v: want more than 0: %w", ttl, dcs.ErrInvalid)

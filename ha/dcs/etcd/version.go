@@ -12,13 +12,12 @@ import (
 	"google.golang.org/grpc"
 )
 
-// oldestGood is the first patch release of each minor one without the faults that a
-// fence would rest on: linearizable reads that were stale (issue 20418), renewals
-// of revoked leases that were confirmed (pull request 20615), deletions that a watch
-// missed (19249), leases that ended early (issue 15247).
+// oldestGood is the first patch release of each minor version without the bugs that affect fencing:
+// stale linearizable reads (issue 20418), confirmed renewals of revoked leases (pull request
+// 20615), deletions missed by a watch (19249), and leases that expired early (issue 15247).
 var oldestGood = map[[2]int]int{{3, 4}: 42, {3, 5}: 28, {3, 6}: 9} // read-only
 
-// isOld reports whether a server of this version has one of them.
+// isOld reports whether this etcd version has one of those bugs.
 func isOld(version string) bool {
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil {
@@ -28,8 +27,8 @@ func isOld(version string) bool {
 	return known && patch < good || major < 3 || major == 3 && minor < 4
 }
 
-// warnOfOld tells the logger of a server that is too old, when there is a connection. It
-// costs one request, and nothing depends on the answer.
+// warnOfOld logs a warning if the server is too old, once there is a connection. It costs one
+// request, and nothing else depends on the result.
 func (s *Store) warnOfOld(ctx context.Context, log *zap.Logger) {
 	if log == nil {
 		return

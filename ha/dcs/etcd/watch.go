@@ -21,26 +21,25 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// firstPatience is how long a watch waits for its load and for the answer to its
-// request for events. It is short because when one member of etcd hangs the
-// next try probably goes to another. When each may have had its turn it is
-// doubled, three times at most, because all may be slow.
+// firstPatience is the initial timeout for a watch's load and for its subscription to events. It is
+// short because, if one etcd member hangs, the next attempt probably reaches another. All members
+// may be slow, so the timeout doubles after each round over the members, at most three times.
 const firstPatience = 500 * time.Millisecond
 
-// Watch is described at dcs.Store. It loads once and then applies events; when
-// the events end (connection, compaction, lost leader), it loads again.
+// Watch is described at dcs.Store. It loads the entries once and then applies events. If the event
+// stream ends (lost connection, compaction, lost leader), it loads them again.
 func (s *Store) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	w := &watch{store: s, prefix: prefix, out: make(chan dcs.Update, 2)}
 	go w.run(ctx)
 	return w.out
 }
 
-// watch belongs to the goroutine that runs it.
+// watch is owned by the goroutine that runs it.
 type watch struct {
 	store  *Store
 	prefix string
 	out    chan dcs.Update // holds a snapshot, an error, or a snapshot and then an error
-	last   dcs.Snapshot    // the newest that was delivered
+	last   dcs.Snapshot    // the last snapshot that was delivered
 }
 
 func (w *watch) run(ctx context.Context) {
@@ -55,8 +54,8 @@ func (w *watch) run(ctx context.Context) {
 		switch {
 		case joined.Err() != nil:
 		case followed:
-			// It worked until now, so it is likely to work again at once: an
-			// error is worth telling only when there is no way back.
+			// The watch worked until now, so it will probably recover immediately. Report an error
+			// only if that fails.
 			failures = 0
 			if time.Since(began) > pulseQuiet {
 				pauses.Reset()
@@ -76,11 +75,11 @@ func (w *watch) run(ctx context.Context) {
 	}
 }
 
-// follow loads, and delivers changes until something fails. It reports whether
-// it got as far as waiting for changes.
+// follow loads the entries and delivers changes until something fails. It reports whether it
+// reached the point of waiting for changes.
 func (w *watch) follow(ctx context.Context, patience time.Duration) (followed bool, err error) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
-	defer cancel() // ends the stream
+	defer cancel() // closes the stream
 	life := newPulse(patience, cancel)
 	defer func() {
 		if life.stop() && err != nil && classify(err) == lost {
@@ -88,8 +87,7 @@ func (w *watch) follow(ctx context.Context, patience time.Duration) (followed bo
 		}
 	}()
 
-	// No waiting for a connection: that there is none is what the receiver
-	// wants to know.
+	// Do not wait for a connection, because the receiver needs to know that there is none.
 	resp, err := w.store.kv.Range(ctx, w.store.rangeOf(w.prefix), grpc.MaxCallRecvMsgSize(math.MaxInt32))
 	if err != nil {
 		return false, err
@@ -104,17 +102,17 @@ func (w *watch) follow(ctx context.Context, patience time.Duration) (followed bo
 	if err != nil {
 		return false, err
 	}
-	// From the revision that is known on, not from the next: on a quiet etcd a watch
-	// that has not begun gets no answer to a progress request (pull request 20286).
+	// Start at the known revision instead of the next one. On an idle etcd, a watch that has not
+	// started gets no response to a progress request (pull request 20286).
 	key, end := w.store.span(w.prefix)
 	if err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{
 		CreateRequest: &pb.WatchCreateRequest{Key: key, RangeEnd: end, StartRevision: int64(snap.Revision)},
 	}}); err != nil {
-		_, err = stream.Recv() // the reason is with the receiver
+		_, err = stream.Recv() // Recv returns the real error
 		return false, err
 	}
 	ask := func() {
-		// When this fails, so does the receiver.
+		// If this send fails, so does the next Recv.
 		_ = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}})
 	}
 	for {
@@ -134,8 +132,8 @@ func (w *watch) follow(ctx context.Context, patience time.Duration) (followed bo
 	}
 }
 
-// cancelled gives the reason why etcd ended a watch. It sends the text of a
-// gRPC error, without the code.
+// cancelled returns the reason why etcd canceled a watch. etcd sends the text of a gRPC error
+// without its code.
 func cancelled(resp *pb.WatchResponse) error {
 	reason := resp.GetCancelReason()
 	if _, desc, ok := strings.Cut(reason, " desc = "); ok {
@@ -147,8 +145,8 @@ func cancelled(resp *pb.WatchResponse) error {
 	return status.Error(codes.FailedPrecondition, reason)
 }
 
-// apply returns the snapshot after some events. It is as new as the last of
-// them; etcd never divides the events of one revision between two answers.
+// apply returns the snapshot after applying events. Its revision is that of the last event, because
+// etcd never splits the events of one revision across responses.
 func (s *Store) apply(before dcs.Snapshot, events []*mvccpb.Event) dcs.Snapshot {
 	after := dcs.Snapshot{Revision: before.Revision, Entries: slices.Clone(before.Entries)}
 	for _, ev := range events {
@@ -168,16 +166,15 @@ func (s *Store) apply(before dcs.Snapshot, events []*mvccpb.Event) dcs.Snapshot 
 	return after
 }
 
-// deliver replaces what the receiver has not taken yet. There is room for it:
-// only this goroutine sends, and it has emptied the channel.
+// deliver replaces any update that the receiver has not taken yet. The send cannot block, because
+// only this goroutine sends and it has just drained the channel.
 func (w *watch) deliver(snap dcs.Snapshot) {
 	w.last = snap
 	w.drain()
 	w.out <- dcs.Update{Snapshot: snap}
 }
 
-// fail tells the receiver of an error, behind the snapshot that it may not have
-// taken yet.
+// fail sends an error to the receiver, after any snapshot that it has not taken yet.
 func (w *watch) fail(err error) {
 	var pending *dcs.Snapshot
 	for _, u := range w.drain() {
@@ -191,7 +188,7 @@ func (w *watch) fail(err error) {
 	w.out <- dcs.Update{Err: err}
 }
 
-// drain takes back what the receiver has not taken.
+// drain removes and returns the updates that the receiver has not taken.
 func (w *watch) drain() []dcs.Update {
 	var updates []dcs.Update
 	for {

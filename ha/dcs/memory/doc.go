@@ -1,14 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package memory is a coordination store inside one program: for tests, for
-// demonstrations, and for clusters whose members all run in one process.
+// Package memory is an in-process coordination store for tests, demonstrations, and clusters whose
+// members all run in one process.
 //
-// Promised: the whole contract of dcs.Store. Leases end when their time is up,
-// on the monotonic clock. A change wakes only the watches whose prefix it
-// touches; a watch costs no goroutine, and watches of one prefix share their
-// snapshots.
+// It implements the whole contract of dcs.Store. Leases expire on time by the monotonic clock. A
+// change wakes only the watches whose prefix it affects. A watch needs no goroutine, and watches of
+// the same prefix share their snapshots.
 //
-// Not promised: anything after the program ends. A store that lives in the
-// process it is to guard guards nothing: use dcs/etcd for real clusters.
+// Nothing survives the program's exit, and a store inside a process cannot protect against that
+// process failing. Use dcs/etcd for real clusters.
 package memory

@@ -13,14 +13,14 @@ import (
 	"github.com/gausskit/gausskit/internal/kvtree"
 )
 
-// Store is a dcs.Store in memory. Make it with [New].
+// Store is an in-memory dcs.Store. Create it with [New].
 type Store struct {
-	start time.Time // its monotonic reading is the zero of the tree's time
+	start time.Time // its monotonic reading is time zero for the tree
 
 	mu struct {
 		sync.Mutex
 		tree   *kvtree.Tree
-		groups kvtree.PrefixMap[*group] // of watches, by prefix
+		groups kvtree.PrefixMap[*group] // watches by prefix
 		dirty  []*group                 // touched since the last flush
 		timer  *time.Timer              // calls expire; nil before the first lease
 		armed  bool
@@ -31,8 +31,8 @@ type Store struct {
 
 var _ dcs.Store = (*Store)(nil)
 
-// New makes an empty store. It needs no Close, but a lease that is still alive
-// keeps it in memory until the lease ends.
+// New returns an empty store. Calling Close is optional, but a live lease keeps the store in memory
+// until the lease expires.
 func New() *Store {
 	s := &Store{start: time.Now()}
 	s.mu.tree = kvtree.New(kvtree.Options{})
@@ -40,8 +40,8 @@ func New() *Store {
 	return s
 }
 
-// Close makes all further calls fail with dcs.ErrClosed and tells the watches.
-// It always returns nil.
+// Close makes all further calls fail with dcs.ErrClosed and notifies the watches. It always returns
+// nil.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,7 +103,7 @@ func (s *Store) Revoke(ctx context.Context, id dcs.LeaseID) error {
 	})
 }
 
-// do runs one request on the tree and tells the watches what it changed.
+// do runs one request on the tree and notifies the watches of its changes.
 func (s *Store) do(ctx context.Context, op string, f func(*kvtree.Tree, time.Duration) error) error {
 	if err := ctx.Err(); err != nil {
 		return &dcs.UnavailableError{Op: op, Cause: err}
@@ -120,9 +120,9 @@ func (s *Store) do(ctx context.Context, op string, f func(*kvtree.Tree, time.Dur
 	return err
 }
 
-// armLocked sees to it that expire is called when the next lease ends. A timer
-// that fires too early, because the lease was renewed, is left alone: renewals
-// are frequent, and one needless look per time to live is cheap.
+// armLocked schedules expire for the next lease expiry. It leaves a timer that will fire too early
+// because the lease was renewed: renewals are frequent, and one needless check per time to live is
+// cheap.
 func (s *Store) armLocked(now time.Duration) {
 	at, ok := s.mu.tree.NextExpiry()
 	if !ok || s.mu.armed && s.mu.at <= at {
@@ -136,7 +136,7 @@ func (s *Store) armLocked(now time.Duration) {
 	}
 }
 
-// expire is what the timer calls.
+// expire is the timer's callback.
 func (s *Store) expire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,16 +9,16 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// group is all watches of one prefix.
+// group holds all watches of one prefix.
 type group struct {
 	prefix  string
 	watches map[chan dcs.Update]struct{}
-	dirty   bool // stands in Store.mu.dirty
+	dirty   bool // listed in Store.mu.dirty
 }
 
-// offer replaces what the receivers have not taken yet. The channels hold one
-// update; only the owner of the store's mutex sends, so there is room after the
-// old update has been taken out, by us or by the receiver.
+// offer replaces any update that the receivers have not taken yet. Each channel holds one update,
+// and only the holder of the store's mutex sends, so the send cannot block once the old update has
+// been removed by this function or the receiver.
 func (g *group) offer(u dcs.Update) {
 	for ch := range g.watches {
 		select {
@@ -29,8 +29,8 @@ func (g *group) offer(u dcs.Update) {
 	}
 }
 
-// Watch is described at dcs.Store. It needs no goroutine: an update waits in
-// the channel, and a newer one takes its place.
+// Watch is described at dcs.Store. It needs no goroutine: an update waits in the channel until a
+// newer one replaces it.
 func (s *Store) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	ch := make(chan dcs.Update, 1)
 	s.mu.Lock()
@@ -50,7 +50,7 @@ func (s *Store) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	return ch
 }
 
-// unwatch is called once, when the context of a watch has ended.
+// unwatch is called once, when a watch's context is done.
 func (s *Store) unwatch(g *group, ch chan dcs.Update) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,7 +71,7 @@ func (s *Store) touchedLocked(key string) {
 	})
 }
 
-// flushLocked gives the watches that were touched the new state.
+// flushLocked sends the new state to the affected watches.
 func (s *Store) flushLocked() {
 	for i, g := range s.mu.dirty {
 		g.dirty = false
