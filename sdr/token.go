@@ -176,9 +176,9 @@ func (t Token) Steps(p Part, other Site) ([]plan.Step, error) {
 	case PartTake, PartSeize:
 		return ask(fmt.Sprintf("Has %s taken over?", t.Name())), nil
 	case PartJoin:
-		return ask(fmt.Sprintf("Has %s started to follow %s?", t.Name(), other.Name())), nil
+		return ask(fmt.Sprintf("Has %s begun to follow %s?", t.Name(), other.Name())), nil
 	case PartFence:
-		return ask(fmt.Sprintf("Is every server of %s fenced, so that it cannot accept writes?", t.Name())), nil
+		return ask(fmt.Sprintf("Is every server of %s kept from accepting writes?", t.Name())), nil
 	}
 	return nil, nil
 }

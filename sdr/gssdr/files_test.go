@@ -150,7 +150,7 @@ func TestLock(t *testing.T) {
 	}{
 		{time.Hour, false, true, "the lock is dated 2023-07-27T01:49:19Z, and no gs_sdr is running"},
 		{time.Hour, true, false, "gs_sdr is running"},
-		{2 * time.Second, false, false, "it is 2s old"},
+		{2 * time.Second, false, false, "the lock is 2s old"},
 		{-time.Hour, false, false, "the lock is dated 2023-07-27T01:49:19Z, which is in the future: compare the machines' clocks"},
 	} {
 		if stale, why := l.IsStale(at.Add(tt.after), tt.running); stale != tt.stale || why != tt.why {

@@ -118,7 +118,7 @@ func New(c Config) (*Site, error) {
 		}
 		switch {
 		case n.Name == "" || names[n.Name]:
-			bad("Nodes[%d].Name %q: must be a valid, unique name", i, n.Name)
+			bad("Nodes[%d].Name %q: must be unique and not empty", i, n.Name)
 		case err != nil:
 			bad("Nodes[%d].Address %q, IP %q: want IP addresses", i, n.Address, n.IP)
 		case places[n.Address]:

@@ -242,7 +242,7 @@ func (s *Site) isAdmitted(ctx context.Context) (string, error) {
 		}
 		h := conf.ParseHBA(hbaFile, string(text))
 		if err := admit(p, h, r.User, strings.TrimSpace(name)); err != nil || h.String() != string(text) {
-			return "the rule is missing", err
+			return "the rule is missing or is not first", err
 		}
 		return "", nil
 	})
