@@ -130,7 +130,7 @@ func TestOpenSaysWhy(t *testing.T) {
 		{"ClientConfig.Helper: missing", func(c *dss.ClientConfig) { c.Helper = dss.HelperCommand{} }},
 		{"ClientConfig.Server: missing", func(c *dss.ClientConfig) { c.Server = "" }},
 		{"ClientConfig.Server: want UDS:", func(c *dss.ClientConfig) { c.Server = "/no/prefix" }},
-		{"at most 107 are possible", func(c *dss.ClientConfig) { c.Server = "UDS:/" + strings.Repeat("a", 107) }},
+		{"the maximum is 107", func(c *dss.ClientConfig) { c.Server = "UDS:/" + strings.Repeat("a", 107) }},
 		{"ClientConfig.Threads: -1", func(c *dss.ClientConfig) { c.Threads = -1 }},
 		{"ClientConfig.Timeout: 1ns", func(c *dss.ClientConfig) { c.Timeout = 1 }},
 		{"ClientConfig.VolumeGroups", func(c *dss.ClientConfig) { c.VolumeGroups = []string{"+data"} }},
