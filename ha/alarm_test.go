@@ -405,3 +405,21 @@ func (e incompleteEngine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error 
 	defer e.copying.Store(false)
 	return e.engine.Rejoin(ctx, spec)
 }
+
+// TestBlockedAlarmHasNoGapAfterPowerFailure: the manager of the returning primary has not
+// seen the outage begin.
+func TestBlockedAlarmHasNoGapAfterPowerFailure(t *testing.T) {
+	inLab(t, func(l *lab) {
+		primary := l.healthy(2, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
+		l.noAlarms()
+		l.crash(l.other(primary))
+		l.crash(primary)
+		l.pass(time.Minute)
+		l.start(l.config(primary))
+		for range 200 {
+			l.pass(100 * time.Millisecond)
+			l.blockedWithin(0, "")
+		}
+		l.blockedWithin(0, "0 of 1 required")
+	})
+}

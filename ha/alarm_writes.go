@@ -39,6 +39,8 @@ type CommitMemory struct {
 	// Waiting is [Observation].WaitingCommit, first seen at WaitingSince.
 	Waiting      string  `json:"waiting,omitempty"`
 	WaitingSince Instant `json:"waitingSince,omitempty"`
+	// Replicated is true once this manager has seen its server stream, or have enough standbys.
+	Replicated bool `json:"replicated,omitempty"`
 }
 
 // since returns the start of the oldest condition that holds, or 0.
@@ -69,7 +71,7 @@ func (d *decider) checkWrites() {
 	if d.m.State == StatePrimary || d.m.State == StateLeading {
 		blocked = d.checkCommits()
 	} else {
-		*m = CommitMemory{FailingSince: m.FailingSince}
+		*m = CommitMemory{FailingSince: m.FailingSince, Replicated: m.Replicated || d.in.View.Obs.Streaming}
 		track(&m.FailingSince, d.lacksPrimary(), d.primaryLostAt())
 		if m.FailingSince != 0 && d.now.Sub(m.FailingSince) >= blockedAfter {
 			noPrimary = fmt.Sprintf("%s: there is no primary; the last one was %s", writesBlocked, d.c.Reign.lastPrimary())
@@ -128,7 +130,11 @@ func (d *decider) checkCommits() string {
 
 	// Only an observation proves that a condition has lasted.
 	lasted := m.since() != 0 && v.ObsBegan.Sub(m.since()) >= blockedAfter
-	if !lasted && !(serving && confirmed) {
+	// A manager that has just started cannot know how long the standbys have been missing, as
+	// after a power failure, so it allows them no time to reconnect.
+	m.Replicated = m.Replicated || (serving && streamingStandbys(o) >= o.Sync.K)
+	immediate := serving && (confirmed || !m.Replicated)
+	if !lasted && !immediate {
 		return ""
 	}
 	return fmt.Sprintf("%s on %s: %s", writesBlocked, d.in.Self.Name, d.blockedCause())
