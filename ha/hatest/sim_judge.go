@@ -303,6 +303,9 @@ func (j *judge) rightful(m *member) {
 // ordered is called when a manager begins an engine action: no server may be
 // made writable unless the store has said a moment ago that it may (R3).
 func (j *judge) ordered(m *member, a *ha.Action) {
+	if a.Kind == ha.ActRejoin {
+		j.checkPostponed(j.c.member(a.Upstream.Member))
+	}
 	if a.Kind != ha.ActPromote && !(a.Kind == ha.ActStart && a.Mode == ha.StartPrimary) {
 		return
 	}
@@ -315,11 +318,8 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 	if j.byQuorum() && m.readTerm == a.Term && a.Term < j.term {
 		return // somebody was faster, and this server will be able to acknowledge nothing
 	}
-	if a.Term > j.term && j.c.now < j.excused[m.i].until {
-		return // the store has lost this term a moment ago
-	}
-	if a.Term != j.term || j.grant.Holder != m.name {
-		j.fail("R4: %s is to be writable in term %d; the newest is %d of %s", m.name, a.Term, j.term, j.grant.Holder)
+	if term, holder := j.newest(); a.Term != term || holder != m.name {
+		j.fail("R4: %s is to be writable in term %d; the newest is %d of %s", m.name, a.Term, term, holder)
 		return
 	}
 	limit := 2 * int64(j.c.set.StoreLimit) * 102 / 100

@@ -19,6 +19,7 @@ import (
 func (c *Cluster) backUpStore() {
 	c.tell("store is backed up in term %d", c.Records().Reign.Term)
 	c.store.backup = c.store.tree.Backup()
+	c.judge.lost.backedUp = c.Records().Revision
 }
 
 // restoreStore lets the records go back to the last backup, under a new revision.
@@ -51,12 +52,13 @@ func (c *Cluster) replaceStore(with *kvtree.Backup) {
 // restored lets the judge forget the terms that the store has forgotten. What it knows of rows
 // it keeps, and two servers may accept writes together no more than before.
 func (j *judge) restored(r *ha.Cluster) {
+	term, holder := j.newest()
 	j.grant, j.grantRev, j.term = r.Grant, int64(r.GrantRev), r.Reign.Term
 	j.topTerm = min(j.topTerm, j.term)
 	if m := r.Member(r.Grant.Holder); m != nil {
 		j.lease = int64(m.Lease)
 	}
-	j.lost = lostStoreJudge{recovery: r.RecoveryRev}
+	j.lost = lostStoreJudge{recovery: r.RecoveryRev, backedUp: j.lost.backedUp, term: term, holder: holder, grantRev: j.grantRev}
 	j.groups.elected, j.groups.step, j.groups.id = r.Reign.Elected, r.Minority.Step, r.Minority.ID
 	j.storage.versions, j.storage.held, j.following = nil, false, nil
 	j.ops = opsJudge{skewed: j.ops.skewed}
@@ -70,8 +72,24 @@ func (j *judge) restored(r *ha.Cluster) {
 type lostStoreJudge struct {
 	recovery dcs.Revision // of the newest refill
 	snapshot bool         // the records are those of a backup, and no member has refilled them
-	// unchecked became primary on such records. That costs nothing until it acknowledges a write.
+	backedUp dcs.Revision // when that backup was taken
+	// unchecked became primary on such records and could not recognize them. That loses nothing
+	// until it acknowledges a write or another member rejoins it.
 	unchecked *member
+
+	// The newest term before the loss, its holder, and the revision of the grant right afterwards.
+	term     ha.Term
+	holder   ha.MemberID
+	grantRev int64
+}
+
+// newest returns the term that was granted last, and its holder. A term that the store has lost
+// remains the newest until the store grants another.
+func (j *judge) newest() (ha.Term, ha.MemberID) {
+	if l := &j.lost; l.term > j.term && l.grantRev == j.grantRev {
+		return l.term, l.holder
+	}
+	return j.term, j.grant.Holder
 }
 
 // refilled is called when the store has changed. A refill deletes the grant under its holder.
@@ -85,17 +103,19 @@ func (j *judge) refilled(r *ha.Cluster) {
 	}
 }
 
-// postpones reports whether a new primary's rows are checked only when it acknowledges one.
+// postpones reports whether a new primary's rows are checked later: the store is a snapshot, and
+// the member has saved no newer records by which it could know.
 func (j *judge) postpones(m *member) bool {
-	if j.lost.unchecked = nil; j.lost.snapshot && m.self.CanSave {
+	unaware := m.self.CanSave && (m.self.Saved == nil || m.self.Saved.Revision <= j.lost.backedUp)
+	if j.lost.unchecked = nil; j.lost.snapshot && unaware {
 		j.lost.unchecked = m
 	}
 	return j.lost.unchecked != nil
 }
 
-// checkPostponed is called before a member acknowledges a row.
+// checkPostponed is called before a member acknowledges a row, and before another rejoins it.
 func (j *judge) checkPostponed(m *member) {
-	if j.lost.unchecked == m {
+	if m != nil && j.lost.unchecked == m {
 		j.lost.unchecked = nil
 		j.durable(m)
 	}
