@@ -461,7 +461,7 @@ func (d grantArbiter) becomeStandbyCluster(r Reign) {
 // that this node is configured with. The database is that one's; the data comes
 // when there is a main standby.
 func (d grantArbiter) createStandbyCluster() {
-	if !d.in.Self.CanSeek {
+	if !d.in.Self.CanSeek || d.hasPromotedData() {
 		return
 	}
 	s, src := &d.m.Source, d.in.Self.Source

@@ -134,6 +134,16 @@ func forgetPlan(k Keys, s dcs.Snapshot, o Order) Plan {
 	return p
 }
 
+// memberWithOtherDatabase returns a member whose data is not the cluster's database, or nil.
+func memberWithOtherDatabase(c *Cluster) *Member {
+	for i := range c.Members {
+		if m := &c.Members[i]; c.Reign.Holder != "" && m.Status.SystemID != "" && m.Status.SystemID != c.Identity.SystemID {
+			return m
+		}
+	}
+	return nil
+}
+
 func (p *Plan) planForget(c *Cluster) {
 	var all, live []string
 	for i := range c.Members {
@@ -151,6 +161,9 @@ func (p *Plan) planForget(c *Cluster) {
 	}
 	if id := c.Identity.SystemID; id != "" {
 		p.Risk = strings.TrimPrefix(fmt.Sprintf("%s; to keep the data of database %s, start %s first, and alone: the store will not know any more who has the newest", p.Risk, id, c.Reign.Holder), "; ")
+	}
+	if m := memberWithOtherDatabase(c); m != nil {
+		p.Risk += fmt.Sprintf(". To keep database %s of %s instead, move the data directory of %s away and start it last", m.Status.SystemID, m.Name, c.Reign.Holder)
 	}
 	switch {
 	case len(live) > 0:

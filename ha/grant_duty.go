@@ -243,5 +243,5 @@ func (d grantArbiter) dutyRebuilding() {
 	// Surplus data is replaced by a copy in any case, and by no order: what is
 	// asked for with Copy is the cluster's own (5.11, D1).
 	whole := d.m.Job.Copying && !d.unusedDatabase()
-	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole, Protect: d.protectsCommits(), Limit: longLimit})
+	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole || d.copiesAfterFork(), Protect: d.protectsCommits(), Limit: longLimit})
 }

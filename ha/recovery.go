@@ -45,6 +45,9 @@ type Fork struct {
 	Start    LSN      `json:"start"`
 	// Asynchronous is true when that primary could acknowledge writes without a standby.
 	Asynchronous bool `json:"asynchronous,omitempty"`
+	// SameStart is true when the real primary began the same timeline at the same position, so
+	// that not even the timeline histories differ.
+	SameStart bool `json:"sameStart,omitempty"`
 }
 
 // forcedTermGap is how many terms a forced failover skips when it leaves members behind that
@@ -208,7 +211,10 @@ func (d *decider) outlastsRecovery() bool {
 // One that has detached stays detached: it may have voted for a successor that no saved record
 // knows.
 func (d *decider) keepsUpstream() bool {
-	return !d.c.recovering() || d.in.View.Obs.Upstream == d.c.Reign.Holder
+	if !d.c.recovering() {
+		return d.m.State != StateStandby || !d.mayHaveLostFork()
+	}
+	return d.in.View.Obs.Upstream == d.c.Reign.Holder
 }
 
 // awaitsMembers reports whether a recovery keeps a standby cluster from choosing its main

@@ -27,7 +27,7 @@ type SaveMemory struct {
 // is [Decision].Save.
 func (d *decider) noteSave() {
 	c, me := d.c, d.c.Member(d.in.Self.Name)
-	if me == nil || c.Reign.Term == 0 || c.recovering() || !d.joined() {
+	if me == nil || c.Reign.Term == 0 || c.recovering() || !d.joined() || d.hasPromotedData() {
 		return
 	}
 	was := d.m.Saved
@@ -130,7 +130,7 @@ func (c *Cluster) lacks(saved *Cluster, me MemberID) (lacks, forked bool) {
 		return wentBack, false
 	case sameStore && !wentBack && is.Term > was.Term:
 		return false, false
-	case !c.numbered() || !saved.numbered(), is.Timeline == was.Timeline && is.Start == was.Start:
+	case !c.numbered() || !saved.numbered(), is.sharesPromotion(was):
 		return is.Term < was.Term, false
 	case !sameStore && c.foundedBy(was):
 		return false, false
@@ -203,8 +203,11 @@ func (d *decider) startsLater() bool {
 
 // afterRecovery replaces a trigger that was derived from records that are about to change.
 func (d *decider) afterRecovery(t Trigger) Trigger {
+	if d.missedStoreCheck() && (t == TriggerSteady || t == TriggerGrantFree || t == TriggerDiverged) {
+		t = TriggerReady
+	}
 	if !d.heldByStore() {
-		return t
+		return d.rejoinAfterFork(d.fencePromotedData(t))
 	}
 	switch t {
 	case TriggerReady, TriggerDiverged, TriggerOutside, TriggerHeld:
@@ -215,6 +218,22 @@ func (d *decider) afterRecovery(t Trigger) Trigger {
 		}
 	}
 	return t
+}
+
+// missedStoreCheck reports whether this manager had to stop a writable server before it could
+// refill the store or record its database, and so has to start again.
+func (d *decider) missedStoreCheck() bool {
+	if d.m.State != StateStandby || d.set.Arbitration != ArbitrationGrant {
+		return false
+	}
+	if !d.m.Loaded || d.m.Saved.Mark != 0 {
+		return false
+	}
+	if s := d.saved(); s != nil && d.c.Identity.SystemID != "" {
+		lacks, _ := d.c.lacks(s, d.in.Self.Name)
+		return lacks
+	}
+	return d.c.Identity.SystemID == ""
 }
 
 // savedAsPrimary reports whether the saved records let a writable server run until the store
@@ -306,6 +325,7 @@ func (d *decider) nextRecovery(reign *Reign) Recovery {
 	if _, forked := c.lacks(s, d.in.Self.Name); forked && c.Reign.Term != 0 {
 		r := &c.Reign
 		rec.Fork = Fork{Primary: cmp.Or(r.lastPrimary(), r.Holder), Timeline: r.Timeline, Start: r.Start, Asynchronous: asynchronous(c.Rules)}
+		rec.Fork.SameStart = r.Timeline == reign.Timeline && r.Start == reign.Start
 	}
 	return rec
 }
@@ -449,7 +469,7 @@ func (d *decider) learnRecovery() {
 	if c.recovering() && d.m.PublishedRev < c.RecoveryRev {
 		d.m.Published = MemberStatus{}
 	}
-	d.warn(AlarmStoreRecovery, c.recoveryAlarm()) // empty when there is none
+	d.warn(AlarmStoreRecovery, cmp.Or(c.recoveryAlarm(), d.promotedDataAlarm())) // empty when there is none
 	d.warn(AlarmNoDatabase, d.noDatabaseAlarm())
 	s := d.saved()
 	if s == nil {
@@ -458,8 +478,8 @@ func (d *decider) learnRecovery() {
 	text := ""
 	if d.m.State == StateFenced && o.SystemID == s.Identity.SystemID && c.Identity.SystemID != o.SystemID {
 		text = fmt.Sprintf("has this cluster's database %s, but the store names database %s, which %[3]s brought while the store was empty. "+
-			`No data is overwritten. To go back: stop all managers, run "gausskit forget", move the data directory of %[3]s away, and start %[3]s last`,
-			o.SystemID, c.Identity.SystemID, c.Identity.By)
+			`No data is overwritten. To go back: stop all managers, run "gausskit forget %[4]s", move the data directory of %[3]s away, and start %[3]s last`,
+			o.SystemID, c.Identity.SystemID, c.Identity.By, d.in.Self.Cluster)
 	}
 	d.warn(AlarmDatabaseReplaced, text)
 }

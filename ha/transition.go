@@ -90,6 +90,7 @@ var transitions = [numStates]struct { // read-only; long: one block per state
 	}},
 	StateStandby: {"follows the holder, or waits", "is no primary, and its server is started by its duty", []way{
 		{TriggerShadow, StateShadow, "the take-over was refused"},
+		{TriggerReady, StateStarting, "the store has become reachable, and is empty or outdated"},
 		{TriggerForeign, StateFenced, "data of another database"},
 		{TriggerGrantMine, StatePromoting, "holds the grant"},
 		{TriggerWritable, StateDemoting, "the server was promoted from outside"},

@@ -206,6 +206,7 @@ func ExampleMermaid() {
 	//     starting --> stopping: closing
 	//     starting --> shadow: shadow
 	//     starting --> held: held
+	//     standby --> starting: ready
 	//     standby --> joining: outside
 	//     standby --> electing: grant free
 	//     standby --> promoting: grant mine

@@ -79,3 +79,38 @@ func TestLostStoreInOtherArbitrations(t *testing.T) {
 		}
 	}
 }
+
+// TestStoreIsLostDuringAPromotion wipes the store at each step of a switchover. The new holder may
+// already have read its grant, and then it is promoted in a term that the store no longer has.
+func TestStoreIsLostDuringAPromotion(t *testing.T) {
+	for _, quorum := range []bool{false, true} {
+		for after := time.Duration(0); after < 600*time.Millisecond; after += 10 * time.Millisecond {
+			c := hatest.NewCluster(hatest.Options{Seed: 3, Members: 3, Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}})
+			play(t, c, "settle 1m", "run 1s", "switchover", "run "+after.String(), "wipe-store", "run 10s")
+			if whole := c.Settle(2 * time.Minute); c.Broken() != nil || !whole || c.Lost() != 0 {
+				t.Errorf("quorum %v, after %v: whole %v, %d rows lost, %v", quorum, after, whole, c.Lost(), c.Broken())
+			}
+		}
+	}
+}
+
+// TestStoreReturnsEmptyAfterTheServerWasStopped restarts the primary's manager while the store is
+// unreachable, so that it has stopped its server before it sees the empty store.
+func TestStoreReturnsEmptyAfterTheServerWasStopped(t *testing.T) {
+	for members := 1; members <= 3; members++ {
+		c := hatest.NewCluster(hatest.Options{Seed: 3, Members: members})
+		play(t, c, "settle 1m", "run 3s", "kill-node all", "store down", "restart all", "run 20s", "wipe-store", "store up", "run 10s")
+		if whole := c.Settle(2 * time.Minute); c.Broken() != nil || !whole {
+			t.Errorf("%d members: whole %v, %v", members, whole, c.Broken())
+		}
+	}
+}
+
+func play(t *testing.T, c *hatest.Cluster, script ...string) {
+	t.Helper()
+	for _, step := range script {
+		if err := c.Do(step); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

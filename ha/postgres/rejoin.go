@@ -90,6 +90,9 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if log, err = e.readLog(ctx, spec.Upstream); err != nil {
 		return err
 	}
+	if err := e.sameTimeline(log, mine.TLI); err != nil {
+		return e.copyAll(ctx, spec, err)
+	}
 	if log.has(mine) {
 		if err := e.supplies(ctx, spec.Upstream, log, mine); err != nil {
 			return e.copyAll(ctx, spec, err)

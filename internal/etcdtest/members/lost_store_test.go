@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -291,5 +292,80 @@ func TestForgetVoidsSavedRecords(t *testing.T) {
 	s.healed(0)
 	if s.status().SystemID == old {
 		t.Errorf("the cluster still has database %s", old)
+	}
+}
+
+// awaitReplication waits until a standby streams from the primary and has all its current WAL.
+func (s *site) awaitReplication(standby, primary ha.MemberID) {
+	s.Helper()
+	var text string
+	s.eventually("the primary's position", func() bool {
+		conn, err := s.connect()
+		if err != nil {
+			return false
+		}
+		defer conn.Close(s.ctx)
+		return conn.QueryRow(s.ctx, "SELECT pg_current_wal_lsn()::text").Scan(&text) == nil
+	})
+	lsn, err := ha.ParseLSN(text)
+	must(s, err)
+	s.eventually("replication to "+string(standby), func() bool {
+		return slices.ContainsFunc(s.status().Members, func(m ha.MemberReport) bool {
+			return m.Name == standby && m.Status.Streaming && m.Status.Upstream == primary && m.Status.LSN >= lsn
+		})
+	})
+}
+
+// TestBothSidesAcknowledgedAfterASnapshot restores a snapshot that a stale standby cannot recognize,
+// and starts that standby first. Both sides then have rows of their own on the same timeline number.
+func TestBothSidesAcknowledgedAfterASnapshot(t *testing.T) {
+	for _, keep := range []string{"real", "stale"} {
+		t.Run(keep, func(t *testing.T) {
+			s, first, standbys := withRows(t, "ttl: 10s, heartbeat: 2s, storeLimit: 1s")
+			stale, second := standbys[0], standbys[1]
+			s.awaitReplication(stale, first)
+			s.powerOff(stale)
+			restore := s.backUp()
+			s.write(4)
+			s.eventually("a switchover", func() bool {
+				_, err := s.admin.Switchover(s.ctx, second)
+				return err == nil || s.status().Primary == second
+			})
+			s.awaitReplication(first, second)
+			for row := 5; row <= 20; row++ {
+				s.write(row)
+			}
+			s.eventually("saved records", func() bool {
+				text, _ := os.ReadFile(s.recordsFile(second))
+				return strings.Contains(string(text), `"cause":"switchover"`)
+			})
+			s.powerOff(first, second)
+			restore()
+			s.start(stale)
+			s.write(100)
+			s.start(second)
+			s.start(first)
+			s.eventually("the alarm", func() bool {
+				return strings.Contains(strings.Join(s.status().Alarms(), "\n"), "both may have acknowledged writes")
+			})
+
+			winner, loser, rows := second, stale, 20
+			if keep == "stale" {
+				winner, loser, rows = stale, second, 4
+			}
+			s.eventually("a forced failover", func() bool {
+				plan, err := s.admin.Plan(s.ctx, ha.Order{Kind: ha.OrderFailover, To: winner, Force: true})
+				return err == nil && plan.Refused == ""
+			})
+			s.command(winner, "failover", "--force", string(winner), "--yes")
+			s.primary(loser, 2)
+			s.healed(100)
+			s.hasRows(rows)
+			if saved, _ := filepath.Glob(filepath.Join(s.members[loser].data+".run", "saved-wal", "*", "0*[0-9A-F]")); len(saved) == 0 {
+				t.Errorf("%s has saved no WAL", loser)
+			}
+			s.command(winner, "switchover", string(loser), "--yes")
+			s.hasRows(rows)
+		})
 	}
 }

@@ -1,0 +1,50 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+// A primary that was chosen on a snapshot of the store repeats a term, and with it the number of a
+// timeline. A standby that streams from the other side of such a [Fork] overwrites its own WAL and
+// applies records that do not belong to its data. So members rejoin first, which compares the
+// histories and saves what the primary lacks.
+
+// sharesPromotion reports whether two terms are on a timeline that one promotion began.
+func (r *Reign) sharesPromotion(other *Reign) bool {
+	rivals := r.Promoted && other.Promoted && r.Holder != other.Holder
+	return r.Timeline == other.Timeline && r.Start == other.Start && !rivals
+}
+
+// mayHaveLostFork reports whether this member's WAL may be on a timeline that both sides of a
+// resolved fork have used, and it does not follow the primary yet.
+func (d *decider) mayHaveLostFork() bool {
+	c, o, rec := d.c, &d.in.View.Obs, &d.c.Recovery
+	if rec.Fork.Primary == "" || c.recovering() || !c.numbered() {
+		return false
+	}
+	if c.Reign.Holder == d.in.Self.Name || o.Upstream == c.Reign.Holder {
+		return false
+	}
+	if rejoined := o.Upstream != "" && d.m.Hold.Basis >= int64(c.RecoveryRev); rejoined || o.Streaming {
+		return false // a cascade standby
+	}
+	resolved := c.Identity.Timeline + uint32(max(rec.Settled, rec.Term+1))
+	return o.Data == DataPresent && o.Timeline < resolved
+}
+
+// rejoinAfterFork replaces the trigger of such a standby once there is a primary to rejoin.
+func (d *decider) rejoinAfterFork(t Trigger) Trigger {
+	if t != TriggerSteady || d.m.State != StateStandby || !d.mayHaveLostFork() {
+		return t
+	}
+	promoted := d.c.GrantRev != 0 && d.c.Reign.Promoted
+	if promoted && d.fresh() && !d.handsOff() {
+		return TriggerDiverged
+	}
+	return t
+}
+
+// copiesAfterFork reports whether only a new copy is safe, because the histories are alike.
+func (d *decider) copiesAfterFork() bool {
+	f := &d.c.Recovery.Fork
+	return f.SameStart && d.in.View.Obs.Timeline == f.Timeline && d.mayHaveLostFork()
+}

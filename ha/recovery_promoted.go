@@ -1,0 +1,77 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import "fmt"
+
+// The configuration of a promoted standby cluster often still names its source. When the store is
+// empty and no saved records refill it, that configuration would make it a standby cluster again,
+// and the rewind would discard all that it wrote since the promotion. So a member with such data
+// is fenced until an operator decides.
+
+// followsByConfig reports whether a member's configuration, and no operator's request, made this
+// a standby cluster.
+func (c *Cluster) followsByConfig() bool {
+	f := &c.Following
+	return c.FollowingRev != 0 && !f.held() && f.End == 0 && f.By == string(c.Identity.By)
+}
+
+// hasPromotedData reports whether this member's data may have writes of its own, which following
+// the configured source would discard. Every promotion begins a timeline, so a copy of the
+// source's primary on the source's timeline has none.
+func (d *decider) hasPromotedData() bool {
+	c, o, source := d.c, &d.in.View.Obs, &d.m.Source
+	if d.set.Arbitration != ArbitrationGrant || !d.m.Loaded || o.Data != DataPresent {
+		return false
+	}
+	if o.Unserved || o.Untaken {
+		return false
+	}
+	saved := d.saved()
+	if saved != nil && saved.Identity.SystemID != o.SystemID {
+		saved = nil
+	}
+	if c.Identity.SystemID != "" {
+		followed := d.m.Saved.Mark != 0 || (saved != nil && saved.FollowingRev != 0)
+		ownTimeline := o.SystemID == c.Identity.SystemID && o.Role == RolePrimary && o.Timeline != c.Identity.Timeline
+		return c.followsByConfig() && ownTimeline && !followed && !d.replacesForeign()
+	}
+	switch {
+	case d.in.Self.Source == nil, saved != nil:
+		return false
+	case d.m.State == StateStarting && source.Far.Address == "":
+		return false // no standby cluster is created before the source answers
+	case o.Role == RolePrimary:
+		return o.Timeline != source.Far.Timeline
+	}
+	return source.Best.Writable && o.SystemID == source.Best.SystemID && o.Timeline > source.Best.Timeline
+}
+
+// fencePromotedData replaces a trigger that would let such data follow the source.
+func (d *decider) fencePromotedData(t Trigger) Trigger {
+	if t == TriggerClosing || t == TriggerShadow || !d.hasPromotedData() {
+		return t
+	}
+	switch state := d.m.State; {
+	case state == StateFenced:
+		return TriggerSteady
+	case (state == StateStarting || state == StateStandby) && !d.mayWrite():
+		return TriggerForeign
+	}
+	return t
+}
+
+// promotedDataAlarm explains why such a member is fenced. It is empty for any other.
+func (d *decider) promotedDataAlarm() string {
+	if d.m.State != StateFenced || !d.hasPromotedData() {
+		return ""
+	}
+	source := &d.c.Following.Source
+	if d.c.FollowingRev == 0 {
+		source = d.in.Self.Source
+	}
+	return fmt.Sprintf("%[1]s has the data of a promoted cluster, and standbyOf would make it follow %[2]s and discard its writes. "+
+		`To keep them: stop all managers, remove standbyOf from the member files, run "gausskit forget %[3]s", and start the former primary first. `+
+		"To follow %[2]s: move the data directory of %[1]s away", d.in.Self.Name, source.Cluster, d.in.Self.Cluster)
+}
