@@ -6,52 +6,52 @@ package ha
 // ActionKind is the kind of an [Action].
 type ActionKind uint8
 
-// The kinds of actions. The first group asks the store, the second the engine, the
-// last the program's own parts.
+// The kinds of actions. Each one calls the store, the engine, or a component that the program
+// supplies.
 const (
 	ActNone        ActionKind = iota
-	ActLease                  // make a lease for this manager's session
+	ActLease                  // create a lease for this manager's session
 	ActRenew                  // renew the session's lease
-	ActRevoke                 // end the session's lease
+	ActRevoke                 // revoke the session's lease
 	ActLoad                   // read the cluster's records, linearizably
-	ActConfirm                // the same, as the last look at the grant before a promotion (R3)
+	ActConfirm                // the same, as the last check of the grant before a promotion (R3)
 	ActOpenSession            // bind this member's name to the lease
-	ActIdentify               // claim, or state, which database this cluster is
+	ActIdentify               // claim the right to create the cluster's database, or record its identity
 	ActAcquire                // take the free grant, or one's own after a restart, with the next term
-	ActRelease                // give the grant back
+	ActRelease                // release the grant
 	ActReign                  // record that the promotion is done, and where the WAL forked
 	ActSyncRules              // record which synchronous sets an election must honour
 	ActPublish                // publish this member's status
-	ActAnswer                 // answer a request that will not be carried out
-	ActObserve                // ask the engine what is
-	ActInit                   // make a new database
+	ActAnswer                 // answer a request that will not be executed
+	ActObserve                // query the engine for the server's state
+	ActInit                   // create a database
 	ActStart                  // start the server
 	ActStop                   // stop the server
 	ActPromote                // make the standby the primary
 	ActFollow                 // change the standby's upstream
-	ActDetach                 // let the standby follow nobody
+	ActDetach                 // disconnect the standby from its upstream
 	ActRejoin                 // make the data a standby of the primary
-	ActSetSync                // change the synchronous set in force
+	ActSetSync                // change the active synchronous set
 	ActCheckpoint             // shorten the stop that comes next, or give an idle group something to confirm
-	ActHook                   // ask the user's hook
-	ActPause                  // automation pauses itself
+	ActHook                   // call the user's hook
+	ActPause                  // pause the cluster automatically
 	ActExpire                 // end a pause or a downtime whose time has passed
-	ActDue                    // make a request of a scheduled switchover whose time has come
-	ActFence                  // let the user's device make sure of the old primary
+	ActDue                    // turn a scheduled switchover that is due into a request
+	ActFence                  // fence the old primary with the user's Fencer
 	ActArm                    // arm the watchdog
 	ActFeed                   // feed it
 	ActDisarm                 // disarm it
-	ActAsk                    // ask the primary's server for a sign of life
+	ActAsk                    // ping the primary's server
 	ActShadow                 // record what this manager would do
-	ActMinority               // record how far the way out of a lost majority is
+	ActMinority               // record the progress of the recovery from a lost majority
 	ActRunMode                // set the run mode of this member's node in its group
-	ActResources              // record who shares the storage, and who has the lock of the primary
-	ActKick                   // take another host's right to write to the storage
+	ActResources              // record the members of the shared storage and the owner of the primary lock
+	ActKick                   // revoke another host's write access to the storage
 	ActNodes                  // record a change of the group's nodes
-	ActRegroup                // ask the group for it
-	ActSeek                   // look at the servers of the cluster that this one follows
+	ActRegroup                // request that change from the group
+	ActSeek                   // query the servers of the cluster that this one follows
 	ActPledge                 // ask the other members not to become primary for a while
-	ActCheck                  // find out whether the server would start again
+	ActCheck                  // check whether the server would start again
 	numActions
 )
 
@@ -63,22 +63,21 @@ var actionNames = [numActions]string{ // read-only
 	"minority", "run mode", "resources", "kick", "nodes", "regroup", "seek source", "ask for pledges", "check restart",
 }
 
-// String gives the kind in lower case.
+// String returns the kind in lower case.
 func (k ActionKind) String() string { return nameOf(k, actionNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k ActionKind) MarshalText() ([]byte, error) { return marshalName(k, actionNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *ActionKind) UnmarshalText(text []byte) error { return unmarshalName(k, actionNames[:], text) }
 
-// Lane is one of the workers of a manager. Each carries out one action at a time.
+// Lane is one of a manager's workers. Each executes one action at a time.
 type Lane uint8
 
-// The lanes. Renewals have one of their own so that no other request can
-// delay them, so has the stop, which must get past an engine that is busy, and
-// so has the watchdog, which must be fed while anything else hangs. So have
-// questions to the primary's server and to other managers, which may hang themselves.
+// The lanes. Renewals have their own so that no other request can delay them. A stop must get past
+// a busy engine, and the watchdog must be fed while anything else hangs. Requests to the primary's
+// server and to other managers are separate because they may hang themselves.
 const (
 	LaneRenew Lane = iota
 	LaneStore
@@ -104,10 +103,10 @@ var lanes = [numActions]Lane{ // read-only
 	ActAsk: LaneAsk, ActSeek: LaneAsk, ActPledge: LaneAsk,
 }
 
-// Lane returns the worker that carries out actions of this kind.
+// Lane returns the lane that executes actions of this kind.
 func (k ActionKind) Lane() Lane { return lanes[k] }
 
-// HookPhase says before what a [Hook] is asked.
+// HookPhase is the operation before which a [Hook] is called.
 type HookPhase uint8
 
 // The phases that a hook can veto.
@@ -119,11 +118,11 @@ const (
 
 var hookNames = [...]string{"none", "promote", "switchover"} // read-only
 
-// String gives the phase in lower case.
+// String returns the phase in lower case.
 func (h HookPhase) String() string { return nameOf(h, hookNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (h HookPhase) MarshalText() ([]byte, error) { return marshalName(h, hookNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (h *HookPhase) UnmarshalText(text []byte) error { return unmarshalName(h, hookNames[:], text) }

@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Admin shows the status of a cluster and gives it orders. It needs the store only:
-// orders are written there, and the managers carry them out. It holds no state, so a
-// program may make any number of them.
+// Admin reports the status of a cluster and submits operator requests (orders). It needs only the
+// store: it writes each request there, and the managers execute it. An Admin is stateless, so a
+// program may create any number of them.
 type Admin struct {
 	store   dcs.Store
 	cluster string
@@ -26,42 +26,42 @@ type Admin struct {
 	keys    Keys
 }
 
-// NewAdmin returns the admin of a cluster. The actor is written into each
-// record that an order leaves: a person's or a program's name.
+// NewAdmin returns an Admin for a cluster. The actor, the name of a person or program, is stored in
+// each record that a request writes.
 func NewAdmin(store dcs.Store, cluster, actor string) *Admin {
 	return &Admin{store: store, cluster: cluster, actor: actor, keys: KeysOf(cluster)}
 }
 
-// Cluster is the name of the admin's cluster.
+// Cluster returns the name of the cluster.
 func (a *Admin) Cluster() string { return a.cluster }
 
-// As returns the admin of the same cluster whose orders are somebody else's.
+// As returns an Admin for the same cluster with a different actor.
 func (a *Admin) As(actor string) *Admin { return NewAdmin(a.store, a.cluster, actor) }
 
 var (
-	// ErrRefused: the order was not carried out, and nothing was changed. See [RefusedError].
+	// ErrRefused means that the request was rejected and nothing changed. See [RefusedError].
 	ErrRefused = errors.New("ha: refused")
-	// ErrFailed: the order was begun and did not succeed. See [RefusedError].
+	// ErrFailed means that the request was started but did not succeed. See [RefusedError].
 	ErrFailed = errors.New("ha: failed")
-	// ErrOtherWrites: the order was refused because a server of the other of two clusters
-	// accepts writes. Such an error matches ErrRefused, too.
+	// ErrOtherWrites means that the request was rejected because a server of the other cluster
+	// accepts writes. Such an error also matches ErrRefused.
 	ErrOtherWrites = errors.New("ha: the other cluster accepts writes")
 )
 
-// RefusedError says why an order was not carried out.
+// RefusedError explains why a request was rejected or failed.
 type RefusedError struct {
 	Order    OrderKind
 	Why      string
-	Failed   bool      // it was begun
-	Doubt    bool      // it may have happened, or may still happen
-	Verdicts []Verdict // one reason for each member that was considered, if any was
-	// Obstacles are all that is in the way of a take-over.
+	Failed   bool      // the request was started
+	Doubt    bool      // the request may have taken effect, or still may
+	Verdicts []Verdict // one verdict for each member that was considered
+	// Obstacles lists everything that blocks a take-over.
 	Obstacles []Obstacle
 	// OtherWrites is Answer.OtherWrites, for ErrOtherWrites.
 	OtherWrites bool
 }
 
-// Error names the order and the reason.
+// Error returns the kind of request and the reason.
 func (e *RefusedError) Error() string {
 	switch {
 	case e.Doubt:
@@ -72,10 +72,10 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("ha: %s refused: %s", e.Order, e.Why)
 }
 
-// Uncertain gives Doubt, for [Uncertain].
+// Uncertain returns Doubt. See [Uncertain].
 func (e *RefusedError) Uncertain() bool { return e.Doubt }
 
-// Unwrap gives ErrRefused or ErrFailed.
+// Unwrap returns ErrRefused or ErrFailed.
 func (e *RefusedError) Unwrap() error {
 	if e.Failed {
 		return ErrFailed
@@ -86,61 +86,61 @@ func (e *RefusedError) Unwrap() error {
 // Is matches ErrOtherWrites.
 func (e *RefusedError) Is(target error) bool { return e.OtherWrites && target == ErrOtherWrites }
 
-// ClusterStatus is the whole cluster as its records show it.
+// ClusterStatus is the status of a cluster according to its records in the store.
 type ClusterStatus struct {
 	Cluster  string       `json:"cluster"`
 	Revision dcs.Revision `json:"revision"`
 	Primary  MemberID     `json:"primary,omitempty"` // holder of the grant
-	Term     Term         `json:"term"`              // newest
-	Writable bool         `json:"writable"`          // the holder says that its server accepts writes
+	Term     Term         `json:"term"`              // latest term
+	Writable bool         `json:"writable"`          // the holder reports that its server accepts writes
 	Reign    Reign        `json:"reign"`
 	Rules    []SyncRule   `json:"rules,omitempty"` // synchronous sets that an election must honour
-	// Degraded says that the primary's writes are confirmed by fewer standbys
-	// than the settings ask for; nil when they are not. See [Durability].Degrade.
+	// Degraded is set while fewer standbys confirm the primary's writes than the settings require.
+	// See [Durability].Degrade.
 	Degraded *Degradation `json:"degraded,omitempty"`
 	Pause    *Pause       `json:"pause,omitempty"`
-	Request  *Request     `json:"request,omitempty"` // under way
-	// Scheduled is a switchover that waits for its time.
+	Request  *Request     `json:"request,omitempty"` // in progress
+	// Scheduled is the scheduled switchover, if any.
 	Scheduled *Request `json:"scheduled,omitempty"`
-	// Failovers are the newest, oldest first; see Settings.FailoverLimit.
+	// Failovers lists recent failovers, oldest first. See Settings.FailoverLimit.
 	Failovers []Failover `json:"failovers,omitempty"`
-	// NeedsApproval: an automatic failover waits for Admin.Approve.
+	// NeedsApproval is true while an automatic failover is waiting for Admin.Approve.
 	NeedsApproval bool           `json:"needsApproval,omitempty"`
 	Settings      Settings       `json:"settings"` // defaults filled in
 	Bound         Bound          `json:"bound"`
 	Members       []MemberReport `json:"members"`
-	// SystemID names the cluster's database; empty before there is one.
+	// SystemID identifies the cluster's database. It is empty until one exists.
 	SystemID string `json:"systemId,omitempty"`
-	// Missing is set when no member that lives has that database.
+	// Missing is set when no running member has that database.
 	Missing *MissingData `json:"missing,omitempty"`
-	// Shadow is what managers in shadow mode have seen, before a take-over or now;
-	// nil when there were none. Primary and Writable are those of the records:
-	// while the managers look only, look here.
+	// Shadow is what managers in shadow mode have observed, now or before a take-over, or nil if
+	// there were none. Use it instead of Primary and Writable during shadow mode, because those
+	// fields reflect only the cluster's own records.
 	Shadow *ShadowReport `json:"shadow,omitempty"`
-	// Group is what the database's group has elected, with ArbitrationDCF; else nil.
+	// Group is the state of the DCF group. It is nil except with ArbitrationDCF.
 	Group *GroupReport `json:"group,omitempty"`
-	// Source is the cluster that this one follows, as its standby cluster; else
-	// nil. Primary is the main standby then.
+	// Source is the cluster that this standby cluster follows, or nil. When it is set, Primary is
+	// the main standby.
 	Source *SourceReport `json:"source,omitempty"`
-	// ByPledges says that the primary's lease has run out, and that it goes on because
-	// all other members have pledged not to become primary; see Settings.FailSafe. Only
-	// managers know ([Node.Cluster]): the store does not.
+	// ByPledges is true if the primary's lease has expired and it keeps running because all other
+	// members have pledged not to become primary; see Settings.FailSafe. Only managers know this
+	// ([Node.Cluster]); it is not in the store.
 	ByPledges bool `json:"byPledges,omitempty"`
-	// NotFailSafe is why the primary could not go on like that, although the settings ask
-	// for it.
+	// NotFailSafe explains why the primary could not keep running on pledges, although the settings
+	// enable it.
 	NotFailSafe string `json:"notFailSafe,omitempty"`
-	// Partner is the cluster that could take the place of this one; nil for none on
-	// record, and in a standby cluster.
+	// Partner is the cluster that could replace this one. It is nil if none is recorded, and in a
+	// standby cluster.
 	Partner *PartnerReport `json:"partner,omitempty"`
 	// Warnings come from the reader of the records and not from a member, for example
 	// that the store is full. They are listed among the alarms.
 	Warnings Warnings `json:"warnings,omitzero"`
 }
 
-// Degradation is how far a cluster's durability is below what its settings ask.
+// Degradation describes how far a cluster's durability is below its settings.
 type Degradation struct {
 	K     int       `json:"k"`     // standbys that confirm a write; 0 is asynchronous
-	Want  int       `json:"want"`  // what the settings ask for
+	Want  int       `json:"want"`  // number that the settings require
 	Since time.Time `json:"since"` // by the primary's clock
 }
 
@@ -148,24 +148,26 @@ type Degradation struct {
 type MemberReport struct {
 	Name  MemberID `json:"name"`
 	Alive bool     `json:"alive"` // its manager is running
-	// Status is what its manager says. When none lives it has what the member is and how
-	// far its data went, in state stopped: what its server does nobody tells then.
+	// Status is the status that its manager reports. If the manager is not running, the state is
+	// stopped and only the member's description and last WAL position remain; the current state of
+	// its server is unknown.
 	Status MemberStatus `json:"status"`
-	Lag    Bytes        `json:"lag"` // behind the primary's last word
+	Lag    Bytes        `json:"lag"` // behind the primary's last reported position
 	// LagTime is Status.LagTime.
 	LagTime Duration `json:"lagTime,omitempty"`
-	// Guard says whether a watchdog, as package ha/guard has it, ends the member's
-	// server when its manager cannot: [GuardArmed], or [GuardOff] while it need not.
-	// Absent when the member has none.
+	// Guard is the state of the watchdog that stops the member's server if its manager cannot (see
+	// package ha/guard): [GuardArmed], or [GuardOff] while it is not needed. It is omitted if the
+	// member has no watchdog.
 	Guard GuardState `json:"guard,omitempty"`
-	// Role is unknown when the manager is not running. Else it is Status.Role, but for a standby whose upstream is a standby itself:
-	// that is a cascade standby, which no server knows of itself.
+	// Role is unknown if the manager is not running. Otherwise it is Status.Role, except that a
+	// standby whose upstream is another standby is reported as a cascade standby, which the server
+	// itself cannot determine.
 	Role Role `json:"role"`
-	// Against is what keeps a member from taking over from the primary at this
-	// moment; 0 for nothing, and where the database elects.
+	// Against is the reason why the member could not replace the primary now. It is 0 if there is
+	// none, and in modes where the database elects its primary.
 	Against Reason       `json:"against,omitempty"`
-	Order   *MemberOrder `json:"order,omitempty"` // under way
-	// Downtime is set while somebody works on the member.
+	Order   *MemberOrder `json:"order,omitempty"` // in progress
+	// Downtime is set while the member is under maintenance.
 	Downtime *Downtime `json:"downtime,omitempty"`
 	// Former marks a member that was primary in an earlier term and is not a standby yet.
 	// It cannot commit, and its Role is unknown.
@@ -187,7 +189,7 @@ func (a *Admin) load(ctx context.Context) (*Cluster, error) {
 	return a.keys.Decode(s)
 }
 
-// Status reads the cluster's records.
+// Status reads the cluster's status from the store.
 func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 	c, err := a.load(ctx)
 	if err != nil {
@@ -197,7 +199,7 @@ func (a *Admin) Status(ctx context.Context) (ClusterStatus, error) {
 	return StatusOf(a.cluster, c).withSilent(a.silentMembers(ctx, c)).withWarnings(spaceWarnings(space)), nil
 }
 
-// StatusOf is what the records of a cluster say, for people and programs. It is pure.
+// StatusOf derives a cluster's status from its records. It is pure.
 func StatusOf(name string, c *Cluster) ClusterStatus {
 	s := ClusterStatus{
 		Cluster: name, Revision: c.Revision, Primary: c.Grant.Holder, Term: c.Reign.Term,
@@ -232,8 +234,8 @@ func StatusOf(name string, c *Cluster) ClusterStatus {
 	return s
 }
 
-// Settings are the cluster's settings as they were given: what is left out has its
-// default. [ClusterStatus].Settings has them filled in.
+// Settings returns the cluster's settings as stored, without defaults. [ClusterStatus].Settings has
+// the defaults filled in.
 func (a *Admin) Settings(ctx context.Context) (Settings, error) {
 	c, err := a.load(ctx)
 	if err != nil {
@@ -242,10 +244,9 @@ func (a *Admin) Settings(ctx context.Context) (Settings, error) {
 	return c.Settings, nil
 }
 
-// Watch delivers the cluster's status, first as it is and then after changes,
-// until ctx ends; then the channel is closed. A slow receiver misses statuses
-// in between, never the last one. While the store cannot be reached nothing
-// is delivered.
+// Watch sends the cluster's current status, and a new one after each change. The channel is closed
+// when ctx is done. A slow receiver misses intermediate statuses, but never the latest. Nothing is
+// sent while the store is unreachable.
 func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 	out := make(chan ClusterStatus, 1)
 	go func() {
@@ -253,7 +254,7 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 		for s := range a.snapshots(ctx) {
 			c, err := a.keys.Decode(s)
 			if err != nil {
-				continue // the managers complain about it
+				continue // the managers report the error
 			}
 			select {
 			case <-out:
@@ -265,8 +266,8 @@ func (a *Admin) Watch(ctx context.Context) <-chan ClusterStatus {
 	return a.withStoreWarnings(ctx, a.watchSilence(ctx, out))
 }
 
-// snapshots are the records as they are and after each change, until ctx ends; also when the
-// store was restored from a backup, which ends its watches.
+// snapshots yields the current records, and again after each change, until ctx is done. It restarts
+// the watch if the store was restored from a backup.
 func (a *Admin) snapshots(ctx context.Context) iter.Seq[dcs.Snapshot] {
 	return func(yield func(dcs.Snapshot) bool) {
 		watch := func() (again bool) {
@@ -287,8 +288,8 @@ func (a *Admin) snapshots(ctx context.Context) iter.Seq[dcs.Snapshot] {
 	}
 }
 
-// AwaitPrimary waits until the cluster has a primary that says it is writable,
-// or ctx ends. The error then quotes what [ClusterStatus.Alarms] said last.
+// AwaitPrimary waits until the cluster has a primary that reports itself writable. If ctx is done
+// first, the error includes the latest [ClusterStatus.Alarms].
 func (a *Admin) AwaitPrimary(ctx context.Context) (ClusterStatus, error) {
 	watch, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -304,7 +305,7 @@ func (a *Admin) AwaitPrimary(ctx context.Context) (ClusterStatus, error) {
 	return ClusterStatus{}, fmt.Errorf("ha: wait for a primary of %s%s: %w", a.cluster, last, context.Cause(ctx))
 }
 
-// Plan works out what an order would do now, without doing it.
+// Plan returns what a request would do now, without executing it.
 func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 	if o.Kind == OrderForget {
 		s, err := a.leftovers(ctx)
@@ -322,14 +323,13 @@ func (a *Admin) Plan(ctx context.Context, o Order) (Plan, error) {
 	return p, nil
 }
 
-// Apply carries out a plan and waits until that is done, or ctx ends. When
-// ctx ends first the order may still be carried out; the error then says so
-// ([Uncertain]), and an answer with an ID says that the order is on record:
-// [Admin.AwaitAnswer] waits for what comes of it.
+// Apply executes a plan and waits until it has finished or ctx is done. If ctx is done first, the
+// request may still be executed, and the error is [Uncertain]. If the answer has an ID, the request
+// was stored, and [Admin.AwaitAnswer] can wait for its result.
 //
-// Errors: [ErrPlanStale] when the cluster has changed since the plan was made,
-// a [*RefusedError] when the plan or the managers refuse, or when it failed, and
-// the store's errors.
+// Apply returns [ErrPlanStale] if the cluster has changed since the plan was created, a
+// [*RefusedError] if the plan or the managers reject the request or if it fails, or an error from
+// the store.
 func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	p.checkTime(time.Now())
 	if p.Refused != "" {
@@ -420,7 +420,7 @@ func (p *Plan) checkGoal(c *Cluster, ans Answer) Answer {
 	return ans
 }
 
-// waitFor returns the first records for which done holds, and nil when ctx ends before.
+// waitFor returns the first records that satisfy done, or nil if ctx is done first.
 func (a *Admin) waitFor(ctx context.Context, done func(*Cluster) bool) (*Cluster, error) {
 	for s := range a.snapshots(ctx) {
 		c, err := a.keys.Decode(s)
@@ -431,15 +431,15 @@ func (a *Admin) waitFor(ctx context.Context, done func(*Cluster) bool) (*Cluster
 	return nil, nil
 }
 
-// replans is how often an order is planned anew when the cluster changes
-// between plan and apply. Whoever has not seen the plan does not insist on it.
+// replans is the maximum number of attempts when the cluster changes between planning and applying.
+// Replanning is safe because the caller has not seen the plan.
 const replans = 20
 
 func (a *Admin) do(ctx context.Context, o Order) (Answer, error) {
 	return a.replan(ctx, func(*Cluster) Order { return o })
 }
 
-// replan plans and applies what order says of the newest records.
+// replan builds a request from the latest records, then plans and applies it.
 func (a *Admin) replan(ctx context.Context, order func(*Cluster) Order) (Answer, error) {
 	for try := 1; ; try++ {
 		c, err := a.load(ctx)
@@ -453,36 +453,35 @@ func (a *Admin) replan(ctx context.Context, order func(*Cluster) Order) (Answer,
 	}
 }
 
-// Switchover makes another member the primary without losing anything, and
-// returns when it is. Empty for the best one. It is Plan and Apply in one.
+// Switchover makes another member the primary without data loss, and waits for the result. If to is
+// empty, the best candidate is chosen. It combines Plan and Apply.
 func (a *Admin) Switchover(ctx context.Context, to MemberID) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderSwitchover, To: to})
 }
 
-// Failover makes another member the primary without the old one's help.
-// Empty for the best one. With asynchronous replication acknowledged writes
-// may be lost; the plan of the same order says how many at least.
+// Failover makes another member the primary without the old primary's cooperation. If to is empty,
+// the best candidate is chosen. With asynchronous replication, acknowledged writes may be lost; the
+// plan for the same request gives a lower bound.
 func (a *Admin) Failover(ctx context.Context, to MemberID) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderFailover, To: to})
 }
 
-// Pause stops all automatic changes of roles until Resume.
+// Pause suspends all automatic role changes until Resume is called.
 func (a *Admin) Pause(ctx context.Context, reason string) error {
 	_, err := a.do(ctx, Order{Kind: OrderPause, Reason: reason})
 	return err
 }
 
-// Resume allows automatic changes of roles again.
+// Resume enables automatic role changes again.
 func (a *Admin) Resume(ctx context.Context) error {
 	_, err := a.do(ctx, Order{Kind: OrderResume})
 	return err
 }
 
-// SetConfig changes the cluster's settings: edit gets the ones in force,
-// without defaults filled in, and changes them. All violations of the result
-// are in the error. Managers take new limits at once; a new TTL counts from a
-// manager's next session. When somebody else changes something meanwhile, edit is
-// called again with what is in force then.
+// SetConfig changes the cluster's settings. It calls edit with the current settings, without
+// defaults. If the result is invalid, the error lists all violations. Managers apply new limits
+// immediately, and a new TTL from their next session. After a concurrent change, edit is called
+// again with the new settings.
 func (a *Admin) SetConfig(ctx context.Context, edit func(*Settings)) error {
 	_, err := a.replan(ctx, func(c *Cluster) Order {
 		next := c.Settings

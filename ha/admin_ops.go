@@ -9,116 +9,112 @@ import (
 	"time"
 )
 
-// PauseUntil stops all automatic changes of roles until Resume or the time,
-// whichever comes first. At that time any manager ends the pause, by its own wall
-// clock; one that is wrong ends it early or late.
+// PauseUntil suspends all automatic role changes until Resume is called or the given time is
+// reached. Any manager may end the pause, by its own wall clock, so a wrong clock ends it early or
+// late.
 func (a *Admin) PauseUntil(ctx context.Context, reason string, until time.Time) error {
 	_, err := a.do(ctx, Order{Kind: OrderPause, Reason: reason, Until: until})
 	return err
 }
 
-// ScheduleSwitchover lets the primary carry out a switchover at a time, not
-// before it and at most [ScheduleGrace] late, and returns as soon as that is on
-// record; wait for what comes of it with [Admin.AwaitAnswer]. A cluster has at
-// most one scheduled switchover. It is judged when its time has come, and
-// refused with its reasons when it cannot be lossless then, or when the cluster
-// is paused. One with a target survives a change of primary; one without is
-// void when another member has become primary. Other orders do not wait for it.
+// ScheduleSwitchover schedules a switchover, which starts no earlier than at and at most
+// [ScheduleGrace] later. It returns once the request is stored; use [Admin.AwaitAnswer] to wait for
+// the result.
+//
+// A cluster has at most one scheduled switchover. It is validated when it is due, and rejected with
+// the reasons if it would lose data or the cluster is paused. A switchover with a target survives a
+// change of primary; one without a target is dropped if another member has become primary. It does
+// not block other requests.
 func (a *Admin) ScheduleSwitchover(ctx context.Context, to MemberID, at time.Time) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderSwitchover, To: to, At: at})
 }
 
-// Cancel cancels the scheduled switchover. One whose time has come cannot be
-// cancelled.
+// Cancel cancels the scheduled switchover, unless it is already due.
 func (a *Admin) Cancel(ctx context.Context) error {
 	_, err := a.do(ctx, Order{Kind: OrderCancel})
 	return err
 }
 
-// AwaitAnswer waits until the request of an ID has its answer, or ctx ends. The
-// store keeps the answers of the newest 32 (keptAnswers).
+// AwaitAnswer waits until the request with the given ID is answered or ctx is done. The store keeps
+// the latest 32 answers (keptAnswers).
 func (a *Admin) AwaitAnswer(ctx context.Context, id string) (Answer, error) {
 	return a.await(ctx, Plan{Order: Order{Kind: OrderSwitchover}}, id)
 }
 
-// Approve approves the automatic failover that waits for it (see Settings.Approve). It
-// counts for the next term only. [Admin.Plan] of an
-// OrderApprove shows the election first.
+// Approve approves a pending automatic failover (see Settings.Approve). The approval is valid only
+// for the next term. To preview the election, call [Admin.Plan] with OrderApprove.
 func (a *Admin) Approve(ctx context.Context) error {
 	_, err := a.do(ctx, Order{Kind: OrderApprove})
 	return err
 }
 
-// BeginDowntime says that somebody works on a member, until EndDowntime or the
-// time; the zero time is never. Meanwhile it is not promoted, its server is not
-// started or rejoined by its manager, it does not count for the synchronous set,
-// and its problems are no alarms. The owner is this admin's actor.
+// BeginDowntime puts a member into maintenance until EndDowntime is called or the given time is
+// reached; the zero time means no limit. During a downtime the member is not promoted, its manager
+// does not start or rejoin its server, it is left out of the synchronous set, and its problems
+// raise no alarms. The Admin's actor is recorded as the owner.
 func (a *Admin) BeginDowntime(ctx context.Context, m MemberID, reason string, until time.Time) error {
 	_, err := a.do(ctx, Order{Kind: OrderDowntime, Member: m, Reason: reason, Until: until})
 	return err
 }
 
-// EndDowntime puts a member into service again.
+// EndDowntime returns a member to service.
 func (a *Admin) EndDowntime(ctx context.Context, m MemberID) error {
 	_, err := a.do(ctx, Order{Kind: OrderEndDowntime, Member: m})
 	return err
 }
 
-// Remove forgets a member that never returns. It is refused while the member's manager
-// is running. It is also refused, unless force is set, while the
-// synchronous rules count on the member, or when it was the last primary and
-// nobody has taken over; [Admin.Plan] of an OrderRemove names the risk.
+// Remove deletes the records of a member that is permanently gone. It is rejected while the
+// member's manager is running. Unless force is set, it is also rejected while the synchronous rules
+// include the member, or if it was the last primary and has not been replaced. [Admin.Plan] with
+// OrderRemove describes the risk.
 func (a *Admin) Remove(ctx context.Context, m MemberID, force bool) error {
 	_, err := a.do(ctx, Order{Kind: OrderRemove, Member: m, Force: force})
 	return err
 }
 
-// RunModeSpec says who is to decide in a DCF group: its majority, or one survivor.
+// RunModeSpec selects whether a DCF group runs on its majority or on a single survivor.
 type RunModeSpec struct {
 	Mode RunMode
-	// Survivor is, for RunMinority, the member that is to decide alone; empty for
-	// the one with the most WAL of those that live.
+	// Survivor is, for RunMinority, the member that will run alone. If it is empty, the running
+	// member with the most WAL is chosen.
 	Survivor MemberID
-	// Stopped names members without a living manager of which you know that their
-	// servers do not run: nobody else can see that. If one runs all the same and
-	// clients reach it, two servers acknowledge writes. A node of the group that
-	// is no member is named by any name of your own.
+	// Stopped lists members without a running manager whose servers you know to be stopped. The
+	// managers cannot verify this. If such a server is running and clients can reach it, two
+	// servers acknowledge writes. Use any name for a node of the group that is not a member.
 	Stopped []MemberID
-	// Force lets a survivor have less WAL than another member that lives, be in
-	// downtime or tagged never to be promoted, or take the place of another that
-	// decides alone; what only the others have is lost.
+	// Force accepts a survivor that has less WAL than another running member, is in downtime, is
+	// tagged never to be promoted, or replaces another member that runs alone. WAL that only the
+	// other members have is lost.
 	Force  bool
 	Reason string
 }
 
-// SetRunMode is the way out of a lost majority, and back, in a cluster with
+// SetRunMode recovers from a lost majority, or returns to normal mode, in a cluster with
 // [ArbitrationDCF].
 //
-// With RunMinority one survivor is recorded as the only one that may decide
-// alone; all other managers stop their servers and say so; when all are known to
-// be stopped the survivor is set to minority mode. It returns when the survivor
-// accepts writes. From then on the managers go on by themselves: the others are
-// copied from the survivor one at a time, and as soon as a majority has all WAL
-// the survivor is set to normal mode. A pause keeps it where it is. Each step is
-// on record, so managers that are started anew go on.
+// With RunMinority, one survivor is recorded as the only member that may run alone. All other
+// managers stop their servers and confirm it, and the survivor is then switched to minority mode.
+// SetRunMode returns when the survivor accepts writes. The managers continue automatically: they
+// copy the other members from the survivor one at a time, and switch it to normal mode once a
+// majority has all WAL. A pause suspends this process. Each step is stored, so restarted managers
+// resume it.
 //
-// RunNormal cancels such an order as long as the survivor's server was told nothing;
-// after that it waits until the majority decides again.
+// RunNormal cancels such a request if the survivor's server has not been reconfigured yet.
+// Otherwise it waits until the group is in normal mode again.
 //
-// The plan of the same order (an [Order] with OrderRunMode) shows all that
-// before, with the verdict on what is lost. Errors: a [*RefusedError] with all
-// that is in the way as Obstacles, the member that decides alone already among
-// them (ObstacleHolder).
+// The plan for the same request (an [Order] with OrderRunMode) previews these steps and the data
+// loss. A rejection is a [*RefusedError] whose Obstacles list everything that blocks the request,
+// including a member that already runs alone (ObstacleHolder).
 func (a *Admin) SetRunMode(ctx context.Context, spec RunModeSpec) (Answer, error) {
 	return a.do(ctx, spec.Order())
 }
 
-// Order is the order that SetRunMode gives, for [Admin.Plan].
+// Order returns the request that SetRunMode submits, for use with [Admin.Plan].
 func (s RunModeSpec) Order() Order {
 	return Order{Kind: OrderRunMode, Mode: s.Mode, To: s.Survivor, Stopped: s.Stopped, Force: s.Force, Reason: s.Reason}
 }
 
-// awaitNormal waits until the record of an ID is done.
+// awaitNormal waits until the minority operation with the given ID has finished.
 func (a *Admin) awaitNormal(ctx context.Context, id string) (Answer, error) {
 	c, err := a.waitFor(ctx, func(c *Cluster) bool {
 		return c.MinorityRev == 0 || c.Minority.ID != id || c.Minority.Step == MinorityDone
@@ -134,16 +130,15 @@ func (a *Admin) awaitNormal(ctx context.Context, id string) (Answer, error) {
 
 // GroupReport is the state of a DCF group, in a [ClusterStatus].
 type GroupReport struct {
-	Leader   MemberID `json:"leader,omitempty"` // by its own word
-	Term     Term     `json:"term"`             // of the group's elections, the newest that a member knows
-	Majority bool     `json:"majority"`         // a living member is in touch with a leader that has enough votes
+	Leader   MemberID `json:"leader,omitempty"` // as reported by that member
+	Term     Term     `json:"term"`             // latest election term of the group that any member knows
+	Majority bool     `json:"majority"`         // a running member is in contact with a leader that has enough votes
 	Mode     RunMode  `json:"mode"`             // of the leader
-	// Minority is the way out of a lost majority, while it is under way; nil
-	// otherwise. With MinorityDone it only keeps members down that have to be
-	// copied.
+	// Minority is the recovery from a lost majority, or nil if none is in progress. At MinorityDone
+	// it only keeps the members stopped that still need a copy.
 	Minority *Minority `json:"minority,omitempty"`
-	// Change is the change of the group's nodes that is under way, and whose
-	// servers are kept down because their nodes are not in the group; nil for none.
+	// Change is the membership change in progress, and the servers that are kept stopped because
+	// their nodes are not in the group. It is nil if there are neither.
 	Change *Regroup `json:"change,omitempty"`
 }
 

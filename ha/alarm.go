@@ -29,7 +29,7 @@ func (s Severity) String() string { return nameOf(s, severityNames[:]) }
 // MarshalText returns the form of String.
 func (s Severity) MarshalText() ([]byte, error) { return marshalName(s, severityNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (s *Severity) UnmarshalText(text []byte) error { return unmarshalName(s, severityNames[:], text) }
 
 // Alarm is a condition of a cluster that an operator should look at.

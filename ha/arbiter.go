@@ -3,46 +3,45 @@
 
 package ha
 
-// arbiter is the part of a decision that depends on who settles which member accepts
-// writes. All the rest is the frame around it, which every cluster has: the session, the
-// look at the server, the watchdog, the status and the orders of operators. The frame is
-// decider; each arbiter has it inside.
+// arbiter is the part of a decision that depends on how the writable member is chosen. The rest is
+// the frame, which all modes share: the session, the observation, the watchdog, the status and
+// operator requests. The frame is decider, which each arbiter embeds.
 type arbiter interface {
-	// learn remembers what is seen, as far as only this way of settling needs it.
+	// learn updates the memory that only this arbiter needs.
 	learn()
-	// trigger is the highest-priority condition that holds in the present state.
+	// trigger returns the highest-priority condition that holds in the current state.
 	trigger() Trigger
-	// enter begins a state, after the frame: what belonged to an earlier one is forgotten.
-	// The memory still has the state that is left.
+	// enter initializes a state and clears the memory of the previous one. It runs after the
+	// frame's part, while Machine.State is still the old state.
 	enter(s State, why Trigger)
-	// duty orders the one next step that is missing in the present state.
+	// duty starts the next missing step of the current state.
 	duty()
-	// absorb remembers what became of an engine action.
+	// absorb records the outcome of an engine action.
 	absorb(o *Outcome)
 }
 
 var _ = [...]arbiter{grantArbiter{}, sourceArbiter{}, groupArbiter{}, storageArbiter{}, shadowArbiter{}}
 
-// grantArbiter, in grant*.go: whoever holds the grant in the store is primary, as long as its lease
-// lasts or, in quorum mode, until its standbys turn away from it.
+// grantArbiter (grant*.go) makes the holder of the grant the primary, while its lease lasts or, in
+// quorum mode, until its standbys detach from it.
 type grantArbiter struct{ *decider }
 
-// sourceArbiter, in follow*.go: the cluster is the standby cluster of another one. No server accepts
-// writes, and the holder of the grant streams from the other cluster.
+// sourceArbiter (follow*.go) runs a standby cluster. No server accepts writes, and the holder of
+// the grant streams from the other cluster.
 type sourceArbiter struct{ grantArbiter }
 
-// databaseArbiter is what those have in common where the database makes one of its
-// servers the primary, and the nodes put that on record.
+// databaseArbiter is the common part of the modes in which the database chooses its primary and the
+// managers record the result.
 type databaseArbiter struct{ *decider }
 
-// groupArbiter, in group*.go: the database elects its leader (ArbitrationDCF).
+// groupArbiter (group*.go) lets the database elect its leader (ArbitrationDCF).
 type groupArbiter struct{ databaseArbiter }
 
-// storageArbiter, in storage*.go: all servers share one storage, and the owner of a lock there is the
+// storageArbiter (storage*.go) runs servers on shared storage, where the owner of a lock is the
 // primary (ArbitrationStorage).
 type storageArbiter struct{ databaseArbiter }
 
-// shadowArbiter, in shadow*.go: another manager does, and the nodes look on.
+// shadowArbiter (shadow*.go) only observes while another HA tool chooses the primary.
 type shadowArbiter struct{ grantArbiter }
 
 func (d *decider) source() sourceArbiter   { return sourceArbiter{grantArbiter{d}} }
@@ -50,8 +49,8 @@ func (d *decider) group() groupArbiter     { return groupArbiter{databaseArbiter
 func (d *decider) storage() storageArbiter { return storageArbiter{databaseArbiter{d}} }
 func (d *decider) shadow() shadowArbiter   { return shadowArbiter{grantArbiter{d}} }
 
-// What follows asks the cluster's arbiter. It does so by name: a call through the
-// interface would put each decision on the heap.
+// The following methods dispatch to the cluster's arbiter. They call it directly, because a call
+// through the interface would move each decision to the heap.
 
 func (d *decider) learnOwn() {
 	switch {

@@ -8,11 +8,10 @@ import (
 	"strings"
 )
 
-// Capacity has the settings that size a server at its start, and of which a standby
-// needs at least as much as its primary has. With less it cannot apply the primary's
-// WAL, and cannot become primary. So when one rises the standbys are restarted first,
-// and when one falls the primary is; see [ClusterStatus.RestartOrder]. The zero value
-// is not known.
+// Capacity holds the limits that a server fixes at startup, and that must be at least as high on a
+// standby as on its primary. With lower limits a standby can neither apply the primary's WAL nor
+// become primary. So standbys are restarted first when a limit rises, and the primary first when
+// one falls; see [ClusterStatus.RestartOrder]. The zero value means unknown.
 type Capacity struct {
 	Connections int `json:"connections,omitempty"` // max_connections
 	Workers     int `json:"workers,omitempty"`     // max_worker_processes
@@ -23,8 +22,8 @@ type Capacity struct {
 
 func (c Capacity) known() bool { return c != Capacity{} }
 
-// lacks says of what there is less than is needed; "" for nothing, and where either is
-// not known.
+// lacks lists the limits that are below need. It returns "" if there are none, or if either value
+// is unknown.
 func (c Capacity) lacks(need Capacity) string {
 	if !c.known() || !need.known() {
 		return ""
@@ -45,11 +44,11 @@ func (c Capacity) lacks(need Capacity) string {
 	return strings.Join(list, ", ")
 }
 
-// room is what one server has room for, now and after a restart.
+// room holds one server's limits, now and after a restart.
 type room struct {
 	member    MemberID
 	now, next Capacity
-	pending   bool // a restart changes something now
+	pending   bool // a restart now would change something
 }
 
 func roomOf(name MemberID, s *MemberStatus) room {
@@ -63,12 +62,12 @@ func roomOf(name MemberID, s *MemberStatus) room {
 // raises reports whether the primary's restart has to wait for that of a standby.
 func (r room) raises(primary room) bool { return r.now.lacks(primary.next) != "" }
 
-// lowers reports whether a standby would keep more than it is configured for in a
-// restart, because its primary has that much.
+// lowers reports whether a restart would leave a standby with higher limits than configured,
+// because its primary still has them.
 func (r room) lowers(primary room) bool { return r.next.lacks(primary.now) != "" }
 
-// restartOrder puts the restarts that are pending in order, those of standbys as they
-// come. A standby for which one setting rises and another falls has two.
+// restartOrder orders the pending restarts, keeping the standbys in their given order. A standby
+// with one rising and one falling limit is restarted twice.
 func restartOrder(primary room, standbys []room) []MemberID {
 	var order, last []MemberID
 	for _, s := range standbys {
@@ -86,8 +85,8 @@ func restartOrder(primary room, standbys []room) []MemberID {
 	return append(order, last...)
 }
 
-// beforeRestart says what has to be done before a restart of a member does what its
-// operator wants, and no harm; "" for nothing.
+// beforeRestart returns what must be done before a member's restart is both effective and harmless,
+// or "" for nothing.
 func beforeRestart(r, primary room, standbys []room) string {
 	const rising, falling = "higher values go to the standbys first", "lower values go to the primary first"
 	if r.member != primary.member {
@@ -113,7 +112,7 @@ func beforeRestart(r, primary room, standbys []room) string {
 	return ""
 }
 
-// rooms are those of the cluster's primary, and of all members that live beside it.
+// rooms returns the limits of the primary and of all other running members.
 func (c *Cluster) rooms() (primary room, standbys []room) {
 	for i := range c.Members {
 		switch m := &c.Members[i]; {
@@ -126,11 +125,10 @@ func (c *Cluster) rooms() (primary room, standbys []room) {
 	return primary, standbys
 }
 
-// RestartOrder lists the members whose changed settings wait for a restart, in the order
-// in which they are to be restarted, so that no standby ever has less room than its
-// primary (see [Capacity]): when a value rises the standbys come first, when one falls
-// the primary does. A standby that has both comes twice. It goes by what the servers are
-// configured for now, so change the parameters of all members before.
+// RestartOrder lists the members with a pending restart, in an order that keeps each standby's
+// limits at or above the primary's (see [Capacity]). Standbys come first when a limit rises, and
+// the primary when one falls. A standby with both appears twice. The order is based on the servers'
+// current configuration, so change the parameters of all members first.
 func (s *ClusterStatus) RestartOrder() []MemberID {
 	var primary room
 	var standbys []room
@@ -145,9 +143,9 @@ func (s *ClusterStatus) RestartOrder() []MemberID {
 	return restartOrder(primary, standbys)
 }
 
-// arriving reports whether this standby has still to read in its WAL that its primary
-// has less room now: before that, a restart would leave its own as it is. Right after the
-// primary's restart it does not stream yet.
+// arriving reports whether this standby has yet to replay the WAL that lowers its primary's limits.
+// Until then, a restart would not change its own. Right after the primary's restart it is not
+// streaming yet.
 func (d *decider) arriving() bool {
 	o, lead := &d.in.View.Obs, d.leader()
 	if d.m.State != StateStandby || !o.Configured.known() {
@@ -156,8 +154,8 @@ func (d *decider) arriving() bool {
 	return !o.PendingRestart || o.KeepsRoom && lead != nil && o.Configured.lacks(lead.Status.Capacity) == ""
 }
 
-// toldRestart reports whether the store shows what the last restart has changed, so that
-// who waits for it can go on from there.
+// toldRestart reports whether the published status shows the effect of the last restart, so that a
+// waiting caller can proceed from it.
 func (d *decider) toldRestart() bool {
 	o, told := &d.in.View.Obs, &d.m.Published
 	return told.PendingRestart == o.PendingRestart && told.Capacity == o.Capacity && told.Configured == o.Configured

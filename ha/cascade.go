@@ -10,14 +10,13 @@ import (
 	"strings"
 )
 
-// Cascade standbys (Tags.Cascade) receive the WAL from another standby, so that
-// the primary need not send it to them. They confirm no writes, have no voice
-// in elections and are not promoted unless that is allowed. C1 to C6 of
-// docs/safeguards.md are the rules; this file says who is one, and from whom it
-// streams. What a node does about that is in cascade_parent.go.
+// Cascade standbys (Tags.Cascade) receive WAL from another standby, which relieves the primary.
+// They confirm no writes, have no vote in elections, and are promoted only if that is explicitly
+// allowed. Rules C1 to C6 in docs/safeguards.md apply. This file determines which members are
+// cascade standbys and chooses their parents; cascade_parent.go applies the choice.
 
-// countsOn reports whether what a member has may be needed: it was primary last, or a rule on
-// record stands on it, as the primary that wrote or as one that confirmed.
+// countsOn reports whether a member's data may be needed: it was the last primary, or a recorded
+// rule names it as its primary or as a confirming member.
 func (c *Cluster) countsOn(name MemberID) bool {
 	if c.Reign.Holder == name {
 		return true
@@ -30,14 +29,13 @@ func (c *Cluster) countsOn(name MemberID) bool {
 	return false
 }
 
-// cascades reports whether a member is a cascade standby now. One on which the cluster still
-// counts is a voter like others until that has changed.
+// cascades reports whether a member is a cascade standby now. A member on which the cluster still
+// relies remains an ordinary voter until that changes.
 func (m *Member) cascades(c *Cluster) bool { return m.Status.Tags.Cascade && !c.countsOn(m.Name) }
 
-// staysOut reports whether a member stays out of the election that is held, or
-// would be: it fixes no position, nobody waits for it, and it goes on streaming
-// from its parent. A cascade standby does, unless somebody has ordered that it
-// be promoted, or it may be and nobody else can.
+// staysOut reports whether a member stays out of elections: it reports no final position, is not
+// waited for, and keeps streaming from its parent. That applies to a cascade standby, unless its
+// promotion was requested, or it is promotable and no other member is eligible.
 func staysOut(c *Cluster, name MemberID, t *Tags) bool {
 	q, r := &c.Request, &c.Reign
 	switch {
@@ -60,8 +58,8 @@ func staysOut(c *Cluster, name MemberID, t *Tags) bool {
 
 func (m *Member) staysOut(c *Cluster) bool { return staysOut(c, m.Name, &m.Status.Tags) }
 
-// stands reports whether a member that is no cascade standby lives and may be
-// promoted, as far as its status tells.
+// stands reports whether a member is running, eligible according to its status, and not a cascade
+// standby.
 func (m *Member) stands(c *Cluster) bool {
 	return m.couldLead(c) && !m.cascades(c) && m.Status.Running
 }
@@ -69,31 +67,31 @@ func (m *Member) stands(c *Cluster) bool {
 // onlyByForce reports whether a member with these tags is promoted by force only.
 func (t *Tags) onlyByForce() bool { return t.Cascade && !t.Promotable }
 
-// ParentReason is why a cascade standby streams from whom it does.
+// ParentReason is the reason for a cascade standby's choice of parent.
 type ParentReason uint8
 
 // The reasons.
 const (
 	ParentNone      ParentReason = iota // nothing was chosen yet
-	ParentKept                          // the one that it has will do
+	ParentKept                          // the current parent is acceptable
 	ParentPreferred                     // its tag names it
 	ParentBest                          // the best of the standbys that are fit
 	ParentPrimary                       // no standby is fit
-	ParentHeir                          // it is asked to take over, so it streams from the primary
-	ParentNobody                        // no standby is fit, and Settings.CascadeWaits
+	ParentHeir                          // it is the target of a switchover, so it streams from the primary
+	ParentNobody                        // no standby is fit, and Settings.CascadeWaits is set
 )
 
 var parentReasons = [...]string{ // read-only
 	"none", "will do", "preferred", "best standby", "no standby is fit", "about to take over", "no standby is fit, waits for one",
 }
 
-// String gives the reason in a few words.
+// String returns a short description of the reason.
 func (r ParentReason) String() string { return nameOf(r, parentReasons[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (r ParentReason) MarshalText() ([]byte, error) { return marshalName(r, parentReasons[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (r *ParentReason) UnmarshalText(text []byte) error {
 	return unmarshalName(r, parentReasons[:], text)
 }
@@ -101,18 +99,18 @@ func (r *ParentReason) UnmarshalText(text []byte) error {
 // ParentFault is why a member is not fit to be a cascade standby's parent.
 type ParentFault uint8
 
-// The faults, in the order in which they are looked at.
+// The faults, in the order in which they are checked.
 const (
-	ParentFit         ParentFault = iota // nothing is against it
+	ParentFit         ParentFault = iota // no fault
 	ParentGone                           // there is no such member
 	ParentItself                         // a member is not its own parent
-	ParentDead                           // no node lives under its name
-	ParentIsPrimary                      // it is the primary: only while no standby is fit
-	ParentIsCascade                      // it is a cascade standby itself: chains are not built
-	ParentDowntime                       // somebody works on it
-	ParentLeaving                        // its node is ending, or its data is, or is to be, replaced
+	ParentDead                           // its manager is not running
+	ParentIsPrimary                      // it is the primary, which is used only while no standby is fit
+	ParentIsCascade                      // it is a cascade standby itself; chains are not supported
+	ParentDowntime                       // it is under maintenance
+	ParentLeaving                        // its manager is shutting down, or its data is being or will be replaced
 	ParentFollows                        // streams from the member itself, which was primary
-	ParentUnreachable                    // nothing came from it
+	ParentUnreachable                    // no WAL arrived from it
 	ParentElecting                       // takes part in an election
 	ParentDry                            // does not stream from the primary
 	ParentTimeline                       // is not on the primary's timeline yet
@@ -125,63 +123,63 @@ var parentFaults = [...]string{ // read-only
 	"not on the primary's timeline", "too far behind",
 }
 
-// String gives the fault in a few words.
+// String returns a short description of the fault.
 func (f ParentFault) String() string { return nameOf(f, parentFaults[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (f ParentFault) MarshalText() ([]byte, error) { return marshalName(f, parentFaults[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (f *ParentFault) UnmarshalText(text []byte) error {
 	return unmarshalName(f, parentFaults[:], text)
 }
 
-// passes reports whether the fault goes away by itself most often: one that
-// has just come, as in every failover, is no reason to leave a parent.
+// passes reports whether the fault usually clears by itself. Such faults appear in every failover,
+// and are no reason to change parents at first.
 func (f ParentFault) passes() bool { return f == ParentIsPrimary || f >= ParentUnreachable }
 
-// forms reports whether following the member could close a circle.
+// forms reports whether following the member could create a replication cycle.
 func (f ParentFault) forms() bool {
 	return f == ParentItself || f == ParentIsCascade || f == ParentFollows
 }
 
-// ParentInput is what the choice of a parent stands on.
+// ParentInput is the input of [ChooseParent].
 type ParentInput struct {
 	Cluster  *Cluster
 	Settings Settings // defaults filled in
 	Member   MemberID // the cascade standby
 	Tags     Tags
 	Current  MemberID // its parent now; empty for none
-	Streams  bool     // WAL comes from there
-	// Shunned is a member from which nothing came although it seems fit.
+	Streams  bool     // WAL arrives from Current
+	// Shunned is a member that appears fit but has sent no WAL.
 	Shunned MemberID
-	// Patient keeps a current parent whose fault may pass, Settled prefers a
-	// better one to a current parent that will do.
+	// Patient keeps a current parent whose fault may clear. Settled prefers a better parent over an
+	// acceptable current one.
 	Patient, Settled bool
 }
 
-// ParentChoice is from whom a cascade standby streams, and why.
+// ParentChoice is a cascade standby's parent and the reason for choosing it.
 type ParentChoice struct {
-	Parent MemberID        `json:"parent,omitempty"` // empty: nobody
+	Parent MemberID        `json:"parent,omitempty"` // empty for none
 	Reason ParentReason    `json:"reason"`
-	Former MemberID        `json:"former,omitempty"` // the parent before
-	Fault  ParentFault     `json:"fault"`            // what is against it
+	Former MemberID        `json:"former,omitempty"` // the previous parent
+	Fault  ParentFault     `json:"fault"`            // the previous parent's fault
 	Others []ParentVerdict `json:"others,omitempty"` // one for each member, in a decision that changes the parent
 
-	// Better is whom the member goes to when it has been fit for long enough:
-	// the one that its tag names, or a standby instead of the primary.
+	// Better is the member to switch to once it has been fit for long enough: the one named in the
+	// tag, or a standby instead of the primary.
 	Better MemberID `json:"better,omitempty"`
 }
 
-// ParentVerdict is what is thought of one member as a parent.
+// ParentVerdict is the assessment of one member as a parent.
 type ParentVerdict struct {
 	Member MemberID    `json:"member"`
 	Fault  ParentFault `json:"fault"`
 	Load   int         `json:"load,omitempty"` // other cascade standbys that stream from it
 }
 
-// String writes "m2, preferred" or "m3, best standby; m2: no node lives under
-// its name".
+// String returns the parent and the reason, such as "m2, preferred", followed by the former parent
+// and its fault if it has one.
 func (p ParentChoice) String() string {
 	out := string(cmp.Or(p.Parent, "nobody")) + ", " + p.Reason.String()
 	if p.Former != "" && p.Fault != ParentFit {
@@ -190,28 +188,28 @@ func (p ParentChoice) String() string {
 	return out
 }
 
-// ChooseParent chooses from whom a cascade standby streams. It is pure, and it
-// allocates nothing. In this order:
+// ChooseParent chooses a cascade standby's upstream. It is pure and does not allocate. In order of
+// preference it chooses:
 //
-//   - the primary, for one that was asked to take over from it;
-//   - the current parent, unless something is against it, or a better one has
-//     been fit for long enough;
-//   - the one that its tag names, while it is fit;
-//   - the best standby that is fit: in the member's zone, then with the fewest
-//     other cascade standbys, then by name;
-//   - the primary, unless Settings.CascadeWaits.
+//   - the primary, if the member is the target of a switchover;
+//   - the current parent, unless it has a fault or a better one has been fit for
+//     long enough;
+//   - the member named in its tag, if that is fit;
+//   - the best fit standby: in the member's zone, then with the fewest other cascade
+//     standbys, then by name;
+//   - the primary, unless Settings.CascadeWaits is set.
 //
-// A standby is fit that lives, streams from the primary on its timeline within
-// MaxLag, and is no cascade standby itself. So there are no chains, and no
-// loops (C2): edges lead from members with the tag to members without it.
+// A standby is fit if it is running, streams from the primary on its timeline within MaxLag, and is
+// not a cascade standby itself. Edges therefore lead only from tagged to untagged members, so there
+// are no chains or cycles (C2).
 func ChooseParent(in *ParentInput) ParentChoice {
 	c, lead := in.Cluster, in.Cluster.lead()
 	out := ParentChoice{Parent: in.Current, Reason: ParentKept, Former: in.Current, Fault: in.fault(c.Member(in.Current), in.Current)}
 	if out.Fault.forms() {
-		out.Parent, out.Reason = "", ParentNone // whatever comes of the rest
+		out.Parent, out.Reason = "", ParentNone // regardless of the checks below
 	}
 	if lead == nil || !c.Reign.Promoted {
-		return out // nobody is fit: what the parent has is all there is
+		return out // no member is fit, and the parent has all the WAL there is
 	}
 	if in.heir() {
 		out.Parent, out.Reason = lead.Name, ParentHeir
@@ -226,7 +224,7 @@ func ChooseParent(in *ParentInput) ParentChoice {
 	}
 	keep := in.Current != "" && (out.Fault == ParentFit || in.Patient && (out.Fault.passes() || out.Fault == ParentDead && in.Streams))
 	if out.Fault == ParentIsPrimary && why != ParentPrimary {
-		keep = !in.Settled // it was promoted; a standby takes over once it has shown that it is one
+		keep = !in.Settled // the parent was promoted; switch once a standby has proved stable
 	}
 	switch {
 	case in.Current == best.Name:
@@ -242,8 +240,8 @@ func ChooseParent(in *ParentInput) ParentChoice {
 	return out
 }
 
-// lead is the member whose server is the newest primary: the holder of the
-// grant, or of a quorum reign whose lease has run out.
+// lead returns the latest primary: the holder of the grant, or of a quorum reign whose lease has
+// expired.
 func (c *Cluster) lead() *Member {
 	switch {
 	case c.GrantRev != 0:
@@ -254,14 +252,14 @@ func (c *Cluster) lead() *Member {
 	return nil
 }
 
-// heir reports whether the member is to take over, so that the primary has to
-// see it stream.
+// heir reports whether the member is the target of a switchover, so it must stream directly from
+// the primary.
 func (in *ParentInput) heir() bool {
 	q := &in.Cluster.Request
 	return in.Cluster.RequestRev != 0 && q.To == in.Member && q.Kind == RequestSwitchover && in.Tags.Promotable
 }
 
-// best is the standby to stream from if there were no current parent, or nil.
+// best returns the standby to stream from, ignoring the current parent, or nil.
 func (in *ParentInput) best() (*Member, ParentReason) {
 	c := in.Cluster
 	if name := in.Tags.Parent; name != "" {
@@ -283,7 +281,7 @@ func (in *ParentInput) best() (*Member, ParentReason) {
 	return best, ParentBest
 }
 
-// soon reports whether a standby is on its way to be fit, as after a failover.
+// soon reports whether a standby is about to become fit, as after a failover.
 func (in *ParentInput) soon() bool {
 	for i := range in.Cluster.Members {
 		switch m := &in.Cluster.Members[i]; in.fault(m, m.Name) {
@@ -312,7 +310,7 @@ func (in *ParentInput) load(name MemberID) (n int) {
 	return n
 }
 
-// fault says what is against a member as a parent.
+// fault returns why a member cannot be the parent, or ParentFit.
 func (in *ParentInput) fault(m *Member, name MemberID) ParentFault {
 	c := in.Cluster
 	switch {
@@ -327,7 +325,7 @@ func (in *ParentInput) fault(m *Member, name MemberID) ParentFault {
 	switch {
 	case s.Tags.Cascade:
 		return ParentIsCascade
-	case in.feeds(m): // before all that a server outlives whose node is gone
+	case in.feeds(m): // checked first, because the server keeps streaming without its manager
 		return ParentFollows
 	case m.Down():
 		return ParentDowntime
@@ -349,8 +347,8 @@ func (in *ParentInput) fault(m *Member, name MemberID) ParentFault {
 	return ParentFit
 }
 
-// feeds reports whether a member's server receives its WAL from this one, which was
-// primary, as far as is known: directly, or by way of others.
+// feeds reports whether m's server receives its WAL, directly or indirectly, from this member, a
+// former primary.
 func (in *ParentInput) feeds(m *Member) bool {
 	for range in.Cluster.Members {
 		if m == nil || m == in.Cluster.lead() {
@@ -364,7 +362,7 @@ func (in *ParentInput) feeds(m *Member) bool {
 	return false
 }
 
-// Verdicts says of each member what is against it as a parent.
+// Verdicts returns each member's fault as a parent.
 func (in *ParentInput) Verdicts() []ParentVerdict {
 	out := make([]ParentVerdict, 0, len(in.Cluster.Members))
 	for i := range in.Cluster.Members {
@@ -374,7 +372,7 @@ func (in *ParentInput) Verdicts() []ParentVerdict {
 	return out
 }
 
-// validate returns what does not go together in the tags of a member.
+// validate returns the conflicts in a member's tags.
 func (t *Tags) validate(name MemberID) []error {
 	var errs []error
 	bad := func(wrong bool, format string, args ...any) {
@@ -395,9 +393,8 @@ func (t *Tags) validate(name MemberID) []error {
 	return errs
 }
 
-// roleOf is the role of a member whose server says what role it has and whom
-// it follows. No server knows that it is a cascade standby: that is a standby
-// whose upstream is one itself.
+// roleOf derives a member's role from its server's role and upstream. A server cannot know that it
+// is a cascade standby, which is a standby whose upstream is also a standby.
 func roleOf(c *Cluster, role Role, upstream MemberID) Role {
 	lead := c.lead()
 	if role != RoleStandby || upstream == "" || lead != nil && lead.Name == upstream || lead == nil && c.Reign.Holder == upstream {
@@ -409,10 +406,9 @@ func roleOf(c *Cluster, role Role, upstream MemberID) Role {
 	return RoleCascade
 }
 
-// Tree draws who streams from whom: a line for each member, the primary first,
-// each below the member whose WAL its server is set to receive, two spaces
-// further in. Members that follow nobody, or somebody whom the cluster does not
-// know, begin at the margin.
+// Tree draws the replication topology, one line per member, with the primary first. Each member is
+// indented two spaces below its configured upstream. Members with no upstream, or an unknown one,
+// start at the margin.
 func (s *ClusterStatus) Tree() string {
 	var b strings.Builder
 	drawn := map[MemberID]bool{}
@@ -443,7 +439,7 @@ func (s *ClusterStatus) Tree() string {
 			}
 		}
 	}
-	for pass := range 3 { // the primary, then others at the margin, then what is left of loops
+	for pass := range 3 { // the primary, then the other roots, then members in cycles
 		for i := range s.Members {
 			m := &s.Members[i]
 			if m.Name == s.Primary || pass > 0 && !known[m.Status.Upstream] || pass > 1 {

@@ -5,17 +5,17 @@ package ha
 
 import "time"
 
-// CascadeMemory is what the node of a cascade standby remembers of its parent.
+// CascadeMemory is what a cascade standby's manager remembers about its parent.
 type CascadeMemory struct {
 	Parent MemberID     `json:"parent,omitempty"` // chosen
 	Why    ParentReason `json:"why,omitempty"`
 	Wall   int64        `json:"wall,omitempty"` // when, by View.Wall
 
-	FaultSince  Instant  `json:"faultSince,omitempty"`  // something is against the parent since
-	Better      MemberID `json:"better,omitempty"`      // whom to go to instead
+	FaultSince  Instant  `json:"faultSince,omitempty"`  // since when the parent has had a fault
+	Better      MemberID `json:"better,omitempty"`      // a better parent
 	BetterSince Instant  `json:"betterSince,omitempty"` // since when
-	Unfed       Instant  `json:"unfed,omitempty"`       // there is a primary and no WAL arrives since
-	Shunned     MemberID `json:"shunned,omitempty"`     // nothing came from it
+	Unfed       Instant  `json:"unfed,omitempty"`       // since when no WAL has arrived although there is a primary
+	Shunned     MemberID `json:"shunned,omitempty"`     // a parent that sent no WAL
 	ShunUntil   Instant  `json:"shunUntil,omitempty"`
 }
 
@@ -25,18 +25,16 @@ func (d *decider) cascades() bool { return d.in.Self.Tags.Cascade && !d.c.counts
 // staysOut reports whether this member stays out of elections (C3).
 func (d *decider) staysOut() bool { return staysOut(d.c, d.in.Self.Name, &d.in.Self.Tags) }
 
-// parentPatience is how long a parent may be unfit, or silent, in ways that
-// pass by themselves.
+// parentPatience returns how long a parent may be silent or have a transient fault.
 func (d grantArbiter) parentPatience() time.Duration {
 	return min(d.set.ParentSettle, d.set.RejoinAfter/4)
 }
 
-// shunFor is for how many times the patience a member is left out from which
-// nothing came.
+// shunFor is how long a parent that sent no WAL is avoided, as a multiple of parentPatience.
 const shunFor = 10
 
-// parent chooses from whom this cascade standby streams. It is called on the
-// grounds of a fresh observation and of records that show this run's own tags.
+// parent chooses this cascade standby's upstream. It requires a fresh observation, and records that
+// show this run's own tags.
 func (d grantArbiter) parent() Upstream {
 	m, o := &d.m.Cascade, &d.in.View.Obs
 	in := ParentInput{
@@ -44,8 +42,9 @@ func (d grantArbiter) parent() Upstream {
 		Current: m.Parent, Shunned: m.Shunned, Patient: true,
 	}
 	if in.Current == "" && o.Role != RolePrimary {
-		// A server that was primary has a parent from before that in its settings. Only one
-		// that streams from the new primary is sure to know that this one is none any more.
+		// A former primary's configuration holds a stale parent from before its term. Only a
+		// standby that streams from the new primary is sure to know that this server is no longer
+		// primary.
 		in.Current = o.Upstream
 	}
 	in.Streams = o.Streaming && o.Upstream == in.Current
@@ -65,8 +64,8 @@ func (d grantArbiter) parent() Upstream {
 	return d.upstream(d.c.Member(m.Parent))
 }
 
-// weighParent lets time pass for what only time decides: a fault that may go
-// away, silence, and a better parent that has to prove itself.
+// weighParent applies the timers: for a transient fault, for silence, and for a better parent that
+// must prove stable.
 func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
 	m, patience := &d.m.Cascade, d.parentPatience()
 	since := func(t *Instant, is bool, limit time.Duration) bool {
@@ -92,8 +91,8 @@ func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
 		}
 	}
 	if in.Streams && d.toPrimary(in) {
-		// The primary may be gone, and nobody fit because of that: then there
-		// will be another one, and most likely the parent streams from that.
+		// No standby may be fit because the primary is gone. A new primary will then be elected,
+		// and the parent will most likely stream from it.
 		patience += d.set.TTL + StoreSlack
 	}
 	in.Patient = !since(&m.FaultSince, choice.Fault != ParentFit && choice.Fault != ParentIsPrimary, patience) && in.Current != m.Shunned
@@ -103,15 +102,15 @@ func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
 	in.Settled = since(&m.BetterSince, m.Better != "", d.set.ParentSettle)
 }
 
-// toPrimary reports whether a member that is impatient would turn to the primary.
+// toPrimary reports whether the member would switch to the primary if it stopped waiting.
 func (d grantArbiter) toPrimary(in *ParentInput) bool {
 	now := *in
 	now.Patient = false
 	return ChooseParent(&now).Reason == ParentPrimary
 }
 
-// noteUnfed follows for how long this member could have received WAL, and did not.
-// A receiver that is turned away each time it connects has received none.
+// noteUnfed tracks how long this member could have received WAL but did not. A receiver that is
+// rejected on every connection counts as receiving none.
 func (d grantArbiter) noteUnfed() {
 	m, o, lead := &d.m.Cascade, &d.in.View.Obs, d.c.lead()
 	switch {
@@ -122,15 +121,15 @@ func (d grantArbiter) noteUnfed() {
 	}
 }
 
-// unfedTooLong reports whether no parent could feed this member, so that its data
-// has to be looked at.
+// unfedTooLong reports whether no parent has been able to supply this member with WAL, so its data
+// must be checked.
 func (d grantArbiter) unfedTooLong() bool {
 	m := &d.m.Cascade
 	return m.Unfed != 0 && d.reached(m.Unfed.Add(d.set.RejoinAfter))
 }
 
-// noteParent remembers the choice. One that changes the parent goes into the
-// record of the decision, with what was thought of each member.
+// noteParent remembers the choice. A change of parent is added to the decision, with the verdict on
+// each member.
 func (d grantArbiter) noteParent(in *ParentInput, choice *ParentChoice) {
 	m := &d.m.Cascade
 	if choice.Parent == m.Parent && (choice.Reason == ParentKept || choice.Reason == m.Why) {
@@ -145,11 +144,11 @@ func (d grantArbiter) noteParent(in *ParentInput, choice *ParentChoice) {
 	m.FaultSince, m.Better, m.BetterSince = 0, "", 0
 }
 
-// onlyCascade is what an operator reads when the cluster has no primary and
-// the only member that could become one is a cascade standby that may not.
+// onlyCascade is the message for operators when the cluster has no primary and the only remaining
+// member is a non-promotable cascade standby.
 const onlyCascade = "no election: the only member left is a cascade standby that may not be promoted; a forced failover to it promotes it all the same"
 
-// onlyCascadeLeft says that a member is the only one left and may not be promoted.
+// onlyCascadeLeft returns onlyCascade if it applies to the member, and "" otherwise.
 func onlyCascadeLeft(c *Cluster, name MemberID, t *Tags) string {
 	if !t.onlyByForce() || c.GrantRev != 0 || c.Reign.Term == 0 || !staysOut(c, name, t) {
 		return ""

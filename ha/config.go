@@ -23,74 +23,70 @@ import (
 // Config configures one [Node], the manager of a member. Cluster, Name, Engine and Store
 // are required, and Address when there is more than one member.
 type Config struct {
-	// Cluster names the cluster in the store: the rule is that of [MemberID].
+	// Cluster is the cluster's name in the store. It follows the same rules as a [MemberID].
 	Cluster string
-	// Name is this member's name, unlike all others of the cluster.
+	// Name is this member's name, which must be unique in the cluster.
 	Name MemberID
-	// Address is host:port at which the other members' servers reach this
-	// member's server.
+	// Address is the host:port at which the other members' servers reach this member's server.
 	Address string
 
 	// Engine runs this member's server. The manager owns it from Start to Close.
 	Engine Engine
-	// Store is the coordination store. It may serve many managers and clusters;
-	// the manager does not close it.
+	// Store is the coordination store. It may be shared by many managers and clusters. The manager
+	// does not close it.
 	Store dcs.Store
 
 	// Tags describe this member as a candidate.
 	Tags Tags
-	// Settings are the cluster's settings if this manager is the first of a new
-	// cluster; otherwise the ones in the store count.
+	// Settings are the initial settings of a new cluster. They apply only if this is its first
+	// manager; otherwise the settings in the store take precedence.
 	Settings Settings
 
-	// Source makes a new cluster the standby cluster of another: its members'
-	// data are copies of that one's, and no server accepts writes until
-	// [Admin.PromoteCluster]. It counts when this manager is the first of a cluster
-	// without a database, and never after.
+	// Source makes a new cluster a standby cluster of another one: its members copy their data from
+	// that cluster, and no server accepts writes until [Admin.PromoteCluster]. It applies only if
+	// this is the first manager of a cluster that has no database yet.
 	Source *Source
 
-	// Shadow: another manager is in charge of the cluster. This one looks, says
-	// what it would do, and does nothing, until [Admin.TakeOver]; see the package
-	// comment. After that it acts, and Shadow should leave the configuration: a
-	// manager that is started with it does nothing before it has read in the store
-	// that the cluster was taken over.
+	// Shadow enables shadow mode, in which another HA tool is in charge. The manager observes and
+	// reports what it would do, but does not act until [Admin.TakeOver]; see the package
+	// documentation. Remove Shadow after the take-over: a manager that starts with it does nothing
+	// until it has read from the store that the cluster was taken over.
 	Shadow bool
-	// NoInit: never make a new database; wait for a member that has one.
+	// NoInit prevents the manager from creating a database. It waits for a member that has one.
 	NoInit bool
-	// KeepServer: leave the server of a standby running when the manager is closed.
-	// [Node.Leave] leaves that of a primary running, too.
+	// KeepServer leaves a standby's server running when the manager is closed. [Node.Leave] also
+	// leaves a primary's server running.
 	KeepServer bool
 
-	// Watchdog resets the machine when the manager cannot stop its server in
-	// time; nil is none. WatchdogMode says how it is used.
+	// Watchdog, if not nil, resets the machine when the manager cannot stop its server in time.
+	// WatchdogMode selects how it is used.
 	Watchdog     Watchdog
 	WatchdogMode WatchdogMode
 
-	// Fencer makes sure of a former primary before this member is promoted;
-	// nil is none. See Settings.Fencing.
+	// Fencer, if not nil, fences the former primary before this member is promoted. See
+	// Settings.Fencing.
 	Fencer Fencer
-	// Probes are checks of the user's own, at most MaxProbes.
+	// Probes are custom health checks, at most MaxProbes.
 	Probes []Probe
 
-	// Pledges asks the managers of the other members when the store is away, and
-	// ManagerAddress is where they find this one, in the words of their own Pledges. They
-	// are for Settings.FailSafe, and all members need them; see also [Node.Pledge].
+	// Pledges requests pledges from the other managers while the store is unreachable.
+	// ManagerAddress is this manager's address, in the format that their Pledges expects.
+	// Settings.FailSafe requires both on all members; see also [Node.Pledge].
 	Pledges        PledgeAsker
 	ManagerAddress string
 
-	// Policy orders candidates that may be promoted; nil is DefaultPolicy. It
-	// must be pure and the same on all members.
+	// Policy ranks the candidates for promotion; nil means DefaultPolicy. It must be pure, and the
+	// same on all members.
 	Policy Policy
-	// Hook is asked before a promotion and a switchover; nil agrees.
+	// Hook, if not nil, can veto a promotion or a switchover.
 	Hook Hook
-	// Events are told what happens.
+	// Events are the callbacks that the manager notifies.
 	Events Events
-	// Logger is silent when nil.
+	// Logger receives the manager's log. If it is nil, nothing is logged.
 	Logger *zap.Logger
 }
 
-// ErrConfig is wrapped by the error of a configuration that does not hold
-// together. The error lists all violations.
+// ErrConfig is wrapped by the error for an invalid configuration, which lists all violations.
 var ErrConfig = errors.New("ha: invalid configuration")
 
 // Validate returns all violations at once, joined, or nil.
@@ -164,26 +160,25 @@ func (c *Config) Validate() error {
 	return fmt.Errorf("%w: %w", ErrConfig, errors.Join(errs...))
 }
 
-// maxManagerAddress is how long an address in the records may be.
+// maxManagerAddress is the maximum length of Config.ManagerAddress in bytes.
 const maxManagerAddress = 300
 
-// Bound is the worst case from a fault to the first write that is
-// acknowledged again, part by part. It holds when the store answers within
-// its limit, a member that may be promoted lives, and its server keeps the
-// limits of the settings.
+// Bound is the worst-case time from a fault to the next acknowledged write, by phase. It holds if
+// the store responds within its timeout, an eligible member is running, and that member's server
+// stays within the timeouts in the settings.
 type Bound struct {
-	// ServerCrash: the primary's server ends, its manager lives.
+	// ServerCrash applies when the primary's server exits and its manager keeps running.
 	ServerCrash Phases `json:"serverCrash"`
-	// NodeCrash: the primary's server and manager end together. In quorum mode it
-	// does not depend on TTL.
+	// NodeCrash applies when the primary's server and manager fail together. In quorum mode it does
+	// not depend on TTL.
 	NodeCrash Phases `json:"nodeCrash"`
-	// Switchover: from the moment writes stop.
+	// Switchover is measured from the moment that writes stop.
 	Switchover Phases `json:"switchover"`
 }
 
 // Phases are the parts of a bound.
 type Phases struct {
-	Detect  time.Duration `json:"detect"`  // until somebody knows
+	Detect  time.Duration `json:"detect"`  // until the fault is detected
 	Decide  time.Duration `json:"decide"`  // until the grant is taken and confirmed
 	Promote time.Duration `json:"promote"` // until the server accepts writes
 }
@@ -191,28 +186,27 @@ type Phases struct {
 // Total is the sum of the parts.
 func (p Phases) Total() time.Duration { return p.Detect + p.Decide + p.Promote }
 
-// StoreSlack is how much later than a lease's end a store may remove its
-// entries: etcd looks for ended leases twice a second and counts in seconds.
+// StoreSlack is how long after a lease expires a store may take to delete its keys. etcd checks for
+// expired leases twice a second and counts in whole seconds.
 const StoreSlack = 1500 * time.Millisecond
 
-// Bound works out the worst cases of the settings. It is zero with
-// ArbitrationDCF and ArbitrationStorage: how long an election, or a reform, takes
-// the database's own settings say.
+// Bound calculates the worst-case times for the settings. It is zero with ArbitrationDCF and
+// ArbitrationStorage, where the database's own settings determine how long an election or a reform
+// takes.
 func (s Settings) Bound() Bound {
 	if s.Arbitration != ArbitrationGrant {
 		return Bound{}
 	}
 	s = s.WithDefaults()
-	// An election: look at the server, publish the position, wait for those
-	// who do not, take the grant, read it again. Each asks the store or the
-	// engine once.
+	// An election observes the server, publishes the position, waits for missing members, takes the
+	// grant and rereads it. Each step but the wait is one call to the store or the engine.
 	election := s.ElectionWait + 4*s.StoreLimit
 	stop := 3 * s.StopLimit
 	crash := Phases{Detect: s.TTL + StoreSlack, Decide: election, Promote: s.PromoteLimit}
 	if s.Durability.Quorum {
-		// Nobody waits for a lease: a standby looks at its receiver often enough
-		// to see it silent soon after SuspectAfter. Then the standbys say so in
-		// the store, turn away from the old primary (detach), and elect.
+		// Quorum mode does not wait for a lease. A standby polls its receiver often enough to
+		// detect silence soon after SuspectAfter. The standbys then publish their suspicion, detach
+		// from the old primary, and hold the election.
 		crash.Detect = s.SuspectAfter + max(s.SuspectAfter/20, 20*time.Millisecond) + s.StoreLimit
 		crash.Decide = s.StoreLimit + 5*s.StoreLimit + election
 	}
@@ -226,33 +220,30 @@ func (s Settings) Bound() Bound {
 	}
 }
 
-// Bound works out the worst cases of the configuration's settings. The
-// cluster's settings in the store may differ; see Admin.Status.
+// Bound calculates the worst-case times for the configuration's settings. The cluster's settings in
+// the store may differ; see Admin.Status.
 func (c *Config) Bound() Bound { return c.Settings.Bound() }
 
-// Hook is asked before a promotion (of the member that is about to be
-// promoted) and before a switchover (of the primary that is about to stop). An
-// error is a veto. The hook must return soon after ctx ends; a hook that does
-// not agree in time vetoes. With ArbitrationDCF the manager of a switchover's
-// target asks its hook; before a promotion nobody is asked, because the database
-// has elected then.
+// Hook is called before a promotion, on the member about to be promoted, and before a switchover,
+// on the primary about to stop. An error or a timeout is a veto. The hook must return soon after
+// ctx is done. With ArbitrationDCF, a switchover calls the target's hook, and a promotion calls
+// none because the database has already elected its leader.
 type Hook func(ctx context.Context, info HookInfo) error
 
-// HookInfo tells a hook what is about to happen.
+// HookInfo describes the operation that a hook may veto.
 type HookInfo struct {
 	Phase   HookPhase
 	Cluster string
-	Member  MemberID // whose manager asks
+	Member  MemberID // member whose manager calls the hook
 	Term    Term
 	To      MemberID // switchover: the member that will be primary
 }
 
-// What stands in a manager's configuration and has no effect in the cluster that it has
-// found. None of it is a mistake in itself: the store has the last word, and a manager
-// must start all the same. So it is told, once.
+// Parts of a manager's configuration can have no effect in the cluster that it joins. This is not
+// an error: the store takes precedence, and the manager must still start. They are reported once.
 
-// ignoredSettings are the settings that a configuration names and that are others in
-// the cluster, each with both values. What it leaves to the defaults it does not name.
+// ignoredSettings lists the configured settings that differ from the cluster's, with both values.
+// Settings that the configuration leaves unset are skipped.
 func ignoredSettings(given, cluster Settings) []string {
 	mine, theirs := settingsByName(given), settingsByName(cluster.WithDefaults())
 	var out []string
@@ -268,7 +259,7 @@ func ignoredSettings(given, cluster Settings) []string {
 	return out
 }
 
-// settingsByName is what the text form of settings names.
+// settingsByName returns the fields of the settings' JSON form.
 func settingsByName(s Settings) map[string]json.RawMessage {
 	var out map[string]json.RawMessage
 	if err := json.Unmarshal(encode(s), &out); err != nil {

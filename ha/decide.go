@@ -9,18 +9,17 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Decide is the heart of a node: from what the node remembers, what it sees
-// and what became of its actions it decides the next state and what to do. It
-// is a pure function. The same input gives the same decision, on any machine,
-// in a simulator, or from a stored record.
+// Decide computes a node's next state and actions from its memory, its view and the outcomes of its
+// actions. It is a pure function: the same input gives the same decision on any machine, in a
+// simulator, or from a stored record.
 //
-// The parts, in the order in which they are called: absorb and learn (what has happened
-// becomes memory, frame_learn.go), trigger (the highest-priority condition that holds),
-// the table in transition.go, and duty (what the state has to get done). Trigger and duty
-// are the arbiter's: arbiter.go says which there are. A program that brings its own
-// loop instead of a [Node] calls Decide after every outcome, every new
-// snapshot, every observation, and at Decision.Wake; carries out the actions;
-// and keeps Decision.Machine for the next call.
+// Its steps are absorb and learn (update the memory; frame_learn.go), trigger (pick the most urgent
+// condition that holds), the table in transition.go, and duty (pick the state's next action).
+// Trigger and duty belong to the arbiter; see arbiter.go.
+//
+// A program with its own loop instead of a [Node] calls Decide after every outcome, snapshot and
+// observation, and at Decision.Wake. It executes the actions, and keeps Decision.Machine for the
+// next call.
 func Decide(in *Input) Decision {
 	d := decider{in: in, now: in.Now, m: in.Machine, c: in.View.Cluster, wake: never}
 	if d.c == nil {
@@ -80,7 +79,7 @@ func Decide(in *Input) Decision {
 }
 
 var noCluster Cluster // read-only: what is known before the first snapshot
-var noMember Member   // read-only: what was known of a new member
+var noMember Member   // read-only: the record of a new member
 
 // decider is the scratch space of one decision.
 type decider struct {
@@ -93,40 +92,40 @@ type decider struct {
 	actions  []Action
 	wake     Instant
 	election *Election
-	would    *Record // of a shadow: the pretended decision that began what it would do
+	would    *Record // in shadow mode: the simulated decision that began the current journal entry
 
 	parentChoice *ParentChoice
 }
 
-// at asks to be called again at t. What was due before now has been looked at
-// already: asking for it again would spin.
+// at requests another decision at t. Times up to now are ignored, because they have already been
+// handled and would cause a busy loop.
 func (d *decider) at(t Instant) {
 	if d.now < t && t < d.wake {
 		d.wake = t
 	}
 }
 
-// reached reports whether a moment has come. A decision holds until the next moment
-// that it has asked about, and then the node decides again: who asks need not see to it.
+// reached reports whether t has been reached. If not, it schedules a decision at t, so the caller
+// need not.
 func (d *decider) reached(t Instant) bool {
 	d.at(t)
 	return d.now >= t
 }
 
-// again asks to be called at once: this decision made the next one possible.
+// again requests another decision immediately, because this one has enabled the next step.
 func (d *decider) again() { d.wake = min(d.wake, d.now+1) }
 
 // idle reports whether a lane can take an action.
 func (d *decider) idle(l Lane) bool { return d.m.Flights[l].ID == 0 }
 
-// flying reports whether an action of this kind is under way.
+// flying reports whether an action of this kind is in progress.
 func (d *decider) flying(k ActionKind) bool {
 	f := &d.m.Flights[k.Lane()]
 	return f.ID != 0 && f.Kind == k
 }
 
-// order starts an action. Its lane must be idle and its kind a duty of the
-// state; Decide's tests check the second on every simulated decision.
+// order starts an action. Its lane must be idle, and its kind must be a duty of the state. The
+// tests check the latter on every simulated decision.
 func (d *decider) order(a Action) {
 	d.m.Seq++
 	a.ID = d.m.Seq
@@ -149,26 +148,25 @@ func (d *decider) order(a Action) {
 	d.m.Touched = d.m.Touched || a.Kind == ActPromote || a.Kind == ActStart
 	d.m.Flights[a.Kind.Lane()] = Flight{ID: a.ID, Kind: a.Kind, Begun: d.now, Limit: a.Limit}
 	if d.actions == nil {
-		d.actions = make([]Action, 0, 2) // mostly: renew and observe
+		d.actions = make([]Action, 0, 2) // usually renew and observe
 	}
 	d.actions = append(d.actions, a)
 }
 
-// holding reports whether this node holds the grant as far as it can know:
-// it took it, and no newer snapshot shows another.
+// holding reports whether this node holds the grant, as far as it knows: it took the grant, and no
+// newer snapshot contradicts that.
 func (d *decider) holding() bool {
 	return d.m.GrantRev != 0 && (d.c.Revision < d.m.GrantRev || d.c.GrantRev == d.m.GrantRev || d.lapsed())
 }
 
-// grantMine reports whether the records show this run of the node as holder.
-// Records that are older than its own giving back do not.
+// grantMine reports whether the records show this run of the node as the holder. Records that
+// predate its own release do not count.
 func (d *decider) grantMine() bool {
 	return d.c.GrantRev > d.m.GaveRev && d.c.Grant.Holder == d.in.Self.Name && d.c.Grant.Instance == d.in.Self.Instance
 }
 
-// leader is the member that holds the grant, if it is another one. The holder
-// of a quorum reign leads on when its lease has run out, and so does one that this
-// member has pledged to.
+// leader returns the holder of the grant, if that is another member. A holder in quorum mode
+// remains the leader after its lease has expired, and so does one that has this member's pledge.
 func (d *decider) leader() *Member {
 	if r := &d.c.Reign; d.c.GrantRev == 0 && (needsPromises(d.c) || d.now < d.m.Pledge.Until && d.pledged()) && r.Holder != d.in.Self.Name {
 		return d.c.Member(r.Holder)
@@ -179,19 +177,19 @@ func (d *decider) leader() *Member {
 	return d.c.Member(d.c.Grant.Holder)
 }
 
-// fresh reports whether the observation was begun after everything that this
-// node did to the server had ended.
+// fresh reports whether the observation began after this node's last action on the server had
+// finished.
 func (d *decider) fresh() bool {
 	return d.in.View.ObsKnown && d.in.View.ObsBegan >= d.m.ObsAfter && d.idle(LaneEngine) && d.idle(LaneStop)
 }
 
-// looksAgain reports whether nothing has been done to the server, and something has happened there
-// since the last look.
+// looksAgain reports whether the observation is obsolete and no action on the server is in
+// progress.
 func (d *decider) looksAgain() bool {
 	return d.in.View.ObsKnown && d.in.View.ObsBegan < d.m.ObsAfter && d.idle(LaneEngine) && d.idle(LaneStop)
 }
 
-// enter changes the state and forgets what belonged to the old one.
+// enter changes the state and clears the memory that belonged to the old one.
 func (d *decider) enter(s State, why Trigger) {
 	m := &d.m
 	m.Fails, m.EngineAt = 0, 0
@@ -199,8 +197,8 @@ func (d *decider) enter(s State, why Trigger) {
 		m.Shadow = nil
 	}
 	switch s {
-	case StateDemoting: // until its server is stopped, what it has got counts
-	case StatePrimary: // nobody goes by what it had given
+	case StateDemoting: // the pledges received count until the server is stopped
+	case StatePrimary: // no member relies on its earlier pledges
 		m.Pledge = PledgeMemory{}
 	default:
 		m.Pledge = PledgeMemory{Until: m.Pledge.Until}
@@ -210,14 +208,14 @@ func (d *decider) enter(s State, why Trigger) {
 		m.FirstSeen, m.BlindSince, m.Loaded = 0, 0, false
 		m.Taking, m.Adopted, m.NoteWhy, m.ObserveAt = 0, 0, "", d.now
 	case StateShadow:
-		m.Taking = 0 // whatever was asked of the store stood on an order that is void
+		m.Taking = 0 // any pending acquisition depended on a request that is now void
 	case StateStandby:
 		m.GrantRev, m.Term = 0, 0
 		if d.grantMine() { // took it just now, or again
 			m.GrantRev, m.Term = d.c.GrantRev, d.c.Grant.Term
 		}
 		if me := d.c.Member(d.in.Self.Name); m.Doubt == 0 && me != nil && (me.Status.Suspect == d.c.Reign.Term || me.Status.Final == d.c.Reign.Term+1) {
-			m.Doubt = d.c.Reign.Term // an earlier run of this node had turned away
+			m.Doubt = d.c.Reign.Term // an earlier run of this node had detached
 		}
 		m.NeedsRejoin, m.DrySince, m.Heard, m.Quorum, m.Cascade.Unfed = false, d.now, d.now, false, 0
 	case StateRebuilding:
@@ -230,38 +228,39 @@ func (d *decider) enter(s State, why Trigger) {
 	m.State, m.Since = s, d.now
 }
 
-// stopAnew forgets an earlier stop of the server: the next one begins gently.
+// stopAnew resets the stop state, so that the next stop begins with the gentlest mode.
 func (m *Machine) stopAnew() { m.Stopped, m.StopMode, m.StopAt = false, StopFast, 0 }
 
-// session keeps the lease and the name, in every state but the last.
+// session maintains the lease and the session record in every state except the last.
 func (d *decider) session() {
 	m := &d.m
 	if m.State == StateStopped || m.State == StateStopping && m.Revoked || m.State == StateShadow && d.in.View.Closing {
 		return
 	}
 	if d.idle(LaneRenew) {
-		// The settings ask for another time to live than the session has, and it can be moved: not
-		// under a grant, which is bound to the lease, too.
+		// Replace the lease if the TTL setting has changed, but not while holding the grant, which
+		// is bound to the lease.
 		outdated := m.State == StateStandby && m.Lease != 0 && m.LeaseTTL != d.set.TTL && m.GrantRev == 0 &&
 			!d.grantMine() && d.idle(LaneStore) && m.SessionRev != 0
 		switch {
 		case m.Lease == 0 && m.State == StateDemoting && !m.Stopped:
-			// The server may still be writable, for a grant that hangs on the lease
-			// that is lost: neither deadline nor watchdog go by another before it is
-			// stopped (R1, W1).
+			// The server may still be writable under a grant that was bound to the lost lease.
+			// Neither the deadline nor the watchdog may use a new lease until the server is stopped
+			// (R1, W1).
 		case m.Lease == 0 && d.in.View.Closing && (m.State == StateStandby || m.State == StateStopping):
-			// It is of no use any more.
+			// A new lease would be useless.
 		case m.Lease == 0 && d.now >= m.RenewAt, outdated:
 			m.AskedTTL, m.AskedMargin = d.set.TTL, d.set.Margin
 			if m.State == StatePrimary && m.Pledge.Unleased {
-				// Its pledges, its deadline and its watchdog go by the times that it has (E1, W1).
+				// Keep the old values, on which the pledges, the deadline and the watchdog depend
+				// (E1, W1).
 				m.AskedTTL, m.AskedMargin = m.LeaseTTL, m.LeaseMargin
 			}
 			d.order(Action{Kind: ActLease, TTL: m.AskedTTL, Limit: d.set.StoreLimit})
 		case m.Lease == 0:
 			d.at(m.RenewAt)
 		case d.in.View.Closing && m.Stopped && m.State == StateDemoting, m.State == StateStopping && (m.Stopped || d.in.Self.KeepServer):
-			d.at(m.RenewAt) // about to be revoked: it may as well run out
+			d.at(m.RenewAt) // about to be revoked, so no renewal is needed
 		case d.now >= m.RenewAt:
 			m.RenewSent = d.now
 			d.order(Action{Kind: ActRenew, Lease: m.Lease, Limit: d.renewLimit()})
@@ -273,8 +272,8 @@ func (d *decider) session() {
 	d.syncRecords()
 }
 
-// renewLimit bounds a renewal: settings that came after the lease do not let
-// one that hangs use up all the time that the lease leaves.
+// renewLimit returns the timeout of a renewal. It ensures that a hung renewal cannot use up the
+// rest of the lease, even if the settings changed after the lease was created.
 func (d *decider) renewLimit() time.Duration {
 	if d.m.LeaseTTL == 0 {
 		return d.set.StoreLimit
@@ -284,7 +283,7 @@ func (d *decider) renewLimit() time.Duration {
 
 func (d *decider) keys() Keys { return KeysOf(d.in.Self.Cluster) }
 
-// commit orders a transaction on the store lane.
+// commit starts a transaction on the store lane.
 func (d *decider) commit(k ActionKind, txn dcs.Txn) {
 	d.order(Action{Kind: k, Txn: txn, Limit: d.set.StoreLimit, Note: d.noteBefore(k)})
 }

@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package ha keeps one database of a cluster writable, and never two. It is the high
-// availability of openGauss and PostgreSQL as a library: your program runs a [Node] beside
-// each database server, and the nodes elect the primary.
+// Package ha provides high availability for openGauss and PostgreSQL as a library. It keeps one
+// server of a cluster writable, and never lets two servers acknowledge writes. Your program runs a
+// manager, a [Node], next to each database server, and the managers elect the primary.
 //
 //	node, err := ha.Start(ctx, ha.Config{
 //		Cluster: "orders", Name: "m1", Address: "10.0.0.1:5432",
@@ -14,29 +14,29 @@
 //	if err != nil {
 //		return err
 //	}
-//	// A health check says yes while node.Status().TakesWrites.
-//	return node.Wait(ctx) // when ctx ends, another member takes over
+//	// A health check should succeed while node.Status().TakesWrites is true.
+//	return node.Wait(ctx) // when ctx is done, another member takes over
 //
-// For programs that run a cluster:
+// To run a cluster:
 //
-//   - [Start] runs a [Node] beside a member's server, with a [Config], and [Node.Wait]
-//     ends it in order. [Run] does both.
-//   - [Node.Status], [Events] and [Node.PrimaryContext] tell the program who is primary.
-//   - [Admin] gives orders, shows each as a [Plan] first, and lists alarms.
+//   - [Start] starts a [Node] from a [Config], and [Node.Wait] shuts it down gracefully.
+//     [Run] does both.
+//   - [Node.Status], [Events] and [Node.PrimaryContext] report which member is primary.
+//   - [Admin] submits operator requests, previews each as a [Plan], and lists alarms.
 //   - [Policy], [Hook], [Probe], [Watchdog] and [Fencer] influence promotions.
 //
-// For authors of engines and stores:
+// To add a database or a store:
 //
-//   - [Engine] is what a database must be able to do; optional abilities are
-//     interfaces beside it, such as [SyncSetter].
-//   - dcs.Store is what a coordination store must be able to do.
-//   - hatest.TestEngine and hatest.TestDCS check both.
+//   - [Engine] is the interface that a database must implement. Optional capabilities
+//     are separate interfaces, such as [SyncSetter].
+//   - dcs.Store is the interface that a coordination store must implement.
+//   - hatest.TestEngine and hatest.TestDCS are the conformance tests for both.
 //
-// For simulators, and programs with a loop of their own:
+// To write a simulator or your own event loop:
 //
 //   - [Decide] makes each decision, as a pure function of an [Input].
-//   - [Transition] and [Duties] are its tables, [Mermaid] draws them.
-//   - [MakePlan], [StatusOf] and [ChooseParent] are pure as well.
+//   - [Transition] and [Duties] are its tables, and [Mermaid] draws them.
+//   - [MakePlan], [StatusOf] and [ChooseParent] are also pure.
 //   - Package hatest runs whole clusters in virtual time.
 //
 // # How it works
@@ -45,81 +45,92 @@
 //	                         +--> Decide (pure) --> Decision --> engine, store
 //	store  --> Cluster ------+
 //
-// A node manages its server through the engine, and agrees with the other nodes through
-// the store. Together they elect a primary, restart a server that crashed, fail over when
-// the primary is lost, carry out switchovers, and make standbys of former primaries.
+// A manager controls its server through the engine, and coordinates with the other managers through
+// the store. Together they elect a primary, restart crashed servers, fail over when the primary is
+// lost, perform switchovers, and rejoin former primaries as standbys.
+//
+// # Terms
+//
+//   - The grant ([Grant]) is the cluster's leader key in the store. It is bound to the
+//     lease of the manager that holds it. Each new grant starts a new [Term].
+//   - The reign ([Reign]) is the record of the latest term: its primary, its timeline and
+//     how it ended. It outlives the grant.
+//   - A promise is a standby's vote in quorum mode: it reports its final WAL position
+//     and accepts no more WAL from the old primary.
+//   - A pledge is a manager's confirmation that it will not become primary for a limited
+//     time. With [Settings].FailSafe, pledges from all other members let a primary keep
+//     running while the store is unreachable.
+//   - An order ([Order]) is an operator request, such as a switchover or a pause.
 //
 // # Guarantees
 //
-// In every term one member holds the grant, a record bound to a lease.
+// In each term, one member holds the grant.
 //
-//   - R1: only the holder of the grant may have a writable server, and it stops that
-//     server before the lease can end: [Settings].Margin earlier, by its own monotonic
-//     clock, counted from when the last successful renewal was sent.
-//   - R2: a term is given once; each promotion carries its term.
-//   - R3: a node reads the grant again, linearizably, as the last step before
-//     it promotes or starts a server as primary.
-//   - R4: a member that comes back and finds another holder never becomes
-//     writable; it is rejoined.
+//   - R1: only the holder of the grant may have a writable server. It stops that server
+//     [Settings].Margin before the lease can expire, measured on its own monotonic clock
+//     from the time that it sent the last successful renewal.
+//   - R2: each term is assigned once, and each promotion carries its term.
+//   - R3: a manager rereads the grant, linearizably, as the last step before it promotes
+//     a server or starts one as primary.
+//   - R4: a member that returns and finds another holder never becomes writable. It
+//     rejoins as a standby.
 //
-// With [Durability].K of 1 or more a failover loses no acknowledged write, under the
-// assumptions below: an election waits until it has seen enough of the synchronous set.
-// With asynchronous replication a failover loses what the promoted member had not
-// received; [Reign].Behind says how much that was at least.
+// With [Durability].K of 1 or more, a failover loses no acknowledged write under the assumptions
+// below, because an election waits for the positions of enough members of the synchronous set. With
+// asynchronous replication, a failover loses the WAL that the promoted member had not received.
+// [Reign].Behind is a lower bound for that loss.
 //
-// In quorum mode ([Durability].Quorum) the standbys decide, not the lease. A former
-// primary may stay writable, but cannot acknowledge a write: before another member is
-// elected, all but K-1 of its synchronous standbys have stopped receiving from it for
-// good. Instead of R1:
+// In quorum mode ([Durability].Quorum) the standbys decide which member is primary, not the lease.
+// A former primary may stay writable but cannot acknowledge a write: before another member is
+// elected, all but K-1 of its synchronous standbys have permanently stopped receiving WAL from it.
+// Q1 replaces R1:
 //
 //   - Q1: after a server has become writable in a term, no server of an
 //     earlier term acknowledges a write.
 //
-// Of the assumptions below, that needs only a linearizable store, and sessions that wait
-// for their confirmations: no clocks, and no running node.
+// Q1 requires only a linearizable store, and database sessions that wait for synchronous
+// confirmation. It depends neither on clocks nor on a running manager.
 //
-// With [ArbitrationDCF] and [ArbitrationStorage] the database itself decides who is
-// primary, and the nodes record it: each term of the database is recorded once at most,
-// and never an older one after a newer. No lease guards the writes, so servers go on when
-// the store is lost. The way out of a lost majority ([Admin.SetRunMode]) relies on what
-// the operator says about members whose nodes are not running. A member that cannot be
-// fenced at a shared storage keeps its lock: there is no primary until its node is back.
+// With [ArbitrationDCF] and [ArbitrationStorage] the database elects its own primary, and the
+// managers record the result. Each term of the database is recorded at most once, and never after a
+// newer one. No lease protects the writes, so servers keep running when the store is lost. Recovery
+// from a lost majority ([Admin.SetRunMode]) trusts the operator's statement about members whose
+// managers are not running. On shared storage, a member that cannot be fenced keeps its lock, so
+// there is no primary until its manager returns.
 //
-// No server of a standby cluster ([Config].Source) accepts writes until
-// [Admin.PromoteCluster]. Nothing promotes a cluster by itself: the two clusters have two
-// stores, so only the operator can know that the other one has stopped.
+// No server of a standby cluster ([Config].Source) accepts writes until [Admin.PromoteCluster] is
+// called. A cluster is never promoted automatically: the two clusters use separate stores, so only
+// the operator can know that the other one has stopped.
 //
 // # Assumptions
 //
-//   - The store is linearizable and never ends a lease early.
-//   - Clocks of members and store run at rates within one percent of each
-//     other; their offsets and jumps do not matter. Wall clocks decide when pauses,
-//     downtimes and schedules begin and end, and nothing about safety.
-//   - A stop of the server takes effect within Margin, or the operating
-//     system kills it within Margin.
-//   - The node runs as long as its server is writable. A node that is killed or frozen
-//     cannot stop its server when the lease ends; only a watchdog closes that gap
+//   - The store is linearizable and never expires a lease early.
+//   - The clock rates of the members and the store differ by at most one percent. Offsets
+//     and jumps do not matter. Wall clocks determine when pauses, downtimes and schedules
+//     begin and end, and do not affect safety.
+//   - A server stops within Margin, or the operating system kills it within Margin.
+//   - The manager runs as long as its server is writable. A killed or frozen manager
+//     cannot stop its server when the lease expires; only a watchdog closes that gap
 //     ([Config].Watchdog, package ha/guard). Without one, two servers are writable for a
-//     while, and what the former primary acknowledges after the end of its lease can be
-//     lost, even with Durability.K of 1 or more: a standby that has reported its position
-//     for the election goes on confirming writes of the former primary until it follows
-//     the new one. A node that is started again finds its server, and takes it over or
-//     stops it.
+//     while, and writes that the former primary acknowledges after its lease has expired
+//     can be lost, even with Durability.K of 1 or more: a standby that has reported its
+//     position for the election keeps confirming the former primary's writes until it
+//     follows the new primary. A restarted manager finds its server, and either adopts
+//     or stops it.
 //
-// # No guarantees
+// # What is not guaranteed
 //
-// Reads on a former primary may be old. A pause ([Admin.Pause]) stops automatic changes,
-// not the protection: a primary that cannot renew its lease still stops.
+// Reads on a former primary may be stale. A pause ([Admin.Pause]) suspends automatic changes, but
+// not the safety rules: a primary that cannot renew its lease still stops.
 //
 // # Shadow mode
 //
-// With [Config].Shadow nodes run beside another manager, such as Patroni or CM, and only
-// watch, until [Admin.TakeOver]. Of their engines they call nothing but Observe, and
-// what is about files beside the data ([Claimer], [NoteKeeper]); in the store they write
-// nothing but their own session, status and journal.
+// With [Config].Shadow, managers run alongside another HA tool, such as Patroni or CM, and only
+// observe until [Admin.TakeOver]. They call only the engine's Observe and the methods that handle
+// files outside the data ([Claimer], [NoteKeeper]). In the store they write only their own session,
+// status and journal.
 //
-// The journal, in [ClusterStatus].Shadow and [Events].Shadowed, says
-// what they would have done and when, with a verdict on each member, and what the other
-// manager did instead, and how much later. It does not claim that a promotion would have
-// succeeded.
+// The journal, in [ClusterStatus].Shadow and [Events].Shadowed, records what the managers would
+// have done and when, with a verdict on each member. It also records what the other tool did, and
+// how much later. It does not claim that a promotion would have succeeded.
 package ha

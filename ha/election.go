@@ -10,31 +10,31 @@ import (
 	"time"
 )
 
-// Election is the record of one look at the candidates.
+// Election is the result of one evaluation of the candidates.
 type Election struct {
-	Term     Term      `json:"term"` // to be given
+	Term     Term      `json:"term"` // term to be assigned
 	Verdicts []Verdict `json:"verdicts"`
 	Chosen   MemberID  `json:"chosen,omitempty"`
 	Hold     Hold      `json:"hold"`
-	Until    Instant   `json:"until,omitempty"` // when a hold may end by time alone
+	Until    Instant   `json:"until,omitempty"` // when the hold may expire
 	Behind   Bytes     `json:"behind"`          // what promoting Chosen may lose; 0 with synchronous replication
 	Loss     Loss      `json:"loss,omitzero"`   // the verdict on promoting Chosen
 	Forced   bool      `json:"forced,omitempty"`
 }
 
-// Hold is why an election does not promote anybody yet.
+// Hold is the reason why an election has not chosen a member yet.
 type Hold uint8
 
-// The holds, in the order in which they are looked at.
+// The holds, in the order in which they are checked.
 const (
 	HoldNone        Hold = iota
-	HoldOldPrimary       // the former primary's node lives and has not said that its server is stopped
-	HoldSettle           // members that live have not fixed their position
-	HoldSeen             // too few of the synchronous set were seen to know all acknowledged writes
+	HoldOldPrimary       // the former primary's manager is running and has not reported its server stopped
+	HoldSettle           // running members have not reported their final position
+	HoldSeen             // too few members of the synchronous set have reported to cover all acknowledged writes
 	HoldNoCandidate      // no member may be promoted
 	HoldTurn             // another member is better and gets its chance first
 	HoldApproval         // an operator has to approve the failover
-	HoldOutdated         // the records are older than the databases, and not all members were seen
+	HoldOutdated         // the records are older than the databases, and not all members have reported
 )
 
 var holdTexts = [...]string{ // read-only
@@ -43,17 +43,17 @@ var holdTexts = [...]string{ // read-only
 	"waiting for an operator's approval", "the store has older records than the databases, and not all members are there",
 }
 
-// String gives the hold in a few words.
+// String returns a short description of the hold.
 func (h Hold) String() string { return nameOf(h, holdTexts[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (h Hold) MarshalText() ([]byte, error) { return marshalName(h, holdTexts[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (h *Hold) UnmarshalText(text []byte) error { return unmarshalName(h, holdTexts[:], text) }
 
-// problem is what an operator should read while the hold lasts; nothing for
-// those that pass by themselves.
+// problem returns the message for operators during the hold. It is empty for holds that clear by
+// themselves.
 func (h Hold) problem() string {
 	switch h {
 	case HoldOldPrimary, HoldSeen, HoldNoCandidate, HoldApproval, HoldOutdated:
@@ -62,7 +62,7 @@ func (h Hold) problem() string {
 	return ""
 }
 
-// elector looks at the records of a cluster whose grant is free.
+// elector evaluates the records of a cluster whose grant is free.
 type elector struct {
 	c        *Cluster
 	set      Settings
@@ -72,11 +72,11 @@ type elector struct {
 	last     LSN // last known position of the former primary
 	wall     int64
 	force    bool // a forced failover
-	again    bool // nobody else may be promoted: the last holder may be, whatever its tag says
+	again    bool // no other member is eligible, so the last holder is, regardless of its tags
 	to       MemberID
 }
 
-// elect judges all members. me decides only whose turn it is.
+// elect evaluates all members. me affects only whose turn it is.
 func (e elector) elect(me MemberID) *Election {
 	out := &Election{Term: e.c.nextTerm(e.force), Verdicts: make([]Verdict, 0, len(e.c.Members)), Forced: e.force}
 	e.last = lastKnown(e.c)
@@ -92,9 +92,8 @@ func (e elector) elect(me MemberID) *Election {
 		out.Verdicts = append(out.Verdicts, v)
 	}
 	if len(able) == 0 && !e.again && e.free >= e.reserveFor() {
-		// A person has made a member primary that is never to be promoted, and
-		// the others may have lost what it then wrote. That it comes back is no
-		// promotion.
+		// An operator may have forced the promotion of a never-promote member, and the others may
+		// lack what it wrote. Its return does not count as a promotion.
 		e.again = true
 		return e.elect(me)
 	}
@@ -104,7 +103,7 @@ func (e elector) elect(me MemberID) *Election {
 	e.hold(out, able, me)
 	if out.Chosen != "" {
 		if out.Loss = JudgeLoss(e.lossInput(out.Chosen)); strayed(e.c, e.c.Member(out.Chosen)) {
-			out.Loss.Kind = LossUnknown // its WAL may have diverged, however far it goes
+			out.Loss.Kind = LossUnknown // its WAL may have diverged, whatever its length
 		}
 		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
 			out.Loss = Loss{Bytes: max(out.Loss.Bytes, s.Applied.Behind(s.Short))} // only a forced failover chooses it
@@ -129,7 +128,7 @@ func (e elector) elect(me MemberID) *Election {
 	return out
 }
 
-// lossInput is what the verdict on the loss stands on.
+// lossInput returns the input for JudgeLoss.
 func (e elector) lossInput(chosen MemberID) LossInput {
 	r := &e.c.Reign
 	in := LossInput{Rules: e.c.Rules, Chosen: chosen, Seen: make([]MemberEnd, 0, len(e.c.Members))}
@@ -142,8 +141,8 @@ func (e elector) lossInput(chosen MemberID) LossInput {
 	case r.Term == 0:
 		in.OldExact = true
 	case !r.Promoted && !e.lastHasAll():
-		// Who wrote last is some holder before, or this one for the moment that
-		// it took to say so: nobody's end says how far it was.
+		// The last writer was an earlier holder, or this one just before it could record its
+		// promotion. No member's end position bounds those writes.
 		in.Old = MemberEnd{Timeline: r.Timeline, LSN: r.Last}
 	case r.Released && r.Exact:
 		in.Old, in.OldExact = MemberEnd{Member: r.Holder, Timeline: r.Timeline, LSN: r.End}, true
@@ -156,7 +155,7 @@ func (e elector) lossInput(chosen MemberID) LossInput {
 	return in
 }
 
-// final reports whether the member's position is its last word for this election.
+// final reports whether the member has reported its final position for this election.
 func (e elector) final(m *Member) bool { return m.Alive() && m.Status.Final == e.c.Reign.Term+1 }
 
 // position is a point in the history of the WAL: the later timeline wins,
@@ -172,9 +171,9 @@ func (p position) compare(o position) int {
 
 func (m *Member) position() position { return position{m.Status.Timeline, m.Status.LSN} }
 
-// top is the furthest position of all members whose position is final. That of
-// a cascade standby counts for nothing: what was acknowledged is on the members
-// that the rules name, and it may have more than they, from a parent that died.
+// top returns the furthest final position of all members. Cascade standbys are ignored:
+// acknowledged writes are on the members that the rules name, and a cascade standby may have
+// received more than those from a parent that has died.
 func (e elector) top() position {
 	var top position
 	for i := range e.c.Members {
@@ -185,8 +184,8 @@ func (e elector) top() position {
 	return top
 }
 
-// judge gives one member its reason, ReasonEligible when nothing is against it:
-// its fitness, and what only an election knows.
+// judge returns the Reason for one member, or ReasonEligible if nothing excludes it. It adds the
+// election's own checks to the member's fitness.
 func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	s, r := &m.Status, &e.c.Reign
 	ask := fitness{force: e.force, named: e.to == m.Name, last: e.again && e.c.ledLast(m.Name)}
@@ -207,23 +206,22 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonBehindSeen
 	case m.position().compare(confirmedEnd(e.c.Rules)) < 0:
 		return ReasonBehindSeen
-	case behind == 0 && r.Released && r.Exact && r.Promoted: // it has all, however late it was before
+	case behind == 0 && r.Released && r.Exact && r.Promoted: // it has all WAL, whatever its earlier lag
 	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime):
 		return ReasonLag
 	case r.To == m.Name && r.Exact && s.LSN < r.End && e.free < e.reserveFor():
-		return ReasonLag // a hand-over loses nothing: the rest of the WAL is still to come
+		return ReasonLag // a handover must be lossless; the rest of the WAL is still to come
 	}
 	return ReasonEligible
 }
 
-// strayed reports whether a member is on another timeline than that of a primary
-// that was taken over, before it has followed it: it may be what a split under
-// the former manager left behind, whatever its number and its length. What the
-// holder of a later term wrote before that was on record has a higher number
-// than all that the former manager left.
+// strayed reports whether a member is on a different timeline than an adopted primary and has not
+// followed it yet. Its WAL may be left over from a split under the previous HA tool, whatever its
+// timeline number and length. A later holder's unrecorded writes have a higher timeline than any
+// that the previous tool left.
 //
-// So has one that went on with the other of two clusters when that was promoted, because
-// its node did not live: it is on a timeline that nobody here can have begun.
+// A member has also strayed if it followed the partner cluster's promotion while its manager was
+// not running. It is then on a timeline that this cluster cannot have created.
 func strayed(c *Cluster, m *Member) bool {
 	r, at := &c.Reign, m.Status.Timeline
 	if r.Void != 0 && at == r.Void {
@@ -232,15 +230,16 @@ func strayed(c *Cluster, m *Member) bool {
 	return r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline) || c.partners(at) || c.forked(m)
 }
 
-// partners reports whether a timeline is that of the partner, after it was promoted. Without
-// one, who is beyond all that is on record was promoted by hand, and is no stranger.
+// partners reports whether a timeline belongs to the partner, after the partner's promotion.
+// Without a partner, a member beyond all recorded timelines was promoted by hand and still belongs
+// to this cluster.
 func (c *Cluster) partners(at uint32) bool {
-	own := c.Reign.Promoted || c.Reign.Timeline > c.Identity.Timeline // a promotion since the cluster was promoted is on record
+	own := c.Reign.Promoted || c.Reign.Timeline > c.Identity.Timeline // a promotion has been recorded since the cluster was promoted
 	return c.PartnerRev != 0 && own && at > c.ownTimelines()
 }
 
-// adopted is the timeline that this cluster has taken over. A main standby that was to end
-// that the cluster follows another one, and was not promoted, has gone on with it.
+// adopted returns the timeline that this cluster took over. A main standby whose promotion of the
+// cluster did not complete has continued on the source's timeline.
 func (c *Cluster) adopted() uint32 {
 	r := &c.Reign
 	if m := c.Member(r.Holder); m != nil && m.Alive() && !r.Promoted && r.Cause == causeClusterPromoted {
@@ -249,8 +248,8 @@ func (c *Cluster) adopted() uint32 {
 	return r.Timeline
 }
 
-// shared is how far the member's WAL goes along with that of the newest reign:
-// what an older timeline has behind the point where they part is other WAL.
+// shared returns the end of the WAL that the member has in common with the latest reign. WAL on an
+// older timeline beyond the branch point does not count.
 func shared(r *Reign, m *Member) LSN {
 	if r.leftBehind(m) {
 		return min(m.Status.LSN, r.Start)
@@ -258,21 +257,21 @@ func shared(r *Reign, m *Member) LSN {
 	return m.Status.LSN
 }
 
-// leftBehind reports whether a member is on an older timeline than the last primary began. A
-// term whose holder was not promoted has that one's timeline on record.
+// leftBehind reports whether a member is on an older timeline than the last primary. A term whose
+// holder was not promoted records that primary's timeline.
 func (r *Reign) leftBehind(m *Member) bool {
 	return (r.Promoted || r.Parent != 0 && !r.Main && !r.Adopted) && m.Status.Timeline < r.Timeline
 }
 
-// reserveFor is how long a grant that was handed to a member waits for it.
+// reserveFor returns how long a released grant is reserved for its designated successor.
 func (e elector) reserveFor() time.Duration { return 4 * e.set.StoreLimit }
 
-// hold decides whether the best candidate may go, and whose turn it is.
+// hold decides whether the best candidate may proceed, and whose turn it is.
 func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	r := &e.c.Reign
-	// Whether the member that the grant was handed to can be promoted. When it has all WAL, up
-	// to an exact end, no other can be better, and nobody needs to be waited for. The end of a
-	// holder that was not promoted is none when the primary before it may have written more.
+	// heir is true if the designated successor is eligible. If it has all WAL up to an exact end,
+	// no member can be better, and there is no need to wait for the others. The end of a holder
+	// that was never promoted is not exact if the previous primary may have written more.
 	heir := e.to == "" && slices.ContainsFunc(able, func(c Candidate) bool { return c.Member == r.To })
 	exact := r.Released && r.Exact && (r.Promoted || r.Main || r.Loss.Kind == LossSafe)
 	switch {
@@ -306,7 +305,7 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 		if out.Chosen == me || rank < 0 {
 			return
 		}
-		// The best one gets its chance; when it does not take it, the next does.
+		// The best candidate goes first. If it does not take the grant in time, the next one may.
 		turn := e.set.ElectionWait + time.Duration(rank)*2*e.set.StoreLimit
 		if r.To != "" {
 			turn += e.reserveFor()
@@ -319,10 +318,10 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	}
 }
 
-// oldPrimaryStopped reports whether the last holder's server is known not to
-// accept writes: the holder gave the grant back (which it does only then), or
-// its session is over (then its deadline has passed, R1), or its node says so
-// itself. A grant that was merely deleted proves nothing.
+// oldPrimaryStopped reports whether the last holder's server is known not to accept writes: the
+// holder released the grant, which it does only after the stop; its session has expired, so its
+// deadline has passed (R1); or its manager reports so. A grant that was merely deleted proves
+// nothing.
 func oldPrimaryStopped(c *Cluster) bool {
 	r := &c.Reign
 	if r.Term == 0 || r.Released {
@@ -332,21 +331,20 @@ func oldPrimaryStopped(c *Cluster) bool {
 	if old == nil || !old.Alive() || old.Status.Final == r.Term+1 {
 		return true
 	}
-	// A later run of the same node: its own word counts, once it has given it.
+	// The manager has restarted. Trust the new run's status once it has published one.
 	return old.Session.Instance != r.Instance && old.Status.Instance == old.Session.Instance &&
 		!old.Status.Writable && old.Status.State != StateStarting && old.Status.State != StateDemoting
 }
 
-// unsettled reports whether a member that lives and has data may still fix
-// its position.
+// unsettled reports whether a running member with data may still report its final position.
 func (e elector) unsettled() bool {
 	for i := range e.c.Members {
 		m := &e.c.Members[i]
 		if needsPromises(e.c) && !m.suspects(e.c) {
-			continue // it still hears from the old holder, or is that
+			continue // it still receives from the old holder, or is the old holder
 		}
 		if m.Down() && !m.Status.Running || m.staysOut(e.c) || m.abstains(e.c) {
-			continue // its server is left as it is, or it has no voice
+			continue // its server is left stopped, or it has no vote
 		}
 		if m.Alive() && !e.final(m) && m.Status.Data != DataNone && m.Status.Data != DataBroken &&
 			m.Status.State != StateFenced && m.Status.State != StateStopping {
@@ -356,16 +354,14 @@ func (e elector) unsettled() bool {
 	return false
 }
 
-// lastHasAll reports whether the last holder of the grant was seen and has, by
-// itself, everything that was acknowledged: what was so under it, and, because it
-// was elected on that, all that was before; but for what a forced failover gave up
-// when it made it primary.
+// lastHasAll reports whether the last holder has reported its position and has all acknowledged
+// writes by itself: those of its own term and, because it was elected, all earlier ones, except
+// those that a forced failover gave up when it made this member primary.
 //
-// When its promotion is not on record it may have been primary for a moment, or
-// never. Then the verdict of its election has to say that it lacked nothing, and
-// nobody who was seen may be ahead of it: a former holder by force whose promotion
-// was not put on record, either, would be, on a newer timeline, without what the
-// force gave up.
+// If its promotion is not recorded, it may have been primary briefly or not at all. Its election
+// must then have been judged lossless, and no reporting member may be ahead of it. An earlier
+// forced holder whose promotion was also unrecorded would be ahead, on a newer timeline that lacks
+// the writes given up.
 func (e elector) lastHasAll() bool {
 	r := &e.c.Reign
 	last := e.c.Member(r.Holder)
@@ -375,17 +371,16 @@ func (e elector) lastHasAll() bool {
 	return r.Promoted || r.Loss.Kind == LossSafe && last.position() == e.top()
 }
 
-// allSeen reports whether each member that has data has fixed its position. Then the furthest
-// has all.
+// allSeen reports whether every member with data has reported its final position. The furthest one
+// then has all writes.
 func (e elector) allSeen() bool {
 	return !slices.ContainsFunc(e.c.Members, func(m Member) bool {
 		return !e.final(&m) && !m.staysOut(e.c) && m.Status.Data != DataNone && m.Status.Data != DataBroken
 	})
 }
 
-// lastKnown is the furthest position of the former primary that anybody
-// knows: from its status, which outlives it, and from what it said when it
-// gave the grant back.
+// lastKnown returns the former primary's furthest known position, from its last status, which
+// outlives it, and from its release of the grant.
 func lastKnown(c *Cluster) LSN {
 	r := &c.Reign
 	last := max(r.Last, r.Start)
@@ -394,7 +389,7 @@ func lastKnown(c *Cluster) LSN {
 	case r.Promoted && m.Status.Timeline >= r.Timeline:
 		last = max(last, m.Status.LSN)
 	case !r.Promoted && r.leftBehind(m):
-		return last // its end is that of WAL which the last primary never had, and nobody lags that
+		return last // its end lies in WAL that the last primary never had, so no member lags behind it
 	}
 	return max(last, r.End)
 }

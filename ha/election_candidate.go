@@ -18,21 +18,20 @@ type Candidate struct {
 	SameZone bool // as the former primary
 	Failed   bool // its last promotion failed
 	Lost     bool // it was primary, and its server crashed or hung
-	// Preferred is set for members with that tag when Settings.FailBack honours it.
+	// Preferred is true for a member with that tag, if Settings.FailBack honours it.
 	Preferred bool
-	// Cooling: it failed as primary repeatedly, or to become it, and its
-	// cool-down lasts. It comes after all others, whatever the policy says.
+	// Cooling is true during the cool-down after repeated failures as primary or a failed
+	// promotion. Such a member is ranked last, regardless of the policy.
 	Cooling bool
 	Weak    bool // one of its probes is suspect or dead
-	// Cascade: it is a cascade standby that may be promoted. It comes after all
-	// others, whatever the policy says.
+	// Cascade is true for a promotable cascade standby. Such a member is ranked last, regardless of
+	// the policy.
 	Cascade bool
 }
 
-// Policy compares two candidates that both may be promoted: negative when a
-// goes first. With synchronous replication it sees only members with all
-// acknowledged writes; with asynchronous replication it decides between data
-// and preference within the lag limit.
+// Policy compares two eligible candidates, and returns a negative number if a is preferred. With
+// synchronous replication it sees only members that have all acknowledged writes. With asynchronous
+// replication it may trade data against preference, within the lag limit.
 type Policy func(a, b Candidate) int
 
 // DefaultPolicy prefers members whose promotion has not just failed, then the
@@ -64,17 +63,17 @@ func cmpBool(a, b bool) int {
 	return 1
 }
 
-// candidate is what the records say of a member that could be promoted.
+// candidate describes an eligible member from the records.
 func (m *Member) candidate(c *Cluster) Candidate {
 	s := &m.Status
 	return Candidate{
 		Member: m.Name, Tags: s.Tags, Timeline: s.Timeline, LSN: s.LSN, Weak: s.Health.Weak,
-		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // also one that still has a voice
+		Cascade:   s.Tags.Cascade && c.Reign.lastPrimary() != m.Name, // even one that still has a vote
 		Preferred: s.Tags.Preferred && c.Settings.FailBack.Mode != FailBackNever,
 	}
 }
 
-// candidate adds what happened to the member as primary.
+// candidate adds the member's history as primary.
 func (e elector) candidate(m *Member) Candidate {
 	c := m.candidate(e.c)
 	if old := e.c.Member(e.c.Reign.lastPrimary()); old != nil {
@@ -87,18 +86,17 @@ func (e elector) candidate(m *Member) Candidate {
 	return c
 }
 
-// failed reports whether the newest term ended with a failed promotion of name.
+// failed reports whether the latest term ended with a failed promotion of name.
 func (e elector) failed(name MemberID) bool { return e.c.Reign.Failed && e.c.Reign.Holder == name }
 
-// repeated is how many crashes or hangs as primary begin a cool-down. One is
-// bad luck; a promotion that fails begins its cool-down at once.
+// repeated is the number of crashes or hangs as primary that start a cool-down. A single one may be
+// bad luck. A failed promotion starts its cool-down immediately.
 const repeated = 2
 
-// cooling reports whether a member has failed so that the others come first
-// for a while. Only what happened to it as primary, or on the way to it,
-// counts: the restart of a standby says nothing about the next primary. Members
-// whose wall clocks differ may disagree about the end of a cool-down; then
-// both wait for each other for a turn, and one of them goes.
+// cooling reports whether a member's recent failures rank it behind the others. Only failures as
+// primary or during promotion count; a standby's restart says nothing about the next primary.
+// Members with different wall clocks may disagree about the end of a cool-down. Each then waits one
+// turn for the other, and one proceeds.
 func (e elector) cooling(name MemberID) bool {
 	return e.cools(name, FailurePromotion, 1, e.set.PromoteCoolDown) ||
 		e.cools(name, FailureCrash, repeated, e.set.CrashCoolDown) ||
@@ -108,7 +106,7 @@ func (e elector) cooling(name MemberID) bool {
 func (e elector) cools(name MemberID, kind Failure, least int, coolDown time.Duration) bool {
 	n, last := 0, false
 	if r := &e.c.Reign; r.Released && r.Failure == kind && r.Holder == name {
-		n, last = 1, true // just now: it is in no log yet
+		n, last = 1, true // just happened, and not yet in the log
 	}
 	window := max(e.set.FailoverWindow, coolDown)
 	for i := range e.c.Failovers {

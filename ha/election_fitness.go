@@ -5,54 +5,54 @@ package ha
 
 import "slices"
 
-// Whether a member could be primary at this moment is judged here, and nowhere
-// else. Who asks says what for: an election, a switchover and a standby cluster
-// need different things of a member, and the table says which. What only one of
-// them can know (a position that is final, a lock, a vote) it adds itself.
+// This file is the only place that decides whether a member could be primary now. The caller states
+// the purpose, because an election, a switchover and a standby cluster have different requirements,
+// which neededFor lists. Each caller adds the checks that only it can make, such as a final
+// position, a lock or a vote.
 
-// purpose is what a member is judged for.
+// purpose is the role for which a member is evaluated.
 type purpose uint8
 
 const (
 	toBePrimary   purpose = iota // to take a free grant, or to take over from a primary
 	toLead                       // to be elected by the database (ArbitrationDCF)
 	toShare                      // to take the lock of a shared storage (ArbitrationStorage)
-	toDecide                     // to decide alone for a group that has lost its majority
+	toDecide                     // to run alone in a group that has lost its majority
 	toBeMain                     // to take the free grant of a standby cluster, and stream from the cluster that it follows
 	toRelieveMain                // to take over from a main standby
 	numPurposes
 )
 
-// needs says what a purpose asks of a member besides a node that lives, and that
-// neither ends nor works on the member's data.
+// needs lists what a purpose requires of a member. Every purpose also requires a running manager
+// that is neither shutting down nor rebuilding the member's data.
 type needs struct {
-	tags   bool // that its tags let it be promoted
-	data   bool // a whole database of its own
-	probes bool // that no probe vetoes
-	server bool // that its server says it could become primary
-	states uint // one of these states, as bits; 0 for any that is not excluded anyway
+	tags   bool // its tags allow promotion
+	data   bool // it has a complete database of its own
+	probes bool // no probe vetoes
+	server bool // its server reports that it could become primary
+	states uint // bit set of allowed states; 0 allows any that is not excluded anyway
 }
 
 var neededFor = [numPurposes]needs{ // read-only
 	toBePrimary: {tags: true, data: true, probes: true, server: true},
 	toLead:      {tags: true, data: true, probes: true, server: true},
-	toShare:     {tags: true, probes: true, server: true}, // the data is everybody's
+	toShare:     {tags: true, probes: true, server: true}, // the data is shared
 	toDecide:    {tags: true, data: true},                 // the last resort; the plan says what it may lose
 	// A main standby accepts no writes, and may copy what it lacks.
 	toBeMain:      {states: 1<<StateStandby | 1<<StateElecting | 1<<StateRebuilding | 1<<StateMainStandby | 1<<StateDemoting},
 	toRelieveMain: {data: true, states: 1 << StateStandby},
 }
 
-// fitness is a question about one member.
+// fitness holds the parameters for evaluating one member.
 type fitness struct {
 	purpose purpose
-	force   bool // an order by force passes tags, downtime, probes, and what the server says
-	named   bool // and names a cascade standby that is promoted by force only
-	last    bool // it is the last primary, and nobody else can be: to come back is no promotion
+	force   bool // a forced request overrides tags, downtime, probes and the server's report
+	named   bool // the request names this member, as a non-promotable cascade standby requires
+	last    bool // it is the last primary and no other is eligible; its return is not a promotion
 }
 
-// judge gives ReasonEligible when nothing is against the member, and else what
-// is: first what only a person can change, then what may pass.
+// judge returns ReasonEligible or the first reason against the member. Reasons that need an
+// operator come before transient ones.
 func (f fitness) judge(c *Cluster, m *Member) Reason {
 	if m == nil {
 		return ReasonNotThere
@@ -80,7 +80,7 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 		return ReasonUnfit
 	case need.probes && objected(c, m.Name) && !f.force:
 		return ReasonObjected
-	case need.server && s.Untaken: // its engine would refuse to promote it, and it would be stopped for that
+	case need.server && s.Untaken: // its engine would refuse the promotion, and the server would then be stopped
 		return ReasonServerUnfit
 	case need.server && s.Unfit != "" && !f.force:
 		return ReasonServerUnfit
@@ -88,12 +88,10 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 	return ReasonEligible
 }
 
-// cannotLead begins what people read about a member whose server says why it could
-// not become primary.
+// cannotLead is the message prefix for a server that reports why it could not become primary.
 const cannotLead = "could not become primary: "
 
-// against says what keeps a member from taking over from the primary, as far as
-// the records tell; 0 for nothing.
+// against returns why a member could not replace the primary according to the records, or 0.
 func (m *Member) against(c *Cluster, view *Observation) Reason {
 	if m.Name == c.Grant.Holder || c.GrantRev == 0 || c.Settings.Arbitration != ArbitrationGrant || c.FollowingRev != 0 {
 		return 0
@@ -108,25 +106,23 @@ func (m *Member) against(c *Cluster, view *Observation) Reason {
 	return reason
 }
 
-// couldLead reports whether a member could be made primary at this moment, as
-// far as its status tells.
+// couldLead reports whether a member could become primary now, according to its status.
 func (m *Member) couldLead(c *Cluster) bool { return fitness{}.judge(c, m) == ReasonEligible }
 
-// abstains reports whether a member fixes no position for an election, because it
-// could not be primary and no rule counts on what it has. It may have more WAL than
-// the others, which nobody has confirmed, and who is behind one whose position is
-// fixed is not promoted.
+// abstains reports whether a member reports no final position in an election, because it could not
+// be primary and no rule relies on it. It may have unconfirmed WAL that the others lack, and
+// reporting that position would make them ineligible.
 func (m *Member) abstains(c *Cluster) bool {
 	return confirming(c.Rules) && !c.countsOn(m.Name) && !c.forcedOn(m.Name) && !m.couldLead(c)
 }
 
-// forcedOn reports whether an operator wants a member to be the next primary, fit or not.
+// forcedOn reports whether a forced failover allows a member to be the next primary, fit or not.
 func (c *Cluster) forcedOn(name MemberID) bool {
 	q := &c.Request
 	return c.RequestRev != 0 && q.Kind == RequestFailover && q.Force && (q.To == "" || q.To == name)
 }
 
-// myself is this member as the records have it, with what its node knows by now.
+// myself returns this member's record, updated with the node's current knowledge.
 func (d *decider) myself() *Member {
 	m, o := Member{Name: d.in.Self.Name}, &d.in.View.Obs
 	if me := d.c.Member(d.in.Self.Name); me != nil {
@@ -138,8 +134,7 @@ func (d *decider) myself() *Member {
 	return &m
 }
 
-// why says in the member's own words what is against it, "" when the reason
-// says it all.
+// why returns the member's own details for a reason, or "" if there are none.
 func (m *Member) why(r Reason) string {
 	switch r {
 	case ReasonUnfit:
@@ -154,22 +149,23 @@ func (m *Member) why(r Reason) string {
 	return ""
 }
 
-// Probes (View.Health), and what the server says of itself (Observation.Unfit).
-// P1: a member whose own probe or server vetoes does not take the grant, and one
-// that another member's probe objects to does not either, unless a forced
-// failover names the risk. P2: a primary gives the grant away
-// for a probe only while another member could take it, so that a fault that
-// all have in common, or a wrong probe, stops nobody's writes; and it does not
-// take the grant back before the probe has recovered.
+// Probes (View.Health) and the server's own report (Observation.Unfit).
+//
+// P1: a member does not take the grant if its own probe or server vetoes, or another member's probe
+// objects, except in a forced failover, which states the risk.
+//
+// P2: a primary releases the grant because of a probe only while another member could take it, so a
+// fault common to all members, or a faulty probe, does not stop writes. It does not take the grant
+// back until the probe has recovered.
 
-// unfit reports whether the primary has lost what it must have to go on.
+// unfit reports whether the primary has lost a prerequisite for staying primary.
 func (d grantArbiter) unfit() bool {
 	return d.unguarded() || d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor()
 }
 
-// hasSuccessor reports whether another member could take over at once: it is fit, has
-// the WAL, and the others know without this server, which may not come up again,
-// what was acknowledged.
+// hasSuccessor reports whether another member could take over immediately: it is fit and has the
+// WAL, and the other members can account for all acknowledged writes without this server, which may
+// not come back.
 func (d grantArbiter) hasSuccessor() bool {
 	view := &d.in.View.Obs
 	if d.in.View.Health.Objects != "" || !rulesHold(d.c.Rules, d.c.Members, func(m *Member) bool { return m.Name != d.in.Self.Name && d.couldFixPosition(m) }) {
@@ -188,20 +184,19 @@ func (d grantArbiter) hasSuccessor() bool {
 	return false
 }
 
-// couldFixPosition reports whether a member could fix its position for an election now.
+// couldFixPosition reports whether a member could report a final position for an election now.
 func (d grantArbiter) couldFixPosition(m *Member) bool {
 	return m.Alive() && m.Known && m.Status.Data == DataPresent && m.Status.Running
 }
 
-// vetoed reports whether this member's own probe, or its server, forbids its
-// promotion now; the record that the others go by may be older.
+// vetoed reports whether this member's own probe or server forbids its promotion now. The status
+// that the other members see may be older.
 func (d grantArbiter) vetoed() bool {
 	now := Member{Known: true, SessionRev: 1, Status: MemberStatus{Data: DataPresent, Health: d.in.View.Health, Unfit: d.in.View.Obs.Unfit, Untaken: d.in.View.Obs.Untaken}}
 	return fitness{force: d.c.forcedOn(d.in.Self.Name)}.judge(&noCluster, &now) != ReasonEligible
 }
 
-// objected reports whether a probe of another member that lives forbids the
-// promotion of name.
+// objected reports whether a probe of another running member forbids the promotion of name.
 func objected(c *Cluster, name MemberID) bool {
 	for i := range c.Members {
 		if m := &c.Members[i]; m.Name != name && m.Alive() && m.Status.Health.Objects != "" {
@@ -211,39 +206,39 @@ func objected(c *Cluster, name MemberID) bool {
 	return false
 }
 
-// Reason is why a member is, or is not, the one to be promoted.
+// Reason explains why a member is, or is not, chosen for promotion.
 type Reason uint8
 
 // The reasons, one for each member of an election.
 const (
 	ReasonChosen       Reason = iota + 1 // the best candidate
 	ReasonEligible                       // could be promoted; another is better
-	ReasonDead                           // no node lives under its name
-	ReasonNotFinal                       // its position is not fixed yet
-	ReasonNoData                         // it has no whole database
+	ReasonDead                           // its manager is not running
+	ReasonNotFinal                       // it has not reported its final position yet
+	ReasonNoData                         // it has no complete database
 	ReasonForeign                        // its data belongs to another database
-	ReasonNeverPromote                   // its tag says so
+	ReasonNeverPromote                   // it is tagged never to be promoted
 	ReasonLag                            // further behind than allowed
-	ReasonBehindSeen                     // another member that was seen has acknowledged WAL that it lacks
-	ReasonReserved                       // the grant is handed to another member
+	ReasonBehindSeen                     // another member has acknowledged WAL that it lacks
+	ReasonReserved                       // the grant is reserved for another member
 	ReasonIsPrimary                      // it holds the grant already
 	ReasonNotStreaming                   // does not receive the primary's WAL
 	ReasonFailedBefore                   // its last promotion failed; the others come first
 	ReasonNotThere                       // no such member
-	ReasonLeaving                        // its node is ending, or rebuilding its data
-	ReasonDowntime                       // somebody works on it
-	ReasonCoolDown                       // it failed as primary, or to become it; the others come first
+	ReasonLeaving                        // its manager is shutting down or rebuilding its data
+	ReasonDowntime                       // it is under maintenance
+	ReasonCoolDown                       // it recently failed as primary or in a promotion; the others come first
 	ReasonUnfit                          // one of its probes vetoes
-	ReasonObjected                       // a probe of another member does
+	ReasonObjected                       // a probe of another member vetoes
 	ReasonCascade                        // cascade standby that may not be promoted
 	ReasonCascadeLast                    // cascade standby that is promoted only when no other member can be
-	ReasonStrayed                        // not known to have followed the primary that was taken over from another manager
+	ReasonStrayed                        // not known to have followed the primary that was taken over from another HA tool
 	ReasonNoVote                         // its group cannot elect it: a logger, passive, or without a vote
-	ReasonMinority                       // one member of its group decides alone
-	ReasonNotRunning                     // its server does not run
-	ReasonServerUnfit                    // its server says that it could not become primary
+	ReasonMinority                       // a member of its group runs alone
+	ReasonNotRunning                     // its server is not running
+	ReasonServerUnfit                    // its server reports that it could not become primary
 	ReasonNotJoined                      // its server waits for its first reform, see ArbitrationStorage
-	ReasonUnlisted                       // it came after the last primary had named its successors, see Settings.FailSafe
+	ReasonUnlisted                       // it joined after the last primary listed its successors; see Settings.FailSafe
 )
 
 var reasonTexts = [...]string{ // read-only
@@ -264,28 +259,28 @@ var reasonTexts = [...]string{ // read-only
 	ReasonUnlisted:  "the last primary has not named it as a successor",
 }
 
-// String gives the reason in a few words.
+// String returns a short description of the reason.
 func (r Reason) String() string { return nameOf(r, reasonTexts[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (r Reason) MarshalText() ([]byte, error) { return marshalName(r, reasonTexts[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (r *Reason) UnmarshalText(text []byte) error { return unmarshalName(r, reasonTexts[:], text) }
 
-// Verdict is what is thought of one member.
+// Verdict is an election's assessment of one member.
 type Verdict struct {
 	Member   MemberID `json:"member"`
 	Reason   Reason   `json:"reason"`
 	Timeline uint32   `json:"timeline"`
 	LSN      LSN      `json:"lsn"`
 	Behind   Bytes    `json:"behind"` // behind the last known position of the primary
-	// Why is what the member itself, or who works on it, says about the reason.
+	// Why gives details from the member, or the reason for its downtime.
 	Why string `json:"why,omitempty"`
 }
 
-// recorded are the verdicts as records in the store keep them: members of an
-// earlier release read them, too, and do not know all reasons.
+// recorded converts verdicts for the store. Managers of earlier releases also read them, and do not
+// know the newer reasons.
 func recorded(verdicts []Verdict) []Verdict {
 	newer := func(v Verdict) bool { return v.Reason == ReasonServerUnfit || v.Reason == ReasonUnlisted }
 	if !slices.ContainsFunc(verdicts, newer) {
@@ -294,7 +289,7 @@ func recorded(verdicts []Verdict) []Verdict {
 	out := slices.Clone(verdicts)
 	for i := range out {
 		if newer(out[i]) {
-			out[i].Reason = ReasonUnfit // Why says the rest
+			out[i].Reason = ReasonUnfit // Why has the details
 		}
 	}
 	return out

@@ -12,143 +12,131 @@ import (
 	"time"
 )
 
-// Engine is what a manager needs from the database server of its member. An
-// engine stands for one data directory on this machine and the server that
-// runs on it; it does not decide who is primary.
+// Engine is the interface through which a manager controls its member's database server. An engine
+// represents one local data directory and the server that runs on it. It does not decide which
+// member is primary.
 //
-// A manager calls Observe at any time, also while another method runs, and at
-// most one of the other methods at a time, with one exception: Stop may be
-// called while another method runs whose context has just ended, and then
-// must win: when Stop has returned nil, nothing that began before it may start
-// the server again.
+// A manager may call Observe at any time, even while another method is running. It calls the other
+// methods one at a time, with one exception: Stop may be called while a method whose context has
+// just been cancelled is still running. Stop must then win: once it has returned nil, no earlier
+// call may start the server again.
 //
-// All methods honour ctx and return soon after it ends. A method that changes
-// something and cannot say whether it did returns an error for which
-// [Uncertain] is true. hatest.TestEngine checks this contract.
+// All methods must return soon after ctx is done. A method that cannot determine whether its change
+// took effect returns an error for which [Uncertain] is true. hatest.TestEngine checks this
+// contract.
 type Engine interface {
-	// Observe reports what the server and its data are now and changes
-	// nothing. What cannot be learned is left at its zero value and named in
-	// Observation.Problem. It returns an error only when nothing at all could
-	// be learned; "the server does not run" is an observation, not an error.
+	// Observe reports the current state of the server and its data, and changes nothing. Fields
+	// that cannot be determined keep their zero value and are named in Observation.Problem. It
+	// returns an error only if nothing could be determined; a stopped server is an observation, not
+	// an error.
 	Observe(ctx context.Context) (Observation, error)
 
-	// Start starts the server in the mode of spec and returns when it
-	// answers (as a standby: when it accepts connections or, where that takes
-	// longer, when recovery is under way). It must not matter in which role
-	// the data was before, except that data of a former primary may only be
-	// started as a standby if it is not ahead of its upstream; an engine that
-	// can tell returns ErrNeedsRejoin. Starting a running server in the mode it has is no error;
-	// in another mode it is ErrWrongMode.
+	// Start starts the server in spec.Mode and returns when it responds. For a standby, that is
+	// when it accepts connections or, if that takes longer, when recovery is in progress. The
+	// previous role of the data must not matter, except that a former primary may start as a
+	// standby only if it is not ahead of its upstream; an engine that can detect this returns
+	// ErrNeedsRejoin. If the server is already running, Start returns nil for the same mode and
+	// ErrWrongMode for another.
 	Start(ctx context.Context, spec StartSpec) error
 
-	// Stop makes the server not run and returns when that is certain: no
-	// process of it can accept or acknowledge another write. Stopping a
-	// stopped server is no error.
+	// Stop stops the server and returns once none of its processes can accept or acknowledge
+	// another write. Stopping a stopped server is not an error.
 	Stop(ctx context.Context, how StopMode) error
 
-	// Promote makes a running standby the primary and returns when it is
-	// writable. All WAL that was received is applied before. The synchronous
-	// set of spec is in force before the first write can be acknowledged.
-	// An engine that finds that it cannot apply the WAL up to spec.LSN returns
+	// Promote makes a running standby the primary and returns when it is writable. It applies all
+	// received WAL first. The synchronous set in spec must be in effect before the first write can
+	// be acknowledged. An engine that cannot apply the WAL up to spec.LSN returns
 	// ErrShortPromotion, and acknowledges no write.
 	Promote(ctx context.Context, spec PromoteSpec) error
 
-	// Follow makes a running standby receive its WAL from upstream, and
-	// keeps that across restarts. It returns when the server has taken the
-	// change, not when it streams.
+	// Follow configures a running standby to receive WAL from upstream. The change persists across
+	// restarts. Follow returns when the server has applied the change; it does not wait for
+	// streaming.
 	Follow(ctx context.Context, upstream Upstream) error
 
-	// Detach makes a running standby receive its WAL from nobody, and keeps
-	// that across restarts. It returns when the receiver is seen to be gone.
+	// Detach disconnects a running standby from its upstream. The change persists across restarts.
+	// Detach returns once it has verified that the WAL receiver is gone.
 	Detach(ctx context.Context) error
 
-	// Rejoin makes the data of this member a standby of upstream, whatever
-	// it was before, and starts it: by following where that is enough, by
-	// rewinding, or by copying upstream's data, in this order of preference.
-	// An empty data directory is a copy, and so is Unserved data of another
-	// database than upstream's, unless spec.NoCopy forbids it. All other data
-	// of another database is refused and stays what it is, whatever spec says.
-	// An interrupted Rejoin leaves data for which Observe says DataBroken,
-	// until a Rejoin succeeds.
+	// Rejoin turns this member's data into a standby of upstream, whatever its previous role, and
+	// starts the server. In order of preference it follows, rewinds, or copies upstream's data. An
+	// empty data directory is filled with a copy, and Unserved data of a different database is
+	// replaced by one, unless spec.NoCopy forbids it. Any other data of a different database is
+	// rejected and left untouched, regardless of spec. After an interrupted Rejoin, Observe reports
+	// DataBroken until a Rejoin succeeds.
 	Rejoin(ctx context.Context, spec RejoinSpec) error
 }
 
-// Abilities that an engine may have beyond [Engine]. A manager finds them by type
-// assertion.
+// Optional capabilities of an [Engine]. A manager detects them by type assertion.
 type (
-	// Initialiser makes a new database in an empty data directory. Its
-	// server is not started. ErrDataExists when the directory is not empty.
-	// An Init that was interrupted leaves DataNone, or all of a database. An
-	// engine with it remembers what it has made: Observe says Unserved, also
-	// after a restart of everything, until the server is about to be started
-	// as a primary, promoted, or told to follow somebody. That is forgotten
-	// durably before.
+	// Initialiser creates a database in an empty data directory, without starting the server. It
+	// returns ErrDataExists if the directory is not empty. An interrupted Init leaves either
+	// DataNone or a complete database. Observe then reports Unserved, even after the engine
+	// restarts. The engine must clear that flag durably before the server is started as a primary,
+	// promoted, or given an upstream.
 	Initialiser interface {
 		Init(ctx context.Context) error
 	}
 
-	// SyncSetter changes the synchronous set of a running primary and
-	// returns when it is in force. Engines without it serve clusters with
-	// asynchronous replication only.
+	// SyncSetter changes the synchronous set of a running primary and returns when it is in effect.
+	// Engines without it support only asynchronous replication.
 	SyncSetter interface {
 		SetSync(ctx context.Context, sync SyncSet) error
 	}
 
-	// Checkpointer shortens a stop that is about to come: it writes out what
-	// the stop would have to write. Failure is harmless.
+	// Checkpointer shortens an upcoming stop by writing a checkpoint in advance. A failure is
+	// harmless.
 	Checkpointer interface {
 		Checkpoint(ctx context.Context) error
 	}
 
-	// RestartChecker finds out, before a server that runs is stopped to be started again,
-	// what would keep it from starting. It returns an [ErrWouldNotStart] that says what is
-	// wrong and where; any other error says nothing of that.
+	// RestartChecker checks, before a running server is stopped for a restart, whether it would
+	// start again. If not, it returns an [ErrWouldNotStart] that names the problem and its
+	// location. Any other error means that the check was inconclusive.
 	RestartChecker interface {
 		CheckRestart(ctx context.Context) error
 	}
 
-	// PeerAsker asks the server of another member for a sign of life, over
-	// another way than the one that WAL comes by: a session, as a client has
-	// it. It returns nil when that server has answered as one that accepts
-	// writes, or that would not let the session in and so lives, and an error in
-	// any other case. It may not use more than one connection at a time, and
-	// keeps none for long that nobody asks over. See Settings.AskPrimary.
+	// PeerAsker checks whether another member's server is alive, using a client session instead of
+	// the replication connection. It returns nil if that server responds as a writable server or
+	// rejects the session, which also proves that it is running. Otherwise it returns an error. It
+	// must use at most one connection at a time, and must not keep an idle one for long. See
+	// Settings.AskPrimary.
 	PeerAsker interface {
 		AskPeer(ctx context.Context, peer Upstream) error
 	}
 
-	// RefusalAsker finds out whether the server of another member turns this one away: it
-	// logs in there as the receiver of WAL does. It returns nil only when that server has
-	// refused the login for its role, its password or the server's rules, and so neither
-	// starts nor stops; and an error in any other case, also when it was let in. Shared says
-	// that the reason is in the data that all members have, so that this member's own server
-	// would refuse that login, too. A standby in quorum mode asks when its stream has ended:
-	// who turns it away lives.
+	// RefusalAsker checks whether another member's server rejects this one, by logging in as the
+	// WAL receiver does. It returns nil only if that server rejected the login because of the role,
+	// the password or its access rules, which shows that it is neither starting nor stopping.
+	// Otherwise it returns an error, even if the login succeeded. Shared is true if the cause is in
+	// the replicated data, so that this member's own server would also reject the login. A standby
+	// in quorum mode calls it when its stream has ended, because a rejection proves that the
+	// primary is running.
 	RefusalAsker interface {
 		AskRefusal(ctx context.Context, peer Upstream) (shared bool, err error)
 	}
 
-	// Claimer guards the data directory: Claim takes an exclusive lock that
-	// the operating system frees when this process ends, and returns a text
-	// that names the directory among all machines, the same after a restart.
-	// ErrClaimed when another process has it. Release frees the lock.
-	// With it, a manager that restarts can take over at once what its dead
-	// predecessor held; without it, it waits until the lease has run out.
+	// Claimer locks the data directory. Claim takes an exclusive lock that the operating system
+	// releases when this process exits. It returns an identifier for the directory that is unique
+	// across machines and stable across restarts, or ErrClaimed if another process holds the lock.
+	// Release releases the lock. With a Claimer, a restarted manager can immediately take over what
+	// its dead predecessor held; without one, it waits for the lease to expire.
 	Claimer interface {
 		Claim(ctx context.Context) (string, error)
 		Release() error
 	}
 
-	// Notifier tells when something may have changed (a process ended), so
-	// that nobody waits for the next observation. Values may be merged; the
-	// channel is closed when ctx ends.
+	// Notifier signals a possible change, such as a process exit, so that the manager need not wait
+	// for the next observation. Signals may be coalesced. The channel is closed when ctx is done.
 	Notifier interface {
 		Notify(ctx context.Context) <-chan struct{}
 	}
 
-	// ServerTaker takes over servers that another tool has set up as those of a standby
-	// cluster. TakesOver says that the engine goes by Upstream.TakeOver, which no other
-	// engine is told, and stays the same. A wrapper gives the answer of what it wraps.
+	// ServerTaker takes over servers that another tool has configured for a standby cluster.
+	// TakesOver reports whether the engine honours Upstream.TakeOver, which is never set for other
+	// engines. The answer must not change. A wrapper returns the answer of the engine that it
+	// wraps.
 	ServerTaker interface {
 		TakesOver() bool
 	}
@@ -163,25 +151,25 @@ type (
 )
 
 var (
-	// ErrNeedsRejoin: the data is ahead of its upstream or broken; only
-	// Rejoin makes a standby of it.
+	// ErrNeedsRejoin means that the data is broken or ahead of its upstream, so only Rejoin can
+	// turn it into a standby.
 	ErrNeedsRejoin = errors.New("ha: engine: data needs a rejoin")
-	// ErrWrongMode: the server runs, in another mode than asked for.
+	// ErrWrongMode means that the server is running in a different mode than requested.
 	ErrWrongMode = errors.New("ha: engine: server runs in another mode")
-	// ErrDataExists: the data directory is not empty.
+	// ErrDataExists means that the data directory is not empty.
 	ErrDataExists = errors.New("ha: engine: data directory is not empty")
-	// ErrWouldNotStart: the server runs, and would not start again.
+	// ErrWouldNotStart means that the server is running but would fail to restart.
 	ErrWouldNotStart = errors.New("ha: engine: server would not start again")
-	// ErrAdmitted: the server that a [RefusalAsker] has asked accepted the login. The manager
-	// takes that for a sign of life, like a refusal: the standby's own receiver is late.
+	// ErrAdmitted means that the server checked by a [RefusalAsker] accepted the login. Like a
+	// rejection, this proves that the server is running; the standby's own receiver is just slow to
+	// reconnect.
 	ErrAdmitted = errors.New("ha: engine: the server lets this member in")
-	// ErrClaimed: another process manages the data directory.
+	// ErrClaimed means that another process manages the data directory.
 	ErrClaimed = errors.New("ha: engine: data directory is managed by another process")
 )
 
-// Uncertain reports whether the action that gave err may have happened, or
-// may still happen, although it failed. A context that ended makes any action
-// uncertain.
+// Uncertain reports whether the action that failed with err may have taken effect, or still may. A
+// cancelled or expired context makes any action uncertain.
 func Uncertain(err error) bool {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return true
@@ -190,12 +178,12 @@ func Uncertain(err error) bool {
 	return errors.As(err, &u) && u.Uncertain()
 }
 
-// DataState says what is in a data directory.
+// DataState describes the contents of a data directory.
 type DataState uint8
 
 // The states of a data directory.
 const (
-	DataUnknown DataState = iota // could not be learned
+	DataUnknown DataState = iota // could not be determined
 	DataNone                     // empty, absent, or a new database that was not finished
 	DataPresent                  // a database
 	DataBroken                   // part of a database: an interrupted rejoin
@@ -205,54 +193,52 @@ const (
 
 var dataStateNames = [numDataStates]string{"unknown", "none", "present", "broken", "foreign"} // read-only
 
-// String gives the state in lower case.
+// String returns the state in lower case.
 func (d DataState) String() string { return nameOf(d, dataStateNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (d DataState) MarshalText() ([]byte, error) { return marshalName(d, dataStateNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (d *DataState) UnmarshalText(text []byte) error {
 	return unmarshalName(d, dataStateNames[:], text)
 }
 
-// Observation is what an engine can say about its server at one moment.
+// Observation is the state of an engine's server at one moment.
 type Observation struct {
 	Data     DataState `json:"data"`
-	Running  bool      `json:"running"`            // a server process exists, whether it answers or not
-	Answers  bool      `json:"answers"`            // it answered a question
+	Running  bool      `json:"running"`            // a server process exists, whether or not it responds
+	Answers  bool      `json:"answers"`            // the server responded to a query
 	Role     Role      `json:"role"`               // running: its role; stopped: the role its data was left in
-	Writable bool      `json:"writable"`           // a client could be told that a write is committed
+	Writable bool      `json:"writable"`           // the server could acknowledge a commit
 	Clean    bool      `json:"clean"`              // shut down cleanly; LSN is the exact end of its WAL
-	SystemID string    `json:"systemId,omitempty"` // names the database; all members of a cluster share it
+	SystemID string    `json:"systemId,omitempty"` // identifies the database; the same on all members
 	Timeline uint32    `json:"timeline"`
-	// Unserved says that this engine's own Init made the data and that no
-	// client can ever have written to it: nothing is lost with it. It is
-	// false when in doubt.
+	// Unserved is true if this engine's Init created the data and no client can have written to it,
+	// so discarding it loses nothing. It is false when in doubt.
 	Unserved bool `json:"unserved,omitempty"`
-	// Untaken says that another tool has set the server that runs up as one of a standby
-	// cluster, as openGauss's gs_sdr does. It follows whom that tool has said, and may not be
-	// promoted, until it is told to follow with Upstream.TakeOver, as a [ServerTaker] is.
+	// Untaken is true if another tool, such as openGauss's gs_sdr, has configured the running
+	// server for a standby cluster. The server keeps that tool's upstream and must not be promoted
+	// until a [ServerTaker] is asked to follow with Upstream.TakeOver.
 	Untaken bool `json:"untaken,omitempty"`
 
-	// LSN is the end of the WAL that this member could not lose in a crash:
-	// written by a primary, received and flushed by a standby. For a stopped
-	// server it is what its control file can prove. Applied is how far a
-	// standby has applied the WAL.
+	// LSN is the end of the WAL that would survive a crash: written by a primary, or received and
+	// flushed by a standby. For a stopped server it is the position that the control file proves.
+	// Applied is a standby's replay position.
 	LSN     LSN `json:"lsn"`
 	Applied LSN `json:"applied"`
-	// TimelineStart is where the timeline of a primary begins; 0 when the engine cannot tell.
+	// TimelineStart is where a primary's timeline begins, or 0 if unknown.
 	TimelineStart LSN `json:"timelineStart,omitempty"`
-	// Recovering says that a server which was started has not read its own WAL to the
-	// end yet: LSN is less than what it has, and may have confirmed. A primary that
-	// recovers from a crash does not answer meanwhile.
+	// Recovering is true until a started server has read its own WAL to the end. LSN is then below
+	// what the server has, and may have confirmed. A primary does not respond during crash
+	// recovery.
 	Recovering bool `json:"recovering,omitempty"`
-	// Unfit says why the server could not become primary at this moment,
-	// although it runs: "replay is paused by hand", "max_connections 50 is below
-	// the 60 that its log needs". Empty when nothing is known to be in the way.
+	// Unfit explains why the running server could not become primary now, for example because
+	// replay is paused or max_connections is lower than its WAL requires. It is empty if no
+	// obstacle is known.
 	Unfit string `json:"unfit,omitempty"`
-	// NeedsRestart says that a standby receives WAL and applies none until it is
-	// started again, which a Rejoin does.
+	// NeedsRestart is true if a standby receives WAL but cannot apply it until it is restarted,
+	// which Rejoin does.
 	NeedsRestart bool `json:"needsRestart,omitempty"`
 	// Closed says that the server answers on open sessions but has admitted no new one for
 	// several seconds, for another reason than too many clients. After Settings.HangLimit
@@ -272,33 +258,31 @@ type Observation struct {
 	// not count against the upstream, and the manager calls Follow again.
 	Patience time.Duration `json:"patience,omitempty"`
 
-	Upstream  MemberID `json:"upstream,omitempty"` // whom it is configured to follow
+	Upstream  MemberID `json:"upstream,omitempty"` // configured upstream
 	Address   string   `json:"address,omitempty"`  // address of that upstream, as configured
-	Alias     MemberID `json:"alias,omitempty"`    // what a standby calls itself there, where that is not its member's name
-	Streaming bool     `json:"streaming"`          // WAL arrives from there
-	// Silent is how long nothing has come from there although it streams, and how long ago
-	// there was a sign of life when a watched stream has ended; 0 also when the engine
-	// cannot tell.
+	Alias     MemberID `json:"alias,omitempty"`    // the standby's name at the upstream, if not its member name
+	Streaming bool     `json:"streaming"`          // WAL arrives from the upstream
+	// Silent is the time since the last message from the upstream, while the standby streams or
+	// after a watched stream has ended. It is 0 if unknown.
 	Silent time.Duration `json:"silent,omitempty"`
-	// Watched says that the engine pokes ([Notifier]) as soon as the stream ends, so that
-	// nobody has to look for that.
+	// Watched is true if the engine signals ([Notifier]) as soon as the stream ends, so the manager
+	// need not poll for that.
 	Watched bool `json:"watched,omitempty"`
-	// Alarm is after how long a silence of a watched stream the engine pokes, too; 0 when
-	// somebody has to look for that, and while the stream is as silent already. It is 1 ns
-	// where Silent is always 0 while WAL streams, so that looking is of no use.
+	// Alarm is the length of silence on a watched stream after which the engine also signals. It is
+	// 0 if the manager has to poll, or if the stream has already been silent that long. It is 1 ns
+	// if Silent is always 0 while streaming, so that polling is useless.
 	Alarm     time.Duration `json:"alarm,omitempty"`
-	Sync      SyncSet       `json:"sync"` // synchronous set in force on a primary
+	Sync      SyncSet       `json:"sync"` // synchronous set in effect on a primary
 	Receivers []Receiver    `json:"receivers,omitempty"`
-	// Hears says that Receiver.Silent is never too short: the standby was connected, and
-	// told something, no longer ago than that. Engines that leave it false cannot tell, and
-	// a primary that takes over waits longer until it calls itself the one for writes.
+	// Hears is true if Receiver.Silent is never an underestimate: the standby was connected and
+	// sent a message within that time. If an engine leaves it false, a new primary waits longer
+	// before it reports that it takes writes.
 	Hears bool `json:"hears,omitempty"`
 
-	PendingRestart bool `json:"pendingRestart,omitempty"` // a changed setting waits for a restart
-	// Capacity is what the server has room for; zero when the engine cannot tell.
-	// Configured is what its files say, where that is something else: it takes a
-	// restart. KeepsRoom says that it takes more, because the WAL of this standby was
-	// written with more room than that.
+	PendingRestart bool `json:"pendingRestart,omitempty"` // a changed setting requires a restart
+	// Capacity holds the server's limits, or zero if unknown. Configured holds the limits in its
+	// configuration files, if they differ; applying them requires a restart. KeepsRoom is true if a
+	// restart is not enough, because this standby's WAL was written with higher limits.
 	Capacity   Capacity `json:"capacity,omitzero"`
 	Configured Capacity `json:"configured,omitzero"`
 	KeepsRoom  bool     `json:"keepsRoom,omitempty"`
@@ -310,7 +294,7 @@ type Observation struct {
 	// cluster has begun, if it is not below this server's; otherwise 0.
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
 
-	Problem string `json:"problem,omitempty"` // what could not be learned, and why
+	Problem string `json:"problem,omitempty"` // what could not be determined, and why
 	// Warnings are conditions of the server that need an operator but do not make the
 	// member unfit. A warning is cleared when an observation no longer has it.
 	Warnings Warnings `json:"warnings,omitzero"`
@@ -326,12 +310,11 @@ type Observation struct {
 	// Backlog is the WAL that the server cannot remove yet.
 	Backlog WALBacklog `json:"backlog,omitzero"`
 
-	// Group is what the server says of the group that elects its leader by
-	// itself; nil when it does not answer, or is in none.
+	// Group is the server's view of the group that elects its own leader. It is nil if the server
+	// does not respond or is not in a group.
 	Group *Group `json:"group,omitempty"`
 
-	// Storage is what the host says of the storage that all members share; nil
-	// when they share none.
+	// Storage is the host's view of the shared storage, or nil if there is none.
 	Storage *Attachment `json:"storage,omitempty"`
 }
 
@@ -348,16 +331,15 @@ type Receiver struct {
 	Sync      bool     `json:"sync"`      // counts for synchronous commits
 	Flushed   LSN      `json:"flushed"`
 	Applied   LSN      `json:"applied"`
-	// Silent is how long nothing has come from it although it streams; 0 also when
-	// the engine cannot tell. An engine that repeats what a server said before, because it
-	// refuses the question, adds the time since: a primary goes by it (W3).
+	// Silent is the time since the last message from a streaming standby, or 0 if unknown. If the
+	// server refuses the query and the engine repeats an earlier result, it must add the elapsed
+	// time, because a primary relies on this value (W3).
 	Silent time.Duration `json:"silent,omitempty"`
 }
 
-// SyncSet is a synchronous set: a commit is acknowledged when K of Members
-// have flushed it. K of zero is asynchronous replication. Members are sorted.
-// With fewer members than K nothing can be acknowledged; engines must make
-// writes wait then, and may not fall back to asynchronous replication.
+// SyncSet is a synchronous set: a commit is acknowledged once K of Members have flushed it. K of
+// zero means asynchronous replication. Members are sorted. With fewer than K members nothing can be
+// acknowledged; engines must then block writes, and must not fall back to asynchronous replication.
 type SyncSet struct {
 	K       int        `json:"k"`
 	Members []MemberID `json:"members,omitempty"`
@@ -366,7 +348,7 @@ type SyncSet struct {
 	Qualified []MemberID `json:"qualified,omitempty"`
 }
 
-// Equal reports whether both sets demand the same.
+// Equal reports whether both sets have the same K and Members.
 func (s SyncSet) Equal(o SyncSet) bool {
 	return s.K == o.K && slices.Equal(s.Members, o.Members)
 }
@@ -374,7 +356,7 @@ func (s SyncSet) Equal(o SyncSet) bool {
 // Has reports whether m is a member of the set.
 func (s SyncSet) Has(m MemberID) bool { return slices.Contains(s.Members, m) }
 
-// String writes the set as "ANY 1 (m2,m3)", and "async" for K of zero.
+// String formats the set as "ANY 1 (m2,m3)", or "async" if K is zero.
 func (s SyncSet) String() string {
 	if s.K == 0 {
 		return "async"
@@ -386,34 +368,33 @@ func (s SyncSet) String() string {
 	return fmt.Sprintf("ANY %d (%s)", s.K, strings.Join(names, ","))
 }
 
-// Upstream is where a standby gets its WAL from. Address is host:port; user,
-// password and certificates are the engine's business. The zero Upstream is
-// nobody: the standby waits.
+// Upstream is the server from which a standby receives WAL. Address is host:port; the engine
+// supplies the user, password and certificates. The zero value means no upstream: the standby
+// waits.
 type Upstream struct {
 	Member  MemberID `json:"member,omitempty"`
 	Address string   `json:"address,omitempty"`
-	// Patience is how long the upstream may be silent before the standby gives
-	// the connection up; 0 leaves it to the engine. A standby asks a silent
-	// upstream for a sign of life before, so that Observation.Silent stays
-	// well below it while the upstream lives.
+	// Patience is how long the upstream may be silent before the standby drops the connection; 0
+	// selects the engine's default. The standby pings a silent upstream before then, so
+	// Observation.Silent stays well below Patience while the upstream is alive.
 	Patience time.Duration `json:"patience,omitempty"`
-	// As is what the standby calls itself there, where that is not its member's
-	// name: to a server of another cluster, "cluster/member". No member can have
-	// such a name, so it never counts for that cluster's synchronous set.
+	// As is the name that the standby uses at the upstream, if it differs from the member name. For
+	// a server of another cluster it is "cluster/member". That is not a valid member name, so it
+	// never counts for that cluster's synchronous set.
 	As string `json:"as,omitempty"`
-	// TakeOver lets the engine take over a server that another tool has set up as one of a
-	// standby cluster ([Observation].Untaken): by its records this cluster is one, or was
-	// promoted in the place of its partner. Without it such a server is left as it is. Only
-	// a [ServerTaker] is told, also with an Upstream that is nobody otherwise.
+	// TakeOver allows the engine to take over a server that another tool has configured for a
+	// standby cluster ([Observation].Untaken). It is set if the records show that this is a standby
+	// cluster, or that it was promoted to replace its partner. Without it, such a server is left
+	// unchanged. It is set only for a [ServerTaker], even in an otherwise empty Upstream.
 	TakeOver bool `json:"takeOver,omitempty"`
 	// Qualified asks the standby to use its qualified name; see [NameQualifier].
 	Qualified bool `json:"qualified,omitempty"`
 }
 
-// StartMode says as what a server is started.
+// StartMode is the role in which a server starts.
 type StartMode uint8
 
-// The modes of starting.
+// The start modes.
 const (
 	StartStandby StartMode = iota
 	StartPrimary
@@ -421,75 +402,74 @@ const (
 
 var startModeNames = [...]string{"standby", "primary"} // read-only
 
-// String gives the mode in lower case.
+// String returns the mode in lower case.
 func (m StartMode) String() string { return nameOf(m, startModeNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (m StartMode) MarshalText() ([]byte, error) { return marshalName(m, startModeNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (m *StartMode) UnmarshalText(text []byte) error {
 	return unmarshalName(m, startModeNames[:], text)
 }
 
-// StartSpec says how to start a server.
+// StartSpec holds the parameters of Engine.Start.
 type StartSpec struct {
 	Mode     StartMode `json:"mode"`
 	Upstream Upstream  `json:"upstream"` // for a standby; the zero value waits for a Follow
 	Term     Term      `json:"term"`     // for a primary: the term it is started in
-	Sync     SyncSet   `json:"sync"`     // for a primary: in force before the first write
+	Sync     SyncSet   `json:"sync"`     // for a primary: in effect before the first write
 	// Timeline is, for a standby, the timeline of the cluster's last primary according to
 	// the store, or 0 if that is unknown. The upstream's own timeline takes precedence.
 	Timeline uint32 `json:"timeline,omitempty"`
 }
 
-// StopMode says how to stop a server.
+// StopMode selects how a server is stopped.
 type StopMode uint8
 
-// The modes of stopping, gentlest first.
+// The stop modes, gentlest first.
 const (
 	// StopFast ends sessions, sends the rest of the WAL to the standbys and
 	// writes a checkpoint.
 	StopFast StopMode = iota
-	// StopImmediate leaves the WAL as it is; the next start recovers.
+	// StopImmediate stops without a checkpoint; the next start runs crash recovery.
 	StopImmediate
-	// StopKill ends the processes whatever they do.
+	// StopKill kills the server's processes.
 	StopKill
 )
 
 var stopModeNames = [...]string{"fast", "immediate", "kill"} // read-only
 
-// String gives the mode in lower case.
+// String returns the mode in lower case.
 func (m StopMode) String() string { return nameOf(m, stopModeNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (m StopMode) MarshalText() ([]byte, error) { return marshalName(m, stopModeNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (m *StopMode) UnmarshalText(text []byte) error { return unmarshalName(m, stopModeNames[:], text) }
 
-// PromoteSpec says what a promotion must carry.
+// PromoteSpec holds the parameters of Engine.Promote.
 type PromoteSpec struct {
-	Term Term `json:"term"` // stored by engines that can
-	// Timeline is the number that the new timeline should have, if it is above
-	// all that this member knows of: no other promotion of the cluster has it.
-	// 0 leaves it to the engine.
+	Term Term `json:"term"` // stored by engines that support it
+	// Timeline is the number to use for the new timeline, if it is higher than all that this member
+	// knows. No other promotion in the cluster uses it. With 0 the engine chooses.
 	Timeline uint32  `json:"timeline,omitempty"`
-	Sync     SyncSet `json:"sync"` // in force before the first write
+	Sync     SyncSet `json:"sync"` // in effect before the first write
 	// LSN is the position with which the member won the election. It may lie inside a record
 	// that never arrived completely.
 	LSN LSN `json:"lsn,omitempty"`
 }
 
-// RejoinSpec says how a member comes back.
+// RejoinSpec holds the parameters of Engine.Rejoin.
 type RejoinSpec struct {
 	Upstream Upstream `json:"upstream"`
 	Term     Term     `json:"term"`
-	// NoCopy forbids throwing the data away when following and rewinding are
-	// not enough: Rejoin then returns ErrNeedsRejoin.
+	// NoCopy forbids discarding the data. If following and rewinding are not enough, Rejoin returns
+	// ErrNeedsRejoin.
 	NoCopy bool `json:"noCopy,omitempty"`
-	// Copy asks for a copy although following or rewinding may be enough: the
-	// data is not trusted. It cannot be asked for together with NoCopy.
+	// Copy forces a copy because the data is not trusted, even if following or rewinding would be
+	// enough. It cannot be combined with NoCopy.
 	Copy bool `json:"copy,omitempty"`
 	// GivenUp is the system identifier of a database that may be replaced although it is
 	// not the upstream's; empty for none. See [FollowSpec].Replace.

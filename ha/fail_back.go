@@ -30,10 +30,10 @@ var failBackNames = [...]string{"never", "needed", "preferred"} // read-only
 // String gives the mode in lower case.
 func (m FailBackMode) String() string { return nameOf(m, failBackNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (m FailBackMode) MarshalText() ([]byte, error) { return marshalName(m, failBackNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (m *FailBackMode) UnmarshalText(text []byte) error {
 	return unmarshalName(m, failBackNames[:], text)
 }

@@ -10,67 +10,64 @@ import (
 	"slices"
 )
 
-// FenceLevel is how it is known, when a member is promoted, that the former
-// primary acknowledges nothing any more: the higher, the less is assumed.
+// FenceLevel is how it is known, at a promotion, that the former primary can no longer acknowledge
+// writes. Higher levels rely on fewer assumptions.
 type FenceLevel uint8
 
 // The levels.
 const (
-	// FenceNone: nothing is known; no promotion is so careless.
+	// FenceNone: nothing is known. No promotion happens at this level.
 	FenceNone FenceLevel = iota
-	// FenceLease: its lease is over, and its node stops it before that. A node
-	// that is frozen alone does not.
+	// FenceLease: its lease has expired, and its manager stops it before that. This fails if only
+	// the manager is frozen.
 	FenceLease
-	// FenceLockedOut: enough of its standbys have turned away from it for
-	// good, so that it can acknowledge nothing (quorum mode).
+	// FenceLockedOut: enough of its standbys have permanently detached that it can acknowledge
+	// nothing (quorum mode).
 	FenceLockedOut
-	// FenceStorage: a [Fencer] took its right to write from it at the storage.
+	// FenceStorage: a [Fencer] revoked its write access to the storage.
 	FenceStorage
-	// FenceWatchdog: its lease is over, and a watchdog on its machine was armed
-	// that fires before that.
+	// FenceWatchdog: its lease has expired, and its machine had an armed watchdog that fires before
+	// that.
 	FenceWatchdog
-	// FenceDevice: a [Fencer] switched its machine off.
+	// FenceDevice: a [Fencer] powered its machine off.
 	FenceDevice
-	// FenceStopped: its own node stopped it and said so; or there was none.
+	// FenceStopped: its own manager stopped it and reported that, or there was no former primary.
 	FenceStopped
 )
 
 var fenceNames = [...]string{"none", "lease", "locked out", "storage", "watchdog", "device", "stopped"} // read-only
 
-// String gives the level in lower case.
+// String returns the level in lower case.
 func (f FenceLevel) String() string { return nameOf(f, fenceNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (f FenceLevel) MarshalText() ([]byte, error) { return marshalName(f, fenceNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (f *FenceLevel) UnmarshalText(text []byte) error { return unmarshalName(f, fenceNames[:], text) }
 
-// Fencer is a device of the user's own that makes sure of a former primary: a
-// power switch (IPMI), a cloud's API, the storage's registration.
+// Fencer is a user-supplied device that fences a former primary, such as a power switch (IPMI), a
+// cloud API, or the storage's reservations.
 type Fencer interface {
-	// Level is what a Fence that returned nil proves: FenceStorage or
-	// FenceDevice. It is asked once.
+	// Level returns what a successful Fence proves: FenceStorage or FenceDevice. It is called once.
 	Level() FenceLevel
-	// Fence returns nil when the server of info.Old can certainly write
-	// nothing any more, until a person or its node brings it back, also when
-	// it was so before. It is called by the node that is about to promote its
-	// own server, for every promotion that is no hand-over, and must return
-	// soon after ctx ends. An error is no proof; a promotion that needs the
-	// proof is given up then.
+	// Fence returns nil once the server of info.Old certainly cannot write until an operator or its
+	// manager brings it back, including if it was already fenced. The node that is about to promote
+	// its own server calls it for every promotion that is not a handover. It must return soon after
+	// ctx is done. After an error, a promotion that requires fencing is abandoned.
 	Fence(ctx context.Context, info FenceInfo) error
 }
 
-// FenceInfo tells a fencer whom to fence.
+// FenceInfo identifies the server to fence.
 type FenceInfo struct {
 	Cluster string
-	Member  MemberID // whose node asks
-	Term    Term     // that it holds
-	Old     MemberID // who must not write any more
+	Member  MemberID // member whose manager calls the Fencer
+	Term    Term     // that member's term
+	Old     MemberID // member that must stop writing
 	Address string   // host:port of its server; empty when it is not known
 }
 
-// askFencer asks the user's device; a panic in it is no proof.
+// askFencer calls the user's Fencer. A panic counts as a failure.
 func (n *Node) askFencer(ctx context.Context, a Action) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -81,11 +78,11 @@ func (n *Node) askFencer(ctx context.Context, a Action) (err error) {
 	if err := n.cfg.Fencer.Fence(ctx, info); err != nil {
 		return fmt.Errorf("ha: fence %s: %w", a.To, err)
 	}
-	return ctx.Err() // too late to be of use
+	return ctx.Err() // a late success does not count
 }
 
-// kick lets the engine fence another member's host at the shared storage, and,
-// where that fails, the user's own device.
+// kick asks the engine to fence another member's host at the shared storage, and falls back to the
+// user's Fencer.
 func (n *Node) kick(ctx context.Context, a Action, e Engine) error {
 	s, ok := e.(StorageMember)
 	if !ok {
@@ -101,14 +98,13 @@ func (n *Node) kick(ctx context.Context, a Action, e Engine) error {
 	return err
 }
 
-// Fencing. L1: no server is promoted, and none goes on as primary from a
-// promotion, unless the former primary is fenced at the level that the settings
-// require, or stopped by its own node. Who has not been is on record
-// (Reign.ToFence) and is inherited by the next term when a promotion is given
-// up, so that a failed attempt fences nobody.
+// Fencing. L1: a server is promoted, or continues as primary after a promotion, only if the former
+// primary is fenced at the required level or was stopped by its own manager. Members that are not
+// fenced yet are recorded in Reign.ToFence. The next term inherits the list if a promotion is
+// abandoned, so a failed attempt never counts as fencing.
 
-// fenceOf is how the holder of the newest reign is fenced, as far as the
-// records show, at a moment when the grant may be taken by me.
+// fenceOf returns how the holder of the latest reign is fenced according to the records, at a
+// moment when me may take the grant.
 func fenceOf(c *Cluster, me MemberID) FenceLevel {
 	r := &c.Reign
 	if r.Term == 0 || r.Released || r.Holder == me {
@@ -129,8 +125,8 @@ func fenceOf(c *Cluster, me MemberID) FenceLevel {
 	return FenceLease
 }
 
-// fenceDebt is what the next term begins with: how the former primaries are
-// fenced, and who of them were not seen stopped.
+// fenceDebt returns the fencing state at the start of the next term: the level reached, and the
+// former primaries that are not known to be stopped.
 func fenceDebt(c *Cluster, me MemberID) (FenceLevel, []MemberID) {
 	r, level := &c.Reign, fenceOf(c, me)
 	var debt []MemberID
@@ -150,8 +146,8 @@ func fenceDebt(c *Cluster, me MemberID) (FenceLevel, []MemberID) {
 	return level, debt
 }
 
-// fenceHope is the level that this member could reach in the next term. Below the one
-// that the settings require it does not take the grant.
+// fenceHope returns the level that this member could reach in the next term. If that is below the
+// required level, it does not take the grant.
 func (d grantArbiter) fenceHope() FenceLevel {
 	level, debt := fenceDebt(d.c, d.in.Self.Name)
 	if len(debt) > 0 {
@@ -160,14 +156,14 @@ func (d grantArbiter) fenceHope() FenceLevel {
 	return level
 }
 
-// fencing is how far the fencing of the former primaries is.
+// fencing is the progress of fencing the former primaries.
 type fencing uint8
 
 const (
 	fencingDone    fencing = iota // this member's server may accept writes
-	fencingUnknown                // the record of this term, which says whom to fence, is not here yet
+	fencingUnknown                // this term's record, which lists the members to fence, has not arrived yet
 	fencingDue                    // a former primary has to be fenced
-	fencingTooWeak                // all that can be done is done, and it is not enough
+	fencingTooWeak                // all attempts are done, and the level is too low
 )
 
 func (d grantArbiter) fencing() fencing {
@@ -185,7 +181,7 @@ func (d grantArbiter) fencing() fencing {
 	return fencingDone
 }
 
-// fence fences the next former primary, or gives the promotion up.
+// fence fences the next former primary, or abandons the promotion.
 func (d grantArbiter) fence(is fencing) {
 	m := &d.m
 	switch {
@@ -203,7 +199,7 @@ func (d grantArbiter) fence(is fencing) {
 	}
 }
 
-// fenceLevel is the level that this term has reached.
+// fenceLevel returns the level that this term has reached.
 func (d grantArbiter) fenceLevel() FenceLevel {
 	r := &d.c.Reign
 	if n := len(r.ToFence); n > 0 && d.m.Fences >= n {
@@ -212,7 +208,7 @@ func (d grantArbiter) fenceLevel() FenceLevel {
 	return r.Fenced
 }
 
-// noteFence puts the verdict into the record of the reign.
+// noteFence stores the fencing result in the reign.
 func (d grantArbiter) noteFence(r *Reign) {
 	r.Fenced = d.fenceLevel()
 	if d.m.Fences >= len(r.ToFence) {

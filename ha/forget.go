@@ -13,8 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Clusters lists the clusters that a store knows, sorted by name. [Admin.Status]
-// tells more of each.
+// Clusters lists the clusters in a store, sorted by name. Use [Admin.Status] for details.
 func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 	names, err := dcs.Names(ctx, store, "")
 	if err != nil {
@@ -23,7 +22,7 @@ func Clusters(ctx context.Context, store dcs.Store) ([]string, error) {
 	var out []string
 	for _, name := range names {
 		if !validName(name) {
-			continue // another program's
+			continue // belongs to another program
 		}
 		k := KeysOf(name)
 		parts, err := dcs.Names(ctx, store, k.all())
@@ -55,15 +54,14 @@ func stateKeys(ctx context.Context, store dcs.Store, k Keys) ([]string, error) {
 	return keys, err
 }
 
-// Forget deletes everything that the store has of the cluster, so that a new one can
-// begin under its name, and nothing else: servers and data stay as they are. It is
-// for clusters whose data were deleted, or that are not wanted any more. Name is the
-// cluster's name once more, against mistakes. It is refused while a node of the
-// cluster lives; [Admin.Plan] of an OrderForget shows what is known of it. One that
-// was interrupted is ended by another.
+// Forget deletes all of the cluster's records from the store, so that its name can be reused.
+// Servers and data are not touched. Use it for clusters whose data was deleted or that are no
+// longer needed. As a safeguard, name must repeat the cluster's name. Forget is rejected while any
+// of the cluster's managers is running; [Admin.Plan] with OrderForget shows what is known about the
+// cluster. If it is interrupted, call it again.
 //
-// Where members have saved the records (see [RecordSaver]), one small record stays in the
-// store, so that they do not bring the cluster back.
+// If members have saved the records (see [RecordSaver]), one small record stays in the store so
+// that they do not restore the cluster.
 func (a *Admin) Forget(ctx context.Context, name string) error {
 	for try := 1; ; try++ {
 		p, err := a.Plan(ctx, Order{Kind: OrderForget, Confirm: name})
@@ -76,12 +74,11 @@ func (a *Admin) Forget(ctx context.Context, name string) error {
 	}
 }
 
-// all is the prefix of everything that the store has of a cluster, also of what
-// other releases keep there.
+// all is the prefix of all of a cluster's keys, including those of other releases.
 func (k Keys) all() string { return k.cluster + "/" }
 
-// salvage reads what can be read: who wants to forget a cluster need not understand
-// each record.
+// salvage decodes the records that it can. Deleting a cluster does not require understanding each
+// one.
 func (k Keys) salvage(s dcs.Snapshot) *Cluster {
 	c := &Cluster{Revision: s.Revision}
 	for _, e := range s.Entries {
@@ -93,9 +90,9 @@ func (k Keys) salvage(s dcs.Snapshot) *Cluster {
 	return c
 }
 
-// leftovers reads all that the store has of the cluster.
+// leftovers reads all of the cluster's records.
 func (a *Admin) leftovers(ctx context.Context) (dcs.Snapshot, error) {
-	if !validName(a.cluster) { // the prefix of no name is that of all
+	if !validName(a.cluster) { // an invalid name could match other clusters' keys
 		return dcs.Snapshot{}, &RefusedError{Order: OrderForget, Why: fmt.Sprintf("%q is no name of a cluster", a.cluster)}
 	}
 	s, err := a.store.Load(ctx, a.keys.all())
@@ -106,7 +103,7 @@ func (a *Admin) leftovers(ctx context.Context) (dcs.Snapshot, error) {
 	return s, nil
 }
 
-// voidSaved makes txn void the copies of the records c that members have saved.
+// voidSaved extends txn to invalidate the copies of the records c that members have saved.
 func (a *Admin) voidSaved(ctx context.Context, txn *dcs.Txn, c *Cluster) error {
 	if c.Identity.SystemID == "" || !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Status.Saves }) {
 		return nil
@@ -122,7 +119,7 @@ func (a *Admin) voidSaved(ctx context.Context, txn *dcs.Txn, c *Cluster) error {
 	return nil
 }
 
-// forgetPlan is the plan to forget a cluster of which the store has this.
+// forgetPlan returns the plan for deleting the cluster in snapshot s.
 func forgetPlan(k Keys, s dcs.Snapshot, o Order) Plan {
 	p := MakePlan(k.cluster, k.salvage(s), o, nil)
 	switch leased := slices.IndexFunc(s.Entries, func(e dcs.Entry) bool { return e.Lease != 0 }); {
@@ -175,12 +172,12 @@ func (p *Plan) planForget(c *Cluster) {
 	}
 }
 
-// forgetAtOnce is how many conditions and changes one transaction has: etcd takes
-// 128 of each, unless it is told otherwise.
+// forgetAtOnce is the maximum number of conditions, and of operations, in one transaction. etcd
+// accepts 128 of each by default.
 const forgetAtOnce = 100
 
-// forget carries the plan out. What makes a cluster goes in one transaction, which
-// fails when a node has come meanwhile; who comes later finds a new cluster, whose
+// forget executes the plan. One transaction deletes the records that define the cluster, and fails
+// if a manager has started meanwhile. A manager that starts later creates a new cluster, whose
 // records are left alone.
 func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 	all, err := a.leftovers(ctx)
@@ -206,7 +203,7 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 	if err := a.voidSaved(ctx, &txn, a.keys.salvage(all)); err != nil {
 		return Answer{}, err
 	}
-	// What belongs to the cluster first, then its members, then its past.
+	// Delete the cluster-wide records first, then the members', then the history.
 	slices.SortStableFunc(all.Entries, func(x, y dcs.Entry) int { return a.keys.weight(x.Key) - a.keys.weight(y.Key) })
 	deleteOf(&txn, all.Entries)
 	gone, err := a.store.Commit(ctx, txn)
@@ -222,8 +219,8 @@ func (a *Admin) forget(ctx context.Context, p Plan) (Answer, error) {
 	return Answer{Code: AnswerDone}, nil
 }
 
-// sweep deletes what is left of a cluster that was read at one revision and forgotten
-// at another. What came between the two goes as well, unless it is a node's.
+// sweep deletes the rest of a cluster that was read at one revision and deleted at another. Records
+// written between the two are deleted too, unless they belong to a running manager.
 func (a *Admin) sweep(ctx context.Context, read, gone dcs.Revision) error {
 	for {
 		rest, err := a.leftovers(ctx)
@@ -249,12 +246,12 @@ func (a *Admin) sweep(ctx context.Context, read, gone dcs.Revision) error {
 		var txn dcs.Txn
 		deleteOf(&txn, old)
 		if _, err := a.store.Commit(ctx, txn); err != nil && !errors.Is(err, dcs.ErrConflict) {
-			return err // a conflict is with a new cluster, which has begun to write there
+			return err // a conflict only means that a new cluster has started writing there
 		}
 	}
 }
 
-// weight orders records by how much they make a cluster.
+// weight ranks a record for deletion; the records that define the cluster come first.
 func (k Keys) weight(key string) int {
 	name, state := strings.CutPrefix(key, k.State())
 	switch {
@@ -266,7 +263,7 @@ func (k Keys) weight(key string) int {
 	return 0
 }
 
-// deleteOf adds as many entries as there is room for, as they are.
+// deleteOf adds as many deletions as fit into txn, each conditional on its entry's revision.
 func deleteOf(txn *dcs.Txn, entries []dcs.Entry) {
 	for _, e := range entries[:min(len(entries), max(1, forgetAtOnce-len(txn.If)))] {
 		txn.If = append(txn.If, dcs.Cond{Key: e.Key, Modified: e.Modified})
@@ -274,22 +271,22 @@ func deleteOf(txn *dcs.Txn, entries []dcs.Entry) {
 	}
 }
 
-// SettingsChange is one change of a cluster's settings while it ran.
+// SettingsChange records one change of a running cluster's settings.
 type SettingsChange struct {
-	ID     int      `json:"id"` // counts the cluster's changes, from 1
+	ID     int      `json:"id"` // sequence number, from 1
 	By     string   `json:"by"`
 	Why    string   `json:"why,omitempty"`
-	Wall   int64    `json:"wall"` // Unix nanoseconds by the asker's clock
+	Wall   int64    `json:"wall"` // Unix nanoseconds by the requester's clock
 	Before Settings `json:"before"`
 	After  Settings `json:"after"`
-	Undoes int      `json:"undoes,omitempty"` // it puts back what was before that change
+	Undoes int      `json:"undoes,omitempty"` // ID of the change that this one rolls back
 }
 
-// KeptChanges is how many changes of the settings a cluster remembers.
+// KeptChanges is the number of settings changes that the store keeps.
 const KeptChanges = 16
 
-// Changes returns the newest changes of the cluster's settings, [KeptChanges]
-// at most, oldest first.
+// Changes returns the latest changes of the cluster's settings, at most [KeptChanges], oldest
+// first.
 func (a *Admin) Changes(ctx context.Context) ([]SettingsChange, error) {
 	c, err := a.load(ctx)
 	if err != nil {
@@ -298,15 +295,15 @@ func (a *Admin) Changes(ctx context.Context) ([]SettingsChange, error) {
 	return c.Changes, nil
 }
 
-// RollBack puts the settings back to what they were before a change, as a new
-// change: what came after it is undone, too. It is refused when that change is
-// not remembered any more, or when what was before is not valid now.
+// RollBack restores the settings from before a change, which also undoes all later changes. The
+// rollback is recorded as a new change. It is rejected if that change is no longer stored, or if
+// the old settings are no longer valid.
 func (a *Admin) RollBack(ctx context.Context, change int, why string) error {
 	_, err := a.do(ctx, Order{Kind: OrderConfig, Undo: change, Reason: why})
 	return err
 }
 
-// undo finds the settings that an order to undo a change wants.
+// undo looks up the settings that a rollback restores.
 func (p *Plan) undo(c *Cluster) {
 	if p.Order.Undo == 0 || p.Order.Settings != nil {
 		return
@@ -325,7 +322,7 @@ func (p *Plan) undo(c *Cluster) {
 	}
 }
 
-// changeOp adds a change of the settings to those that are remembered.
+// changeOp appends a change to the stored list of settings changes.
 func (p *Plan) changeOp(k Keys, c *Cluster, by Issue) (dcs.Cond, dcs.Op) {
 	next := SettingsChange{
 		ID: 1, By: by.Actor, Why: p.Order.Reason, Wall: by.Wall, Before: c.Settings, After: *p.Order.Settings, Undoes: p.Order.Undo,

@@ -5,42 +5,40 @@ package ha
 
 import "time"
 
-// The watchdog. W1: a device that is armed for a holder whose lease protects
-// the cluster fires before that lease can end, unless the holder renewed it or
-// its server is stopped. W2: where a watchdog is required, no server is made
-// writable, or left so, while it is not armed.
+// The watchdog. W1: a device that is armed for a holder whose lease protects the cluster fires
+// before that lease can expire, unless the holder has renewed it or its server is stopped. W2:
+// where a watchdog is required, a server is writable only while it is armed.
 
-// FireBy is the instant by which a watchdog must have reset the machine: the
-// deadline of R1 is a margin before the end of the lease, and three quarters of
-// that margin are the node's own, to stop its server.
+// FireBy is the instant by which a watchdog must have reset the machine. The deadline of R1 is one
+// margin before the lease expires, and the node gets three quarters of that margin to stop its
+// server itself.
 func (m *Machine) FireBy() Instant { return m.rightEnds().Add(-m.LeaseMargin / 4) }
 
-// armed reports whether the device is known to be armed. One that was to be
-// disarmed, and has not said that it is, may be either.
+// armed reports whether the device is known to be armed. After an unconfirmed request to disarm,
+// its state is unknown.
 func (m *Machine) armed() bool { return m.Guard == GuardArmed && !m.GuardDoubt }
 
-// MayDisarm reports whether a node that has ended is to disarm its watchdog: this run has had
-// to do with the device, or has stopped the server. Otherwise an earlier run may have armed it,
-// and it is all that stops a server which this one has not judged (W1).
+// MayDisarm reports whether a node that has exited should disarm its watchdog. That is the case if
+// this run has used the device or stopped the server. Otherwise an earlier run may have armed it,
+// and it is the only protection against a server that this run has not assessed (W1).
 func (m *Machine) MayDisarm() bool {
 	return m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0 || m.Stopped
 }
 
-// guardSpan is the time that the device is set to: about half of what a renewal
-// gives, so that it can be fed until shortly before it must have fired. Devices
-// count in seconds, so where half is less than one, a whole one will do if a
-// renewal still leaves time to feed.
+// guardSpan returns the device's timeout: about half of the time that a renewal gives, so that it
+// can be fed until shortly before it must fire. Devices count in seconds, so a shorter value is
+// raised to one second if a renewal still leaves time to feed.
 func (d *decider) guardSpan() time.Duration {
 	whole := d.m.LeaseTTL - d.m.LeaseMargin/4
 	return max(whole/2, min(time.Second, whole-2*d.set.StoreLimit))
 }
 
-// boundByLease reports whether the device must fire when the lease ends. It
-// need not where the standbys decide; only a required watchdog is armed then.
+// boundByLease reports whether the device must fire when the lease expires. It need not in quorum
+// mode, where only a required watchdog is armed.
 func (d *decider) boundByLease() bool { return !d.m.Quorum || d.m.State != StatePrimary }
 
-// watched reports whether this node's server may be writable, or on its way to
-// it, so that the device has to be armed.
+// watched reports whether this node's server may be, or is about to become, writable, so that the
+// device must be armed.
 func (d *decider) watched() bool {
 	switch d.m.State {
 	case StatePromoting:
@@ -55,8 +53,7 @@ func (d *decider) watched() bool {
 	return false
 }
 
-// guarded reports whether the watchdog stands in the way of a writable server
-// no more: it is armed, or need not be.
+// guarded reports whether the watchdog allows a writable server: it is armed, or need not be.
 func (d grantArbiter) guarded() bool {
 	switch {
 	case !d.in.Self.HasWatchdog, d.m.armed():
@@ -64,12 +61,12 @@ func (d grantArbiter) guarded() bool {
 	case d.in.Self.NeedsWatchdog:
 		return false
 	}
-	return d.m.Quorum || d.m.ArmAt != 0 || d.needsNoWatchdog() // tried, and it cannot be had
+	return d.m.Quorum || d.m.ArmAt != 0 || d.needsNoWatchdog() // ArmAt is set after a failed attempt to arm
 }
 
-// needsNoWatchdog reports whether nothing would be gained by starting a watchdog for a server
-// that is being promoted, or was a moment ago: the records let the standbys decide over
-// this term from its first write on, and the set that confirms it is on record, too.
+// needsNoWatchdog reports whether arming the watchdog during or just after a promotion would be
+// pointless: the term is recorded as a quorum term from its first write, and its synchronous set is
+// recorded too.
 func (d *decider) needsNoWatchdog() bool {
 	r, m := &d.c.Reign, &d.m
 	return !d.in.Self.NeedsWatchdog && m.Guard == GuardOff && !m.GuardDoubt &&
@@ -77,22 +74,21 @@ func (d *decider) needsNoWatchdog() bool {
 		(m.State == StatePromoting || m.State == StatePrimary && m.ReignRev == 0 && m.Promoted && (!d.fresh() || d.recorded()))
 }
 
-// termNotSeen reports whether the records at hand are older than this node's term, so that
-// they do not say yet who decides over it.
+// termNotSeen reports whether the cached records predate this node's term, so they do not show yet
+// whether it is a quorum term.
 func (d *decider) termNotSeen() bool { return d.m.State == StatePromoting && d.c.Reign.Term < d.m.Term }
 
-// unguarded reports whether a primary has lost a watchdog that it must have.
+// unguarded reports whether a required watchdog is not armed.
 func (d *decider) unguarded() bool {
 	return d.in.Self.NeedsWatchdog && !d.m.armed()
 }
 
-// firesInTime reports whether an armed device fires before the lease can end, if it
-// is not fed again.
+// firesInTime reports whether an armed device, if not fed again, fires before the lease can expire.
 func (d *decider) firesInTime() bool {
 	return d.m.Guard != GuardArmed || d.m.FedAt.Add(d.m.GuardSpan*4/3) <= d.m.FireBy()
 }
 
-// guard orders what the watchdog needs.
+// guard arms, feeds or disarms the watchdog as needed.
 func (d *decider) guard() {
 	if d.m.State == StateStopped || !d.idle(LaneGuard) {
 		return
@@ -116,7 +112,7 @@ func (d *decider) guard() {
 		}
 		d.at(d.m.FeedAt)
 		if armed {
-			d.feed(false) // it cannot be disarmed, and the server is no danger
+			d.feed(false) // disarming failed, and the server is harmless
 		}
 	}
 }
@@ -132,20 +128,20 @@ func (d *decider) knownReadOnly() bool {
 	return false
 }
 
-// armable reports whether the device may be armed now: a renewal is so young that it
-// would fire in time although nobody feeds it.
+// armable reports whether the device may be armed now: the last renewal is recent enough that it
+// would fire in time without a feed.
 func (d *decider) armable() bool {
 	if d.m.State == StateDemoting || d.m.PromoFail || d.m.LeaseTTL == 0 {
 		return false
 	}
 	_, spare := d.armSpan()
-	if d.in.View.Leaving { // a device that is set too late is disarmed
+	if d.in.View.Leaving { // a device that is armed too late gets disarmed
 		spare -= d.partingTime() / 4
 	}
 	return d.reached(d.m.ArmAt) && spare > 0
 }
 
-// armSpan is what the device is to be set to, and for how long it may take to do so.
+// armSpan returns the timeout to set on the device, and the time left for setting it.
 func (d *decider) armSpan() (span, spare time.Duration) {
 	if span = d.guardSpan(); d.in.View.Leaving {
 		span = d.partingSpan()
@@ -153,16 +149,15 @@ func (d *decider) armSpan() (span, spare time.Duration) {
 	return span, d.m.FireBy().Add(-span).Sub(d.now)
 }
 
-// arm orders that.
+// arm starts an action that arms the device.
 func (d *decider) arm() {
 	span, spare := d.armSpan()
 	d.m.Parting = d.in.View.Leaving
 	d.order(Action{Kind: ActArm, TTL: span, Limit: min(spare, d.set.StoreLimit)})
 }
 
-// feed orders a feeding when it is due: three times in the device's span, and
-// for the last time when the lease allows just one more, so that the node has
-// all of its margin for stopping the server itself.
+// feed feeds the device three times per timeout, and once more at the last moment that the lease
+// allows, so that the node keeps its full margin for stopping the server itself.
 func (d *decider) feed(byLease bool) {
 	m := &d.m
 	due := max(m.FedAt.Add(m.GuardSpan/3), m.FeedAt)
@@ -183,7 +178,7 @@ func (d *decider) feed(byLease bool) {
 	d.order(Action{Kind: ActFeed, Limit: limit})
 }
 
-// absorbGuard takes what the device answered.
+// absorbGuard records the outcome of a watchdog action.
 func (d *decider) absorbGuard(o *Outcome) {
 	m := &d.m
 	done := o.Result == ResultDone
@@ -194,9 +189,8 @@ func (d *decider) absorbGuard(o *Outcome) {
 			m.GuardWhy, m.GuardDoubt, m.ArmTries = "", false, 0
 			return
 		}
-		// It may be armed, and would fire at a healthy server when nobody feeds it: so the
-		// next try comes soon, or it is disarmed when that does no harm. A device that
-		// cannot be had is asked less and less often.
+		// The device may be armed, and would reset a healthy machine if it is not fed. Retry soon,
+		// or disarm it once that is safe. Back off if the device stays unavailable.
 		m.ArmAt = d.now.Add(min(d.guardSpan()/20<<min(m.ArmTries, 10), 4*d.set.Heartbeat))
 		m.ArmTries++
 		m.Guard = GuardUnknown
@@ -209,7 +203,7 @@ func (d *decider) absorbGuard(o *Outcome) {
 		case done:
 			m.FedAt, m.FeedAt = max(m.FedAt, o.Began), 0
 		case d.now >= m.FedAt.Add(m.GuardSpan+d.set.StoreLimit) && m.FeedAt != 0:
-			// It should have fired, and has not: it is no watchdog any more.
+			// The device should have fired by now, so it is not working.
 			m.Guard, m.GuardWhy = GuardUnknown, "watchdog: "+o.Detail
 			m.ArmAt, m.FeedAt = d.now, 0
 		default:
@@ -218,7 +212,7 @@ func (d *decider) absorbGuard(o *Outcome) {
 	case ActDisarm:
 		if done {
 			m.Guard, m.GuardDoubt, m.FeedAt = GuardOff, false, 0
-			if m.State == StatePrimary { // one that needs none: why it could not be armed is of no interest
+			if m.State == StatePrimary { // this primary needs no watchdog, so arming errors are irrelevant
 				m.GuardWhy, m.ArmTries = "", 0
 			}
 			return

@@ -9,20 +9,19 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// What operators set and nodes honour: pauses and downtimes that end by
-// themselves, switchovers that wait for their time, the limit on automatic
-// failovers, and approvals. All of it goes by the wall clock, which may be
-// wrong: then things happen early or late, and nothing else.
+// Operator controls: expiring pauses and downtimes, scheduled switchovers, the limit on automatic
+// failovers, and approvals. They use the wall clock. A wrong clock only makes them happen early or
+// late.
 
-// passed reports whether a moment of the wall clock is over for at least so
-// long, and asks to be called again when it will be.
+// passed reports whether a wall-clock time is at least late in the past. If not, it schedules a
+// decision for that moment.
 func (d *decider) passed(wall int64, late time.Duration) bool {
 	left := time.Duration(wall-d.in.View.Wall) + late
 	return left <= 0 || left <= MaxLimit && d.reached(d.now.Add(left))
 }
 
-// expire ends a pause or a downtime whose time has passed. Each member would
-// do it, the primary first, so that they do not all write at once.
+// expire ends a pause or a downtime whose time has passed. Any member may do so; they take turns,
+// the primary first, so that they do not all write at once.
 func (d *decider) expire() {
 	if duties[d.m.State]&caretaking == 0 || d.m.SessionRev == 0 || !d.m.Loaded {
 		return
@@ -40,14 +39,14 @@ func (d *decider) expire() {
 	}
 }
 
-// end removes a record as it is known.
+// end deletes a record if it is unchanged.
 func (d *decider) end(record dcs.Cond) {
 	if d.storeReady() {
 		d.commit(ActExpire, dcs.Txn{If: []dcs.Cond{record}, Then: []dcs.Op{{Key: record.Key, Delete: true}}})
 	}
 }
 
-// expireTurn is how long this member lets others go first.
+// expireTurn returns how long this member waits for others to go first.
 func (d *decider) expireTurn() time.Duration {
 	if d.m.State == StatePrimary {
 		return 0
@@ -62,13 +61,13 @@ func (d *decider) expireTurn() time.Duration {
 	return turn
 }
 
-// inDowntime reports whether somebody works on this member.
+// inDowntime reports whether this member is under maintenance.
 func (d *decider) inDowntime() bool {
 	me := d.c.Member(d.in.Self.Name)
 	return me != nil && me.Down()
 }
 
-// failureOf says which failure ends the reign when the holder's node finds it.
+// failureOf maps a trigger on the holder to the failure that ends the reign.
 func (d *decider) failureOf(why Trigger) Failure {
 	switch {
 	case why == TriggerPromotionFailed:
@@ -83,8 +82,8 @@ func (d *decider) failureOf(why Trigger) Failure {
 	return FailureNone
 }
 
-// failure says which one ended the newest reign, as the records show it;
-// FailureNone when it was given back as somebody wanted.
+// failure returns the failure that ended the latest reign according to the records, or FailureNone
+// after a planned release.
 func (d *decider) failure() Failure {
 	r := &d.c.Reign
 	switch old := d.c.Member(r.Holder); {
@@ -95,14 +94,13 @@ func (d *decider) failure() Failure {
 	case r.Released:
 		return r.Failure
 	case needsPromises(d.c) && old != nil && old.Alive():
-		return FailureHang // its node lives and its standbys hear nothing
+		return FailureHang // its manager is running, but its standbys receive nothing
 	}
 	return FailureNode
 }
 
-// changesPrimary reports whether taking the grant would make another member primary
-// because of a failure, without anybody having ordered it. The last holder
-// may take it back: that changes nobody's role.
+// changesPrimary reports whether taking the grant would replace a failed primary without an
+// operator's request. The last holder may take the grant back, because that changes no role.
 func (d *decider) changesPrimary() bool {
 	return d.c.Reign.Holder != d.in.Self.Name && !d.ordered() && d.failure() != FailureNone
 }
@@ -110,9 +108,8 @@ func (d *decider) changesPrimary() bool {
 // automatic reports whether taking the grant would be an automatic failover.
 func (d *decider) automatic() bool { return d.changesPrimary() && !d.c.Approved() }
 
-// mayFailOver reports whether this member, the best candidate, may take the grant
-// now. An automatic failover may need an approval, and one too many makes
-// automation pause itself.
+// mayFailOver reports whether this member, the best candidate, may take the grant now. An automatic
+// failover may need approval, and one that exceeds the limit pauses the cluster instead.
 func (d *decider) mayFailOver() bool {
 	if !d.automatic() {
 		return true
@@ -121,7 +118,7 @@ func (d *decider) mayFailOver() bool {
 	return !d.set.Approve && (d.set.FailoverLimit < 0 || n < d.set.FailoverLimit || d.c.Paused())
 }
 
-// holdBack says what the best candidate waits for, or ends automation for a while.
+// holdBack reports that the best candidate is waiting for approval, or pauses the cluster.
 func (d *decider) holdBack() {
 	if !d.set.Approve {
 		_, oldest := recentFailovers(d.c.Failovers, d.in.View.Wall, d.set.FailoverWindow)
@@ -134,8 +131,8 @@ func (d *decider) holdBack() {
 	}
 }
 
-// pauseItself turns automation off until the oldest failover has left the
-// window. It fails when anything it stands on has changed.
+// pauseItself pauses the cluster until the oldest failover has left the window. The transaction
+// fails if any record that it depends on has changed.
 func (d *decider) pauseItself(oldest int64) {
 	if !d.storeReady() {
 		return
@@ -153,8 +150,8 @@ func (d *decider) pauseItself(oldest int64) {
 	})
 }
 
-// logFailover adds to the taking of the grant what is remembered of it, and
-// what allowed it: the limit, the approval, and that this member is in service.
+// logFailover extends the acquisition of the grant with the failover log entry, and with conditions
+// on what allowed it: the limit, the approval, and this member's downtime.
 func (d *decider) logFailover(txn *dcs.Txn, next *Reign) {
 	if d.election == nil {
 		return
@@ -176,10 +173,9 @@ func (d *decider) logFailover(txn *dcs.Txn, next *Reign) {
 	txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(log)})
 }
 
-// considerScheduled makes a request of a scheduled switchover whose time has
-// come; what it needs is judged then, like that of any other. One that names
-// its target survives a change of primary. One that does not was meant to
-// move the primary it was made for, and is void when another has taken over.
+// considerScheduled turns a scheduled switchover into a request when it is due. It is then
+// validated like any other request. One that names a target survives a change of primary. One
+// without a target was meant to move a specific primary, and is void once another has taken over.
 func (d *decider) considerScheduled() {
 	q, me := &d.c.Scheduled, d.in.Self.Name
 	if d.c.ScheduledRev == 0 || d.m.ReignRev == 0 {

@@ -10,35 +10,35 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// JobStep is how far a node is with an order to its member.
+// JobStep is a node's progress with a request to its member.
 type JobStep uint8
 
 // The steps.
 const (
-	JobSeen  JobStep = iota // not begun: it waits until nothing more urgent is under way
-	JobBegun                // restart: the server is being stopped; reinit: the data is to be thrown away
-	JobDone                 // the server has been stopped, or the data copied; it has to come up
+	JobSeen  JobStep = iota // not started; waiting for more urgent operations
+	JobBegun                // restart: the server is being stopped; reinit: the data is about to be discarded
+	JobDone                 // the server was stopped, or the data copied; waiting for the server to start
 )
 
-// Job is a node's memory of the order that it carries out.
+// Job is a node's memory of the request that it is executing.
 type Job struct {
 	ID      string  `json:"id,omitempty"`
 	Since   Instant `json:"since,omitempty"`
 	Step    JobStep `json:"step,omitempty"`
-	As      State   `json:"as,omitempty"`      // state in which it was begun
-	Copying bool    `json:"copying,omitempty"` // the rejoin under way throws the data away
-	// Of a restart of the primary: whether it has written a checkpoint before, and when
-	// it is asked for it again.
+	As      State   `json:"as,omitempty"`      // state in which the job started
+	Copying bool    `json:"copying,omitempty"` // the rejoin in progress discards the data
+	// For a restart of the primary: whether the preparatory checkpoint is done, and when to request
+	// it again.
 	Smooth   bool    `json:"smooth,omitempty"`
 	SmoothAt Instant `json:"smoothAt,omitempty"`
-	Term     Term    `json:"term,omitempty"` // reinit: in which others were found to have the data
-	// Of a restart: whether it was found out if the server would start again, and why it
-	// would not, or has not. Of a reinit, Why says why the data cannot be replaced.
+	Term     Term    `json:"term,omitempty"` // reinit: term in which other members were found to have the data
+	// For a restart: whether the restart check has run, and why the server would not or did not
+	// start. For a reinit, Why is the reason why the data cannot be replaced.
 	Checked bool   `json:"checked,omitempty"`
 	Why     string `json:"why,omitempty"`
 }
 
-// considerJob carries on with an order to this member.
+// considerJob advances a request to this member.
 func (d *decider) considerJob() {
 	j, me := &d.m.Job, d.c.Member(d.in.Self.Name)
 	if me == nil || me.OrderRev == 0 {
@@ -75,13 +75,14 @@ func (d *decider) considerJob() {
 	}
 }
 
-// primaryIsSteady reports whether nobody changes the primary now: that goes first.
+// primaryIsSteady reports whether no change of primary, which would take precedence, is in
+// progress.
 func (d *decider) primaryIsSteady() bool {
 	lead := d.m.State == StatePrimary && d.m.ReignRev != 0 || d.leader() != nil && (d.c.Reign.Promoted || d.mayRejoinFrom(d.leader()))
 	return lead && d.c.RequestRev == 0 && d.m.FreeSince == 0 && !d.in.View.Closing
 }
 
-// jobRestart stops the server; that it is started again is the state's duty.
+// jobRestart stops the server. The state's duty starts it again.
 func (d *decider) jobRestart(me *Member) {
 	m, o, q := &d.m, &d.in.View.Obs, &me.Order
 	switch {
@@ -119,8 +120,8 @@ func (d *decider) jobRestart(me *Member) {
 	}
 }
 
-// jobReinit takes the member out of the synchronous set, which its status asks
-// for once the step is JobBegun; see reinitDue for the rest.
+// jobReinit removes the member from the synchronous set, which its status requests once the step is
+// JobBegun. See reinitDue for the remaining steps.
 func (d *decider) jobReinit(me *Member) {
 	m, o := &d.m, &d.in.View.Obs
 	switch {
@@ -142,25 +143,25 @@ func (d *decider) jobReinit(me *Member) {
 	}
 }
 
-// outlived reports whether the term is over in which others were found to have what
-// this member is to throw away, and still has: one of them may be what was lost.
+// outlived reports whether the term has ended in which other members were found to have this
+// member's data, and that data has not been discarded yet. One of those members may be the one that
+// was lost.
 func (d *decider) outlived(me *Member) bool {
 	return d.m.Job.Step == JobBegun && d.m.Job.Term != d.c.Reign.Term && !me.Order.Force &&
 		d.set.Arbitration == ArbitrationGrant && d.in.View.Obs.Data == DataPresent
 }
 
-// withdraws reports whether the data of this member is about to go, so that
-// nobody may count on it.
+// withdraws reports whether this member's data is about to be discarded, so that no rule may rely
+// on it.
 func (d *decider) withdraws() bool {
 	me := d.c.Member(d.in.Self.Name)
 	return d.m.Job.Step == JobBegun && me != nil && me.OrderRev != 0 && me.Order.ID == d.m.Job.ID && me.Order.Kind == OrderReinit && !d.outlived(me)
 }
 
-// reinitDue reports whether the data may be thrown away now: it is on record
-// that this member takes its leave, so that no rule will count on it (see
-// commitRules), and none does any more, nor on another one whose data is being
-// replaced, or the operator has said that it does not matter. Whatever this member
-// has promised is taken back before a copy is made, see mayAttach.
+// reinitDue reports whether the data may be discarded now. Without force, the member's withdrawal
+// must be stored, so that no new rule includes it (see commitRules), and no existing rule may rely
+// on it or on another member whose data is being replaced. Any promise of this member is withdrawn
+// before the copy; see mayAttach.
 func (d *decider) reinitDue() bool {
 	if !d.withdraws() || !d.primaryIsSteady() {
 		return false
@@ -169,30 +170,29 @@ func (d *decider) reinitDue() bool {
 	return me.Order.Force || me.Known && me.Status.Reinit && vouched(d.c, me.Name)
 }
 
-// forcedReinit reports whether the operator has said that it does not matter
-// should others be lost before the copy is done.
+// forcedReinit reports whether the operator has accepted the risk of losing other members before
+// the copy has finished.
 func (d groupArbiter) forcedReinit() bool {
 	me := d.c.Member(d.in.Self.Name)
 	return d.m.Job.Copying && me != nil && me.Order.Force
 }
 
-// restarting reports whether the server is down because somebody wanted it to
-// be started anew.
+// restarting reports whether the server is down for a requested restart.
 func (d *decider) restarting() bool {
 	return d.m.Job.Step != JobSeen && d.m.Job.As == d.m.State && (d.m.State == StateStandby || d.m.State == StatePrimary)
 }
 
-// reply ends the order to this member.
+// reply answers the request to this member.
 func (d *decider) reply(me *Member, code AnswerCode, why string) {
 	d.endOrder(dcs.Cond{Key: d.keys().order(me.Name), Modified: me.OrderRev}, d.verdict(me.Order.ID, code, why))
 }
 
-// A restart that an operator has ordered is in no hurry. The server writes out all that
-// the next start would have to read again, for as long as that takes: cut short, the
-// restart would be a crash recovery. What ends it is the order's own limit, or something
-// that goes first: the lease, another primary, the end of the node.
+// A requested restart is not urgent. The server takes as long as it needs for its shutdown
+// checkpoint, because interrupting it would turn the restart into a crash recovery. Only the
+// request's own timeout or a more urgent event ends the wait: the lease, another primary, or the
+// node's shutdown.
 
-// ending reports whether the server stops for such an order, and has time left for it.
+// ending reports whether the server is stopping for a requested restart that has not timed out.
 func (d *decider) ending() bool {
 	me := d.c.Member(d.in.Self.Name)
 	if !d.restarting() || d.m.Job.Step != JobBegun || d.m.Stopped || me == nil || me.OrderRev == 0 || me.Order.ID != d.m.Job.ID {
@@ -201,7 +201,7 @@ func (d *decider) ending() bool {
 	return d.now < d.m.Job.Since.Add(me.Order.limit())
 }
 
-// stopForRestart stops the server in order, once; a stop that has failed is tried again.
+// stopForRestart stops the server cleanly, and retries if the stop fails.
 func (d *decider) stopForRestart(q *MemberOrder) {
 	m := &d.m
 	m.StopMode = StopFast
@@ -217,29 +217,30 @@ func (d *decider) stopForRestart(q *MemberOrder) {
 	}
 }
 
-// checkpoint lets a primary write a checkpoint while writes go on, so that its stop, during
-// which they stand still, has less to write. The server goes on with one that has
-// outlasted its limit; between two tries there is room for what is more urgent.
+// checkpoint makes a primary write a checkpoint while writes continue, to shorten the stop during
+// which they are blocked. If the action times out, the server continues the checkpoint. The pause
+// between attempts leaves room for more urgent actions.
 func (d *decider) checkpoint(q *MemberOrder) {
 	if d.reached(d.m.Job.SmoothAt) {
 		d.order(Action{Kind: ActCheckpoint, Limit: min(d.set.SwitchoverLimit, d.m.Job.Since.Add(q.limit()/2).Sub(d.now))})
 	}
 }
 
-// absorbCheck notes whether the server would start again. Who cannot tell is no obstacle.
+// absorbCheck records whether the server would start again. An inconclusive check does not block
+// the restart.
 func (d *decider) absorbCheck(o *Outcome) {
 	if d.m.Job.Checked = true; o.Result == ResultRefused {
 		d.m.Job.Why = o.Detail
 	}
 }
 
-// needsCheckpoint reports whether that is still to be done.
+// needsCheckpoint reports whether the preparatory checkpoint is still due.
 func (d *decider) needsCheckpoint(q *MemberOrder) bool {
 	j := &d.m.Job
 	return d.m.State == StatePrimary && d.in.Self.CanCheckpoint && !j.Smooth && d.now < j.Since.Add(q.limit()/2)
 }
 
-// absorbCheckpoint notes the end of a checkpoint: one that failed is not tried again.
+// absorbCheckpoint records the end of a checkpoint. A failed one is not retried.
 func (d *decider) absorbCheckpoint(o *Outcome) {
 	d.m.HandReady = true
 	if g := &d.m.Group; g.ChangeWrote && o.Result != ResultDone {

@@ -11,16 +11,16 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// What a node writes into the store. Each transaction names the revisions of
-// what was looked at, so that it changes nothing when that has changed.
+// A node's writes to the store. Each transaction is conditional on the revisions that the decision
+// read, so it has no effect if they have changed.
 
-// storeReady reports whether a transaction may be ordered now. Records that do
-// not yet show this node's own last change would only bring a conflict.
+// storeReady reports whether a transaction may start now. One based on records that lack this
+// node's last write would only cause a conflict.
 func (d *decider) storeReady() bool {
 	return d.idle(LaneStore) && !d.m.NeedLoad && d.in.View.Cluster != nil && d.m.Wrote == 0 && d.reached(d.m.StoreAt)
 }
 
-// syncRecords binds the name to the session, reads what is needed and publishes.
+// syncRecords opens the session, reloads the records when needed, and publishes the status.
 func (d *decider) syncRecords() {
 	m := &d.m
 	if !d.idle(LaneStore) || m.Lease == 0 {
@@ -35,7 +35,7 @@ func (d *decider) syncRecords() {
 		d.order(Action{Kind: ActLoad, Limit: d.set.StoreLimit})
 	case m.SessionRev == 0:
 		d.openSession()
-	case d.mustRefill(): // its status would hide that the records are old
+	case d.mustRefill(): // publishing would hide that the records are old
 	default:
 		d.publish()
 		if m.State == StateShadow && d.idle(LaneStore) {
@@ -44,9 +44,8 @@ func (d *decider) syncRecords() {
 	}
 }
 
-// openSession binds the member's name to the lease. A name that another run
-// holds is left alone, unless that run is known to be dead: this one has the
-// claim on the same data directory.
+// openSession binds the member's name to the lease. It takes the name from another run only if that
+// run is known to be dead, because this run holds the claim on the same data directory.
 func (d *decider) openSession() {
 	s := d.in.Self
 	cond := dcs.Cond{Key: d.keys().session(s.Name)}
@@ -63,8 +62,8 @@ func (d *decider) openSession() {
 	}}})
 }
 
-// identify claims the right to make the cluster's database (system ID empty),
-// or says which database the cluster has.
+// identify claims the right to create the cluster's database if systemID is empty, and otherwise
+// records which database the cluster has.
 func (d *decider) identify(systemID string) {
 	if !d.storeReady() {
 		return
@@ -80,7 +79,7 @@ func (d *decider) identify(systemID string) {
 		Then: []dcs.Op{op},
 	}
 	if systemID != "" && d.c.SettingsRev == 0 {
-		// All members go by what the founder was configured with.
+		// The founding member's configuration becomes the cluster's settings.
 		set := d.keys().settings()
 		txn.If = append(txn.If, dcs.Cond{Key: set})
 		txn.Then = append(txn.Then, dcs.Op{Key: set, Value: encode(d.in.Self.Defaults)})
@@ -94,24 +93,24 @@ func (d *decider) sessionCond() dcs.Cond {
 	return dcs.Cond{Key: d.keys().session(d.in.Self.Name), Modified: d.m.SessionRev}
 }
 
-// answer ends the request at hand.
+// answer answers the current request.
 func (d *decider) answer(code AnswerCode, why string) {
 	d.endOrder(dcs.Cond{Key: d.keys().request(), Modified: d.c.RequestRev}, d.verdict(d.c.Request.ID, code, why))
 }
 
-// refuseForWrites ends an order that the other cluster's writes are in the way of.
+// refuseForWrites rejects the current request because the other cluster accepts writes.
 func (d *decider) refuseForWrites(why string) {
 	a := d.verdict(d.c.Request.ID, AnswerRefused, why)
 	a.OtherWrites = true
 	d.endOrder(dcs.Cond{Key: d.keys().request(), Modified: d.c.RequestRev}, a)
 }
 
-// verdict is what became of an order, in the present term.
+// verdict builds the answer to a request in the current term.
 func (d *decider) verdict(id string, code AnswerCode, why string) Answer {
 	return Answer{ID: id, Code: code, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder}
 }
 
-// endOrder takes an order off the record, with its answer.
+// endOrder deletes a request from the store and records its answer.
 func (d *decider) endOrder(order dcs.Cond, a Answer) {
 	if d.storeReady() {
 		txn := dcs.Txn{}
@@ -120,7 +119,7 @@ func (d *decider) endOrder(order dcs.Cond, a Answer) {
 	}
 }
 
-// status is what this node has to tell about its member.
+// status builds the status that this node publishes for its member.
 func (d *decider) status() MemberStatus {
 	o, s := &d.in.View.Obs, d.in.Self
 	st := MemberStatus{
@@ -200,8 +199,8 @@ func (d *decider) status() MemberStatus {
 	return st
 }
 
-// notStreaming reports whether this member has failed for long to receive WAL from a
-// primary that is there. Where no primary is, nobody fails.
+// notStreaming reports whether this member has long failed to receive WAL from an existing primary.
+// It is false while there is no primary.
 func (d *decider) notStreaming() bool {
 	if d.m.State != StateStandby && d.m.State != StateRebuilding || d.m.DrySince == 0 || d.leader() == nil || !d.c.Reign.Promoted {
 		return false
@@ -209,11 +208,10 @@ func (d *decider) notStreaming() bool {
 	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter))
 }
 
-// turnedAway reports whether nothing can come from the old holder any more,
-// also after a restart of this member's server. Only a quorum reign needs it:
-// in the others the old holder's server is known to be stopped. That nobody is
-// followed is not enough: an order to follow that got no answer may still come
-// into effect, unless turning away was ordered after it and has succeeded.
+// turnedAway reports whether this member can receive no more WAL from the old holder, even after a
+// restart of its server. Only a quorum reign needs this; otherwise the old holder's server is known
+// to be stopped. Having no upstream is not enough: an unanswered follow action may still take
+// effect, unless a later detach has succeeded.
 func (d *decider) turnedAway() bool {
 	o := &d.in.View.Obs
 	if d.leftInACircle() || d.feedsItself() {
@@ -225,15 +223,15 @@ func (d *decider) turnedAway() bool {
 	return d.m.Detached && o.Running && o.Role == RoleStandby && o.Upstream == "" && !o.Streaming
 }
 
-// leftInACircle reports whether an earlier run of this node took the grant and ended before the
-// promotion, and the server still streams: perhaps from one of those that have turned to it (C2).
+// leftInACircle reports whether an earlier run of this node took the grant and exited before the
+// promotion, and the server is still streaming, possibly from a member that now follows it (C2).
 func (d *decider) leftInACircle() bool {
 	r, o := &d.c.Reign, &d.in.View.Obs
 	return r.Holder == d.in.Self.Name && r.Instance != d.in.Self.Instance && !r.Promoted && !r.Main && o.Streaming && o.Upstream != "" && d.m.Fails < 3
 }
 
-// feedsItself reports whether the records show that the server follows one that gets its WAL
-// from this one. Later terms that promoted nobody leave it so, and the reign no longer tells (C2).
+// feedsItself reports whether the records show a replication cycle through this server. The cycle
+// can outlast later terms without a promotion, and the reign then no longer reveals it (C2).
 func (d *decider) feedsItself() bool {
 	o := &d.in.View.Obs
 	if !o.Answers || d.m.Fails >= 3 {
@@ -252,8 +250,8 @@ func (d *decider) feedsItself() bool {
 	return false
 }
 
-// publish writes the status: at once when something else than a position
-// changed, and with a heartbeat's patience when only positions did.
+// publish writes the status. It writes immediately if anything but a position has changed, and
+// otherwise once per heartbeat.
 func (d *decider) publish() {
 	st := d.status()
 	if st == d.m.Published {
@@ -271,18 +269,18 @@ func (d *decider) publish() {
 	}
 	if moved == d.m.Published && d.m.State == StatePrimary && d.now.Sub(d.in.View.ObsBegan) > d.set.Heartbeat/4 && d.in.View.ObsBegan >= d.m.ObsAfter {
 		if d.idle(LaneObserve) {
-			d.m.ObserveAt = d.now // others judge by this how far they lag
+			d.m.ObserveAt = d.now // other members compute their lag from this position
 		}
 		return
 	}
 	d.m.Publishing = st
 	d.m.Promised = max(d.m.Promised, st.Final)
 	if c := st.WritesFor; c != 0 && (d.m.WritesFor == 0 || c < d.m.WritesFor) {
-		d.m.WritesFor = c // the record may say so from now on, whether an answer comes or not
+		d.m.WritesFor = c // the store may hold this value from now on, even without a response
 	}
 	k := d.keys()
-	// On top of its own last status: one that got no answer must not arrive
-	// after this one, least of all with a promise that was taken back.
+	// The write is conditional on this member's last status. An earlier, unanswered write must not
+	// arrive after this one, especially one with a promise that has been withdrawn.
 	last := d.m.PublishedRev
 	if d.c.Revision >= last {
 		last = 0
@@ -301,11 +299,11 @@ func (d *decider) publish() {
 	d.commit(ActPublish, txn)
 }
 
-// noteLag follows how long ago this member had all that the primary had told of.
+// noteLag tracks when this member last had all WAL that the primary had reported.
 func (d *decider) noteLag() {
 	old, o, m := d.c.Member(d.c.Reign.Holder), &d.in.View.Obs, &d.m
 	if d.c.Reign.Promoted && d.c.Reign.Holder == d.in.Self.Name {
-		m.ToldRev, m.ToldAt, m.EvenAt = 0, 0, 0 // it is behind nobody, however late it was under the primary before
+		m.ToldRev, m.ToldAt, m.EvenAt = 0, 0, 0 // a primary does not lag, whatever its lag under the previous one
 	}
 	if old == nil || old.Name == d.in.Self.Name || !d.c.Reign.Promoted || old.Status.Timeline < d.c.Reign.Timeline {
 		return
@@ -318,18 +316,17 @@ func (d *decider) noteLag() {
 	}
 }
 
-// lags reports whether this member is further behind the primary than MaxLag.
-// The primary tells its position once in a heartbeat; a member that streams
-// has what was told before by the time of its next look, so one that has not
-// had all of it for two heartbeats is behind indeed. One that lags does so until
-// it is within half of MaxLag: the synchronous set shall not follow each wave.
+// lags reports whether this member is more than MaxLag behind the primary. The primary reports its
+// position once per heartbeat, and a streaming member reaches it by its next observation, so one
+// that has not caught up for two heartbeats is really behind. It keeps lagging until it is within
+// half of MaxLag, so that the synchronous set does not flap.
 func (d *decider) lags() bool {
 	old, o, limit := d.c.Member(d.c.Reign.Holder), &d.in.View.Obs, d.set.MaxLag
 	if old == nil || !d.c.Reign.Promoted {
 		return false
 	}
 	if d.set.Durability.K == 0 && !slices.ContainsFunc(d.c.Members, func(m Member) bool { return m.Status.Tags.Cascade }) {
-		return false // neither a synchronous set nor a cascade standby goes by it
+		return false // only synchronous sets and cascade standbys use the flag
 	}
 	if d.m.Published.Lags {
 		limit /= 2
@@ -337,8 +334,8 @@ func (d *decider) lags() bool {
 	return o.LSN.Behind(old.Status.LSN) > limit && d.now.Sub(d.m.EvenAt) > 2*d.set.Heartbeat
 }
 
-// lagTime is how long before the primary's last word this member last had all
-// that it had told of; the longest there is when it is not known.
+// lagTime returns the time from when this member was last caught up to the primary's last report,
+// or MaxLimit if unknown.
 func (m *Machine) lagTime() time.Duration {
 	switch {
 	case m.ToldRev == 0:

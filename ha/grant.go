@@ -5,8 +5,8 @@ package ha
 
 import "time"
 
-// trigger looks at the conditions in each state in this order: what endangers the
-// cluster, what the program wants, what the state waits for.
+// trigger checks each state's conditions in this order: dangers to the cluster, requests of the
+// program, and the event that the state is waiting for.
 func (d grantArbiter) trigger() Trigger {
 	switch d.m.State {
 	case StateStarting:
@@ -41,11 +41,11 @@ func (d grantArbiter) enter(s State, why Trigger) {
 	case StatePromoting:
 		m.Confirmed, m.Hooked, m.Promoted, m.PromoFail, m.ReignRev = false, HookNone, false, false, 0
 		m.Start, m.Cascade = d.in.View.Obs.LSN, CascadeMemory{}
-		m.Touched, m.Tries = m.State == StateStarting, 0 // the run before may have told the server to be promoted
+		m.Touched, m.Tries = m.State == StateStarting, 0 // the previous run may have started a promotion
 		m.Applied, m.AppliedAt = 0, 0
 		m.Problem, m.Quorum, m.Loose, m.Failure, m.ArmAt = "", false, false, FailureNone, 0
 		m.Fences, m.FenceWhy = 0, ""
-		if m.State == StateStarting && m.Adopted != 0 { // nobody is promoted, so nobody is asked
+		if m.State == StateStarting && m.Adopted != 0 { // an adopted primary is not promoted, so skip the hook
 			m.Hooked = HookPromote
 		}
 		if free := m.Took.Free; free != 0 {
@@ -53,19 +53,19 @@ func (d grantArbiter) enter(s State, why Trigger) {
 		}
 	case StatePrimary:
 		m.Took.Phases.Promoted = d.now.Sub(m.Since)
-		if m.Took.Forced { // only now can the one before see it, see seekSuccessor
+		if m.Took.Forced { // only now can the former primary detect its successor; see seekSuccessor
 			m.Hush = max(m.Hush, d.now.Add(m.HushFor))
 		}
 		m.forgetOrder()
 		m.DownSince, m.SilentSince, m.ToldDown, m.SyncLSN = 0, 0, false, 0
-		m.SyncDoubt = !m.Promoted // found writable: who knows what an earlier run was about to change
+		m.SyncDoubt = !m.Promoted // found writable: an earlier run may have been changing the set
 		m.SyncAt, m.LackSince, m.Degraded, m.DegradedK, m.DegradedWall = 0, 0, false, 0, 0
 	case StateDemoting:
 		d.enterDemoting(why)
 	}
 }
 
-// forgetOrder forgets a switchover, or another order to the cluster, that was prepared.
+// forgetOrder clears the preparation of a switchover or other cluster request.
 func (m *Machine) forgetOrder() {
 	m.HandID, m.HandTo, m.HandSince, m.HandReady, m.Hooked = "", "", 0, false, HookNone
 }
@@ -95,30 +95,28 @@ func (d grantArbiter) duty() {
 	}
 }
 
-func (d grantArbiter) absorb(*Outcome) {} // the frame remembers all that it needs
+func (d grantArbiter) absorb(*Outcome) {} // the frame records all outcomes that this arbiter needs
 
-// foreign reports whether the data is certainly not this cluster's, so that it
-// is not this node's business.
+// foreign reports whether the data certainly does not belong to this cluster, so this node must not
+// touch it.
 func (d *decider) foreign() bool { return d.otherDatabase() && !d.unusedDatabase() }
 
-// unusedDatabase reports whether the data is a new database that this node has made
-// when another one became the cluster's: nobody has ever written to it, so it
-// may go; or one that an order has given up.
+// unusedDatabase reports whether the data is a different database that may be replaced: one that
+// this node created and that was never written to, or one that a request has given up.
 func (d *decider) unusedDatabase() bool {
 	o := &d.in.View.Obs
 	unserved := o.Data == DataPresent && o.Unserved && !o.Writable
 	return d.otherDatabase() && (unserved || d.givenUp() || d.replacesForeign())
 }
 
-// givenUp reports whether the data is the database that this cluster had before it was
-// ordered to follow a cluster with another one.
+// givenUp reports whether the data is the database that this cluster had before it was requested to
+// follow a cluster with a different one.
 func (d *decider) givenUp() bool {
 	id, o := &d.c.Identity, &d.in.View.Obs
 	return id.GivenUp != "" && o.SystemID == id.GivenUp && id.SystemID != id.GivenUp && o.Data == DataPresent && !o.Writable
 }
 
-// otherDatabase reports whether the data is certainly of another database than the
-// cluster's.
+// otherDatabase reports whether the data is certainly not the cluster's database.
 func (d *decider) otherDatabase() bool {
 	o := &d.in.View.Obs
 	if !d.fresh() {
@@ -134,35 +132,34 @@ func (d *decider) otherDatabase() bool {
 // writable reports whether the server accepts writes now.
 func (d grantArbiter) writable() bool { return d.fresh() && d.in.View.Obs.Writable }
 
-// mayWrite reports whether the server accepts writes, or would as soon as it
-// stirs: one that is silent on a primary's data is frozen, not harmless.
+// mayWrite reports whether the server accepts writes, or would as soon as it resumes. An
+// unresponsive server on a primary's data may only be frozen.
 func (d *decider) mayWrite() bool {
 	o := &d.in.View.Obs
 	return d.fresh() && (o.Writable || o.Running && !o.Answers && o.Role == RolePrimary)
 }
 
-// electionOpen reports whether an election may be held and is allowed.
+// electionOpen reports whether an election is possible and allowed.
 func (d grantArbiter) electionOpen() bool {
 	return d.in.View.Cluster != nil && d.m.SessionRev != 0 && d.m.Loaded &&
 		d.c.Identity.SystemID != "" && d.m.FreeSince != 0 && !d.pausedOut()
 }
 
-// pausedOut reports whether a pause keeps this member out of an election. The
-// last holder may take the grant back: that changes nobody's role. An order
-// that was given during the pause needs the positions of all.
+// pausedOut reports whether a pause keeps this member out of an election. The last holder may take
+// the grant back, because that changes no role. A request submitted during the pause needs the
+// positions of all members.
 func (d grantArbiter) pausedOut() bool {
 	return d.c.Paused() && !d.ordered() && d.c.Reign.Holder != d.in.Self.Name
 }
 
-// ordered reports whether a person wants another primary, or did when the
-// grant was given back.
+// ordered reports whether an operator requests another primary, or did when the grant was released.
 func (d *decider) ordered() bool {
 	r := &d.c.Reign
 	return d.c.RequestRev != 0 || r.Released && r.To != ""
 }
 
-// mayLead reports whether a pause allows this member to take the grant: as the
-// one that an order wants, or, without one, as the last holder.
+// mayLead reports whether a pause allows this member to take the grant: as the target of a request
+// or, without a request, as the last holder.
 func (d grantArbiter) mayLead() bool {
 	me, r, q := d.in.Self.Name, &d.c.Reign, &d.c.Request
 	switch {
@@ -212,11 +209,11 @@ func (d grantArbiter) diverged() bool {
 	case d.m.NeedsRejoin:
 		return true
 	case !o.Running && o.Role == RolePrimary:
-		return !d.endedBeforeFork() // may hold WAL that nobody else has; rejoining finds out (R4)
+		return !d.endedBeforeFork() // it may have WAL that no other member has; the rejoin checks (R4)
 	case o.Timeline != 0 && o.Timeline < r.Timeline && o.LSN > max(r.Start, r.Received):
 		return true // wrote or received WAL that the new timeline does not have
 	case d.c.partners(o.Timeline):
-		return true // went on with the other of two clusters
+		return true // it continued on the partner cluster's timeline
 	case d.cascades():
 		return d.unfedTooLong()
 	case o.Running && o.Answers && d.m.DrySince != 0:
@@ -225,15 +222,15 @@ func (d grantArbiter) diverged() bool {
 	return false
 }
 
-// notStreamingSince is since when a standby could have streamed and has not: one that still
-// reads its own WAL cannot, however long that takes, and a restart would make it
-// begin again. Nor can one that is turned away, and a rejoin would be, too.
+// notStreamingSince returns since when a standby could have streamed but has not. Time spent
+// replaying its own WAL does not count, because a restart would only repeat the replay. Neither
+// does time in which the primary rejected it, because a rejoin would be rejected too.
 func (d grantArbiter) notStreamingSince() Instant {
 	return max(d.m.DrySince, d.m.ReadAt, d.refusedAt())
 }
 
-// endedBeforeFork reports whether a former primary was stopped in order before the newest
-// timeline began, which goes on from its own: it has nothing that the holder lacks.
+// endedBeforeFork reports whether a former primary shut down cleanly before the latest timeline
+// branched off its own, so it has no WAL that the holder lacks.
 func (d grantArbiter) endedBeforeFork() bool {
 	o, r := &d.in.View.Obs, &d.c.Reign
 	return o.Clean && !d.m.NeedsRejoin && r.Promoted && o.Timeline == r.Parent && o.Timeline < r.Timeline && o.LSN <= r.Start
@@ -256,15 +253,14 @@ func (d grantArbiter) inElecting() Trigger {
 	return TriggerSteady
 }
 
-// overdue reports whether the lease may have run out (R1): the session is
-// gone, or its deadline has passed. It ends nothing while this node relies on
-// its standbys.
+// overdue reports whether the lease may have expired (R1): the session is gone or its deadline has
+// passed. It is false while this node relies on its standbys.
 func (d *decider) overdue() bool {
 	return !d.reliesOnStandbys() && (d.reached(d.m.Deadline()) || d.m.Lease == 0 && !d.m.Pledge.Unleased)
 }
 
 func (d grantArbiter) inPromoting() Trigger {
-	limit := max(d.m.Since, d.m.AppliedAt).Add(d.set.PromoteLimit) // after it began, or last advanced
+	limit := max(d.m.Since, d.m.AppliedAt).Add(d.set.PromoteLimit) // from the start, or from the last replay progress
 	d.at(limit)
 	switch {
 	case d.overdue():
@@ -307,47 +303,44 @@ func (d grantArbiter) inPrimary() Trigger {
 	return TriggerSteady
 }
 
-// serverLost reports whether the primary's server has to be given up.
+// serverLost reports whether the primary's server must be considered lost.
 func (d grantArbiter) serverLost() bool {
 	o := &d.in.View.Obs
 	if d.c.Paused() {
 		return false
 	}
 	if d.fresh() && o.Running && o.Answers && !o.Writable && d.m.Promoted && o.Role == RoleStandby {
-		return true // somebody else made a standby of it
+		return true // it was turned into a standby externally
 	}
 	if d.m.NeedsRejoin {
 		return true
 	}
 	if d.ending() {
-		return false // it has as long as the operator gives it
+		return false // the request's own timeout applies
 	}
 	if d.lasts(d.m.SilentSince, d.set.HangLimit) {
 		return true
 	}
-	// Without somebody to take over, a server that was stopped half-way would only begin
-	// anew to read its WAL.
+	// Without a successor, interrupting crash recovery would only make it start over.
 	return d.lasts(d.m.DownSince, d.restartLimit()) && !(d.recovering() && !d.hasSuccessor())
 }
 
-// lasts reports whether something that was seen at the server has lasted for so long. A
-// node that was frozen finds that time has passed; only another look tells whether
-// anything is still wrong.
+// lasts reports whether an observed condition has lasted for limit. It also requires a later
+// observation, because elapsed time alone proves nothing if the node itself was frozen.
 func (d *decider) lasts(since Instant, limit time.Duration) bool {
 	return since != 0 && d.reached(since.Add(limit)) && d.in.View.ObsBegan >= since.Add(limit/2)
 }
 
-// restartLimit is how long the server may be down. One that was stopped to be
-// restarted was not given up.
+// restartLimit returns how long the server may be down. A requested restart gets at least the
+// default.
 func (d *decider) restartLimit() time.Duration {
 	if d.restarting() {
 		return max(d.set.RestartLimit, DefaultRestartLimit)
 	}
-	return max(d.set.RestartLimit, 0) // AtOnce is none at all
+	return max(d.set.RestartLimit, 0) // AtOnce means no wait
 }
 
-// readyToHand reports whether everything that can be done before the stop of
-// a switchover is done.
+// readyToHand reports whether all preparation for the stop in a switchover is complete.
 func (d grantArbiter) readyToHand() bool {
 	if d.m.HandID == "" || d.m.HandID != d.c.Request.ID || d.m.HandSince < 0 || d.c.RequestRev == 0 {
 		return false
@@ -365,8 +358,7 @@ func (d grantArbiter) inDemoting() Trigger {
 	return TriggerSteady
 }
 
-// keepsGrant reports whether the grant may still be this node's, so that it
-// has to be given back.
+// keepsGrant reports whether this node may still hold the grant, and so must release it.
 func (d grantArbiter) keepsGrant() bool {
 	if d.flying(ActAcquire) {
 		return true

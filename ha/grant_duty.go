@@ -5,15 +5,13 @@ package ha
 
 import "time"
 
-// The duties: what each state has to get done. Each is written so that it can
-// be called at any time and orders the one next step that is missing.
+// The duties of each state. Each can be called at any time, and starts the next missing step.
 
-// handLag is how far behind the target of a switchover may be when the old
-// primary is stopped: the rest is sent while it stops.
+// handLag is the maximum lag of a switchover target when the old primary is stopped. The remaining
+// WAL is sent during the shutdown.
 const handLag = 1 * MiB
 
-// engineReady reports whether an engine action may be ordered now, on the
-// grounds of an observation that shows the server as it is.
+// engineReady reports whether an engine action may start now, based on a current observation.
 func (d *decider) engineReady() bool { return d.fresh() && d.reached(d.m.EngineAt) }
 
 func (d *decider) upstream(m *Member) Upstream {
@@ -28,8 +26,8 @@ func (d *decider) upstream(m *Member) Upstream {
 	return up
 }
 
-// dutyStarting finds out whose data this is, makes a new database where the
-// cluster has none, and takes over what an earlier run of this node held.
+// dutyStarting identifies the data, creates a database if the cluster has none, and takes over what
+// an earlier run of this node held.
 func (d grantArbiter) dutyStarting() {
 	o := &d.in.View.Obs
 	if d.adopting() {
@@ -51,13 +49,13 @@ func (d grantArbiter) dutyStarting() {
 		if id.By == "" || id.By == d.in.Self.Name {
 			d.identify(o.SystemID)
 		}
-	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade: // it could not lead what it made
+	case o.Data == DataNone && d.in.Self.CanInit && !d.in.Self.Tags.NeverPromote && !d.in.Self.Tags.Cascade: // such a member could not lead the database that it created
 		d.createDatabase()
 	}
 }
 
-// createDatabase makes a new database, once this member has claimed the right to. A
-// member that already has data gets the chance to name the database first.
+// createDatabase creates a database once this member has claimed the right to do so. It first
+// waits, so that a member with existing data can register its database.
 func (d *decider) createDatabase() {
 	if wait := d.m.Since.Add(d.set.ElectionWait); d.now < wait {
 		d.at(wait)
@@ -75,7 +73,7 @@ func (d *decider) createDatabase() {
 func (d grantArbiter) dutyStandby() {
 	o, lead := &d.in.View.Obs, d.leader()
 	if d.otherDatabase() {
-		d.again() // data that was exchanged under a primary: the next decision judges it
+		d.again() // the data was replaced while a primary exists; the next decision handles it
 		return
 	}
 	if d.considerJob(); d.ending() {
@@ -89,7 +87,7 @@ func (d grantArbiter) dutyStandby() {
 		return
 	}
 	if o.Running && o.Role == RoleStandby && o.Upstream != "" {
-		d.m.EndLSN = 0 // it is a standby like all others
+		d.m.EndLSN = 0 // it is an ordinary standby again
 	}
 	up := Upstream{}
 	switch {
@@ -102,18 +100,18 @@ func (d grantArbiter) dutyStandby() {
 		up = d.upstream(lead)
 	}
 	up.TakeOver = d.takesOver()
-	// The primary's server is back, and this member's has not connected to it again. It would do so
-	// by itself, after wal_retrieve_retry_interval: five seconds where there is an archive to ask, too.
+	// The primary's server is back, but this standby has not reconnected. It would do so by itself
+	// after wal_retrieve_retry_interval, which is five seconds if it also has an archive to poll.
 	missed := d.m.Back > 0 && d.in.View.ObsBegan >= d.m.Back && !o.Streaming
 	switch {
 	case o.Untaken:
 		d.takeIn(up, lead)
 	case d.handsOff() && (!o.Running || o.Upstream == "" && !d.m.Detached && d.m.Doubt != d.c.Reign.Term):
-		return // stopped, or detached, by hand; not by this node, for an election that a pause has ended
+		return // stopped or detached by hand, not by this node for an election that a pause interrupted
 	case !o.Running && d.c.TakeOverRev != 0 && d.c.Reign.Term == 0:
-		return // stopped by this node, which has asked for the first term; the answer says as what it starts
+		return // stopped by this node, which has requested the first term; the result determines its role
 	case !o.Running && o.Role == RolePrimary && lead != nil && !d.follows() && !d.endedBeforeFork():
-		return // rejoined when the holder is promoted, if it has to be
+		return // if needed, it is rejoined once the holder is promoted
 	case !o.Running && o.Clean && d.choosing():
 		return
 	case !o.Running:
@@ -123,9 +121,9 @@ func (d grantArbiter) dutyStandby() {
 	}
 }
 
-// choosing reports whether the server of a member that has just given the grant
-// back can wait for the election: its WAL is known, and soon there is somebody to
-// follow. Started for nobody's sake, it would keep the machine busy while writes wait.
+// choosing reports whether a member that has just released the grant should delay starting its
+// server until the election ends. Its WAL position is known and it will soon have an upstream;
+// starting it now would load the machine while writes are blocked.
 func (d grantArbiter) choosing() bool {
 	r := &d.c.Reign
 	told := d.c.Revision >= d.m.GaveRev
@@ -137,20 +135,20 @@ func (d grantArbiter) choosing() bool {
 	return !d.reached(end)
 }
 
-// handsOff reports whether a pause or a downtime forbids to touch a server that does not run.
-// One that this node has stopped itself, for an order given during the pause,
-// it also brings back, and so does the next run of a node that has ended.
+// handsOff reports whether a pause or a downtime forbids starting a stopped server. The exceptions
+// are a server that this node stopped itself for a request during the pause, and one that an
+// earlier run stopped at shutdown.
 func (d *decider) handsOff() bool {
 	return (d.c.Paused() && !d.m.Returns || d.inDowntime()) && d.m.EndLSN == 0 && d.m.Job.Step == JobSeen
 }
 
-// dutyPrimary keeps the server running, the synchronous set and its record in
-// step, and prepares what a request asks for.
+// dutyPrimary keeps the server running, keeps the synchronous set and its record consistent, and
+// prepares requested operations.
 func (d grantArbiter) dutyPrimary() {
 	m, o := &d.m, &d.in.View.Obs
 	d.watchPartner()
 	if d.c.RequestRev != 0 && d.c.Request.Kind == RequestFailover {
-		d.considerRequest() // also when the server is down: that may be why
+		d.considerRequest() // even if the server is down, which may be the reason for the request
 	}
 	if d.considerJob(); d.ending() {
 		return
@@ -186,9 +184,8 @@ func (d grantArbiter) dutyPrimary() {
 	d.considerScheduled()
 }
 
-// restartInPlace starts a primary's server that has ended, with a set that is
-// on record. In a quorum reign one without a set would acknowledge alone and
-// could not be outvoted.
+// restartInPlace restarts a primary's server with a recorded synchronous set. In a quorum reign, a
+// server without one would acknowledge writes alone and could not be outvoted.
 func (d grantArbiter) restartInPlace() {
 	sync := d.syncInForce()
 	if sync.K == 0 && d.c.Reign.Quorum {
@@ -205,8 +202,8 @@ func (d grantArbiter) restartInPlace() {
 	d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: d.m.Term, Sync: sync, Limit: d.startLimit()})
 }
 
-// startLimit bounds a start in place. With AtOnce there is one during a pause
-// and after a restart on order only.
+// startLimit returns the timeout of a restart in place. With AtOnce, such a restart happens only
+// during a pause or on request.
 func (d grantArbiter) startLimit() time.Duration {
 	if d.set.RestartLimit == AtOnce {
 		return DefaultRestartLimit
@@ -221,7 +218,7 @@ func (d grantArbiter) dutyRebuilding() {
 	lead := d.leader()
 	promoted := lead != nil && lead.Alive() && d.c.Reign.Promoted && d.c.Reign.Term == d.c.Grant.Term
 	if o := &d.in.View.Obs; promoted && d.c.unknownTimeline(o.SystemID, o.Timeline) && lead.Session.Instance != d.c.Grant.Instance {
-		promoted = false // the grant is that of a backup: a rewind would cut this WAL down to a standby's
+		promoted = false // the grant comes from a backup; a rewind would truncate this WAL to a standby's
 	}
 	if d.follows() {
 		promoted = d.mayRejoinFrom(lead)
@@ -240,8 +237,8 @@ func (d grantArbiter) dutyRebuilding() {
 		return
 	}
 	d.m.RejoinFrom, d.m.Job.Copying, d.m.Hold.Basis = lead.Name, d.reinitDue(), d.holdBasis()
-	// Surplus data is replaced by a copy in any case, and by no order: what is
-	// asked for with Copy is the cluster's own (5.11, D1).
+	// An unused database is always replaced by a copy, without a request. Copy applies only to the
+	// cluster's own database (5.11, D1).
 	whole := d.m.Job.Copying && !d.unusedDatabase()
 	d.order(Action{Kind: ActRejoin, Upstream: d.upstream(lead), Term: d.c.Reign.Term, Copy: whole || d.copiesAfterFork(), Protect: d.protectsCommits(), Limit: longLimit})
 }

@@ -10,94 +10,97 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Fail-safe mode (Settings.FailSafe, docs/safety.md#pledges): in lease mode a primary that
-// cannot renew its lease goes on as long as every member that could be elected pledges not
-// to become primary.
+// Fail-safe mode (Settings.FailSafe, docs/safety.md#pledges): in lease mode, a primary that cannot
+// renew its lease keeps running as long as every electable member pledges not to become primary.
 //
-// E1: the primary counts a pledge from the moment it asked, and needs that of each member
-// that may be on the list of successors, and of each that it knows. E2: who has pledged
-// says no final position, takes no grant and makes no server writable before the pledge
-// is over, also as a new run of its manager. E3: only a primary whose promotion is on
-// record changes the list, and who is not on it takes no grant.
+// E1: the primary counts a pledge from the moment that it sent the request. It needs one from every
+// member that may be on the list of successors, and from every member that it knows.
+//
+// E2: until its pledge expires, a member reports no final position, takes no grant and makes no
+// server writable, even after its manager restarts.
+//
+// E3: only a primary whose promotion is recorded changes the list, and only listed members take the
+// grant.
 
-// FailSafe is on record while a primary may go on without its lease.
+// FailSafe is recorded while a primary may keep running without its lease.
 type FailSafe struct {
 	// Successors are the only members that may take the grant.
 	Successors []Successor `json:"successors"`
-	// For is the longest time for which one of them may have pledged: a manager that has
-	// just started, and has forgotten it, waits for so long.
+	// For is the maximum duration of a successor's pledge. A restarted manager, which has forgotten
+	// its pledges, waits this long.
 	For Duration `json:"for"`
 }
 
 // Successor is a member that may take the grant.
 type Successor struct {
 	Member MemberID `json:"member"`
-	// Claim names its data directory: another manager under the same name has pledged
-	// nothing.
+	// Claim identifies its data directory. Another manager with the same name is not bound by its
+	// pledges.
 	Claim string `json:"claim"`
 }
 
-// barrier stands in the record of a reign with successors. Managers that know nothing of
-// them would elect beside a primary that lives on pledges; they cannot read the record.
+// barrier makes the record of a reign with successors unreadable for managers that do not support
+// pledges. They would otherwise elect a new primary while the old one runs on pledges.
 const barrier = "none: this record is for releases that know the setting failSafe"
 
 // PledgeRequest asks a member not to become primary for a while.
 type PledgeRequest struct {
 	Cluster string   `json:"cluster"`
-	Member  MemberID `json:"member"`            // who is asked
-	Claim   string   `json:"claim"`             // and with which data directory
-	Address string   `json:"address,omitempty"` // where its manager is asked, see [MemberStatus].Peer
+	Member  MemberID `json:"member"`            // the member that is asked
+	Claim   string   `json:"claim"`             // its data directory
+	Address string   `json:"address,omitempty"` // address of its manager; see [MemberStatus].Peer
 
-	Holder   MemberID `json:"holder"` // who asks
+	Holder   MemberID `json:"holder"` // the requesting primary
 	Instance string   `json:"instance"`
 	Term     Term     `json:"term"`
 	For      Duration `json:"for"`
 }
 
-// PledgeAnswer is what the member says.
+// PledgeAnswer is a member's response to a [PledgeRequest].
 type PledgeAnswer struct {
 	Pledged bool   `json:"pledged"`
-	Why     string `json:"why,omitempty"` // not
+	Why     string `json:"why,omitempty"` // reason for a refusal
 }
 
-// Pledge is a pledge that a primary has got.
+// Pledge is a pledge that a primary has received.
 type Pledge struct {
 	Successor
-	Asked Instant       `json:"asked"` // it holds from then on
+	Asked Instant       `json:"asked"` // start of its validity
 	For   time.Duration `json:"for"`
 }
 
 // PledgeMemory is what a node remembers of pledges.
 type PledgeMemory struct {
-	// Until is when the pledge is over that this member has given.
+	// Until is when this member's own pledge expires.
 	Until Instant `json:"until,omitempty"`
 
-	// As the primary: the pledges that it has, never changed in place, and until when all
-	// held that it needed.
+	// On the primary: Got holds the pledges received, and is never modified in place. Ends is the
+	// time until which it holds all pledges that it needs.
 	Got      []Pledge      `json:"got,omitempty"`
 	Ends     Instant       `json:"ends,omitempty"`
-	AskedFor time.Duration `json:"askedFor,omitempty"` // how long those under way are to hold
-	// Unleased: its grant has ended with its lease, and nothing but pledges lets it go on.
+	AskedFor time.Duration `json:"askedFor,omitempty"` // duration of the pledges being requested
+	// Unleased is true if the grant expired with the lease, so only pledges keep the primary
+	// running.
 	Unleased bool    `json:"unleased,omitempty"`
-	AskAt    Instant `json:"askAt,omitempty"` // no further question before
-	Why      string  `json:"why,omitempty"`   // somebody has not pledged
+	AskAt    Instant `json:"askAt,omitempty"` // earliest time for the next request
+	Why      string  `json:"why,omitempty"`   // why a member has not pledged
 
-	// Asked are changes of the list that stand on the record of the reign at AskedOn, so
-	// that any one of them may be on record now, or still come.
+	// Asked are the changes of the list that were conditional on the reign at revision AskedOn. Any
+	// one of them may be stored now, or may still arrive.
 	Asked     []FailSafe   `json:"asked,omitempty"`
 	AskedOn   dcs.Revision `json:"askedOn,omitempty"`
-	AskedNone bool         `json:"askedNone,omitempty"` // one of them was to have no list
+	AskedNone bool         `json:"askedNone,omitempty"` // one of them removes the list
 }
 
-// listed reports whether a member may take the grant (E3), but for an order by force, whose
-// plan says that the last primary may not have stopped.
+// listed reports whether a member may take the grant (E3). A forced request overrides this, and its
+// plan warns that the last primary may still be running.
 func (c *Cluster) listed(name MemberID, claim string) bool {
 	f := c.Reign.FailSafe
 	return f == nil || slices.Contains(f.Successors, Successor{name, claim})
 }
 
-// successors are all members of the cluster, for the list. They are nil when the mode is off,
-// or cannot be had because of a member, and then why.
+// successors returns all members of the cluster for the list. It returns nil if fail-safe mode is
+// off, or nil and the reason if a member makes it impossible.
 func (c *Cluster) successors() (all []Successor, why string) {
 	if set := &c.Settings; !set.FailSafe || set.Durability.Quorum || c.FollowingRev != 0 {
 		return nil, ""
@@ -108,7 +111,7 @@ func (c *Cluster) successors() (all []Successor, why string) {
 		s := Successor{m.Name, c.claimOf(m)}
 		switch {
 		case !m.Known && c.Reign.FailSafe != nil && m.Name != c.Reign.Holder:
-			continue // it has just come, and is no candidate before it has said who it is
+			continue // a new member is not a candidate until it has published its status
 		case m.Status.Peer == "" && len(c.Members) > 1:
 			return nil, "the manager of " + string(m.Name) + " cannot be asked by the others"
 		case s.Claim == "":
@@ -119,8 +122,8 @@ func (c *Cluster) successors() (all []Successor, why string) {
 	return all, ""
 }
 
-// claimOf names the data directory of a member. That of one whose manager does not run is
-// on the list.
+// claimOf returns a member's data directory identifier. If its manager is not running, the value
+// comes from the list.
 func (c *Cluster) claimOf(m *Member) string {
 	if f := c.Reign.FailSafe; !m.Alive() && f != nil {
 		for _, s := range f.Successors {
@@ -132,7 +135,7 @@ func (c *Cluster) claimOf(m *Member) string {
 	return m.Session.Claim
 }
 
-// successors is the list as this primary wants it.
+// successors returns the list that this primary wants to store.
 func (d *decider) successors() *FailSafe {
 	all, _ := d.c.successors()
 	if all == nil {
@@ -141,8 +144,8 @@ func (d *decider) successors() *FailSafe {
 	return &FailSafe{For: Duration(d.m.LeaseTTL), Successors: all}
 }
 
-// listChanges reports whether the record has another list than it should. It stays as it is
-// while this primary has nothing else to go by.
+// listChanges reports whether the stored list needs an update. The list is frozen while this
+// primary depends on pledges.
 func (d *decider) listChanges() bool {
 	return (d.set.FailSafe || d.c.Reign.FailSafe != nil) && !d.livesOnPledges() && !d.successors().equal(d.c.Reign.FailSafe)
 }
@@ -154,15 +157,15 @@ func (f *FailSafe) equal(o *FailSafe) bool {
 	return f.For == o.For && slices.Equal(f.Successors, o.Successors)
 }
 
-// putList puts the list into a record of the reign that is about to be written. Until a
-// newer record is seen, it may be the one that counts.
+// putList adds the list to a reign that is about to be written. Until a newer record is seen, this
+// list may be the effective one.
 func (d *decider) putList(r *Reign) {
 	if !d.listChanges() {
 		return
 	}
 	m := &d.m.Pledge
 	r.name(d.successors())
-	m.Ends = 0 // worked out for the list as it was; the lease holds, and lasts longer
+	m.Ends = 0 // computed for the old list; the lease is valid and lasts longer
 	if m.AskedOn != d.c.ReignRev {
 		m.Asked, m.AskedNone, m.AskedOn = nil, false, d.c.ReignRev
 	}
@@ -173,27 +176,27 @@ func (d *decider) putList(r *Reign) {
 	m.Asked = append(slices.Clip(m.Asked), *r.FailSafe)
 }
 
-// name says who may take the grant after this reign; nil is anybody.
+// name sets the members that may take the grant after this reign; nil allows all.
 func (r *Reign) name(f *FailSafe) {
 	if r.FailSafe, r.Barrier = f, ""; f != nil {
 		r.Barrier = barrier
 	}
 }
 
-// myReign reports whether the record is that of this node's own term, and the term goes on.
+// myReign reports whether the record is for this node's own term, and the term has not ended.
 func (d *decider) myReign() bool {
 	r := &d.c.Reign
 	return r.Term == d.m.Term && r.Holder == d.in.Self.Name && r.Instance == d.in.Self.Instance && !r.Released
 }
 
-// mayLiveOnPledges reports whether the records let this primary go on without its lease.
+// mayLiveOnPledges reports whether the records allow this primary to run without its lease.
 func (d *decider) mayLiveOnPledges() bool {
 	m := &d.m.Pledge
 	return d.m.State == StatePrimary && !d.m.Quorum && d.c.Reign.FailSafe != nil && d.myReign() && !(m.AskedNone && m.AskedOn == d.c.ReignRev)
 }
 
-// needed are those whose pledges this primary needs, by name, with the data directory that
-// each is known to have: who is, or may be, on the list, and who else has come since.
+// needed calls each for every member whose pledge this primary needs, with its data directory:
+// those that are or may be on the list, and those that have joined since.
 func (d *decider) needed(each func(Successor) bool) {
 	m, list := &d.m.Pledge, d.c.Reign.FailSafe.Successors
 	for _, s := range list {
@@ -218,8 +221,8 @@ func (d *decider) needed(each func(Successor) bool) {
 	}
 }
 
-// pledgeSpan is for how long a pledge counts: no longer than a lease, which the margin is
-// made for, and than a manager that has forgotten it waits.
+// pledgeSpan returns how long a pledge counts. It is at most the lease's TTL, for which the margin
+// is sized, and at most the time that a restarted manager waits.
 func (d *decider) pledgeSpan() time.Duration {
 	m := &d.m.Pledge
 	span := min(time.Duration(d.c.Reign.FailSafe.For), d.m.LeaseTTL)
@@ -231,8 +234,9 @@ func (d *decider) pledgeSpan() time.Duration {
 	return span
 }
 
-// learnPledges works out until when this primary has all pledges that it needs. What it has
-// got holds, whoever comes later: only it changes the list, and not while it goes by pledges.
+// learnPledges computes until when this primary has all pledges that it needs. A member that joins
+// later does not shorten that time: only the primary changes the list, and not while it depends on
+// pledges.
 func (d *decider) learnPledges() {
 	m := &d.m.Pledge
 	if d.m.State != StatePrimary || d.m.Quorum {
@@ -254,15 +258,15 @@ func (d *decider) learnPledges() {
 		m.Ends = max(m.Ends, ends)
 	}
 	gone := d.m.Lease == 0 || d.c.Revision >= d.m.GrantRev && d.c.GrantRev == 0
-	// A lease that was ended before its time may have fed the watchdog beyond the pledges (W1).
+	// If the lease was revoked early, the watchdog may have been fed beyond the pledges (W1).
 	fedBeyond := d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()
 	if gone && !fedBeyond && d.now < m.Ends.Add(-d.m.LeaseMargin) {
 		m.Unleased = true
 	}
 }
 
-// renewalLate is when a renewal is overdue, so that pledges are asked for: at once when there
-// is no lease to renew.
+// renewalLate returns when a renewal is overdue and pledges should be requested. That is now if
+// there is no lease to renew.
 func (d *decider) renewalLate() Instant {
 	if d.m.Pledge.Unleased || d.m.Lease == 0 {
 		return d.now
@@ -270,10 +274,11 @@ func (d *decider) renewalLate() Instant {
 	return d.m.LeaseSent.Add(d.heartbeat() + d.renewLimit()/4)
 }
 
-// leaseEnds is when the lease ends at the earliest, and with it the right to accept writes.
+// leaseEnds returns the earliest time at which the lease, and with it the right to accept writes,
+// can expire.
 func (m *Machine) leaseEnds() Instant { return m.LeaseSent.Add(m.LeaseTTL) }
 
-// rightEnds is when that right ends, by the lease or by pledges.
+// rightEnds returns when the right to accept writes expires, under the lease or under pledges.
 func (m *Machine) rightEnds() Instant {
 	if m.Pledge.Unleased {
 		return m.Pledge.Ends
@@ -281,14 +286,13 @@ func (m *Machine) rightEnds() Instant {
 	return max(m.leaseEnds(), m.Pledge.Ends)
 }
 
-// livesOnPledges reports whether this primary, or the watchdog that it has fed, goes by
-// pledges and not by its lease.
+// livesOnPledges reports whether this primary, or its watchdog, depends on pledges instead of the
+// lease.
 func (d *decider) livesOnPledges() bool {
 	return d.m.State == StatePrimary && (d.m.Pledge.Unleased || d.m.Pledge.Ends > d.m.leaseEnds())
 }
 
-// askPledges asks for pledges when the lease was not renewed in time, and again and again
-// until it is.
+// askPledges requests pledges repeatedly while the renewal of the lease is overdue.
 func (d *decider) askPledges() {
 	m := &d.m.Pledge
 	if !d.mayLiveOnPledges() || d.in.View.Closing || !d.idle(LaneAsk) {
@@ -313,7 +317,8 @@ func (d *decider) askPledges() {
 	}
 }
 
-// goesByPledges reports whether a primary has outlived its lease, or a member sees that it has.
+// goesByPledges reports whether a primary has outlived its lease, or another member sees that it
+// has.
 func goesByPledges(now Instant, m *Machine, v *View) bool {
 	if m.State == StatePrimary {
 		return m.Pledge.Unleased || now >= m.leaseEnds().Add(-m.LeaseMargin) && now < m.Pledge.Ends
@@ -321,7 +326,7 @@ func goesByPledges(now Instant, m *Machine, v *View) bool {
 	return v.Cluster.Reign.FailSafe != nil && now < m.Pledge.Until && (v.Cluster.GrantRev == 0 || v.StoreProblem != "")
 }
 
-// absorbPledges notes who has pledged: from the moment at which it was asked.
+// absorbPledges records the pledges received, each valid from the time of the request.
 func (d *decider) absorbPledges(o *Outcome) {
 	m := &d.m.Pledge
 	got := make([]Pledge, 0, len(m.Got)+len(o.Pledged))
@@ -339,9 +344,9 @@ func (d *decider) absorbPledges(o *Outcome) {
 	}
 }
 
-// pledged reports whether another member may rely on it that this one does not become
-// primary: it has pledged, or an earlier run of its manager may have. Who was primary last
-// comes back to its own.
+// pledged reports whether another member may be relying on this one not to become primary, because
+// it has pledged or an earlier run of its manager may have. The last primary is exempt from the
+// wait after a restart.
 func (d *decider) pledged() bool {
 	r := &d.c.Reign
 	if r.FailSafe == nil {
@@ -354,7 +359,7 @@ func (d *decider) pledged() bool {
 	return !d.reached(until)
 }
 
-// answerPledge answers a primary that asks for a pledge.
+// answerPledge answers a primary's request for a pledge.
 func (d *decider) answerPledge(q *PledgeRequest) *PledgeAnswer {
 	if why := d.againstPledge(q); why != "" {
 		return &PledgeAnswer{Why: why}

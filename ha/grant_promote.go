@@ -5,11 +5,10 @@ package ha
 
 import "cmp"
 
-// From a free grant to a primary: the election as this member sees it, and what has to be
-// done before its server accepts writes.
+// From a free grant to a primary: this member's part in the election, and the steps before its
+// server accepts writes.
 
-// dutyElecting fixes this member's position, and takes the grant when this
-// member is the best candidate.
+// dutyElecting finalizes this member's position, and takes the grant if it is the best candidate.
 func (d grantArbiter) dutyElecting() {
 	o := &d.in.View.Obs
 	if !d.electionOpen() {
@@ -24,12 +23,12 @@ func (d grantArbiter) dutyElecting() {
 		return
 	}
 	if o.Data == DataPresent && !o.Running && !d.inDowntime() && (!o.Clean || !d.turnedAway() || d.m.GaveRev != 0 && !d.choosing()) && d.engineReady() {
-		// The end of WAL that was torn off is known only after recovery, and while
-		// nobody can be elected this server can at least be read from.
+		// After an unclean stop, the end of the WAL is known only after recovery. The server can
+		// also serve reads while no member can be elected.
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
 		return
 	}
-	asks := d.lacksWhatItHad() && !d.m.Reached.Asked // some of that may be here, and the server has not read it
+	asks := d.lacksWhatItHad() && !d.m.Reached.Asked // some of the missing WAL may be local but not yet replayed
 	if o.Answers && !o.Writable && (!d.turnedAway() || asks) && d.engineReady() {
 		d.m.Reached.Asked = d.m.Reached.Short
 		d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
@@ -61,8 +60,8 @@ func (d grantArbiter) dutyElecting() {
 	}
 }
 
-// giveUpRequest ends a failover request that nobody can carry out: the member
-// it names may not be promoted, and has had its time.
+// giveUpRequest rejects a failover request that cannot be executed: its target is still not
+// eligible after the waiting period.
 func (d grantArbiter) giveUpRequest(e elector) {
 	if e.free < e.reserveFor() {
 		d.at(d.m.FreeSince.Add(e.reserveFor()))
@@ -88,10 +87,10 @@ func (d grantArbiter) elector() elector {
 	return e
 }
 
-// cause says in a few words why the next term begins. What was handed over
-// went to a member with all that was acknowledged: where the election cannot tell that
-// nothing is lost, the member has failed over, whatever was ordered. The end of a holder
-// that was never promoted does not tell: the primary before it may have written more.
+// cause briefly describes why the next term begins. A handover means that the new holder has all
+// acknowledged writes, so if the election cannot prove that, the cause is a failover whatever was
+// requested. The end position of a holder that was never promoted proves nothing, because the
+// primary before it may have written more.
 func (d grantArbiter) cause() string {
 	r := &d.c.Reign
 	switch {
@@ -109,18 +108,19 @@ func (d grantArbiter) cause() string {
 	return causeFailover
 }
 
-// causeFailover is the cause of a term that a failure or an order began which
-// nobody prepared.
+// causeFailover is the cause of a term that began without a prepared handover, after a failure or
+// on request.
 const causeFailover = "failover"
 
-// heldUpInACircle reports whether a promotion waits for its watchdog, or for the end of a pledge,
-// while the upstream has turned to this member. Should it never come, the circle would stay (C2).
+// heldUpInACircle reports whether a promotion is waiting for the watchdog or for a pledge to expire
+// while this member's upstream follows this member. If the promotion never happened, the cycle
+// would remain (C2).
 func (d grantArbiter) heldUpInACircle() bool {
 	return (!d.guarded() || d.pledged()) && d.fresh() && d.feedsItself()
 }
 
-// dutyPromoting asks the hook, fences, puts the synchronous set on record, confirms the grant (R3), waits
-// for the watchdog where one is needed, and promotes.
+// dutyPromoting calls the hook, fences, records the synchronous set, confirms the grant (R3), waits
+// for the watchdog if one is needed, and promotes.
 func (d grantArbiter) dutyPromoting() {
 	m, o := &d.m, &d.in.View.Obs
 	if m.PromoFail && d.mustDetach() || d.heldUpInACircle() {
@@ -130,7 +130,7 @@ func (d grantArbiter) dutyPromoting() {
 		return
 	}
 	if d.pledged() {
-		return // E2: a grant that came late waits until the pledge is over
+		return // E2: a grant that arrived late waits until the pledge has expired
 	}
 	if d.in.Self.HasHook && m.Hooked != HookPromote {
 		if d.idle(LaneEngine) && !m.PromoFail {
@@ -147,10 +147,10 @@ func (d grantArbiter) dutyPromoting() {
 	}
 	k, loose := d.set.Durability.K, MemberID("")
 	if d.c.Reign.Quorum {
-		k = max(k, 1) // who is outvoted must not acknowledge alone, also when the settings have changed since
+		k = max(k, 1) // an outvoted primary must not acknowledge alone, even if the settings have changed
 	}
 	if len(d.c.Rules) == 0 {
-		loose = d.former() // what was acknowledged before was so by it alone
+		loose = d.former() // earlier writes were acknowledged by the former primary alone
 	}
 	sync := wantedSync(d.c, d.in.Self.Name, k)
 	if wide := widened(d.c.Rules, d.in.Self.Name, sync, loose); wide != nil {
@@ -172,7 +172,7 @@ func (d grantArbiter) dutyPromoting() {
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
 	case o.Answers && o.Recovering && m.Reached != (Reached{}) && m.Touched:
-		m.ObserveAt = min(m.ObserveAt, d.now.Add(d.set.Heartbeat/10)) // it has started again: what it has is known when it has read its own WAL
+		m.ObserveAt = min(m.ObserveAt, d.now.Add(d.set.Heartbeat/10)) // it has restarted; its position is known once it has read its own WAL
 		d.at(m.ObserveAt)
 	case o.Answers && d.lacksWhatItHad():
 		m.PromoFail, m.Problem = true, shortProblem(m.Reached.LSN)
@@ -183,23 +183,23 @@ func (d grantArbiter) dutyPromoting() {
 	}
 }
 
-// begun reports whether a promotion has begun the timeline of this term. A second one would begin
-// that of a later term, or one that passes for newer than a partner's.
+// begun reports whether a promotion has already created this term's timeline. A second one would
+// create the timeline of a later term, or one that appears newer than a partner's.
 func (d grantArbiter) begun() bool {
 	return d.m.Tries > 0 && d.timeline() != 0 && d.in.View.Obs.Timeline >= d.timeline()
 }
 
-// promotionTries is how often a server may end while it becomes primary. Once, it may have
-// lacked what its engine gives it at the next start; after that, another member should lead.
+// promotionTries is how often a server may exit during its promotion. The first exit may be due to
+// something that its engine supplies at the next start; after that, another member should lead.
 const promotionTries = 2
 
-// former is who may have acknowledged alone before this node's term: the holder of
-// the term before, unless that may have been cut short before it was primary. Then it
-// was one of those before it. The verdict of the election is unknown where that is so.
+// former returns the member that may have acknowledged writes alone before this node's term. That
+// is the previous holder, unless its term may have ended before its promotion. Then it was some
+// earlier holder, and the election's verdict is unknown.
 func (d grantArbiter) former() MemberID {
 	r := &d.c.Reign
 	holder, known := r.Former, r.Loss.Kind != LossUnknown
-	if r.Term < d.m.Term { // the records at hand do not show the own term yet
+	if r.Term < d.m.Term { // the cached records do not show this node's term yet
 		holder, known = r.Holder, r.Promoted
 	}
 	if holder != "" && !known {
@@ -208,13 +208,14 @@ func (d grantArbiter) former() MemberID {
 	return holder
 }
 
-// timeline is the one that a promotion in this node's term begins, 0 to leave
-// it to the engine. Servers choose the next number that they have not heard of;
-// two that were promoted apart would choose the same, and nobody could tell
-// their WAL apart any more. A term is given once (R2), so this one is unique.
+// timeline returns the timeline that a promotion in this node's term creates, or 0 to let the
+// engine choose. Servers pick the next number that they do not know, so two that were promoted in
+// isolation would pick the same one, and their WAL would be indistinguishable. Each term is
+// assigned once (R2), so this number is unique.
 func (d grantArbiter) timeline() uint32 { return d.c.timelineOf(d.m.Term) }
 
-// timelineOf is the timeline that the promotion of a term begins; 0 where servers choose their own.
+// timelineOf returns the timeline that a term's promotion creates, or 0 if servers choose their
+// own.
 func (c *Cluster) timelineOf(term Term) uint32 {
 	if c.Identity.Timeline == 0 {
 		return 0
@@ -222,13 +223,12 @@ func (c *Cluster) timelineOf(term Term) uint32 {
 	return c.Identity.Timeline + uint32(term)
 }
 
-// confirmed reports whether the grant was read from the store as this
-// member's a moment ago (R3).
+// confirmed reports whether a recent read of the store showed this member as the holder (R3).
 func (d grantArbiter) confirmed() bool {
 	return d.m.Confirmed && d.now.Sub(d.m.ConfirmAt) <= d.set.StoreLimit
 }
 
-// confirm orders that it be read.
+// confirm starts a linearizable read of the grant.
 func (d grantArbiter) confirm() {
 	if d.storeReady() {
 		d.m.Confirmed = false

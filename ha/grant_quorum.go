@@ -5,44 +5,42 @@ package ha
 
 import "time"
 
-// Quorum mode: who is primary is decided by the synchronous standbys, not by
-// the primary's lease (docs/safety.md#promise-election).
+// Quorum mode: the synchronous standbys decide which member is primary, not the primary's lease
+// (docs/safety.md#promise-election).
 //
-// A standby that hears nothing from the holder's server says so (Suspect).
-// When as many do as could outvote every synchronous set that may be in
-// force, they turn away from the old holder for good (detach), fix the end of
-// their WAL and promise it (Final). With promises of all but K-1 members of
-// each set the old holder can acknowledge nothing any more, and whatever it
-// has acknowledged is in the furthest promised WAL.
+// A standby that receives nothing from the holder's server publishes its suspicion (Suspect). Once
+// enough standbys do so to outvote every synchronous set that may be in effect, they detach from
+// the old holder, finalize the end of their WAL, and promise that position (Final). With promises
+// from all but K-1 members of each set, the old holder can acknowledge no more writes, and every
+// write that it has acknowledged is in the furthest promised WAL.
 
 // needsPromises reports whether the reign is one that only promises can end.
 func needsPromises(c *Cluster) bool { return c.Reign.Quorum && !c.Reign.Released }
 
-// suspects reports whether the member doubts the holder of the newest reign,
-// or is that holder and says itself that it is primary no more.
+// suspects reports whether the member suspects the holder of the latest reign, or is that holder
+// and reports that it is no longer primary.
 func (m *Member) suspects(c *Cluster) bool {
 	return m.Alive() && c.Reign.Term != 0 && m.Status.Suspect == c.Reign.Term
 }
 
-// holderGivesUp reports whether the holder of a quorum reign lives and says that it is
-// primary no more. Then there is nothing to hear from it, and a member whose server is
-// down need not wait for that: it is a former primary that is to be rejoined, and a rule
-// may still count on what it has.
+// holderGivesUp reports whether the holder of a quorum reign is running and reports that it is no
+// longer primary. No WAL can then be expected from it, so a member whose server is down need not
+// wait for silence. Such a member is a former primary awaiting a rejoin, and a rule may still rely
+// on its data.
 func holderGivesUp(c *Cluster) bool {
 	old := c.Member(c.Reign.Holder)
 	return old != nil && old.suspects(c)
 }
 
-// canOutvote reports whether an election against the holder of a quorum reign
-// can succeed, so that turning away from it makes sense: it is doubted enough,
-// and an operator approves where that is needed. A holder that says itself
-// that it is primary no more loses nothing by it.
+// canOutvote reports whether an election against the holder of a quorum reign can succeed, so that
+// detaching from it makes sense: enough members suspect it, and an operator has approved if
+// required. A holder that has given up has nothing to lose, so no approval is needed.
 func canOutvote(c *Cluster) bool {
 	return suspected(c) && (!c.Settings.Approve || c.Approved() || c.RequestRev != 0 || holderGivesUp(c))
 }
 
-// suspected reports whether the members that doubt the holder of a quorum reign
-// are enough for every rule, and at least two where two could judge.
+// suspected reports whether the members that suspect the holder of a quorum reign satisfy every
+// rule. At least two must agree if two are able to judge.
 func suspected(c *Cluster) bool {
 	if !needsPromises(c) {
 		return false
@@ -56,7 +54,7 @@ func suspected(c *Cluster) bool {
 			if doubts(m) {
 				return true
 			}
-		case m.cascades(c): // it confirms nothing, so it can outvote nobody
+		case m.cascades(c): // a cascade standby confirms no writes, so it has no vote
 			ordered = ordered || doubts(m)
 		case doubts(m):
 			n++
@@ -74,8 +72,8 @@ func suspected(c *Cluster) bool {
 	return n >= min(2, judges) && rulesHold(c.Rules, c.Members, doubts)
 }
 
-// orderedAway reports whether a failover was ordered that the holder cannot
-// carry out itself, because its node is gone.
+// orderedAway reports whether a failover was requested that the holder cannot execute itself,
+// because its manager is gone.
 func orderedAway(c *Cluster) bool {
 	old := c.Member(c.Reign.Holder)
 	return c.RequestRev != 0 && c.Request.Kind == RequestFailover && (old == nil || !old.Alive())
@@ -92,7 +90,7 @@ func (d *decider) vacant() bool {
 	return d.c.GrantRev == 0 && (d.c.Reign.Holder == d.in.Self.Name || oldPrimaryStopped(d.c)) && !d.pledged()
 }
 
-// suspect reports whether this member doubts the holder of the newest reign.
+// suspect reports whether this member suspects the holder of the latest reign.
 func (d *decider) suspect() bool {
 	r, o := &d.c.Reign, &d.in.View.Obs
 	if !needsPromises(d.c) {
@@ -102,17 +100,17 @@ func (d *decider) suspect() bool {
 		return (d.m.State == StateStandby || d.m.State == StateElecting) && d.fresh() && !d.mayWrite()
 	}
 	if d.m.State != StateElecting && d.cascades() && (d.staysOut() || !orderedAway(d.c)) {
-		return false // it hears its parent, not the holder
+		return false // it receives from its parent, not from the holder
 	}
 	switch d.m.State {
 	case StateElecting:
-		return d.m.Doubt == r.Term // it has turned away, or is about to
+		return d.m.Doubt == r.Term // it has detached, or is about to
 	case StateStandby:
 		if d.looksAgain() && d.m.Published.Suspect == r.Term {
-			return true // it stands by that until it knows better: who takes it back for a moment ends an election
+			return true // keep the suspicion until the next observation; withdrawing it briefly would abort an election
 		}
 		if !d.fresh() || o.Data != DataPresent || o.Writable || !o.Answers && (o.Running || !holderGivesUp(d.c)) {
-			return false // what it hears says nothing
+			return false // its observation says nothing about the holder
 		}
 	case StateRebuilding:
 		if !d.fresh() || o.Data != DataPresent {
@@ -126,15 +124,15 @@ func (d *decider) suspect() bool {
 	case holderGivesUp(d.c), orderedAway(d.c):
 		return true
 	case !r.Promoted:
-		return old == nil || !old.Alive() // nobody was to hear from its server yet
+		return old == nil || !old.Alive() // no WAL was expected from its server yet
 	}
 	last, limit := d.lastSeen(), patience(old, r, &d.set)
 	return (d.alarmed() || d.reached(last.Add(limit))) && d.in.View.ObsBegan.Sub(last) >= limit
 }
 
-// notePromotion gives a standby time to connect when a long promotion has ended. The holder's
-// server may have been down for most of it, and nobody was to hear from it yet: that silence is
-// no reason to outvote it, or to rejoin.
+// notePromotion gives a standby time to connect after a long promotion. The holder's server may
+// have been down for most of it, and no WAL was expected yet, so that silence is no reason to
+// outvote it or to rejoin.
 func (d *decider) notePromotion() {
 	m, r := &d.m, &d.c.Reign
 	ended := r.Promoted && m.Awaited == r.Term
@@ -158,11 +156,12 @@ func (d *decider) noteStarted(o *Outcome) {
 	}
 }
 
-// noteHeard notes the last sign of life of the upstream.
+// noteHeard records the last sign of life from the upstream.
 //
-// When a stream was watched its end was told at once, so there was one until a moment ago,
-// although nobody has looked meanwhile. A receiver that gave up a silent upstream has ended,
-// too: the engine says for how long that was silent, or it was not before SuspectAfter.
+// The end of a watched stream is signalled immediately, so the stream was alive until just now,
+// even without an observation in between. The receiver may also have ended by giving up on a silent
+// upstream. In that case the engine reports the length of the silence, or at least SuspectAfter has
+// passed.
 func (d *decider) noteHeard() {
 	o, m := &d.in.View.Obs, &d.m
 	if !needsPromises(d.c) || !d.fresh() {
@@ -170,7 +169,7 @@ func (d *decider) noteHeard() {
 	}
 	if o.Streaming && o.Upstream == d.c.Reign.Holder {
 		if tooPatient(o, d.set.SuspectAfter) {
-			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is asked too rarely to be judged
+			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is pinged too rarely for silence to count
 		}
 		m.Heard, m.Watched = max(m.Heard, d.in.View.ObsBegan.Add(-o.Silent)), o.Watched
 		return
@@ -184,14 +183,14 @@ func (d *decider) noteHeard() {
 	m.Watched = false
 }
 
-// alarmed reports whether the engine pokes when the stream ends and when it has been silent
-// for long enough to doubt the upstream. Until then there is nothing to look for.
+// alarmed reports whether the engine signals both the end of the stream and a silence long enough
+// to suspect the upstream. If so, no polling is needed.
 func (d *decider) alarmed() bool {
 	a := d.in.View.Obs.Alarm
 	return d.m.Watched && a > 0 && a <= d.set.SuspectAfter && !d.set.AskPrimary
 }
 
-// watchful is how often a standby looks whether the upstream lives.
+// watchful returns how often a standby must check that its upstream is alive, if it must.
 func (d *decider) watchful() (time.Duration, bool) {
 	if d.m.State != StateStandby || !needsPromises(d.c) || !d.c.Reign.Promoted || d.c.Reign.Holder == d.in.Self.Name || d.cascades() {
 		return 0, false
@@ -200,7 +199,7 @@ func (d *decider) watchful() (time.Duration, bool) {
 		return 0, false
 	}
 	if d.m.Watched && !d.set.AskPrimary {
-		// Only silence has to be looked for, and it is long enough then and not before.
+		// Only silence needs polling, and it cannot be long enough before this time.
 		return max(d.m.Heard.Add(d.set.SuspectAfter).Sub(d.in.View.ObsBegan), 20*time.Millisecond), true
 	}
 	if d.now.Sub(d.lastSeen()) > d.set.SuspectAfter/2 {
@@ -209,10 +208,9 @@ func (d *decider) watchful() (time.Duration, bool) {
 	return d.set.SuspectAfter / 5, true
 }
 
-// electionFailed reports whether an election against the holder of a quorum
-// reign has failed: the holder may be well, and needs its standbys. One that says
-// itself that it is primary no more does not: then the election lasts until it
-// succeeds.
+// electionFailed reports whether an election against the holder of a quorum reign has timed out.
+// The holder may be healthy and need its standbys back. If the holder has given up, the election
+// continues until it succeeds.
 func (d grantArbiter) electionFailed() bool {
 	if !needsPromises(d.c) || d.m.FreeSince == 0 || holderGivesUp(d.c) {
 		return false
@@ -220,40 +218,39 @@ func (d grantArbiter) electionFailed() bool {
 	return d.reached(d.m.FreeSince.Add(d.set.ElectionWait + 8*d.set.StoreLimit))
 }
 
-// mayAttach reports whether this member may receive WAL from the holder: not
-// while its record may promise the contrary, and not on the strength of
-// records that are older than the taking back of that promise.
+// mayAttach reports whether this member may receive WAL from the holder. It may not while its
+// stored status may promise otherwise, nor based on records that predate the withdrawal of that
+// promise.
 //
-// This holds in all reigns: one that is none of quorum now may be one again
-// before the promise is forgotten by those who count it.
+// This applies to all reigns, because one may become a quorum reign again while other members still
+// count the promise.
 func (d *decider) mayAttach() bool {
 	return d.m.PublishedRev != 0 && d.c.Revision >= d.m.PublishedRev && d.m.Promised <= d.c.Reign.Term && d.keepsUpstream()
 }
 
-// reliesOnStandbys reports whether this node's server may accept writes although its
-// lease may be over: it can acknowledge only what its standbys confirm, and
-// the records say that nothing but their promises ends the reign.
+// reliesOnStandbys reports whether this node's server may accept writes even if its lease has
+// expired. It can acknowledge only what its standbys confirm, and the records state that only their
+// promises end the reign.
 func (d *decider) reliesOnStandbys() bool {
 	return d.m.Quorum && (d.m.State == StatePrimary || d.m.State == StateDemoting)
 }
 
-// lapsed reports whether the grant of a holder that relies on its standbys, or on pledges,
-// has ended with its lease, and nobody else has begun a reign.
+// lapsed reports whether the grant of a holder that relies on its standbys or on pledges has
+// expired with its lease, and no other member has begun a reign.
 func (d *decider) lapsed() bool {
 	return (d.reliesOnStandbys() && d.c.Reign.Quorum || d.m.Pledge.Unleased) && d.c.GrantRev == 0 && d.myReign()
 }
 
-// resume takes the grant again, with the next term, after it has lapsed. The
-// server does not notice.
+// resume takes a lapsed grant again, with the next term. The server is not affected.
 func (d grantArbiter) resume() {
 	if d.m.Loaded {
 		d.acquire("resumed", 0)
 	}
 }
 
-// quorumNext reports whether the next reign of this node may be a quorum reign
-// from its beginning. A server that is, or was left, a primary may have any
-// synchronous set in force, unless its reign was one already.
+// quorumNext reports whether this node's next reign may be a quorum reign from the start. A server
+// that is, or was left as, a primary may have any synchronous set in effect, unless its reign was
+// already a quorum reign.
 func (d grantArbiter) quorumNext() bool {
 	r := &d.c.Reign
 	if d.m.Quorum && d.lapsed() {
@@ -262,9 +259,9 @@ func (d grantArbiter) quorumNext() bool {
 	return d.set.Durability.Quorum && (d.in.View.Obs.Role != RolePrimary || r.Quorum && r.Holder == d.in.Self.Name)
 }
 
-// recorded reports whether the synchronous set in force demands something and
-// is on record, and that this WAL was written asynchronously for a while is not
-// any more: then the standbys know all that was acknowledged.
+// recorded reports whether the active synchronous set requires confirmations and is recorded, and
+// no rule still marks part of this primary's WAL as asynchronous. The standbys then have all
+// acknowledged writes.
 func (d *decider) recorded() bool {
 	o, me := &d.in.View.Obs, d.in.Self.Name
 	if o.Unconfirmed {
@@ -273,27 +270,26 @@ func (d *decider) recorded() bool {
 	return !d.m.SyncDoubt && o.Sync.K > 0 && hasRule(d.c.Rules, ruleOf(me, o.Sync)) && !hasRule(d.c.Rules, SyncRule{Primary: me})
 }
 
-// byQuorum reports whether the settings want the standbys to decide, and there
-// are standbys that confirm.
+// byQuorum reports whether the settings select quorum mode and standbys confirm writes.
 func (d grantArbiter) byQuorum() bool { return d.set.Durability.Quorum && d.copies() > 0 }
 
-// reignKept reports whether the reign is on record as keepReign wants it, as far as the
-// rest of a primary's duty has to wait for that.
+// reignKept reports whether keepReign has recorded enough of the reign for the primary's other
+// duties to proceed.
 func (d grantArbiter) reignKept() bool {
 	return !d.lapsed() && (d.m.ReignRev != 0 || d.m.Quorum && !d.byQuorum())
 }
 
-// keepReign keeps the record of the reign as the settings want it. The record says quorum before this node
-// relies on it, and this node has ceased to rely before the record says no.
+// keepReign keeps the reign's record consistent with the settings. The quorum flag is stored before
+// this node relies on it, and this node stops relying on it before the flag is cleared.
 func (d grantArbiter) keepReign() {
 	m, want := &d.m, d.byQuorum()
 	if m.Quorum && !d.recorded() {
-		m.Quorum = false // somebody else changed the set
-		d.again()        // the deadline counts again
+		m.Quorum = false // the set was changed externally
+		d.again()        // the deadline applies again
 	}
 	if m.Quorum && !want && !d.lapsed() {
 		if d.now >= m.Deadline() || !d.firesInTime() {
-			return // not before the lease holds again, and the watchdog goes by it
+			return // wait until the lease is valid again and the watchdog is bound to it
 		}
 		m.Quorum = false
 		d.again()
@@ -311,26 +307,24 @@ func (d grantArbiter) keepReign() {
 	}
 }
 
-// A second view of the primary (Settings.AskPrimary). The WAL is one way on
-// which a standby hears of the primary's server, and that way can break alone:
-// a receiver that hangs, a firewall that forgets a quiet connection. So a
-// standby that hears nothing asks the server over a session before it doubts.
+// A second check of the primary (Settings.AskPrimary). The WAL stream can fail while the primary is
+// healthy, for example if the receiver hangs or a firewall drops an idle connection. A standby that
+// receives nothing therefore pings the server over a client session before suspecting it.
 //
-// What it sees there can only keep it from doubting (V1), and not for longer
-// than HangLimit after the WAL has fallen silent (V2): a server that answers
-// and sends no WAL to anybody acknowledges nothing. So no answer, and no lie,
-// moves the primary; and one that tells of a dead server that it lives
-// delays what the WAL tells.
+// The ping can only prevent suspicion (V1), and for at most HangLimit after the stream fell silent
+// (V2), because a server that responds but sends no WAL acknowledges nothing. So neither a missing
+// nor a false response can move the primary. A false sign of life from a dead server only delays
+// the failover.
 //
-// Without that setting only a refusal counts, and the server is asked only when the stream has
-// ended: one that turns its standbys away, because the role has expired, or somebody has
-// exchanged the rules or the password, is well otherwise. A refusal does not show whether that
-// server can write. So it counts while the holder's node says that it does, and no probe says
-// otherwise. And it counts for HangLimit (V2), because nothing is acknowledged meanwhile: rules
-// that the holder's node cannot mend are other ones on the next primary. Only a member whose own
-// server would turn the others away as well has nothing to offer, and waits for an operator.
+// Without that setting, the server is checked only after the stream has ended, and only a rejection
+// counts. A server that rejects its standbys because the role has expired, or the access rules or
+// password were changed, is otherwise healthy. A rejection does not show whether the server can
+// write, so it counts only while the holder's manager reports it writable and no probe disagrees.
+// It counts for HangLimit (V2), because nothing is acknowledged meanwhile, and the next primary has
+// its own access rules. A member whose own server would also reject the others cannot help, and
+// waits for an operator.
 
-// lastSeen is the last sign of life of the holder's server, over either way.
+// lastSeen returns the last sign of life of the holder's server, from the stream or a ping.
 func (d *decider) lastSeen() Instant {
 	switch {
 	case d.m.SeenTerm != d.c.Reign.Term, !d.set.AskPrimary && !d.holderServes():
@@ -341,7 +335,7 @@ func (d *decider) lastSeen() Instant {
 	return max(d.m.Heard, min(d.m.Seen, d.m.Heard.Add(d.set.HangLimit)))
 }
 
-// refusedAt is when the holder's server last turned this member away; 0 for never.
+// refusedAt returns when the holder's server last rejected this member, or 0.
 func (d *decider) refusedAt() Instant {
 	if d.set.AskPrimary || d.m.SeenTerm != d.c.Reign.Term {
 		return 0
@@ -349,8 +343,8 @@ func (d *decider) refusedAt() Instant {
 	return d.m.Seen
 }
 
-// holderServes reports whether the holder's node lives and says that its server accepts
-// writes, and none of its probes knows better.
+// holderServes reports whether the holder's manager is running and reports a writable server, and
+// none of its probes disagrees.
 func (d *decider) holderServes() bool {
 	r := &d.c.Reign
 	old := d.c.Member(r.Holder)
@@ -361,15 +355,15 @@ func (d *decider) holderServes() bool {
 	return s.Instance == r.Instance && s.State == StatePrimary && s.Writable && s.Health.Lost == "" && s.Health.Unfit == ""
 }
 
-// mayBeRefused reports whether it is worth to ask whether the holder's server turns this one away.
+// mayBeRefused reports whether it is worth checking if the holder's server rejects this member.
 func (d *decider) mayBeRefused() bool {
 	o := &d.in.View.Obs
 	return d.in.Self.CanAskRefusal && d.fresh() && o.Answers && !o.Streaming && o.Upstream == d.c.Reign.Holder &&
 		(d.m.Shared || d.now < d.m.Heard.Add(d.set.HangLimit)) && d.holderServes()
 }
 
-// ask orders the next question, when half of SuspectAfter has passed in
-// silence: as long as WAL comes nobody asks.
+// ask pings the holder's server after half of SuspectAfter has passed in silence. No pings are sent
+// while WAL arrives.
 func (d *decider) ask() {
 	if d.set.AskPrimary && !d.in.Self.CanAsk || !d.idle(LaneAsk) {
 		return
@@ -390,8 +384,8 @@ func (d *decider) ask() {
 	d.order(Action{Kind: ActAsk, Term: d.c.Reign.Term, Upstream: d.upstream(holder), Limit: d.set.StoreLimit, Refusal: !d.set.AskPrimary})
 }
 
-// absorbAsk notes that the server has answered. What it was at the time of the
-// question is known, not what it is now.
+// absorbAsk records a response from the server. It proves that the server was alive when the ping
+// was sent, not that it is now.
 func (d *decider) absorbAsk(o *Outcome) {
 	if o.Result != ResultDone {
 		return
@@ -400,7 +394,7 @@ func (d *decider) absorbAsk(o *Outcome) {
 		d.m.Seen, d.m.SeenTerm = 0, d.m.Asked
 	}
 	if o.Admitted && d.m.Shared {
-		d.m.Heard = max(d.m.Heard, o.Began) // the refusal is over, and only now can the receiver connect
+		d.m.Heard = max(d.m.Heard, o.Began) // the rejection has ended, and only now can the receiver connect
 	}
 	d.m.Seen, d.m.Shared = max(d.m.Seen, o.Began), o.Shared
 }

@@ -3,7 +3,7 @@
 
 package ha
 
-// What a new run of a node makes of the server that it finds: an earlier one may have left it
+// How a new run of a node handles the server that it finds, which an earlier run may have left
 // writable.
 
 func (d grantArbiter) inStarting() Trigger {
@@ -14,7 +14,7 @@ func (d grantArbiter) inStarting() Trigger {
 	case d.adopting():
 		return d.inAdopting()
 	case d.m.Adopted != 0 && d.grantMine() && d.holding():
-		return TriggerGrantMine // also when asked to end: the grant is handed over then
+		return TriggerGrantMine // even at shutdown, which then hands the grant over
 	case d.foreign():
 		return TriggerForeign
 	case d.mayWrite() && d.hasNoRight(), d.blindTooLong():
@@ -37,17 +37,18 @@ func (d grantArbiter) inStarting() Trigger {
 	return TriggerSteady
 }
 
-// learn follows since when a server is writable that this node has found so, or may be.
+// learn tracks since when a server that this run found has been, or may have been, writable.
 func (d grantArbiter) learn() {
 	d.noteBlind()
 	switch {
 	case !d.judgesServer() || !d.mayWrite():
-	case d.m.FirstSeen == 0, !d.m.Loaded && d.standbysDecide(): // what the records say is judged once they can be read
+	case d.m.FirstSeen == 0, !d.m.Loaded && d.standbysDecide(): // the time limit starts once the records can be read
 		d.m.FirstSeen = d.now
 	}
 }
 
-// judgesServer reports whether this node is new, and the server that it finds is its business.
+// judgesServer reports whether this node is starting and is responsible for the server that it
+// finds.
 func (d grantArbiter) judgesServer() bool {
 	return d.m.State == StateStarting && !shadowed(d.in.Self, d.in.View.Cluster) && !d.adopting() && !d.foreign()
 }
@@ -61,18 +62,18 @@ func (d grantArbiter) noteBlind() {
 	}
 }
 
-// blindTooLong reports whether a server that cannot be looked at has had the time that one
-// gets which is seen to accept writes.
+// blindTooLong reports whether a server that cannot be observed has used up the time that a
+// writable server would get.
 func (d grantArbiter) blindTooLong() bool { return d.lasts(d.m.BlindSince, d.set.Margin) }
 
-// mayWriteUnseen reports whether looks at the server fail, and nothing says that it does no
-// harm: that it was a standby, or that its standbys decide. A lease that nobody renews ends,
-// and this run takes over no grant for a server that it has not seen (R1).
+// mayWriteUnseen reports whether observations fail and nothing shows that the server is harmless,
+// as it would be as a standby or in quorum mode. The old lease will expire, and this run does not
+// take over the grant for a server that it has not observed (R1).
 func (d grantArbiter) mayWriteUnseen() bool {
 	switch v, r := &d.in.View, &d.c.Reign; {
 	case v.ObsKnown || v.ObsBegan == 0:
 		return false
-	case !d.m.Loaded && d.standbysDecide(): // by the last look; the records may be older than its term
+	case !d.m.Loaded && d.standbysDecide(): // by the last observation; the records may predate its term
 		return false
 	case v.Cluster == nil:
 		return !d.in.Self.expectsQuorum(nil)
@@ -82,9 +83,8 @@ func (d grantArbiter) mayWriteUnseen() bool {
 	return d.c.Reign.Term != 0 && !d.m.WasStandby
 }
 
-// hasNoRight reports whether a server that this node found writable must be
-// stopped: somebody else is, or may be, primary, or nothing could be learned
-// in the time that R1 leaves.
+// hasNoRight reports whether a server that this node found writable must be stopped: another member
+// is or may be primary, or the records could not be read in the time that R1 allows.
 func (d grantArbiter) hasNoRight() bool {
 	limit := d.m.FirstSeen.Add(d.set.Margin)
 	switch {
@@ -101,28 +101,28 @@ func (d grantArbiter) hasNoRight() bool {
 	return d.reached(limit)
 }
 
-// standbysDecide reports whether a server that this node found writable may go on
-// while nothing can be learned from the store: all that this node knows speaks of
-// quorum mode, and commits wait for standbys. So the server went on without its former
-// node, too, and can acknowledge nothing once they have turned away from it.
+// standbysDecide reports whether a server that this node found writable may keep running while the
+// store is unreachable. Everything that the node knows must indicate quorum mode, and commits must
+// wait for standbys. Such a server also kept running without its previous manager, and can
+// acknowledge nothing once the standbys have detached.
 func (d grantArbiter) standbysDecide() bool {
 	o := &d.in.View.Obs
 	return d.in.Self.expectsQuorum(d.in.View.Cluster) && d.in.Self.Defaults.Arbitration == ArbitrationGrant && o.Answers && o.Writable && o.Sync.K > 0 && !d.in.View.Closing
 }
 
-// ownFormerGrant reports whether the grant is held by an earlier run of this
-// node over the same data directory. That run is dead: this one has its claim.
+// ownFormerGrant reports whether an earlier run of this node holds the grant for the same data
+// directory. That run is dead, because this one holds its claim.
 func (d grantArbiter) ownFormerGrant() bool {
 	g, s := &d.c.Grant, d.in.Self
 	return d.in.View.Obs.Data == DataPresent && d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance && s.Claim != "" && g.Claim == s.Claim &&
 		!d.knowsMore()
 }
 
-// knowsMore reports whether the databases tell of a later primary than the records, which name
-// this member and are those of a backup then: by a timeline, or because its data are a standby's.
-// Nobody goes on by himself: whoever was primary last, here or elsewhere, is found by an
-// election. Only a server that accepts writes is not stopped for another's timeline, which a
-// promotion by hand may have begun.
+// knowsMore reports whether the databases show a later primary than the records do, by a higher
+// timeline or because this member's data is a standby's. The records that name this member then
+// come from a backup. The member does not resume on its own; an election finds the last primary. A
+// writable server is not stopped because of another member's timeline, which a manual promotion may
+// have created.
 func (d grantArbiter) knowsMore() bool {
 	o := &d.in.View.Obs
 	if d.c.recovering() && !d.mayResume() {

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// How a node stops its server: when it gives up a reign, and when it ends.
+// How a node stops its server when it gives up a reign or shuts down.
 
-// enterDemoting says how the server is to be stopped, and for whom.
+// enterDemoting chooses the stop mode and the successor.
 func (d grantArbiter) enterDemoting(why Trigger) {
 	m := &d.m
 	m.stopAnew()
@@ -31,23 +31,23 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 	case why == TriggerPromotionFailed && m.Veto != "":
 		m.TakeAt = d.now.Add(min(d.set.Heartbeat<<min(m.Vetoes, 10), d.set.PromoteCoolDown))
 	case why == TriggerPromotionFailed:
-		m.TakeAt = d.now.Add(d.set.Heartbeat) // what failed at once would fail at once again
+		m.TakeAt = d.now.Add(d.set.Heartbeat) // an immediate retry would fail the same way
 	case why == TriggerDeadline:
-		// Renewals may arrive although no answer does. They must end, or
-		// nobody else would ever get the grant.
+		// Renewals may be reaching the store although no response arrives. Stop them, or no other
+		// member could ever take the grant.
 		d.loseSession()
-	case why == TriggerClosing && !d.c.Paused(): // a pause moves nobody: this member is primary again when its node is back
+	case why == TriggerClosing && !d.c.Paused(): // a pause changes no roles: this member resumes as primary when its manager returns
 		m.HandTo = d.heir()
 	}
 }
 
-// dutyDemoting stops the server, harder from try to try, and then gives the
-// grant back with the end of the WAL.
+// dutyDemoting stops the server, escalating with each attempt, and then releases the grant with the
+// end of the WAL.
 func (d grantArbiter) dutyDemoting() {
 	m, o := &d.m, &d.in.View.Obs
 	if d.fresh() && m.Stopped {
 		if o.Running {
-			m.Stopped = false // somebody started it again
+			m.Stopped = false // it was restarted externally
 		} else if m.EndLSN == 0 {
 			m.EndLSN, m.EndExact = o.LSN, o.Clean
 		}
@@ -65,7 +65,7 @@ func (d grantArbiter) dutyDemoting() {
 		}
 		return
 	case d.untouched() && !d.fresh() && !d.reached(look):
-		return // the next look tells whether there is
+		return // the next observation shows whether a stop is needed
 	}
 	if !m.Stopped {
 		d.stop(m.HandTo != "")
@@ -76,9 +76,9 @@ func (d grantArbiter) dutyDemoting() {
 	}
 }
 
-// vetoedOnly reports whether a hook has said no before anything was done to the
-// server: it is a standby still, and has accepted no write in this term. One that has
-// not let go of its upstream in time is stopped, for the reason in mustDetach.
+// vetoedOnly reports whether a hook vetoed the promotion before the server was touched, so it is
+// still a standby and has accepted no write in this term. A server that has not detached from its
+// upstream in time is stopped; see mustDetach.
 func (d grantArbiter) vetoedOnly() bool {
 	o := &d.in.View.Obs
 	return d.untouched() && d.fresh() && o.Data == DataPresent && !d.mayWrite() && o.Role == RoleStandby && (o.Upstream == "" || !o.Running)
@@ -89,28 +89,27 @@ func (d grantArbiter) untouched() bool {
 	return m.State == StateDemoting && m.PromoFail && m.Veto != "" && !m.Touched && !d.in.View.Closing
 }
 
-// mustDetach reports whether a member whose promotion was vetoed still has to let go of
-// its upstream, before it gives the grant back: others have turned to it already,
-// perhaps also the one that it receives WAL from. That it has no upstream now is not
-// enough: an order to follow that got no answer, also one of an earlier run, may still arrive.
+// mustDetach reports whether a member whose promotion was vetoed must still detach from its
+// upstream before it releases the grant. Other members already follow it, possibly including its
+// own upstream. Having no upstream now is not enough: an unanswered follow action, even from an
+// earlier run, may still take effect.
 func (d grantArbiter) mustDetach() bool {
 	m, o := &d.m, &d.in.View.Obs
 	return m.Veto != "" && !m.Touched && m.Fails < 3 && o.Running && o.Role == RoleStandby && (!d.fresh() || o.Upstream != "" || !m.Detached)
 }
 
-// endsAlone reports whether a node that ends has nobody to give its grant to: the
-// store was not there until the lease must have run out, and the grant is gone with
-// it.
+// endsAlone reports whether a node that is shutting down has no grant left to release: the store
+// was unreachable until the lease, and with it the grant, must have expired.
 func (d grantArbiter) endsAlone() bool {
 	tried := d.reached(d.m.ObsAfter.Add(2 * d.set.StoreLimit))
 	return d.leaseOver() && tried
 }
 
-// stopLimit bounds a stop: settings that came after the lease do not change
-// how soon it ends (R1).
+// stopLimit returns the timeout of a stop. Settings that changed after the lease was created cannot
+// extend it beyond what that lease allows (R1).
 func (d *decider) stopLimit() time.Duration {
 	if d.set.Arbitration != ArbitrationGrant {
-		return d.set.HangLimit // no lease guards the writes, so a stop takes the time that it takes
+		return d.set.HangLimit // no lease protects the writes, so the stop has no lease deadline
 	}
 	if d.m.LeaseMargin == 0 {
 		return d.set.StopLimit
@@ -118,9 +117,8 @@ func (d *decider) stopLimit() time.Duration {
 	return min(d.set.StopLimit, d.m.LeaseMargin/2)
 }
 
-// stop orders the next, harder stop unless one is under way that may still
-// succeed in time. An orderly stop before a hand-over gets more time as long
-// as the lease allows it.
+// stop starts the next, more forceful stop, unless one in progress may still succeed in time. A
+// clean stop before a handover gets more time while the lease allows it.
 func (d *decider) stop(orderly bool) {
 	m := &d.m
 	f := &m.Flights[LaneStop]
@@ -129,19 +127,19 @@ func (d *decider) stop(orderly bool) {
 		limit = d.set.SwitchoverLimit
 	}
 	if d.set.Arbitration == ArbitrationStorage && d.c.turning() && m.StopMode == StopFast {
-		limit = max(limit, d.set.PromoteLimit) // as it closes its log, the last server can make files of many GB for it
+		limit = max(limit, d.set.PromoteLimit) // the last server may create many GB of WAL files as it shuts down
 	}
 	switch {
 	case f.ID == 0 && d.now < m.StopAt:
 		d.at(m.StopAt)
 		return
 	case f.ID == 0:
-	case f.Begun < m.Since && f.Limit > limit: // begun for a restart, which had time
+	case f.Begun < m.Since && f.Limit > limit: // started for a restart, with a longer timeout
 	case m.State == StateDemoting && f.Limit > d.stopLimit() && (d.overdue() || !d.holding()):
-		m.StopMode = StopImmediate // R1 goes before an orderly end
+		m.StopMode = StopImmediate // R1 takes precedence over a clean shutdown
 		limit = d.stopLimit()
 	case d.now >= f.Begun.Add(2*f.Limit):
-		m.StopMode = min(m.StopMode+1, StopKill) // it did not even return
+		m.StopMode = min(m.StopMode+1, StopKill) // the previous stop never returned
 	default:
 		d.at(f.Begun.Add(2 * f.Limit))
 		return
@@ -150,15 +148,14 @@ func (d *decider) stop(orderly bool) {
 	d.at(d.now.Add(2 * limit))
 }
 
-// leaseOver reports whether the lease has run out by the store's clock, too,
-// whatever became of the last renewal.
+// leaseOver reports whether the lease has also expired by the store's clock, even if the last
+// renewal succeeded.
 func (d *decider) leaseOver() bool {
 	m := &d.m
 	return d.reached(max(m.LeaseSent, m.RenewSent).Add(m.LeaseTTL + m.LeaseTTL*2*MaxDrift/1000 + StoreSlack))
 }
 
-// dutyStopping stops a standby's server unless told to leave it, and then
-// ends the session.
+// dutyStopping stops a standby's server unless it is to be left running, and then ends the session.
 func (d *decider) dutyStopping() {
 	m := &d.m
 	if !m.Stopped && !d.in.Self.KeepServer && !d.foreign() {
@@ -175,15 +172,15 @@ func (d *decider) dutyStopping() {
 	}
 }
 
-// A primary's server that ends by itself is started again in place. Its node says so,
-// and for how long that is worth waiting for; the standbys, which would soon outvote a
-// silent primary, give it that time, and connect as soon as it is back.
+// A primary's server that exits by itself is restarted in place. Its manager publishes how long the
+// restart is worth waiting for. The standbys, which would soon outvote a silent primary, wait that
+// long and reconnect as soon as it is back.
 //
-// Nobody knows how long a server will read its WAL. So it gets as long as a change of
-// primary would take: who waits that long and changes then has lost as much again at
-// most, and most servers are back before.
+// The duration of crash recovery is unknown, so the server gets as long as a failover would take.
+// Waiting that long and then failing over at most doubles the outage, and most servers are back
+// sooner.
 
-// noteReturn follows the server of the primary, on its own node and on the others.
+// noteReturn tracks a restart of the primary's server, both on the primary and on the standbys.
 func (d *decider) noteReturn() {
 	m, o := &d.m, &d.in.View.Obs
 	switch {
@@ -201,7 +198,7 @@ func (d *decider) noteReturn() {
 	case !lead.Status.Running:
 		m.Back = leadDown
 	case m.Back == leadDown && lead.Status.Writable:
-		m.Back, m.ObserveAt = d.now, d.now // whether this member streams again is known after the next look
+		m.Back, m.ObserveAt = d.now, d.now // the next observation shows whether this member streams again
 	case m.Back > 0 && d.fresh() && d.in.View.ObsBegan >= m.Back && o.Streaming:
 		m.Back = 0
 	}
@@ -210,7 +207,7 @@ func (d *decider) noteReturn() {
 // leadDown is Machine.Back while the server of the primary is down.
 const leadDown Instant = -1
 
-// enoughStream reports whether as many standbys stream as have to confirm.
+// enoughStream reports whether enough standbys are streaming to confirm writes.
 func enoughStream(o *Observation) bool {
 	n := 0
 	for i := range o.Receivers {
@@ -221,10 +218,9 @@ func enoughStream(o *Observation) bool {
 	return n >= o.Sync.K
 }
 
-// worthWaiting is for how long beyond SuspectAfter the standbys do well to wait for
-// this primary's server: as long as an election and a promotion like its own take, and
-// for the time in which they could have noticed that another one is silent. 0 when there
-// is nothing to wait for.
+// worthWaiting returns how long beyond SuspectAfter the standbys should wait for this primary's
+// server: the duration of an election plus a promotion like its own, and at least the time needed
+// to detect another silent primary. It is 0 if there is nothing to wait for.
 func (d *decider) worthWaiting() time.Duration {
 	if d.m.FellAt == 0 || d.set.Arbitration != ArbitrationGrant {
 		return 0
@@ -233,14 +229,14 @@ func (d *decider) worthWaiting() time.Duration {
 	return min(max(change, d.set.SuspectAfter), d.restartLimit())
 }
 
-// patience is how long a standby hears nothing from the holder of a quorum reign
-// before it doubts it. More than SuspectAfter it gives only to a server whose node
-// lives, is primary, and says that it brings the server back.
+// patience returns how long the holder of a quorum reign may be silent before a standby suspects
+// it. It exceeds SuspectAfter only if the holder's manager is running, is primary, and reports that
+// it is restarting the server.
 func patience(old *Member, r *Reign, set *Settings) time.Duration {
 	if old == nil || !old.Alive() || old.Status.Instance != r.Instance || old.Status.State != StatePrimary {
 		return set.SuspectAfter
 	}
-	limit := max(set.RestartLimit, 0) // AtOnce is none at all
+	limit := max(set.RestartLimit, 0) // AtOnce means no wait
 	switch s := &old.Status; {
 	case s.Restarting:
 		return set.SuspectAfter + max(limit, DefaultRestartLimit)
@@ -248,20 +244,18 @@ func patience(old *Member, r *Reign, set *Settings) time.Duration {
 		return set.SuspectAfter + min(s.WaitFor, limit) + set.SuspectAfter/2
 	case s.WaitFor > 0:
 		return set.SuspectAfter + min(s.WaitFor, limit)
-	case !s.Running: // a node of an older release does not say for how long
+	case !s.Running: // a manager of an older release does not publish WaitFor
 		return set.SuspectAfter + limit
 	}
 	return set.SuspectAfter
 }
 
-// longLimit bounds steps whose length depends on the data: making a database,
-// copying one, applying the WAL that was received. Engines end what hangs, and a
-// promotion is watched by how far the WAL is applied, so that no step ends that
-// advances.
+// longLimit is the timeout of steps whose duration depends on the data: creating a database,
+// copying one, and applying received WAL. Engines abort hung steps, and a promotion is monitored by
+// its replay position, so a step that makes progress is never interrupted.
 const longLimit = 30 * 24 * time.Hour
 
-// noteApplied remembers when the WAL of a member that is being promoted was last
-// seen to be applied further.
+// noteApplied records when the replay position last advanced during a promotion.
 func (d *decider) noteApplied() {
 	o := &d.in.View.Obs
 	if d.m.State != StatePromoting || !d.in.View.ObsKnown || o.Applied <= d.m.Applied {

@@ -9,11 +9,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The synchronous set of a primary and the rules that are on record for it: what is in force
-// was on record before (Q7). quorum.go says which set it should be.
+// The synchronous set of a primary and its recorded rules. A set is always recorded before it takes
+// effect (Q7). quorum.go chooses the set.
 
-// syncInForce is a set that may be in force now: one that is on record for
-// this primary. The newest is the last.
+// syncInForce returns a set that may be in effect now: the latest one recorded for this primary.
 func (d grantArbiter) syncInForce() SyncSet {
 	for i := len(d.c.Rules) - 1; i >= 0; i-- {
 		if r := &d.c.Rules[i]; r.Primary == d.in.Self.Name && (r.K > 0 || !d.c.Reign.Quorum) {
@@ -23,16 +22,16 @@ func (d grantArbiter) syncInForce() SyncSet {
 	return SyncSet{}
 }
 
-// keepSync changes the synchronous set in two phases: a set is on record
-// before it is in force, and a former one stays on record until enough of the
-// new set have everything that was acknowledged under it.
+// keepSync changes the synchronous set in two phases. A set is recorded before it takes effect, and
+// the old one stays recorded until enough members of the new set have all writes that were
+// acknowledged under it.
 func (d grantArbiter) keepSync() {
 	m, o, k := &d.m, &d.in.View.Obs, d.copies()
 	if !d.in.Self.CanSetSync || k == 0 && d.c.Reign.Quorum {
 		return
 	}
 	if d.m.SyncDoubt && k == 0 && o.Sync.K == 0 && len(d.c.Rules) == 0 && d.m.Adopted == 0 {
-		d.m.SyncDoubt = false // nobody counts on anything
+		d.m.SyncDoubt = false // no rule depends on the set
 	}
 	if !d.m.SyncDoubt && syncIs(o.Sync, d.c, d.in.Self.Name, k) && d.syncConfigured() {
 		d.dropRules()
@@ -41,7 +40,7 @@ func (d grantArbiter) keepSync() {
 	m.SyncLSN = 0
 	want, loose := wantedSync(d.c, d.in.Self.Name, k), MemberID("")
 	if o.Sync.K == 0 || d.bypassed() {
-		loose = d.in.Self.Name // this WAL has a part that the new set does not vouch for yet
+		loose = d.in.Self.Name // the new set does not yet cover part of this WAL
 	}
 	wide := widened(d.c.Rules, d.in.Self.Name, want, loose)
 	switch {
@@ -56,10 +55,9 @@ func (d grantArbiter) keepSync() {
 	}
 }
 
-// dropRules takes rules from the record that the set in force has outgrown.
-// That replication is asynchronous stays on record until a set vouches for the
-// whole WAL. Where it is so because standbys are missing, what they had
-// confirmed before stays promised, too: nobody has given that up.
+// dropRules removes recorded rules that the active set has superseded. A rule for asynchronous
+// replication stays until a set covers the whole WAL. If replication is asynchronous only because
+// standbys are missing, their earlier rules stay too, because that guarantee was never given up.
 func (d grantArbiter) dropRules() {
 	o := &d.in.View.Obs
 	if o.Sync.K == 0 {
@@ -73,7 +71,7 @@ func (d grantArbiter) dropRules() {
 		return
 	}
 	if len(d.c.Rules) == 1 && d.c.Rules[0].equal(ruleOf(d.in.Self.Name, o.Sync)) {
-		d.m.SyncLSN = 0 // nothing is waited for any more
+		d.m.SyncLSN = 0 // nothing left to wait for
 		return
 	}
 	if d.m.SyncLSN == 0 {
@@ -84,8 +82,8 @@ func (d grantArbiter) dropRules() {
 	}
 }
 
-// endRules leaves one rule on record where the settings want no confirmations. It says how far a
-// member has to be that is to have what standbys had confirmed before.
+// endRules reduces the rules to one when the settings require no confirmations. That rule holds the
+// position that a member must reach to have all previously confirmed writes.
 func (d grantArbiter) endRules() {
 	o, rules := &d.in.View.Obs, d.c.Rules
 	lone, end := SyncRule{Primary: d.in.Self.Name}, confirmedEnd(rules)
@@ -106,9 +104,9 @@ func (d grantArbiter) endRules() {
 	d.commitRules([]SyncRule{lone})
 }
 
-// rulesServeBetter reports whether the rules let a standby be elected that a position in their
-// place would not: none has come so far yet. They do not stay for that when a member waits for
-// them to go, to have its data replaced.
+// rulesServeBetter reports whether the rules allow electing a standby that a position would
+// exclude, because no standby has reached it yet. The rules are not kept for this reason while a
+// member's reinit is waiting for their removal.
 func (d grantArbiter) rulesServeBetter() bool {
 	o, others := &d.in.View.Obs, false
 	for i := range d.c.Members {
@@ -116,7 +114,8 @@ func (d grantArbiter) rulesServeBetter() bool {
 		if m.Name == d.in.Self.Name {
 			continue
 		}
-		// Applied, not flushed: of a record that it has in part nothing counts in an election.
+		// Use the applied position, not the flushed one: a partial record does not count in an
+		// election.
 		there := slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == m.Name && r.Applied >= d.m.SyncLSN })
 		if m.Status.Reinit || there && m.couldLead(d.c) {
 			return false
@@ -126,11 +125,10 @@ func (d grantArbiter) rulesServeBetter() bool {
 	return others
 }
 
-// commitRules puts synchronous rules on record, as long as the grant is held,
-// and none of the members that they count on anew has said something else
-// meanwhile: one that has taken its leave, to have its data thrown away, and then
-// sees no rule that counts on it, is counted on by none that comes later. Before
-// the promotion is on record nothing is thrown away, and the rules stand then.
+// commitRules stores synchronous rules, on condition that the grant is still held and no newly
+// included member has changed its status. So a member that has withdrawn for a reinit, and then
+// sees no rule that includes it, cannot be included by a later one. No data is discarded before the
+// promotion is recorded, so the condition is not needed until then.
 func (d grantArbiter) commitRules(rules []SyncRule) {
 	if !d.storeReady() || !d.holding() || d.lapsed() {
 		return
@@ -149,9 +147,8 @@ func (d grantArbiter) commitRules(rules []SyncRule) {
 	d.commit(ActSyncRules, txn)
 }
 
-// rulesSure reports whether the rules are on record as this node sees them and
-// stay so. A change that is under way, or that got no answer and may still
-// arrive, could take a rule away after a set was brought into force on the
+// rulesSure reports whether the stored rules match this node's view and will stay that way. A
+// change that is in progress, or unanswered, could remove a rule after a set was activated on the
 // strength of it.
 func (d grantArbiter) rulesSure() bool { return !d.rulesUnderWay() && !d.m.RulesDoubt }
 
@@ -159,7 +156,7 @@ func (d grantArbiter) rulesUnderWay() bool {
 	return d.flying(ActSyncRules) || d.m.Wrote != 0 || d.m.NeedLoad
 }
 
-// settleRules writes the rules once more when a change may still arrive: that makes it
+// settleRules rewrites the rules if an unanswered change may still arrive, which makes that change
 // fail.
 func (d grantArbiter) settleRules() {
 	switch {

@@ -9,21 +9,21 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// How a term begins and ends on record: the grant is taken and given back, and the promotion
-// is written down.
+// The records at the start and end of a term: taking and releasing the grant, and recording the
+// promotion.
 
-// nextReign is the term that begins with this member's taking the grant now.
+// nextReign returns the reign that begins if this member takes the grant now.
 func (d *decider) nextReign(cause string) Reign {
 	r, s := &d.c.Reign, d.in.Self
 	next := Reign{Term: r.Term + 1, Holder: s.Name, Instance: s.Instance, Former: r.Holder, Cause: cause, Wall: d.in.View.Wall}
 	if last := d.c.lastPrimary(); last != r.Holder {
 		next.Predecessor = last
 	}
-	next.FailSafe, next.Barrier = r.FailSafe, r.Barrier // E3: the former primary may go by it still
+	next.FailSafe, next.Barrier = r.FailSafe, r.Barrier // E3: the former primary may still rely on the list
 	return next
 }
 
-// grantOps give this member the grant of a term, and put the term on record.
+// grantOps returns the writes that give this member the grant and record the term.
 func (d *decider) grantOps(next Reign) []dcs.Op {
 	k, s := d.keys(), d.in.Self
 	return []dcs.Op{
@@ -32,19 +32,19 @@ func (d *decider) grantOps(next Reign) []dcs.Op {
 	}
 }
 
-// grantConds let a transaction fail when the grant or the term is another one by now.
+// grantConds returns conditions that fail if the grant or the reign has changed.
 func (d *decider) grantConds() []dcs.Cond {
 	k := d.keys()
 	return []dcs.Cond{{Key: k.grant(), Modified: d.c.GrantRev}, {Key: k.reign(), Modified: d.c.ReignRev}}
 }
 
-// grantTxn takes the grant for a term, as long as nothing has changed that this stands
-// on: the grant, the term, this node's session, and on.
+// grantTxn takes the grant for a term, on condition that the grant, the reign and this node's
+// session are unchanged and the conditions in on hold.
 func (d *decider) grantTxn(next Reign, on ...dcs.Cond) dcs.Txn {
 	return dcs.Txn{If: append(append(d.grantConds(), on...), d.sessionCond()), Then: d.grantOps(next)}
 }
 
-// take orders such a transaction for a server that is, or will be, promoted by its node.
+// take starts a transaction from grantTxn for a server that this node promotes, or has promoted.
 func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 	m := &d.m
 	m.Taking, m.Behind, m.Resumed = next.Term, next.Behind, resumed
@@ -54,14 +54,13 @@ func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 	d.commit(ActAcquire, txn)
 }
 
-// acquire takes the grant with the next term. The transaction fails when
-// anything that the decision stood on has changed: the grant, the reign, the
-// pause, the request, the synchronous rules, this node's own session, or, after an election,
-// what another member has said of itself: with what the last holder says the record
-// tells how much is lost.
+// acquire takes the grant with the next term. The transaction fails if any input of the decision
+// has changed: the grant, the reign, the pause, the request, the synchronous rules, this node's
+// session or, after an election, another member's status. The last holder's status matters because
+// the recorded loss is computed from it.
 func (d grantArbiter) acquire(cause string, behind Bytes) {
 	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.leaseEnds().Add(-d.m.LeaseMargin) {
-		return // without a lease that holds it would have to give the grant back at once
+		return // without a valid lease it would have to release the grant immediately
 	}
 	if d.pledged() || !d.c.listed(d.in.Self.Name, d.in.Self.Claim) && (d.election == nil || !d.election.Forced) {
 		return
@@ -89,7 +88,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 			next.Loss.Kind = LossUnknown // the database has a past that no record covers
 		}
 	case r.Holder == s.Name && r.Promoted:
-		next.Loss = Loss{Kind: LossSafe} // it goes on with what it wrote itself
+		next.Loss = Loss{Kind: LossSafe} // it continues with its own WAL
 	case r.Holder == s.Name:
 		next.Loss = r.Loss
 	}
@@ -108,9 +107,9 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 			next.Why = fmt.Sprintf("%s: %s", r.Holder, failure)
 		}
 	}
-	next.Hush = d.hushFor(&next) // also for a later run of this node, which has no other memory
+	next.Hush = d.hushFor(&next) // stored for a later run of this node, which has no other memory of it
 	txn := d.grantTxn(next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev})
-	if d.c.RequestRev != 0 { // what was asked for needs no approval, as long as it is asked for
+	if d.c.RequestRev != 0 { // a requested change needs no approval while the request exists
 		txn.If = append(txn.If, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
 	}
 	if id := d.c.renumbered(next.Term, d.in.View.Obs.Timeline); id != d.c.Identity {
@@ -123,8 +122,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	d.take(next, txn, resumed)
 }
 
-// onElection lets a transaction fail when a member has said something else since the
-// election that it stands on.
+// onElection makes a transaction fail if a member's status has changed since the election.
 func (d grantArbiter) onElection(txn *dcs.Txn) {
 	if d.election == nil {
 		return
@@ -133,7 +131,7 @@ func (d grantArbiter) onElection(txn *dcs.Txn) {
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
 		if against && m.Status.Final != d.c.Reign.Term+1 && m.Name != d.c.Reign.Holder {
-			continue // it promised nothing that this stands on, and may be busy
+			continue // the election uses no promise from it, and its status may change often
 		}
 		if m.Name != d.in.Self.Name {
 			txn.If = append(txn.If, dcs.Cond{Key: k.member(m.Name), Modified: m.StatusRev})
@@ -141,11 +139,11 @@ func (d grantArbiter) onElection(txn *dcs.Txn) {
 	}
 }
 
-// returnTxn gives the grant back, and puts on record how the term has ended.
+// returnTxn releases the grant and records how the term ended.
 func (d grantArbiter) returnTxn(r Reign, on ...dcs.Cond) dcs.Txn {
 	k, at := d.keys(), d.c.GrantRev
 	if d.c.Revision < d.m.GrantRev {
-		at = d.m.GrantRev // the records at hand are older than the grant
+		at = d.m.GrantRev // the cached records predate the grant
 	}
 	txn := dcs.Txn{
 		If:   append(on, dcs.Cond{Key: k.grant(), Modified: at}, dcs.Cond{Key: k.reign(), Modified: d.c.ReignRev}),
@@ -157,7 +155,7 @@ func (d grantArbiter) returnTxn(r Reign, on ...dcs.Cond) dcs.Txn {
 	return txn
 }
 
-// release gives the grant back, with the end of the WAL and the heir.
+// release releases the grant, with the end of the WAL and the designated successor.
 func (d grantArbiter) release() {
 	k, r := d.keys(), d.c.Reign
 	r.Released, r.End, r.Exact = true, d.m.EndLSN, d.m.EndExact
@@ -169,7 +167,7 @@ func (d grantArbiter) release() {
 		d.noteFence(&r)
 	}
 	if r.Promoted {
-		r.name(nil) // nobody goes by it any more: the last primary is stopped
+		r.name(nil) // the list is obsolete, because the last primary is stopped
 	}
 	if d.becomesStandbyCluster() && r.Exact {
 		d.becomeStandbyCluster(r)
@@ -177,7 +175,7 @@ func (d grantArbiter) release() {
 	}
 	if d.supersededHere() {
 		if q := &d.c.Request; d.c.RequestRev != 0 && q.Kind == RequestFollow && q.Force && q.Source != nil && r.Exact {
-			d.becomeStandbyCluster(r) // as it was ordered to
+			d.becomeStandbyCluster(r) // as requested
 			return
 		}
 		d.standDown(r)
@@ -185,15 +183,15 @@ func (d grantArbiter) release() {
 	}
 	txn := d.returnTxn(r)
 	if log := d.c.Failovers; d.vetoedOnly() && len(log) > 0 && log[len(log)-1].Term == r.Term {
-		// Nobody was promoted: this is none of the failovers that end automation.
+		// No member was promoted, so this does not count towards the failover limit.
 		txn.If = append(txn.If, dcs.Cond{Key: k.failovers(), Modified: d.c.FailoversRev})
 		txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(log[:len(log)-1])})
 	}
 	d.commit(ActRelease, txn)
 }
 
-// heirNamed is for whom the grant is given back. A node that ends in a pause moves
-// nobody: its member is primary again when it is back.
+// heirNamed returns the successor to name in the release. A node that shuts down during a pause
+// names none, so its member resumes as primary when it returns.
 func (d grantArbiter) heirNamed(to MemberID) MemberID {
 	if d.in.View.Closing && d.c.Paused() && d.c.RequestRev == 0 {
 		return ""
@@ -201,16 +199,15 @@ func (d grantArbiter) heirNamed(to MemberID) MemberID {
 	return to
 }
 
-// returnGrant gives back a grant that reached this node too late to be used.
+// returnGrant releases a grant that reached this node too late to be used.
 func (d grantArbiter) returnGrant() {
 	if d.grantMine() && d.storeReady() {
 		d.release()
 	}
 }
 
-// recordReign puts the promotion on record, with where the new timeline
-// begins, and ends a request that asked for it.
-// rely says that this node will rely on its standbys once it is on record.
+// recordReign records the promotion and the start of the new timeline, and answers the request that
+// caused it. If rely is true, this node will rely on its standbys once the record is stored.
 func (d grantArbiter) recordReign(rely bool) {
 	if !d.storeReady() || !d.holding() || d.c.Grant.Term != d.m.Term {
 		return
@@ -227,7 +224,7 @@ func (d grantArbiter) recordReign(rely bool) {
 	if r.Timeline != o.Timeline {
 		r.Parent, r.Timeline, r.Start, r.Adopted = r.Timeline, o.Timeline, d.m.Start, false
 		d.recordTimelineStart(&r)
-		r.Last = min(r.Last, r.Start) // what was behind that is not in the WAL any more, and nobody lags it
+		r.Last = min(r.Last, r.Start) // later WAL is no longer part of the history, so no member lags behind it
 	}
 	txn := dcs.Txn{
 		If: []dcs.Cond{{Key: k.grant(), Modified: d.m.GrantRev}, {Key: k.reign(), Modified: d.c.ReignRev}},

@@ -32,10 +32,10 @@ var arbitrationNames = [...]string{"grant", "dcf", "shared storage"} // read-onl
 // String gives the arbitration in lower case.
 func (a Arbitration) String() string { return nameOf(a, arbitrationNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (a Arbitration) MarshalText() ([]byte, error) { return marshalName(a, arbitrationNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (a *Arbitration) UnmarshalText(text []byte) error {
 	return unmarshalName(a, arbitrationNames[:], text)
 }
@@ -55,10 +55,10 @@ var runModeNames = [...]string{"normal", "minority"} // read-only
 // String gives the mode in lower case.
 func (m RunMode) String() string { return nameOf(m, runModeNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (m RunMode) MarshalText() ([]byte, error) { return marshalName(m, runModeNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (m *RunMode) UnmarshalText(text []byte) error { return unmarshalName(m, runModeNames[:], text) }
 
 // GroupRole is the role of a node in a DCF group.
@@ -79,10 +79,10 @@ var groupRoleNames = [...]string{"unknown", "leader", "follower", "candidate", "
 // String gives the role in lower case.
 func (r GroupRole) String() string { return nameOf(r, groupRoleNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (r GroupRole) MarshalText() ([]byte, error) { return marshalName(r, groupRoleNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (r *GroupRole) UnmarshalText(text []byte) error {
 	return unmarshalName(r, groupRoleNames[:], text)
 }
@@ -208,10 +208,10 @@ var minorityStepNames = [...]string{"", "hold", "alone", "rebuild", "return", "d
 // String gives the step in lower case.
 func (s MinorityStep) String() string { return nameOf(s, minorityStepNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (s MinorityStep) MarshalText() ([]byte, error) { return marshalName(s, minorityStepNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (s *MinorityStep) UnmarshalText(text []byte) error {
 	return unmarshalName(s, minorityStepNames[:], text)
 }
@@ -322,10 +322,10 @@ var changeKindNames = [...]string{"", "joins", "leaves", "role"} // read-only
 // String gives the kind in lower case.
 func (k ChangeKind) String() string { return nameOf(k, changeKindNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k ChangeKind) MarshalText() ([]byte, error) { return marshalName(k, changeKindNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *ChangeKind) UnmarshalText(text []byte) error {
 	return unmarshalName(k, changeKindNames[:], text)
 }

@@ -14,16 +14,16 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TermEntry is what a cluster's history keeps of one term: the reign as its
-// holder last recorded it, and how it came about.
+// TermEntry is the history entry for one term: the reign as its holder last recorded it, and how
+// the term began.
 type TermEntry struct {
 	Reign
 	// LSN is where the holder's WAL ended when the term began.
 	LSN LSN `json:"lsn"`
-	// Candidates is what the holder thought of each member when it took the
-	// grant; empty when there was no election, as after a manager's restart.
+	// Candidates holds the holder's verdict on each member when it took the grant. It is empty if
+	// there was no election, as after a manager's restart.
 	Candidates []Verdict `json:"candidates,omitempty"`
-	// Forced is a failover that passed what protects data.
+	// Forced is true for a failover that skipped the checks that protect data.
 	Forced bool `json:"forced,omitempty"`
 	// Phases are how long the change took.
 	Phases TermPhases `json:"phases,omitzero"`
@@ -32,29 +32,28 @@ type TermEntry struct {
 	SavedWAL []SavedWAL `json:"savedWal,omitempty"`
 }
 
-// TermPhases are the parts of a change of primary, by the monotonic clock of
-// the new primary's manager and from what that saw; 0 for what it did not see.
+// TermPhases are the phases of a change of primary, as seen by the new primary's manager on its
+// monotonic clock. A phase that it did not see is 0.
 type TermPhases struct {
-	// Detected: from the last sign of life of the former primary's server to
-	// the moment at which an election could be held. A standby looks once in a
-	// heartbeat, in quorum mode five times in SuspectAfter: it may be so much
-	// too long.
+	// Detected is the time from the last sign of life of the former primary's server until an
+	// election was possible. It may be too long by one observation interval: a heartbeat, or a
+	// fifth of SuspectAfter in quorum mode.
 	Detected time.Duration `json:"detected"`
-	// Decided: until this manager held the grant.
+	// Decided is the time from then until this manager held the grant.
 	Decided time.Duration `json:"decided"`
-	// Promoted: until it knew its server to accept writes.
+	// Promoted is the time from then until it saw its server accept writes.
 	Promoted time.Duration `json:"promoted"`
 }
 
 // Total is the sum of the parts.
 func (p TermPhases) Total() time.Duration { return p.Detected + p.Decided + p.Promoted }
 
-// KeptTerms is how many terms a cluster's history holds. The newest stay.
+// KeptTerms is the number of recent terms that a cluster's history holds.
 const KeptTerms = 256
 
-// History returns the newest terms of the cluster in which a member became
-// primary, [KeptTerms] at most, oldest first: who, why, where in the WAL, what
-// was thought of the other members, and how long it took.
+// History returns the latest terms in which a member became primary, at most [KeptTerms], oldest
+// first. Each entry has the member, the cause, the WAL position, the verdicts on the other members,
+// and the duration.
 func (a *Admin) History(ctx context.Context) ([]TermEntry, error) {
 	terms, err := a.keys.loadTerms(ctx, a.store)
 	if err != nil {
@@ -79,7 +78,7 @@ func (k Keys) loadTerms(ctx context.Context, store dcs.Store) ([]TermEntry, erro
 		newest = max(newest, h.Term)
 		out = append(out, h)
 	}
-	// A place whose last term promoted nobody still holds an older one.
+	// A slot whose latest term had no promotion still holds an older term.
 	out = slices.DeleteFunc(out, func(h TermEntry) bool { return h.Term+KeptTerms <= newest })
 	slices.SortFunc(out, func(a, b TermEntry) int { return cmp.Compare(a.Term, b.Term) })
 	return out, nil

@@ -21,7 +21,7 @@ func KeysOf(cluster string) Keys { return Keys{cluster} }
 // State is the prefix of everything that managers watch.
 func (k Keys) State() string { return k.cluster + "/state/" }
 
-// History is the prefix of the records of ended and current terms.
+// History is the prefix of the records of past and current terms.
 func (k Keys) History() string { return k.cluster + "/history/" }
 
 func (k Keys) settings() string              { return k.State() + "config" }
@@ -49,20 +49,20 @@ func (k Keys) recovery() string              { return k.State() + "recovery" }
 func (k Keys) forgotten() string             { return k.State() + "forgotten" }
 func (k Keys) partner() string               { return k.State() + "partner" }
 
-// Resource is the record of one program that shares the storage.
+// Resource returns the key of the record for one program that shares the storage.
 func (k Keys) Resource(name string) string { return k.State() + "resources/" + name }
 
-// term names the record of a term. A term takes the place of the one [KeptTerms] before
-// it, so their number is bounded.
+// term returns the key of a term's record. Each term overwrites the one [KeptTerms] before it,
+// which bounds the history.
 func (k Keys) term(t Term) string { return fmt.Sprintf("%s%03d", k.History(), uint64(t)%KeptTerms) }
 
 // Decode reads the records of a cluster from a snapshot of Keys.State. A
 // record that cannot be read is an error that names its key.
 func (k Keys) Decode(s dcs.Snapshot) (*Cluster, error) { return k.DecodeAfter(nil, s) }
 
-// DecodeAfter is Decode for a caller that has read another snapshot of the same store:
-// records that have not changed between the two are shared with prev, not read again.
-// Neither may be changed.
+// DecodeAfter is Decode for a caller that has decoded an earlier snapshot of the same store.
+// Unchanged records are shared with prev instead of being decoded again, so neither result may be
+// modified.
 func (k Keys) DecodeAfter(prev *Cluster, s dcs.Snapshot) (*Cluster, error) {
 	if prev == nil {
 		prev = &Cluster{}
@@ -153,7 +153,7 @@ func (c *Cluster) decode(name string, e dcs.Entry, prev *Cluster) error {
 	return nil // a record of a newer release
 }
 
-// read reads one record, or takes the former reading of the same revision.
+// read decodes one record, or reuses the old value if the revision is unchanged.
 func read[T any](e dcs.Entry, v *T, rev *dcs.Revision, old *T, oldRev dcs.Revision) error {
 	*rev = e.Modified
 	if e.Modified == oldRev {
@@ -163,8 +163,8 @@ func read[T any](e dcs.Entry, v *T, rev *dcs.Revision, old *T, oldRev dcs.Revisi
 	return json.Unmarshal(e.Value, v)
 }
 
-// at returns the member of a name and makes it when it is not there. The
-// snapshot is sorted, so there are few to look through: the last is often it.
+// at returns the member with the given name, adding it if necessary. There are few members, so a
+// linear search is enough.
 func (c *Cluster) at(name MemberID) *Member {
 	for i := range c.Members {
 		if c.Members[i].Name == name {
@@ -175,8 +175,7 @@ func (c *Cluster) at(name MemberID) *Member {
 	return &c.Members[len(c.Members)-1]
 }
 
-// encode writes a record. Records hold only what JSON can hold, so it cannot
-// fail.
+// encode serializes a record. It cannot fail, because records hold only values that JSON supports.
 func encode(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {

@@ -12,16 +12,16 @@ import (
 )
 
 var (
-	// ErrUnguarded: the node was asked to leave a primary that a lease protects, and
-	// there is no watchdog that would stop its server when the lease ends.
+	// ErrUnguarded means that the node was asked to leave a primary running in lease mode, but no
+	// watchdog would stop its server when the lease expires.
 	ErrUnguarded = errors.New("ha: nothing would stop the primary when its lease ends: use a watchdog (package ha/guard) or quorum mode, or close the node")
-	// ErrLeave is, as the cause of the context that was given to [Run], the wish to
-	// leave the server running.
+	// ErrLeave, as the cancellation cause of the context passed to [Run], requests that the server
+	// be left running.
 	ErrLeave = errors.New("ha: leave the server running")
 )
 
-// leaver is a call of Leave. Whoever moves it on first wins: the caller that has no time
-// any more, or the loop that ends.
+// leaver is a call of Leave. The first to advance step wins: the caller when it times out, or the
+// loop when it exits.
 type leaver struct {
 	step   atomic.Int32
 	refuse chan error
@@ -33,20 +33,18 @@ const (
 	leaveDone
 )
 
-// Leave ends the node and leaves its server as it is, a primary as well: sessions and
-// writes go on. It is for a program that is replaced by its next release, or started
-// again with another configuration. The next node over the same data directory takes the
-// server back.
+// Leave shuts the node down and leaves its server running, even a primary, so sessions and writes
+// continue. Use it to upgrade the program or restart it with a new configuration. The next node on
+// the same data directory adopts the server.
 //
-// Nothing looks after the server meanwhile. In quorum mode a primary goes on for as long
-// as it lives, and the standbys elect another when it does not. Where a lease decides,
-// the next node has to be there before the lease ends, [Settings].TTL after this one has
-// left at the most: the watchdog stops the server then, and another member is elected.
-// Without a watchdog nobody would, so Leave refuses that with [ErrUnguarded], unless the
-// cluster has no other member.
+// The server is unmanaged in the meantime. In quorum mode a primary continues as long as it runs,
+// and the standbys elect another if it fails. In lease mode the next node must start before the
+// lease expires, at most [Settings].TTL after this one has left. Otherwise the watchdog stops the
+// server, and another member is elected. Without a watchdog nothing would stop it, so Leave returns
+// [ErrUnguarded], unless the cluster has no other member.
 //
-// It waits until nothing is under way on the server. When it returns an error other than
-// [ErrClosed], the node goes on as if it had not been asked; Close ends it in any case.
+// Leave waits until no operation on the server is in progress. After any error other than
+// [ErrClosed], the node continues as before; Close always shuts it down.
 func (n *Node) Leave(ctx context.Context) error {
 	failed := func(err error) error { return fmt.Errorf("ha: leave the server of %s: %w", n.cfg.Name, err) }
 	l := &leaver{refuse: make(chan error, 1)}
@@ -75,8 +73,8 @@ func (n *Node) Leave(ctx context.Context) error {
 	return n.mu.endErr
 }
 
-// answerLeaver tells the caller of Leave what was decided, and the loop whether that was
-// leaveDone: then it ends, and leaves the server as it is.
+// answerLeaver passes the decision to the caller of Leave. If it returns leaveDone, the loop exits
+// and leaves the server running.
 func (n *Node) answerLeaver() int32 {
 	l := n.leaver
 	switch {
@@ -91,7 +89,7 @@ func (n *Node) answerLeaver() int32 {
 	return leaveGivenUp
 }
 
-// askedToLeave takes a wish to leave, one after the other.
+// askedToLeave accepts a call of Leave, one at a time.
 func (n *Node) askedToLeave(l *leaver) {
 	if n.leaver != nil {
 		l.refuse <- errors.New("Leave was called already")
@@ -100,7 +98,7 @@ func (n *Node) askedToLeave(l *leaver) {
 	n.leaver, n.view.Leaving = l, true
 }
 
-// leave ends what the node has told about itself. A watchdog that is armed stays so: it
+// leave marks the local status as stopped. On a primary, an armed watchdog stays armed, because it
 // guards the server from now on.
 func (n *Node) leave() error {
 	n.mu.Lock()
@@ -112,38 +110,37 @@ func (n *Node) leave() error {
 	return n.leaveWatchdog()
 }
 
-// How a node ends that leaves its server as it is, for the next run of its program.
-// Nothing is stopped and nothing is given back: to the cluster it looks like a manager
-// that was killed, but that nothing is half done. So what keeps the cluster safe then
-// has to be there before.
+// How a node exits while leaving its server running for the next run. Nothing is stopped or
+// released: to the cluster it looks like a killed manager, except that no operation is half done.
+// Whatever keeps the cluster safe afterwards must be in place first.
 
-// Leaving says whether a node that was asked to leave its server may end now.
+// Leaving reports whether a node that was asked to leave its server running may exit now.
 type Leaving uint8
 
-// What can be said of that.
+// The possible answers.
 const (
-	// LeaveNot: it was not asked to, or something is under way that has to end before.
+	// LeaveNot: leaving was not requested, or an operation must finish first.
 	LeaveNot Leaving = iota
-	// LeaveNow: the node may end.
+	// LeaveNow: the node may exit.
 	LeaveNow
-	// LeaveUnguarded: its server is primary by a lease, and nothing would stop it when
-	// the lease ends.
+	// LeaveUnguarded: the server is primary under a lease, and nothing would stop it when the lease
+	// expires.
 	LeaveUnguarded
 )
 
 var leavingNames = [...]string{"not", "now", "unguarded"} // read-only
 
-// String gives the word in lower case.
+// String returns the answer in lower case.
 func (l Leaving) String() string { return nameOf(l, leavingNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (l Leaving) MarshalText() ([]byte, error) { return marshalName(l, leavingNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (l *Leaving) UnmarshalText(text []byte) error { return unmarshalName(l, leavingNames[:], text) }
 
-// leaving judges it. Q1 keeps a primary safe that relies on its standbys, W1 one whose
-// watchdog is armed; a member that has no others has nobody to take over from it.
+// leaving decides whether the node may exit. Q1 protects a primary that relies on its standbys, and
+// W1 one whose watchdog is armed. A sole member cannot be replaced.
 func (d *decider) leaving() Leaving {
 	m := &d.m
 	if d.in.View.Closing || m.Job.Step != JobSeen {
@@ -158,7 +155,7 @@ func (d *decider) leaving() Leaving {
 	}
 	switch m.State {
 	case StateShadow, StateFenced, StateLeading, StateMinority, StateHeld, StateJoining:
-		return LeaveNow // no lease guards what the server writes, or it is not this node's
+		return LeaveNow // no lease protects the server's writes, or this node does not control it
 	case StateStandby, StateMainStandby:
 		if d.fresh() && !d.mayWrite() && (m.GrantRev == 0 || m.State == StateMainStandby) {
 			return LeaveNow
@@ -171,7 +168,7 @@ func (d *decider) leaving() Leaving {
 		case armed && m.Parting:
 			return LeaveNow
 		case armed, d.unguarded():
-			return LeaveNot // it is about to be set to all of the time that there is
+			return LeaveNot // the watchdog is about to be set to the longest possible timeout
 		case m.Quorum, len(d.c.Members) == 1:
 			return LeaveNow
 		case d.in.Self.HasWatchdog && (!m.Parting || m.ArmTries < partingTries):
@@ -182,23 +179,23 @@ func (d *decider) leaving() Leaving {
 	return LeaveNot
 }
 
-// partingSpan is what the device is set to before the node leaves a primary: nearly all
-// of the lease, so that the next run of the program comes in time.
+// partingSpan returns the watchdog timeout for leaving a primary running: nearly the whole lease,
+// so that the next run can start in time.
 func (d *decider) partingSpan() time.Duration {
 	return d.m.LeaseTTL - d.m.LeaseMargin/4 - d.partingTime()
 }
 
-// partingTime is the rest: how long after a renewal was sent the device has to be set.
+// partingTime returns the remainder: how soon after sending a renewal the device must be set.
 func (d *decider) partingTime() time.Duration {
 	return min(d.set.StoreLimit, (d.m.LeaseTTL-d.m.LeaseMargin/4)/8)
 }
 
-// partingTries is how often the device is asked before a wish to leave is refused. Who is
-// refused closes the node, as a rule, and that costs a change of primary.
+// partingTries is the number of attempts to arm the device before Leave is refused. A refused
+// caller usually closes the node, which costs a change of primary.
 const partingTries = 3
 
-// preparePart makes ready what setting the device for a node that leaves needs: a young
-// renewal, and no pause after failures of before.
+// preparePart prepares for arming the device before leaving: it requests an early renewal, and
+// clears the backoff from earlier failures.
 func (d *decider) preparePart() {
 	m := &d.m
 	switch {

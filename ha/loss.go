@@ -5,25 +5,25 @@ package ha
 
 import "math"
 
-// LossKind says what a promotion does to acknowledged writes.
+// LossKind classifies the effect of a promotion on acknowledged writes.
 type LossKind uint8
 
-// The kinds. The zero value is the one that promises nothing.
+// The kinds. The zero value guarantees nothing.
 const (
-	LossUnknown LossKind = iota // acknowledged writes may be missing, nobody knows how many
-	LossSafe                    // every write that was acknowledged is there
+	LossUnknown LossKind = iota // an unknown number of acknowledged writes may be missing
+	LossSafe                    // no acknowledged write is missing
 	LossUpTo                    // acknowledged writes may be missing, within a known number of bytes
 )
 
 var lossKindNames = [...]string{"unknown", "safe", "loses up to"} // read-only
 
-// String gives the kind in lower case.
+// String returns the kind in lower case.
 func (k LossKind) String() string { return nameOf(k, lossKindNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k LossKind) MarshalText() ([]byte, error) { return marshalName(k, lossKindNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *LossKind) UnmarshalText(text []byte) error {
 	return unmarshalName(k, lossKindNames[:], text)
 }
@@ -32,15 +32,14 @@ func (k *LossKind) UnmarshalText(text []byte) error {
 // Unknown. The zero value is Unknown with nothing known.
 type Loss struct {
 	Kind LossKind `json:"kind"`
-	// Bytes of WAL. With LossUpTo it is the most that can be missing of what
-	// was acknowledged. With LossUnknown it is WAL that is known to have been
-	// written and that the member lacks: it may be more, and not all of it
-	// need have been acknowledged. 0 with LossSafe.
+	// Bytes is an amount of WAL. With LossUpTo it is an upper bound on the acknowledged WAL that is
+	// missing. With LossUnknown it is WAL that is known to have been written and that the member
+	// lacks; more may be missing, and not all of it need have been acknowledged. It is 0 with
+	// LossSafe.
 	Bytes Bytes `json:"bytes,omitempty"`
 }
 
-// String writes "safe", "loses up to 16 MiB", "unknown" or "unknown, at least
-// 16 MiB not there".
+// String returns "safe", "loses up to 16 MiB", "unknown" or "unknown, at least 16 MiB not there".
 func (l Loss) String() string {
 	switch {
 	case l.Kind == LossUpTo:
@@ -54,92 +53,85 @@ func (l Loss) String() string {
 // MemberEnd is the end of a member's WAL: a timeline and a byte position on it.
 type MemberEnd struct {
 	Member   MemberID
-	Timeline uint32 // 0: not known, and then LSN says nothing
+	Timeline uint32 // 0 if unknown, which makes LSN meaningless
 	LSN      LSN
 }
 
 func (e *MemberEnd) position() position { return position{e.Timeline, e.LSN} }
 
-// Branch says where a timeline begins: up to Start its WAL is Parent's.
+// Branch describes where a timeline begins: up to Start, its WAL is Parent's.
 type Branch struct {
 	Timeline, Parent uint32
 	Start            LSN
 }
 
-// LossInput is all that [JudgeLoss] looks at.
+// LossInput is the input of [JudgeLoss].
 type LossInput struct {
-	// Rules under each of which writes may have been acknowledged. None means
-	// that replication was asynchronous all the time. When it was so for a
-	// while only, that is a rule of its own, with K of 0: left out, the verdict
-	// vouches for writes that no rule covers. The same goes for every time at
-	// which fewer than K sufficed and it is known how many did: a rule with
-	// that K. A rule with fewer members than K acknowledged nothing.
+	// Rules are all rules under which writes may have been acknowledged. None means that
+	// replication was asynchronous throughout. A temporary asynchronous period needs its own rule
+	// with K of 0; without it, the verdict would vouch for writes that no rule covers. Likewise,
+	// each period in which a known smaller number sufficed needs a rule with that K. A rule with
+	// fewer than K members acknowledged nothing.
 	//
-	// A list by priority (FIRST k) acknowledges with k of its members like ANY
-	// k, so it is the same rule. Where several groups must all acknowledge,
-	// any one of them is a rule that holds.
+	// A priority list (FIRST k) acknowledges with k of its members, like ANY k, so it is the same
+	// rule. If several groups must all acknowledge, any one of them is a valid rule.
 	Rules []SyncRule
 
-	// Degrades says that a server under these rules acknowledges with fewer
-	// than K, or alone, while members of its set are missing, and that nobody
-	// wrote down when: openGauss with most_available_sync, or with
-	// ignore_standby_lsn_window above 0 (syncrep.cpp,
-	// SyncRepGetNthLatestSyncRecPtr). What a rule says of the standbys is worth
-	// nothing then: all writes count as acknowledged by the primary alone.
+	// Degrades is true if a server under these rules acknowledges with fewer than K standbys, or
+	// alone, while members of its set are missing, and the periods were not recorded. That applies
+	// to openGauss with most_available_sync, or with ignore_standby_lsn_window above 0
+	// (syncrep.cpp, SyncRepGetNthLatestSyncRecPtr). The rules then guarantee nothing about the
+	// standbys, and all writes count as acknowledged by the primary alone.
 	Degrades bool
 
-	// Seen are the members whose end is final: nothing is added to it any more
-	// by a former primary. One entry for each. The former primary's may be
-	// among them. A member whose data was removed or restored from elsewhere
-	// since it acknowledged is not: it has no word in this. Nor has one whose
-	// timeline is not known.
+	// Seen has one entry for each member whose end position is final, meaning that no former
+	// primary can add to it. It may include the former primary. Leave out a member whose data was
+	// removed or restored from elsewhere since it confirmed writes. A member with an unknown
+	// timeline does not count.
 	Seen []MemberEnd
 
 	// Chosen is the member to be promoted.
 	Chosen MemberID
 
-	// Old is the last primary and what is known of its end: exactly, when
-	// OldExact (the stop was orderly), else at least. The last primary has all
-	// that was acknowledged in earlier terms, except what a forced promotion
-	// gave up then. When it is among Seen, its end is known from there. For a
-	// cluster that never had a primary both are zero and OldExact is true.
+	// Old is the last primary and its end position, which is exact if OldExact is true (after a
+	// clean shutdown) and a lower bound otherwise. The last primary has all writes acknowledged in
+	// earlier terms, except those that a forced promotion gave up. If it is in Seen, its end is
+	// taken from there. For a cluster that never had a primary, Old is zero and OldExact is true.
 	Old      MemberEnd
 	OldExact bool
 
-	// Branches of the WAL, as far as known. They are needed to count bytes
-	// between ends on different timelines.
+	// Branches are the known branch points of the WAL. They are needed to count bytes between
+	// positions on different timelines.
 	Branches []Branch
 }
 
-// endless is behind every end: what a member has that nobody has seen.
+// endless is beyond every position. It stands for the end of a member that was not seen.
 var endless = position{math.MaxUint32, math.MaxUint64} // read-only
 
-// JudgeLoss says whether a promotion of the chosen member loses acknowledged
-// writes.
+// JudgeLoss determines whether promoting the chosen member loses acknowledged writes.
 //
-// A write that was acknowledged under a rule is on the rule's primary and on K
-// of its members. The members' WAL is the same up to what was acknowledged,
-// so a member has a write if its end is not before it. Hence nothing is
-// acknowledged behind
+// A write acknowledged under a rule is on the rule's primary and on K of its members. The members'
+// WAL is identical up to the acknowledged position, so a member has a write if its end is not
+// before it. Hence nothing was acknowledged beyond
 //
-//   - the end of the primary, and
+//   - the end of the primary, or
 //   - the K-th furthest end of the rule's members,
 //
-// where a member that was not seen may have any end. The smaller of the two,
-// for the rule where it is largest, bounds all acknowledged writes; the end of
-// the last primary does so for all rules, because it has what earlier
-// primaries acknowledged. The bound is reached: a write at it that is on the
-// primary and on those K members contradicts nothing that was seen. So the
-// verdict is LossSafe exactly when the chosen member has everything up to the
-// bound, LossUpTo with the difference when it has not, and LossUnknown when
-// there is no bound because neither the primary nor all but K-1 of the members
-// were seen. For the member with the furthest end of all it is LossSafe under
-// the same condition under which an election goes on: one of the two was seen,
-// for each rule.
+// where a member that was not seen may have any end. The smaller of the two bounds the writes under
+// that rule, and the largest such bound covers all rules. The end of the last primary is also a
+// bound for all rules, because it has what earlier primaries acknowledged. The bound is tight: a
+// write at that position, on the primary and those K members, is consistent with everything that
+// was seen.
 //
-// With K of 0, without rules or with LossInput.Degrades, only the end of the
-// primary bounds. Writes of sessions that asked for less than a synchronous
-// commit were never promised and do not count.
+// The verdict is LossSafe exactly if the chosen member has everything up to the bound, and LossUpTo
+// with the difference if it does not. It is LossUnknown if there is no bound, because neither the
+// primary nor all but K-1 of the members were seen. For the member with the furthest end, the
+// verdict is LossSafe under the same condition that lets an election proceed: for each rule, one of
+// those two was seen.
+//
+// With K of 0, without rules, or with LossInput.Degrades, only the end of the primary is a bound.
+// Writes of sessions that did not request a synchronous commit were never guaranteed and do not
+// count.
 func JudgeLoss(in LossInput) Loss {
 	chosen := in.end(in.Chosen)
 	if chosen == endless {
@@ -155,8 +147,8 @@ func JudgeLoss(in LossInput) Loss {
 	return Loss{Kind: LossUnknown, Bytes: in.atLeast(chosen)}
 }
 
-// end is the furthest position that a member can have: its final end when it was seen, else
-// endless. One without its timeline cannot be compared with others: it was not seen.
+// end returns the furthest position that a member can have: its final end if it was seen, and
+// endless otherwise. A position without a timeline cannot be compared, so it counts as not seen.
 func (in *LossInput) end(m MemberID) position {
 	for i := range in.Seen {
 		if in.Seen[i].Member == m && in.Seen[i].Timeline != 0 {
@@ -166,8 +158,7 @@ func (in *LossInput) end(m MemberID) position {
 	return endless
 }
 
-// acknowledged is the position behind which nothing was acknowledged, endless
-// when there is none.
+// acknowledged returns the position beyond which nothing was acknowledged, or endless.
 func (in *LossInput) acknowledged() position {
 	last := in.primaryEnd(in.Old.Member)
 	if len(in.Rules) == 0 || in.Degrades {
@@ -181,8 +172,8 @@ func (in *LossInput) acknowledged() position {
 	return earlier(bound, last)
 }
 
-// primaryEnd is the end of a primary's WAL, endless when it is not known. An
-// exact end without its timeline says nothing, unless nothing was ever written.
+// primaryEnd returns the end of a primary's WAL, or endless if it is unknown. An exact end without
+// a timeline is meaningless, unless nothing was ever written.
 func (in *LossInput) primaryEnd(m MemberID) position {
 	p := in.end(m)
 	exact := in.OldExact && m == in.Old.Member && (in.Old.Timeline != 0 || m == "" && in.Old.LSN == 0)
@@ -192,11 +183,11 @@ func (in *LossInput) primaryEnd(m MemberID) position {
 	case p == endless:
 		return in.Old.position()
 	}
-	return later(p, in.Old.position()) // seen otherwise, the two contradict each other: trust neither for less
+	return later(p, in.Old.position()) // if the two disagree, assume the later one
 }
 
-// held is the furthest position that K of a rule's members can have: the K-th
-// furthest of their ends. When there are fewer than K it is before any write.
+// held returns the furthest position that K of a rule's members can have: the K-th furthest of
+// their ends. With fewer than K members it is before any write.
 func (in *LossInput) held(r *SyncRule) position {
 	if r.K <= 0 {
 		return endless
@@ -220,9 +211,9 @@ func (in *LossInput) held(r *SyncRule) position {
 	return held
 }
 
-// missing counts the bytes before to that are not in WAL which ends at from,
-// if the branches between the two are known. What from has behind a branch is
-// not the WAL that leads to to.
+// missing counts the bytes up to position to that are absent from WAL ending at from, and reports
+// whether the branches between them are known. WAL of from beyond a branch point does not lead to
+// position to.
 func (in *LossInput) missing(from, to position) (Bytes, bool) {
 	common, at := from.lsn, to.timeline
 	for at > from.timeline {
@@ -253,7 +244,7 @@ func (in *LossInput) atLeast(from position) Bytes {
 			e = &in.Seen[i]
 		}
 		if e.Timeline < from.timeline {
-			continue // of WAL that from's has left, or of one that nobody knows
+			continue // an abandoned or unknown timeline
 		}
 		n, counted := in.missing(from, e.position())
 		if !counted {

@@ -9,12 +9,11 @@ import (
 	"strconv"
 )
 
-// The words of this package (states, reasons, results, ...) are small numbers
-// with a table of names each. In JSON they are their names; what is written
-// can be read back, and what has no name is not written. The zero value of a
-// type that has no name for it is the empty text.
+// The enumerations of this package (states, reasons, results, ...) are small integers with a table
+// of names. JSON uses the names. Every value that is written can be read back, and a value without
+// a name is an error, except that an unnamed zero value is the empty string.
 
-// nameOf gives the name of a value, and Type(n) when it has none.
+// nameOf returns the name of a value, or Type(n) if it has none.
 func nameOf[T ~uint8](v T, names []string) string {
 	if int(v) < len(names) && names[v] != "" {
 		return names[v]
@@ -41,17 +40,17 @@ func unmarshalName[T ~uint8](v *T, names []string, text []byte) error {
 // typeName is the name of a type of this package.
 func typeName(v any) string { return fmt.Sprintf("%T", v)[len("ha."):] }
 
-// Role is what a server is in its cluster, in openGauss's words.
+// Role is a server's role in its cluster, in openGauss's terminology.
 type Role uint8
 
 // The roles of servers.
 const (
-	RoleUnknown     Role = iota // could not be learned
+	RoleUnknown     Role = iota // could not be determined
 	RolePrimary                 // accepts writes
 	RoleStandby                 // receives the WAL from the primary
 	RoleCascade                 // cascade standby: receives the WAL from a standby
 	RoleMainStandby             // first standby of a standby cluster: receives from the other cluster
-	RolePending                 // runs and waits to be told its role
+	RolePending                 // running, and waiting to be assigned a role
 	RoleNormal                  // runs alone: accepts writes, no replication configured
 	numRoles
 )
@@ -61,28 +60,28 @@ var roleNames = [numRoles]string{ // read-only
 	RoleMainStandby: "main standby", RolePending: "pending", RoleNormal: "normal",
 }
 
-// String gives the role in lower case, "cascade standby" for instance.
+// String returns the role in lower case, such as "cascade standby".
 func (r Role) String() string { return nameOf(r, roleNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (r Role) MarshalText() ([]byte, error) { return marshalName(r, roleNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (r *Role) UnmarshalText(text []byte) error { return unmarshalName(r, roleNames[:], text) }
 
-// ParseRole reads what String writes.
+// ParseRole parses the text that String returns.
 func ParseRole(s string) (Role, error) {
 	var r Role
 	err := r.UnmarshalText([]byte(s))
 	return r, err
 }
 
-// Term counts the grants of a cluster: who holds the grant of the highest
-// term, and only it, may have a writable server. A term is given once (R2).
-// It is not the timeline, which counts the branches of the database's WAL.
+// Term numbers the grants of a cluster. Only the holder of the grant with the highest term may have
+// a writable server, and each term is assigned once (R2). A term is not a timeline, which numbers
+// the branches of the database's WAL.
 type Term uint64
 
-// String writes the number.
+// String returns the term in decimal.
 func (t Term) String() string { return strconv.FormatUint(uint64(t), 10) }
 
 // MemberID names a member of a cluster for its whole life. It is part of keys
@@ -90,7 +89,7 @@ func (t Term) String() string { return strconv.FormatUint(uint64(t), 10) }
 // with a letter or a digit.
 type MemberID string
 
-// Validate returns an error when the name breaks the rule of [MemberID].
+// Validate returns an error if the name is not a valid [MemberID].
 func (m MemberID) Validate() error {
 	if !validName(string(m)) {
 		return fmt.Errorf("%q: want 1 to 63 of a-z, 0-9, '-' and '_', a letter or digit first", string(m))

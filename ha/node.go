@@ -15,25 +15,24 @@ import (
 	"go.uber.org/zap"
 )
 
-// ErrClosed: the node was closed.
+// ErrClosed means that the node has been closed.
 var ErrClosed = errors.New("ha: node closed")
 
-// Node is the manager of one member: it watches the server and the store, lets [Decide]
-// decide, and carries the decision out. One
-// goroutine owns the machine; each action runs on a goroutine of its own, one
-// per [Lane]. All methods may be called from any goroutine.
+// Node is the manager of one member. It watches the server and the store, calls [Decide], and
+// executes each decision. One goroutine owns the [Machine], and each action runs on its own
+// goroutine, at most one per [Lane]. All methods are safe for concurrent use.
 type Node struct {
 	cfg   Config
 	self  Self
 	keys  Keys
 	log   *zap.Logger
 	clock monotime.Clock
-	last  Instant // reading of the clock; owned by the loop
+	last  Instant // last clock reading; owned by the loop
 
 	inbox   chan *message // pointers: the buffer of an idle node stays small
 	closing chan struct{} // closed by the first Close
-	force   chan struct{} // closed when a Close runs out of time
-	done    chan struct{} // closed when the loop has ended and all is cleaned up
+	force   chan struct{} // closed when a Close times out
+	done    chan struct{} // closed when the loop has exited and cleanup is complete
 	leaves  chan *leaver  // calls of Leave
 	pledges chan *pledgeCall
 	warned  chan struct{} // Warn has changed mu.warnings
@@ -52,13 +51,13 @@ type Node struct {
 
 	// Owned by the loop.
 	view       View
-	input      Input    // of the last decision; here, for both would double
-	decision   Decision // the loop's stack
+	input      Input    // of the last decision; a field, like decision, because
+	decision   Decision // as locals they would double the loop's stack
 	storeSince time.Time
 	until      Instant // see WritesUntil
-	leaver     *leaver // that waits; nil for none
+	leaver     *leaver // pending call of Leave, or nil
 	asked      *pledgeCall
-	unreadable string // why the newest records cannot be read; empty when they can
+	unreadable string // why the latest records cannot be decoded, or empty
 	wentBack   bool   // the store was restored from a backup
 
 	loggedWarnings Warnings
@@ -66,10 +65,10 @@ type Node struct {
 	mu struct {
 		sync.Mutex
 		status   LocalStatus
-		at       Instant       // of the decision that status tells of
-		patience time.Duration // after which a node that has decided nothing hangs
-		cluster  *Cluster      // the newest records, never changed
-		until    Instant       // status.TakesWrites is over then
+		at       Instant       // time of the decision that status reflects
+		patience time.Duration // a node that decides nothing for this long is hung
+		cluster  *Cluster      // the latest records; immutable
+		until    Instant       // status.TakesWrites expires at this time
 		watchers map[chan LocalStatus]struct{}
 		warnings Warnings // raised by Warn
 		space    dcs.Space
@@ -78,8 +77,7 @@ type Node struct {
 	}
 }
 
-// message is what reaches the loop from outside: the end of an action with
-// what it brought, or a poke.
+// message carries the outcome of an action, and any data that it returned, to the loop.
 type message struct {
 	outcome  Outcome
 	cluster  *Cluster
@@ -87,15 +85,15 @@ type message struct {
 	obs      Observation
 	obsKnown bool
 
-	superseded bool // it was ended for the sake of another
+	superseded bool // the action was cancelled in favour of another
 }
 
-// Start validates cfg, claims the data directory where the engine can, and
-// starts the node. It returns before the member has a role; ctx bounds only
-// the start. The node runs until Close.
+// Start validates cfg, claims the data directory if the engine supports that, and starts the node.
+// It returns before the member has a role. The node runs until Close is called; ctx applies only to
+// the startup.
 //
-// Errors: [ErrConfig] with all violations; [ErrClaimed] when another process
-// manages the data directory.
+// Start returns [ErrConfig] with all violations, or [ErrClaimed] if another process manages the
+// data directory.
 func Start(ctx context.Context, cfg Config) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -124,7 +122,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// Run is [Start] and then [Node.Wait], for a program that does not need the node.
+// Run calls [Start] and then [Node.Wait], for programs that do not need the node.
 func Run(ctx context.Context, cfg Config) error {
 	n, err := Start(ctx, cfg)
 	if err != nil {
@@ -133,10 +131,9 @@ func Run(ctx context.Context, cfg Config) error {
 	return n.Wait(ctx)
 }
 
-// Wait blocks until ctx ends; then it closes the node, giving it as long as an
-// orderly hand-over may take. With [ErrLeave] as the cause of ctx's end it leaves
-// the server running instead, where it can (see [Node.Leave]). It also returns
-// when somebody else has ended the node.
+// Wait blocks until ctx is done, then closes the node, allowing enough time for a graceful
+// handover. If the cause of the cancellation is [ErrLeave], it leaves the server running instead,
+// where possible (see [Node.Leave]). It also returns if the node is closed by another caller.
 func (n *Node) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -154,12 +151,10 @@ func (n *Node) Wait(ctx context.Context) error {
 	return n.Close(end)
 }
 
-// Close ends the node and returns when nothing of it is left. A primary first
-// writes a checkpoint, stops its server in order, and gives the grant back
-// with the best standby as heir; a standby's server is stopped unless the
-// configuration keeps it. When ctx ends before that, a server that may be
-// writable is stopped at once and the grant is left to run out; the error is
-// then ctx's.
+// Close shuts the node down and waits for its cleanup. A primary writes a checkpoint, stops its
+// server cleanly, and releases the grant to the best standby. A standby's server is stopped unless
+// Config.KeepServer is set. If ctx is done first, a server that may be writable is stopped
+// immediately, the grant is left to expire, and Close returns the context's error.
 func (n *Node) Close(ctx context.Context) error {
 	n.once.Do(func() { close(n.closing) })
 	select {
@@ -176,15 +171,15 @@ func (n *Node) Close(ctx context.Context) error {
 	return n.mu.endErr
 }
 
-// Done is closed when the node has ended.
+// Done returns a channel that is closed when the node has shut down.
 func (n *Node) Done() <-chan struct{} { return n.done }
 
-// Admin returns the operator's view of the node's cluster.
+// Admin returns an [Admin] for the node's cluster.
 func (n *Node) Admin() *Admin { return NewAdmin(n.cfg.Store, n.cfg.Cluster, string(n.cfg.Name)) }
 
-// now reads the node's clock. No two readings are equal, whatever the clock's
-// resolution: an observation that was begun before an action ended must never
-// pass for one that was begun after. Only the loop reads it.
+// now reads the node's clock. Readings are strictly increasing, whatever the clock's resolution, so
+// an observation that began before an action ended is never mistaken for a later one. Only the loop
+// calls it.
 func (n *Node) now() Instant {
 	n.last = max(Instant(n.clock.Since()), n.last+1)
 	return n.last
@@ -223,7 +218,7 @@ func (n *Node) run() {
 	switch {
 	case how == endLeft:
 		err = n.leave()
-	case err == nil: // else the device is the last that can stop the server
+	case err == nil: // after a failed stop, only the watchdog can stop the server
 		err = n.leaveWatchdog()
 	}
 	n.records.done.Wait()
@@ -240,8 +235,8 @@ func (n *Node) run() {
 	n.mu.Unlock()
 }
 
-// mayBeWritable reports whether a node that is ended by force must make sure of
-// its server: it is primary, or has found it writable and not judged it yet.
+// mayBeWritable reports whether a forced shutdown must stop the server: the member is primary, or
+// its server was found writable and no decision has dealt with that yet.
 func mayBeWritable(m *Machine, v *View) bool {
 	switch m.State {
 	case StatePromoting, StatePrimary:
@@ -253,23 +248,23 @@ func mayBeWritable(m *Machine, v *View) bool {
 	case StateHeld:
 		return !m.Stopped
 	case StateLeading, StateMinority:
-		return false // its group, and the record, guard what it writes
+		return false // the group and its record protect these writes
 	case StateStarting:
 		if c := v.Cluster; c != nil && c.TakeOverRev != 0 && c.Reign.Term == 0 && m.Taking == 0 {
-			return false // not its business before the first term can be its own
+			return false // the other HA tool owns the server until this node takes the first term
 		}
 	}
 	return v.ObsKnown && v.Obs.Writable && v.Obs.Data == DataPresent
 }
 
-// loopEnd is how the loop has come to its end.
+// loopEnd is the reason why the loop exited.
 type loopEnd uint8
 
 const (
 	endInOrder loopEnd = iota
 	endForced          // before the machine had stopped
-	endLeft            // with its server as it is
-	endAnew            // to begin as a new run, see beginAnew
+	endLeft            // with the server left running
+	endAnew            // to start a new run; see beginAnew
 )
 
 // loop decides, acts and waits until the machine has stopped, or is forced to.
@@ -356,7 +351,7 @@ func (n *Node) decide() *Decision {
 	return &n.decision
 }
 
-// drain takes what else has arrived, so that one decision sees it all.
+// drain consumes all pending messages, so that one decision sees them together.
 func (n *Node) drain(in *Input) {
 	for {
 		select {
@@ -393,7 +388,7 @@ func (n *Node) take(in *Input, msg *message) {
 	n.tellOutcome(o, msg.superseded)
 }
 
-// see takes newer records.
+// see updates the view with newer records.
 func (n *Node) see(c *Cluster) {
 	switch known := n.view.Cluster; {
 	case n.wentBack: // the next run reads them
@@ -405,7 +400,7 @@ func (n *Node) see(c *Cluster) {
 	}
 }
 
-// update takes what the watch delivered.
+// update handles an update from the store watch.
 func (n *Node) update(u dcs.Update) {
 	if u.Err != nil {
 		n.view.StoreProblem = u.Err.Error()
@@ -423,12 +418,12 @@ func (n *Node) update(u dcs.Update) {
 	n.see(c)
 }
 
-// start carries out an action on a goroutine of its own. A stop ends what the
-// engine is busy with, and a stop before it.
+// start runs an action on its own goroutine. A stop cancels the engine's current action and any
+// earlier stop.
 //
-// The time of the decision counts as the action's begin: it is a little early,
-// which is the safe side for leases and for observations, and thousands of
-// idle nodes save the reading of a clock.
+// The time of the decision is used as the action's start time. It is slightly early, which is safe
+// for leases and observations, and it saves a clock reading when a process runs thousands of idle
+// nodes.
 func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 	lane := a.Kind.Lane()
 	if lane == LaneStop {
@@ -447,12 +442,12 @@ func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 		msg.superseded = errors.Is(limit.Err(), context.Canceled)
 		select {
 		case n.inbox <- &msg:
-		case <-ctx.Done(): // the loop has ended and wants no news
+		case <-ctx.Done(): // the loop has exited
 		}
 	})
 }
 
-// tell lets the outside know what was decided.
+// tell publishes a decision to the log, the events, the counters and the status.
 func (n *Node) tell(in *Input, d *Decision) {
 	n.logDecision(in, d)
 	if d.From != d.To {
@@ -479,7 +474,7 @@ func (n *Node) tell(in *Input, d *Decision) {
 	n.publishStatus(in.Now)
 }
 
-// tellDurability tells of steps into degraded mode and out of it.
+// tellDurability reports changes into, within and out of degraded mode.
 func (n *Node) tellDurability(from, to *Machine) {
 	if from.Degraded == to.Degraded && from.DegradedK == to.DegradedK {
 		return
@@ -493,7 +488,7 @@ func (n *Node) tellDurability(from, to *Machine) {
 	n.events.durabilityChanged(c)
 }
 
-// tellParent tells that this cascade standby has another parent.
+// tellParent reports that this cascade standby has changed its parent.
 func (n *Node) tellParent(choice *ParentChoice) {
 	n.log.Info("this cascade standby has chosen another upstream", zap.Stringer("choice", choice))
 	n.events.parentChanged(ParentChange{
@@ -501,5 +496,5 @@ func (n *Node) tellParent(choice *ParentChoice) {
 	})
 }
 
-// settings are those in force, as far as the node knows.
+// settings returns the cluster's current settings, as far as the node knows them.
 func (n *Node) settings() Settings { return n.view.Cluster.settingsOr(n.cfg.Settings) }

@@ -12,13 +12,12 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// errNoAbility: a decision ordered what the engine cannot do. Self tells
-// decisions what it can, so this does not happen.
+// errNoAbility means that a decision requested something that the engine does not support. It
+// should not occur, because Self lists the engine's capabilities.
 var errNoAbility = errors.New("ha: the engine lacks this ability")
 
-// act carries out one action and reports its outcome. It is the only place
-// where a node touches its engine, its store or a hook.
-// known are the records as they were last read.
+// act executes one action and returns its outcome. Every call that a decision requests from the
+// engine, the store or a hook goes through it. known holds the records as last read.
 func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster, with means) message {
 	msg := message{outcome: Outcome{ID: a.ID, Kind: a.Kind, Began: began}}
 	var err error
@@ -71,7 +70,7 @@ func (n *Node) askStore(ctx context.Context, a Action, known *Cluster, store dcs
 	return err
 }
 
-// drive asks the engine, or the hook, to do something.
+// drive executes an action on the engine or the hook.
 func (n *Node) drive(ctx context.Context, a Action, with means) error {
 	e := with.hands
 	if e == nil {
@@ -133,7 +132,7 @@ func (n *Node) drive(ctx context.Context, a Action, with means) error {
 	return errNoAbility
 }
 
-// askPrimary asks the primary's server.
+// askPrimary checks whether the primary's server is alive.
 func (n *Node) askPrimary(ctx context.Context, a Action, o *Outcome) (err error) {
 	if r, ok := n.cfg.Engine.(RefusalAsker); ok && a.Refusal {
 		if o.Shared, err = r.AskRefusal(ctx, a.Upstream); errors.Is(err, ErrAdmitted) {
@@ -148,7 +147,7 @@ func (n *Node) askPrimary(ctx context.Context, a Action, o *Outcome) (err error)
 	return errNoAbility
 }
 
-// seek looks at the servers of the cluster that this one follows.
+// seek queries the servers of the source cluster.
 func (n *Node) seek(ctx context.Context, a Action, o *Outcome) (err error) {
 	f, ok := n.cfg.Engine.(SourceFinder)
 	if !ok {
@@ -161,8 +160,8 @@ func (n *Node) seek(ctx context.Context, a Action, o *Outcome) (err error) {
 // errVeto marks the error of a hook.
 var errVeto = errors.New("ha: vetoed by the hook")
 
-// askHook asks the user's hook and turns a panic in it into a veto: a program's
-// mistake must not end the node that keeps its database safe.
+// askHook calls the user's hook. A panic becomes a veto, because a bug in the hook must not crash
+// the manager that protects the database.
 func (n *Node) askHook(ctx context.Context, a Action) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -176,7 +175,7 @@ func (n *Node) askHook(ctx context.Context, a Action) (err error) {
 	return nil
 }
 
-// judge turns an error into the words that decisions understand.
+// judge classifies an error as the Result and Fault that decisions use.
 func judge(o *Outcome, err error) {
 	if err == nil {
 		o.Result = ResultDone
@@ -188,7 +187,7 @@ func judge(o *Outcome, err error) {
 		o.Result, o.Fault = ResultRefused, FaultVeto
 	case errors.Is(err, errNote):
 		o.Fault = FaultNote
-		return // nothing was sent, whatever has become of the note
+		return // the transaction was not sent, even if the note was written
 	case errors.Is(err, ErrShortPromotion):
 		o.Result, o.Fault = ResultRefused, FaultShortPromotion
 	case errors.Is(err, ErrDataAtRisk):
@@ -211,9 +210,8 @@ func judge(o *Outcome, err error) {
 	}
 }
 
-// emergencyStop makes sure that nothing can be written after the loop was
-// ended by force. It has its own time limits, because the caller's has passed,
-// and one for each try: a stop that hangs must leave time for the kill.
+// emergencyStop stops the server after a forced shutdown of the loop. The caller's deadline has
+// passed, so it uses its own timeouts, one per attempt: a hung stop must leave time for the kill.
 func (n *Node) emergencyStop() error {
 	var err error
 	for _, how := range [...]StopMode{StopImmediate, StopKill} {

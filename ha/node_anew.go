@@ -12,13 +12,12 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-// A store that was restored from a backup knows nothing of what came after it: who is
-// primary, in which term, and which leases there are. All that a node remembers of revisions
-// is about another store then. So it does what a restart of its program would do, and leaves
-// its server as it is: it begins as a new run that knows only what it reads and sees. That is
-// safe at any time, because managers may be killed at any time.
+// A store restored from a backup has lost all later changes: the primary, the term and the leases.
+// The revisions that a node remembers are then meaningless. The node therefore behaves as if its
+// process had restarted: it leaves the server running and starts a new run with no memory. That is
+// always safe, because a manager may be killed at any time.
 
-// oneRun is the life of one machine.
+// oneRun runs one Machine from its initial state until the loop exits.
 func (n *Node) oneRun(ctx context.Context, poke <-chan struct{}) loopEnd {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -31,14 +30,14 @@ func (n *Node) oneRun(ctx context.Context, poke <-chan struct{}) loopEnd {
 	return how
 }
 
-// mayBeginAnew reports whether nothing is under way on the server that would have to be done
-// again. A primary does not wait for that: another member may find itself on record as one.
+// mayBeginAnew reports whether a new run can start without interrupting an operation on the server.
+// A primary does not wait, because the restored records may name another member as primary.
 func (n *Node) mayBeginAnew() bool {
 	m := &n.decision.Machine
 	return !n.view.Closing && n.leaver == nil && (m.State == StatePrimary || m.Flights[LaneEngine].ID == 0 && m.Flights[LaneStop].ID == 0)
 }
 
-// beginAnew forgets all that was known, when nothing runs any more that could tell of it.
+// beginAnew resets the node's memory. All workers must have exited.
 func (n *Node) beginAnew() {
 	n.log.Warn("the store was emptied, restored or refilled; reading it again as after a restart of the manager", zap.String("problem", n.view.StoreProblem))
 	for len(n.inbox) > 0 {

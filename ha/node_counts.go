@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// storeBounds sort requests to the store: from one to the next room to one that its limit
-// ends.
+// storeBounds are the histogram buckets for store latency, from a nearby store to a timeout.
 //
 // read-only
 var storeBounds = [...]time.Duration{
@@ -17,32 +16,32 @@ var storeBounds = [...]time.Duration{
 	100 * time.Millisecond, 200 * time.Millisecond, 500 * time.Millisecond, time.Second, 2 * time.Second, 5 * time.Second,
 }
 
-// Counts is what a node has done since it was started. Numbers only grow.
+// Counts holds a node's counters since its start. They never decrease.
 type Counts struct {
 	Decisions uint64                     `json:"decisions"`
-	States    map[State]uint64           `json:"states"`  // how often it came into each
-	Actions   map[ActionKind]ActionCount `json:"actions"` // that have ended
-	// Store is how long requests to the store took, those without an answer included,
-	// and StoreTime all of them together.
+	States    map[State]uint64           `json:"states"`  // transitions into each state
+	Actions   map[ActionKind]ActionCount `json:"actions"` // finished actions
+	// Store is the latency histogram of store requests, including unanswered ones. StoreTime is
+	// their total duration.
 	Store     []Latency     `json:"store"`
 	StoreTime time.Duration `json:"storeTime"`
 }
 
-// Latency is how many requests took at most UpTo, and longer than the UpTo of the entry
-// before. The last entry, with 0, is for those that took longer than all.
+// Latency is a histogram bucket: N requests took at most UpTo, and longer than the previous
+// bucket's UpTo. The last bucket has UpTo 0 and no upper bound.
 type Latency struct {
 	UpTo time.Duration `json:"upTo,omitempty"`
 	N    uint64        `json:"n"`
 }
 
-// ActionCount is how often actions of one kind ended, and how long they took together.
+// ActionCount is the number and total duration of the finished actions of one kind.
 type ActionCount struct {
 	Done   uint64        `json:"done"`
-	Failed uint64        `json:"failed"` // or got no answer
+	Failed uint64        `json:"failed"` // including those without a response
 	Took   time.Duration `json:"took"`
 }
 
-// counter is written by the loop, and read by whoever asks.
+// counter is written by the loop and read by Counts.
 type counter struct {
 	sync.Mutex
 	decisions uint64
@@ -52,7 +51,7 @@ type counter struct {
 	storeTime time.Duration
 }
 
-// ended counts actions.
+// ended counts finished actions.
 func (c *counter) ended(outcomes []Outcome) {
 	if len(outcomes) == 0 {
 		return
@@ -82,7 +81,7 @@ func (c *counter) ended(outcomes []Outcome) {
 	}
 }
 
-// decided counts a decision, and the state that it has brought.
+// decided counts a decision and its state change.
 func (c *counter) decided(d *Decision) {
 	c.Lock()
 	defer c.Unlock()
@@ -91,7 +90,7 @@ func (c *counter) decided(d *Decision) {
 	}
 }
 
-// Counts returns what the node has done since it was started.
+// Counts returns the node's counters since its start.
 func (n *Node) Counts() Counts {
 	c := &n.counter
 	c.Lock()
@@ -117,9 +116,9 @@ func (n *Node) Counts() Counts {
 	return out
 }
 
-// Cluster is the cluster as the node knows it, as [Admin.Status] gives it, and false
-// while the node has not read the records. It is worked out from memory and waits for
-// nobody, so it is as old as the store's last word; see LocalStatus.StoreProblem.
+// Cluster returns the node's view of the cluster, in the form of [Admin.Status]. It returns false
+// until the node has read the records. It works from memory and does not block, so the result is
+// only as recent as the last update from the store; see LocalStatus.StoreProblem.
 func (n *Node) Cluster() (ClusterStatus, bool) {
 	n.mu.Lock()
 	c, by, ofStore := n.mu.cluster, n.mu.status, n.mu.ofStore

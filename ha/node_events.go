@@ -134,7 +134,7 @@ func (q *eventQueue) decided(in *Input, d *Decision) {
 	if q.to.Decided != nil {
 		record := new(Record) // never on the loop's stack
 		record.Input, record.Decision = *in, *d
-		record.Input.Outcomes = slices.Clone(in.Outcomes) // the loop uses the slice again
+		record.Input.Outcomes = slices.Clone(in.Outcomes) // the loop reuses the slice
 		q.push(func() { q.to.Decided(*record) })
 	}
 }

@@ -10,24 +10,24 @@ import (
 	"strings"
 )
 
-// PledgeAsker asks the managers of other members for pledges, without the store: package
-// ha/httpapi has one. All members need one for Settings.FailSafe.
+// PledgeAsker requests pledges directly from the other members' managers, without the store.
+// Package ha/httpapi implements it. Settings.FailSafe requires one on every member.
 type PledgeAsker interface {
-	// AskPledge asks the manager at q.Address, and returns what its [Node.Pledge] answers.
-	// An error is no pledge. It returns soon after ctx ends, and may be called several
-	// times at once. Whoever answers must be known to be a manager of the cluster.
+	// AskPledge calls [Node.Pledge] on the manager at q.Address and returns its answer. An error
+	// counts as no pledge. It must return soon after ctx is done, be safe for concurrent use, and
+	// verify that the responder is a manager of the cluster.
 	AskPledge(ctx context.Context, q PledgeRequest) (PledgeAnswer, error)
 }
 
 // pledgeCall is a call of Pledge.
 type pledgeCall struct {
 	ask    PledgeRequest
-	answer chan PledgeAnswer // has room for it
+	answer chan PledgeAnswer // buffered
 }
 
-// Pledge answers another member's manager that asks for a pledge, see [PledgeAsker]. Call it
-// only for one that is known to be a manager of this cluster: who may ask can keep this
-// member from becoming primary.
+// Pledge answers a pledge request from another member's manager; see [PledgeAsker]. Call it only
+// for authenticated managers of this cluster, because any requester can keep this member from
+// becoming primary.
 func (n *Node) Pledge(ctx context.Context, q PledgeRequest) (PledgeAnswer, error) {
 	failed := func(err error) (PledgeAnswer, error) {
 		return PledgeAnswer{}, fmt.Errorf("ha: ask %s for a pledge: %w", n.cfg.Name, err)
@@ -48,11 +48,11 @@ func (n *Node) Pledge(ctx context.Context, q PledgeRequest) (PledgeAnswer, error
 	}
 }
 
-// askPledges asks all members at once, and waits for all, or until ctx ends.
+// askPledges asks all members concurrently, and waits until all have answered or ctx is done.
 func (n *Node) askPledges(ctx context.Context, a Action, o *Outcome) error {
 	type said struct {
 		by  Successor
-		why string // not
+		why string // why it did not pledge
 	}
 	answers := make(chan said, len(a.Ask))
 	for _, q := range a.Ask {
@@ -86,10 +86,10 @@ func (n *Node) askPledges(ctx context.Context, a Action, o *Outcome) error {
 	return errors.New(strings.Join(all, "; "))
 }
 
-// askPledge returns why a member has not pledged; "" when it has.
+// askPledge returns why a member did not pledge, or "" if it did.
 func (n *Node) askPledge(ctx context.Context, q PledgeRequest) (why string) {
 	defer func() {
-		if r := recover(); r != nil { // a program's mistake must not end the node
+		if r := recover(); r != nil { // a bug in the caller's code must not crash the node
 			why = fmt.Sprintf("it panicked: %v", r)
 		}
 	}()

@@ -15,92 +15,90 @@ import (
 // ProbeVerdict is the result of a probe.
 type ProbeVerdict uint8
 
-// The verdicts, from no news to the worst.
+// The verdicts, from unknown to worst.
 const (
-	ProbeUnknown ProbeVerdict = iota // not looked yet, or could not be learned
+	ProbeUnknown ProbeVerdict = iota // not checked yet, or inconclusive
 	ProbeHealthy
-	ProbeSuspect // works, worse than it should: others go first in an election
+	ProbeSuspect // degraded: other members are preferred in an election
 	ProbeDead    // does not work
 )
 
 var probeNames = [...]string{"unknown", "healthy", "suspect", "dead"} // read-only
 
-// String gives the verdict in lower case.
+// String returns the verdict in lower case.
 func (v ProbeVerdict) String() string { return nameOf(v, probeNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (v ProbeVerdict) MarshalText() ([]byte, error) { return marshalName(v, probeNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (v *ProbeVerdict) UnmarshalText(text []byte) error { return unmarshalName(v, probeNames[:], text) }
 
-// ProbeUse says what happens when a probe finds something dead; uses can be combined. A
-// probe without any is shown in the status, and puts its member behind others in an
-// election.
+// ProbeUse is a set of flags that select the effects of a dead verdict. Without any, the verdict is
+// only shown in the status and ranks the member behind others in an election.
 type ProbeUse uint8
 
 // The uses.
 const (
-	// ProbeVetoes: this member is not promoted, unless by a forced failover.
+	// ProbeVetoes prevents this member's promotion, except by a forced failover.
 	ProbeVetoes ProbeUse = 1 << iota
-	// ProbeTriggers: a primary that is dead for Patience gives the grant to
-	// another member, if one that could take it lives; and it vetoes, so that
-	// the grant does not come back.
+	// ProbeTriggers makes a primary release the grant once the probe has been dead for Patience, if
+	// an eligible member is running. It implies ProbeVetoes, so that the grant does not return.
 	ProbeTriggers
-	// ProbeObjects: no other member is promoted, unless by a forced failover.
+	// ProbeObjects prevents the promotion of any other member, except by a forced failover.
 	ProbeObjects
 )
 
-// Probe is a check of the user's own that a node repeats: of a disk (see
-// package ha/probe), of a network, of an application.
+// Probe is a custom health check that a node runs periodically, for example of a disk (see package
+// ha/probe), a network or an application.
 type Probe struct {
-	// Name is unlike those of the member's other probes: 1 to 16 of a-z, 0-9
-	// and "-".
+	// Name must be unique among the member's probes, and consist of 1 to 16 of the characters a-z,
+	// 0-9 and "-".
 	Name string
-	// Every is the pause between two checks. Default 5 s, at least 10 ms.
+	// Every is the interval between two checks. Default 5 s, at least 10 ms.
 	Every time.Duration
-	// Limit is how long a check may take: one that has not returned is dead,
-	// whatever hangs it. Default 10 s.
+	// Limit is the timeout for one check. A check that exceeds it counts as dead, whatever the
+	// cause. Default 10 s.
 	Limit time.Duration
-	// Patience is how long the verdict must have been dead before it triggers.
-	// Default 10 s, negative for none.
+	// Patience is how long the verdict must stay dead before it triggers a failover. Default 10 s,
+	// negative for none.
 	Patience time.Duration
-	// Uses says what a dead verdict does.
+	// Uses selects the effects of a dead verdict.
 	Uses ProbeUse
-	// Check looks once. It is never called again before it has returned. It
-	// should return soon after ctx ends; one that cannot, because the system
-	// hangs, is left behind when the node is closed.
+	// Check runs the check once. It is never called again before it has returned. It should return
+	// soon after ctx is done; a call that hangs in the operating system is abandoned when the node
+	// is closed.
 	Check func(ctx context.Context) (ProbeVerdict, string)
 	// Writes marks a probe that writes as a client does. While it is dead on the primary,
 	// the cluster reports that writes are blocked.
 	Writes bool
 }
 
-// MaxProbes is how many probes a member may have.
+// MaxProbes is the maximum number of probes per member.
 const MaxProbes = 8
 
-// ProbeStatus is the newest verdict of a probe.
+// ProbeStatus is the latest verdict of a probe.
 type ProbeStatus struct {
 	Name    string        `json:"name"`
 	Verdict ProbeVerdict  `json:"verdict"`
 	Detail  string        `json:"detail,omitempty"`
-	Age     time.Duration `json:"age"` // since the check ended, or was given up
+	Age     time.Duration `json:"age"` // since the check finished or timed out
 }
 
 // Health is the combined result of a member's probes. It is part of what a
 // decision sees, and of the member's status.
 type Health struct {
-	// Lost: a triggering probe has been dead for its patience, and why.
+	// Lost is set, with the reason, once a triggering probe has been dead for its Patience.
 	Lost string `json:"lost,omitempty"`
-	// Unfit: the member may not be promoted, and why.
+	// Unfit is set, with the reason, if the member must not be promoted.
 	Unfit string `json:"unfit,omitempty"`
-	// Objects: no other member may be promoted, and why.
+	// Objects is set, with the reason, if no other member may be promoted.
 	Objects string `json:"objects,omitempty"`
-	// Unwritable: a probe that writes is dead, and why.
+	// Unwritable is set, with the reason, if a write probe is dead.
 	Unwritable string `json:"unwritable,omitempty"`
-	// Weak: a probe is suspect or dead.
+	// Weak is true if any probe is suspect or dead.
 	Weak bool `json:"weak,omitempty"`
-	// Probes are all verdicts in one line: "data=healthy wal=dead".
+	// Probes lists all verdicts on one line: "data=healthy wal=dead".
 	Probes string `json:"probes,omitempty"`
 }
 
@@ -136,16 +134,16 @@ func validateProbes(probes []Probe) []error {
 	return errs
 }
 
-// probed is what is known of one probe.
+// probed is the state of one probe.
 type probed struct {
 	verdict ProbeVerdict
 	detail  string
 	at      time.Time // when the check ended
-	since   time.Time // when the verdict became what it is
-	why     string    // detail of then
+	since   time.Time // when the verdict last changed
+	why     string    // the detail at that time
 }
 
-// judgeProbes adds up.
+// judgeProbes combines the verdicts of all probes.
 func judgeProbes(probes []Probe, known []probed, now time.Time) Health {
 	var h Health
 	words := make([]string, len(probes))
@@ -174,7 +172,7 @@ func judgeProbes(probes []Probe, known []probed, now time.Time) Health {
 	return h
 }
 
-// maxProbeDetail bounds what a probe may say in the cluster's records, in bytes.
+// maxProbeDetail limits the length of a probe's detail in the cluster's records, in bytes.
 const maxProbeDetail = 120
 
 // prober runs a node's probes, one goroutine for each.
@@ -200,7 +198,7 @@ func newProber(probes []Probe) *prober {
 	return b
 }
 
-// start runs the probes until ctx ends; then wait returns, whatever hangs.
+// start runs the probes until ctx is done. After that, wait returns even if a check hangs.
 func (b *prober) start(ctx context.Context) {
 	for i := range b.probes {
 		b.group.Go(func() { b.repeat(ctx, i) })
@@ -223,8 +221,8 @@ func (b *prober) repeat(ctx context.Context, i int) {
 	}
 }
 
-// once runs one check. One that hangs is dead before it returns, and is waited
-// for before the next.
+// once runs one check. A hung check is reported as dead, and the next one does not start until it
+// returns.
 func (b *prober) once(ctx context.Context, i int) {
 	p := &b.probes[i]
 	limited, cancel := context.WithTimeout(ctx, p.Limit)
@@ -238,7 +236,7 @@ func (b *prober) once(ctx context.Context, i int) {
 		v, detail := check(limited, p)
 		done <- answer{v, detail}
 	}()
-	// A check that honours its context gets a moment to say what it saw.
+	// Give a check that honours its context a moment to return its own result.
 	late := time.NewTimer(p.Limit + p.Limit/10)
 	defer late.Stop()
 	for {
@@ -250,15 +248,14 @@ func (b *prober) once(ctx context.Context, i int) {
 			return
 		case <-late.C:
 			b.set(i, ProbeDead, "no answer within "+p.Limit.String())
-			late.Reset(p.Every) // for its patience
+			late.Reset(p.Every) // evaluate again, so that Patience can expire
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// check turns a panic into an unknown verdict: a program's mistake must not
-// move a primary.
+// check turns a panic into an unknown verdict, because a bug in a probe must not cause a failover.
 func check(ctx context.Context, p *Probe) (v ProbeVerdict, detail string) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -299,8 +296,7 @@ func (b *prober) health() Health {
 	return b.mu.health
 }
 
-// Probes returns the newest verdict of each of the node's probes, in the order
-// of Config.Probes.
+// Probes returns the latest verdict of each probe, in the order of Config.Probes.
 func (n *Node) Probes() []ProbeStatus {
 	b := n.probes
 	b.mu.Lock()

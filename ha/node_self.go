@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-// selfOf tells decisions what a configuration and its engine can do.
+// selfOf describes a configuration and its engine's capabilities for decisions.
 func selfOf(cfg *Config) Self {
 	s := Self{
 		Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Instance: rand.Text(), Tags: cfg.Tags,
@@ -47,14 +47,14 @@ func selfOf(cfg *Config) Self {
 	return s
 }
 
-// takeData makes the data directory this run's, and reads what the run before has left there.
+// takeData claims the data directory and reads the state that the previous run saved there.
 func (n *Node) takeData(ctx context.Context) (err error) {
 	c, claims := n.cfg.Engine.(Claimer)
 	if claims {
 		if n.self.Claim, err = c.Claim(ctx); err != nil {
 			return err
 		}
-		n.clock = monotime.Start() // E2: what an earlier run has pledged it had pledged by now
+		n.clock = monotime.Start() // E2: any pledge of an earlier run was given before this moment
 	}
 	if err = n.notes.open(ctx, n.cfg.Engine, n.cfg.Cluster); err != nil && claims {
 		err = errors.Join(err, c.Release())

@@ -9,62 +9,58 @@ import (
 	"time"
 )
 
-// Watchdog is a device that resets the machine unless it is fed in time. It
-// closes the gap that a node alone cannot close: one that is killed or frozen
-// while its server lives on does not stop that server when the lease ends.
-// Package ha/watchdog has the device of Linux.
+// Watchdog is a device that resets the machine unless it is fed in time. It covers the case that a
+// manager cannot: a killed or frozen manager does not stop its server when the lease expires.
+// Package ha/watchdog implements it for the Linux device.
 //
-// A node arms it before its server may become writable, and feeds it only as
-// long as that lets it fire before the lease can end. It calls one method at a
-// time, and none after Disarm has returned nil at the node's end.
+// A node arms the watchdog before its server can become writable, and feeds it only while it would
+// still fire before the lease can expire. The node calls one method at a time, and none after the
+// final Disarm has returned nil.
 type Watchdog interface {
-	// Arm starts the device and returns how long after its last feeding it
-	// fires at the latest: at most within, as near to it as the device can. It
-	// counts as fed by this call. Arming an armed device sets it anew. When
-	// Arm fails the device must not fire for want of Feed.
+	// Arm starts the device and returns its timeout: the longest time from a feed until it fires.
+	// The timeout must be at most within, and as close to it as the device allows. Arm counts as a
+	// feed, and reconfigures a device that is already armed. If Arm fails, the device must not fire
+	// for lack of Feed.
 	Arm(ctx context.Context, within time.Duration) (time.Duration, error)
-	// Feed lets an armed device wait for its time once more. It must not feed
-	// after ctx's deadline: by the clock, looked at right before the feeding,
-	// not by a timer that a frozen process has missed.
+	// Feed restarts the timeout of an armed device. It must not feed after ctx's deadline. Check
+	// the clock immediately before feeding, because a frozen process can miss a timer.
 	Feed(ctx context.Context) error
-	// Disarm makes the device fire no more for want of Feed. It is called
-	// when the server is stopped or a standby, also to end what an earlier run
-	// of the program has left armed; a device that is not armed is no error.
+	// Disarm stops the device from firing. It is called when the server is stopped or is a standby,
+	// including to disarm a device that an earlier run left armed. Disarming a device that is not
+	// armed is not an error.
 	Disarm(ctx context.Context) error
 }
 
-// WatchdogMode says how a node uses the device in [Config].Watchdog.
+// WatchdogMode selects how a node uses the device in [Config].Watchdog.
 type WatchdogMode uint8
 
-// The modes of using a watchdog.
+// The watchdog modes.
 const (
-	// WatchdogAutomatic: use the device if there is one; when it cannot be
-	// armed the node goes on without, and its status says so. A primary that
-	// relies on its standbys (quorum mode) does without: its lease ends
-	// nothing, and a frozen manager need not stop the writes.
+	// WatchdogAutomatic uses the device if there is one. If it cannot be armed, the node continues
+	// without it and reports that in its status. A primary in quorum mode does not use it: its
+	// lease does not limit its writes, so a frozen manager need not stop them.
 	WatchdogAutomatic WatchdogMode = iota
-	// WatchdogRequired: no server of this node is made writable, or left so,
-	// while the device is not armed, in quorum mode as well. There the device
-	// is fed as long as the node runs.
+	// WatchdogRequired lets the server be writable only while the device is armed. This also
+	// applies in quorum mode, where the device is fed as long as the node runs.
 	WatchdogRequired
-	// WatchdogOff: leave the device alone.
+	// WatchdogOff never uses the device.
 	WatchdogOff
 )
 
 var watchdogNames = [...]string{"automatic", "required", "off"} // read-only
 
-// String gives the mode in lower case.
+// String returns the mode in lower case.
 func (w WatchdogMode) String() string { return nameOf(w, watchdogNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (w WatchdogMode) MarshalText() ([]byte, error) { return marshalName(w, watchdogNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (w *WatchdogMode) UnmarshalText(text []byte) error {
 	return unmarshalName(w, watchdogNames[:], text)
 }
 
-// GuardState is what a node knows of its watchdog.
+// GuardState is the state of a node's watchdog, as far as the node knows.
 type GuardState uint8
 
 // The states of a watchdog.
@@ -76,21 +72,21 @@ const (
 
 var guardNames = [...]string{"unknown", "off", "armed"} // read-only
 
-// String gives the state in lower case.
+// String returns the state in lower case.
 func (g GuardState) String() string { return nameOf(g, guardNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (g GuardState) MarshalText() ([]byte, error) { return marshalName(g, guardNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (g *GuardState) UnmarshalText(text []byte) error { return unmarshalName(g, guardNames[:], text) }
 
-// errFeedLate: the time of an arming or a feeding was over before it could be done.
-// To do it now could let the device fire after the lease.
+// errFeedLate means that the deadline for arming or feeding has passed. Doing it now could let the
+// device fire after the lease has expired.
 var errFeedLate = errors.New("ha: watchdog: too late to arm or feed")
 
-// askWatchdog arms, feeds or disarms. The node's clock counts sleep, a
-// context's does not, so both are looked at.
+// askWatchdog arms, feeds or disarms the device. It checks both the context and the node's clock,
+// because only the latter counts time spent suspended.
 func (n *Node) askWatchdog(ctx context.Context, a Action, began Instant, out *Outcome) (err error) {
 	late := func() bool { return ctx.Err() != nil || Instant(n.clock.Since()).Sub(began) >= a.Limit }
 	switch a.Kind {
@@ -101,7 +97,7 @@ func (n *Node) askWatchdog(ctx context.Context, a Action, began Instant, out *Ou
 		if out.Span, err = n.cfg.Watchdog.Arm(ctx, a.TTL); err != nil {
 			return err
 		}
-		if late() { // armed too late it fires too late
+		if late() { // a device that is armed late also fires late
 			return errors.Join(errFeedLate, n.disarm(ctx))
 		}
 		if out.Span <= 0 || out.Span > a.TTL {
@@ -118,8 +114,8 @@ func (n *Node) askWatchdog(ctx context.Context, a Action, began Instant, out *Ou
 	return n.cfg.Watchdog.Disarm(ctx)
 }
 
-// leaveWatchdog is called when the node has ended, and leaves no primary: a device that
-// stays armed would reset a healthy machine.
+// leaveWatchdog disarms the device when the node exits without leaving a primary running. An armed
+// device would reset a healthy machine.
 func (n *Node) leaveWatchdog() error {
 	if !n.self.HasWatchdog || !n.decision.Machine.MayDisarm() {
 		return nil
@@ -127,7 +123,7 @@ func (n *Node) leaveWatchdog() error {
 	return n.disarm(context.Background())
 }
 
-// disarm disarms the device, also when the time of what was ordered is over.
+// disarm disarms the device, even if the action's deadline has passed.
 func (n *Node) disarm(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()

@@ -11,42 +11,42 @@ import (
 	"sync"
 )
 
-// A node that starts while the store is away judges the server that it finds by its
-// configuration. Where the cluster has left that behind, an earlier run has said so beside the
-// data, before the records could come to depend on it (R1).
+// A node that starts while the store is unreachable assesses its server by its configuration. If
+// the cluster no longer matches that configuration, an earlier run has recorded this in a note next
+// to the data, before the records could depend on it (R1).
 
-// Note is what a node leaves for its next run. It is zero as long as the configuration tells the
-// truth.
+// Note is a marker that a node leaves for its next run. It is zero while the configuration matches
+// the cluster.
 type Note struct {
-	TakenOver bool `json:"takenOver,omitempty"` // it is configured to look only, and is in charge
-	ByLease   bool `json:"byLease,omitempty"`   // it is configured for quorum mode, and a lease decides
-	// Asked stands in the place of TakenOver while a node asks for the first term. The next run does
-	// not act on it: it is written so that a take-over is refused when no note can be kept.
+	TakenOver bool `json:"takenOver,omitempty"` // configured for shadow mode, but in charge
+	ByLease   bool `json:"byLease,omitempty"`   // configured for quorum mode, but in lease mode
+	// Asked replaces TakenOver while a node requests the first term. The next run ignores it. It is
+	// written so that a take-over is rejected if no note can be saved.
 	Asked bool `json:"asked,omitempty"`
 }
 
-// NoteKeeper is the ability of an engine to keep a short text for the next manager of its data
-// directory, where a copy of the data does not carry it away. KeepNote replaces the text durably;
-// an empty one removes it. KeptNote is empty when there is none. Both may be called while any
-// other method runs.
+// NoteKeeper is an engine that can save a short text for the next manager of its data directory, in
+// a place that copies of the data do not include. KeepNote replaces the text durably, and an empty
+// text removes it. KeptNote returns "" if there is none. Both may be called concurrently with any
+// other method.
 //
-// Without it a node that starts while the store is away goes by its configuration alone: with
-// Config.Shadow it stops no server although the cluster was taken over, and with settings for
-// quorum mode none whose commits wait for standbys although the cluster is in lease mode.
+// Without it, a node that starts while the store is unreachable relies on its configuration alone.
+// With Config.Shadow it stops no server, even if the cluster was taken over. With quorum settings
+// it does not stop a server whose commits wait for standbys, even if the cluster is in lease mode.
 type NoteKeeper interface {
 	KeepNote(ctx context.Context, text string) error
 	KeptNote(ctx context.Context) (string, error)
 }
 
-// noteBefore is what a new run has to know once a transaction of this kind may have been
-// committed; nil when that changes nothing.
+// noteBefore returns the note that a new run needs once a transaction of this kind may have been
+// committed, or nil if no change is needed.
 func (d *decider) noteBefore(k ActionKind) *Note {
 	switch s := d.in.Self; {
 	case !s.Shadow && !s.Defaults.Durability.Quorum && s.Note == (Note{}):
 	case k == ActAcquire && d.adopting() && (s.Shadow || d.m.armed()):
-		// The order may be withdrawn instead, and a server that the next run finds is the
-		// other manager's again (S1). Until the reign is put on record the watchdog keeps R1,
-		// or the reign names no other successor.
+		// The request may be withdrawn instead, and the server then belongs to the other HA tool
+		// again (S1). Until the reign is recorded, either the watchdog ensures R1 or the reign
+		// names no other successor.
 		return &Note{Asked: true}
 	case k == ActAcquire, k == ActReign:
 		return &Note{TakenOver: s.Shadow, ByLease: s.Defaults.Durability.Quorum && !d.nextSettings().Durability.Quorum}
@@ -56,7 +56,7 @@ func (d *decider) noteBefore(k ActionKind) *Note {
 	return nil
 }
 
-// nextSettings are those under which this node would lead.
+// nextSettings returns the settings under which this node would lead.
 func (d *decider) nextSettings() Settings {
 	if t := d.c.TakeOver.Settings; t != nil && d.adopting() {
 		return *t
@@ -64,8 +64,8 @@ func (d *decider) nextSettings() Settings {
 	return d.set
 }
 
-// expectsQuorum reports whether a new run, which has not read the records under its own session
-// yet, may take it that standbys decide who is primary. c is nil when it has seen none at all.
+// expectsQuorum reports whether a new run that has not yet read the records under its own session
+// may assume quorum mode. c is nil if it has read no records at all.
 func (s *Self) expectsQuorum(c *Cluster) bool {
 	if c != nil && c.Reign.Term != 0 {
 		return s.Defaults.Durability.Quorum && c.Reign.Quorum
@@ -73,25 +73,25 @@ func (s *Self) expectsQuorum(c *Cluster) bool {
 	return s.Defaults.Durability.Quorum && !s.Note.ByLease
 }
 
-// keptNote is a note as it is stored. One of another cluster says nothing.
+// keptNote is the stored form of a note. A note of another cluster is ignored.
 type keptNote struct {
 	Cluster string `json:"cluster"`
 	Note
 }
 
-// notebook is a node's way to its engine's note.
+// notebook caches the note that the engine stores.
 type notebook struct {
-	keeper  NoteKeeper // nil when the engine is none
+	keeper  NoteKeeper // nil if the engine is not a NoteKeeper
 	cluster string
 
 	mu struct {
 		sync.Mutex
 		note Note
-		sure bool // that is what the engine has
+		sure bool // note is known to match the stored one
 	}
 }
 
-// open reads what the run before has left.
+// open reads the note of the previous run.
 func (b *notebook) open(ctx context.Context, e Engine, cluster string) error {
 	b.cluster, b.mu.sure = cluster, true
 	if b.keeper, _ = e.(NoteKeeper); b.keeper == nil {
@@ -119,7 +119,7 @@ func (b *notebook) read() Note {
 
 var errNote = errors.New("no note can be left for the next manager")
 
-// keep asks the engine only when the note changes: most nodes never write one.
+// keep calls the engine only when the note changes, so most nodes never write one.
 func (b *notebook) keep(ctx context.Context, note Note) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

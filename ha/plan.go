@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// OrderKind is what an operator can order.
+// OrderKind is the kind of an operator request.
 type OrderKind uint8
 
 // The kinds of orders.
@@ -24,21 +24,21 @@ const (
 	OrderPause
 	OrderResume
 	OrderConfig
-	OrderReinit      // of one member: throw its data away and copy it anew
-	OrderRestart     // of one member's server
+	OrderReinit      // discard one member's data and copy it again
+	OrderRestart     // restart one member's server
 	OrderCancel      // cancel a scheduled switchover
-	OrderApprove     // approve the automatic failover that waits for it
-	OrderRemove      // forget a member that never returns
-	OrderDowntime    // somebody works on a member
-	OrderEndDowntime // the work is done
-	OrderTakeOver    // of a cluster in shadow mode
-	OrderRunMode     // of a group: minority or normal
-	OrderGroup       // a node of a group joins, leaves or gets another role
+	OrderApprove     // approve a pending automatic failover
+	OrderRemove      // remove a member that is permanently gone
+	OrderDowntime    // put a member into maintenance
+	OrderEndDowntime // return a member to service
+	OrderTakeOver    // take over a cluster in shadow mode
+	OrderRunMode     // switch a DCF group to minority or normal mode
+	OrderGroup       // add or remove a node of a DCF group, or change its role
 
 	OrderFollowCluster  // make this cluster the standby cluster of another
-	OrderPromoteCluster // make a standby cluster one of its own
-	OrderForget         // delete all that the store has of the cluster
-	OrderPartner        // put on record which cluster follows this one
+	OrderPromoteCluster // turn a standby cluster into an independent one
+	OrderForget         // delete all of the cluster's records
+	OrderPartner        // record which cluster follows this one
 )
 
 var orderNames = [...]string{ // read-only
@@ -46,86 +46,84 @@ var orderNames = [...]string{ // read-only
 	"follow cluster", "promote cluster", "forget", "set partner",
 }
 
-// String gives the kind in lower case.
+// String returns the kind in lower case.
 func (k OrderKind) String() string { return nameOf(k, orderNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k OrderKind) MarshalText() ([]byte, error) { return marshalName(k, orderNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *OrderKind) UnmarshalText(text []byte) error { return unmarshalName(k, orderNames[:], text) }
 
-// Order is an operator's order, for [Admin.Plan] and [MakePlan].
+// Order is an operator request, for [Admin.Plan] and [MakePlan].
 type Order struct {
 	Kind     OrderKind `json:"kind"`
 	To       MemberID  `json:"to,omitempty"`     // switchover, failover: the new primary; empty for the best
-	Reason   string    `json:"reason,omitempty"` // why; a pause and a downtime need one
+	Reason   string    `json:"reason,omitempty"` // required for a pause and a downtime
 	Settings *Settings `json:"settings,omitempty"`
 
-	// Force lets a failover ignore what [Request] says, a pause or a downtime
-	// replace the one there is, a downtime stop writes, and a removal take what
-	// may be needed. The plan names the risk.
+	// Force lets a failover skip the checks listed at [Request], a pause or downtime replace the
+	// current one, a downtime block writes, and a removal drop a member that may still be needed.
+	// The plan describes the risk.
 	Force bool `json:"force,omitempty"`
-	// At is when a switchover is carried out, not before; zero for at once. See
-	// also [ScheduleGrace].
+	// At is the earliest time for a switchover; zero means now. See also [ScheduleGrace].
 	At time.Time `json:"at,omitzero"`
-	// Until is when a pause or a downtime ends by itself; zero for never.
+	// Until is when a pause or a downtime expires; zero means never.
 	Until time.Time `json:"until,omitzero"`
-	// Member is whose downtime, removal, reinit or restart it is.
+	// Member is the target of a downtime, removal, reinit or restart.
 	Member  MemberID `json:"member,omitempty"`
-	Undo    int      `json:"undo,omitempty"`    // config without settings: put back what was before this change
-	Primary bool     `json:"primary,omitempty"` // restart: the primary's server, too
-	// Manager and Without belong to the order to take over, see [TakeOverSpec].
+	Undo    int      `json:"undo,omitempty"`    // config without Settings: restore the values from before this change
+	Primary bool     `json:"primary,omitempty"` // restart: allow restarting the primary's server
+	// Manager and Without apply to a take-over; see [TakeOverSpec].
 	Manager string        `json:"manager,omitempty"`
 	Without []MemberID    `json:"without,omitempty"`
-	Limit   time.Duration `json:"limit,omitempty"` // of an order to one member: how long it may take; 0 is the default
-	// Mode and Stopped belong to the order of a run mode, see [RunModeSpec].
+	Limit   time.Duration `json:"limit,omitempty"` // timeout of a reinit or restart; 0 selects the default
+	// Mode and Stopped apply to a change of run mode; see [RunModeSpec].
 	Mode    RunMode    `json:"mode,omitempty"`
 	Stopped []MemberID `json:"stopped,omitempty"`
-	// Change is what becomes of a node, see [Admin.ChangeGroup].
+	// Change is the membership change of a group; see [Admin.ChangeGroup].
 	Change *GroupChange `json:"change,omitempty"`
-	// Source belongs to the orders to follow another cluster and to have it as partner,
-	// SourceStopped and UpTo to the one that ends that this cluster follows; see
-	// [FollowSpec], [PartnerSpec] and [PromoteClusterSpec].
+	// Source applies to the requests to follow another cluster and to set a partner. SourceStopped
+	// and UpTo apply to the promotion of a standby cluster. See [FollowSpec], [PartnerSpec] and
+	// [PromoteClusterSpec].
 	Source        *Source `json:"source,omitempty"`
 	SourceStopped bool    `json:"sourceStopped,omitempty"`
 	UpTo          LSN     `json:"upTo,omitempty"`
-	Hold          bool    `json:"hold,omitempty"`    // follow: nobody for now, see [FollowSpec]
-	Replace       bool    `json:"replace,omitempty"` // follow: one with another database, see [FollowSpec]
-	// Confirm is the cluster's name once more, for the order to forget it.
+	Hold          bool    `json:"hold,omitempty"`    // follow: no source for now; see [FollowSpec]
+	Replace       bool    `json:"replace,omitempty"` // follow: accept a source with a different database; see [FollowSpec]
+	// Confirm must repeat the cluster's name in a request to forget it.
 	Confirm string `json:"confirm,omitempty"`
 }
 
-// Plan is what an order would do to the cluster as it is. It can be printed,
-// stored, and applied later, also by another process; applying it fails with
-// [ErrPlanStale] when the cluster has changed since.
+// Plan describes what a request would do to the cluster in its current state. It can be printed,
+// stored, and applied later, even by another process. Applying it fails with [ErrPlanStale] if the
+// cluster has changed in the meantime.
 type Plan struct {
 	Order    Order     `json:"order"`
 	Cluster  string    `json:"cluster"`
-	State    string    `json:"state"` // hash of what the plan stands on
+	State    string    `json:"state"` // hash of the state that the plan depends on
 	Term     Term      `json:"term"`
 	Primary  MemberID  `json:"primary,omitempty"`
 	Target   MemberID  `json:"target,omitempty"`
 	Verdicts []Verdict `json:"verdicts,omitempty"`
 	Steps    []string  `json:"steps,omitempty"`
-	// Refused says why the order cannot be carried out now; empty when it can.
+	// Refused explains why the request cannot be executed now. It is empty if it can.
 	Refused string `json:"refused,omitempty"`
-	// Obstacles are all that is in the way of a take-over, typed; Refused says
-	// the same in words.
+	// Obstacles lists everything that blocks a take-over, as typed values. Refused has the same
+	// information as text.
 	Obstacles []Obstacle `json:"obstacles,omitempty"`
-	// Risk says what carrying it out may cost; empty for nothing.
+	// Risk describes the possible cost of executing the plan, if any.
 	Risk string `json:"risk,omitempty"`
-	// Loss is, of an order to let one member decide alone or to promote a standby
-	// cluster, the verdict on what is missing.
+	// Loss is the assessment of data loss, for a request to run one member alone or to promote a
+	// standby cluster.
 	Loss Loss `json:"loss,omitzero"`
 }
 
-// ErrPlanStale: the cluster has changed since the plan was made.
+// ErrPlanStale means that the cluster has changed since the plan was created.
 var ErrPlanStale = errors.New("ha: the cluster has changed since the plan was made")
 
-// MakePlan works out what an order would do to a cluster. It is pure: the
-// managers' own judgement at the time of carrying it out is what counts, and
-// stands on fresher facts.
+// MakePlan determines what a request would do to a cluster. It is pure. The managers validate the
+// request again, on fresher data, when they execute it, and their result is the one that counts.
 func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	p := Plan{Order: o, Cluster: name, State: stateHash(c), Term: c.Reign.Term, Primary: c.Grant.Holder}
 	switch o.Kind {
@@ -215,7 +213,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 	case !p.Order.At.IsZero() && (reason.waits() || reason == ReasonDowntime):
 		p.Steps = []string{"not possible now, and checked again at that time: " + refusal(target, reason)}
 	case reason.waits() && reason != ReasonDead: // a dead target is refused at once
-		// A standby that is being filled or catches up: the primary waits for it.
+		// The primary waits for a standby that is being copied or is catching up.
 		p.Steps = []string{fmt.Sprintf("%s waits, for at most %v, until this has passed: %s",
 			c.Grant.Holder, c.Settings.WithDefaults().SwitchoverLimit, refusal(target, reason))}
 	default:
@@ -224,7 +222,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 	}
 	if !p.Order.At.IsZero() {
 		p.planSchedule(c)
-		p.Target, target = p.Order.To, p.Order.To // whoever is the best then
+		p.Target, target = p.Order.To, p.Order.To // without a named target, choose at the scheduled time
 	}
 	p.planLogicalSlots(c, target)
 	if target == "" {
@@ -314,7 +312,7 @@ func (p *Plan) planConfig(c *Cluster) {
 	}
 }
 
-// refusal says why a target, or nobody when it is empty, can take over.
+// refusal explains why target cannot take over or, if it is empty, why no member can.
 func refusal(target MemberID, r Reason) string {
 	switch {
 	case target != "" && r == ReasonDead:
@@ -350,8 +348,7 @@ func (p *Plan) choose(target MemberID) {
 	}
 }
 
-// observedByStatus stands in for the primary's own view: what the standbys
-// said of themselves.
+// observedByStatus approximates the primary's observation from the standbys' statuses.
 func observedByStatus(c *Cluster) Observation {
 	o := Observation{LSN: lastKnown(c)}
 	for i := range c.Members {
@@ -363,9 +360,8 @@ func observedByStatus(c *Cluster) Observation {
 	return o
 }
 
-// stateHash names what a plan stands on: who holds the grant, what was
-// decided about the cluster, and which members live in which state with
-// which tags. Positions are left out: they move all the time.
+// stateHash hashes the state that a plan depends on: the grant, the cluster-wide records, and each
+// member's session, state and tags. It leaves out WAL positions, which change constantly.
 func stateHash(c *Cluster) string {
 	h := sha256.New()
 	fmt.Fprintln(h, c.GrantRev, c.ReignRev, c.PauseRev, c.SettingsRev, c.RequestRev, c.RulesRev, c.IdentityRev, c.ScheduledRev, c.ApprovalRev)
@@ -397,16 +393,15 @@ func stateHash(c *Cluster) string {
 	return hex.EncodeToString(h.Sum(nil)[:12])
 }
 
-// Issue says who applies a plan, and when. Both go into the records.
+// Issue identifies the author and time of a request. Both are stored in the records.
 type Issue struct {
 	ID    string // of the request; unique among a cluster's requests
 	Actor string
 	Wall  int64 // Unix nanoseconds
 }
 
-// Txn is the transaction that carries a plan into the store. It changes
-// nothing unless the cluster is still at the revisions of c; the caller
-// checks that c still hashes to p.State.
+// Txn returns the transaction that submits a plan to the store. It changes nothing unless the
+// cluster is still at the revisions of c. The caller must check that c still hashes to p.State.
 func (p *Plan) Txn(k Keys, c *Cluster, by Issue) dcs.Txn {
 	guard := []dcs.Cond{
 		{Key: k.grant(), Modified: c.GrantRev}, {Key: k.reign(), Modified: c.ReignRev},

@@ -10,11 +10,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Orders to a cluster whose database elects.
+// Plans for clusters whose database elects its own leader.
 
 const noFailover = "the database elects its leader itself; if the majority is lost, use Admin.SetRunMode"
 
-// planLead shows what a switchover would do.
+// planLead plans a switchover.
 func (p *Plan) planLead(c *Cluster) {
 	if c.FollowingRev != 0 {
 		p.Refused = noMainSwitchover
@@ -54,7 +54,7 @@ func (p *Plan) planLead(c *Cluster) {
 		p.planSchedule(c)
 		p.Target, target = o.To, o.To
 	} else {
-		o.To = target // the nodes choose nobody themselves
+		o.To = target // the managers do not choose a target themselves
 	}
 	if target == "" {
 		target = "the best follower"
@@ -68,8 +68,7 @@ func (p *Plan) planLead(c *Cluster) {
 	p.step("%s records term %d; writes continue", target, c.Reign.Term+1)
 }
 
-// planRunMode shows how one survivor comes to decide alone, or when the
-// majority decides again.
+// planRunMode plans the switch to minority mode, or the return to normal mode.
 func (p *Plan) planRunMode(c *Cluster) {
 	r := &c.Minority
 	running := c.MinorityRev != 0 && r.Step != MinorityDone
@@ -94,8 +93,8 @@ func (p *Plan) planRunMode(c *Cluster) {
 	p.refuseObstacles()
 }
 
-// planReturn tells what the way back waits for. It needs no order: the
-// survivor's node goes it by itself.
+// planReturn lists what the return to normal mode is waiting for. It needs no request, because the
+// survivor's manager performs it automatically.
 func (p *Plan) planReturn(c *Cluster) {
 	r := &c.Minority
 	p.Target = r.Survivor
@@ -119,7 +118,7 @@ func (p *Plan) planReturn(c *Cluster) {
 	}
 }
 
-// planWord adds the operator's word on members to an order under way.
+// planWord adds members that the operator declares stopped to a request in progress.
 func (p *Plan) planWord(c *Cluster) {
 	r, o := &c.Minority, &p.Order
 	p.Target = r.Survivor
@@ -139,8 +138,7 @@ func (p *Plan) planWord(c *Cluster) {
 	p.Risk = wordRisk(added)
 }
 
-// addsWord reports whether the plan only adds the operator's word to an order
-// under way.
+// addsWord reports whether the plan only adds such declarations to a request in progress.
 func (p *Plan) addsWord(c *Cluster) bool {
 	return c.MinorityRev != 0 && c.Minority.Step != MinorityDone && p.Target == c.Minority.Survivor
 }
@@ -183,7 +181,7 @@ func (p *Plan) planMinority(c *Cluster, running bool) {
 	p.Risk = joinRisk(p.Risk, p.lossRisk(s))
 }
 
-// planReplace is for an order that takes the place of another one's survivor.
+// planReplace plans a request that replaces the survivor of an earlier one.
 func (p *Plan) planReplace(c *Cluster) {
 	o, r := &p.Order, &c.Minority
 	old := c.Member(r.Survivor)
@@ -200,8 +198,7 @@ func (p *Plan) planReplace(c *Cluster) {
 	}
 }
 
-// survivor chooses who is to decide alone: the one with the most WAL of those
-// that can.
+// survivor chooses the member that will run alone: the eligible one with the most WAL.
 func (p *Plan) survivor(c *Cluster) *Member {
 	var best *Member
 	for i := range c.Members {
@@ -228,7 +225,7 @@ func (p *Plan) survivor(c *Cluster) *Member {
 	switch {
 	case p.Order.To == "":
 		i := slices.IndexFunc(p.Verdicts, func(v Verdict) bool { return v.Reason == ReasonNotRunning })
-		if i >= 0 { // a leader's ends when it learns of the loss, and is started again
+		if i >= 0 { // a leader's server exits when it loses the majority, and is restarted
 			p.block(ObstacleRole, p.Verdicts[i].Member, "the server of %s is not running now; order it again when it is", p.Verdicts[i].Member)
 			return nil
 		}
@@ -252,7 +249,7 @@ func furtherStatus(a, b *MemberStatus) bool {
 	return a.Group.Index > b.Group.Index
 }
 
-// planProofs shows of each other member how it is known to be stopped.
+// planProofs shows how each other member is known to be stopped.
 func (p *Plan) planProofs(c *Cluster, s *Member) {
 	o := &p.Order
 	rec := Minority{Survivor: s.Name, Stopped: o.Stopped}
@@ -282,8 +279,8 @@ func (p *Plan) planProofs(c *Cluster, s *Member) {
 	}
 }
 
-// survivorLoss is the verdict as the records have it: who is stopped by then
-// may say more.
+// survivorLoss assesses the data loss from the current records. Members may report more once they
+// have stopped.
 func (p *Plan) survivorLoss(c *Cluster, s *Member) Loss {
 	g, before := Group{Node: s.Status.Group.Node}, (*Minority)(nil)
 	if c.MinorityRev != 0 && c.Minority.alone() {
@@ -306,8 +303,7 @@ func (p *Plan) lossRisk(s *Member) string {
 	return fmt.Sprintf("acknowledged writes that %s does not have are lost: %s, because members that may have them cannot be asked", s.Name, p.Loss)
 }
 
-// runModeTxn carries the order into the store: the record that names one
-// survivor, or its end.
+// runModeTxn returns the transaction that records the survivor, or cancels that record.
 func (p *Plan) runModeTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	o, old := &p.Order, &c.Minority
 	txn := dcs.Txn{If: append(guard, dcs.Cond{Key: k.minority(), Modified: c.MinorityRev})}
@@ -323,12 +319,12 @@ func (p *Plan) runModeTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Tx
 	}
 	txn.If = append(txn.If, dcs.Cond{Key: k.answers(), Modified: c.AnswersRev})
 	if o.Mode == RunNormal {
-		return txn // the nodes go on by themselves
+		return txn // the managers continue automatically
 	}
 	rec := Minority{
 		ID: by.ID, Survivor: p.Target, Step: MinorityHold, Stopped: o.Stopped, Force: o.Force, By: by.Actor, Why: o.Reason, Wall: by.Wall,
 	}
-	if c.MinorityRev != 0 && old.Step != MinorityHold { // it may keep servers down, done or not
+	if c.MinorityRev != 0 && old.Step != MinorityHold { // even a finished record may keep servers stopped
 		before := *old
 		rec.Before = &before
 	} else if c.MinorityRev != 0 {
@@ -342,7 +338,7 @@ func (p *Plan) runModeTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Tx
 			}
 		}
 	}
-	for _, name := range o.Stopped { // the word was given about members without a node
+	for _, name := range o.Stopped { // the declaration applies only while the member has no manager
 		if m := c.Member(name); m != nil && !m.Alive() {
 			txn.If = append(txn.If, dcs.Cond{Key: k.session(name)})
 		}
@@ -365,7 +361,7 @@ func groupSpared(c *Cluster, name MemberID) bool {
 	return sum >= quorum
 }
 
-// Orders to a cluster whose members share a storage.
+// Plans for clusters on shared storage.
 
 func noFailoverWith(a Arbitration) string {
 	if a == ArbitrationStorage {
@@ -381,7 +377,7 @@ func noLeaderWith(a Arbitration) string {
 	return "the group has no leader; if its majority is lost, use Admin.SetRunMode"
 }
 
-// handSteps are those of a switchover.
+// handSteps returns the steps of a switchover on shared storage.
 func handSteps(c *Cluster, target MemberID) []string {
 	return []string{
 		fmt.Sprintf("%s asks the server of %s to hand over", target, c.Grant.Holder),

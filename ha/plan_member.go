@@ -13,27 +13,27 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// MemberOrder is an operator's order to one member, on record in the store; that
-// member's manager carries it out and answers. Each member has at most one at a time,
-// beside the one [Request] of the cluster; a change of primary goes first.
+// MemberOrder is a stored operator request for one member, whose manager executes and answers it.
+// Each member has at most one at a time, in addition to the cluster's single [Request]. A change of
+// primary takes precedence.
 type MemberOrder struct {
 	ID       string    `json:"id"`
 	Kind     OrderKind `json:"kind"`     // OrderReinit or OrderRestart
-	Instance string    `json:"instance"` // run of the manager that it was given to
-	// Force lets a reinit throw away the last copy that the synchronous rules
-	// count on besides the primary's, and a restart happen without need.
+	Instance string    `json:"instance"` // run of the manager that the request is addressed to
+	// Force lets a reinit discard the last copy, apart from the primary's, that the synchronous
+	// rules rely on. It lets a restart proceed even if none is pending.
 	Force bool `json:"force,omitempty"`
-	// Primary lets a restart stop the primary's server, in place.
+	// Primary allows restarting the primary's server in place.
 	Primary bool `json:"primary,omitempty"`
-	// Limit is how long it may take from when the manager has seen it; 0 is
+	// Limit is the timeout, measured from when the manager sees the request. 0 selects
 	// DefaultRestartOrder or DefaultReinitOrder.
 	Limit time.Duration `json:"limit,omitempty"`
 	By    string        `json:"by"`
 	Why   string        `json:"why,omitempty"`
-	Wall  int64         `json:"wall"` // Unix nanoseconds by the asker's clock
+	Wall  int64         `json:"wall"` // Unix nanoseconds by the requester's clock
 }
 
-// How long orders to members may take when they do not say.
+// Default timeouts of requests to members.
 const (
 	DefaultRestartOrder = 5 * time.Minute
 	DefaultReinitOrder  = 24 * time.Hour
@@ -46,34 +46,33 @@ func (q *MemberOrder) limit() time.Duration {
 	return cmp.Or(q.Limit, DefaultReinitOrder)
 }
 
-// given reports whether an order waits for the run of the manager that lives now.
+// given reports whether a request is pending for the current run of the member's manager.
 func (m *Member) given() bool {
 	return m.OrderRev != 0 && m.Alive() && m.Order.Instance == m.Session.Instance
 }
 
-// Reinit throws the data of a standby away, copies it anew from the primary,
-// and returns when the standby streams. First the member is taken out of the
-// synchronous set, so that other members have all that it has confirmed; it is
-// refused when too few of them are left, unless force says that it does not
-// matter should the primary be lost, too, before the copy is done.
-// Data that is not the cluster's is replaced only with force, and is moved aside instead
+// Reinit discards a standby's data, copies it again from the primary, and returns when the standby
+// streams. The member is first removed from the synchronous set, so that other members have all
+// writes that it has confirmed. If too few of them remain, the request is rejected, unless force
+// accepts the risk of losing the primary before the copy has finished.
+//
+// Data that does not belong to the cluster is replaced only with force, and is moved aside instead
 // of being deleted (see [DataMover]).
 func (a *Admin) Reinit(ctx context.Context, member MemberID, force bool) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderReinit, Member: member, Force: force})
 }
 
-// Restart restarts a member's server, and returns when it is up. Without always
-// only one whose changed settings wait for that ([MemberStatus].PendingRestart)
-// is restarted. The primary's is restarted only with primary, and in place:
-// writes stand still, and when it takes longer than Settings.RestartLimit
-// another member takes over. A restart after which a standby would have less room
-// than its primary is refused, see [ClusterStatus.RestartOrder].
+// Restart restarts a member's server and returns when it is up. Unless always is set, it restarts
+// only a server with a pending restart ([MemberStatus].PendingRestart). The primary's server is
+// restarted only if primary is set, and in place: writes are blocked meanwhile, and another member
+// takes over if it takes longer than Settings.RestartLimit. A restart that would leave a standby
+// with lower limits than its primary is rejected; see [ClusterStatus.RestartOrder].
 func (a *Admin) Restart(ctx context.Context, member MemberID, always, primary bool) (Answer, error) {
 	return a.do(ctx, Order{Kind: OrderRestart, Member: member, Force: always, Primary: primary})
 }
 
-// spared reports whether a member's data can be missed: as many others as the
-// settings ask for confirm writes without it, or the rules vouch for it without it.
+// spared reports whether the cluster can do without a member's data: enough other standbys confirm
+// writes, or the rules show that others have all confirmed writes.
 func spared(c *Cluster, name MemberID) bool {
 	switch c.Settings.Arbitration {
 	case ArbitrationDCF:
@@ -84,8 +83,7 @@ func spared(c *Cluster, name MemberID) bool {
 	return vouched(c, name) || confirmed(c, name)
 }
 
-// confirmed reports whether as many others as the settings ask for confirm writes
-// without a member.
+// confirmed reports whether enough standbys confirm writes without the given member.
 func confirmed(c *Cluster, name MemberID) bool {
 	n := 0
 	s := syncMembers{c: c, me: c.Grant.Holder}
@@ -97,9 +95,9 @@ func confirmed(c *Cluster, name MemberID) bool {
 	return n >= c.Settings.Durability.K
 }
 
-// vouched reports whether the rules say that others have all that was confirmed: none
-// stands on the member, and all on whom they stand still have their data. One that is
-// being copied had it, and may have been one of the K.
+// vouched reports whether the rules show that other members have all confirmed writes: no rule
+// includes the given member, and all members in the rules still have their data. A member that is
+// being copied has lost its data, and may have been one of the K.
 func vouched(c *Cluster, name MemberID) bool {
 	gone := func(m MemberID) bool { return m == name || !c.Member(m).keeps(&c.Reign) }
 	return !slices.ContainsFunc(c.Rules, func(r SyncRule) bool {
@@ -107,8 +105,8 @@ func vouched(c *Cluster, name MemberID) bool {
 	})
 }
 
-// keeps reports whether a member lives and its data goes on to be part of the cluster's, as
-// far as is known: it streams, or has followed the newest primary before.
+// keeps reports whether a member is running and, as far as is known, its data remains valid: it is
+// streaming, or has already followed the latest primary.
 func (m *Member) keeps(r *Reign) bool {
 	if m == nil || m.Name == r.Holder {
 		return m != nil
@@ -117,12 +115,12 @@ func (m *Member) keeps(r *Reign) bool {
 	return m.Alive() && m.Known && s.Data == DataPresent && !s.Reinit && s.State != StateRebuilding && s.State != StateFenced && (s.Streaming || s.Timeline >= r.Timeline)
 }
 
-// counted reports whether a rule counts on a member's data.
+// counted reports whether any rule relies on a member's data.
 func counted(rules []SyncRule, name MemberID) bool {
 	return slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K > 0 && slices.Contains(r.Members, name) })
 }
 
-// planMember works out what an order to one member would do.
+// planMember plans a request to one member.
 func (p *Plan) planMember(c *Cluster) {
 	o := &p.Order
 	m := c.Member(o.Member)
@@ -208,7 +206,7 @@ func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	}
 }
 
-// memberOp is the change that gives an order to a member.
+// memberOp returns the condition and the write that submit a request to a member.
 func (p *Plan) memberOp(k Keys, c *Cluster, by Issue) (dcs.Cond, dcs.Op) {
 	o := &p.Order
 	q := MemberOrder{

@@ -12,23 +12,24 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// What is in the way of a change of the group's nodes. Plans and the nodes that
-// carry them out judge by the same function, each on its own records.
+// Obstacles to a membership change of the group. Plans and the managers that execute them use the
+// same function, each on its own copy of the records.
 
 const (
 	maxGroupNode   = 255
-	leastDCFVoters = 3 // the database takes the vote of nobody when no more are left
+	leastDCFVoters = 3 // the database removes no vote when only this many remain
 )
 
-// tally are the votes of a group as the records show them.
+// tally holds a group's votes according to the records.
 type tally struct {
 	lead  *Member
 	total int // all votes
-	live  int // votes of members that are in touch with the leader
+	live  int // votes of members that are connected to the leader
 	asked string
 }
 
-// tallyOf counts the votes; with a question only those that have answered it.
+// tallyOf counts the votes. If asked is set, only members that have answered that poll count as
+// live.
 func tallyOf(c *Cluster, asked string) tally {
 	t := tally{lead: c.Member(c.Grant.Holder), asked: asked}
 	if c.GrantRev == 0 || t.lead == nil || t.lead.Status.Group.Role != GroupLeader {
@@ -44,14 +45,14 @@ func tallyOf(c *Cluster, asked string) tally {
 	return t
 }
 
-// touches reports whether a member is in touch with the leader.
+// touches reports whether a member is connected to the leader.
 func (t *tally) touches(m *Member) bool {
 	st := &m.Status
 	return m.Alive() && st.Running && (t.asked == "" || st.Group.Saw == t.asked) && st.Group.Majority && t.lead != nil && st.Group.Leader == t.lead.Status.Group.Node
 }
 
-// after is what a change does to the votes: all of them, and those that live. Who
-// leaves is stopped first, so all votes count until it has left.
+// after returns the total and live votes after a change. A leaving member is stopped first, so its
+// vote stays in the total until it has left.
 func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
 	m := c.Member(ch.Member)
 	weight, living := 0, 0
@@ -73,8 +74,8 @@ func (t *tally) after(c *Cluster, ch *GroupChange) (total, live int) {
 	return t.total - weight, t.live - living
 }
 
-// changeObstacles are all reasons why a change cannot be made now. asked is the
-// question that members have to have answered; empty in a plan.
+// changeObstacles lists all reasons why a change is not possible now. asked is the poll that
+// members must have answered; it is empty in a plan.
 func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacle) {
 	block := func(k ObstacleKind, format string, args ...any) {
 		found = append(found, Obstacle{Kind: k, Member: ch.Member, Why: fmt.Sprintf(format, args...)})
@@ -171,7 +172,7 @@ func roleObstacles(c *Cluster, ch *GroupChange, m *Member, t *tally, block func(
 	}
 }
 
-// nodeOf is the number of the node that a change is about; 0 when nobody knows.
+// nodeOf returns the number of the node that a change affects, or 0 if unknown.
 func nodeOf(c *Cluster, ch *GroupChange) int {
 	if m := c.Member(ch.Member); ch.Node == 0 && m != nil {
 		return m.Status.Group.Node
@@ -179,7 +180,7 @@ func nodeOf(c *Cluster, ch *GroupChange) int {
 	return ch.Node
 }
 
-// planRegroup shows how a node joins, leaves, or gets another role.
+// planRegroup plans adding a node, removing one, or changing its role.
 func (p *Plan) planRegroup(c *Cluster) {
 	if p.Order.Change == nil {
 		p.Refused = "the order names no change"
@@ -221,7 +222,7 @@ func (p *Plan) planRegroup(c *Cluster) {
 	}
 }
 
-// regroupTxn carries the order into the store.
+// regroupTxn returns the transaction that submits the request.
 func (p *Plan) regroupTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	return dcs.Txn{
 		If: append(guard, dcs.Cond{Key: k.regroup(), Modified: c.RegroupRev}, dcs.Cond{Key: k.minority(), Modified: c.MinorityRev}),

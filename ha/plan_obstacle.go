@@ -16,22 +16,22 @@ const (
 	ObstacleNotShadowed ObstacleKind = iota + 1 // the cluster has been taken over, or no manager is in shadow mode
 	ObstacleNoPrimary                           // no running manager sees its server accept writes
 	ObstacleSplit                               // the servers of two members accept writes
-	ObstacleMissing                             // the manager of a member that the order does not name is not running
+	ObstacleMissing                             // a member's manager is not running, and the request does not exclude it
 	ObstacleNotReady                            // a manager is not watching yet, or knows too little of its server
-	ObstacleForeign                             // a member's data is another database's
-	ObstacleSettings                            // the settings do not hold together
-	ObstacleManager                             // the order does not name the manager that was stopped
-	ObstacleUnderWay                            // another order is under way
+	ObstacleForeign                             // a member has a different database
+	ObstacleSettings                            // the settings are invalid
+	ObstacleManager                             // the request does not name the HA tool that was stopped
+	ObstacleUnderWay                            // another request is in progress
 
-	// Of an order to set the run mode of a group.
+	// Obstacles to changing the run mode of a group.
 	ObstacleMode     // the database does not elect, or is in that mode already
 	ObstacleLeader   // a majority has elected a leader
-	ObstacleHolder   // another member decides alone, or is about to
+	ObstacleHolder   // another member runs alone, or is about to
 	ObstacleRole     // the member has no vote, or cannot be elected
 	ObstacleBehind   // another member has more WAL
-	ObstacleUnproven // nobody knows that the member's server is stopped
+	ObstacleUnproven // the member's server is not known to be stopped
 
-	ObstacleMajority // of a change of the group: it would lose its majority
+	ObstacleMajority // a membership change would cost the group its majority
 )
 
 var obstacleNames = [...]string{ // read-only
@@ -40,19 +40,19 @@ var obstacleNames = [...]string{ // read-only
 	"majority lost",
 }
 
-// String gives the kind in a few words.
+// String returns a short description of the kind.
 func (k ObstacleKind) String() string { return nameOf(k, obstacleNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k ObstacleKind) MarshalText() ([]byte, error) { return marshalName(k, obstacleNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *ObstacleKind) UnmarshalText(text []byte) error {
 	return unmarshalName(k, obstacleNames[:], text)
 }
 
-// Obstacle is one reason against an order that names all of them: a take-over, a run
-// mode, or a change of a group.
+// Obstacle is one reason for rejecting a take-over, a change of run mode or a membership change.
+// These requests report all their obstacles at once.
 type Obstacle struct {
 	Kind   ObstacleKind `json:"kind"`
 	Member MemberID     `json:"member,omitempty"`
@@ -64,7 +64,7 @@ func (p *Plan) block(k ObstacleKind, m MemberID, format string, args ...any) {
 	p.Obstacles = append(p.Obstacles, Obstacle{Kind: k, Member: m, Why: fmt.Sprintf(format, args...)})
 }
 
-// refuseObstacles refuses the order if there are obstacles, and names them all.
+// refuseObstacles rejects the request if there are obstacles, and lists them all.
 func (p *Plan) refuseObstacles() {
 	var why []string
 	for _, o := range p.Obstacles {

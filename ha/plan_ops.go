@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// wallOf is a time as records have it, 0 for the zero time.
+// wallOf converts a time to Unix nanoseconds, and the zero time to 0.
 func wallOf(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -22,8 +22,8 @@ func wallOf(t time.Time) int64 {
 // maxAhead is how far in the future a time in an order may be.
 const maxAhead = 366 * 24 * time.Hour
 
-// checkFields refuses what an order of this kind does not have: whoever gives
-// it expects something to come of it.
+// checkFields rejects fields that do not apply to the kind of request, because the caller expects
+// them to have an effect.
 func (p *Plan) checkFields() {
 	o, not := &p.Order, ""
 	switch {
@@ -57,8 +57,8 @@ func (p *Plan) checkFields() {
 	}
 }
 
-// checkTime refuses times that have passed, or are so far ahead that they must
-// be a mistake. A plan knows no clock; whoever applies it does.
+// checkTime rejects times that have passed or are implausibly far ahead. It is separate because
+// MakePlan cannot read a clock.
 func (p *Plan) checkTime(now time.Time) {
 	for _, t := range [...]time.Time{p.Order.At, p.Order.Until} {
 		switch {
@@ -71,7 +71,7 @@ func (p *Plan) checkTime(now time.Time) {
 	}
 }
 
-// untilText says when something ends by itself.
+// untilText describes when a pause or a downtime expires.
 func untilText(t time.Time, otherwise string) string {
 	if t.IsZero() {
 		return otherwise
@@ -107,7 +107,7 @@ func (p *Plan) planResume(c *Cluster) {
 	}
 }
 
-// planSchedule is for a switchover that waits for its time.
+// planSchedule plans a scheduled switchover.
 func (p *Plan) planSchedule(c *Cluster) {
 	p.Steps = append([]string{fmt.Sprintf("wait until %s; the primary then carries it out, at most %v late, or refuses it with its reasons",
 		p.Order.At.UTC().Format(time.RFC3339), ScheduleGrace)}, p.Steps...)
@@ -132,7 +132,7 @@ func (p *Plan) planCancel(c *Cluster) {
 	}
 }
 
-// awaitsApproval reports whether an automatic failover waits for an operator.
+// awaitsApproval reports whether an automatic failover is waiting for approval.
 func awaitsApproval(c *Cluster) bool {
 	r := &c.Reign
 	switch {
@@ -144,7 +144,7 @@ func awaitsApproval(c *Cluster) bool {
 	return c.GrantRev == 0 && (!r.Released || r.Failed || r.Failure != FailureNone)
 }
 
-// planApprove shows the election as the records have it.
+// planApprove previews the election from the current records.
 func (p *Plan) planApprove(c *Cluster, policy Policy) {
 	switch {
 	case !c.Settings.Approve:
@@ -214,7 +214,7 @@ func (p *Plan) planDowntime(c *Cluster) {
 	p.downtimeRisk(c, m)
 }
 
-// downtimeRisk says what the cluster can do without the member.
+// downtimeRisk checks whether the cluster can write and fail over without the member.
 func (p *Plan) downtimeRisk(c *Cluster, m *Member) {
 	k := c.Settings.Durability.K
 	counts := syncMembers{c: c, me: c.Grant.Holder}
@@ -244,9 +244,9 @@ func (p *Plan) downtimeRisk(c *Cluster, m *Member) {
 	}
 }
 
-// planRemove forgets a member. Its records are news, not data: what makes an
-// election safe are the synchronous rules. A rule that names it stays as
-// careful as it was, unless that is what is asked for.
+// planRemove plans the removal of a member. Its status is only informational; the safety of an
+// election comes from the synchronous rules. A rule that names the member stays as strict as
+// before, unless the request is meant to relax it.
 func (p *Plan) planRemove(c *Cluster) {
 	o := &p.Order
 	m := c.Member(o.Member)
@@ -295,16 +295,14 @@ func (p *Plan) planRemove(c *Cluster) {
 	}
 }
 
-// rulesWithout is the rules of an election that does not wait for a member that
-// never returns, and the primaries of those that become less careful by it. It
-// changes nothing while a primary holds the grant or may go on without it:
-// that one replaces the rules itself, in two phases (5.3).
+// rulesWithout returns the rules for an election that does not wait for a removed member, and the
+// primaries whose rules become weaker as a result. It changes nothing while a primary holds the
+// grant or may run without it, because that primary replaces the rules itself, in two phases (5.3).
 //
-// A write that was acknowledged under {K, S} is on at least K-1 of S without
-// the member, so {K-1, S without it} says the same about the rest. With K of 1
-// it may be on the member alone: then all that can be asked is the rest, and a
-// rule with K of 0 says that the rest need not have everything, so that the lag
-// limits apply and no verdict calls the promotion safe.
+// A write acknowledged under {K, S} is on at least K-1 of the remaining members, so {K-1, S without
+// the member} is equivalent for them. With K of 1 the write may exist only on the removed member.
+// The election then waits for the remaining members, and an extra rule with K of 0 records that
+// they may lack writes, so the lag limits apply and the promotion is not reported as safe.
 func rulesWithout(c *Cluster, name MemberID) (rules []SyncRule, lost []MemberID) {
 	if c.GrantRev != 0 || needsPromises(c) {
 		return c.Rules, nil
@@ -330,7 +328,7 @@ func rulesWithout(c *Cluster, name MemberID) (rules []SyncRule, lost []MemberID)
 	return rules, lost
 }
 
-// opsTxn carries out the plans of this file.
+// opsTxn returns the transaction for the plans in this file.
 func (p *Plan) opsTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	o := &p.Order
 	txn := dcs.Txn{If: guard}
@@ -370,7 +368,7 @@ func (p *Plan) opsTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	return txn
 }
 
-// removal takes away what a member left, unless it has come back.
+// removal deletes a member's records, unless its manager has returned.
 func (p *Plan) removal(k Keys, c *Cluster, txn *dcs.Txn) {
 	m := c.Member(p.Order.Member)
 	txn.If = append(txn.If,

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// planTakeOver shows what each manager will do first, or all that is in the way.
+// planTakeOver lists each manager's first step, or all obstacles.
 func (p *Plan) planTakeOver(c *Cluster) {
 	if !c.Shadowed() {
 		p.block(ObstacleNotShadowed, "", "no manager of the cluster is in shadow mode, or the cluster has already been taken over")
@@ -61,7 +61,7 @@ func (p *Plan) planTakeOver(c *Cluster) {
 	}
 }
 
-// takeOverSteps says what each manager will do first.
+// takeOverSteps lists each manager's first step.
 func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 	p.step("%s takes the grant of term 1 and keeps its running server: nothing is stopped, started or promoted", lead.Name)
 	switch {
@@ -106,8 +106,9 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 	}
 }
 
-// takesOverAsynchronous reports whether the settings from the take-over on ask no standby to
-// confirm. Of those in the configuration of the primary's manager only its intent tells.
+// takesOverAsynchronous reports whether replication will be asynchronous after the take-over. If
+// the settings come from the configuration of the primary's manager, only its intended action
+// reveals them.
 func (p *Plan) takesOverAsynchronous(c *Cluster, lead *Member) bool {
 	switch w := &lead.Shadow.Would; {
 	case p.Order.Settings != nil:
@@ -119,7 +120,7 @@ func (p *Plan) takesOverAsynchronous(c *Cluster, lead *Member) bool {
 	}
 }
 
-// takeOverTxn is the order to take over, and stands on the one before it.
+// takeOverTxn submits the take-over request, on condition that the previous one is unchanged.
 func (p *Plan) takeOverTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Txn {
 	guard = append(guard, dcs.Cond{Key: k.takeOver(), Modified: c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: c.IdentityRev})
 	return dcs.Txn{If: guard, Then: []dcs.Op{{Key: k.takeOver(), Value: encode(TakeOver{
@@ -128,7 +129,7 @@ func (p *Plan) takeOverTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.T
 	})}}}
 }
 
-// planShadowed refuses what makes no sense while another manager decides.
+// planShadowed rejects requests that make no sense while another HA tool is in charge.
 func (p *Plan) planShadowed(c *Cluster) {
 	switch p.Order.Kind {
 	case OrderTakeOver, OrderConfig, OrderRemove, OrderForget:
@@ -139,54 +140,51 @@ func (p *Plan) planShadowed(c *Cluster) {
 	}
 }
 
-// TakeOverSpec says how a shadowed cluster is taken over.
+// TakeOverSpec holds the parameters for taking over a cluster in shadow mode.
 type TakeOverSpec struct {
-	// Manager names the manager that was stopped, or paused, for good: the
-	// operator's word that it will not act any more. It is required, because no
-	// manager can see it. It goes into the record.
+	// Manager names the HA tool that was permanently stopped or paused. It is the operator's
+	// confirmation that the tool will not act again, and is required because the managers cannot
+	// verify that. It is stored in the record.
 	Manager string
-	// Without names members to go on without although no manager of theirs lives:
-	// the operator's word that their servers accept no writes.
+	// Without lists members to proceed without, although their managers are not running. It is the
+	// operator's confirmation that their servers accept no writes.
 	Without []MemberID
-	// Settings are the cluster's from then on. nil for those that SetConfig has
-	// set or, if nobody has, those in the configuration of the primary's manager.
+	// Settings are the cluster's settings after the take-over. If nil, the settings from SetConfig
+	// are used, or else those in the configuration of the primary's manager.
 	Settings *Settings
-	Reason   string // goes into the record
+	Reason   string // stored in the record
 }
 
-// Order is the order to take over, for [Admin.Plan].
+// Order returns the take-over request, for use with [Admin.Plan].
 func (s TakeOverSpec) Order() Order {
 	return Order{Kind: OrderTakeOver, Manager: s.Manager, Without: s.Without, Settings: s.Settings, Reason: s.Reason}
 }
 
-// TakeOver lets the managers in shadow mode (Config.Shadow) take the cluster over,
-// in one step, and returns when they have. The running primary stays primary:
-// its manager begins term 1, and with that all managers act. Nothing is stopped or
-// started that runs; each standby's connection is made anew, in its own name.
-// [Admin.Plan] of the order shows what each manager will do first.
+// TakeOver makes the managers in shadow mode (Config.Shadow) take over the cluster in one step, and
+// returns when they have. The running primary stays primary: its manager begins term 1, which
+// activates all managers. No running server is stopped or restarted; each standby reconnects under
+// its member name. [Admin.Plan] previews each manager's first step.
 //
-// Errors: a [*RefusedError] with all that is in the way as Obstacles; nothing
-// has changed then. When ctx ends before the managers answer the order is withdrawn;
-// only if the store cannot be reached for that may it still be carried out,
-// within [TakeOverLimit].
+// A rejection is a [*RefusedError] that lists all Obstacles, and changes nothing. If ctx is done
+// before the managers answer, the request is withdrawn. Only if the store is unreachable for the
+// withdrawal can it still be executed, within [TakeOverLimit].
 func (a *Admin) TakeOver(ctx context.Context, spec TakeOverSpec) (Answer, error) {
 	return a.do(ctx, spec.Order())
 }
 
 // ShadowReport is what managers in shadow mode have seen.
 type ShadowReport struct {
-	Primary MemberID `json:"primary,omitempty"` // whose server accepts writes under the present manager
-	// Split names a second one: two servers accept writes.
+	Primary MemberID `json:"primary,omitempty"` // member that accepts writes under the current HA tool
+	// Split names a second member that accepts writes, if there is one.
 	Split MemberID `json:"split,omitempty"`
 	// Would is what each manager would do now, if anything.
 	Would []Would `json:"would,omitempty"`
-	// Entries are the journals of all managers, oldest first. Each change of
-	// primary is there once, as the manager tells it that would have acted, or
-	// that of the new primary.
+	// Entries are the merged journals of all managers, oldest first. Each change of primary appears
+	// once, as reported by the manager that would have acted, or else by the new primary's.
 	Entries []ShadowEntry `json:"entries,omitempty"`
 }
 
-// shadowReport gathers what the shadow managers tell; nil when there are none.
+// shadowReport merges the reports of the shadow managers. It returns nil if there are none.
 func shadowReport(c *Cluster) *ShadowReport {
 	if !slices.ContainsFunc(c.Members, func(m Member) bool { return m.ShadowRev != 0 }) {
 		return nil
@@ -219,15 +217,16 @@ func shadowReport(c *Cluster) *ShadowReport {
 	return out
 }
 
-// sameEvent reports whether two managers' entries tell of one change.
+// sameEvent reports whether two managers' entries describe the same change.
 func (e ShadowEntry) sameEvent(o ShadowEntry) bool {
 	return e.Kind != ShadowWould && e.Kind == o.Kind && e.By != o.By && e.To == o.To && e.Timeline == o.Timeline && within(e.Wall, o.Wall, sameEventWithin)
 }
 
-// sameEventWithin is how far apart managers may see one change, clocks included.
+// sameEventWithin is the maximum time between two managers' reports of one change, including clock
+// skew.
 const sameEventWithin = 10 * time.Second
 
-// witness is how much the manager knows that tells of a change.
+// witness ranks an entry by how well its manager knows the change.
 func (e ShadowEntry) witness() int {
 	switch {
 	case e.Would.Kind != WouldNothing && e.By == e.Would.Member:
@@ -240,11 +239,11 @@ func (e ShadowEntry) witness() int {
 	return 0
 }
 
-// withdrawLimit bounds the withdrawal of an order whose giver has no time left.
+// withdrawLimit is the timeout for withdrawing a request after the caller's context is done.
 const withdrawLimit = 3 * time.Second
 
-// withdraw takes an order to take over back that nobody has carried out. The
-// transaction that carries it out stands on it, so exactly one of both happens.
+// withdraw cancels a take-over request that has not been executed. The executing transaction is
+// conditional on the request, so exactly one of the two succeeds.
 func (a *Admin) withdraw(ctx context.Context, id string, why error) (Answer, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawLimit)
 	defer cancel()

@@ -5,12 +5,10 @@ package ha
 
 import "slices"
 
-// rulesHold reports whether the members that were seen are enough to know all
-// writes that standbys confirmed, under each of the rules. A write that was
-// acknowledged under a rule is on its primary and on at least K of its members;
-// so is it on one that was seen, when the primary was seen, or all but K-1 of
-// the members. A rule with K of 0 demands nobody: no member but the primary
-// need have what was acknowledged under it, see asynchronous.
+// rulesHold reports whether the members that were seen cover all confirmed writes under every rule.
+// A write acknowledged under a rule is on its primary and on at least K of its members. It is
+// therefore on a seen member if the primary was seen, or all but K-1 of the members. A rule with K
+// of 0 requires no member, because only the primary need have its writes; see asynchronous.
 func rulesHold(rules []SyncRule, members []Member, seen func(*Member) bool) bool {
 	for _, r := range rules {
 		if r.K == 0 {
@@ -34,20 +32,19 @@ func rulesHold(rules []SyncRule, members []Member, seen func(*Member) bool) bool
 	return true
 }
 
-// asynchronous reports whether writes may have been acknowledged that no
-// standby confirmed, as far as the rules on record tell: what a promotion may
-// lose of them is limited by the lag limits only.
+// asynchronous reports whether, by the recorded rules, writes may have been acknowledged without a
+// standby's confirmation. Only the lag limits bound how many of them a promotion loses.
 func asynchronous(rules []SyncRule) bool {
 	return len(rules) == 0 || slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K == 0 })
 }
 
-// confirming reports whether some rule promises that confirmed writes survive.
+// confirming reports whether any rule guarantees that confirmed writes survive.
 func confirming(rules []SyncRule) bool {
 	return slices.ContainsFunc(rules, func(r SyncRule) bool { return r.K > 0 })
 }
 
-// confirmedEnd is where the writes end that standbys had confirmed under rules which are not on
-// record any more; zero when there are none.
+// confirmedEnd returns the end of the writes that standbys confirmed under rules that are no longer
+// recorded, or zero if there are none.
 func confirmedEnd(rules []SyncRule) position {
 	var end position
 	for i := range rules {
@@ -56,15 +53,14 @@ func confirmedEnd(rules []SyncRule) position {
 	return end
 }
 
-// unknownPrimary is a primary whom nobody can name any more. The rule has no name then, so
-// that no member's end bounds what was acknowledged.
+// unknownPrimary stands for a primary that can no longer be identified. Its rule has no name, so no
+// member's end position bounds the acknowledged writes.
 const unknownPrimary MemberID = "?"
 
-// widened is what the record has to say before a set may be in force under
-// me: its rule, after those that are there, and, when the WAL has a part that
-// was written asynchronously under a primary and the record has not said so
-// yet, a rule with K of 0 for that. It is nil when the record is wide enough.
-// No rules at all say that replication has been asynchronous all the time.
+// widened returns the rules that must be recorded before set may take effect under me, or nil if
+// the existing rules suffice. It appends the set's rule and, if loose wrote part of the WAL
+// asynchronously and that is not recorded yet, a rule with K of 0. Having no rules means that
+// replication was asynchronous throughout.
 func widened(rules []SyncRule, me MemberID, set SyncSet, loose MemberID) []SyncRule {
 	var add [2]SyncRule
 	n := 0
@@ -84,20 +80,20 @@ func widened(rules []SyncRule, me MemberID, set SyncSet, loose MemberID) []SyncR
 	return append(append(make([]SyncRule, 0, len(rules)+n), rules...), add[:n]...)
 }
 
-// syncMembers says which members a synchronous set should have: all that
-// live, receive WAL, keep up, may count, and could be primary now. When fewer than k
-// do it is also those that lag, or could not be primary, and when that does not
-// help all that may count, so that writes wait for them instead of being
-// acknowledged with too few copies.
-// What a member has confirmed that cannot be primary may be on no other, and then
-// nobody can be elected. One that takes no WAL, or takes it late, would have to
-// promise in the next election, and can tell little for it.
+// syncMembers selects the members of a synchronous set: those that are running, streaming, keeping
+// up, allowed to count, and able to become primary. If fewer than k qualify, it adds those that lag
+// or could not be primary. If that is still too few, it adds all that are allowed to count, so that
+// writes wait instead of being acknowledged with too few copies.
+//
+// Unfit members are avoided because a write that only they have confirmed leaves no member
+// electable. Members that receive WAL late or not at all are avoided because the next election
+// would need their promise, and they contribute little to it.
 type syncMembers struct {
 	c    *Cluster
 	me   MemberID
 	slow bool // also those that lag, or could not be primary
 	all  bool // all that may count
-	// away is the zone from which nobody counts; "" when all do.
+	// away is the zone whose members are excluded, or "" for none.
 	away string
 }
 
@@ -118,8 +114,8 @@ func (s syncMembers) count() int {
 	return n
 }
 
-// awayFrom is the zone of a primary whose writes k members of other zones can
-// confirm, when that is asked for.
+// awayFrom returns the primary's zone if the settings require confirmation from other zones and k
+// members there can provide it.
 func awayFrom(c *Cluster, me MemberID, k int) string {
 	m := c.Member(me)
 	if !c.Settings.Durability.Spread || m == nil || m.Status.Tags.Zone == "" || k == 0 {
@@ -148,7 +144,7 @@ func (s syncMembers) has(m *Member) bool {
 	return s.all || m.Alive() && !t.Dry && (s.slow || !t.Lags && m.couldLead(s.c))
 }
 
-// wantedSync is the synchronous set that a primary should have.
+// wantedSync returns the synchronous set that a primary should have.
 func wantedSync(c *Cluster, me MemberID, k int) SyncSet {
 	if k == 0 {
 		return SyncSet{}
@@ -163,7 +159,7 @@ func wantedSync(c *Cluster, me MemberID, k int) SyncSet {
 	return c.qualify(me, SyncSet{K: k, Members: names})
 }
 
-// ruleOf is the rule that a set in force under a primary makes.
+// ruleOf returns the rule for a set under the given primary.
 func ruleOf(me MemberID, s SyncSet) SyncRule {
 	return SyncRule{Primary: me, K: s.K, Members: s.Members}
 }
@@ -176,8 +172,8 @@ func hasRule(rules []SyncRule, r SyncRule) bool {
 	return slices.ContainsFunc(rules, r.equal)
 }
 
-// covered reports whether k members of the set have flushed up to lsn: from
-// then on the set alone vouches for everything before.
+// covered reports whether K members of the set have flushed up to lsn. From then on, the set alone
+// covers all earlier writes.
 func covered(s SyncSet, receivers []Receiver, lsn LSN) bool {
 	n := 0
 	for i := range receivers {
@@ -188,8 +184,8 @@ func covered(s SyncSet, receivers []Receiver, lsn LSN) bool {
 	return n >= s.K
 }
 
-// syncIs reports whether a set in force is the wanted one, without building
-// that: it is asked in every decision of a primary.
+// syncIs reports whether s is the wanted set. It avoids building that set, because a primary calls
+// it in every decision.
 func syncIs(s SyncSet, c *Cluster, me MemberID, k int) bool {
 	if s.K != k {
 		return false
@@ -210,14 +206,13 @@ func syncIs(s SyncSet, c *Cluster, me MemberID, k int) bool {
 	return n == len(s.Members)
 }
 
-// Degraded mode: a primary goes on with fewer confirmations than the settings
-// ask for when too few standbys are left, if the settings say so. It is told to
-// everybody: in the primary's status, by an event, and in the synchronous
-// rules, which say before the first such write that there may be some.
+// Degraded mode: if the settings allow it, a primary continues with fewer confirmations than
+// configured when too few standbys are left. This is reported in the primary's status, by an event,
+// and in the synchronous rules, which record it before the first such write.
 
-// keepsUp reports whether a member that may confirm writes does: its node
-// lives, its server streams from this one, and is not further behind than a
-// member that may be promoted. One that has to catch up would make writes wait.
+// keepsUp reports whether a member that may confirm writes is doing so: its manager is running, and
+// its server streams from this one within the lag limit for promotion. A member that still has to
+// catch up would block writes.
 func (d grantArbiter) keepsUp(s syncMembers, m *Member) bool {
 	if !s.has(m) {
 		return false
@@ -225,11 +220,10 @@ func (d grantArbiter) keepsUp(s syncMembers, m *Member) bool {
 	return keepsUpWith(&d.in.View.Obs, m.Name, d.set.MaxLag) == ReasonEligible
 }
 
-// copies is how many standbys have to confirm a write now.
+// copies returns how many standbys must confirm a write now.
 func (d *decider) copies() int { return d.m.copies(d.set.Durability.K) }
 
-// copies is how many standbys have to confirm a write when the settings want so
-// many.
+// copies returns how many standbys must confirm a write if the settings require want.
 func (m *Machine) copies(want int) int {
 	if m.Degraded && m.State == StatePrimary {
 		return min(m.DegradedK, want)
@@ -237,8 +231,8 @@ func (m *Machine) copies(want int) int {
 	return want
 }
 
-// degrade lowers the number of confirmations to what standbys are left when
-// too few have kept up for longer than the limit, and raises it as they return.
+// degrade lowers the number of confirmations to the number of remaining standbys when too few have
+// kept up for longer than the limit, and raises it as they return.
 func (d grantArbiter) degrade() {
 	m, want := &d.m, d.set.Durability
 	if want.Degrade == 0 || m.Degraded && m.DegradedK >= want.K {

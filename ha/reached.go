@@ -5,32 +5,32 @@ package ha
 
 import "fmt"
 
-// A server can come back with less WAL than it had: somebody restored a snapshot of its
-// disk, the disk had lied about a flush, or the server has a fault. What it confirmed is
-// lost there, so its position says nothing of what was acknowledged: the others must not
-// count it as one of those that know, and it must not be promoted for what it had.
+// A server can restart with less WAL than it had, because a disk snapshot was restored, the disk
+// lied about a flush, or the server has a bug. It has lost writes that it confirmed, so its
+// position no longer bounds what was acknowledged. Elections must not count it, and must not
+// promote it on the basis of what it once had.
 
-// Reached is how far a standby has applied the WAL. Unlike the end of what it received,
-// that is the end of a record, and a server that starts again gets there by itself.
+// Reached is the furthest position that a standby has applied. Unlike the end of the received WAL,
+// it is the end of a record, and a restarted server reaches it on its own.
 type Reached struct {
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"`
-	// Short: it was seen with less since. That stays until it is seen with as much, or has
-	// other data.
+	// Short is true if the server has since been seen with less WAL. It stays true until the server
+	// reaches LSN again or its data is replaced.
 	Short bool `json:"short,omitempty"`
-	// Asked: its engine was asked once more what there is.
+	// Asked is true once the engine has been asked to check again for local WAL.
 	Asked bool `json:"asked,omitempty"`
-	// Elected: LSN is not what it had applied, but the position with which it won an election
-	// before its promotion was short. Void is the timeline that this promotion may have begun.
+	// Elected is true if LSN is not an applied position, but the one with which the member won an
+	// election before a short promotion. Void is the timeline that this promotion may have created.
 	Elected bool   `json:"elected,omitempty"`
 	Void    uint32 `json:"void,omitempty"`
 }
 
-// noteReached keeps the furthest point, for as long as the data are the same.
+// noteReached tracks the furthest applied position for as long as the data is the same.
 func (d *decider) noteReached() {
 	o, was := &d.in.View.Obs, &d.m.Reached
 	if me := d.c.Member(d.in.Self.Name); *was == (Reached{}) && me != nil && me.Status.Instance != d.in.Self.Instance && me.Status.Short != 0 {
-		*was = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: d.c.Reign.Void} // an earlier run of this manager has seen it
+		*was = Reached{Timeline: me.Status.Timeline, LSN: me.Status.Short, Short: true, Elected: me.Status.ShortVotes, Void: d.c.Reign.Void} // detected by an earlier run of this manager
 	}
 	switch {
 	case !d.fresh(), was.Elected && d.m.State != StatePrimary && was.stillShort(o):
@@ -45,7 +45,7 @@ func (d *decider) noteReached() {
 	}
 }
 
-// short is how far this member's standby was when it has less now, and 0 else.
+// short returns the position that this standby once had if it now has less, and 0 otherwise.
 func (d *decider) short() LSN {
 	if d.m.Reached.Short {
 		return d.m.Reached.LSN
@@ -53,9 +53,9 @@ func (d *decider) short() LSN {
 	return 0
 }
 
-// lacksWhatItHad reports whether this member must neither promise its position nor be
-// promoted. Without standbys that confirm, MaxLag is all that counts; and an operator who
-// promotes by force was told what is lost.
+// lacksWhatItHad reports whether this member must neither promise its position nor be promoted.
+// With asynchronous replication only MaxLag matters, and an operator who forces a promotion has
+// been shown the loss.
 func (d *decider) lacksWhatItHad() bool {
 	return d.short() != 0 && confirming(d.c.Rules) && !d.c.forcedOn(d.in.Self.Name)
 }
@@ -64,7 +64,7 @@ func (d *decider) lacksWhatItHad() bool {
 // has confirmed, so that it may vote with it.
 func (d *decider) knowsWhatItConfirmed() bool { return !d.lacksWhatItHad() || d.m.Reached.Elected }
 
-// shortProblem is what an operator reads.
+// shortProblem returns the message for operators.
 func shortProblem(had LSN) string {
 	return fmt.Sprintf("its server came back with less WAL than it had, which was applied until %v: it is in no election until it has followed a primary", had)
 }

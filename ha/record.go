@@ -11,26 +11,25 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The records of a cluster in the store. All but history stand below
-// <cluster>/state/, which managers watch; history is read when asked for.
+// The records of a cluster in the store. All except the history are under <cluster>/state/, which
+// managers watch. The history is read on demand.
 
-// Grant says who may be primary. It is bound to the lease of its holder's
-// session and gone with it.
+// Grant is the cluster's leader key: it names the member that may be primary. It is bound to the
+// lease of the holder's session and expires with it.
 type Grant struct {
 	Holder   MemberID `json:"holder"`
 	Term     Term     `json:"term"`
 	Instance string   `json:"instance"`        // run of the manager that took it
-	Claim    string   `json:"claim,omitempty"` // data directory it took it for
+	Claim    string   `json:"claim,omitempty"` // data directory for which it was taken
 }
 
-// Reign is the record of the newest term: who is or was primary in it, and how it
-// ended. It outlives the grant.
+// Reign is the record of the latest term: its primary, and how it ended. It outlives the grant.
 type Reign struct {
 	Term     Term     `json:"term"`
 	Holder   MemberID `json:"holder"`
 	Instance string   `json:"instance"`           // run of the holder's manager
 	Promoted bool     `json:"promoted"`           // the server became writable in this term
-	Last     LSN      `json:"last,omitempty"`     // last known position of the primary before this term; of its WAL that a promotion took over, once there was one
+	Last     LSN      `json:"last,omitempty"`     // last known position of the previous primary; after a promotion, of the part of its WAL that was taken over
 	Timeline uint32   `json:"timeline,omitempty"` // of the WAL written in this term
 	Start    LSN      `json:"start"`              // where that timeline begins: a member beyond it on an older one has diverged
 
@@ -42,23 +41,21 @@ type Reign struct {
 	// Void is the timeline that a short promotion may have begun since Timeline began. A member
 	// on it lacks acknowledged writes, although its number is higher.
 	Void uint32 `json:"void,omitempty"`
-	// Adopted says that the timeline was another manager's, so nobody knows
-	// which older ones it goes on from, and where: only members that are on it
-	// are known to have its WAL.
+	// Adopted is true if another HA tool created the timeline. Its ancestors and branch points are
+	// unknown, so only members on that timeline are known to have its WAL.
 	Adopted bool `json:"adopted,omitempty"`
-	// Loss is the verdict of the election on what the promotion loses.
+	// Loss is the election's assessment of the data that the promotion loses.
 	Loss Loss `json:"loss,omitzero"`
-	// Quorum says that the holder does not stop when its lease runs out, so
-	// that the end of a session proves nothing: only the promises of enough of
-	// its synchronous standbys end the reign. It is on record before the holder
-	// relies on it.
+	// Quorum is true if the holder keeps running when its lease expires. An expired session then
+	// proves nothing, and only promises from enough of its synchronous standbys end the reign. The
+	// flag is stored before the holder relies on it.
 	Quorum bool `json:"quorum,omitempty"`
 
-	// Set when the grant was given back, and only after the server was stopped.
+	// Set when the grant was released, which happens only after the server has stopped.
 	Released bool     `json:"released,omitempty"`
 	End      LSN      `json:"end,omitempty"`   // end of the WAL at the stop
-	Exact    bool     `json:"exact,omitempty"` // End is exact: the stop was orderly
-	To       MemberID `json:"to,omitempty"`    // who should take the grant next
+	Exact    bool     `json:"exact,omitempty"` // End is exact because the shutdown was clean
+	To       MemberID `json:"to,omitempty"`    // member that should take the grant next
 	Failed   bool     `json:"failed,omitempty"`
 	Lost     bool     `json:"lost,omitempty"`    // the server had crashed or hung: among equals another member goes first
 	Failure  Failure  `json:"failure,omitempty"` // why it was given back, when nobody wanted that
@@ -67,30 +64,30 @@ type Reign struct {
 	// writes when this was put on record.
 	Hush time.Duration `json:"hush,omitempty"`
 
-	// Fenced is how the former primary was known to write nothing any more when
-	// this term's was promoted. ToFence are those of whom that was all that was
-	// known when the term began, until the promotion is on record.
+	// Fenced is how the former primary was known to have stopped writing when this term's primary
+	// was promoted. ToFence lists the members that still had to be fenced when the term began; it
+	// is kept until the promotion is recorded.
 	Fenced  FenceLevel `json:"fenced,omitempty"`
 	ToFence []MemberID `json:"toFence,omitempty"`
 
-	// Elected is, with ArbitrationDCF, the term in which the group elected the
-	// holder: each has one reign at most, and no older one follows a newer.
+	// Elected is, with ArbitrationDCF, the group's term in which the holder was elected. Each such
+	// term has at most one reign, and an older term never follows a newer one.
 	Elected Term `json:"elected,omitempty"`
 
-	// FailSafe is set while the holder may go on without its lease (Settings.FailSafe): it
-	// says who may take the grant.
+	// FailSafe is set while the holder may keep running without its lease (Settings.FailSafe). It
+	// lists the members that may take the grant.
 	FailSafe *FailSafe `json:"failSafe,omitempty"`
-	// Barrier stands beside it, for managers of older releases: they read it as Failure,
-	// and cannot.
+	// Barrier is set together with FailSafe to stop managers of older releases: they decode it as
+	// Failure, which fails.
 	Barrier string `json:"Failure,omitempty"`
 
-	// Main says that the holder was the main standby of a standby cluster: no
-	// server accepted writes in this term.
+	// Main is true if the holder was the main standby of a standby cluster, so no server accepted
+	// writes in this term.
 	Main bool `json:"main,omitempty"`
 
-	Former MemberID `json:"former,omitempty"` // holder of the term before
-	// Predecessor is who was primary last when the term began, where that was not Former:
-	// its promotion had failed. Managers of the first release leave it out.
+	Former MemberID `json:"former,omitempty"` // holder of the previous term
+	// Predecessor is the last primary before this term, if it differs from Former because Former's
+	// promotion failed. Managers of the first release omit it.
 	Predecessor MemberID `json:"predecessor,omitempty"`
 
 	Cause string `json:"cause,omitempty"` // why the term began
@@ -104,21 +101,21 @@ type Reign struct {
 	Wall   int64 `json:"wall,omitempty"` // when the term began, Unix nanoseconds by its holder's clock
 }
 
-// lastPrimary is who was primary last, as far as the record tells: the holder, or, where
-// its own promotion failed, its predecessor. In a standby cluster the main standby takes the
-// primary's place. Empty when there was none.
+// lastPrimary returns the last primary according to the record: the holder, or its predecessor if
+// the holder's promotion failed. In a standby cluster the main standby counts as the primary. It
+// returns "" if there has been none.
 func (r *Reign) lastPrimary() MemberID {
 	switch {
 	case r.Promoted, r.Main:
 		return r.Holder
 	case r.Timeline == 0:
-		return "" // no promotion was ever put on record
+		return "" // no promotion was ever recorded
 	}
 	return r.predecessor()
 }
 
-// lastPrimary also knows of a promotion that is not on record, where the holder has told that
-// its server is on the timeline of its term: no other can have begun that one.
+// lastPrimary also detects an unrecorded promotion: if the holder reports the timeline of its own
+// term, it was promoted, because no other member can create that timeline.
 func (c *Cluster) lastPrimary() MemberID {
 	r := &c.Reign
 	if h, own := c.Member(r.Holder), c.timelineOf(r.Term); h != nil && own != 0 && h.Status.Timeline == own {
@@ -127,8 +124,8 @@ func (c *Cluster) lastPrimary() MemberID {
 	return r.lastPrimary()
 }
 
-// ledLast reports whether a member is known to have been primary last. That no promotion is on
-// record does not say that there was none: a holder may have lost the store a moment after.
+// ledLast reports whether a member is known to be the last primary. A missing promotion record does
+// not prove that no promotion happened: the holder may have lost the store just after promoting.
 func (c *Cluster) ledLast(name MemberID) bool {
 	r := &c.Reign
 	if c.ledUnrecorded(name) {
@@ -141,51 +138,50 @@ func (c *Cluster) ledLast(name MemberID) bool {
 	return r.Holder == name || h == nil || (r.Released || h.Alive()) && h.Status.Timeline <= r.Timeline
 }
 
-// predecessor is who was primary last when the term began: the holder of the term before,
-// unless the record names another. One of the first release never does.
+// predecessor returns the last primary before this term: the previous holder, unless the record
+// names another. Records of the first release never do.
 func (r *Reign) predecessor() MemberID { return cmp.Or(r.Predecessor, r.Former) }
 
-// Identity says which database the cluster holds. SystemID is empty while
-// the member By makes it; then the record is bound to By's session.
+// Identity identifies the cluster's database. While the member By is creating the database,
+// SystemID is empty and the record is bound to By's session.
 type Identity struct {
 	SystemID string   `json:"systemId,omitempty"`
 	By       MemberID `json:"by"`
-	// Timeline is the newest that the database had on any member when the
-	// cluster got it. Each promotion adds its term to it, so that no two
-	// promotions choose the same timeline, and none an older one.
+	// Timeline is the highest timeline on any member when the cluster adopted the database. Each
+	// promotion adds its term to it, so timelines are unique and increasing.
 	Timeline uint32 `json:"timeline,omitempty"`
-	// Used says that By brought a primary's data, which clients may have written to. The first
+	// Used is true if By brought a primary's data, which clients may have written to. The first
 	// election waits for that member.
 	Used bool `json:"used,omitempty"`
-	// GivenUp is the database that the cluster had before an order let it follow a cluster
-	// with another one. Members that still have it replace it.
+	// GivenUp is the database that the cluster had before it was requested to follow a cluster with
+	// a different one. Members that still have it replace it.
 	GivenUp string `json:"givenUp,omitempty"`
 }
 
-// SyncRule is a synchronous set that was in force under a primary, so that an
-// election must honour it: every acknowledged write is on the primary and on
-// K of Members. With K of 0 replication was asynchronous for a while: writes
-// may be on the primary alone. No rules at all say that it was so all the time.
+// SyncRule is a synchronous set that was in effect under a primary, and that an election must
+// honour: every acknowledged write is on the primary and on K of Members. K is 0 if replication was
+// asynchronous for a while, so writes may exist only on the primary. If there are no rules,
+// replication was asynchronous throughout.
 type SyncRule struct {
 	Primary MemberID   `json:"primary"`
 	K       int        `json:"k"`
 	Members []MemberID `json:"members"`
-	// Timeline and LSN are set, with K of 0, where the settings have ended synchronous
-	// replication: all that standbys had confirmed lies before, so only a member that has come
-	// so far is elected.
+	// Timeline and LSN are set, with K of 0, when the settings have turned synchronous replication
+	// off. All writes that standbys confirmed precede this position, so only a member that has
+	// reached it can be elected.
 	Timeline uint32 `json:"timeline,omitempty"`
 	LSN      LSN    `json:"lsn,omitempty"`
 }
 
-// Pause stops all automatic changes of roles, with a reason.
+// Pause suspends all automatic role changes.
 type Pause struct {
 	Reason string `json:"reason"`
 	By     string `json:"by"`
 	Wall   int64  `json:"wall"`
-	// Until is when it ends by itself, Unix nanoseconds; 0 for never. Any manager
-	// ends it; one whose clock is wrong ends it early or late.
+	// Until is when the pause expires, in Unix nanoseconds, or 0 for never. Any manager may end it,
+	// so a wrong clock ends it early or late.
 	Until int64 `json:"until,omitempty"`
-	// Automatic: automation has paused itself after too many failovers.
+	// Automatic is true if the managers paused the cluster after too many failovers.
 	Automatic bool `json:"automatic,omitempty"`
 }
 
@@ -225,10 +221,10 @@ type Tags struct {
 	Parent MemberID `json:"parent,omitempty"`
 }
 
-// MemberStatus is what a manager reports about its member. It stays in the store when
-// the manager has ended; [Member.Alive] says whether it is running.
+// MemberStatus is what a manager reports about its member. It stays in the store after the manager
+// exits; [Member.Alive] reports whether the manager is running.
 type MemberStatus struct {
-	Instance  string    `json:"instance"` // run of the manager that tells this
+	Instance  string    `json:"instance"` // run of the manager that published the status
 	Address   string    `json:"address"`
 	Tags      Tags      `json:"tags,omitzero"`
 	State     State     `json:"state"`
@@ -242,95 +238,91 @@ type MemberStatus struct {
 	Timeline  uint32    `json:"timeline"`
 	LSN       LSN       `json:"lsn"`
 	Applied   LSN       `json:"applied"`
-	// Short is how far this member's server had applied the WAL before it came back with
-	// less, and 0 as long as it lacks nothing that it had. Until it has that much again it
-	// fixes no position for an election in which confirmed writes count.
+	// Short is the position that the server had applied before it restarted with less WAL, or 0 if
+	// it has lost nothing. Until it reaches that position again, it reports no final position for
+	// an election that must preserve confirmed writes.
 	Short LSN `json:"short,omitempty"`
 	// ShortVotes says that Short is the position with which the member won an election, and
 	// which it could not replay. It reports that position as LSN, votes with it, and is unfit.
 	ShortVotes bool `json:"shortVotes,omitempty"`
-	// Suspect is, in quorum mode, the term of the primary that this member suspects: it
-	// has heard nothing from that server for SuspectAfter. 0 for none.
+	// Suspect is, in quorum mode, the term of a primary from which this member has received nothing
+	// for SuspectAfter, or 0.
 	Suspect Term `json:"suspect,omitempty"`
-	// Final is the term of the election for which Timeline and LSN are final: read after
-	// this member saw that the grant was gone. 0 for none. In quorum mode it is a promise:
-	// the member receives no more WAL from the old holder, unless it takes the promise
-	// back first.
+	// Final is the term of the election for which Timeline and LSN are final, or 0. They were read
+	// after this member saw that the grant was gone. In quorum mode it is a promise: the member
+	// receives no more WAL from the old holder unless it first withdraws the promise.
 	Final Term `json:"final,omitempty"`
-	// PendingRestart: a changed setting of the server waits for a restart. A lower
-	// value that a standby cannot have before its primary does not count until then.
+	// PendingRestart is true if a changed server setting requires a restart. A lowered value that a
+	// standby cannot apply before its primary is ignored until the primary has it.
 	PendingRestart bool `json:"pendingRestart,omitempty"`
-	// Capacity is what the member's server has room for, and Configured what it would
-	// have after a restart, where that is something else. Zero is not known.
+	// Capacity holds the limits of the running server, and Configured the limits after a restart,
+	// if they differ. Zero means unknown.
 	Capacity   Capacity `json:"capacity,omitzero"`
 	Configured Capacity `json:"configured,omitzero"`
 	// LogicalSlots and ForeignTimeline are those of the member's [Observation].
 	LogicalSlots    string `json:"logicalSlots,omitempty"`
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
-	// Reinit: the member's data is about to be thrown away, so that nobody may
-	// count on it.
+	// Reinit is true if the member's data is about to be discarded, so other members must not rely
+	// on it.
 	Reinit bool `json:"reinit,omitempty"`
-	// Dry: its server has taken no WAL from the primary for RejoinAfter. It
-	// confirms nothing, so the synchronous set does without it as long as enough
-	// others are left.
+	// Dry is true if the server has received no WAL from the primary for RejoinAfter. It confirms
+	// no writes, so it is left out of the synchronous set if enough other standbys remain.
 	Dry bool `json:"dry,omitempty"`
-	// Restarting: its server is being restarted in place, on order.
+	// Restarting is true during a requested restart of the server.
 	Restarting bool `json:"restarting,omitempty"`
-	// WaitFor is said by a primary whose server has ended and is started again in
-	// place, until its standbys stream again: for how long beyond
-	// Settings.SuspectAfter they do well to wait for it, because another primary
-	// would not be there earlier.
+	// WaitFor is set by a primary whose server has exited and is being restarted in place, until
+	// its standbys stream again. It is how long they should wait beyond Settings.SuspectAfter,
+	// because a failover would not be faster.
 	WaitFor time.Duration `json:"waitFor,omitempty"`
-	// Narrow says, on a primary, that writes may be confirmed in its own zone only,
-	// although Durability.Spread asks for another.
+	// Narrow is true on a primary whose writes may be confirmed only within its own zone, although
+	// Durability.Spread requires another zone.
 	Narrow bool `json:"narrow,omitempty"`
-	// LagTime is, with Final, how long before the primary's last word this
-	// member last had all that it had told; see Settings.MaxLagTime.
+	// LagTime is, with Final, the time from when this member was last caught up to the primary's
+	// last report. See Settings.MaxLagTime.
 	LagTime time.Duration `json:"lagTime,omitempty"`
-	// Degraded says, on a primary, that writes are confirmed by SyncK standbys and
-	// not by as many as the settings ask for, since DegradedSince (Unix
-	// nanoseconds by the primary's clock); see Durability.Degrade.
+	// Degraded is true on a primary whose writes are confirmed by SyncK standbys, fewer than the
+	// settings require. DegradedSince is when that began, in Unix nanoseconds by the primary's
+	// clock. See Durability.Degrade.
 	Degraded      bool  `json:"degraded,omitempty"`
 	DegradedSince int64 `json:"degradedSince,omitempty"`
-	SyncK         int   `json:"syncK,omitempty"` // of the synchronous set in force
-	// WritesFor is told by a primary whose standbys decide: for how long at most it goes on
-	// to call itself the one for writes when they have elected another; see [WritesUntil].
+	SyncK         int   `json:"syncK,omitempty"` // of the synchronous set in effect
+	// WritesFor is set by a primary in quorum mode. It is the longest time for which it may still
+	// report that it takes writes after its standbys have elected another; see [WritesUntil].
 	WritesFor time.Duration `json:"writesFor,omitempty"`
-	// SignLasts is told where standbys decide: for how long at most this member, as primary,
-	// calls itself the one for writes after its standbys last vouched for it. Its settings
-	// stay as they are while it is cut off, and a successor may have shorter ones.
+	// SignLasts is set in quorum mode. It is the longest time for which this member, as primary,
+	// reports that it takes writes after its standbys last confirmed it. It is published because an
+	// isolated member keeps its old settings, and a successor's may be shorter.
 	SignLasts time.Duration `json:"signLasts,omitempty"`
-	// Parent is whom a cascade standby has chosen to stream from, why, and since
-	// when (Unix nanoseconds by its own clock). Upstream says whom its server is
-	// set to follow.
+	// Parent is the standby that a cascade standby has chosen to stream from, with the reason and
+	// the time (Unix nanoseconds by its own clock). Upstream is the member that its server is
+	// actually configured to follow.
 	Parent      MemberID     `json:"parent,omitempty"`
 	ParentWhy   ParentReason `json:"parentWhy,omitempty"`
 	ParentSince int64        `json:"parentSince,omitempty"`
-	// Lags says that this standby has for some time been further behind what the
-	// primary has told than Settings.MaxLag: nobody should stream from it, and the
-	// synchronous set does without it as long as enough others are left.
+	// Lags is true if this standby has been more than Settings.MaxLag behind the primary's reported
+	// position for some time. No member should stream from it, and it is left out of the
+	// synchronous set if enough other standbys remain.
 	Lags bool `json:"lags,omitempty"`
-	// Guarded says that a watchdog resets the member's machine when its manager
-	// does not stop a server in time.
+	// Guarded is true while a watchdog will reset the member's machine if its manager does not stop
+	// the server in time.
 	Guarded bool `json:"guarded,omitempty"`
-	// HasGuard says that there is a watchdog to do so, armed or not.
+	// HasGuard is true if the member has a watchdog, armed or not.
 	HasGuard bool `json:"hasGuard,omitempty"`
-	// Peer is where other managers reach this one; empty when they cannot. See
+	// Peer is the address at which other managers reach this one, or empty if they cannot. See
 	// Settings.FailSafe.
 	Peer string `json:"peer,omitempty"`
-	// Health is what the member's probes say.
+	// Health is the result of the member's probes.
 	Health Health `json:"health,omitzero"`
 	// Unfit is why the member's server could not become primary now.
 	Unfit string `json:"unfit,omitempty"`
-	// Storage is the member's place at the shared storage (ArbitrationStorage).
+	// Storage is the member's attachment to the shared storage (ArbitrationStorage).
 	Storage Attachment `json:"storage,omitzero"`
-	// CanFollow says that the member's manager could start the servers of a shared storage as
-	// those of a standby cluster. Halted is the order for which it has stopped them, see
-	// Request.Agreed: none runs, none is on its way, and none is started before that order has
-	// ended.
+	// CanFollow is true if the manager can start the servers on shared storage as part of a standby
+	// cluster. Halted is the request for which it has stopped them (see Request.Agreed): none is
+	// running or starting, and none will start until that request has finished.
 	CanFollow bool   `json:"canFollow,omitempty"`
 	Halted    string `json:"halted,omitempty"`
-	// Group is the member's place in its group (ArbitrationDCF).
+	// Group is the member's status in its DCF group (ArbitrationDCF).
 	Group GroupStatus `json:"group,omitzero"`
 	// Saves says that the manager keeps a copy of the records on disk; see [RecordSaver]. Forked
 	// says that its copy is of the [Fork] that a recovery has found.
@@ -341,15 +333,14 @@ type MemberStatus struct {
 	// QualifiedNames says that the member supports qualified standby names, such as
 	// m2@gausskit, both as a standby and as a primary.
 	QualifiedNames bool `json:"qualifiedNames,omitempty"`
-	// Source is, of a main standby, the cluster that it follows, and of a primary its
-	// partner.
+	// Source describes the cluster that a main standby follows, or a primary's partner.
 	Source  SourceStatus `json:"source,omitzero"`
 	Problem string       `json:"problem,omitempty"`
 	// Warnings are the member's active warnings. They do not affect elections.
 	Warnings Warnings `json:"warnings,omitzero"`
 }
 
-// Member is a member as the store shows it.
+// Member holds a member's records from the store.
 type Member struct {
 	Name    MemberID     `json:"name"`
 	Status  MemberStatus `json:"status"`
@@ -357,12 +348,12 @@ type Member struct {
 	Session Session      `json:"session,omitzero"`
 	Lease   dcs.LeaseID  `json:"lease,omitempty"`
 
-	Order    MemberOrder  `json:"order,omitzero"` // waits for the member's manager
+	Order    MemberOrder  `json:"order,omitzero"` // pending request for the member's manager
 	OrderRev dcs.Revision `json:"orderRev,omitempty"`
 
 	Downtime Downtime `json:"downtime,omitzero"`
 
-	// Shadow is what a manager that looks only would do.
+	// Shadow is what the manager would do, if it is in shadow mode.
 	Shadow    ShadowRecord `json:"shadow,omitzero"`
 	ShadowRev dcs.Revision `json:"shadowRev,omitempty"`
 
@@ -374,8 +365,8 @@ type Member struct {
 // Alive reports whether the member's manager is running.
 func (m *Member) Alive() bool { return m.SessionRev != 0 }
 
-// Cluster is all records of a cluster at one revision, with the revision at
-// which each was last changed; 0 says that the record does not exist.
+// Cluster holds all records of a cluster at one revision. Each Rev field is the revision of the
+// record's last change, or 0 if the record does not exist.
 type Cluster struct {
 	Revision dcs.Revision `json:"revision"`
 
@@ -391,13 +382,13 @@ type Cluster struct {
 
 	Changes    []SettingsChange `json:"changes,omitempty"` // of the settings, oldest first
 	ChangesRev dcs.Revision     `json:"changesRev,omitempty"`
-	Scheduled  Request          `json:"scheduled,omitzero"`  // a switchover that waits for its time
-	Failovers  []Failover       `json:"failovers,omitempty"` // the newest, oldest first
+	Scheduled  Request          `json:"scheduled,omitzero"`  // scheduled switchover
+	Failovers  []Failover       `json:"failovers,omitempty"` // recent failovers, oldest first
 	Approval   Approval         `json:"approval,omitzero"`
 	TakeOver   TakeOver         `json:"takeOver,omitzero"`
 	Minority   Minority         `json:"minority,omitzero"`
-	DSS        Resource         `json:"dss,omitzero"` // who shares the storage, with ArbitrationStorage:
-	DMS        Resource         `json:"dms,omitzero"` // its servers, and the database's
+	DSS        Resource         `json:"dss,omitzero"` // with ArbitrationStorage: the storage's servers
+	DMS        Resource         `json:"dms,omitzero"` // with ArbitrationStorage: the database servers
 	Regroup    Regroup          `json:"regroup,omitzero"`
 	Following  Following        `json:"following,omitzero"` // of a standby cluster
 	Partner    Partner          `json:"partner,omitzero"`   // of any other
@@ -430,7 +421,7 @@ type Cluster struct {
 	PartnerRev   dcs.Revision `json:"partnerRev,omitempty"`
 }
 
-// Member returns the member of a name, or nil.
+// Member returns the member with the given name, or nil.
 func (c *Cluster) Member(name MemberID) *Member {
 	// Not slices.BinarySearchFunc: it copies a member for each comparison.
 	i := sort.Search(len(c.Members), func(i int) bool { return c.Members[i].Name >= name })
@@ -440,5 +431,5 @@ func (c *Cluster) Member(name MemberID) *Member {
 	return &c.Members[i]
 }
 
-// Paused reports whether the cluster is paused: nothing changes roles by itself.
+// Paused reports whether automatic role changes are suspended.
 func (c *Cluster) Paused() bool { return c.PauseRev != 0 }

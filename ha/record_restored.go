@@ -9,17 +9,17 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// How a store is known that was restored from a backup: by records that are older than they
-// were, and by databases that are newer than the records.
+// A store that was restored from a backup is detected in two ways: records are older than they were
+// before, or databases are newer than the records.
 
-// WentBack reports whether these records are older than known ones, though their revision
-// is not: the store was restored from a backup, and its revision was raised (etcd's
-// --bump-revision) or has caught up. The same holds when the cluster's records were deleted, or
-// a member has replaced them with its saved copy. A [Node] begins as a new run then, and so must
-// a program that calls [Decide] itself.
+// WentBack reports whether these records are older than known ones although their revision is not.
+// That happens if the store was restored from a backup and its revision was raised (etcd's
+// --bump-revision) or has caught up. It also happens if the cluster's records were deleted, or a
+// member replaced them with its saved copy. A [Node] then starts a new run, and so must a program
+// that calls [Decide] itself.
 func (c *Cluster) WentBack(known *Cluster) bool {
 	if known == nil || c.Revision < known.Revision {
-		return false // news that was overtaken by other news
+		return false // an update that arrived out of order
 	}
 	if known.Identity.SystemID != "" && (c.Identity.SystemID == "" || (c.recovering() && c.RecoveryRev != known.RecoveryRev)) {
 		return true
@@ -39,25 +39,25 @@ func (c *Cluster) olderThan(known *Cluster) bool {
 	return older(c.ReignRev, known.ReignRev) || older(c.RulesRev, known.RulesRev) || older(c.SettingsRev, known.SettingsRev)
 }
 
-// outdated reports whether a member that lives is on a later timeline than any that the
-// records know of: the store was restored from a backup. What was acknowledged since, and by
-// whom, is in no record.
+// outdated reports whether a running member is on a later timeline than any in the records, which
+// means that the store was restored from a backup. No record shows which writes were acknowledged
+// since then, or by which members.
 func (c *Cluster) outdated() bool {
 	return slices.ContainsFunc(c.Members, func(m Member) bool {
 		return m.Alive() && m.Status.Data == DataPresent && c.unknownTimeline(m.Status.SystemID, m.Status.Timeline)
 	})
 }
 
-// unknownTimeline reports whether data of this cluster are on a later timeline than any that
-// the records know of. A holder whose promotion is not on record may have begun several.
+// unknownTimeline reports whether this cluster's data is on a later timeline than any in the
+// records. A holder whose promotion is not recorded may have created several.
 func (c *Cluster) unknownTimeline(systemID string, timeline uint32) bool {
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
 	return c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0 && systemID == c.Identity.SystemID && timeline > newest
 }
 
-// renumbered is the identity with which the timeline of a term is later than all that are
-// known. Terms that a restored store has forgotten have begun timelines, too, and two
-// promotions must never choose the same one: nobody could tell their WAL apart.
+// renumbered returns an identity that gives the term a higher timeline than all known ones. Terms
+// that a restored store has lost also created timelines, and two promotions must never choose the
+// same one, because their WAL would be indistinguishable.
 func (c *Cluster) renumbered(term Term, own uint32) Identity {
 	id, newest := c.Identity, max(own, c.Reign.Timeline)
 	for i := range c.Members {

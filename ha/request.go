@@ -12,126 +12,126 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// RequestKind is what an operator can ask of a cluster's managers.
+// RequestKind is the kind of a cluster-wide operator request.
 type RequestKind uint8
 
 // The kinds of requests.
 const (
-	// RequestSwitchover: a planned change of primary, both sides help,
-	// nothing is lost.
+	// RequestSwitchover is a planned change of primary. Both members cooperate, and no data is
+	// lost.
 	RequestSwitchover RequestKind = iota + 1
-	// RequestFailover: a change of primary without the old primary's help; it
-	// is stopped at once if it lives.
+	// RequestFailover changes the primary without the old primary's cooperation. If the old primary
+	// is running, it is stopped immediately.
 	RequestFailover
-	// RequestFollow: the cluster becomes the standby cluster of another.
+	// RequestFollow turns the cluster into a standby cluster of another.
 	RequestFollow
-	// RequestPromote: a standby cluster becomes one of its own.
+	// RequestPromote turns a standby cluster into an independent cluster.
 	RequestPromote
 )
 
 var requestNames = [...]string{"", "switchover", "failover", "follow cluster", "promote cluster"} // read-only
 
-// String gives the kind in lower case.
+// String returns the kind in lower case.
 func (k RequestKind) String() string { return nameOf(k, requestNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k RequestKind) MarshalText() ([]byte, error) { return marshalName(k, requestNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *RequestKind) UnmarshalText(text []byte) error {
 	return unmarshalName(k, requestNames[:], text)
 }
 
-// Request is an operator's order to the whole cluster, on record until it has its
-// answer. A cluster has at most one at a time.
+// Request is a cluster-wide operator request. It stays in the store until it is answered. A cluster
+// has at most one at a time.
 type Request struct {
 	ID   string      `json:"id"`
 	Kind RequestKind `json:"kind"`
-	// To names the member to be primary; empty lets the managers choose the best.
+	// To is the member to make primary. If it is empty, the managers choose the best candidate.
 	To MemberID `json:"to,omitempty"`
-	// Force lets a failover ignore what only protects data: lag limits, members that
-	// were not seen, the never-promote tag. It never ignores what protects against two
-	// primaries.
+	// Force lets a failover skip the checks that only protect data: lag limits, unseen members and
+	// the never-promote tag. It never skips the checks that prevent two primaries.
 	Force bool   `json:"force,omitempty"`
-	Term  Term   `json:"term"` // of the reign it was made in
+	Term  Term   `json:"term"` // term in which the request was submitted
 	By    string `json:"by"`
-	// Cause is what the reign that comes of it will say; empty for the kind.
+	// Cause is stored in the resulting reign. If it is empty, the kind is used.
 	Cause string `json:"cause,omitempty"`
 	Why   string `json:"why,omitempty"`
-	Wall  int64  `json:"wall"` // Unix nanoseconds by the asker's clock
+	Wall  int64  `json:"wall"` // Unix nanoseconds by the requester's clock
 
-	// NotBefore is the time that a scheduled switchover waits for, Unix
-	// nanoseconds, and From the primary when it was scheduled.
+	// NotBefore is the time of a scheduled switchover, in Unix nanoseconds. From is the member that
+	// was primary when it was scheduled.
 	NotBefore int64    `json:"notBefore,omitempty"`
 	From      MemberID `json:"from,omitempty"`
 
-	// Source is, of RequestFollow, the other cluster. UpTo is, of RequestPromote,
-	// the end of the source's WAL: what has to be here first; 0 if nobody knows it.
+	// Source is, for RequestFollow, the other cluster. UpTo is, for RequestPromote, the end of the
+	// source's WAL, which this cluster must receive first, or 0 if unknown.
 	Source *Source `json:"source,omitempty"`
-	// Replace, of RequestFollow, lets the source have another database, which takes the
-	// place of this cluster's.
+	// Replace, for RequestFollow, allows the source to have a different database, which then
+	// replaces this cluster's.
 	Replace bool `json:"replace,omitempty"`
 	UpTo    LSN  `json:"upTo,omitempty"`
-	// Agreed is, of both on a shared storage, that who leads has found nothing against the
-	// order: all members stop their servers then, and start none before it is carried out.
+	// Agreed is set, for both of these kinds on shared storage, once the leader has validated the
+	// request. All members then stop their servers and keep them stopped until the request has been
+	// executed.
 	Agreed bool `json:"agreed,omitempty"`
 }
 
-// ScheduleGrace is how late a scheduled switchover may begin, when there was
-// no primary that accepts writes at its time, or another order was under way.
-// After that it is refused: nobody expects it any more.
+// ScheduleGrace is how late a scheduled switchover may start if, at its time, there was no writable
+// primary or another request was in progress. After that it is rejected, because it would take
+// operators by surprise.
 const ScheduleGrace = 15 * time.Minute
 
-// AnswerCode is what became of a request.
+// AnswerCode is the result of a request.
 type AnswerCode uint8
 
 // The answers.
 const (
-	AnswerDone      AnswerCode = iota + 1 // it was carried out
+	AnswerDone      AnswerCode = iota + 1 // the request was executed
 	AnswerRefused                         // nothing was changed
-	AnswerFailed                          // it was begun and did not succeed
-	AnswerScheduled                       // it waits for its time; a later answer ends it
-	AnswerCancelled                       // it was called off before its time
-	AnswerUncertain                       // it was begun, and nobody knows whether it succeeded; it may still happen
+	AnswerFailed                          // the request was started but did not succeed
+	AnswerScheduled                       // the request is scheduled; a final answer follows
+	AnswerCancelled                       // the request was cancelled before its time
+	AnswerUncertain                       // the request was started and its result is unknown; it may still take effect
 )
 
 var answerNames = [...]string{"", "done", "refused", "failed", "scheduled", "cancelled", "uncertain"} // read-only
 
-// String gives the answer in lower case.
+// String returns the answer in lower case.
 func (c AnswerCode) String() string { return nameOf(c, answerNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (c AnswerCode) MarshalText() ([]byte, error) { return marshalName(c, answerNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (c *AnswerCode) UnmarshalText(text []byte) error { return unmarshalName(c, answerNames[:], text) }
 
-// Answer ends a request.
+// Answer is the response to a request.
 type Answer struct {
 	ID      string     `json:"id"`
 	Code    AnswerCode `json:"code"`
 	Why     string     `json:"why,omitempty"`
 	Term    Term       `json:"term"`    // of the reign when it was answered
-	Primary MemberID   `json:"primary"` // who holds the grant then
-	// End is, of an order to follow another cluster, where this one's WAL ends:
-	// what the other needs before it is promoted.
+	Primary MemberID   `json:"primary"` // holder of the grant at that time
+	// End is, for a request to follow another cluster, the end of this cluster's WAL. The other
+	// cluster must reach it before it is promoted.
 	End LSN `json:"end,omitempty"`
-	// OtherWrites says that the order was refused because a server of the other cluster
-	// accepts writes.
+	// OtherWrites is true if the request was rejected because a server of the other cluster accepts
+	// writes.
 	OtherWrites bool `json:"otherWrites,omitempty"`
 }
 
-// forOtherWrites is OtherWrites, also of an answer from a manager of the first release,
-// which says it in words alone.
+// forOtherWrites returns OtherWrites. It also recognizes answers from managers of the first
+// release, which report this only in the text.
 func (a *Answer) forOtherWrites() bool {
 	return a.OtherWrites || a.Code == AnswerRefused && strings.Contains(a.Why, " accepts writes")
 }
 
-// keptAnswers is how many answers stay in the store. An asker watches, so it
-// sees its answer unless so many others end before it looks.
+// keptAnswers is the number of answers that the store keeps. A requester watches the store, so it
+// misses its answer only if that many other requests finish before it reads.
 const keptAnswers = 32
 
-// answerTo is the answer to a request; nil while there is none.
+// answerTo returns the answer to a request, or nil if there is none yet.
 func (c *Cluster) answerTo(id string) *Answer {
 	i := slices.IndexFunc(c.Answers, func(a Answer) bool { return a.ID == id })
 	if i < 0 {
@@ -140,14 +140,14 @@ func (c *Cluster) answerTo(id string) *Answer {
 	return &c.Answers[i]
 }
 
-// answer adds answers to what a transaction writes.
+// answer adds the writing of answers to a transaction.
 func (c *Cluster) answer(k Keys, txn *dcs.Txn, answers ...Answer) {
 	all := slices.Concat(c.Answers, answers)
 	txn.If = append(txn.If, dcs.Cond{Key: k.answers(), Modified: c.AnswersRev})
 	txn.Then = append(txn.Then, dcs.Op{Key: k.answers(), Value: encode(all[max(0, len(all)-keptAnswers):])})
 }
 
-// end adds that an order, as it is known, is taken off the record, with its answer.
+// end extends a transaction to delete a request, if it is unchanged, and store its answer.
 func (c *Cluster) end(k Keys, txn *dcs.Txn, order dcs.Cond, a Answer) {
 	txn.If = append(txn.If, order)
 	txn.Then = append(txn.Then, dcs.Op{Key: order.Key, Delete: true})
@@ -160,9 +160,9 @@ type Failure uint8
 // The failures. Each kind has a cool-down of its own in [Settings], or none.
 const (
 	FailureNone      Failure = iota
-	FailureNode              // the primary's manager is gone, with or without its server
-	FailureCrash             // the primary's server ended and did not come back in place
-	FailureHang              // the primary's server did not answer, or its standbys heard nothing of it
+	FailureNode              // the primary's manager was lost, with or without its server
+	FailureCrash             // the primary's server exited and could not be restarted in place
+	FailureHang              // the primary's server did not respond, or its standbys received nothing from it
 	FailurePromotion         // the promotion failed, was vetoed or took too long
 	FailureLease             // the primary could not renew its lease in time
 )
@@ -171,33 +171,33 @@ var failureNames = [...]string{ // read-only
 	"none", "node lost", "server crashed", "server hung", "promotion failed", "lease ran out",
 }
 
-// String gives the failure in a few words.
+// String returns a short description of the failure.
 func (f Failure) String() string { return nameOf(f, failureNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (f Failure) MarshalText() ([]byte, error) { return marshalName(f, failureNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (f *Failure) UnmarshalText(text []byte) error { return unmarshalName(f, failureNames[:], text) }
 
-// Failover is one change of primary that a failure made necessary.
+// Failover records a change of primary that a failure caused.
 type Failover struct {
 	Term    Term     `json:"term"` // the term that began with it
 	From    MemberID `json:"from"`
 	To      MemberID `json:"to"`
 	Failure Failure  `json:"failure"`
-	// Automatic: nobody ordered or approved it, so it counts for
-	// Settings.FailoverLimit.
+	// Automatic is true if no operator requested or approved the failover. Only automatic failovers
+	// count towards Settings.FailoverLimit.
 	Automatic bool  `json:"automatic,omitempty"`
 	Wall      int64 `json:"wall"` // Unix nanoseconds by the new holder's clock
 }
 
-// KeptFailovers is how many automatic failovers the store remembers, and so the
-// largest Settings.FailoverLimit. It remembers as many others.
+// KeptFailovers is the number of automatic failovers that the store keeps, and therefore the
+// maximum Settings.FailoverLimit. The store keeps the same number of other failovers.
 const KeptFailovers = 16
 
-// remember adds a failover to the log. When there are too many, one of the same sort
-// goes: ordered ones must not take the place of those that the limit counts.
+// remember appends a failover to the log. If the log is full, it drops an entry of the same kind,
+// so that requested failovers do not evict those that the limit counts.
 func remember(log []Failover, f Failover) []Failover {
 	log = append(slices.Clone(log), f)
 	var same []int
@@ -228,16 +228,15 @@ func outdone(log []Failover) bool {
 	return n >= repeated
 }
 
-// within reports whether a moment of somebody's wall clock is less than d from
-// now, before or after: clocks differ, and one that was wrong once must not
-// count for ever.
+// within reports whether a wall-clock time from any machine is less than d before or after now.
+// Clocks differ, and a timestamp from a wrong clock must not count forever.
 func within(now, wall int64, d time.Duration) bool {
 	age := time.Duration(now - wall)
 	return -d < age && age < d
 }
 
-// recentFailovers counts the automatic failovers within the window, and says
-// when the oldest of them was.
+// recentFailovers returns the number of automatic failovers within the window, and the time of the
+// oldest.
 func recentFailovers(log []Failover, now int64, window time.Duration) (n int, oldest int64) {
 	for i := range log {
 		if f := &log[i]; f.Automatic && within(now, f.Wall, window) {
@@ -250,7 +249,7 @@ func recentFailovers(log []Failover, now int64, window time.Duration) (n int, ol
 	return n, oldest
 }
 
-// flapReason is what an operator reads when automation has paused itself.
+// flapReason returns the reason that operators see for an automatic pause.
 func flapReason(log []Failover, now int64, window time.Duration) string {
 	var b strings.Builder
 	n, _ := recentFailovers(log, now, window)
@@ -266,14 +265,13 @@ func flapReason(log []Failover, now int64, window time.Duration) string {
 	return b.String()
 }
 
-// Downtime says that somebody works on a member: it is not promoted, its
-// server is left alone when it does not run, it does not count for the
-// synchronous set, and its problems are no alarms.
+// Downtime marks a member as under maintenance. It is not promoted, its server is not started, it
+// is left out of the synchronous set, and its problems raise no alarms.
 type Downtime struct {
 	Reason string `json:"reason"`
 	By     string `json:"by"` // its owner
 	Wall   int64  `json:"wall"`
-	// Until is when it ends by itself, Unix nanoseconds; 0 for never.
+	// Until is when the downtime expires, in Unix nanoseconds, or 0 for never.
 	Until int64 `json:"until,omitempty"`
 }
 
@@ -291,5 +289,5 @@ type Approval struct {
 // begin the next term.
 func (c *Cluster) Approved() bool { return c.ApprovalRev != 0 && c.Approval.Term == c.Reign.Term+1 }
 
-// clockText writes a moment of a wall clock for a person.
+// clockText formats a wall-clock time for display.
 func clockText(wall int64) string { return time.Unix(0, wall).UTC().Format(time.RFC3339) }

@@ -237,7 +237,7 @@ type Duration time.Duration
 // String gives the form of time.Duration.
 func (d Duration) String() string { return time.Duration(d).String() }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
 // UnmarshalJSON reads a text such as "5s", and a number of nanoseconds.

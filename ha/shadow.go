@@ -37,10 +37,10 @@ var wouldNames = [...]string{"nothing", "sync", "follow", "start", "rejoin", "st
 // String gives the kind in lower case.
 func (k WouldKind) String() string { return nameOf(k, wouldNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k WouldKind) MarshalText() ([]byte, error) { return marshalName(k, wouldNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *WouldKind) UnmarshalText(text []byte) error { return unmarshalName(k, wouldNames[:], text) }
 
 // Would is what a manager in shadow mode would do now if it were in charge.
@@ -89,10 +89,10 @@ var shadowKindNames = [...]string{"", "would", "changed", "back", "split"} // re
 // String gives the kind in lower case.
 func (k ShadowKind) String() string { return nameOf(k, shadowKindNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k ShadowKind) MarshalText() ([]byte, error) { return marshalName(k, shadowKindNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *ShadowKind) UnmarshalText(text []byte) error {
 	return unmarshalName(k, shadowKindNames[:], text)
 }

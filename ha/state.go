@@ -3,61 +3,56 @@
 
 package ha
 
-// State is where a member is on its way, as its own node sees it. It is not
-// its server's [Role].
+// State describes what a node is doing with its member. It is not the server's [Role].
 type State uint8
 
-// The states of a node. Each has a duty, see [Duties], and the ways from one to
-// the next stand in the table that [Transition] reads.
+// The states of a node. [Duties] lists the actions of each, and [Transition] the transitions
+// between them.
 const (
-	// StateStarting: the node learns what its server and the store hold. It
-	// touches neither server nor data, but for stopping a writable server
-	// whose right to be so cannot be shown in time.
+	// StateStarting: the node is inspecting its server and the store. It touches neither server nor
+	// data, except to stop a writable server whose right to accept writes cannot be verified in
+	// time.
 	StateStarting State = iota
 	// StateStandby: the server follows the holder of the grant, or waits.
 	StateStandby
-	// StateElecting: nobody holds the grant; the node fixes the end of its
-	// WAL, publishes it, and takes the grant if it is the best candidate.
+	// StateElecting: the grant is free. The node finalizes and publishes the end of its WAL, and
+	// takes the grant if it is the best candidate.
 	StateElecting
 	// StatePromoting: the node holds the grant and makes its server writable.
 	StatePromoting
-	// StatePrimary: the node holds the grant, its server accepts writes.
+	// StatePrimary: the node holds the grant, and its server accepts writes.
 	StatePrimary
-	// StateDemoting: the server is being stopped; afterwards the grant is
-	// given back, if it is still held.
+	// StateDemoting: the server is being stopped. The grant is then released, if it is still held.
 	StateDemoting
-	// StateRebuilding: the data is made a standby of the primary again: by
-	// following, rewinding or copying; an empty directory is filled.
+	// StateRebuilding: the data is being turned into a standby of the primary by following,
+	// rewinding or copying. An empty directory is filled with a copy.
 	StateRebuilding
-	// StateFenced: the data belongs to another database, or is none. It is
-	// never touched; a person must look.
+	// StateFenced: the data belongs to another database, or is not a database. The node does not
+	// touch it, and an operator must intervene.
 	StateFenced
-	// StateStopping: the node was asked to end and is no primary any more.
+	// StateStopping: the node is shutting down and is not primary.
 	StateStopping
-	// StateStopped: the node has ended.
+	// StateStopped: the node has shut down.
 	StateStopped
-	// StateShadow: another manager is in charge; the node looks, says what it
-	// would do, and does nothing.
+	// StateShadow: another HA tool is in charge. The node observes and reports what it would do,
+	// but does not act.
 	StateShadow
 	// StateLeading: the database has made this member its primary (ArbitrationDCF,
-	// ArbitrationStorage). Its server accepts writes; the node writes that down, and
-	// no lease guards it.
+	// ArbitrationStorage). The server accepts writes and the node records that. No lease protects
+	// the writes.
 	StateLeading
-	// StateMinority: an operator has ordered this member to decide alone, because
-	// the majority of its group is lost. The node sees to it until the majority
-	// decides again.
+	// StateMinority: an operator has requested that this member run alone, because its group has
+	// lost the majority. The node manages that until the group is in normal mode again.
 	StateMinority
-	// StateHeld: another member decides alone, or this one's node is not in its
-	// group. The server is stopped and stays so until its data was copied, the order
-	// is off, or its node has joined.
+	// StateHeld: another member runs alone, or this member's node is not in the group. The server
+	// stays stopped until its data has been copied, the request is cancelled, or its node has
+	// joined.
 	StateHeld
-	// StateJoining: the server is not, or no more, one of those that share the
-	// storage (ArbitrationStorage). The node makes sure that it is stopped, signs it
-	// in, and starts it.
+	// StateJoining: the server is not on the member list of the shared storage
+	// (ArbitrationStorage). The node ensures that it is stopped, registers it, and starts it.
 	StateJoining
-	// StateMainStandby: this cluster is the standby cluster of another, and this
-	// member holds its grant. Its server streams from the other cluster's
-	// primary, and all other members' stream from it; no server accepts writes.
+	// StateMainStandby: this member holds the grant of a standby cluster. Its server streams from
+	// the other cluster's primary, and all other members stream from it. No server accepts writes.
 	StateMainStandby
 	numStates
 )
@@ -67,13 +62,13 @@ var stateNames = [numStates]string{ // read-only
 	"leading", "minority", "held", "joining", "main",
 }
 
-// String gives the state in lower case.
+// String returns the state in lower case.
 func (s State) String() string { return nameOf(s, stateNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (s State) MarshalText() ([]byte, error) { return marshalName(s, stateNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (s *State) UnmarshalText(text []byte) error { return unmarshalName(s, stateNames[:], text) }
 
 // States returns all states, in order.
@@ -85,29 +80,28 @@ func States() []State {
 	return all
 }
 
-// Trigger is what a node has found when it decides: the highest-priority condition that
-// holds. Together with the state it selects a row of the transition table.
+// Trigger is the highest-priority condition that holds when a node decides. Together with the
+// state, it selects a row of the transition table.
 type Trigger uint8
 
-// The triggers, in no order; which one counts first depends on the state, see
-// transition.go.
+// The triggers, in no particular order. Their priority depends on the state; see transition.go.
 const (
 	// TriggerSteady: nothing calls for a change of state.
 	TriggerSteady Trigger = iota
-	// TriggerReady: server, data and store are known, this is a standby.
+	// TriggerReady: the server, its data and the records are known, and this member is a standby.
 	TriggerReady
-	// TriggerOutside: the server is not, or no more, one of those that share the
-	// storage (ArbitrationStorage): it does not run, was fenced, or is on no list.
+	// TriggerOutside: the server is not attached to the shared storage (ArbitrationStorage),
+	// because it is not running, was fenced, or is not on the member list.
 	TriggerOutside
-	// TriggerGrantFree: nobody holds the grant and elections are allowed.
+	// TriggerGrantFree: the grant is free and elections are allowed.
 	TriggerGrantFree
-	// TriggerGrantMine: this member holds the grant of the newest term.
+	// TriggerGrantMine: this member holds the grant of the latest term.
 	TriggerGrantMine
 	// TriggerGrantElsewhere: another member holds the grant.
 	TriggerGrantElsewhere
-	// TriggerGrantLost: this member held the grant and holds it no more.
+	// TriggerGrantLost: this member no longer holds the grant.
 	TriggerGrantLost
-	// TriggerDeadline: by this node's clock the lease may be over (R1).
+	// TriggerDeadline: by this node's clock, the lease may have expired (R1).
 	TriggerDeadline
 	// TriggerWritable: the server accepts writes and has no right to.
 	TriggerWritable
@@ -115,45 +109,44 @@ const (
 	TriggerPromoted
 	// TriggerPromotionFailed: the promotion failed, was vetoed or took too long.
 	TriggerPromotionFailed
-	// TriggerServerLost: the primary's server is down or silent for longer
-	// than it may take to restart in place.
+	// TriggerServerLost: the primary's server has been down or unresponsive for longer than a
+	// restart in place may take.
 	TriggerServerLost
-	// TriggerUnfit: the primary lost what it must have to go on: a required
-	// watchdog, or a disk that answers.
+	// TriggerUnfit: the primary has lost a prerequisite, such as a required watchdog or a
+	// responsive disk.
 	TriggerUnfit
-	// TriggerHandOver: a switchover or failover orders the grant away.
+	// TriggerHandOver: a switchover or failover request moves the grant to another member.
 	TriggerHandOver
-	// TriggerReleased: the server is stopped and the grant is given back or gone.
+	// TriggerReleased: the server is stopped, and the grant is released or gone.
 	TriggerReleased
-	// TriggerDiverged: the data cannot follow the primary as it is, or there is
-	// none, or a new database that is not the cluster's and that nobody has
-	// ever written to.
+	// TriggerDiverged: the data cannot follow the primary as it is, is missing, or is a newly
+	// created database that is not the cluster's and was never written to.
 	TriggerDiverged
 	// TriggerRejoined: the data is a standby of the primary.
 	TriggerRejoined
-	// TriggerForeign: the data belongs to another database, or is none.
+	// TriggerForeign: the data belongs to another database, or is not a database.
 	TriggerForeign
-	// TriggerClosing: the embedding program asked the node to end.
+	// TriggerClosing: the embedding program has asked the node to shut down.
 	TriggerClosing
-	// TriggerClosed: nothing is left to do before the end.
+	// TriggerClosed: the shutdown is complete.
 	TriggerClosed
-	// TriggerShadow: another manager is in charge.
+	// TriggerShadow: another HA tool is in charge.
 	TriggerShadow
-	// TriggerTakeOver: this node is to be in charge.
+	// TriggerTakeOver: this node is to take over from that tool.
 	TriggerTakeOver
-	// TriggerElected: the database has elected this member, and it is on record.
+	// TriggerElected: the database has elected this member, and that is recorded.
 	TriggerElected
-	// TriggerDeposed: it has not, or not any more.
+	// TriggerDeposed: this member is not, or is no longer, the elected leader.
 	TriggerDeposed
-	// TriggerAlone: the record orders this member to decide alone.
+	// TriggerAlone: the records require this member to run alone.
 	TriggerAlone
-	// TriggerMajority: the record says that the majority decides again.
+	// TriggerMajority: the records show that the group is in normal mode again.
 	TriggerMajority
-	// TriggerHeld: the record orders this member's server to be down.
+	// TriggerHeld: the records require this member's server to stay stopped.
 	TriggerHeld
 	// TriggerMain: this member holds the grant of a standby cluster.
 	TriggerMain
-	// TriggerSuperseded: the partner was promoted in the place of this cluster.
+	// TriggerSuperseded: the partner was promoted to replace this cluster.
 	TriggerSuperseded
 	numTriggers
 )
@@ -165,13 +158,13 @@ var triggerNames = [numTriggers]string{ // read-only
 	"elected", "deposed", "alone", "majority", "held", "main standby", "superseded",
 }
 
-// String gives the trigger in lower case.
+// String returns the trigger in lower case.
 func (t Trigger) String() string { return nameOf(t, triggerNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (t Trigger) MarshalText() ([]byte, error) { return marshalName(t, triggerNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (t *Trigger) UnmarshalText(text []byte) error { return unmarshalName(t, triggerNames[:], text) }
 
 // Triggers returns all triggers, in order.

@@ -22,63 +22,61 @@ type LocalStatus struct {
 	Running  bool     `json:"running"`
 	Writable bool     `json:"writable"`
 	LSN      LSN      `json:"lsn"`
-	// TakesWrites says that this is the member to which a load balancer, or a
-	// health check, sends writes. It is so of one member at most at any moment, see
-	// [WritesUntil]. Writable says less: that the server accepts writes, which a
-	// former primary of quorum mode that is cut off does, too, and acknowledges none.
+	// TakesWrites is true if a load balancer or health check should route writes to this member. It
+	// is true for at most one member at any moment; see [WritesUntil]. Writable is weaker: in
+	// quorum mode an isolated former primary still accepts writes, although it acknowledges none.
 	TakesWrites bool          `json:"takesWrites"`
 	LeaseFor    time.Duration `json:"leaseFor,omitempty"` // until the holder's deadline (R1); nanoseconds in JSON
 	Paused      bool          `json:"paused,omitempty"`
-	// Parent is whom a cascade standby has chosen to stream from, and ParentWhy
-	// why.
+	// Parent is the standby that a cascade standby has chosen to stream from, and ParentWhy is the
+	// reason.
 	Parent    MemberID     `json:"parent,omitempty"`
 	ParentWhy ParentReason `json:"parentWhy,omitempty"`
-	// Degraded: this primary's writes are confirmed by fewer standbys than the
-	// settings ask for; see [Durability].Degrade. SyncK is by how many they are.
+	// Degraded is true if fewer standbys confirm this primary's writes than the settings require;
+	// see [Durability].Degrade. SyncK is the number that confirm them.
 	Degraded bool `json:"degraded,omitempty"`
 	SyncK    int  `json:"syncK,omitempty"`
-	// PausedUntil is when the pause ends by itself; zero for never.
+	// PausedUntil is when the pause expires, or zero if it does not.
 	PausedUntil time.Time `json:"pausedUntil,omitzero"`
-	// Downtime: somebody works on this member.
+	// Downtime is true while this member is under maintenance.
 	Downtime bool   `json:"downtime,omitempty"`
 	Problem  string `json:"problem,omitempty"`
 	// Watchdog is armed as long as it guards a server that is, or may be,
 	// writable.
 	Watchdog GuardState `json:"watchdog,omitempty"`
-	// StoreProblem says why the store cannot be used right now, and StoreSince
-	// when that began, by the wall clock.
+	// StoreProblem explains why the store is currently unusable. StoreSince is the wall-clock time
+	// when the problem began.
 	StoreProblem string    `json:"storeProblem,omitempty"`
 	StoreSince   time.Time `json:"storeSince,omitzero"`
-	// Quorum says that the member is primary by its standbys' leave: it goes on
-	// when its lease runs out, and its deadline means nothing.
+	// Quorum is true if the member is primary in quorum mode. It keeps running when its lease
+	// expires, so its deadline does not apply.
 	Quorum bool `json:"quorum,omitempty"`
-	// ByPledges says that the primary goes on although its lease has run out, because all
-	// other members have pledged not to become primary (Settings.FailSafe). A standby says
-	// so while its own pledge holds and it sees no lease.
+	// ByPledges is true if the primary keeps running after its lease has expired, because all other
+	// members have pledged not to become primary (Settings.FailSafe). On a standby it is true while
+	// its own pledge is valid and it sees no lease.
 	ByPledges bool `json:"byPledges,omitempty"`
-	// Would is, in state shadow, what the manager would do if it were in charge;
-	// empty for nothing.
+	// Would is, in shadow mode, what the manager would do if it were in charge. It is empty if it
+	// would do nothing.
 	Would string `json:"would,omitempty"`
 
-	// Upstream is whom the member's server is set to follow, and Streaming says that WAL
-	// arrives from there. Applied is how far a standby has applied it.
+	// Upstream is the member that the server is configured to follow, and Streaming is true while
+	// WAL arrives from it. Applied is the standby's replay position.
 	Upstream  MemberID `json:"upstream,omitempty"`
 	Streaming bool     `json:"streaming,omitempty"`
 	Applied   LSN      `json:"applied,omitempty"`
-	// Newest is the newest position that the manager knows a primary to have reached: Lag
-	// and LagTime of a standby are counted from there. A primary tells its position once
-	// in a heartbeat, and nobody hears it while the store is away.
+	// Newest is the latest position of a primary that the manager knows. A standby's Lag and
+	// LagTime are measured from it. A primary publishes its position once per heartbeat, so Newest
+	// does not advance while the store is unreachable.
 	Newest LSN   `json:"newest,omitempty"`
 	Lag    Bytes `json:"lag,omitempty"`
-	// LagTime is how long before that word the member last had all that the primary had
-	// told; [MaxLimit] when it never had since its manager was started.
+	// LagTime is the time from when the member was last caught up to the primary's latest report.
+	// It is [MaxLimit] if the member has not caught up since its manager started.
 	LagTime Duration `json:"lagTime,omitempty"`
-	// Sync says that writes wait for this standby, or for others of the synchronous set
-	// that it is in.
+	// Sync is true if this standby is in the synchronous set that commits wait for.
 	Sync bool `json:"sync,omitempty"`
-	// Phases are how long it took to make this member the primary that it is.
+	// Phases are the durations of the steps that made this member primary.
 	Phases TermPhases `json:"phases,omitzero"`
-	// Answers says that the server has answered the last question.
+	// Answers is true if the server responded to the last query.
 	Answers bool `json:"answers,omitempty"`
 	// Warnings are the member's active warnings.
 	Warnings Warnings `json:"warnings,omitzero"`
@@ -86,7 +84,7 @@ type LocalStatus struct {
 	Backlog WALBacklog `json:"backlog,omitzero"`
 }
 
-// Status returns the newest local status.
+// Status returns the latest local status.
 func (n *Node) Status() LocalStatus {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -95,9 +93,9 @@ func (n *Node) Status() LocalStatus {
 	return s
 }
 
-// Pulse says how long ago the manager has decided last, which it does several times in
-// Settings.TTL. It hangs when that was twice that time ago or more, or when it has ended:
-// then its status may be wrong.
+// Pulse returns the time since the manager's last decision. A healthy manager decides several times
+// per Settings.TTL. Hangs is true if the last decision is at least two TTLs old or the manager has
+// exited; its status may then be wrong.
 func (n *Node) Pulse() (ago time.Duration, hangs bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -105,9 +103,9 @@ func (n *Node) Pulse() (ago time.Duration, hangs bool) {
 	return ago, n.mu.watchers == nil || ago >= n.mu.patience
 }
 
-// Watch delivers the local status, first as it is and then after changes,
-// until ctx ends or the manager does; then the channel is closed. A slow receiver
-// misses statuses in between, never the last one.
+// Watch sends the current local status, and a new one after each change. The channel is closed when
+// ctx is done or the manager exits. A slow receiver misses intermediate statuses, but never the
+// latest.
 func (n *Node) Watch(ctx context.Context) <-chan LocalStatus {
 	out := make(chan LocalStatus, 1)
 	n.mu.Lock()
@@ -174,7 +172,7 @@ func (n *Node) publishStatus(now Instant) {
 	}
 	if n.decision.Machine.GrantRev != 0 {
 		s.Term = n.decision.Machine.Term
-		leads := s.State == StateLeading || s.State == StateMinority // by its group, not by a lease
+		leads := s.State == StateLeading || s.State == StateMinority // elected by the database, without a lease
 		if s.Quorum = n.decision.Machine.Quorum && n.decision.Machine.State == StatePrimary; !s.Quorum && !leads {
 			s.LeaseFor = n.decision.Machine.Deadline().Sub(now)
 		}
@@ -203,7 +201,7 @@ func (n *Node) publishStatus(now Instant) {
 	n.mu.patience = 2 * n.settings().TTL
 	old := n.mu.status
 	n.mu.status = s
-	old.LeaseFor = s.LeaseFor // moves all the time; nobody waits for it
+	old.LeaseFor = s.LeaseFor // changes constantly, so it does not wake watchers
 	if old == s {
 		return
 	}
@@ -225,7 +223,7 @@ func (m *Machine) serverProblem(o *Observation) string {
 	return o.Problem
 }
 
-// replication fills in what the status says of the WAL.
+// replication fills in the WAL and replication fields of the status.
 func (n *Node) replication(s *LocalStatus) {
 	o, m := &n.view.Obs, &n.decision.Machine
 	s.Upstream, s.Streaming, s.Applied = o.Upstream, o.Streaming && n.view.ObsKnown, o.Applied
@@ -248,8 +246,8 @@ func (n *Node) replication(s *LocalStatus) {
 	}
 }
 
-// confirms reports whether each write of the present primary waits for a member, or for
-// others of a synchronous set that it is in.
+// confirms reports whether a member is in every synchronous set that the current primary's commits
+// wait for.
 func (c *Cluster) confirms(name MemberID) bool {
 	found := false
 	for i := range c.Rules {
@@ -263,7 +261,7 @@ func (c *Cluster) confirms(name MemberID) bool {
 	return found
 }
 
-// report is what a [ClusterStatus] says of a member.
+// report returns the member's entry in a [ClusterStatus].
 func (m *Member) report(c *Cluster, view *Observation, last LSN) MemberReport {
 	r := MemberReport{Name: m.Name, Alive: m.Alive(), Against: m.against(c, view), Lag: m.Status.LSN.Behind(last)}
 	if r.Alive {
@@ -286,9 +284,9 @@ func (m *Member) report(c *Cluster, view *Observation, last LSN) MemberReport {
 	return r.qualified(c, m.Session)
 }
 
-// left is what of a manager's last word still holds when no manager lives under the name:
-// what the member is, and how far its data went. What its server does now nobody
-// tells, and a former primary is none for having said so last.
+// left returns the part of a member's last status that remains valid after its manager has exited:
+// the member's description and its WAL position. The state of the server is unknown, so a former
+// primary is no longer reported as primary.
 func (s *MemberStatus) left() MemberStatus {
 	return MemberStatus{
 		State: StateStopped, Instance: s.Instance, Address: s.Address, Tags: s.Tags,
@@ -298,15 +296,15 @@ func (s *MemberStatus) left() MemberStatus {
 	}
 }
 
-// MissingData says that no running member has the cluster's database.
+// MissingData reports that no running member has the cluster's database.
 type MissingData struct {
-	SystemID string `json:"systemId"` // of the database that the store knows
-	// Unseen are the other members: their managers do not live, so they may have it.
-	// When there are none, it is certain that nobody has it.
+	SystemID string `json:"systemId"` // of the database recorded in the store
+	// Unseen lists the members whose managers are not running, which may have the database. If it
+	// is empty, no member has it.
 	Unseen []MemberID `json:"unseen,omitempty"`
 }
 
-// String says what is known, and what to do.
+// String describes the problem and how to fix it.
 func (d *MissingData) String() string {
 	if len(d.Unseen) == 0 {
 		return fmt.Sprintf("no member has the cluster's database %s: restore the data (is the volume mounted?), or start over with gausskit forget", d.SystemID)
@@ -318,8 +316,8 @@ func (d *MissingData) String() string {
 	return fmt.Sprintf("no running member has the cluster's database %s: start the managers of %s, which may have it", d.SystemID, strings.Join(names, ", "))
 }
 
-// missingData judges what the members have said in this run of their managers; nil when
-// one has the database, or when one that lives has not said what it has.
+// missingData checks the statuses that the running managers have published. It returns nil if a
+// member has the database, or if a running member has not reported its data yet.
 func missingData(c *Cluster) *MissingData {
 	d := MissingData{SystemID: c.Identity.SystemID}
 	if d.SystemID == "" || c.GrantRev != 0 || c.FollowingRev != 0 {
@@ -333,7 +331,7 @@ func missingData(c *Cluster) *MissingData {
 			continue
 		}
 		live = true
-		// What it said before the database was on record may be older than the database.
+		// A status published before the identity record may predate the database.
 		if m.StatusRev <= c.IdentityRev || m.Status.Instance != m.Session.Instance || !m.Status.lacks(d.SystemID) {
 			return nil
 		}
@@ -344,12 +342,12 @@ func missingData(c *Cluster) *MissingData {
 	return &d
 }
 
-// lacks reports whether the member's data directory certainly does not have a
-// database. One that is broken, or that looks like something else, may have it still.
+// lacks reports whether the member's data directory certainly does not contain the given database.
+// A broken or foreign directory may still contain it.
 func (s *MemberStatus) lacks(systemID string) bool {
 	switch s.Data {
 	case DataNone:
-		return !s.Running // a server whose files were deleted has them open
+		return !s.Running // a running server keeps its deleted files open
 	case DataPresent:
 		return s.SystemID != "" && s.SystemID != systemID
 	}

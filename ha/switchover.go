@@ -18,7 +18,7 @@ func (d grantArbiter) considerRequest() {
 	}
 	if q.Term < m.Term {
 		if m.ReignRev == 0 {
-			return // it may be what made this term: recording the reign answers it
+			return // the request may have caused this term; recording the reign answers it
 		}
 		d.answer(AnswerRefused, "it was given in an earlier term")
 		return
@@ -48,7 +48,7 @@ func (d grantArbiter) considerRequest() {
 	}
 }
 
-// prepareHandOver asks the hook and writes a checkpoint, while writes go on.
+// prepareHandOver calls the hook and writes a checkpoint while writes continue.
 func (d grantArbiter) prepareHandOver(q *Request) {
 	m := &d.m
 	if !d.idle(LaneEngine) {
@@ -67,13 +67,13 @@ func (d grantArbiter) prepareHandOver(q *Request) {
 	d.again() // the next decision stops the server
 }
 
-// waits reports whether time alone may do away with the reason.
+// waits reports whether the reason may clear with time.
 func (r Reason) waits() bool {
 	return r == ReasonLag || r == ReasonNotStreaming || r == ReasonDead || r == ReasonNoData || r == ReasonLeaving || r == ReasonNotRunning || r == ReasonNotJoined
 }
 
-// hope orders reasons by how soon they may be gone: which one to tell when
-// nobody is able.
+// hope ranks reasons by how soon they may clear, to choose the one to report when no member is
+// eligible.
 func (r Reason) hope() int {
 	switch {
 	case r == ReasonNotThere:
@@ -86,8 +86,8 @@ func (r Reason) hope() int {
 	return 3
 }
 
-// switchTarget finds the member that a request wants as primary, as the
-// primary sees it, and why it cannot be when it cannot.
+// switchTarget returns the target of a request from the primary's view, and the reason if it is not
+// eligible.
 func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberID, Reason) {
 	if q.To != "" {
 		return q.To, judgeTarget(c, o, q, q.To)
@@ -110,7 +110,7 @@ func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberI
 		return "", worst
 	}
 	if liked := func(x Candidate) bool { return x.Preferred && !x.Cascade }; q.Kind == RequestSwitchover && slices.ContainsFunc(able, liked) {
-		able = slices.DeleteFunc(able, func(x Candidate) bool { return !liked(x) }) // it gets the rest of the WAL anyway
+		able = slices.DeleteFunc(able, func(x Candidate) bool { return !liked(x) }) // the target receives the remaining WAL anyway
 	}
 	best := slices.MinFunc(able, func(a, b Candidate) int {
 		return cmp.Or(cmpBool(a.Cascade, b.Cascade), policy(a, b), strings.Compare(string(a.Member), string(b.Member)))
@@ -118,8 +118,8 @@ func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberI
 	return best.Member, ReasonEligible
 }
 
-// judgeTarget says why a member cannot take over from a primary that lives: its
-// fitness, and whether it has the WAL.
+// judgeTarget checks whether a member can take over from a running primary: its fitness, and
+// whether it has the WAL.
 func judgeTarget(c *Cluster, o *Observation, q Request, name MemberID) Reason {
 	if name == c.Grant.Holder {
 		return ReasonIsPrimary
@@ -132,8 +132,7 @@ func judgeTarget(c *Cluster, o *Observation, q Request, name MemberID) Reason {
 	return keepsUpWith(o, name, handLag)
 }
 
-// keepsUpWith says whether a member takes the WAL of a server, and is not further
-// behind than allowed.
+// keepsUpWith checks whether a member streams from a server within the allowed lag.
 func keepsUpWith(o *Observation, name MemberID, allowed Bytes) Reason {
 	for i := range o.Receivers {
 		if r := &o.Receivers[i]; r.Member == name && r.Streaming {
@@ -146,8 +145,8 @@ func keepsUpWith(o *Observation, name MemberID, allowed Bytes) Reason {
 	return ReasonNotStreaming
 }
 
-// heir is the standby to which a primary that ends hands the grant: the best
-// one that streams from it, or nobody.
+// heir returns the best streaming standby, to which a primary hands the grant at shutdown, or "" if
+// there is none.
 func (d grantArbiter) heir() MemberID {
 	to, reason := switchTarget(d.c, &d.in.View.Obs, Request{Kind: RequestSwitchover}, d.in.Policy)
 	if reason != ReasonEligible {

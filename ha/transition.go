@@ -8,25 +8,25 @@ import (
 	"strings"
 )
 
-// RowKind says what a pair of state and trigger means.
+// RowKind classifies a pair of state and trigger.
 type RowKind uint8
 
 // The kinds of rows.
 const (
-	RowAllowed RowKind = iota + 1 // the state changes, or its duty begins anew
-	RowIgnored                    // nothing changes; the reason says why that is right
-	RowRefused                    // the deciding part never produces this pair; the reason says why
+	RowAllowed RowKind = iota + 1 // the state changes, or its duty restarts
+	RowIgnored                    // nothing changes; Why explains why that is correct
+	RowRefused                    // decisions never produce this pair; Why explains why
 )
 
 var rowKindNames = [...]string{"missing", "allowed", "ignored", "refused"} // read-only
 
-// String gives the kind in lower case; "missing" for a row that is not there.
+// String returns the kind in lower case, or "missing" for the zero value.
 func (k RowKind) String() string { return nameOf(k, rowKindNames[:]) }
 
-// MarshalText gives the form of String.
+// MarshalText returns the same text as String.
 func (k RowKind) MarshalText() ([]byte, error) { return marshalName(k, rowKindNames[:]) }
 
-// UnmarshalText reads the form of String.
+// UnmarshalText parses the text that String returns.
 func (k *RowKind) UnmarshalText(text []byte) error { return unmarshalName(k, rowKindNames[:], text) }
 
 // Row is one entry of the transition table.
@@ -38,9 +38,9 @@ type Row struct {
 	Why     string
 }
 
-// Transition returns the row of a pair. Every pair has one: the table holds the ways from
-// state to state, and the others follow from it. A test fails on a dead end, and on a
-// state that cannot be reached.
+// Transition returns the row for a state and a trigger. Every pair has one: the table lists the
+// transitions, and the other rows are derived from it. A test rejects dead ends and unreachable
+// states.
 func Transition(from State, t Trigger) Row {
 	if from >= numStates || t >= numTriggers {
 		return Row{From: from, Trigger: t, Kind: RowRefused, To: from, Why: "no such state or trigger"}
@@ -61,18 +61,18 @@ func Transition(from State, t Trigger) Row {
 	return Row{From: from, Trigger: t, Kind: RowRefused, To: from, Why: at.otherwise}
 }
 
-// way leads from one state to another. One that leads back to its own says that the
-// state's duty takes care of what was found.
+// way is a transition between two states. A transition to the same state means that the state's
+// duty handles the trigger.
 type way struct {
 	when Trigger
 	to   State
 	why  string
 }
 
-// transitions is the whole machine: for each state what it does as long as nothing calls
-// for a change, why no other trigger is found there, and the ways out of it. Of several
-// that are open the first is taken: the arbiters look for their triggers in this order,
-// but that a standby cluster needs a main standby before it mends a standby's data.
+// transitions is the complete state machine. For each state it gives what the state does while
+// steady, why other triggers cannot occur, and its transitions. They are listed in the order in
+// which the arbiters check their triggers, except that a standby cluster elects a main standby
+// before it repairs a standby's data.
 var transitions = [numStates]struct { // read-only; long: one block per state
 	steady, otherwise string
 	ways              []way
@@ -194,32 +194,32 @@ var transitions = [numStates]struct { // read-only; long: one block per state
 	}},
 }
 
-// housekeeping is what a node may do in any state but the last: keep its
-// session, look, tell, and mind its watchdog.
+// housekeeping is what a node may do in any state but the last: maintain its session, observe,
+// publish its status, and operate its watchdog.
 const housekeeping = 1<<ActLease | 1<<ActRenew | 1<<ActLoad | 1<<ActOpenSession | 1<<ActObserve | 1<<ActPublish | 1<<ActFeed | 1<<ActDisarm
 
-// shadowing is all that a node may do while another manager is in charge: keep
-// its session, look, and tell.
+// shadowing is all that a node may do while another HA tool is in charge: maintain its session,
+// observe, and publish.
 const shadowing = 1<<ActLease | 1<<ActRenew | 1<<ActRevoke | 1<<ActLoad | 1<<ActOpenSession | 1<<ActObserve | 1<<ActPublish | 1<<ActShadow |
-	1<<ActFeed | 1<<ActDisarm // of a device that was armed for a take-over that was refused
+	1<<ActFeed | 1<<ActDisarm // for a device that was armed for a rejected take-over
 
-// caretaking is what any member of the cluster may do for all of it.
+// caretaking is what any member may do on behalf of the whole cluster.
 const caretaking = 1 << ActExpire
 
-// electing is what a standby may do whose database elects: write down that it
-// was elected, ask to be, and prepare to decide alone.
+// electing is what a standby may do if its database elects the leader: record its election, request
+// it, and prepare to run alone.
 const electing = 1<<ActReign | 1<<ActRelease | 1<<ActPromote | 1<<ActHook | 1<<ActFence | 1<<ActMinority | 1<<ActNodes | 1<<ActRegroup
 
-// sharing is what a member may do for the list of those that share the storage:
-// fence who is lost, and drop it.
+// sharing is what a member may do to the member list of a shared storage: fence a lost member and
+// remove it.
 const sharing = 1<<ActResources | 1<<ActKick
 
-// following is what a main standby may order: everything that keeps a standby
-// fed, and nothing that makes it writable.
+// following is what a main standby may do: everything that keeps a standby streaming, and nothing
+// that makes it writable.
 const following = housekeeping | caretaking | 1<<ActSeek | 1<<ActStart | 1<<ActFollow | 1<<ActDetach | 1<<ActRejoin |
 	1<<ActRelease | 1<<ActAcquire | 1<<ActAnswer | 1<<ActReign | sharing
 
-// duties says which actions a decision may order while in a state.
+// duties lists the actions that a decision may request in each state.
 var duties = [numStates]uint64{ // read-only
 	StateStarting:   housekeeping | 1<<ActSeek | 1<<ActIdentify | 1<<ActInit | 1<<ActAcquire | 1<<ActRelease | 1<<ActAnswer | 1<<ActArm,
 	StateStandby:    housekeeping | caretaking | 1<<ActStart | 1<<ActFollow | 1<<ActStop | 1<<ActAnswer | 1<<ActAsk | 1<<ActPause | 1<<ActCheck | electing | sharing,
@@ -227,7 +227,7 @@ var duties = [numStates]uint64{ // read-only
 	StatePromoting:  housekeeping | 1<<ActDetach | 1<<ActHook | 1<<ActFence | 1<<ActArm | 1<<ActConfirm | 1<<ActSyncRules | 1<<ActStart | 1<<ActPromote,
 	StatePrimary:    housekeeping | caretaking | 1<<ActSeek | 1<<ActPledge | 1<<ActAcquire | 1<<ActReign | 1<<ActSyncRules | 1<<ActSetSync | 1<<ActHook | 1<<ActCheckpoint | 1<<ActConfirm | 1<<ActStart | 1<<ActAnswer | 1<<ActDue | 1<<ActStop | 1<<ActArm | 1<<ActCheck,
 	StateDemoting:   housekeeping | 1<<ActStop | 1<<ActRelease,
-	StateRebuilding: housekeeping | caretaking | 1<<ActStop | 1<<ActRejoin | 1<<ActRelease | 1<<ActAnswer, // of a grant that came too late
+	StateRebuilding: housekeeping | caretaking | 1<<ActStop | 1<<ActRejoin | 1<<ActRelease | 1<<ActAnswer, // releases a grant that arrived too late
 	StateFenced:     housekeeping | 1<<ActRelease | 1<<ActAnswer,                                          // as above
 	StateStopping:   housekeeping | 1<<ActStop | 1<<ActRevoke | 1<<ActResources,
 	StateStopped:    0,
@@ -240,7 +240,7 @@ var duties = [numStates]uint64{ // read-only
 	StateMainStandby: following,
 }
 
-// Duties returns the actions that a node may order while it is in state s.
+// Duties returns the actions that a node may request in state s.
 func Duties(s State) []ActionKind {
 	var kinds []ActionKind
 	for k := ActNone + 1; s < numStates && k < numActions; k++ {

@@ -12,23 +12,22 @@ import (
 	"time"
 )
 
-// Which member calls itself the one for writes (W3, docs/safety.md#one-member-takes-writes).
+// Which member reports that it takes writes (W3, docs/safety.md#one-member-takes-writes).
 
-// WritesUntil is until when a member may call itself the one to which clients send
-// their writes, as far as its node knows now; an instant that has passed says that
-// it is not. At any moment this is so of one member at most, also in quorum mode
-// while a former primary is cut off and does not know that another was elected:
+// WritesUntil returns until when a member may report that clients should send their writes to it,
+// based on what its node knows now. An instant in the past means that it may not. At any moment
+// this holds for at most one member, even in quorum mode while an isolated former primary does not
+// know that it was replaced:
 //
-//   - where a lease decides, the holder of the grant is the only one until its
-//     deadline (R1);
-//   - where standbys decide, the holder is, for a short time after each moment at which
-//     the store, or enough of its standbys, still knew it as primary. Who was elected in
-//     its place waits for as long.
+//   - In lease mode, the holder of the grant takes writes until its deadline (R1).
+//   - In quorum mode, the holder takes writes for a short time after each confirmation
+//     that it is primary, from the store or from enough of its standbys. Its elected
+//     successor waits for that long.
 //
-// After a failover by force, a former primary that reaches neither the store nor its successor's
-// server goes on beside it for as long as enough standbys stream from it.
+// After a forced failover there is one exception: a former primary that reaches neither the store
+// nor its successor's server continues as long as enough standbys stream from it.
 //
-// It is pure. [LocalStatus].TakesWrites and [Node.PrimaryContext] go by it.
+// WritesUntil is pure. [LocalStatus].TakesWrites and [Node.PrimaryContext] are based on it.
 func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	c := v.Cluster
 	if c == nil {
@@ -38,10 +37,10 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	until, found := Instant(0), false
 	switch {
 	case m.State == StateLeading, m.State == StateMinority:
-		return never // its group, or its storage, lets only one lead
+		return never // its group or its storage allows only one leader
 	case m.State == StateStarting && !m.Loaded && self.expectsQuorum(v.Cluster) && v.Obs.Writable && !m.othersWrite(now, self, c):
-		// By a new run of the node, see standbysDecide. Whether an earlier primary has to be
-		// waited for is on record, which is there in a moment unless the store is away.
+		// This is a new run of the node; see standbysDecide. The records show whether it must wait
+		// for an earlier primary, and they arrive in a moment unless the store is unreachable.
 		if c.Reign.Hush != 0 || v.Cluster == nil && now < Instant(set.StoreLimit) {
 			return 0
 		}
@@ -51,7 +50,7 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case m.WritesFor != 0:
 		until = m.OwnAt.Add(m.WritesFor)
 	case m.Quorum && !(m.Published.Writable && m.Publishing.Writable):
-		// Its lease counts only while a successor waits for it, see othersWrite.
+		// Its lease counts only while a successor waits for it; see othersWrite.
 		until = m.OwnAt.Add(signLasts(&set))
 	case m.Pledge.Unleased, m.Lease != 0 && m.Loaded: // a new lease says nothing of the grant until the records were read under it
 		until = m.Deadline()
@@ -68,14 +67,14 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	case !m.Pledge.Unleased && (m.Lease == 0 || !m.Loaded):
 		return 0
 	}
-	return min(until, m.Deadline()) // R1 ends it
+	return min(until, m.Deadline()) // bounded by R1
 }
 
-// signLasts is for how long a primary whose standbys decide calls itself the one for writes
-// after the last sign that it is.
+// signLasts returns how long a primary in quorum mode reports that it takes writes after the last
+// confirmation that it is primary.
 func signLasts(set *Settings) time.Duration { return set.SuspectAfter + set.Heartbeat }
 
-// lastsUntil is until when a sign counts; 0 when there was none.
+// lastsUntil returns when a confirmation expires, or 0 if there was none.
 func lastsUntil(sign Instant, lasts time.Duration) Instant {
 	if sign == 0 {
 		return 0
@@ -83,9 +82,9 @@ func lastsUntil(sign Instant, lasts time.Duration) Instant {
 	return sign.Add(lasts)
 }
 
-// noteVouched notes the signs in a look at a primary's server. A later look that gets no answer
-// takes nothing back: the server of a busy machine is late with one now and then, and a load
-// balancer that hears no ends all sessions.
+// noteVouched records the confirmations in an observation of the primary's server. A later
+// unanswered observation does not revoke them: a busy server occasionally responds late, and a
+// failed health check makes a load balancer close all sessions.
 func (d *decider) noteVouched() {
 	if d.m.State != StatePrimary {
 		return
@@ -96,8 +95,8 @@ func (d *decider) noteVouched() {
 	}
 }
 
-// presumedUntil is until when a primary's server that runs and has not answered the last
-// question counts as one that accepts writes: the next answer should have come by then.
+// presumedUntil returns until when a running primary that did not answer the last query is presumed
+// writable. The next response is due by then.
 func presumedUntil(m *Machine, v *View, set *Settings) Instant {
 	o := &v.Obs
 	if m.State != StatePrimary || v.ObsKnown && (!o.Running || o.Answers || o.Recovering) {
@@ -106,9 +105,9 @@ func presumedUntil(m *Machine, v *View, set *Settings) Instant {
 	return lastsUntil(m.AnsweredAt, set.Heartbeat+signLasts(set))
 }
 
-// vouchedAt is when the standbys last vouched for a primary, as far as the newest look shows:
-// enough of them for a commit were connected to it then. Another is elected only after enough
-// have turned away that those left are too few.
+// vouchedAt returns when, by the latest observation, enough standbys for a commit were last
+// connected to a primary. Another member is elected only after so many have detached that too few
+// remain.
 func vouchedAt(v *View) Instant {
 	o := &v.Obs
 	if !v.ObsKnown || o.Sync.K == 0 {
@@ -119,7 +118,7 @@ func vouchedAt(v *View) Instant {
 		r := &o.Receivers[i]
 		switch {
 		case !r.Streaming || !o.Sync.Has(r.Member):
-		case r.Member == last: // a server shows the old connection, too, until it has timed out
+		case r.Member == last: // the server also lists the old connection until it times out
 			silent[len(silent)-1] = min(silent[len(silent)-1], r.Silent)
 		default:
 			silent, last = append(silent, r.Silent), r.Member
@@ -132,9 +131,9 @@ func vouchedAt(v *View) Instant {
 	return v.ObsBegan.Add(-silent[o.Sync.K-1])
 }
 
-// othersWrite reports whether another member that lives says of itself that it is primary,
-// and may not have heard yet that it is no more. Also one that decides by its lease now may
-// have come after one that was outvoted, a few terms ago.
+// othersWrite reports whether another running member reports itself as primary and may not know yet
+// that it was replaced. This also matters in lease mode, because a primary may have been outvoted a
+// few terms ago.
 func (m *Machine) othersWrite(now Instant, self *Self, c *Cluster) bool {
 	for i := range c.Members {
 		x := &c.Members[i]
@@ -150,18 +149,19 @@ func (m *Machine) othersWrite(now Instant, self *Self, c *Cluster) bool {
 	return false
 }
 
-// drifted is a time by this node's clock in which another one's has certainly advanced by d.
+// drifted returns a duration on this node's clock in which any other node's clock has advanced by
+// at least d.
 func drifted(d time.Duration) time.Duration { return d + d*2*MaxDrift/1000 }
 
-// hushFor is for how long after the beginning of a term an earlier primary may still call
-// itself the one for writes.
+// hushFor returns how long after the start of a term an earlier primary may still report that it
+// takes writes.
 func (d *decider) hushFor(next *Reign) time.Duration {
 	r := &d.c.Reign
 	if next.Fenced != FenceLockedOut {
 		return r.Hush
 	}
 	old, lasts := d.c.Member(r.Holder), time.Duration(0)
-	for i := range d.c.Members { // also of one that was outvoted before the holder, and does not know it
+	for i := range d.c.Members { // includes a primary that was outvoted before the holder and does not know it
 		if x := &d.c.Members[i]; x == old || x.Status.Writable {
 			lasts = max(lasts, x.Status.SignLasts)
 		}
@@ -169,10 +169,10 @@ func (d *decider) hushFor(next *Reign) time.Duration {
 	if needsPromises(d.c) && old != nil && old.Status.WritesFor != 0 && old.Status.Instance == r.Instance && !(d.election != nil && d.election.Forced) {
 		return drifted(max(old.Status.WritesFor, lasts))
 	}
-	return 2 * max(signLasts(&d.set), lasts) // a node of the first release, or one whose engine cannot tell how silent a standby is
+	return 2 * max(signLasts(&d.set), lasts) // a manager of the first release, or an engine that cannot measure a standby's silence
 }
 
-// writesFor is what this node tells of how long it goes on to take writes.
+// writesFor returns the value to publish as MemberStatus.WritesFor.
 func (d *decider) writesFor() time.Duration {
 	o := &d.in.View.Obs
 	switch {
@@ -184,8 +184,8 @@ func (d *decider) writesFor() time.Duration {
 	return 0
 }
 
-// tellsSigns is for how long at most this member may count a sign, by the settings that it has
-// read, and by those that a new run of its node goes by until it reaches the store.
+// tellsSigns returns the longest time for which this member may count a confirmation, under both
+// the current settings and those that a new run uses until it reaches the store.
 func (d *decider) tellsSigns() time.Duration {
 	if !d.set.Durability.Quorum && !d.m.Quorum {
 		return 0
@@ -197,11 +197,11 @@ func (d *decider) tellsSigns() time.Duration {
 	return lasts
 }
 
-// ownStale is when the store should have said again that the grant is this node's. Most often
-// the status that a primary writes once in a heartbeat does that.
+// ownStale returns when the store should have confirmed again that this node holds the grant. The
+// primary's status update in each heartbeat usually does that.
 func (d *decider) ownStale() Instant { return d.m.OwnAt.Add(d.set.Heartbeat + d.set.SuspectAfter/2) }
 
-// keepWrites asks the store when it has said nothing for so long.
+// keepWrites rereads the grant when the store's last confirmation is too old.
 func (d grantArbiter) keepWrites() {
 	d.at(d.m.Hush)
 	switch due := d.ownStale(); {
@@ -213,10 +213,11 @@ func (d grantArbiter) keepWrites() {
 	}
 }
 
-// ErrNotPrimary is the cause of a context that ended with the role.
+// ErrNotPrimary is the cancellation cause of a context that ended because the member is not
+// primary.
 var ErrNotPrimary = errors.New("ha: not the primary")
 
-// reign is the context that lives as long as this member is primary.
+// reign holds a context that is cancelled when this member stops being primary.
 type reign struct {
 	mu struct {
 		sync.Mutex
@@ -251,16 +252,15 @@ func (r *reign) current() context.Context {
 	return r.mu.ctx
 }
 
-// PrimaryContext returns a context that ends, with [ErrNotPrimary] as its
-// cause, when this member stops being primary, or when parent ends. It has
-// ended already when the member is not primary. Of all members' contexts those of
-// one live at a time, see [WritesUntil]. Call the returned function when the work
-// is done.
+// PrimaryContext returns a context that is cancelled when parent is done, or with the cause
+// [ErrNotPrimary] when this member stops being primary. It is already cancelled if the member is
+// not primary. At most one member has live contexts at a time; see [WritesUntil]. Call the returned
+// function when the work is done.
 func (n *Node) PrimaryContext(parent context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(parent)
 	reign := n.reign.current()
 	if reign.Err() != nil {
-		cancel(ErrNotPrimary) // AfterFunc would do it a moment after the return
+		cancel(ErrNotPrimary) // AfterFunc would cancel it only after the return
 	}
 	stop := context.AfterFunc(reign, func() { cancel(ErrNotPrimary) })
 	return ctx, func() {

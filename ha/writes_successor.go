@@ -8,31 +8,32 @@ import (
 	"time"
 )
 
-// A failover by force outvotes nobody: a primary that is cut off from the store may keep enough
-// standbys, and they go on vouching for it. So once its lease may be over, which such an order
-// waits for, it looks at the servers that do not stream from it (W3).
+// A forced failover does not outvote the old primary. One that is cut off from the store may keep
+// enough standbys, which continue to confirm it. Such a failover waits for the lease to expire, so
+// from that point the primary checks the servers that do not stream from it (W3).
 //
-// It only ceases to call itself the one for writes. A standby that was promoted by hand looks the
-// same, and is no reason to stop a primary.
+// If it finds a successor, it only stops reporting that it takes writes. A manually promoted
+// standby looks the same, and is no reason to stop a primary.
 
 // SuccessorMemory is what a primary without the store has seen of the other members' servers.
 type SuccessorMemory struct {
-	Flight uint64  `json:"flight,omitempty"` // the newest look
-	AskAt  Instant `json:"askAt,omitempty"`  // no further one before
-	// ClearAt is when it last had no sign of a successor: a look began that has ended, or all
-	// others streamed.
+	Flight uint64  `json:"flight,omitempty"` // ID of the latest check
+	AskAt  Instant `json:"askAt,omitempty"`  // earliest time for the next check
+	// ClearAt is the last time that there was no sign of a successor: the start of a finished
+	// check, or a moment when all other members were streaming.
 	ClearAt Instant  `json:"clearAt,omitempty"`
 	Member  MemberID `json:"member,omitempty"` // whose server accepted writes on a later timeline
-	SeenAt  Instant  `json:"seenAt,omitempty"` // when that was known
+	SeenAt  Instant  `json:"seenAt,omitempty"` // when that was detected
 }
 
-// succeeded reports whether this primary has seen a later one. Only the store takes that back:
-// not to see it any more is not to know that it is gone.
+// succeeded reports whether this primary has seen a later one. Only the store can clear that,
+// because losing sight of the successor does not prove that it is gone.
 func (m *Machine) succeeded() bool { return m.Successor.SeenAt > m.OwnAt }
 
-// unsucceededUntil is until when the standbys' signs count without another look, when each lasts
-// for so long. A successor by force waits twice as long after its promotion, which came after
-// the deadline, and after each look that has not shown it. That also holds for a frozen manager.
+// unsucceededUntil returns until when the standbys' confirmations, each valid for lasts, count
+// without another check. A forced successor waits twice that long after its promotion, which came
+// after the deadline and after every check that did not find it. This also holds for a frozen
+// manager.
 func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 	if !self.CanSeek {
 		return never
@@ -40,7 +41,7 @@ func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 	return max(m.Deadline(), m.Successor.ClearAt).Add(4*lasts - drifted(2*lasts))
 }
 
-// seekSuccessor orders the next look.
+// seekSuccessor starts the next check.
 func (d grantArbiter) seekSuccessor() {
 	m, o := &d.m, &d.in.View.Obs
 	if !m.Quorum || !d.in.Self.CanSeek || m.succeeded() || d.now < m.Deadline() || !d.idle(LaneAsk) {
@@ -67,9 +68,9 @@ func (d grantArbiter) seekSuccessor() {
 	m.Successor.Flight, m.Successor.AskAt = m.Seq, d.now.Add(d.set.Heartbeat)
 }
 
-// absorbSuccessor takes what was seen. An earlier primary that does not know that it was
-// outvoted accepts writes, too, but on an older timeline. What cannot be seen changes nothing: the
-// primary has to go on when the store and a member are lost.
+// absorbSuccessor records the result of a check. An outvoted earlier primary may also be writable,
+// but on an older timeline. Unreachable servers are ignored, because the primary must continue when
+// the store and one member are lost.
 func (d *decider) absorbSuccessor(o *Outcome) {
 	d.m.Successor.ClearAt = max(d.m.Successor.ClearAt, o.Began)
 	for _, p := range o.Peers {
@@ -82,7 +83,7 @@ func (d *decider) absorbSuccessor(o *Outcome) {
 	}
 }
 
-// successorProblem says why a primary does not call itself the one for writes; "" for nothing.
+// successorProblem explains why a primary no longer reports that it takes writes, or returns "".
 func (m *Machine) successorProblem() string {
 	if m.State != StatePrimary || !m.succeeded() {
 		return ""

@@ -138,7 +138,7 @@ func roleBugs() []Mutation { // long: a table
 			Edits: []Edit{{"ha/frame_learn.go",
 				"			d.m.StopMode = min(d.m.StopMode+1, StopKill)\n",
 				""}, {"ha/grant_stop.go",
-				"		m.StopMode = min(m.StopMode+1, StopKill) // it did not even return\n",
+				"		m.StopMode = min(m.StopMode+1, StopKill) // the previous stop never returned\n",
 				""}},
 		},
 		{
@@ -146,7 +146,7 @@ func roleBugs() []Mutation { // long: a table
 			Edits: []Edit{{"ha/frame_learn.go",
 				"		if o.Result == ResultDone {\n			d.m.Stopped = true\n",
 				"		if true {\n			d.m.Stopped = true\n"}, {"ha/grant_stop.go",
-				"			m.Stopped = false // somebody started it again\n",
+				"			m.Stopped = false // it was restarted externally\n",
 				""}},
 		},
 		{

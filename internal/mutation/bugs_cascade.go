@@ -25,7 +25,7 @@ func cascadeBugs() []Mutation {
 		{
 			Name: "former primary follows those that stream from it", Theme: cascade, Breaks: []string{"C2"},
 			Edits: []Edit{
-				{"ha/cascade.go", "	case in.feeds(m): // before all that a server outlives whose node is gone\n		return ParentFollows\n", ""},
+				{"ha/cascade.go", "	case in.feeds(m): // checked first, because the server keeps streaming without its manager\n		return ParentFollows\n", ""},
 				{"ha/grant.go", "m.Start, m.Cascade = d.in.View.Obs.LSN, CascadeMemory{}", "m.Start = d.in.View.Obs.LSN"},
 			},
 		},

@@ -16,7 +16,7 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "grant taken for a request that was answered", First: 212, Theme: ops, Breaks: []string{"approval"},
-			Edits: []Edit{{"ha/grant_take.go", "	if d.c.RequestRev != 0 { // what was asked for needs", "	if d.c.RequestRev < 0 { // what was asked for needs"}},
+			Edits: []Edit{{"ha/grant_take.go", "	if d.c.RequestRev != 0 { // a requested change needs", "	if d.c.RequestRev < 0 { // a requested change needs"}},
 		},
 		{
 			Name: "server that a new manager cannot look at left writable", Play: "R1-new-manager-stops-a-primary-that-it-cannot-see", Breaks: []string{"R1"},

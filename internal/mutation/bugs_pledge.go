@@ -34,7 +34,7 @@ func pledgeBugs() []Mutation {
 		},
 		{
 			Name: "successors forgotten by a term in which nobody was primary", Theme: theme, Breaks: []string{"E3"},
-			Edits: []Edit{{"ha/grant_take.go", "	next.FailSafe, next.Barrier = r.FailSafe, r.Barrier // E3: the former primary may go by it still\n", ""}},
+			Edits: []Edit{{"ha/grant_take.go", "	next.FailSafe, next.Barrier = r.FailSafe, r.Barrier // E3: the former primary may still rely on the list\n", ""}},
 		},
 		{
 			Name: "successors changed by a primary that lives on pledges", Theme: theme, Breaks: []string{"E1", "R1", "W1"},
