@@ -26,14 +26,14 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Who may come in: members over the replication role, clients by Config.Access, and
-// the roles and databases that Config.Setup makes.
+// This file controls access: members connect as the replication role, clients connect under the
+// rules in Config.Access, and Config.Setup creates further roles and databases.
 
-// accessKinds are the words that a rule of pg_hba.conf can begin with.
+// accessKinds lists the connection types that can start a pg_hba.conf rule.
 var accessKinds = [...]string{"local", "host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc"} // read-only
 
-// checkAccess refuses what is no rule: a server does not start with one that it cannot
-// read, and keeps the old ones when it runs.
+// checkAccess rejects a malformed rule. With such a rule a server fails to start, and a running
+// server keeps its old rules.
 func checkAccess(rule string) error {
 	fields := strings.Fields(rule)
 	least := 5
@@ -60,8 +60,8 @@ func contains(list []string, s string) bool {
 	return false
 }
 
-// setUp lets Config.Setup fill a database that Init has made. Its server listens on the
-// private Unix socket alone, and ends with this process.
+// setUp runs Config.Setup on a database that Init has created. The server listens only on the
+// private Unix socket and exits with this process.
 func (e *Engine) setUp(ctx context.Context) error {
 	if e.cfg.Setup == nil {
 		return nil
@@ -104,14 +104,14 @@ func (e *Engine) setUp(ctx context.Context) error {
 	return <-ended
 }
 
-// memberRights are the functions that pg_rewind's documentation lists for a role that
-// is no superuser.
+// memberRights lists the functions that a non-superuser role needs to run pg_rewind, according to
+// the pg_rewind documentation.
 var memberRights = [...]string{ // read-only
 	"pg_ls_dir(text, boolean, boolean)", "pg_stat_file(text, boolean)",
 	"pg_read_binary_file(text)", "pg_read_binary_file(text, bigint, bigint, boolean)",
 }
 
-// grants are the statements that give a role the rights of members.
+// grants returns the statements that give a role the privileges that members need.
 func grants(user string) []string {
 	var list []string
 	for _, f := range memberRights {
@@ -120,8 +120,8 @@ func grants(user string) []string {
 	return list
 }
 
-// adviceFor says how to make the replication role by hand, when an upstream turned it
-// away.
+// adviceFor adds instructions for creating the replication role manually if err shows that the
+// upstream rejected the role.
 func (e *Engine) adviceFor(err error) error {
 	if !hasCode(err, codeNoRight, codeWrongPassword) {
 		return err
@@ -131,17 +131,17 @@ func (e *Engine) adviceFor(err error) error {
 		"CREATE ROLE %s LOGIN REPLICATION PASSWORD '...'; in database postgres %s", err, user, strings.Join(grants(user), " "))
 }
 
-// welcomed is what is known of the members' role.
+// welcomed holds the result of the last check of the replication role.
 type welcomed struct {
 	sync.Mutex
-	pid  int       // the postmaster whose database was looked at
-	at   time.Time // when
-	well bool      // it has the role
+	pid  int       // the postmaster whose database was checked
+	at   time.Time // time of the check
+	well bool      // the role exists
 	busy bool
 }
 
-// due reports whether somebody has to look now, who then says so by done: after every, or
-// with an every of 0 until it went well once.
+// due reports whether the caller must run a check now and then call done. Checks repeat at the
+// interval every or, if every is 0, until one succeeds.
 func (w *welcomed) due(pid int, every time.Duration) (first, due bool) {
 	w.Lock()
 	defer w.Unlock()
@@ -163,16 +163,15 @@ func (w *welcomed) done(pid int, well bool) {
 	}
 }
 
-// serves reports whether this server was seen to as a primary.
+// serves reports whether this engine has set up the given postmaster as a primary.
 func (w *welcomed) serves(pid int) bool {
 	w.Lock()
 	defer w.Unlock()
 	return w.pid == pid
 }
 
-// welcome makes the replication role where it is missing, or lacks rights: a database
-// that was adopted does not have it. It is done once for each server, in the
-// background: nobody has to wait for it.
+// welcome creates the replication role if it is missing, as in an adopted database, and grants any
+// missing privileges. It runs once per server, in the background.
 func (e *Engine) welcome(srv server) { e.welcomeEvery(srv, 0) }
 
 func (e *Engine) welcomeEvery(srv server, every time.Duration) {
@@ -192,12 +191,12 @@ func (e *Engine) welcomeEvery(srv server, every time.Duration) {
 	})
 }
 
-// stayOpen checks the members' role again while the server is primary. A role that is
-// locked, expired or lacks a right keeps out every standby that reconnects.
+// stayOpen rechecks the replication role while the server is primary. If the role is locked, has
+// expired or lacks a privilege, no standby can reconnect.
 func (e *Engine) stayOpen(srv server, o *ha.Observation) {
 	const rarely, missing = time.Minute, 5 * time.Second
 	if !o.Writable || !e.welcomed.serves(srv.pid) {
-		return // another manager's server is its business
+		return // another manager is responsible for this server
 	}
 	every := rarely
 	for _, m := range o.Sync.Members {
@@ -208,7 +207,7 @@ func (e *Engine) stayOpen(srv server, o *ha.Observation) {
 	e.welcomeEvery(srv, every)
 }
 
-// serving does what a server that has become primary owes the other members.
+// serving prepares a new primary to serve the other members.
 func (e *Engine) serving() {
 	if srv, err := e.running(); err == nil {
 		e.applied(srv)
@@ -219,12 +218,13 @@ func (e *Engine) serving() {
 	}
 }
 
-// memberRole asks what is there of the role.
+// memberRole queries the attributes and privileges of the replication role.
 const memberRole = `SELECT rolcanlogin AND (rolreplication OR rolsuper) AND coalesce(rolvaliduntil, 'infinity') = 'infinity' AND rolconnlimit < 0, coalesce(rolpassword, ''),
 	(SELECT bool_and(has_function_privilege(rolname, f::regprocedure, 'EXECUTE')) FROM unnest($2::text[]) f)
 	FROM pg_authid WHERE rolname = $1`
 
-// makeRole does it. What cannot be mended is told the first time.
+// makeRole creates or repairs the replication role. Problems that it cannot repair are logged only
+// if first is set.
 func (e *Engine) makeRole(ctx context.Context, first bool) error {
 	password, err := e.password(true)
 	if err != nil {
@@ -260,8 +260,8 @@ func (e *Engine) makeRole(ctx context.Context, first bool) error {
 			}
 			switch {
 			case strings.HasPrefix(stored, "md5") && stored == md5Verifier(user, password):
-				// Made before PostgreSQL 14, or kept by an upgrade since. The members' rule in
-				// pg_hba.conf lets nobody in by it.
+				// The MD5 hash predates PostgreSQL 14 or was preserved by an upgrade. The members'
+				// rule in pg_hba.conf does not accept it.
 				verifier, err := newVerifier(password)
 				if err != nil {
 					return err
@@ -287,8 +287,8 @@ func (e *Engine) makeRole(ctx context.Context, first bool) error {
 	return e.grantElsewhere(ctx)
 }
 
-// grantElsewhere gives the rights in the database that pg_rewind goes to where postgres
-// was dropped: each database has its own.
+// grantElsewhere grants the privileges in the database that pg_rewind uses if the postgres database
+// was dropped. Function privileges are per database.
 func (e *Engine) grantElsewhere(ctx context.Context) error {
 	cfg, err := e.localConfig(door{database: lastDatabase}, applicationName)
 	if err != nil {
@@ -296,7 +296,7 @@ func (e *Engine) grantElsewhere(ctx context.Context) error {
 	}
 	conn, err := pgx.ConnectConfig(ctx, cfg)
 	if err != nil {
-		return nil // it lets nobody in, members neither
+		return nil // members cannot connect to this database either
 	}
 	defer hangUp(conn)
 	var replicates, reads, standby bool
@@ -312,7 +312,7 @@ func (e *Engine) grantElsewhere(ctx context.Context) error {
 	if !reads {
 		missing = grants(user)
 	}
-	var temporary bool // pg_rewind made tables at its source before release 14
+	var temporary bool // before version 14, pg_rewind created tables on its source
 	err = conn.QueryRow(ctx, "SELECT has_database_privilege($1, current_database(), 'TEMPORARY')", user).Scan(&temporary)
 	if err == nil && !temporary && !e.caps().rewindStandby {
 		missing = append(missing, fmt.Sprintf("GRANT TEMPORARY ON DATABASE %s TO %s;", lastDatabase, user))
@@ -323,7 +323,7 @@ func (e *Engine) grantElsewhere(ctx context.Context) error {
 	return err
 }
 
-// newVerifier is scramVerifier with a salt of its own.
+// newVerifier calls scramVerifier with a random salt.
 func newVerifier(password Secret) (string, error) {
 	salt := make([]byte, 16)
 	if _, err := rand.Read(salt); err != nil {
@@ -332,15 +332,14 @@ func newVerifier(password Secret) (string, error) {
 	return scramVerifier(password, salt, scramIterations)
 }
 
-// md5Verifier is what servers stored for a role's password by default before PostgreSQL 14.
+// md5Verifier returns the password hash that servers stored by default before PostgreSQL 14.
 func md5Verifier(user string, password Secret) string {
 	var sum [md5.Size]byte
 	fips140.WithoutEnforcement(func() { sum = md5.Sum([]byte(string(password) + user)) })
 	return "md5" + hex.EncodeToString(sum[:])
 }
 
-// verifies reports whether a stored password is the given one, as far as that can be
-// said.
+// verifies reports whether the stored verifier is known to match password.
 func verifies(stored string, password Secret) bool {
 	rest, ours := strings.CutPrefix(stored, "SCRAM-SHA-256$")
 	if !ours {
@@ -357,11 +356,12 @@ func verifies(stored string, password Secret) bool {
 	return err != nil || want == stored
 }
 
-// SetAccess puts rules in the place of [Config].Access, all of them, while the server
-// runs. They hold for new sessions when it returns. Rules that the server cannot read are
-// an error, and nothing was changed. A server that is down gets them when it is started.
+// SetAccess replaces all rules of [Config].Access without a restart. When it returns, the rules
+// apply to new sessions. If the server cannot parse them, SetAccess returns an error and changes
+// nothing. A stopped server gets the rules at its next start.
 //
-// They hold for this engine. A program that is started again gives them in its Config.
+// The change lasts only as long as this engine. After a restart, the program must pass the rules in
+// its Config.
 func (e *Engine) SetAccess(ctx context.Context, rules []string) error {
 	v := &problems{}
 	for _, rule := range rules {
@@ -382,7 +382,7 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 		return err
 	}
 	if state != ha.DataPresent || slices.Equal(*e.access.Load(), next) {
-		e.access.Store(&next) // whoever makes the data writes the file
+		e.access.Store(&next) // the file is written when the data is created
 		return nil
 	}
 	srv, err := e.find()
@@ -407,7 +407,7 @@ func (e *Engine) setAccess(ctx context.Context, next []string) error {
 	if srv.pid == 0 {
 		return nil
 	}
-	// The view reads the file as it is now, and the server the one that it has read.
+	// The view parses the current file, whereas the server uses the rules that it last loaded.
 	wrong, err := e.value(ctx, "SELECT coalesce(string_agg('line ' || line_number || ': ' || error, '; '), '') FROM pg_hba_file_rules WHERE error IS NOT NULL")
 	if letsNobodyIn(err) {
 		return e.reloadAll(ctx, srv)

@@ -27,21 +27,19 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// This file gives the archive what the server does not give it by itself: a
-// standby has no archiver, and one that was promoted archives only what it has
-// written. What a primary had not archived yet when it was lost would be missing
-// for ever, and no restore gets past a gap.
+// This file archives the WAL that the server would not archive itself. A standby has no archiver,
+// and a promoted standby archives only the WAL that it writes. WAL that a failed primary had not
+// yet archived would be missing forever, and a restore cannot get past a gap.
 
-// archiving is how a server archives its WAL.
+// archiving holds a server's WAL archiving settings.
 type archiving struct {
 	On      bool
 	Command string
-	Library string // archive_library, which only a server can use; PostgreSQL 15
+	Library string // archive_library (PostgreSQL 15), which only a server can load
 	Restore string // restore_command
 }
 
-// archiving reads the settings of the data directory, whether a server runs or
-// not.
+// archiving reads the archiving settings of the data directory. The server need not be running.
 func (e *Engine) archiving(ctx context.Context) (archiving, error) {
 	value := func(name string) (string, error) {
 		out, err := e.tool(ctx, "postgres", nil, "-C", name, "-D", e.cfg.DataDir)
@@ -61,7 +59,7 @@ func (e *Engine) archiving(ctx context.Context) (archiving, error) {
 	return a, errors.Join(cerr, rerr, err)
 }
 
-// expand fills in a command as the server does (BuildArchiveCommand and
+// expand substitutes the placeholders in a command as the server does (BuildArchiveCommand and
 // BuildRestoreCommand in src/common/archive.c and xlogarchive.c).
 func expand(template, name, path string) string {
 	return strings.NewReplacer("%%", "%", "%f", name, "%p", path, "%r", strings.Repeat("0", 24)).Replace(template)
@@ -78,8 +76,8 @@ func (e *Engine) shell(ctx context.Context, template, name, path string) error {
 	return nil
 }
 
-// archived reports whether the archive has a file, by fetching it. A segment has to
-// be the same; any history file or partial segment of that name will do.
+// archived reports whether the archive contains a file, by restoring it. A segment must have
+// identical content; for a history file or partial segment, the name is enough.
 func (e *Engine) archived(ctx context.Context, a archiving, name, path string) bool {
 	if a.Restore == "" {
 		return false
@@ -95,7 +93,7 @@ func (e *Engine) archived(ctx context.Context, a archiving, name, path string) b
 	if historyFile.MatchString(name) || strings.HasSuffix(name, partialSuffix) {
 		return true
 	}
-	if !filepath.IsAbs(path) { // as the server gives it to its command
+	if !filepath.IsAbs(path) { // the server passes relative paths to its command
 		path = e.path(path)
 	}
 	same, err := sameFiles(got, path)
@@ -127,8 +125,7 @@ func sameFiles(a, b string) (bool, error) {
 	}
 }
 
-// give hands one file to the archive. That it refuses what it has already is no
-// failure.
+// give archives one file. It is not an error if the archive rejects a file that it already has.
 func (e *Engine) give(ctx context.Context, a archiving, name, path string) error {
 	const most = 15 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, most)
@@ -144,8 +141,8 @@ func (e *Engine) statusFile(name, status string) string {
 	return e.path(filepath.Join("pg_wal", "archive_status", name+status))
 }
 
-// unarchived lists the files that wait for the archiver, in its order: histories
-// first, and older ones first.
+// unarchived lists the files that are waiting for the archiver, in the archiver's order: history
+// files first, then oldest first.
 func (e *Engine) unarchived() ([]string, error) {
 	entries, err := os.ReadDir(e.path("pg_wal/archive_status"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -178,20 +175,20 @@ func (e *Engine) unarchived() ([]string, error) {
 	return names, nil
 }
 
-// How long a member may be kept from its next part by what its server has to archive.
+// Limits on how long archiving may delay a member's next role.
 const (
 	archivePatience  = 30 * time.Second
-	electionPatience = 5 * time.Second // others wait for its word
+	electionPatience = 5 * time.Second // other members are waiting for this one to report
 )
 
-// archivingMark stands in the run directory while the rest of a former primary is being
-// archived: a server that does that itself has to run as a standby.
+// archivingMark is a marker file that exists in the run directory while a former primary's
+// remaining WAL is being archived. It is needed because a server that archives this WAL itself must
+// run as a standby.
 const archivingMark = "archiving"
 
-// archiveRest archives what the server of a former primary has left, before its
-// data follow another one, are rewound or replaced. An archive that is away, or that
-// takes longer than patience, does not keep the member out: the files are put aside,
-// and given to it later.
+// archiveRest archives the remaining WAL of a former primary before its data follows another
+// server, is rewound or is replaced. An archive that is unavailable, or takes longer than patience,
+// does not block the rejoin: the files are set aside and archived later.
 func (e *Engine) archiveRest(ctx context.Context, patience time.Duration) error {
 	if state, err := e.dataState(); err != nil || state != ha.DataPresent {
 		return err
@@ -211,7 +208,7 @@ func (e *Engine) archiveRest(ctx context.Context, patience time.Duration) error 
 	if ctx.Err() != nil {
 		return ended(ctx, "the archive")
 	}
-	if err != nil { // a copy mends that, and must not cost the WAL
+	if err != nil { // a copy repairs this, but must not destroy the WAL
 		e.log.Warn("cannot read the archive settings", zap.Error(err))
 	} else if !a.On {
 		return nil
@@ -260,8 +257,8 @@ func (e *Engine) archiveAll(ctx context.Context, a archiving, names []string, pa
 	return nil
 }
 
-// archiveByServer runs the server as a standby of nobody that archives: a library is of
-// no use to anybody else. It returns what waits still.
+// archiveByServer runs the server as a standby with archiving on and no upstream, because only a
+// server can load an archive library. It returns the files that are still unarchived.
 func (e *Engine) archiveByServer(ctx context.Context, names []string, end time.Time) ([]string, error) {
 	const every = 50 * time.Millisecond
 	if err := e.makeRunDir(); err != nil {
@@ -284,7 +281,7 @@ func (e *Engine) archiveByServer(ctx context.Context, names []string, end time.T
 	return names, errors.Join(err, e.stop(ctx, ha.StopFast))
 }
 
-// insist tries as often as the server's archiver does, until end.
+// insist retries as many times as the server's archiver does, but not past end.
 func (e *Engine) insist(ctx context.Context, a archiving, name, path string, end time.Time) error {
 	const tries, between = 3, time.Second
 	ctx, cancel := context.WithDeadline(ctx, end)
@@ -302,26 +299,25 @@ func (e *Engine) insist(ctx context.Context, a archiving, name, path string, end
 	}
 }
 
-// asideDir is where files wait for the archive that their data directory does not
-// keep any longer.
+// asideDir holds unarchived files that the data directory can no longer keep.
 const asideDir = "unarchived"
 
-// neededFrom returns the name, without its timeline, of the first segment that this
-// server or pg_rewind may still want to read: some before the last checkpoint.
+// neededFrom returns the name, without the timeline, of the oldest segment that this server or
+// pg_rewind may still read. That segment is some distance before the last checkpoint.
 func (e *Engine) neededFrom(ctx context.Context) (string, error) {
-	const before = 1 << 30 // the distance of checkpoints, unless max_wal_size is larger
+	const before = 1 << 30 // the distance between checkpoints, unless max_wal_size is larger
 	c, err := e.readControl(ctx)
 	if ctx.Err() != nil {
 		return "", ended(ctx, "the control file")
 	}
 	if err != nil {
-		return "", nil // nobody can start this; all is copied
+		return "", nil // the data cannot be started; copy every file
 	}
 	return c.walName(0, c.Redo-min(c.Redo, before))[8:], nil
 }
 
-// putAside moves an old file there, and copies one that is needed here: a link would
-// not do, for servers use old segments again.
+// putAside moves an old file to asideDir, or copies it if it is still needed. A hard link would not
+// work, because the server recycles old segments.
 func (e *Engine) putAside(name, needed string) error {
 	if err := e.makeDir(e.runPath(asideDir)); err != nil {
 		return err
@@ -331,7 +327,7 @@ func (e *Engine) putAside(name, needed string) error {
 		if err := os.Rename(path, filepath.Join(e.runPath(asideDir), name)); err == nil {
 			return atomicfile.SyncDir(e.runPath(asideDir))
 		}
-		// It is another file system, which may be full for that reason.
+		// The WAL is on another file system, which the unarchived files may have filled.
 		if err := e.copyFile(path, e.runPath(asideDir), name); err != nil {
 			return err
 		}
@@ -340,7 +336,7 @@ func (e *Engine) putAside(name, needed string) error {
 	return e.copyFile(path, e.runPath(asideDir), name)
 }
 
-// copyFile copies a file into a directory, whole or not at all.
+// copyFile atomically copies a file into a directory.
 func (e *Engine) copyFile(path, dir, name string) error {
 	from, err := os.Open(path)
 	if err != nil {
@@ -367,7 +363,7 @@ func (e *Engine) copyFile(path, dir, name string) error {
 	return atomicfile.SyncDir(dir)
 }
 
-// aside lists the files that wait in the run directory.
+// aside lists the unarchived files in the run directory.
 func (e *Engine) aside() []string {
 	entries, err := os.ReadDir(e.runPath(asideDir))
 	if err != nil {
@@ -382,8 +378,8 @@ func (e *Engine) aside() []string {
 	return names
 }
 
-// archiveAside gives the archive what was put aside, in the background and until
-// it has all.
+// archiveAside archives the files that were set aside, retrying in the background until none are
+// left.
 func (e *Engine) archiveAside() {
 	if len(e.aside()) == 0 || !e.archives.CompareAndSwap(false, true) {
 		return
@@ -432,7 +428,7 @@ func (e *Engine) giveAside(ctx context.Context, names []string) error {
 	return nil
 }
 
-// putBack leaves what was put aside to the archiver of this member's server.
+// putBack hands the files that were set aside to the local server's archiver.
 func (e *Engine) putBack(ctx context.Context, names []string) error {
 	for _, name := range names {
 		path := filepath.Join(e.runPath(asideDir), name)
@@ -453,8 +449,8 @@ func (e *Engine) putBack(ctx context.Context, names []string) error {
 	return e.wakeArchiver(ctx)
 }
 
-// wakeArchiver makes the server's archiver look for work, which it does once a minute
-// by itself.
+// wakeArchiver tells the server's archiver to check for work, which it otherwise does once a
+// minute.
 func (e *Engine) wakeArchiver(ctx context.Context) error {
 	srv, err := e.running()
 	if err != nil {

@@ -19,18 +19,17 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// completeArchive sees to it, in the background, that a restore finds its way to the
-// timeline of this primary. That takes a history file for each number up to it, and
-// all WAL up to the point where it began; the primary that was lost may have taken
-// some of that along.
+// completeArchive ensures, in the background, that a restore can reach this primary's timeline. A
+// restore needs a history file for every timeline ID up to this one, and all WAL up to the switch
+// point. The failed primary may not have archived all of these.
 func (e *Engine) completeArchive() {
 	if !e.completes.CompareAndSwap(false, true) {
-		return // it looks anew each time
+		return // the running goroutine rechecks in every round
 	}
 	e.run(func(ctx context.Context) {
 		defer e.completes.Store(false)
 		const calm, most, rounds = 500 * time.Millisecond, 5 * time.Minute, 12
-		wait := calm // clients come back now
+		wait := calm // clients are reconnecting now
 		for range rounds {
 			select {
 			case <-time.After(wait):
@@ -52,8 +51,8 @@ func (e *Engine) completeArchive() {
 	})
 }
 
-// fillArchive gives the archive what it lacks, newest first: while a placeholder is
-// there without what follows it, a restore would aim at it.
+// fillArchive archives the missing files, newest first. If a placeholder were archived before the
+// timelines that follow it, a restore would choose it as its target.
 func (e *Engine) fillArchive(ctx context.Context) (done bool, err error) {
 	all, empty, err := e.histories()
 	if err != nil {
@@ -77,7 +76,7 @@ func (e *Engine) fillArchive(ctx context.Context) (done bool, err error) {
 	}
 	own := all[len(all)-1]
 	if waits, err := engine.Exists(e.statusFile(historyName(own), ".ready")); err != nil || waits {
-		return false, err // the server's archiver comes first
+		return false, err // let the server's archiver finish first
 	}
 	if err := e.fillSegments(ctx, a, own); err != nil {
 		return false, err
@@ -115,10 +114,10 @@ func (e *Engine) skipRefusedPartial(ctx context.Context) (waits bool, err error)
 	return len(names) > 1, e.wakeArchiver(ctx)
 }
 
-// fillHistory gives the archive one history file. What came from the former primary
-// counts as archived here, and need not be: it may have been lost before, and older
-// versions of this engine never archived placeholders. An archive that has it says so
-// when it is asked, or refuses it.
+// fillHistory archives one history file. A file received from the former primary is marked as
+// archived here but may be missing from the archive: the primary may have failed first, and older
+// versions of this engine never archived placeholders. An archive that has the file either returns
+// it or rejects the duplicate.
 func (e *Engine) fillHistory(ctx context.Context, a archiving, name string) error {
 	path := filepath.Join("pg_wal", name)
 	known, err := engine.Exists(e.statusFile(name, ".done"))
@@ -136,13 +135,13 @@ func (e *Engine) fillHistory(ctx context.Context, a archiving, name string) erro
 	}
 	if a.Library != "" {
 		if known && a.Restore == "" {
-			return nil // a library that refuses it would keep the archiver busy for nothing
+			return nil // a library that rejects duplicates would stall the archiver
 		}
 		return e.giveByServer(ctx, name)
 	}
 	switch err := e.give(ctx, a, name, path); {
 	case err != nil && known && a.Restore == "":
-		return nil // the archive works, or the newest history would not be there
+		return nil // the archive works, because it has the newest history file
 	case err != nil:
 		return err
 	}
@@ -150,8 +149,8 @@ func (e *Engine) fillHistory(ctx context.Context, a archiving, name string) erro
 	return e.writeStatus(name, ".done")
 }
 
-// renewPlaceholder gives one that an older version of this engine has made the text that
-// all programs can read.
+// renewPlaceholder rewrites a placeholder from an older version of this engine with the text that
+// all programs can parse.
 func (e *Engine) renewPlaceholder(path string) error {
 	text, err := os.ReadFile(e.path(path))
 	if err != nil || !isPlaceholder(string(text)) || string(text) == placeholderText {
@@ -160,8 +159,8 @@ func (e *Engine) renewPlaceholder(path string) error {
 	return e.write(path, placeholderText)
 }
 
-// fillSegments archives the last segments before the timeline began, back to the
-// first one that the archive has: they are archived in order.
+// fillSegments archives the last segments before the start of the timeline. It stops at the first
+// one that the archive already has, because segments are archived in order.
 func (e *Engine) fillSegments(ctx context.Context, a archiving, own uint32) error {
 	if a.Restore == "" || a.Library != "" {
 		return nil
@@ -203,9 +202,9 @@ func (e *Engine) fillSegments(ctx context.Context, a archiving, own uint32) erro
 	return nil
 }
 
-// giveByServer lets the server's archiver do it, which alone can use a library. A
-// file that the library refuses is taken back: the archiver would try it for ever,
-// and archive nothing else.
+// giveByServer archives a file through the server's archiver, the only process that can load an
+// archive library. If the library rejects the file, the request is withdrawn; otherwise the
+// archiver would retry it forever and archive nothing else.
 func (e *Engine) giveByServer(ctx context.Context, name string) error {
 	const most, every = 10 * time.Second, 50 * time.Millisecond
 	if err := errors.Join(e.writeStatus(name, ".ready"), e.wakeArchiver(ctx)); err != nil {
@@ -225,7 +224,7 @@ func (e *Engine) giveByServer(ctx context.Context, name string) error {
 	return err
 }
 
-// writeStatus tells the archiver about a file.
+// writeStatus creates the archive status file for a WAL file.
 func (e *Engine) writeStatus(name, status string) error {
 	f, err := os.OpenFile(e.statusFile(name, status), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -234,9 +233,8 @@ func (e *Engine) writeStatus(name, status string) error {
 	return errors.Join(e.handOver(f), f.Close())
 }
 
-// settleStatus is for data that came from a running primary with what its archiver
-// has still to do: it does that itself, and this server would do it again when it is
-// promoted.
+// settleStatus marks all pending files as archived in data copied from a running primary. The
+// primary archives them itself, and this server would archive them again after a promotion.
 func (e *Engine) settleStatus() error {
 	names, err := e.unarchived()
 	if err != nil {

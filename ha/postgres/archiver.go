@@ -13,10 +13,10 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// endArchiver ends the archiver of a server that has nothing else to do before it is
-// gone. In an orderly stop it archives all that waits, however long that takes, and
-// with an archive that hangs the stop never ends; nobody can write meanwhile. What is
-// left over is archived later: by the next start of a primary, or see archiveRest.
+// endArchiver terminates the archiver when it is all that delays a shutdown. In a clean shutdown
+// the archiver processes every pending file, so a hung archive blocks the shutdown forever while
+// clients cannot write. The remaining files are archived later, at the next start as primary or by
+// archiveRest.
 func (e *Engine) endArchiver() {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if err != nil {
@@ -32,7 +32,8 @@ func (e *Engine) endArchiver() {
 			continue
 		}
 		e.log.Warn("terminating the archiver, which is delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid))
-		// With its command: each process of the server leads a group.
+		// Signal the process group to include the archive command: every server process is a group
+		// leader.
 		if err := postmaster.Signal(-pid, syscall.SIGTERM); err != nil {
 			e.log.Warn("cannot terminate the archiver", zap.Error(err))
 		}

@@ -16,10 +16,10 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// askerName is what sessions with other members call themselves.
+// askerName is the application_name of sessions that probe other members.
 const askerName = "gausskit:ask"
 
-// asker asks other members.
+// asker holds the session used to probe other members.
 type asker = postmaster.PeerSession[*pgx.Conn]
 
 func newAsker() *asker {
@@ -28,10 +28,10 @@ func newAsker() *asker {
 
 var errInRecovery = errors.New("the server is a standby")
 
-// AskPeer implements ha.PeerAsker: it asks whether the server of another member
-// is in recovery, as the replication role in database postgres, over a session
-// that is kept for ten seconds. A server that refuses the session has answered,
-// whatever its reason; one that starts or stops has not.
+// AskPeer implements ha.PeerAsker. It checks whether another member's server is in recovery,
+// connecting to database postgres as the replication role. The session is kept for ten seconds. A
+// rejected connection counts as an answer, whatever the reason, unless the server is starting or
+// shutting down.
 func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	connect := func(ctx context.Context) (*pgx.Conn, error) { return e.connectPeer(ctx, peer) }
 	err := e.asker.Ask(ctx, string(peer.Member)+" at "+peer.Address, connect, func(ctx context.Context, conn *pgx.Conn) (wrong, err error) {
@@ -47,11 +47,11 @@ func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
 	return e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, err))
 }
 
-// connectPeer makes a session that never becomes two: pgx would connect again
-// to cancel a question that nobody answers.
+// connectPeer opens a session that never uses a second connection. By default, pgx would open one
+// to cancel an unanswered query.
 func (e *Engine) connectPeer(ctx context.Context, up ha.Upstream) (*pgx.Conn, error) {
 	return e.visit(ctx, up, askerName, func(ctx context.Context, cfg *pgx.ConnConfig) (*pgx.Conn, error) {
-		cfg.ConnectTimeout = 0 // ctx bounds it
+		cfg.ConnectTimeout = 0 // ctx sets the timeout
 		return connectOnce(ctx, cfg)
 	})
 }
@@ -61,15 +61,16 @@ func connectOnce(ctx context.Context, cfg *pgx.ConnConfig) (*pgx.Conn, error) {
 	return pgx.ConnectConfig(ctx, cfg)
 }
 
-// lives reports whether an error is the answer of a server that runs: all but that
-// it is starting or stopping.
+// lives reports whether err is a response from a running server: any server error except "starting
+// up" and "shutting down".
 func lives(err error) bool {
 	var pg *pgconn.PgError
 	return errors.As(err, &pg) && !silent(err)
 }
 
-// AskRefusal implements ha.RefusalAsker: it logs in as this member's receiver does. A server
-// that is starting or stopping says so before it looks at role and rules.
+// AskRefusal implements ha.RefusalAsker. It logs in the same way as this member's WAL receiver. A
+// server that is starting or shutting down reports that before it checks the role and the access
+// rules.
 func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool, err error) {
 	conn, err := e.replicate(ctx, peer, 0)
 	if err == nil {
@@ -84,12 +85,12 @@ func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool,
 	return e.refusesToo(ctx, err), nil
 }
 
-// roleOf asks what a server goes by when a member logs in as its receiver does.
+// roleOf queries the role attributes that a server checks when a WAL receiver logs in.
 const roleOf = `SELECT rolcanlogin AND (rolreplication OR rolsuper) AND rolconnlimit <> 0 AND coalesce(rolvaliduntil > now(), true), coalesce(rolpassword, '')
 	FROM pg_authid WHERE rolname = $1`
 
-// refusesToo reports whether this member's own server would refuse the members' role for the
-// same reason: role and password are a part of the data, and pg_hba.conf is not.
+// refusesToo reports whether the local server would reject the replication role for the same
+// reason. The role and its password are replicated, but pg_hba.conf is not.
 func (e *Engine) refusesToo(ctx context.Context, refusal error) bool {
 	password, err := e.password(false)
 	if err != nil {

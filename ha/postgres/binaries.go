@@ -24,10 +24,10 @@ type Binaries struct {
 	Major int    // 15
 }
 
-// programs are what the engine runs.
+// programs lists the programs that the engine runs.
 var programs = [...]string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} // read-only
 
-// binaryDirs are where packages put the server's programs, as patterns.
+// binaryDirs lists glob patterns for the directories in which packages install the server programs.
 var binaryDirs = [...]string{ // read-only
 	"/usr/lib/postgresql/*/bin", // Debian, Ubuntu
 	"/usr/pgsql-*/bin",          // the PostgreSQL project's RPMs
@@ -38,12 +38,12 @@ var binaryDirs = [...]string{ // read-only
 	"/usr/local/bin", "/usr/bin",
 }
 
-// FindBinaries looks for PostgreSQL 12 or later, first in $PATH and then where
-// packages put it, and returns the newest release found in the usual places,
-// or the one in $PATH. The error is ErrNoPostgres when there is none.
+// FindBinaries searches for PostgreSQL 12 or later. It returns the installation in $PATH if there
+// is one, and otherwise the newest version in the usual package directories. It returns
+// ErrNoPostgres if it finds none.
 func FindBinaries(ctx context.Context) (Binaries, error) { return findBinaries(ctx, 0) }
 
-// dirsInPath are the directories in $PATH that have a server's program, in their order.
+// dirsInPath returns the directories in $PATH that contain the postgres program, in order.
 func dirsInPath() []string {
 	var dirs []string
 	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
@@ -58,8 +58,8 @@ func dirsInPath() []string {
 	return dirs
 }
 
-// findBinaries prefers the programs of one release, if it is not 0: a server starts on
-// data of its own release only.
+// findBinaries prefers the given major version unless it is 0, because a server can only start on
+// data of its own major version.
 func findBinaries(ctx context.Context, major int) (Binaries, error) {
 	var best Binaries
 	for _, dir := range dirsInPath() {
@@ -80,7 +80,7 @@ func findBinaries(ctx context.Context, major int) (Binaries, error) {
 		for _, dir := range dirs {
 			b, err := binariesIn(ctx, dir)
 			switch {
-			case err != nil && ctx.Err() != nil: // not "there are none"
+			case err != nil && ctx.Err() != nil: // do not report a cancellation as ErrNoPostgres
 				return Binaries{}, fmt.Errorf("the programs in %s do not answer: %w", dir, err)
 			case err != nil:
 			case b.Major == major:
@@ -96,7 +96,7 @@ func findBinaries(ctx context.Context, major int) (Binaries, error) {
 	return best, nil
 }
 
-// installation is the programs that an engine runs, and what their release can do.
+// installation holds the binaries that an engine runs and the capabilities of their version.
 type installation struct {
 	Binaries
 	capabilities
@@ -105,7 +105,7 @@ type installation struct {
 func (e *Engine) bin() Binaries      { return e.installed.Load().Binaries }
 func (e *Engine) caps() capabilities { return e.installed.Load().capabilities }
 
-// install takes programs into use.
+// install switches the engine to the given binaries.
 func (e *Engine) install(b Binaries) error {
 	caps, err := capabilitiesOf(b.Major)
 	if err == nil {
@@ -114,8 +114,8 @@ func (e *Engine) install(b Binaries) error {
 	return err
 }
 
-// fit sees to it that the programs are of the release of the data, if they may be
-// chosen and are there.
+// fit switches to binaries of the data's major version, if they are installed and Config.BinDir is
+// not set.
 func (e *Engine) fit(ctx context.Context, major int) error {
 	if major == e.bin().Major {
 		return nil
@@ -137,8 +137,7 @@ func (e *Engine) otherRelease(what string, major int) error {
 	return fmt.Errorf("%w: %s is of release %d, the programs in %s are of %d", ErrVersion, what, major, e.bin().Dir, e.bin().Major)
 }
 
-// fitUpstream does the same before a copy of an upstream of that release; 0 is not
-// known.
+// fitUpstream calls fit before copying an upstream of the given major version. Zero means unknown.
 func (e *Engine) fitUpstream(ctx context.Context, major int) error {
 	if major == 0 {
 		return nil
@@ -150,7 +149,7 @@ func (e *Engine) fitUpstream(ctx context.Context, major int) error {
 	return err
 }
 
-// binariesIn checks that dir holds all programs and asks for their release.
+// binariesIn checks that dir contains all required programs and determines their version.
 func binariesIn(ctx context.Context, dir string) (Binaries, error) {
 	if !filepath.IsAbs(dir) {
 		return Binaries{}, fmt.Errorf("%q: want an absolute path", dir)
@@ -179,20 +178,20 @@ func binariesIn(ctx context.Context, dir string) (Binaries, error) {
 	return Binaries{Dir: dir, Major: major}, nil
 }
 
-// environment is what the programs and the server get to see: messages in
-// English, which the engine reads, and no PG... variable of the caller.
+// environment returns the environment for the server and its tools. It selects English messages,
+// which the engine parses, and omits the caller's PG* variables.
 func environment(more ...string) []string {
 	return slices.Concat([]string{"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin"}, more)
 }
 
-// tool runs one of the programs as the server's user. Its failure becomes a
-// *CommandError with the decisive lines of its output.
+// tool runs a PostgreSQL program as the server's user. On failure it returns a *CommandError with
+// the relevant lines of the output.
 func (e *Engine) tool(ctx context.Context, name string, stdin []byte, args ...string) (string, error) {
 	out, err := e.output(ctx, name, stdin, args...)
 	return string(out.Stdout), err
 }
 
-// output is tool with all that the program wrote.
+// output is like tool but returns both standard output and standard error.
 func (e *Engine) output(ctx context.Context, name string, stdin []byte, args ...string) (command.Output, error) {
 	out, err := command.Cmd{
 		Path: filepath.Join(e.bin().Dir, name), Args: args, Env: environment(), Stdin: stdin, User: e.user,

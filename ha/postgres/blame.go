@@ -9,31 +9,29 @@ import (
 	"strings"
 )
 
-// A copy throws away what the data directory has, and may take hours. It is the answer
-// to data that cannot be recovered, and to nothing else: a setting that the server
-// refuses, a library that is not installed, a certificate that cannot be read or a full
-// disk would meet the copy as well.
+// A full copy discards the data directory and may take hours, so it is used only for unrecoverable
+// data. An invalid setting, a missing library, an unreadable certificate or a full disk would
+// affect the copy too.
 
-// errNotItsData: what keeps a server from starting is not its data.
+// errNotItsData means that the server fails to start for a reason other than its data.
 var errNotItsData = errors.New("that is not the fault of the data, which stays as it is")
 
-// looked is what the startup process says before it reads anything else than the
-// control file, whatever state that is in (StartupXLOG in xlog.c).
+// looked matches the message that the startup process logs after reading the control file, in any
+// state, and before reading anything else (StartupXLOG in xlog.c).
 var looked = regexp.MustCompile(`database system (was|shutdown was) |PANIC:  `) // read-only
 
-// ownPart is how a message names a part of the data directory that no person edits.
+// ownPart matches paths in the data directory that administrators do not edit.
 var ownPart = regexp.MustCompile(`"(\./)?(base|global|pg_(commit_ts|dynshmem|logical|multixact|notify|replslot|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact))["/]`) // read-only
 
-// machineFaults are the kernel's words for what a copy cannot mend, and the server's for
-// a tablespace's directory that is not there.
+// machineFaults lists operating system errors that a copy cannot fix, and the server's hint for a
+// missing tablespace directory.
 var machineFaults = [...]string{ // read-only
 	"No space left on device", "Disk quota exceeded", "Read-only file system", "Cannot allocate memory",
 	"Too many open files", "Resource temporarily unavailable", "Permission denied", "Operation not permitted",
 	"Create this directory for the tablespace",
 }
 
-// blamesData reports whether what a server has logged before it ended speaks against
-// its data.
+// blamesData reports whether the log of a server that exited indicates damaged data.
 func blamesData(log string) bool {
 	if !looked.MatchString(log) && !ownPart.MatchString(log) {
 		return false
@@ -51,8 +49,8 @@ func blamesData(log string) bool {
 	return true
 }
 
-// mendable reports whether data that failed to start may be at fault, and not
-// something that a copy would meet as well.
+// mendable reports whether a failed start may be caused by the data, rather than by a problem that
+// would also affect a copy.
 func mendable(err error) bool {
 	for _, other := range []error{errNotItsData, ErrPortInUse, ErrPermission, ErrVersion} {
 		if errors.Is(err, other) {

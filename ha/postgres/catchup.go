@@ -12,15 +12,15 @@ import (
 	"go.uber.org/zap"
 )
 
-// replay is what the startup process of a standby does.
+// replay describes the state of a standby's startup process.
 type replay struct {
 	PID     int
 	Standby bool
 	Applied string
-	Kind    string // wait_event_type, empty when it does not wait
+	Kind    string // wait_event_type; empty if the process is not waiting
 	Event   string // wait_event
 	Paused  bool
-	Target  bool // recovery is to end at a target
+	Target  bool // a recovery target is set
 }
 
 const replayQuery = `
@@ -30,32 +30,31 @@ SELECT coalesce(s.pid, 0), pg_is_in_recovery(), coalesce(pg_last_wal_replay_lsn(
     current_setting('recovery_target_time'), current_setting('recovery_target_xid')) <> ''
 FROM (SELECT) one LEFT JOIN pg_stat_get_activity(NULL) s ON s.backend_type = 'startup'`
 
-// drained reports whether all WAL that is here has been applied: recovery has
-// asked all its sources for more and waits.
+// drained reports whether all local WAL has been replayed: recovery has tried all its sources and
+// is waiting for more.
 func (r replay) drained() bool {
 	return !r.Standby || slices.Contains([]string{"RecoveryRetrieveRetryInterval", "RecoveryWalStream", "RecoveryWalAll"}, r.Event)
 }
 
-// waitsForPromotion reports whether nothing but a promotion ends the waiting.
+// waitsForPromotion reports whether only a promotion can end the wait.
 func (r replay) waitsForPromotion() bool {
 	return r.Event == "RecoveryApplyDelay" || r.Paused && r.Target
 }
 
-// heldUp reports whether a session is in the way of replay
-// (src/backend/storage/ipc/standby.c). PostgreSQL 12 does not say so while it waits
-// for a snapshot; still is how long nothing was applied.
+// heldUp reports whether a session is blocking replay (src/backend/storage/ipc/standby.c).
+// PostgreSQL 12 reports no wait event for a snapshot conflict, so heldUp also considers still, the
+// time since replay last advanced.
 func (r replay) heldUp(still time.Duration) bool {
 	const silent = 500 * time.Millisecond
 	return r.Kind == "Lock" || r.Kind == "BufferPin" || slices.Contains([]string{"RecoveryConflictSnapshot", "RecoveryConflictTablespace"}, r.Event) ||
 		r.Event == "" && !r.Paused && still > silent
 }
 
-// catchUp waits until a standby has applied all WAL that it has. A promotion ends
-// only then, and cannot be called off any more once the server was told: what can
-// take long comes before. Sessions that hold up replay are ended, for nobody can
-// write meanwhile.
+// catchUp waits until a standby has replayed all its WAL. A promotion cannot finish before that and
+// cannot be canceled once it is requested, so the slow part comes first. Sessions that block replay
+// are terminated, because clients cannot write in the meantime.
 func (e *Engine) catchUp(ctx context.Context, srv server, archive *restoring) error {
-	const between = 50 * time.Millisecond // what was ended needs a moment to go
+	const between = 50 * time.Millisecond // terminated sessions take a moment to exit
 	var last string
 	var moved, cleared time.Time
 	resumed := false
@@ -95,9 +94,8 @@ func (e *Engine) catchUp(ctx context.Context, srv server, archive *restoring) er
 	})
 }
 
-// inTheWay finds the sessions that replay waits for: those whose lock it wants, and
-// else those with the oldest snapshot. pg_blocking_pids does not know the startup
-// process.
+// inTheWay finds the sessions that block replay: those holding a lock that it needs, or else those
+// with the oldest snapshot. pg_blocking_pids does not work for the startup process.
 const inTheWay = `
 WITH blockers AS (SELECT g.pid FROM pg_stat_activity s JOIN pg_locks w ON w.pid = s.pid AND NOT w.granted JOIN pg_locks g ON g.granted AND g.pid <> w.pid
       AND (g.locktype, g.database, g.relation, g.page, g.tuple, g.virtualxid, g.transactionid, g.classid, g.objid, g.objsubid)

@@ -10,18 +10,17 @@ import (
 	"go.uber.org/zap"
 )
 
-// Text is sorted by the rules of a library of the machine. Where that is of another
-// version than the one that built an index, as after an upgrade of one member's operating
-// system, searches miss rows and a unique index takes the same value twice, from the day
-// that this member is primary.
+// Collation rules come from an operating system library. If its version differs from the one that
+// built an index, for example after an OS upgrade on one member, queries miss rows and unique
+// indexes accept duplicates once that member is primary.
 
-// sortsOtherwise names the databases that this machine sorts in another way than the
-// one that made them. PostgreSQL 15 and later know that of whole databases.
+// sortsOtherwise lists the databases whose recorded collation version differs from this machine's.
+// PostgreSQL 15 and later record the version per database.
 const sortsOtherwise = `SELECT coalesce(string_agg(quote_ident(datname) || ' (version ' || datcollversion || ', here ' || pg_database_collation_actual_version(oid) || ')', ', ' ORDER BY datname), '')
 	FROM pg_database WHERE datcollversion <> pg_database_collation_actual_version(oid)`
 
-// checkCollations looks once at each server, when it has calmed down. What it finds is a
-// problem that the member has until its indexes are built anew.
+// checkCollations checks each server once, shortly after it starts. A mismatch remains a problem
+// for the member until its indexes are rebuilt.
 func (e *Engine) checkCollations(srv server) {
 	if !e.caps().collations || e.collated.Swap(int64(srv.pid)) == int64(srv.pid) {
 		return

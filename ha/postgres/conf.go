@@ -10,12 +10,11 @@ import (
 	"strings"
 )
 
-// This file reads and writes the server's configuration files as its scanner
-// (src/backend/utils/misc/guc-file.l) and the one of pg_hba.conf do: as text,
-// without touching any file.
+// This file parses and formats configuration text, following the server's scanners for settings
+// (src/backend/utils/misc/guc-file.l) and for pg_hba.conf. It does no I/O.
 
-// quoteValue writes a value between single quotes: quotes are doubled and
-// backslashes too, because the scanner takes C escapes.
+// quoteValue encloses a value in single quotes. It doubles quotes, and also backslashes, because
+// the scanner interprets C escapes.
 func quoteValue(v string) (string, error) {
 	if strings.ContainsAny(v, "\x00\n\r") {
 		return "", fmt.Errorf("value %q: a line end or zero byte cannot be written", v)
@@ -36,9 +35,8 @@ func formatConf(settings map[string]string) (string, error) {
 	return b.String(), nil
 }
 
-// parseConf reads the settings of a configuration file. Later lines win, as in
-// the server. Directives (include ...) are settings like others. Names are
-// folded to lower case.
+// parseConf parses a configuration file. As in the server, later lines override earlier ones.
+// Directives such as include are returned as ordinary settings. Names are folded to lower case.
 func parseConf(text string) (map[string]string, error) {
 	settings := map[string]string{}
 	for i, line := range strings.Split(text, "\n") {
@@ -53,8 +51,8 @@ func parseConf(text string) (map[string]string, error) {
 	return settings, nil
 }
 
-// parseConfLine reads name and value from one line; the name is empty when the
-// line says nothing.
+// parseConfLine parses the name and value on one line. The name is empty for a blank line or a
+// comment.
 func parseConfLine(line string) (name, value string, err error) {
 	line = strings.TrimLeft(strings.TrimRight(line, "\r"), " \t\f\v")
 	if line == "" || line[0] == '#' {
@@ -122,8 +120,8 @@ func unquoteValue(s string) (value, rest string, err error) {
 	return "", "", fmt.Errorf("no closing quote")
 }
 
-// writeEscape reads what follows a backslash, as DeescapeQuotedString of
-// guc-file.l does, and returns how many bytes it took.
+// writeEscape decodes the escape sequence after a backslash, like DeescapeQuotedString in
+// guc-file.l, and returns the number of bytes consumed.
 func writeEscape(b *strings.Builder, s string) int {
 	if i := strings.IndexByte("bfnrt", s[0]); i >= 0 {
 		b.WriteByte("\b\f\n\r\t"[i])
@@ -147,16 +145,16 @@ const (
 	includeLine = "include_if_exists = '" + managedFile + "'"
 )
 
-// withInclude returns the text of postgresql.conf with our include line as its
-// last setting, so that what we manage wins over what stands there.
+// withInclude returns the text of postgresql.conf with the engine's include line at the end, so
+// that the managed settings override the rest of the file.
 func withInclude(text string) string {
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	lines = slices.DeleteFunc(lines, func(l string) bool { return strings.TrimSpace(l) == includeLine })
 	return strings.TrimLeft(strings.Join(lines, "\n")+"\n"+includeLine+"\n", "\n")
 }
 
-// withoutSettings returns the text of a configuration file without the lines
-// that set one of the names, and which ones those were.
+// withoutSettings removes the lines that set a managed name. It returns the remaining text and the
+// removed names.
 func withoutSettings(text string, managed func(name string) bool) (string, []string) {
 	var kept, gone []string
 	for _, line := range strings.Split(text, "\n") {
@@ -174,8 +172,8 @@ const (
 	blockEnd   = "# END gausskit"
 )
 
-// withBlock returns text with our block at its top in place of an older one.
-// The first line that matches decides in pg_hba.conf and pg_ident.conf.
+// withBlock returns text with the engine's block at the top, replacing any earlier block. In
+// pg_hba.conf and pg_ident.conf the first matching line wins.
 func withBlock(text string, lines []string) string {
 	var rest []string
 	inside := false

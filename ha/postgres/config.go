@@ -23,105 +23,100 @@ import (
 	"github.com/gausskit/gausskit/internal/savedwal"
 )
 
-// Config says where a member's database is and how it is run. The zero value
-// of an optional field means the default in its comment.
+// Config specifies the location of a member's database and how to run it. An optional field left at
+// its zero value takes the default given in its comment.
 type Config struct {
-	Member  ha.MemberID // required; standbys are known to their primary by it
-	DataDir string      // required; absolute. Created by Init and by Rejoin
+	Member  ha.MemberID // required; identifies a standby to its primary
+	DataDir string      // required; absolute path, created by Init or Rejoin
 	Port    int         // required; 1 to 65535
 
-	// Host is the address under which the other members reach the server.
-	// Default 127.0.0.1.
+	// Host is the address at which the other members reach the server. Default 127.0.0.1.
 	Host string
 	// Listen is the value of listen_addresses. Default Host.
 	Listen string
 
-	// RunDir is a directory beside the data directory for what must outlive
-	// it: the claim, the log of the server, the password file, the Unix socket,
-	// copies under way. Default DataDir + ".run".
+	// RunDir is a directory outside the data directory for files that must survive its replacement:
+	// the claim, the server log, the password file, the Unix socket and copies in progress. Default
+	// DataDir + ".run".
 	RunDir string
 
-	// BinDir holds PostgreSQL's programs. Default: what FindBinaries finds.
+	// BinDir is the directory of the PostgreSQL programs. Default: the result of FindBinaries.
 	BinDir string
 
-	// OSUser is whom the server runs as when this process is root; PostgreSQL
-	// refuses to be root. Default postgres, or nobody where there is no such
-	// user. Must be empty or the current user when this process is not root.
+	// OSUser is the account that runs the server if this process is root, because PostgreSQL
+	// refuses to run as root. Default postgres, or nobody if that user does not exist. If this
+	// process is not root, OSUser must be empty or the current user.
 	OSUser string
 
 	// Superuser is the name of the database's superuser. Default postgres.
 	Superuser string
 
-	// Replication says how members connect to each other.
+	// Replication configures the connections between members.
 	Replication Replication
 
-	// Parameters are further settings of the server, such as shared_buffers,
-	// the same on all members. [Engine.SetParameters] changes them while it runs. A standby gets as much max_connections as its primary
-	// had, for instance. What the engine manages is refused. One with a
-	// recovery_min_apply_delay is not elected: set it on members that are never to
-	// be promoted, and on no others.
+	// Parameters holds additional server settings, such as shared_buffers, and should be the same
+	// on all members. [Engine.SetParameters] changes them at run time. On a standby, limits such as
+	// max_connections are raised to the primary's values. Settings that the engine manages are
+	// rejected. A standby with recovery_min_apply_delay is not elected, so set it only on members
+	// that must never be promoted.
 	Parameters map[string]string
 
-	// Access are rules of pg_hba.conf for clients, such as
-	// "hostssl orders app 10.0.0.0/8 scram-sha-256", the same on all members. They
-	// come after those for members and before all that the file has.
-	// [Engine.SetAccess] changes them while the server runs.
+	// Access holds pg_hba.conf rules for clients, such as "hostssl orders app 10.0.0.0/8
+	// scram-sha-256", and should be the same on all members. They are placed after the rules for
+	// members and before the existing content of the file. [Engine.SetAccess] changes them at run
+	// time.
 	Access []string
 
-	// Setup is called by Init with a connection string for the superuser, to make
-	// roles and databases, before anybody else can connect. When it fails, Init has,
-	// and leaves no data. Members that begin at the same time may each call it; what
-	// counts is the database that the cluster is made of.
+	// Setup creates roles and databases. Init calls it with a superuser connection string before
+	// any other client can connect. If Setup fails, Init fails and leaves no data. Members that
+	// bootstrap concurrently may each call it; the cluster keeps only one of their databases.
 	Setup func(ctx context.Context, connString string) error
 
-	// InitOptions are further options of initdb, such as --locale=C.UTF-8.
+	// InitOptions holds additional initdb options, such as --locale=C.UTF-8.
 	InitOptions []string
 
-	// CopyInPlace makes Rejoin, when it has to copy, remove the old data
-	// first. It saves the space of a second copy; a copy that fails leaves
-	// nothing behind. It is always so when the data directory is a mount point
-	// or has tablespaces or a log directory elsewhere.
+	// CopyInPlace makes Rejoin remove the old data before a full copy. This avoids needing space
+	// for two copies, but no data remains if the copy fails. Rejoin always copies in place if the
+	// data directory is a mount point, or has tablespaces or a WAL directory elsewhere.
 	CopyInPlace bool
 
-	// FirstCopy, where it is given, makes the first copy of a member that has no data, in
-	// the place of pg_basebackup: from a backup, for instance. It fills DataDir, which is
-	// there and empty, as the server's user would. The server then takes what the backup
-	// lacks from the upstream, or by a restore_command in Parameters. When it fails, or
-	// leaves the data of another database, pg_basebackup makes the copy.
+	// FirstCopy, if set, replaces pg_basebackup for the first copy of a member without data, for
+	// example to restore a backup. It must fill DataDir, which exists and is empty, with files
+	// owned by the server's user. The server then fetches the remaining WAL from the upstream or
+	// through a restore_command in Parameters. If FirstCopy fails or restores a different database,
+	// the engine falls back to pg_basebackup.
 	FirstCopy func(ctx context.Context, up ha.Upstream) error
 
 	// SavedWAL says where Rejoin saves the WAL that the upstream lacks, and how much of it.
 	SavedWAL ha.WALSaving
 
-	// Logger tells what the engine does. Default: silent.
+	// Logger receives the engine's log. Default: no logging.
 	Logger *zap.Logger
 }
 
-// Replication says how members connect to each other: one role with the right
-// to replicate and to read files, which Init creates.
+// Replication configures the connections between members. They all use one role, created by Init,
+// that may replicate and read files.
 type Replication struct {
 	// User is the role's name. Default gausskit.
 	User string
-	// Password is the role's password. Empty means that the password file
-	// decides: Init makes a random one when there is none, and all members
-	// need the same file.
+	// Password is the role's password. If it is empty, the password is read from PassFile. Init
+	// generates a random password if that file does not exist, and all members need the same file.
 	Password Secret
-	// PassFile is a password file in libpq's format, readable by the server's
-	// user alone. Default RunDir/pass, written when Password is given.
+	// PassFile is a libpq password file that only the server's user can read. Default RunDir/pass,
+	// which is written if Password is set.
 	PassFile string
-	// Networks are the addresses that members connect from, as pg_hba.conf has
-	// them: CIDR blocks, or all, samehost, samenet. Default samehost and
-	// samenet.
+	// Networks lists the addresses that members connect from, in pg_hba.conf syntax: CIDR blocks,
+	// all, samehost or samenet. Default samehost and samenet.
 	Networks []string
-	// Params are further parameters of libpq for these connections: sslmode,
-	// sslrootcert, sslcert, sslkey. Default sslmode=prefer.
+	// Params holds additional libpq parameters for these connections: sslmode, sslrootcert, sslcert
+	// and sslkey. Default sslmode=prefer.
 	Params map[string]string
 }
 
-// Secret is text that prints as stars.
+// Secret is a string that is masked when printed.
 type Secret string
 
-// String gives stars, and nothing for no secret.
+// String returns asterisks, or an empty string if the secret is empty.
 func (s Secret) String() string {
 	if s == "" {
 		return ""
@@ -129,14 +124,13 @@ func (s Secret) String() string {
 	return "***"
 }
 
-// GoString gives stars.
+// GoString returns the masked value, quoted.
 func (s Secret) GoString() string { return strconv.Quote(s.String()) }
 
-// MarshalText gives stars.
+// MarshalText returns the masked value.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// withDefaults fills in what was left empty, except what depends on the
-// machine.
+// withDefaults fills in the defaults that do not depend on the machine.
 func (c Config) withDefaults() Config {
 	set := func(s *string, v string) {
 		if *s == "" {
@@ -176,14 +170,15 @@ func cleanPath(p string) string {
 	return filepath.Clean(p)
 }
 
-// address is where other members reach the server.
+// address returns the host and port at which other members reach the server.
 func (c Config) address() string { return net.JoinHostPort(c.Host, strconv.Itoa(c.Port)) }
 
-// maxSocketPath is what fits into sockaddr_un on Linux, with its final zero.
+// maxSocketPath is the longest path that fits in sockaddr_un on Linux, leaving room for the
+// terminating NUL.
 const maxSocketPath = 107
 
-// Validate reports all problems that can be seen without looking at the
-// machine, one per line, each with the field, its value and the rule.
+// Validate reports every problem that it can detect without inspecting the machine, one per line,
+// with the field, its value and the violated rule.
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	v := &problems{}
@@ -272,7 +267,7 @@ func (r Replication) validate(v *problems, superuser string) {
 	}
 }
 
-// settingName is how the server's settings are named.
+// settingName matches a valid name of a server setting.
 var settingName = regexp.MustCompile(`^[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?$`) // read-only
 
 func (c Config) validateParameters(v *problems) {
@@ -291,7 +286,7 @@ func (c Config) validateParameters(v *problems) {
 	}
 }
 
-// problems collects what is wrong with a configuration.
+// problems collects configuration errors.
 type problems struct{ list []error }
 
 func (p *problems) add(field, format string, args ...any) {
@@ -309,8 +304,8 @@ func (p *problems) path(field, path string) {
 	}
 }
 
-// role checks the name of a database role. Quotes and the like are possible in
-// PostgreSQL and never worth their trouble in pg_hba.conf.
+// role validates the name of a database role. PostgreSQL allows quotes and other special
+// characters, but supporting them in pg_hba.conf is not worth the complexity.
 func (p *problems) role(field, name string) {
 	if !roleName.MatchString(name) {
 		p.add(field, "%q: want 1 to 63 of a-z, 0-9 and _, a letter first", name)

@@ -21,13 +21,13 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// One misspelled name in postgresql.conf, or an include of a file that is not there, and
-// the server takes nothing from any of its files: it does not start, and one that runs
-// hears of no synchronous set, no upstream and no promotion (ProcessConfigFileInternal
-// in guc.c). Nothing of such a line was ever in force, so it is made a comment when it is
-// in the way. A value that is wrong does no harm to other settings: the server reports it.
+// A single misspelled name in postgresql.conf, or an include of a missing file, makes the server
+// ignore all its configuration files (ProcessConfigFileInternal in guc.c). It fails to start, and a
+// running server misses changes to the synchronous set, the upstream and the settings for a
+// promotion. Such a line has never been in effect, so the engine comments it out when it blocks an
+// operation. An invalid value does not affect other settings, and the server reports it.
 
-// confLine is a line of a configuration file that the server cannot take.
+// confLine is a configuration line that the server rejects.
 type confLine struct {
 	File string
 	Line int
@@ -36,16 +36,16 @@ type confLine struct {
 
 func (l confLine) String() string { return fmt.Sprintf("%s, line %d: %s", l.File, l.Line, l.Why) }
 
-// leftOut begins the comment that such a line becomes.
+// leftOut is the prefix that comments out such a line.
 const leftOut = "# left out by the member's manager, the server cannot read it: "
 
-// unreadable asks a running server, which reads its files anew for that, for the lines
-// that keep it from taking the others.
+// unreadable makes a running server parse its files again and lists the lines that prevent a
+// reload.
 const unreadable = `SELECT coalesce(sourcefile, ''), coalesce(sourceline, 0), error FROM pg_file_settings
 	WHERE error NOT IN ('setting could not be applied', 'parameter cannot be changed without restarting the server') ORDER BY seqno`
 
-// mendRunning leaves out what keeps a running server from reading its files. It reports
-// whether that helps; the error names a line that only a person can mend.
+// mendRunning comments out the lines that prevent a running server from reloading. It reports
+// whether it fixed the problem; the error names any line that an operator must fix.
 func (e *Engine) mendRunning(ctx context.Context, srv server) (mended bool, err error) {
 	var lines []confLine
 	err = e.onSession(ctx, srv, func(conn *pgx.Conn) error {
@@ -62,13 +62,13 @@ func (e *Engine) mendRunning(ctx context.Context, srv server) (mended bool, err 
 	return e.leaveOut(lines, true)
 }
 
-// lineFault and includeFault are what a server says of its files before it ends.
+// lineFault and includeFault match the configuration errors that a server logs before it exits.
 var (
 	lineFault    = regexp.MustCompile(`([^:]*) in file "([^"]+)" line (\d+)`)                          // read-only
 	includeFault = regexp.MustCompile(`(could not open configuration (?:file|directory) "([^"]+)".*)`) // read-only
 )
 
-// mendStopped does the same by what a server has said that did not start.
+// mendStopped is like mendRunning but uses the log of a server that failed to start.
 func (e *Engine) mendStopped(said string) (mended bool, err error) {
 	var lines []confLine
 	for line := range strings.Lines(said) {
@@ -84,7 +84,7 @@ func (e *Engine) mendStopped(said string) (mended bool, err error) {
 	return e.leaveOut(lines, false)
 }
 
-// includesOf finds the lines that name a file which is not there.
+// includesOf finds the lines that include the given missing file.
 func (e *Engine) includesOf(path, why string) (lines []confLine) {
 	for _, file := range userFiles() {
 		text, err := os.ReadFile(e.path(file))
@@ -109,14 +109,15 @@ func (e *Engine) includesOf(path, why string) (lines []confLine) {
 	return lines
 }
 
-// userFiles are the files of settings that are not ours.
+// userFiles returns the configuration files that belong to the user.
 func userFiles() []string { return []string{mainFile, autoFile} }
 
 const mainFile = "postgresql.conf"
 
-// leaveOut makes comments of lines in files of the data directory. Others are for a person:
-// the error names them. Ours has Config.Parameters, which must be right before a server is
-// started, and must not keep one that runs from being promoted.
+// leaveOut comments out lines of files in the data directory. Lines elsewhere are left to the
+// operator and named in the error. The managed file is edited only while the server is running:
+// Config.Parameters must be valid before a start, but must not block the promotion of a running
+// server.
 func (e *Engine) leaveOut(lines []confLine, runs bool) (mended bool, err error) {
 	var failures []error
 	for _, l := range lines {
@@ -146,15 +147,15 @@ func (e *Engine) leaveOut(lines []confLine, runs bool) (mended bool, err error) 
 	return mended, errors.Join(failures...)
 }
 
-// autoFile is what ALTER SYSTEM writes. It is read last, and wins over ours.
+// autoFile is written by ALTER SYSTEM. It is read last, so it overrides the managed file.
 const autoFile = "postgresql.auto.conf"
 
-// clearAuto takes the settings that the engine manages out of it, except for those of pinSync.
+// clearAuto removes the engine's managed settings from autoFile, except those of pinSync.
 func (e *Engine) clearAuto(d duty) error {
 	if _, err := os.Stat(e.path(autoFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	// Without an upstream a restore that is under way goes on to its target.
+	// Without an upstream, a restore in progress continues to its recovery target.
 	restoring, err := e.restoring()
 	if err != nil {
 		return err

@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// deepestInclude is how deep the server follows includes (ParseConfigFile in guc-file.l).
+// deepestInclude is the server's maximum include depth (ParseConfigFile in guc-file.l).
 const deepestInclude = 10
 
-// fileSetting is what Parameters or the user's files say of a setting, with those that they
-// include. A file or a line that cannot be read is the server's business.
+// fileSetting returns the value of a setting from Parameters or from the user's files, following
+// includes. It skips unreadable files and lines, which the server reports.
 func (e *Engine) fileSetting(name string) string { return e.settingIn(name, userFiles()...) }
 
-// settingIn is fileSetting for some of the files.
+// settingIn is like fileSetting but reads only the given files.
 func (e *Engine) settingIn(name string, files ...string) string {
 	if v, given := e.parameters()[name]; given {
 		return v
@@ -25,11 +25,11 @@ func (e *Engine) settingIn(name string, files ...string) string {
 	return e.readSetting(name, files...)
 }
 
-// readSetting is settingIn without Parameters.
+// readSetting is like settingIn but ignores Parameters.
 func (e *Engine) readSetting(name string, files ...string) (value string) {
 	var read func(path string, above []string)
 	read = func(path string, above []string) {
-		// Our own file has Parameters as they were at the last start.
+		// Skip the managed file, which holds the Parameters of the last start.
 		if path == e.path(managedFile) || len(above) > deepestInclude || slices.Contains(above, path) {
 			return
 		}
@@ -53,7 +53,8 @@ func (e *Engine) readSetting(name string, files ...string) (value string) {
 	return value
 }
 
-// included are the files that a line of a file includes, in the server's order.
+// included returns the files that a directive includes, in the order in which the server reads
+// them.
 func included(from, directive, path string) (files []string) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(filepath.Dir(from), path)

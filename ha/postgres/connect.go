@@ -18,37 +18,35 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// applicationName is what our sessions call themselves. It is no member's name.
+// applicationName is the application_name of the engine's sessions. It is not a valid member name.
 const applicationName = "gausskit:manager"
 
-// ownSettings are what each session of ours says for itself. Otherwise files,
-// roles and databases of the user decide what our statements mean, and whether
-// they come to an end.
+// ownSettings are set in each of the engine's sessions. Otherwise the user's file, role and
+// database settings could change the meaning of the engine's statements or interrupt them.
 var ownSettings = [...]struct { // read-only
 	name, value string
-	since       int // the release that brought it; 0 when all have it
+	since       int // the first major version with the setting; 0 for all
 	super       bool
 }{
-	// Whoever may create functions in another schema could have our statements
-	// call them, as superuser.
+	// Otherwise a user who can create functions in another schema could make the engine call them
+	// as superuser.
 	{name: "search_path", value: "pg_catalog"},
 	{name: "role", value: "none"},
-	{name: "event_triggers", value: "off", since: 17, super: true}, // those of a login
+	{name: "event_triggers", value: "off", since: 17, super: true}, // disables login triggers
 	{name: "client_encoding", value: "UTF8"},
 	{name: "standard_conforming_strings", value: "on"},
-	{name: "statement_timeout", value: "0"}, // contexts bound our statements
+	{name: "statement_timeout", value: "0"}, // contexts set the timeouts
 	{name: "lock_timeout", value: "0"},
 	{name: "idle_in_transaction_session_timeout", value: "0"},
 	{name: "idle_session_timeout", value: "0", since: 14},
 	{name: "transaction_timeout", value: "0", since: 17},
-	{name: "default_transaction_isolation", value: "read committed"}, // a standby refuses to be asked serializably
+	{name: "default_transaction_isolation", value: "read committed"}, // a standby rejects serializable transactions
 	{name: "default_transaction_read_only", value: "off"},
 	{name: "default_transaction_deferrable", value: "off"},
-	{name: "synchronous_commit", value: "local"}, // we write nothing that standbys would have to confirm
+	{name: "synchronous_commit", value: "local"}, // the engine's writes need no standby acknowledgement
 }
 
-// sessionSettings are the settings that a session begins with, on a server of
-// that release.
+// sessionSettings returns the startup parameters for a session on the given major version.
 func sessionSettings(application string, major int, super bool) map[string]string {
 	s := map[string]string{"application_name": application}
 	for _, o := range ownSettings {
@@ -59,7 +57,7 @@ func sessionSettings(application string, major int, super bool) map[string]strin
 	return s
 }
 
-// parseConfig reads a connection string that stands on its own.
+// parseConfig builds a connection configuration from params alone.
 func parseConfig(params []param) (*pgx.ConnConfig, error) {
 	verifies := slices.ContainsFunc(params, func(p param) bool { return p.key == "sslmode" && strings.HasPrefix(p.value, "verify-") })
 	cfg, err := engine.ParseConfig(formatConninfo(params), verifies)
@@ -70,26 +68,26 @@ func parseConfig(params []param) (*pgx.ConnConfig, error) {
 	return cfg, nil
 }
 
-// door is a way into this member's server. The usual one may be closed while the
-// server is well.
+// door is one way to connect to the local server. The usual way can fail even if the server is
+// healthy.
 type door struct {
 	database string
-	// sender is a session among those that send WAL: they have places of their
-	// own (max_wal_senders), and understand SQL.
+	// sender selects a WAL sender connection. These have their own connection slots
+	// (max_wal_senders) and accept SQL.
 	sender bool
 }
 
-// The databases that we ask in. A server does not need the first one, and people
-// drop it. Nobody may stay in the second: it is what new ones are copied from.
+// The databases that the engine connects to. The first is optional, and administrators sometimes
+// drop it. Sessions must not stay open in the second, because it is the template for new databases.
 const (
 	usualDatabase = "postgres"
 	lastDatabase  = "template1"
 )
 
-// usualDoor is the only one that a session is kept at.
+// usualDoor is the only door whose session is kept open.
 var usualDoor = door{database: usualDatabase} // read-only
 
-// localConfig is the way to this member's server as superuser.
+// localConfig returns the configuration for a superuser connection to the local server.
 func (e *Engine) localConfig(d door, application string) (*pgx.ConnConfig, error) {
 	cfg, err := parseConfig(e.localParams(d.database))
 	if err != nil {
@@ -101,25 +99,25 @@ func (e *Engine) localConfig(d door, application string) (*pgx.ConnConfig, error
 	cfg.AfterConnect = allowWrites
 	if d.sender {
 		cfg.RuntimeParams["replication"] = "database"
-		cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // it knows no other
+		cfg.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol // WAL senders support no other protocol
 	}
 	return cfg, nil
 }
 
-// connect opens a session with this member's server. A process of the server
-// that is forked for a session knows all settings that were read before.
+// connect opens a session on the local server. A newly forked backend sees all settings that the
+// postmaster has loaded.
 func (e *Engine) connect(ctx context.Context) (*pgx.Conn, error) {
 	conn, _, err := e.enter(ctx, applicationName, pgx.ConnectConfig)
 	return conn, err
 }
 
-// detour is the door that a session came in by, and why it was not the usual one.
+// detour records the door that a session used and why the usual door failed.
 type detour struct {
 	door
 	why error
 }
 
-// enter opens a session by the first door that is open.
+// enter opens a session through the first door that works.
 func (e *Engine) enter(ctx context.Context, application string, connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, detour, error) {
 	way := detour{door: usualDoor}
 	for {
@@ -142,7 +140,7 @@ func (e *Engine) enter(ctx context.Context, application string, connect func(con
 	}
 }
 
-// next is the door to try after the server has refused this one.
+// next returns the door to try after the server has rejected this one.
 func (d door) next(err error) (door, bool) {
 	switch {
 	case hasCode(err, codeNoDatabase, codeNotInState) && d.database == usualDatabase:
@@ -155,10 +153,11 @@ func (d door) next(err error) (door, bool) {
 	return d, true
 }
 
-// connectLimit is how long it may take to come in at another member's server.
+// connectLimit is the timeout for connecting to another member's server.
 const connectLimit = 2 * time.Second
 
-// remoteConfig is the way to another member's server as the replication role.
+// remoteConfig returns the configuration for connecting to another member's server as the
+// replication role.
 func (e *Engine) remoteConfig(up ha.Upstream, database, application string) (*pgx.ConnConfig, error) {
 	password, err := e.password(false)
 	if err != nil {
@@ -176,13 +175,13 @@ func (e *Engine) remoteConfig(up ha.Upstream, database, application string) (*pg
 	if err != nil {
 		return nil, fmt.Errorf("upstream %s: %w", up.Member, err)
 	}
-	cfg.Password, cfg.ConnectTimeout = prepared(password), connectLimit    // pgx would normalise it in another way
-	cfg.RuntimeParams = sessionSettings(application, e.bin().Major, false) // WAL goes between servers of one release
+	cfg.Password, cfg.ConnectTimeout = prepared(password), connectLimit    // pgx would normalize it differently
+	cfg.RuntimeParams = sessionSettings(application, e.bin().Major, false) // replication requires equal major versions
 	return cfg, nil
 }
 
-// visit opens a session with another member's server, in the database postgres
-// or where that is missing in template1.
+// visit opens a session on another member's server, in database postgres or, if that is missing, in
+// template1.
 func (e *Engine) visit(ctx context.Context, up ha.Upstream, application string, connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, error) {
 	var first error
 	for _, database := range []string{usualDatabase, lastDatabase} {
@@ -208,8 +207,8 @@ func (e *Engine) visit(ctx context.Context, up ha.Upstream, application string, 
 	return nil, first
 }
 
-// forElders leaves out the settings that not all releases have: the server may be of an
-// older one than ours, before our programs are chosen by it.
+// forElders removes the settings that some versions lack. Until the engine has selected binaries
+// that match the remote server, that server may be older than they are.
 func forElders(cfg *pgx.ConnConfig) {
 	for _, o := range ownSettings {
 		if o.since > 0 {
@@ -218,8 +217,8 @@ func forElders(cfg *pgx.ConnConfig) {
 	}
 }
 
-// toolInfo is how a program of PostgreSQL reaches another member's server: with the
-// settings of our own sessions, and others.
+// toolInfo returns the connection string that a PostgreSQL tool uses to reach another member's
+// server. It includes the engine's session settings and those in others.
 func (e *Engine) toolInfo(up ha.Upstream, others map[string]string) (string, error) {
 	info, err := e.conninfo(up, applicationName)
 	if err != nil {
@@ -231,8 +230,8 @@ func (e *Engine) toolInfo(up ha.Upstream, others map[string]string) (string, err
 	return info + " " + formatConninfo([]param{{"options", formatOptions(settings)}}), nil
 }
 
-// formatOptions writes settings as a server reads the options of a session: in words
-// that blanks part, a blank in one is escaped (pg_split_opts in postinit.c).
+// formatOptions formats settings for the options connection parameter: words are separated by
+// spaces, and a space within a word is escaped (pg_split_opts in postinit.c).
 func formatOptions(settings map[string]string) string {
 	escape := strings.NewReplacer(`\`, `\\`, ` `, `\ `)
 	words := make([]string, 0, len(settings))

@@ -13,8 +13,8 @@ import (
 // param is one keyword of a libpq connection string.
 type param struct{ key, value string }
 
-// formatConninfo writes a connection string as libpq reads it: values in
-// single quotes, quotes and backslashes escaped by a backslash.
+// formatConninfo formats a libpq connection string. Values are single-quoted, with quotes and
+// backslashes escaped by a backslash.
 func formatConninfo(params []param) string {
 	var b strings.Builder
 	escape := strings.NewReplacer(`\`, `\\`, `'`, `\'`)
@@ -75,7 +75,7 @@ func conninfoValue(s string) (value, rest string, err error) {
 	return b.String(), "", nil
 }
 
-// splitAddress reads host:port.
+// splitAddress parses host:port.
 func splitAddress(address string) (host string, port uint16, err error) {
 	host, text, err := net.SplitHostPort(address)
 	if err != nil {

@@ -12,14 +12,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// control is what pg_controldata says about stopped data, as far as we ask.
+// control holds the fields of pg_controldata's output that the engine uses.
 type control struct {
 	SystemID   string
 	State      string // "shut down", "in production", "in archive recovery", ...
-	Checkpoint ha.LSN // where the last checkpoint record begins
-	Redo       ha.LSN // where recovery from it begins
+	Checkpoint ha.LSN // start of the last checkpoint record
+	Redo       ha.LSN // redo start point of that checkpoint
 	Timeline   uint32 // of that checkpoint
-	MinEnd     ha.LSN // a standby is not consistent before this
+	MinEnd     ha.LSN // minimum recovery end point of a standby
 	MinEndTLI  uint32
 	BlockSize  uint64 // of the WAL
 	SegSize    uint64 // of the WAL, in bytes
@@ -28,7 +28,7 @@ type control struct {
 	Room       room // of the server that wrote the WAL
 }
 
-// The states of a control file that matter here (src/bin/pg_controldata).
+// The control file states that the engine distinguishes (src/bin/pg_controldata).
 const (
 	stateShutDown       = "shut down"
 	stateShutInRecovery = "shut down in recovery"
@@ -73,17 +73,17 @@ func parseControl(out string) (control, error) {
 	return c, nil
 }
 
-// errDamaged: nothing that the control file says can be trusted.
+// errDamaged means that no value in the control file can be trusted.
 var errDamaged = errors.New("the control file is damaged: its checksum is wrong")
 
-// damaged reports whether pg_controldata warns of its own results. It ends with
-// success all the same.
+// damaged reports whether pg_controldata warned that its results are unreliable. The program exits
+// with status 0 in that case.
 func damaged(out string) bool {
 	out = strings.ToLower(out)
 	return strings.Contains(out, "crc checksum does not match") || strings.Contains(out, "results below are untrustworthy")
 }
 
-// factReader reads facts and keeps the first error.
+// factReader parses fields and keeps the first error.
 type factReader struct {
 	facts map[string]string
 	err   error
@@ -116,27 +116,27 @@ func (p *factReader) number(key string, bits int) uint64 {
 // timeline returns the timeline the data is on.
 func (c control) timeline() uint32 { return max(c.Timeline, c.MinEndTLI) }
 
-// proven returns the end of WAL that the control file can prove.
+// proven returns the position that the WAL must have reached, according to the control file.
 func (c control) proven() ha.LSN { return max(c.Checkpoint, c.MinEnd) }
 
-// walName names the segment of the WAL that holds the byte at lsn.
+// walName returns the name of the WAL segment that contains lsn.
 func (c control) walName(tli uint32, lsn ha.LSN) string {
 	seg := uint64(lsn) / c.SegSize
 	perID := (1 << 32) / c.SegSize
 	return fmt.Sprintf("%08X%08X%08X", tli, seg/perID, seg%perID)
 }
 
-// Sizes of the headers at the start of a page of the WAL and of a segment
-// (src/include/access/xlog_internal.h, SizeOfXLogShortPHD and ...LongPHD).
+// Sizes of the WAL page and segment headers (SizeOfXLogShortPHD and SizeOfXLogLongPHD in
+// src/include/access/xlog_internal.h).
 const (
 	shortHeader = 24
 	longHeader  = 40
 	walAlign    = 8
 )
 
-// recordEnd returns where the record of length bytes that begins at lsn ends,
-// which is where the next one begins: headers of the pages that it crosses are
-// not part of its length, and records are aligned.
+// recordEnd returns the end of the record of length bytes at lsn, which is also the start of the
+// next record. It accounts for alignment and for the headers of the pages that the record crosses,
+// which its length excludes.
 func (c control) recordEnd(lsn ha.LSN, length uint32) ha.LSN {
 	pos, left := uint64(lsn), uint64(length)
 	for {

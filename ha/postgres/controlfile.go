@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// controlCache keeps what pg_controldata said until the control file changes.
+// controlCache caches the output of pg_controldata until the control file changes.
 type controlCache struct {
 	mu struct {
 		sync.Mutex
@@ -27,9 +27,9 @@ type controlCache struct {
 	}
 }
 
-// readControl runs pg_controldata, unless its file is the one of last time. A
-// file that was written within the last moments is read again: its time stamp
-// may be too coarse to tell a second write. After a shutdown there is none.
+// readControl runs pg_controldata unless the control file is unchanged since the last call. A
+// recently written file is read again, because its timestamp may be too coarse to reveal a second
+// write. After a shutdown no second write can occur.
 func (e *Engine) readControl(ctx context.Context) (control, error) {
 	info, err := os.Stat(e.path("global/pg_control"))
 	if err != nil {
@@ -46,7 +46,7 @@ func (e *Engine) readControl(ctx context.Context) (control, error) {
 	c.Unlock()
 	read := time.Now()
 	parsed, err := e.runControl(ctx)
-	if errors.Is(err, errDamaged) { // or half-written: a server may be at it
+	if errors.Is(err, errDamaged) { // or a running server is partway through writing it
 		parsed, err = e.runControl(ctx)
 	}
 	if err != nil {
@@ -58,8 +58,8 @@ func (e *Engine) readControl(ctx context.Context) (control, error) {
 	return parsed, nil
 }
 
-// whyUnreadable names the true cause when pg_controldata has failed on data of another
-// release, whose control file it takes for damaged.
+// whyUnreadable returns the real cause when pg_controldata fails on data of another major version,
+// whose control file it reports as damaged.
 func (e *Engine) whyUnreadable(err error) error {
 	if major := e.dataMajor(); major != e.bin().Major {
 		return e.otherRelease("the data", major)
@@ -72,12 +72,12 @@ func (e *Engine) runControl(ctx context.Context) (control, error) {
 	if err != nil {
 		return control{}, err
 	}
-	return parseControl(string(out.Stderr) + string(out.Stdout)) // where its warnings are depends on the release
+	return parseControl(string(out.Stderr) + string(out.Stdout)) // the stream for warnings depends on the version
 }
 
-// readSizes returns what a control file said at some time: its sizes stay as
-// long as the file, which the server writes in place. An election must not wait
-// for pg_controldata because of them.
+// readSizes returns control data that may be stale except for its sizes. The server updates the
+// file in place, and the sizes never change during its lifetime. This keeps an election from
+// waiting for pg_controldata.
 func (e *Engine) readSizes(ctx context.Context) (control, error) {
 	info, err := os.Stat(e.path("global/pg_control"))
 	if err != nil {
@@ -93,8 +93,8 @@ func (e *Engine) readSizes(ctx context.Context) (control, error) {
 	return e.readControl(ctx)
 }
 
-// cleanEnd returns the end of the WAL of a server that was shut down in an
-// orderly way: that of the checkpoint record which it wrote last.
+// cleanEnd returns the end of the WAL of a cleanly stopped server, which is the end of its shutdown
+// checkpoint record.
 func (e *Engine) cleanEnd(c control) (ha.LSN, error) {
 	f, err := os.Open(e.path("pg_wal/" + c.walName(c.Timeline, c.Checkpoint)))
 	if err != nil {
@@ -106,15 +106,15 @@ func (e *Engine) cleanEnd(c control) (ha.LSN, error) {
 		return 0, fmt.Errorf("last checkpoint record: %w", err)
 	}
 	n := binary.NativeEndian.Uint32(length[:])
-	if n < 24 || n > 1024 { // XLogRecord itself; CheckPoint has less than 100 bytes
+	if n < 24 || n > 1024 { // 24 is the size of XLogRecord; CheckPoint is under 100 bytes
 		return 0, fmt.Errorf("last checkpoint record at %v: length %d", c.Checkpoint, n)
 	}
 	return c.recordEnd(c.Checkpoint, n), nil
 }
 
-// newestTimeline returns the newest timeline that has a segment for lsn among
-// the names of the files of pg_wal, and 0 when none has. When lsn is the first
-// byte of a segment, that segment may not exist yet.
+// newestTimeline returns the newest timeline that has a segment for lsn among the given pg_wal file
+// names, or 0 if there is none. If lsn is the first byte of a segment, that segment may not exist
+// yet.
 func (c control) newestTimeline(names []string, lsn ha.LSN) uint32 {
 	at := c.walName(0, lsn)[8:]
 	before := at

@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
-// copyAll replaces the data by a copy of the upstream's and starts it. because
-// says why less was not enough; it is nil when there is no data.
+// copyAll replaces the data with a copy of the upstream and starts the server. The because argument
+// explains why a cheaper method failed; it is nil if there is no data.
 func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error) error {
 	if because != nil && spec.NoCopy {
 		return fmt.Errorf("%w: %w", ha.ErrNeedsRejoin, because)
@@ -36,14 +36,14 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 		return err
 	}
 	log, err := e.readLog(ctx, up)
-	if err != nil { // reachable, before anything is thrown away
+	if err != nil { // check reachability before discarding anything
 		return err
 	}
 	if err := e.fitUpstream(ctx, log.Major); err != nil {
 		return err
 	}
 	if !mayClear(e.cfg.DataDir) {
-		return engine.ClearMount(e.cfg.DataDir) // says why not
+		return engine.ClearMount(e.cfg.DataDir) // its error explains the cause
 	}
 	spaces, err := e.takeSpaces(ctx, up)
 	if err != nil {
@@ -97,7 +97,7 @@ func (e *Engine) copyAll(ctx context.Context, spec ha.RejoinSpec, because error)
 	return e.startCopied(ctx, up)
 }
 
-// startCopied starts data that has come from an upstream, its configuration included.
+// startCopied starts the server on data and configuration copied from an upstream.
 func (e *Engine) startCopied(ctx context.Context, up ha.Upstream) error {
 	if err := e.write(standbySignal, ""); err != nil {
 		return err
@@ -111,21 +111,21 @@ func (e *Engine) startCopied(ctx context.Context, up ha.Upstream) error {
 	return e.startStandby(ctx, up)
 }
 
-// noSpace reports whether a program has filled the disk.
+// noSpace reports whether a program failed because the disk is full.
 func noSpace(err error) bool {
 	failure := (*CommandError)(nil)
 	return errors.As(err, &failure) && (strings.Contains(failure.Line, "No space left on device") || strings.Contains(failure.Line, "Disk quota exceeded"))
 }
 
-// roomForCopy checks that the upstream has what pg_basebackup asks of it, before the old
-// data go: places for two senders, and one for a slot. This member's own are free now.
+// roomForCopy checks, before the old data is removed, that the upstream has the two free WAL
+// senders and the free slot that pg_basebackup needs. This member has already released its own.
 func (e *Engine) roomForCopy(ctx context.Context, up ha.Upstream) error {
-	const patience, every = 3 * time.Second, 250 * time.Millisecond // until the upstream has noticed that
+	const patience, every = 3 * time.Second, 250 * time.Millisecond // time for the upstream to notice the release
 	began := time.Now()
 	return pollEach(ctx, every, "room for a copy", func() (bool, error) {
 		err := e.tryCopy(ctx, up)
 		if err == nil || silent(err) {
-			return true, nil // who does not answer in time has refused nothing
+			return true, nil // a timeout is not a refusal
 		}
 		if time.Since(began) < patience {
 			return false, nil
@@ -154,8 +154,8 @@ func (e *Engine) tryCopy(ctx context.Context, up ha.Upstream) error {
 	return nil
 }
 
-// discard stops a server whose data will not be needed: at once, but in a way
-// in which it can free its shared memory; by force if that does not help.
+// discard stops a server whose data is no longer needed. It uses an immediate shutdown, which still
+// frees shared memory, and kills the server if that fails.
 func (e *Engine) discard(ctx context.Context) error {
 	const patience = 5 * time.Second
 	gentle, cancel := context.WithTimeout(ctx, patience)
@@ -166,9 +166,9 @@ func (e *Engine) discard(ctx context.Context) error {
 	return e.stop(ctx, ha.StopKill)
 }
 
-// mustCopyInPlace reports whether the data directory cannot be replaced by
-// another: it is a mount point, or parts of it lie elsewhere. walDir is where
-// its WAL lies, if not in it. Without data there is nothing to keep either.
+// mustCopyInPlace reports whether the data directory cannot be swapped for another, because it is a
+// mount point or parts of it are stored elsewhere. It also reports true if there is no data to
+// preserve. walDir is the WAL directory if that is outside the data directory.
 func (e *Engine) mustCopyInPlace(data bool) (inPlace bool, walDir string, err error) {
 	if err := e.makeRunDir(); err != nil {
 		return false, "", err
@@ -183,13 +183,13 @@ func (e *Engine) mustCopyInPlace(data bool) (inPlace bool, walDir string, err er
 	}
 	mounted, err := e.mounted()
 	if info, lerr := os.Lstat(e.cfg.DataDir); lerr == nil && info.Mode()&fs.ModeSymlink != 0 {
-		mounted = true // who made the link has chosen the place
+		mounted = true // keep the location that the symbolic link selects
 	}
 	return e.cfg.CopyInPlace || !data || mounted || walDir != "" || len(spaces) > 0, walDir, err
 }
 
-// mounted reports whether the data directory is on another file system than
-// its parent or the run directory, so that renaming cannot replace it.
+// mounted reports whether the data directory is on a different file system from its parent or the
+// run directory, in which case a rename cannot replace it.
 func (e *Engine) mounted() (bool, error) {
 	var devices []uint64
 	for _, dir := range []string{filepath.Dir(e.cfg.DataDir), e.cfg.RunDir, e.cfg.DataDir} {
@@ -231,8 +231,7 @@ func (e *Engine) tablespaces() ([]string, error) {
 	return dirs, nil
 }
 
-// copyInPlace throws the old data away and copies into the data directory.
-// The mark is set before.
+// copyInPlace marks the data as incomplete, removes it, and copies into the data directory.
 func (e *Engine) copyInPlace(ctx context.Context, up ha.Upstream, walDir string, spaces []string) error {
 	if err := e.markBroken(copyMark + up.Address); err != nil {
 		return err
@@ -257,8 +256,8 @@ func (e *Engine) copyInPlace(ctx context.Context, up ha.Upstream, walDir string,
 	return e.baseBackup(ctx, up, e.cfg.DataDir, walDir, spaces)
 }
 
-// copyBeside copies into the run directory and swaps. The old data stays what
-// it is until the copy is complete; the mark is set while they are swapped.
+// copyBeside copies into the run directory and then swaps the directories. The old data is
+// untouched until the copy is complete, and is marked as incomplete only during the swap.
 func (e *Engine) copyBeside(ctx context.Context, up ha.Upstream, spaces []string) error {
 	fresh, old := e.runPath("copy"), e.runPath("old")
 	for _, dir := range []string{fresh, old} {
@@ -292,13 +291,13 @@ func (e *Engine) copyBeside(ctx context.Context, up ha.Upstream, spaces []string
 	return os.RemoveAll(old)
 }
 
-// copyPatience is how long the upstream waits for a sign of life from a copy under
-// way. Hours may be lost with it; a standby's time is for what a write waits for.
+// copyPatience is the wal_sender_timeout for a copy. A timeout can waste hours of copying, whereas
+// the short timeout for standbys exists to limit how long commits wait.
 const copyPatience = "10min"
 
 // baseBackup runs pg_basebackup into an empty directory.
 func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir string, spaces []string) error {
-	// Its second connection streams the WAL, and must outlive a disk that stalls.
+	// pg_basebackup streams WAL over a second connection, which must survive a stalled disk.
 	info, err := e.toolInfo(up, map[string]string{"wal_sender_timeout": copyPatience})
 	if err != nil {
 		return err
@@ -307,16 +306,16 @@ func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir str
 	if walDir != "" {
 		args = append(args, "--waldir="+walDir)
 	}
-	// How long it takes depends on the data. A server that has gone ends it by
-	// itself; whatever else hangs has written nothing for an hour.
+	// The duration depends on the data size, so there is no overall timeout. The copy fails by
+	// itself if the server goes away; any other hang is detected after an hour without progress.
 	ctx, stop := growth.WatchAll(ctx, append([]string{dir}, spaces...), time.Hour, func(s growth.Size) {
 		e.log.Info("copy in progress", zap.Int64("bytes", s.Bytes), zap.Int("files", s.Files))
 	})
 	defer stop()
 	_, err = e.tool(ctx, "pg_basebackup", nil, args...)
 	if failure := (*CommandError)(nil); errors.As(err, &failure) && strings.Contains(failure.Line, checksumFailure) && ctx.Err() == nil {
-		// The upstream lives with a damaged page, and so can a standby; without one, all
-		// pages are lost with the upstream.
+		// The upstream runs with a damaged page, and so can a standby. Without a standby, losing
+		// the upstream would lose every page.
 		e.log.Error("the upstream has damaged pages, named in its server log: copying them as they are", zap.Error(err))
 		for _, dir := range []string{dir, walDir} {
 			if dir != "" {
@@ -337,12 +336,13 @@ func (e *Engine) baseBackup(ctx context.Context, up ha.Upstream, dir, walDir str
 	return letGroupIn(dir)
 }
 
-// checksumFailure is what pg_basebackup says when it has copied all, and ends with an
-// error because of one page.
+// checksumFailure is the error that pg_basebackup reports after a complete copy in which a page
+// failed verification.
 const checksumFailure = "checksum error occurred"
 
-// letGroupIn opens a copy's directory to the server's group when that may read what is
-// in it: pg_basebackup makes all but the directory itself as the upstream has it.
+// letGroupIn gives the server's group access to a copy's directory if the group can read its
+// contents. pg_basebackup copies the upstream's permissions for everything except the directory
+// itself.
 func letGroupIn(dir string) error {
 	info, err := os.Stat(filepath.Join(dir, "base"))
 	if err != nil || info.Mode().Perm()&0o050 != 0o050 {

@@ -21,19 +21,19 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// pg_basebackup writes tablespaces where the upstream has them, and wants each of
-// these directories empty or absent. What a copy that was cut short has left there
-// has to go before the next one. Nobody may take another server's tablespace for
-// that, so a note of the directories is made while they are empty.
+// pg_basebackup writes tablespaces to the same paths as on the upstream, and requires those
+// directories to be empty or absent. The remains of an interrupted copy must be removed before the
+// next attempt. To avoid mistaking another server's tablespace for such remains, the engine records
+// the directories while they are still empty.
 
-// spacesNote is the file in the run directory that lists the directories which a copy
-// is filling, or was.
+// spacesNote is the file in the run directory that lists the tablespace directories of a running or
+// interrupted copy.
 const spacesNote = "tablespaces"
 
-// copyMark is how the mark of a copy into the data directory begins.
+// copyMark is the prefix of the marker text for an in-place copy.
 const copyMark = "copy of "
 
-// spacesOf asks an upstream where its tablespaces are.
+// spacesOf queries the locations of an upstream's tablespaces.
 func (e *Engine) spacesOf(ctx context.Context, up ha.Upstream) ([]string, error) {
 	conn, err := e.visit(ctx, up, applicationName, pgx.ConnectConfig)
 	if err != nil {
@@ -47,9 +47,9 @@ func (e *Engine) spacesOf(ctx context.Context, up ha.Upstream) ([]string, error)
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
-// takeSpaces returns the directories that have to be emptied for a copy: those of the
-// data that it replaces, and those that it will write to. The error names one that
-// holds something of somebody else. Nothing but the note changes.
+// takeSpaces returns the directories to empty before a copy: the tablespaces of the old data and
+// those that the copy will write. It returns an error if one of them contains unrelated files. It
+// modifies only spacesNote.
 func (e *Engine) takeSpaces(ctx context.Context, up ha.Upstream) ([]string, error) {
 	own, err := e.tablespaces()
 	if err != nil {
@@ -57,14 +57,15 @@ func (e *Engine) takeSpaces(ctx context.Context, up ha.Upstream) ([]string, erro
 	}
 	wanted, err := e.spacesOf(ctx, up)
 	if err != nil {
-		e.log.Info("cannot list the upstream's tablespaces", zap.Error(err)) // pg_basebackup will find out
+		e.log.Info("cannot list the upstream's tablespaces", zap.Error(err)) // pg_basebackup will report any conflict
 		return own, nil
 	}
 	noted, err := e.notedSpaces()
 	if err != nil {
 		return nil, err
 	}
-	// A copy that an earlier release of this package has begun left no note, but its mark.
+	// A copy started by an earlier release of this package left only its marker, without
+	// spacesNote.
 	mark, err := os.ReadFile(e.runPath(brokenMarker))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -101,7 +102,7 @@ func (e *Engine) takeSpaces(ctx context.Context, up ha.Upstream) ([]string, erro
 	return own, nil
 }
 
-// notedSpaces reads the note.
+// notedSpaces reads spacesNote.
 func (e *Engine) notedSpaces() ([]string, error) {
 	text, err := os.ReadFile(e.runPath(spacesNote))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -110,10 +111,10 @@ func (e *Engine) notedSpaces() ([]string, error) {
 	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(s string) bool { return !filepath.IsAbs(s) }), err
 }
 
-// forgetSpaces removes the note: the data directory's links say the same now.
+// forgetSpaces removes spacesNote once the links in the data directory hold the same information.
 func (e *Engine) forgetSpaces() error { return atomicfile.Remove(e.runPath(spacesNote)) }
 
-// emptySpace reports whether a tablespace could be made in dir.
+// emptySpace reports whether a tablespace could be created in dir.
 func (e *Engine) emptySpace(dir string) (bool, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -127,7 +128,7 @@ func (e *Engine) emptySpace(dir string) (bool, error) {
 	return err == nil && mayClear(dir), err
 }
 
-// clearSpaces removes what this release has in the directories.
+// clearSpaces removes this major version's files from the directories.
 func (e *Engine) clearSpaces(dirs []string) error {
 	for _, dir := range dirs {
 		ours, err := filepath.Glob(filepath.Join(dir, fmt.Sprintf("PG_%d_*", e.bin().Major)))
@@ -146,8 +147,8 @@ func (e *Engine) clearSpaces(dirs []string) error {
 	return nil
 }
 
-// serverWith returns the data directory of a server that runs on this machine and has
-// a tablespace in dir, and nothing when none is seen.
+// serverWith returns the data directory of a server that is running on this machine with a
+// tablespace in dir, or an empty string if it finds none.
 func serverWith(dir string) string {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -162,7 +163,7 @@ func serverWith(dir string) string {
 		if err != nil {
 			continue
 		}
-		process := filepath.Dir(filepath.Dir(filepath.Dir(link))) // its paths may differ from ours
+		process := filepath.Dir(filepath.Dir(filepath.Dir(link))) // the process may see different paths
 		if other, err := os.Stat(filepath.Join(process, "root", target)); err == nil && os.SameFile(info, other) {
 			data, err := os.Readlink(filepath.Join(process, "cwd"))
 			if err != nil {

@@ -24,12 +24,12 @@ const (
 	recoverySignal = "recovery.signal"
 	promoteSignal  = "promote"
 
-	// brokenMarker stands in the run directory while the data directory is
-	// between two states: made, rewound, or replaced.
+	// brokenMarker exists in the run directory while the data directory is being created, rewound
+	// or replaced.
 	brokenMarker = "incomplete"
 )
 
-// dataState looks at the data directory.
+// dataState inspects the data directory.
 func (e *Engine) dataState() (ha.DataState, error) {
 	names, state, err := engine.Entries(e.cfg.DataDir, func() bool { return mayClear(e.cfg.DataDir) })
 	if state == ha.DataNone {
@@ -49,7 +49,7 @@ func (e *Engine) dataState() (ha.DataState, error) {
 	version := slices.Contains(names, "PG_VERSION")
 	switch {
 	case broken && e.halfMade():
-		return ha.DataNone, nil // Init and Rejoin begin anew
+		return ha.DataNone, nil // Init and Rejoin start over
 	case broken:
 		return ha.DataBroken, nil
 	case version && control:
@@ -62,7 +62,7 @@ func (e *Engine) dataState() (ha.DataState, error) {
 	return ha.DataForeign, nil
 }
 
-// noData is the state of an empty directory.
+// noData returns the state of an empty directory.
 func (e *Engine) noData() (ha.DataState, error) {
 	if err := e.volume().Missing(); err != nil {
 		return ha.DataUnknown, err
@@ -74,19 +74,19 @@ func (e *Engine) volume() engine.Volume {
 	return engine.Volume{DataDir: e.cfg.DataDir, Note: e.runPath("volume"), Owner: e.owner}
 }
 
-// lostFound is in the root of a file system. PostgreSQL's programs call no directory
-// empty that has it (pg_check_dir in pgcheckdir.c), so it is removed before they run:
-// fsck makes it again when it needs it.
+// lostFound is the directory at the root of a file system. PostgreSQL's programs do not consider a
+// directory that contains it empty (pg_check_dir in pgcheckdir.c), so the engine removes it before
+// running them. fsck recreates it when needed.
 const lostFound = engine.LostFound
 
-// mayClear reports whether lost+found of a directory can be removed. It has things in
-// it when the file system was damaged; who may not look finds out when he removes it.
+// mayClear reports whether a directory's lost+found can be removed. It contains files only after
+// file system damage. If it is unreadable, the attempt to remove it reveals whether it is empty.
 func mayClear(dir string) bool {
 	entries, err := os.ReadDir(filepath.Join(dir, lostFound))
 	return err != nil || len(entries) == 0
 }
 
-// foreign says what is in a data directory that holds no database.
+// foreign returns an error that lists the contents of a data directory without a database.
 func (e *Engine) foreign() error {
 	const most = 3
 	entries, err := os.ReadDir(e.cfg.DataDir)
@@ -104,7 +104,7 @@ func (e *Engine) foreign() error {
 	return fmt.Errorf("%w: %s holds no PostgreSQL database, but %s: move it away, or give another directory", ErrForeignData, e.cfg.DataDir, strings.Join(names, ", "))
 }
 
-// leftRole says as what the data was left: a standby has a signal file.
+// leftRole returns the role that the data last had. A standby has a signal file.
 func (e *Engine) leftRole() (ha.Role, error) {
 	for _, name := range []string{standbySignal, recoverySignal} {
 		switch found, err := engine.Exists(e.path(name)); {
@@ -117,8 +117,8 @@ func (e *Engine) leftRole() (ha.Role, error) {
 	return ha.RolePrimary, nil
 }
 
-// usable checks that the data directory can be started: a database, of the
-// release of the binaries, that belongs to the server's user.
+// usable checks that the data directory can be started: it must contain a database, match the major
+// version of the binaries and belong to the server's user.
 func (e *Engine) usable() error {
 	state, err := e.dataState()
 	if err != nil {
@@ -161,8 +161,8 @@ func (e *Engine) owned(path string, info fs.FileInfo) error {
 	return nil
 }
 
-// canRead checks that the server's user can enter all directories down to
-// path: temporary directories made by root are closed to everybody else.
+// canRead checks that the server's user can traverse every directory down to path. Temporary
+// directories created by root are inaccessible to other users.
 func (e *Engine) canRead(path string) error {
 	if e.user == nil {
 		return nil
@@ -178,10 +178,10 @@ func (e *Engine) canRead(path string) error {
 	}
 }
 
-// mayPass checks the way to the data directory, as far as it is there.
+// mayPass checks access to the existing part of the data directory's path.
 func (e *Engine) mayPass() error {
 	if !filepath.IsAbs(e.cfg.DataDir) || e.cfg.DataDir == "/" {
-		return nil // Validate has said so
+		return nil // Validate reports this
 	}
 	if _, err := os.Stat(e.cfg.DataDir); errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: %w", ErrPermission, err)
@@ -191,7 +191,7 @@ func (e *Engine) mayPass() error {
 
 func (e *Engine) mayEnter(info fs.FileInfo) bool { return e.may(info, 0o1) }
 
-// may reports whether the server's user has a right to a file.
+// may reports whether the server's user has the given permission on a file.
 func (e *Engine) may(info fs.FileInfo, right fs.FileMode) bool {
 	st, ok := info.Sys().(*syscall.Stat_t)
 	mode := info.Mode().Perm()
@@ -206,8 +206,9 @@ func (e *Engine) may(info fs.FileInfo, right fs.FileMode) bool {
 	return mode&right != 0
 }
 
-// readFile reads a file of the data directory whose text goes into another one there. It
-// may be a link, and root could read more by that than the server's user may know.
+// readFile reads a file in the data directory whose content will be copied to another file there.
+// The file may be a link, through which root could expose content that the server's user may not
+// read.
 func (e *Engine) readFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -227,7 +228,7 @@ func (e *Engine) readFile(path string) ([]byte, error) {
 // makeRunDir creates the run directory.
 func (e *Engine) makeRunDir() error { return e.makeDir(e.cfg.RunDir) }
 
-// makeDir creates a directory for the server's user alone.
+// makeDir creates a directory that only the server's user can access.
 func (e *Engine) makeDir(dir string) error { return engine.MakeDir(dir, e.owner) }
 
 // write replaces a file of the data directory.
@@ -237,7 +238,7 @@ func (e *Engine) writeAbs(path, text string) error {
 	return atomicfile.Write(path, []byte(text), e.fileMode(path), e.owner)
 }
 
-// fileMode is that of a file which the engine makes.
+// fileMode returns the mode for a file that the engine creates.
 func (e *Engine) fileMode(path string) fs.FileMode {
 	if info, err := os.Stat(e.cfg.DataDir); err == nil && info.Mode().Perm()&0o050 == 0o050 && engine.Within(e.cfg.DataDir, path) {
 		return 0o640 // initdb --allow-group-access: backup programs read all files
@@ -245,7 +246,7 @@ func (e *Engine) fileMode(path string) fs.FileMode {
 	return 0o600
 }
 
-// handOver gives a file that was just made its mode, whatever the umask is, and its owner.
+// handOver sets the owner and, regardless of the umask, the mode of a newly created file.
 func (e *Engine) handOver(f *os.File) error {
 	if err := f.Chmod(e.fileMode(f.Name())); err != nil || e.user == nil {
 		return err
@@ -253,8 +254,8 @@ func (e *Engine) handOver(f *os.File) error {
 	return f.Chown(e.owner.UID, e.owner.GID)
 }
 
-// markBroken says that the data directory is about to be between two states;
-// from then on Observe says DataBroken.
+// markBroken marks the data directory as incomplete before it is modified. From then on, Observe
+// reports DataBroken.
 func (e *Engine) markBroken(why string) error {
 	if err := e.makeRunDir(); err != nil {
 		return err
@@ -262,19 +263,18 @@ func (e *Engine) markBroken(why string) error {
 	return e.writeAbs(e.runPath(brokenMarker), why+"\n")
 }
 
-// markWhole takes the mark away again.
+// markWhole removes the marker that markBroken wrote.
 func (e *Engine) markWhole() error { return atomicfile.Remove(e.runPath(brokenMarker)) }
 
-// runPath is a path below the run directory.
+// runPath returns a path in the run directory.
 func (e *Engine) runPath(name string) string { return filepath.Join(e.cfg.RunDir, name) }
 
-// socketPath is the server's Unix socket.
+// socketPath returns the path of the server's Unix socket.
 func (c Config) socketPath() string {
 	return filepath.Join(c.RunDir, fmt.Sprintf(".s.PGSQL.%d", c.Port))
 }
 
-// emptyDir removes what is in dir, but not dir. It is empty then for PostgreSQL's
-// programs, too.
+// emptyDir removes the contents of dir, so that PostgreSQL's programs consider it empty.
 func emptyDir(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -285,7 +285,7 @@ func emptyDir(dir string) error {
 	}
 	for _, entry := range entries {
 		if entry.Name() == lostFound {
-			continue // what fsck has found may be somebody's
+			continue // files recovered by fsck may be valuable
 		}
 		if err := os.RemoveAll(filepath.Join(dir, entry.Name())); err != nil {
 			return err
@@ -294,8 +294,8 @@ func emptyDir(dir string) error {
 	return engine.ClearMount(dir)
 }
 
-// dataMajor is the release that the data are of, and with them the server on them;
-// that of the programs when it cannot be read.
+// dataMajor returns the major version of the data, and therefore of any server running on it. If
+// that is unreadable, it returns the version of the binaries.
 func (e *Engine) dataMajor() int {
 	if major, err := majorOf(e.cfg.DataDir); err == nil {
 		return major
@@ -303,7 +303,7 @@ func (e *Engine) dataMajor() int {
 	return e.bin().Major
 }
 
-// majorOf reads the release of a data directory.
+// majorOf reads the major version of a data directory.
 func majorOf(dir string) (int, error) {
 	path := filepath.Join(dir, "PG_VERSION")
 	text, err := os.ReadFile(path)

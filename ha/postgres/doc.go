@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package postgres is the engine for PostgreSQL 12 and later: it implements
-// ha.Engine with the server programs of a standard installation. It also implements the
-// optional interfaces, except those for DCF, shared storage and taking over servers from
-// gs_sdr. One [Engine] represents one member: a data directory and the server that runs on it.
+// Package postgres is the engine for PostgreSQL 12 and later. It implements ha.Engine with the
+// server programs of a standard installation. It also implements the optional interfaces, except
+// those for DCF, shared storage and taking over servers from gs_sdr. An [Engine] represents one
+// member: a data directory and the server that runs on it.
 //
 //	e, err := postgres.New(postgres.Config{
 //		Member: "m1", DataDir: "/srv/m1", Port: 5432, Host: "10.0.0.1",
@@ -13,86 +13,88 @@
 //
 // # Running as root
 //
-// PostgreSQL refuses to run as root. When the program is root, the engine runs
-// the server and all tools as Config.OSUser (postgres, or nobody where there is
-// no such user) with that user's groups, and gives it every file that it
-// writes. The user must be able to enter the directories above the data
-// directory: one made by os.MkdirTemp as root is closed (0700), so give it mode
-// 0755. When the program is not root, the server runs as its user. New checks the
-// way, and its error names the directory that is closed.
+// PostgreSQL refuses to run as root. If the program runs as root, the engine runs the server and
+// all tools as Config.OSUser (postgres, or nobody if that user does not exist) with that user's
+// groups, and makes that user the owner of every file that it writes. The user must be able to
+// traverse the parents of the data directory. A directory that root creates with os.MkdirTemp has
+// mode 0700, so change it to 0755. If the program is not root, the server runs as the program's
+// user. New checks the path and names any inaccessible directory in its error.
 //
-// # Which release
+// # Version selection
 //
-// Without Config.BinDir the programs are those of the release that the data are of, or
-// that the upstream has when there are no data yet; for a new database the first in
-// $PATH, or the newest that is installed.
+// If Config.BinDir is empty, the engine uses the binaries that match the major version of the data
+// or, if there is no data yet, of the upstream. For a new database it uses the first installation
+// in $PATH, or else the newest one installed.
 //
-// In releases before 13.21, 14.18, 15.13, 16.9 and 17.5, and in all of 12, the server may
-// acknowledge commits right after a start before it waits for synchronous standbys. The
-// engine warns of them.
+// In versions before 13.21, 14.18, 15.13, 16.9 and 17.5, and in all versions of 12, a server that
+// has just started may acknowledge commits without waiting for synchronous standbys. The engine
+// warns about these versions.
 //
-// # Whose the server is
+// # Server processes
 //
-// The server belongs to its data directory, not to the program that started
-// it: it runs in a session of its own, writes to RunDir/server.log, and goes on
-// when the manager ends. A manager that starts again finds it by
-// postmaster.pid, which is believed only when its process lives and works in
-// this directory. Processes that outlive a killed postmaster count as running
-// until they are gone; Start and Stop end them. So does a server whose directory was
-// moved, or mounted over: it goes on there, and RunDir/server names its process. What
-// the manager may not look at is an error, never "stopped". On a disk that does not answer
-// the server is known by its process alone.
+// The server is tied to its data directory, not to the program that started it. It runs in its own
+// session, logs to RunDir/server.log, and keeps running when the manager exits. A restarted manager
+// finds it through postmaster.pid, which is trusted only if the process exists and has the data
+// directory as its working directory. Processes that outlive a killed postmaster count as a running
+// server until they exit; Start and Stop terminate them. The same applies to a server whose
+// directory was moved or mounted over: it keeps running in the old directory, and RunDir/server
+// identifies its process. If the manager lacks permission to inspect a process, it reports an
+// error, never "stopped". If the disk is unresponsive, the server is identified by its process
+// alone.
 //
-// A data directory that was a mount point and is empty counts as a volume that is not
-// mounted, not as a new member. Remove RunDir/volume if it is to be none any more.
+// An empty data directory that used to be a mount point is treated as an unmounted volume, not as a
+// new member. Remove RunDir/volume if it is no longer meant to be a mount point.
 //
-// Disable the unit by which the distribution starts PostgreSQL. After a restart of the
-// machine it would start a former primary as a second one.
+// Disable the distribution's PostgreSQL service. After a reboot it would start a former primary as
+// a second primary.
 //
-// systemd ends all processes of a unit, the server among them, unless the manager's
-// unit says
+// systemd terminates all processes of a unit, including the server, unless the manager's unit
+// contains:
 //
 //	[Service]
 //	KillMode=process
 //
-// # What is written where
+// # Files
 //
-// Before a start the engine removes, and logs, the permissions that the server would refuse:
-// from the data directory, the run directory, private keys and the password file.
+// Before a start, the engine removes the permissions that the server would reject from the data
+// directory, the run directory, private keys and the password file, and logs each change.
 //
-// In the data directory, gausskit.conf holds all settings that the engine
-// manages. It is replaced as a whole (temporary file, sync, rename) and
-// included at the end of postgresql.conf, which is otherwise left alone. Only a line that
-// the server cannot read becomes a comment there when it is in the way: with one, the server
-// takes no setting from any file.
-// pg_hba.conf and pg_ident.conf get a marked block at their top: the superuser
-// may come in over the Unix socket as root or as the server's user, members
-// with the replication password from Replication.Networks, clients by
-// Config.Access. postgresql.auto.conf has a second copy of synchronous_standby_names and, on a
-// primary with a synchronous set, synchronous_commit = 'true'; remove both from a restored
-// backup that is to run alone. Other settings of ours there are removed. A primary restores
-// its lines in all these files when they are overwritten. Certificate and key (ssl_cert_file, ssl_key_file) that lie in the
-// data directory stay the member's own when its data are rewound or copied. Beside the
-// data directory, in RunDir: the claim, the note, the password file, the log, the socket,
-// the copy that a Rejoin is making, and in unarchived what the archive has not taken
-// yet. No password is on a command line, in the environment, in a log or in
-// a world-readable file.
+// All settings that the engine manages are in gausskit.conf in the data directory. The file is
+// replaced atomically (temporary file, sync, rename) and included at the end of postgresql.conf.
+// The only other change to postgresql.conf is that a line which the server cannot parse is
+// commented out when it blocks an operation, because such a line makes the server ignore every
+// configuration file.
 //
-// # Servers that another program has set up
+// A marked block is added at the top of pg_hba.conf and pg_ident.conf. It lets root and the
+// server's user connect as the superuser over the Unix socket, lets members connect from
+// Replication.Networks with the replication password, and contains the client rules in
+// Config.Access.
 //
-// Observe finds a running server's socket by postmaster.pid, so a server that
-// another manager has set up can be looked at as it is (ha's shadow mode). The
-// process must be allowed in as Config.Superuser over that socket: run it as the
-// server's user where pg_hba.conf says peer. After a take-over the first change
-// of the server (SetSync, Follow) writes the files above; what only a restart
-// brings into force waits for the next one. Slots of the other manager stay; drop them.
+// postgresql.auto.conf holds a second copy of synchronous_standby_names and, on a primary with a
+// synchronous set, synchronous_commit = 'true'. Remove both from a restored backup that is to run
+// standalone. Other managed settings are removed from that file. A primary restores its lines in
+// all these files if they are overwritten.
 //
-// Members come in as Replication.User. Start, Promote and SetSync of a primary make that
-// role where it is missing, with the password that this member has, and give it the
-// rights that it lacks. As long as the server is primary they are looked after: a role that
-// was locked, or that expires, and a pg_hba.conf that was exchanged would keep out every
-// standby that comes back. On a server that nothing changes they have to be given by hand,
-// in database postgres:
+// A certificate and key (ssl_cert_file, ssl_key_file) in the data directory are preserved when the
+// member's data is rewound or copied. RunDir contains the claim, the note, the password file, the
+// log, the socket, any copy that Rejoin is making and, under unarchived, WAL that has not been
+// archived yet. Passwords never appear on a command line, in the environment, in a log or in a
+// world-readable file.
+//
+// # Adopting an existing server
+//
+// Observe finds a running server's socket through postmaster.pid, so it can observe a server that
+// another manager has set up without changing it (ha's shadow mode). The process must be able to
+// connect over that socket as Config.Superuser; if pg_hba.conf uses peer authentication, run it as
+// the server's user. After a takeover, the first change to the server (SetSync, Follow) writes the
+// files described above. Settings that require a restart take effect at the next one. The other
+// manager's replication slots are kept; drop them manually.
+//
+// Members connect as Replication.User. On a primary, Start, Promote and SetSync create that role
+// with this member's password if it is missing, and grant any missing privileges. The engine keeps
+// checking them while the server is primary, because a locked or expired role, or a replaced
+// pg_hba.conf, would prevent every standby from reconnecting. On a server that the engine only
+// observes, create the role manually in database postgres:
 //
 //	CREATE ROLE gausskit LOGIN REPLICATION PASSWORD '...';
 //	GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir(text, boolean, boolean) TO gausskit;
@@ -100,120 +102,117 @@
 //	GRANT EXECUTE ON FUNCTION pg_catalog.pg_read_binary_file(text) TO gausskit;
 //	GRANT EXECUTE ON FUNCTION pg_catalog.pg_read_binary_file(text, bigint, bigint, boolean) TO gausskit;
 //
-// # Sessions of the engine
+// # The engine's sessions
 //
-// Each sets search_path, timeouts and all else that its statements depend on, so that no
-// setting of a file, role or database changes them, and nobody's functions are called in
-// place of the server's. Variables such as PGSERVICE are not read.
+// Each session sets search_path, the timeouts and every other setting that its statements depend
+// on. File, role and database settings therefore cannot affect them, and user-defined functions
+// cannot shadow built-in ones. Environment variables such as PGSERVICE are ignored.
 //
-// They log in to the database postgres. Where that was dropped they use template1, for a
-// moment each time. When clients have taken all connections, the engine comes in among
-// those that send WAL, which have places of their own (max_wal_senders). A primary that
-// refuses that as well is taken for what it was last: only one that is silent is given up.
-// The reason is in ha.Observation.Problem. A server that was sent a SIGTERM waits for its last
-// client and lets nobody in; it counts as one that does not answer, and is started again.
-// Every three seconds the engine also opens a new session, as gausskit:login, to find a
-// postmaster that hangs (ha.Observation.Closed).
+// The sessions connect to database postgres. If it was dropped, they use short-lived connections to
+// template1. If clients occupy all connection slots, the engine connects as a WAL sender, which has
+// separate slots (max_wal_senders). A primary that rejects this too is assumed to be in its last
+// observed state, and ha.Observation.Problem gives the reason; only a primary that does not respond
+// is considered failed. A server that has received SIGTERM waits for its last client and accepts no
+// connections, so it is treated as unresponsive and restarted. Every three seconds the engine also
+// opens a new session, named gausskit:login, to detect a hung postmaster (ha.Observation.Closed).
 //
 // # Safety
 //
-// A server that is not meant to be primary has a synchronous standby that does
-// not exist, the guard. So a standby that somebody promotes behind the
-// manager's back acknowledges nothing (set synchronous_standby_names with ALTER
-// SYSTEM to take that over by hand), and a promotion never acknowledges a
-// write before the set of its PromoteSpec is in force.
+// A server that is not meant to be primary is configured with a nonexistent synchronous standby,
+// called the guard. A standby that is promoted without the manager's knowledge therefore
+// acknowledges no commits (to take over manually, set synchronous_standby_names with ALTER SYSTEM),
+// and a promoted server never acknowledges a write before the synchronous set of its PromoteSpec is
+// in effect.
 //
-// A standby that is cut off while it begins to receive a new timeline keeps a half-received
-// segment, which hides WAL that it has confirmed: PostgreSQL ends with a PANIC when such a
-// server is promoted, and lacks that WAL, or does not start, when it is started by hand.
-// Start and Promote remove the segment first; all of it is in the one of the older timeline.
+// A standby that is disconnected just as it starts to receive a new timeline is left with a partial
+// segment that hides WAL which it has already acknowledged. PostgreSQL panics if such a server is
+// promoted. If it is started manually, it loses that WAL or fails to start. Start and Promote
+// remove the segment first; the older timeline's segment contains all of its data.
 //
-// restart_after_crash is left on: when a session crashes, the same postmaster
-// recovers in place in the same role, which is quicker than any manager, and a
-// manager whose lease ends meanwhile stops it like any other.
+// restart_after_crash stays on. When a backend crashes, the same postmaster recovers in place and
+// in the same role, which is faster than any manager. If the manager's lease expires during that
+// recovery, it stops the server as usual.
 //
-// Replication slots named gausskit_<member> keep the WAL that a standby still
-// needs, up to max_slot_wal_keep_size (8GB unless Parameters say otherwise): a
-// member that stays away longer is copied anew. A standby that feeds cascade
-// standbys keeps such slots for them, too. PostgreSQL 12 has no such bound: there the
-// primary's engine drops slots of absent members that hold more than 8GB, as long as it
-// runs. A slot whose WAL was removed is made anew. Who leaves an upstream drops its slot
-// there, and tries that for ten minutes if it is down. fsync and full_page_writes are the
-// user's; without them acknowledged writes can be lost in a crash of the machine.
-// synchronous_commit is at least on while there is a synchronous set.
+// Replication slots named gausskit_<member> retain the WAL that a standby still needs, up to
+// max_slot_wal_keep_size (8GB unless set in Parameters). A member that falls further behind needs a
+// full copy. A standby keeps the same slots for its cascading standbys. PostgreSQL 12 lacks that
+// setting, so there the primary's engine, while it is running, drops the slots of absent members
+// that retain more than 8GB. A slot whose WAL has been removed is recreated. A member that leaves
+// an upstream drops its slot there, retrying for ten minutes if the upstream is down.
 //
-// A standby is started with at least the max_connections, max_worker_processes,
-// max_wal_senders, max_prepared_transactions and max_locks_per_transaction that its WAL
-// was written with, whatever its files say. When the primary gets more while the standby
-// runs, that applies no more WAL until it is started again; ha.Observation.Unfit and
-// NeedsRestart say so. Unfit, too, is one that has a recovery_min_apply_delay: set that on
-// members that are never to be promoted. One whose replay was paused by hand is promoted
-// when 15 s after the loss of the primary no other has been.
+// The engine does not manage fsync or full_page_writes. If they are off, a machine crash can lose
+// acknowledged writes. synchronous_commit is at least on whenever there is a synchronous set.
+//
+// A standby is started with max_connections, max_worker_processes, max_wal_senders,
+// max_prepared_transactions and max_locks_per_transaction at least as high as when its WAL was
+// written, regardless of its configuration files. If the primary raises one of them, a running
+// standby stops replaying WAL until it is restarted, and reports ha.Observation.Unfit and
+// NeedsRestart. A standby with recovery_min_apply_delay is also Unfit, so use that setting only on
+// members that must never be promoted. A standby whose replay was paused manually is promoted only
+// if no other has been promoted within 15 s of losing the primary.
 //
 // # Logical replication
 //
-// Up to PostgreSQL 16 logical slots stay on the old primary, which is an alarm: after a
-// failover subscribers have to be set up again. From 17 on standbys can copy them: set
-// sync_replication_slots and hot_standby_feedback to on in Parameters, and create the slots
-// with failover = true. [Engine.KeepSlots] then drops a former primary's own failover slots,
-// so that they are copied again, and sets synchronized_standby_slots unless Parameters do.
-// Slots of all programs keep 8GB of WAL at most; where a subscriber may be away for longer,
-// raise max_slot_wal_keep_size in Parameters.
+// Up to PostgreSQL 16, logical slots remain on the old primary. This raises an alarm, because
+// subscribers must be set up again after a failover. From version 17, standbys can synchronize
+// them: turn on sync_replication_slots and hot_standby_feedback in Parameters, and create the slots
+// with failover = true. [Engine.KeepSlots] then drops a former primary's own failover slots so that
+// they are synchronized again, and sets synchronized_standby_slots unless it is in Parameters.
+// Every slot, including those of other programs, retains at most 8GB of WAL. If a subscriber may
+// fall further behind, raise max_slot_wal_keep_size in Parameters.
 //
-// A member that vanishes is given up by its upstream after 5 s. Subscribers, backups and
-// archives have the server's own wal_sender_timeout. Where members subscribe to another
-// database, raise wal_receiver_timeout, which the engine sets to 5 s and which holds for
-// subscriptions, too.
+// An upstream disconnects an unresponsive member after 5 s. Subscribers, backups and WAL archivers
+// use the server's own wal_sender_timeout. If the members subscribe to another database, raise
+// wal_receiver_timeout: the engine sets it to 5 s, and it also applies to subscriptions.
 //
-// # Archive and restores
+// # Archiving and restores
 //
-// Neither a promotion nor a planned stop waits for an archive that hangs: after ten
-// seconds the standby goes on without restore_command, and after two the stop leaves to a
-// later time what archive_command has not taken.
+// A hung archive blocks neither a promotion nor a planned stop. After ten seconds the standby
+// continues without restore_command, and after two seconds a stop defers the files that
+// archive_command has not processed.
 //
-// Where archive_mode is on, one base backup and the archive restore the database to any
-// moment since, over all changes of the primary. What a primary had not archived when it
-// was lost is archived before its data follow another server, are rewound or copied; an
-// archive that is away does not keep the member out, it gets the files later. With
-// restore_command set on the members, a new primary also finds out what the archive
-// lacks, and gives it that from its own WAL: the lost machine need not come back.
-// archive_command must refuse to overwrite a file, as PostgreSQL's manual asks.
+// With archive_mode on, one base backup and the archive can restore the database to any later point
+// in time, across all changes of primary. WAL that a failed primary had not archived is archived
+// before its data follows another server, is rewound or is replaced. An unavailable archive does
+// not prevent the member from rejoining; the files are archived later. If the members have a
+// restore_command, a new primary also determines what the archive lacks and supplies it from its
+// own WAL, so the failed machine need not return. archive_command must refuse to overwrite a file,
+// as the PostgreSQL manual requires.
 //
-// Terms number the timelines, and some terms begin none. Their history files say that they
-// were left out, and are archived like all others: a restore stops at the first gap. Where
-// pg_receivewal fills the archive, these files are missing: copy them there from pg_wal of
-// any member, or name the newest timeline in recovery_target_timeline.
+// Timeline IDs follow term numbers, and some terms start no timeline. The engine writes placeholder
+// history files for the skipped IDs and archives them like any other, because a restore stops at
+// the first gap. An archive filled by pg_receivewal lacks these files: copy them from pg_wal of any
+// member, or set recovery_target_timeline to the newest timeline.
 //
-// A member's server restores segments from the archive, but no timeline history files: a
-// restored backup may have archived its own. The engine puts a test for that in front of
-// restore_command, and a promotion skips the timelines that are taken in the archive.
+// A member's server restores segments from the archive, but not timeline history files, because a
+// restored backup may have archived its own. The engine prefixes restore_command with a test that
+// enforces this, and a promotion skips timeline IDs that are already used in the archive.
 //
-// Data that is being restored to a recovery target, or along an older timeline, is refused
-// until the server has got there ([ErrUnfinishedRestore]); as a member it would go on to
-// the end of the newest one.
+// Data that is being restored to a recovery target, or along an older timeline, is rejected with
+// [ErrUnfinishedRestore] until the server has reached the target. As a member it would replay to
+// the end of the newest timeline.
 //
 // # Probes
 //
-// [Engine.WriteProbe] writes as a client would, for ha.Config.Probes:
+// [Engine.WriteProbe] returns a probe for ha.Config.Probes that writes as a client would:
 //
 //	write := e.WriteProbe(postgres.WriteProbeConfig{})
-//	write.Uses = ha.ProbeTriggers // a primary that cannot write gives the grant away
+//	write.Uses = ha.ProbeTriggers // a primary that cannot write releases the grant
 //
-// [Engine.AskPeer] asks another member's server; nodes use it when the cluster's
-// settings say AskPrimary. Both have one connection each. [Engine.AskRefusal] finds out
-// whether that server turns this member away.
+// [Engine.AskPeer] queries another member's server; nodes use it if AskPrimary is on in the
+// cluster's settings. Each of the two uses one connection. [Engine.AskRefusal] checks whether that
+// server rejects this member.
 //
-// # Copies
+// # Full copies
 //
-// Data are copied anew when they cannot be recovered, or have no part in the upstream's WAL.
-// What would meet the copy as well (a setting that the server refuses, a library that is not
-// installed, a full disk) is an error, and the data stay. A member can be seeded from a
-// backup: restore it with its backup_label, and the WAL that it lacks comes from the
-// upstream.
+// The engine makes a full copy if the data cannot be recovered or is not part of the upstream's WAL
+// history. A problem that would also affect the copy (an invalid setting, a missing library, a full
+// disk) is reported as an error, and the data is kept. A member can be seeded from a backup:
+// restore it with its backup_label, and the server fetches the missing WAL from the upstream.
 //
-// # Not promised
+// # Limitations
 //
-// Terms are not stored: PostgreSQL has no place for them. A data directory
-// whose postgresql.conf lies elsewhere (Debian's /etc/postgresql) is refused at
-// Start. Outside Linux processes are known by postmaster.pid alone.
+// Terms are not stored, because PostgreSQL has no place for them. Start rejects a data directory
+// whose postgresql.conf is elsewhere, as in Debian's /etc/postgresql. On systems other than Linux,
+// processes are identified by postmaster.pid alone.
 package postgres

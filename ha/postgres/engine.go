@@ -23,16 +23,16 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// pollEvery is how often we look for a change that nothing announces.
+// pollEvery is the polling interval for changes that have no notification.
 const pollEvery = 5 * time.Millisecond
 
-// Engine runs the PostgreSQL server of one member. Make it with New. All
-// methods may be called from any goroutine.
+// Engine runs the PostgreSQL server of one member. Create it with New. All methods are safe for
+// concurrent use.
 type Engine struct {
 	welcomed  welcomed
 	syncSure  atomic.Int64                 // postmaster whose backends are known to wait for synchronous standbys
-	collated  atomic.Int64                 // postmaster whose databases were asked how they sort text
-	sorting   atomic.Pointer[string]       // what is wrong with that, see checkCollations
+	collated  atomic.Int64                 // postmaster whose collation versions were checked
+	sorting   atomic.Pointer[string]       // the mismatch found by checkCollations
 	written   atomic.Pointer[string]       // synchronous_standby_names as last written
 	inForce   atomic.Pointer[appliedNames] // nil while it changes, and on a standby
 	login     atomic.Pointer[loginFacts]
@@ -41,10 +41,10 @@ type Engine struct {
 	files     fileKeeper
 	cfg       Config
 	params    atomic.Pointer[map[string]string] // see parameters
-	access    atomic.Pointer[[]string]          // Config.Access, or what SetAccess has put in its place
+	access    atomic.Pointer[[]string]          // Config.Access, or the rules from SetAccess
 	installed atomic.Pointer[installation]
-	user      *command.User    // whom programs run as; nil is the user of this process
-	owner     atomicfile.Owner // whom files belong to
+	user      *command.User    // account that runs the programs; nil for the current user
+	owner     atomicfile.Owner // owner of created files
 	userName  string
 	log       *zap.Logger
 
@@ -65,14 +65,14 @@ type Engine struct {
 	seen      engine.Seen
 	inspector engine.Inspector
 
-	supervisor sync.Once // was asked what it does with the server
+	supervisor sync.Once // runs checkSupervisor
 
-	archives, completes atomic.Bool // work on the archive that is under way
+	archives, completes atomic.Bool // archive work is in progress
 
 	timelines timelines
 	slotCare  slotCare
 
-	// background ends with Close, which waits for what runs on it.
+	// background is canceled by Close, which waits for the goroutines that use it.
 	background context.Context
 	end        context.CancelFunc
 	workers    sync.WaitGroup
@@ -93,8 +93,8 @@ var (
 	_ ha.SourceFinder   = (*Engine)(nil)
 )
 
-// New checks the configuration against its rules and against this machine,
-// and reports all problems at once. It touches neither data nor server.
+// New validates the configuration, checks it against this machine, and reports all problems at
+// once. It modifies neither the data nor the server.
 func New(cfg Config) (*Engine, error) {
 	list := []error{cfg.Validate()}
 	cfg = cfg.withDefaults()
@@ -110,7 +110,7 @@ func New(cfg Config) (*Engine, error) {
 	if err := e.findUser(); err != nil {
 		v.add("OSUser", "%w", err)
 	}
-	ctx, cancel := context.WithTimeout(e.background, time.Minute) // a machine that starts is busy
+	ctx, cancel := context.WithTimeout(e.background, time.Minute) // the machine may be busy booting
 	defer cancel()
 	if err := e.findPrograms(ctx); err != nil {
 		v.add("BinDir", "%w", err)
@@ -125,17 +125,17 @@ func New(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// findPrograms settles what is run: the release that the data are of, if there are any.
+// findPrograms selects the binaries, matching the major version of the data if there is any.
 func (e *Engine) findPrograms(ctx context.Context) error {
 	major, err := majorOf(e.cfg.DataDir)
 	if err != nil {
-		major = 0 // no data, or none that can be read: their problem is told elsewhere
+		major = 0 // the data is absent or unreadable, which is reported elsewhere
 	}
 	var found Binaries
 	if e.cfg.BinDir == "" {
 		found, err = findBinaries(ctx, major)
 	} else if found, err = binariesIn(ctx, e.cfg.BinDir); !filepath.IsAbs(e.cfg.BinDir) {
-		return nil // Validate has said so
+		return nil // Validate reports this
 	}
 	if err != nil {
 		return err
@@ -143,14 +143,14 @@ func (e *Engine) findPrograms(ctx context.Context) error {
 	return e.install(found)
 }
 
-// findUser settles whom the server runs as.
+// findUser selects the account that runs the server.
 func (e *Engine) findUser() error {
 	a, err := engine.FindAccount(e.cfg.OSUser, "PostgreSQL", "postgres", "nobody")
 	e.userName, e.user, e.owner = a.Name, a.User, a.Owner
 	return err
 }
 
-// Upstream is this member as others follow it.
+// Upstream returns the value that other members use to follow this one.
 func (e *Engine) Upstream() ha.Upstream {
 	return ha.Upstream{Member: e.cfg.Member, Address: e.cfg.address()}
 }
@@ -158,18 +158,17 @@ func (e *Engine) Upstream() ha.Upstream {
 // Binaries returns the programs that the engine runs.
 func (e *Engine) Binaries() Binaries { return e.bin() }
 
-// LogFile is the path of the file that the server writes its output to.
+// LogFile returns the path of the file that receives the server's output.
 func (e *Engine) LogFile() string { return e.runPath(logName) }
 
-// ConnString returns a libpq connection string for the superuser on the
-// private Unix socket: it works on this machine, for root and for the user the
-// server runs as, and needs no password.
+// ConnString returns a libpq connection string for the superuser on the private Unix socket. It
+// needs no password and works only on this machine, for root and the server's user.
 func (e *Engine) ConnString(database string) string {
 	return formatConninfo(e.socketParams(e.cfg.RunDir, e.cfg.Port, database))
 }
 
-// localParams is the same for the server that runs: one that another program has
-// set up has its socket elsewhere until it is started by us.
+// localParams returns the connection parameters for the running server. A server set up by another
+// program has its socket elsewhere until this engine restarts it.
 func (e *Engine) localParams(database string) []param {
 	if file, err := e.readPidFile(); err == nil && filepath.IsAbs(file.Socket) && file.Port != 0 {
 		return e.socketParams(file.Socket, file.Port, database)
@@ -184,8 +183,8 @@ func (e *Engine) socketParams(dir string, port int, database string) []param {
 	}
 }
 
-// Close ends what the engine does in the background, closes its connections
-// and releases the claim. The server runs on. Close is the last call.
+// Close stops the engine's background work, closes its connections and releases the claim. The
+// server keeps running. The engine must not be used afterwards.
 func (e *Engine) Close() error {
 	e.slots.stop()
 	e.end()
@@ -203,7 +202,7 @@ func (e *Engine) run(f func(ctx context.Context)) {
 	e.workers.Go(func() { f(e.background) })
 }
 
-// failed names operation and data directory in an error.
+// failed adds the operation and the data directory to an error.
 func (e *Engine) failed(op string, err error) error {
 	if err == nil {
 		return nil
@@ -211,18 +210,17 @@ func (e *Engine) failed(op string, err error) error {
 	return fmt.Errorf("postgres: %s %s: %w", op, e.cfg.DataDir, err)
 }
 
-// do does one operation when it is its turn, and names it in an error.
+// do runs one operation, serialized with the others, and adds its name to any error.
 func (e *Engine) do(ctx context.Context, op string, f func(context.Context) error) error {
 	return e.failed(op, e.ops.Do(ctx, f))
 }
 
-// poll calls done every few milliseconds until it says true or fails, or ctx
-// ends.
+// poll calls done every few milliseconds until it returns true or an error, or until ctx is done.
 func poll(ctx context.Context, waiting string, done func() (bool, error)) error {
 	return pollEach(ctx, pollEvery, waiting, done)
 }
 
-// pollEach is poll with a rhythm of its own.
+// pollEach is like poll with a custom interval.
 func pollEach(ctx context.Context, every time.Duration, waiting string, done func() (bool, error)) error {
 	return engine.Poll(ctx, every, waiting, done)
 }

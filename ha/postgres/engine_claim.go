@@ -12,16 +12,15 @@ import (
 
 const claimName = "claim"
 
-// Claim locks the file "claim" in the run directory, beside the data
-// directory, so that a copy of the data does not carry it away. The text that
-// it returns is made of the machine's id, device and inode of the file, and a
-// random word in it: neither a cloned machine nor a copied disk has the same.
+// Claim locks the file "claim" in the run directory. The file is outside the data directory so that
+// copies of the data do not include it. The returned ID combines the machine ID, the file's device
+// and inode, and a random token in the file, so it differs on a cloned machine or a copied disk.
 func (e *Engine) Claim(ctx context.Context) (string, error) {
 	id, err := engine.Claim(ctx, &e.claim, e.runPath(claimName), e.owner)
 	return id, e.failed("claim", err)
 }
 
-// Release frees the lock of Claim. Without a claim it does nothing.
+// Release releases the lock taken by Claim. It does nothing if the lock is not held.
 func (e *Engine) Release() error { return e.failed("release", e.claim.Release()) }
 
 // KeepNote implements ha.NoteKeeper, with the file "note" in the run directory.
@@ -46,18 +45,17 @@ func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
 	return text, e.failed("read saved records", err)
 }
 
-// Notify pokes the channel when the postmaster ends or appears, from the moment
-// that it returns. The end is seen at once where the kernel has pidfds (Linux
-// 5.3) and within 50 ms elsewhere; a server that somebody else starts within
-// 250 ms. With pidfds it is poked, too, when the process ends that receives WAL from an
-// upstream, and when nothing has come to it for as long as the standby is patient
-// (ha.Observation.Watched and Alarm).
+// Notify returns a channel that is signaled whenever the postmaster exits or appears after Notify
+// returns. An exit is detected immediately if the kernel has pidfds (Linux 5.3) and within 50 ms
+// otherwise. A server started by another program is detected within 250 ms. With pidfds, the
+// channel is also signaled when the WAL receiver exits, or has received nothing for the standby's
+// timeout (ha.Observation.Watched and Alarm).
 func (e *Engine) Notify(ctx context.Context) <-chan struct{} {
 	e.stream.Listen(ctx)
 	return postmaster.Watcher{PID: e.postmaster, Ended: e.reap, Also: e.stream.Ends(), Workers: &e.workers}.Notify(ctx, e.background)
 }
 
-// postmaster is the process of the server, 0 when none is there.
+// postmaster returns the server's process ID, or 0 if it is not running.
 func (e *Engine) postmaster() int {
 	file, err := e.readPidFile()
 	if err != nil || file.PID <= 0 || !postmaster.Alive(file.PID) {
@@ -66,6 +64,6 @@ func (e *Engine) postmaster() int {
 	return file.PID
 }
 
-// reap collects the status of a server that this engine has started, so that it
-// does not stay as a zombie. How it ended is for who started it.
+// reap collects the exit status of a server that this engine started, so that it does not remain a
+// zombie. The code that started the server reports how it exited.
 func (e *Engine) reap() { _, _ = e.child.Reap(serverPrograms()[0]) }

@@ -12,32 +12,32 @@ import (
 )
 
 var (
-	// ErrNoPostgres: no server binaries of PostgreSQL were found.
+	// ErrNoPostgres means that no PostgreSQL server binaries were found.
 	ErrNoPostgres = errors.New("postgres: no server binaries found")
-	// ErrPortInUse: another program listens on the member's port.
+	// ErrPortInUse means that another program is listening on the member's port.
 	ErrPortInUse = errors.New("postgres: port is in use")
-	// ErrForeignData: the directory holds something that this engine must not
-	// touch: no database at all, or one of another cluster.
+	// ErrForeignData means that the directory contains files that the engine must not modify:
+	// either they are not a database, or they belong to another cluster.
 	ErrForeignData = errors.New("postgres: data directory is not ours to touch")
-	// ErrVersion: binaries and data directory are of different releases.
+	// ErrVersion means that the binaries and the data directory have different major versions.
 	ErrVersion = errors.New("postgres: binaries do not fit the data directory")
-	// ErrUnfinishedRestore: the data is being restored to a moment that the server
-	// has not reached yet.
+	// ErrUnfinishedRestore means that the data is being restored to a recovery target that the
+	// server has not reached yet.
 	ErrUnfinishedRestore = errors.New("postgres: data directory is being restored")
-	// ErrPermission: owner or mode of a file or directory keeps the server from
-	// working.
+	// ErrPermission means that the owner or mode of a file or directory prevents the server from
+	// running.
 	ErrPermission = errors.New("postgres: wrong owner or permissions")
 )
 
-// CommandError says how one of PostgreSQL's programs failed. Line holds the
-// decisive lines of its output or of the server's log; no secret is in it.
+// CommandError describes the failure of a PostgreSQL program. Line holds the relevant lines of its
+// output or of the server log, and contains no secrets.
 type CommandError struct {
 	Command  string // "pg_rewind"
-	ExitCode int    // -1 when a signal ended it or the status is not known
+	ExitCode int    // -1 if killed by a signal or unknown
 	Line     string
 }
 
-// Error gives program, status and the decisive lines.
+// Error returns the program name, the exit status and the relevant output.
 func (e *CommandError) Error() string {
 	if e.Line == "" {
 		return fmt.Sprintf("%s: exit status %d", e.Command, e.ExitCode)
@@ -45,8 +45,8 @@ func (e *CommandError) Error() string {
 	return fmt.Sprintf("%s: exit status %d: %s", e.Command, e.ExitCode, e.Line)
 }
 
-// uncertain marks err, unless it is nil, as that of an action that may have happened.
+// uncertain marks a non-nil err as coming from an action that may have taken effect.
 func uncertain(err error) error { return engine.Uncertain(err) }
 
-// ended turns the end of ctx into an error that says what was waited for.
+// ended returns the error of ctx, annotated with what was being waited for.
 func ended(ctx context.Context, waiting string) error { return engine.Ended(ctx, waiting) }

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// copyByUser lets Config.FirstCopy fill the empty data directory. It reports whether there
-// is a copy of the upstream's database now; otherwise the directory is as it was.
+// copyByUser runs Config.FirstCopy on the empty data directory. It reports whether the directory
+// now holds a copy of the upstream's database.
 func (e *Engine) copyByUser(ctx context.Context, up ha.Upstream, systemID string) bool {
 	err := e.markBroken(copyMark + up.Address)
 	if err == nil {

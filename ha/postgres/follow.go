@@ -18,10 +18,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Follow writes the upstream into the managed file, creates this member's slot
-// on the upstream when it answers (and keeps trying in the background when it
-// does not), and makes the server read the change. PostgreSQL 12 has to be
-// restarted for it.
+// Follow writes the upstream to the managed file, creates this member's slot on the upstream, and
+// reloads the server. If the upstream does not respond, slot creation is retried in the background.
+// PostgreSQL 12 is restarted instead of reloaded.
 func (e *Engine) Follow(ctx context.Context, up ha.Upstream) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {
@@ -34,7 +33,7 @@ func (e *Engine) Follow(ctx context.Context, up ha.Upstream) error {
 	return e.failed("follow", e.follow(ctx, up))
 }
 
-// checkUpstream refuses an upstream that cannot be one.
+// checkUpstream rejects an invalid upstream.
 func (e *Engine) checkUpstream(up ha.Upstream) error {
 	if up.Member == e.cfg.Member || up.Address == e.cfg.address() {
 		return fmt.Errorf("upstream %s at %s is this member itself", up.Member, up.Address)
@@ -43,9 +42,9 @@ func (e *Engine) checkUpstream(up ha.Upstream) error {
 	return err
 }
 
-// Detach empties primary_conninfo and waits until the receiver is gone and
-// stays away for a moment. A standby that has not read all WAL that is here, because a
-// half-received segment hides it, is started again: its position is to say what it has.
+// Detach clears primary_conninfo and waits until the WAL receiver has exited and has not restarted.
+// If a partially received segment hides local WAL from the standby, Detach restarts it, so that its
+// position covers all the WAL that it has.
 func (e *Engine) Detach(ctx context.Context) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {
@@ -55,7 +54,7 @@ func (e *Engine) Detach(ctx context.Context) error {
 	return e.failed("detach", e.follow(ctx, ha.Upstream{}))
 }
 
-// follow points a running standby at an upstream, or at nobody.
+// follow points a running standby at an upstream, or detaches it if up is zero.
 func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	srv, err := e.running()
 	if err != nil {
@@ -114,12 +113,13 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 	return nil
 }
 
-// keepsStream returns an error if the standby streams now and the upstream would refuse
-// its next connection: it may use another manager's role, or a login from long ago.
+// keepsStream returns an error if the standby is streaming but the upstream would reject its next
+// connection. The current connection may use another manager's role, or may have logged in long
+// ago.
 func (e *Engine) keepsStream(ctx context.Context, srv server, up ha.Upstream) error {
 	streams := false
 	if e.session.streaming.Load() {
-		_ = e.onSession(ctx, srv, func(conn *pgx.Conn) error { // no answer shows no stream
+		_ = e.onSession(ctx, srv, func(conn *pgx.Conn) error { // an error counts as not streaming
 			return conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')").Scan(&streams)
 		})
 	}
@@ -130,25 +130,24 @@ func (e *Engine) keepsStream(ctx context.Context, srv server, up ha.Upstream) er
 	switch {
 	case err == nil:
 		return conn.Close(ctx)
-	case hasCode(err, codeTooMany): // the standby frees a place when it disconnects
+	case hasCode(err, codeTooMany): // the standby frees a connection slot when it disconnects
 		return nil
 	}
 	return fmt.Errorf("keeping the current replication connection, because a new one would fail: %w", err)
 }
 
-// wakeReceiver makes a standby without a stream connect now, instead of after
-// wal_retrieve_retry_interval: a reload ends that wait.
+// wakeReceiver makes a standby that is not streaming connect immediately. A reload interrupts the
+// wait for wal_retrieve_retry_interval.
 func (e *Engine) wakeReceiver() {
 	if srv, err := e.running(); err == nil {
-		_ = postmaster.Signal(srv.pid, sigReload) // it connects by itself in any case
+		_ = postmaster.Signal(srv.pid, sigReload) // the standby reconnects eventually anyway
 	}
 }
 
-// attached waits for a moment until the server streams from an upstream. One that
-// was promoted just now has made the slots itself (see reserveSlots), and is too busy
-// to be asked for them by each of its standbys. A receiver calls itself streaming
-// before it has asked for its slot; until it has heard from the upstream, its times
-// are all that of its start (WalReceiverMain in walreceiver.c).
+// attached waits briefly for the server to stream from an upstream. A newly promoted upstream has
+// already created the slots (see reserveSlots) and is too busy to handle a request from every
+// standby. A WAL receiver reports "streaming" before it has requested its slot; until the upstream
+// responds, all its timestamps equal its start time (WalReceiverMain in walreceiver.c).
 func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool {
 	host, port, err := splitAddress(up.Address)
 	if err != nil {
@@ -166,7 +165,7 @@ func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool 
 	}) == nil
 }
 
-// repoint makes the server take another upstream.
+// repoint switches the server to another upstream.
 func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf bool) error {
 	d := duty{Upstream: up, Sync: guardNames}
 	if !e.caps().conninfoReload || e.misled(ctx, up) {
@@ -174,8 +173,8 @@ func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf b
 			return err
 		}
 		var args []string
-		if up.Address == "" { // its upstream may have told it of a timeline that its data left before
-			args = []string{"-c", "recovery_target_timeline=current"} // with the archive, where a promotion looks for timelines
+		if up.Address == "" { // the upstream may have announced a timeline that the data has diverged from
+			args = []string{"-c", "recovery_target_timeline=current"} // keep the archive, which a promotion searches for timelines
 		}
 		return e.withRoom(ctx, func() error { return e.launch(ctx, d, ha.StartStandby, args...) })
 	}
@@ -190,7 +189,7 @@ func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf b
 	if up.Address == "" {
 		return e.detached(ctx, srv, deaf)
 	}
-	if deaf { // nobody can be asked; the signal is all there is
+	if deaf { // the server accepts no sessions, so the reload cannot be verified
 		return postmaster.Signal(srv.pid, sigReload)
 	}
 	info, err := e.receiverInfo(d)
@@ -203,11 +202,10 @@ func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf b
 	return e.endIdleReceiver(ctx)
 }
 
-// endIdleReceiver ends a receiver that waits. One that has met the end of its
-// upstream's timeline keeps its connection, and recovery gives it new work
-// instead of starting another one (src/backend/replication/walreceiver.c, at
-// the top). A change of primary_conninfo does not always end it: it would go
-// on receiving from the old upstream.
+// endIdleReceiver terminates an idle WAL receiver. A receiver that has reached the end of its
+// upstream's timeline keeps its connection, and recovery reuses it instead of starting a new one
+// (see the top of src/backend/replication/walreceiver.c). A change to primary_conninfo does not
+// always terminate it, so it would keep receiving from the old upstream.
 func (e *Engine) endIdleReceiver(ctx context.Context) error {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if err != nil {
@@ -218,16 +216,14 @@ func (e *Engine) endIdleReceiver(ctx context.Context) error {
 		return uncertain(err)
 	}
 	if idle {
-		return postmaster.Signal(pid, syscall.SIGTERM) // what recovery itself sends it
+		return postmaster.Signal(pid, syscall.SIGTERM) // the signal that recovery itself uses
 	}
 	return nil
 }
 
-// detached makes the server read that it follows nobody and waits until no
-// receiver is seen, twice in a row: recovery could start one with what it knew
-// before it reads the change, and ends it as soon as it does. One that waits
-// has to be ended from here, see endIdleReceiver: it receives nothing, and
-// would be there for ever.
+// detached reloads the server without an upstream and waits until two consecutive checks find no
+// WAL receiver. Recovery may start a receiver with the old settings, and stops it once it has read
+// the change. An idle receiver would never exit, so it is terminated here; see endIdleReceiver.
 func (e *Engine) detached(ctx context.Context, srv server, deaf bool) error {
 	if deaf {
 		if err := postmaster.Signal(srv.pid, sigReload); err != nil {
@@ -241,7 +237,7 @@ func (e *Engine) detached(ctx context.Context, srv server, deaf bool) error {
 		return err
 	}
 	const enough = 3
-	const patience = time.Second // with a receiver that does not say what it does
+	const patience = time.Second // for a receiver that does not report its state
 	gone, began := 0, time.Now()
 	return poll(ctx, "the receiver to end", func() (bool, error) {
 		pid, idle, err := e.receiver(ctx, dir, deaf)
@@ -264,8 +260,8 @@ func (e *Engine) detached(ctx context.Context, srv server, deaf bool) error {
 	})
 }
 
-// receiver looks for the process where that is possible, and asks the server
-// where it is not. It returns 0 when there is none.
+// receiver returns the process ID of the WAL receiver, or 0 if there is none. It scans the
+// processes where that is supported, and queries the server otherwise.
 func (e *Engine) receiver(ctx context.Context, dir os.FileInfo, deaf bool) (pid int, idle bool, err error) {
 	if postmaster.CanScan {
 		return receiverIn(dir)

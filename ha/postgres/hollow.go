@@ -20,30 +20,30 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A timeline begins in the middle of a segment. A standby that turns to it receives that
-// segment anew, from its first byte, into a file of zeros. When the new primary is lost
-// before the part is there that the standby had long before, the file is hollow, and
-// servers prefer it to the whole one of the old timeline, because its timeline is newer
-// (XLogFileReadAnyTLI in xlogrecovery.c):
+// A timeline starts in the middle of a segment. A standby that switches to it receives that segment
+// again from its first byte, into a zero-filled file. If the new primary fails before resending the
+// part that the standby already had, the file is "hollow". The server prefers it to the old
+// timeline's complete segment because its timeline is newer (XLogFileReadAnyTLI in xlogrecovery.c),
+// with these results:
 //
-//   - One that is promoted ends with "PANIC: invalid magic number 0000 in log segment".
-//   - One that is started again stops in front of the hole, and has lost what it had
-//     confirmed; or it ends, because the hole belongs to an older timeline.
+//   - A promotion fails with "PANIC: invalid magic number 0000 in log segment".
+//   - A restarted server stops replay at the hole and loses WAL that it had acknowledged,
+//     or exits because the hole belongs to an older timeline.
 //
-// No release of PostgreSQL mends that (pgsql-hackers, December 2025, "Startup PANIC on
-// standby promotion due to zero-filled WAL segment"). So nobody starts or promotes a server
-// before such files are gone. They hold nothing that is not in the whole one.
+// No PostgreSQL release fixes this (pgsql-hackers, December 2025, "Startup PANIC on standby
+// promotion due to zero-filled WAL segment"). The engine therefore removes such files before it
+// starts or promotes a server. They contain nothing that is not in the complete segment.
 
-// tailOnly says how much of two files is compared: a receiver writes one byte after the
-// other, so as long as the machine has not crashed the last page tells.
+// tailOnly selects how much of two files is compared. A receiver writes sequentially, so the last
+// page is sufficient unless the machine has crashed.
 type tailOnly bool
 
-// errHidden: the server has not read all WAL that is here, and will not.
+// errHidden means that the server has not read all local WAL and will not do so without a restart.
 var errHidden = errors.New("a segment that was received in part hid WAL from the server")
 
-// uncover removes what would end a promotion of the standby that runs. The files stay until
-// the server has said that it is beyond them: they are all that tells the next call, or the
-// next manager, that it may not be.
+// uncover removes the hollow segments that would break the promotion of a running standby. The
+// files are kept until the server reports a position beyond them, because they are the only
+// evidence for the next call or the next manager that WAL may be hidden.
 func (e *Engine) uncover(ctx context.Context, srv server) error {
 	c, err := e.readSizes(ctx)
 	if err != nil {
@@ -56,14 +56,14 @@ func (e *Engine) uncover(ctx context.Context, srv server) error {
 	var o ha.Observation
 	switch err := e.observeServer(ctx, srv, &o); {
 	case letsNobodyIn(err), err == nil && o.Role == ha.RoleStandby && o.Applied < hidden:
-		return errHidden // it has started again by itself, and never goes back to an older timeline
+		return errHidden // the server restarted by itself and never returns to an older timeline
 	case err != nil:
 		return uncertain(err)
 	}
 	return e.removeHollow(files)
 }
 
-// readAll starts a standby again that is to be primary, so that it reads all that it has.
+// readAll restarts a standby that is about to be promoted, so that it reads all its WAL.
 func (e *Engine) readAll(ctx context.Context) error {
 	e.log.Warn("restarting the standby before its promotion", zap.Error(errHidden))
 	if err := e.stop(ctx, ha.StopFast); err != nil {
@@ -72,14 +72,15 @@ func (e *Engine) readAll(ctx context.Context) error {
 	return e.withRoom(ctx, func() error { return e.launch(ctx, duty{Sync: guardNames}, ha.StartStandby, alone()...) })
 }
 
-// dropHollow removes hollow segments. It returns where the WAL ends that they hid, 0 when
-// there were none. No receiver may be at work.
+// dropHollow removes hollow segments and returns the end of the WAL that they hid, or 0 if there
+// were none. No WAL receiver may be running.
 func (e *Engine) dropHollow(c control, tail tailOnly) (hidden ha.LSN, err error) {
 	files, hidden, err := e.findHollow(c, tail)
 	return hidden, errors.Join(err, e.removeHollow(files))
 }
 
-// hollow is such a segment, with the whole one that it hides and where that one's part ends.
+// hollow describes a hollow segment, the complete segment that it hides, and the end of their
+// shared part.
 type hollow struct {
 	name, whole string
 	end         ha.LSN
@@ -96,11 +97,11 @@ func (e *Engine) removeHollow(files []hollow) error {
 	return nil
 }
 
-// findHollow returns the hollow segments, and where the WAL ends that they hide.
+// findHollow returns the hollow segments and the end of the WAL that they hide.
 func (e *Engine) findHollow(c control, tail tailOnly) (files []hollow, hidden ha.LSN, err error) {
 	entries, err := os.ReadDir(e.path("pg_wal"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, 0, nil // the server says what is missing
+		return nil, 0, nil // the server reports what is missing
 	}
 	if err != nil {
 		return nil, 0, err
@@ -111,14 +112,14 @@ func (e *Engine) findHollow(c control, tail tailOnly) (files []hollow, hidden ha
 	}
 	for _, twins := range twinSegments(names) {
 		whole := slices.Clip(twins[:1])
-		for _, name := range twins[1:] { // the oldest first: the others are compared with it
+		for _, name := range twins[1:] { // the first is the oldest; the others are compared with it
 			text, err := os.ReadFile(e.path(filepath.Join("pg_wal", name[:8]+".history")))
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return files, hidden, err
 			}
 			branches, err := parseHistory(string(text))
 			if err != nil {
-				continue // what it is worth is judged elsewhere
+				continue // its validity is checked elsewhere
 			}
 			older, end := c.sharedPart(name, branches, whole)
 			if older != "" {
@@ -137,8 +138,8 @@ func (e *Engine) findHollow(c control, tail tailOnly) (files []hollow, hidden ha
 	return files, hidden, nil
 }
 
-// twinSegments finds, among the names of the files of pg_wal, the segments that are there on
-// more than one timeline, the oldest first.
+// twinSegments groups the pg_wal file names of segments that exist on more than one timeline,
+// oldest timeline first.
 func twinSegments(names []string) [][]string {
 	at := map[string][]string{}
 	for _, name := range names {
@@ -158,8 +159,8 @@ func twinSegments(names []string) [][]string {
 
 var segmentName = regexp.MustCompile(`^[0-9A-F]{24}$`) // read-only
 
-// sharedPart returns the newest of the older segments that a timeline's history goes through,
-// and where its part ends; "" when it goes through none.
+// sharedPart returns the newest of the older segments that belongs to a timeline's history, and the
+// end of the shared part. It returns "" if there is none.
 func (c control) sharedPart(name string, branches []branch, older []string) (whole string, end ha.LSN) {
 	for _, b := range slices.Backward(branches) {
 		if b.End%ha.LSN(c.SegSize) == 0 || c.walName(0, b.End)[8:] != name[8:] {
@@ -172,15 +173,15 @@ func (c control) sharedPart(name string, branches []branch, older []string) (who
 	return "", 0
 }
 
-// isHollow reports whether a segment lacks what an older timeline's has before end. Where
-// both have something, and not the same, it is not for us to say which is right.
+// isHollow reports whether a segment lacks data that an older timeline's segment has before end. If
+// both contain data and it differs, the engine cannot decide which is correct.
 func (c control) isHollow(path, older string, end ha.LSN, tail tailOnly) (bool, error) {
 	size := ha.LSN(c.SegSize)
 	from, to := end-end%size, end
 	if page := ha.LSN(c.BlockSize); tail {
 		from = (end - 1) - (end-1)%page
 	} else if c.Redo > from && c.Redo < end {
-		from = c.Redo - c.Redo%page // nothing before it is read any more
+		from = c.Redo - c.Redo%page // earlier WAL is never read again
 	}
 	young, err := os.Open(path)
 	if err != nil {
@@ -208,10 +209,10 @@ func (c control) isHollow(path, older string, end ha.LSN, tail tailOnly) (bool, 
 	return false, nil
 }
 
-// lacks reports whether a page of WAL ends before another one for the same place does.
+// lacks reports whether the WAL page mine ends earlier than the page whole at the same position.
 func lacks(mine, whole []byte, at ha.LSN) bool {
-	// The header has the page's address (XLogPageHeaderData in xlog_internal.h). A file that
-	// was used before has another one there.
+	// The header contains the page's address (XLogPageHeaderData in xlog_internal.h). A recycled
+	// file has a different address there.
 	is := func(page []byte) bool {
 		return len(page) >= 16 && binary.NativeEndian.Uint16(page) != 0 && binary.NativeEndian.Uint64(page[8:]) == uint64(at)
 	}

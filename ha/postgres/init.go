@@ -18,31 +18,29 @@ import (
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
-// Init runs initdb as the server's user and creates the replication role with
-// the rights that standbys and pg_rewind need. Data checksums are on, which
-// pg_rewind wants as well. The superuser has no password: it comes in over the
-// Unix socket as the operating system's user. An initialisation that was
-// interrupted is begun anew.
+// Init runs initdb as the server's user and creates the replication role with the privileges that
+// standbys and pg_rewind need. It enables data checksums, which also satisfies pg_rewind. The
+// superuser has no password and uses peer authentication on the Unix socket. An interrupted
+// initialization starts over.
 func (e *Engine) Init(ctx context.Context) error {
 	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
 }
 
 const (
 	initMark = "initialisation"
-	// initQuiet is how long an initdb that hangs may have written nothing.
+	// initQuiet is how long initdb may write nothing before it is considered hung.
 	initQuiet = 10 * time.Minute
 )
 
-// halfMade reports whether an initialisation was interrupted: what it has left
-// is not worth more than nothing.
+// halfMade reports whether an initialization was interrupted, in which case its files can be
+// discarded.
 func (e *Engine) halfMade() bool {
 	mark, err := os.ReadFile(e.runPath(brokenMarker))
 	return err == nil && strings.TrimSpace(string(mark)) == initMark
 }
 
-// bear fills the data directory and remembers that nobody has written to it.
-// The broken mark, which stands meanwhile, goes last: what is whole and has no
-// marker for being unserved is somebody's data.
+// bear fills the data directory and marks it as never written to. The caller removes brokenMarker
+// only afterwards, because complete data without unservedMarker is treated as user data.
 func (e *Engine) bear(ctx context.Context, password Secret) error {
 	if err := e.fill(ctx, password); err != nil {
 		return err
@@ -69,7 +67,7 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := e.makeDir(e.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := e.canRead(filepath.Dir(e.cfg.DataDir)); err != nil { // the directory itself is given to the server's user
+	if err := e.canRead(filepath.Dir(e.cfg.DataDir)); err != nil { // the directory itself is chowned to the server's user
 		return err
 	}
 	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
@@ -82,7 +80,7 @@ func (e *Engine) init(ctx context.Context) error {
 	if err := e.markBroken(initMark); err != nil {
 		return err
 	}
-	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // it can take a minute, in which nothing else happens
+	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // this can take a minute without other output
 	if err := e.bear(ctx, password); err != nil {
 		if cerr := emptyDir(e.cfg.DataDir); cerr != nil {
 			return fmt.Errorf("%w (and cannot clear up: %w)", err, cerr)
@@ -100,7 +98,7 @@ func joinMark(err, mark error) error {
 	return fmt.Errorf("%w (and %w)", err, mark)
 }
 
-// fill makes the database in the empty data directory.
+// fill creates the database in the empty data directory.
 func (e *Engine) fill(ctx context.Context, password Secret) error {
 	if err := e.adopt(e.cfg.DataDir); err != nil {
 		return err
@@ -109,7 +107,7 @@ func (e *Engine) fill(ctx context.Context, password Secret) error {
 		"-D", e.cfg.DataDir, "-U", e.cfg.Superuser, "--encoding=UTF8", "--locale=C", "--data-checksums",
 		"--auth-local=peer", "--auth-host=scram-sha-256",
 	}, e.cfg.InitOptions...)
-	// It may take minutes on a busy machine, but writes all the time.
+	// initdb may take minutes on a busy machine, but it writes continuously.
 	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
 	_, err := e.tool(made, "initdb", nil, args...)
 	if stop(); err != nil {
@@ -122,14 +120,14 @@ func (e *Engine) fill(ctx context.Context, password Secret) error {
 	if err != nil {
 		return err
 	}
-	// Single-user mode: nobody can connect meanwhile, and there is no standby
-	// that synchronous commits could wait for.
+	// In single-user mode no client can connect, and synchronous commits have no standby to wait
+	// for.
 	_, err = e.tool(ctx, "postgres", []byte(roleStatements(e.cfg.Replication.User, verifier)),
 		"--single", "-D", e.cfg.DataDir, "-c", "exit_on_error=on", "-c", "synchronous_standby_names=", "postgres")
 	return err
 }
 
-// adopt gives an existing directory to the server's user, closed to others.
+// adopt makes an existing directory private to the server's user.
 func (e *Engine) adopt(dir string) error {
 	if e.user != nil {
 		if err := os.Chown(dir, e.owner.UID, e.owner.GID); err != nil {
@@ -139,7 +137,7 @@ func (e *Engine) adopt(dir string) error {
 	return os.Chmod(dir, 0o700)
 }
 
-// roleStatements create the replication role, one statement per line.
+// roleStatements returns the statements that create the replication role, one per line.
 func roleStatements(user, verifier string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s';\n", user, verifier)

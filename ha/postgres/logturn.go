@@ -14,13 +14,13 @@ import (
 	"go.uber.org/zap"
 )
 
-// A server without logging_collector writes all that it logs to the file that it was
-// started with, for as long as it runs: for months, beside the data.
+// Without logging_collector, a server writes its entire log to the file that it was started with.
+// That file is next to the data and can grow for months.
 
-// mostLog is how long that file may become.
+// mostLog is the maximum size of the server log.
 const mostLog = 64 << 20
 
-// boundLog keeps the log within bounds as long as the engine is open.
+// boundLog limits the size of the log until the engine is closed.
 func (e *Engine) boundLog() {
 	e.logs.Do(func() {
 		e.run(func(ctx context.Context) {
@@ -40,8 +40,8 @@ func (e *Engine) boundLog() {
 	})
 }
 
-// turnLog puts a log aside that has become too long. The server has it open, and appends:
-// so it is copied and emptied. A line that comes between may be lost.
+// turnLog rotates a log that has grown too large. The server keeps the file open for appending, so
+// the log is copied and then truncated. A line written between the two steps may be lost.
 func (e *Engine) turnLog(most int64) error {
 	log, err := os.OpenFile(e.LogFile(), os.O_RDWR|syscall.O_NOFOLLOW, 0)
 	if errors.Is(err, os.ErrNotExist) {
@@ -63,7 +63,7 @@ func (e *Engine) turnLog(most int64) error {
 	}
 	_, err = io.Copy(old, log)
 	if err := errors.Join(err, old.Close()); err != nil {
-		// A disk that is full gets room by the log alone.
+		// If the disk is full, truncating the log is the only way to free space.
 		return errors.Join(err, os.Remove(old.Name()), log.Truncate(0))
 	}
 	return log.Truncate(0)

@@ -19,17 +19,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// observeLimit bounds an observation whose context has no earlier deadline.
+// observeLimit is the timeout for an observation whose context has no earlier deadline.
 const observeLimit = 5 * time.Second
 
-// Observe asks the server one question over a connection that stays open.
-// Only when the server does not run or does not answer, the files of the data
-// directory are read, and pg_controldata is run when its file has changed. A
-// server that does not answer within 5 s, or before ctx ends, does not answer.
+// Observe runs one query over a persistent connection. Only if the server is stopped or
+// unresponsive does it read the data directory, running pg_controldata if the control file has
+// changed. A server counts as unresponsive if it does not reply within 5 s or before ctx is done.
 //
-// A primary that refuses the question (it has no place for another session, the
-// database postgres was dropped, pg_hba.conf was spoilt) has answered: it is asked by
-// another way, and is what it was last when there is none. Problem has the reason.
+// A primary that rejects the connection (no free connection slot, database postgres dropped,
+// pg_hba.conf broken) counts as responsive. Observe tries other ways to connect and, if all fail,
+// reports the last observed state with the reason in Problem.
 func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
@@ -39,7 +38,7 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)
 	}
-	if derr != nil && srv.blind == nil { // what it answers from memory says nothing of its writes
+	if derr != nil && srv.blind == nil { // a reply served from memory does not prove that the server can write
 		srv.blind, srv.astray = derr, srv.pid != 0
 	}
 	o.Running = srv.runs()
@@ -108,9 +107,9 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	return o, nil
 }
 
-// closing says what a server is that answers to those who are in, and lets nobody else
-// in any more: a SIGTERM, by kill or by a supervisor, makes it wait for its last client,
-// and the engine's own session is one. Nobody can use it until it is started again.
+// closing updates o for a server that serves existing sessions but accepts no new ones. SIGTERM,
+// from kill or a supervisor, makes the server wait for its last client, and the engine's own
+// session is such a client. The server is unusable until it is restarted.
 func closing(o *ha.Observation) {
 	const why = "the server was told to stop when its last client has left (SIGTERM), and lets nobody in"
 	o.Problem = why
@@ -121,13 +120,13 @@ func closing(o *ha.Observation) {
 	o.Answers, o.Writable = false, false
 }
 
-// judgeDoor finds a server that others do not reach where they look for it: somebody has
-// started it by hand for some work, at another port or at its socket alone. A standby is
-// started anew; promoted, it would be a primary without clients and standbys.
+// judgeDoor detects a server that is unreachable at its configured address, typically because it
+// was started manually for maintenance on another port or only on its socket. Such a standby must
+// be restarted; if promoted, it would be a primary without clients or standbys.
 func (e *Engine) judgeDoor(srv server, o *ha.Observation) {
 	var why string
 	switch {
-	case srv.file.Status != statusReady: // it writes its pid file line by line, and this one last
+	case srv.file.Status != statusReady: // the pid file is written line by line, with the status last
 		return
 	case srv.file.Port != e.cfg.Port:
 		why = fmt.Sprintf("the server was started at port %d in the place of %d", srv.file.Port, e.cfg.Port)
@@ -143,14 +142,16 @@ func (e *Engine) judgeDoor(srv server, o *ha.Observation) {
 	}
 }
 
-// observation asks for everything at once. All of it exists since PostgreSQL
-// 12. The control file's timeline is that of the last checkpoint, so a primary
-// is asked for the name of the segment that it writes, and a standby for what
-// its receiver has. A receiver that has connected shows as streaming for a
-// moment before the upstream refuses it (a missing slot); the next observation
-// corrects that. Functions take the place of the views pg_stat_activity and
-// pg_stat_replication, which read pg_authid and pg_database: whoever has locked those
-// (VACUUM FULL, a forgotten transaction) would make a healthy server look hung.
+// observation fetches the whole state in one query, using only features of PostgreSQL 12.
+//
+// The control file holds the timeline of the last checkpoint, so the query takes a primary's
+// timeline from the name of its current segment and a standby's from its WAL receiver. A receiver
+// briefly appears as streaming before the upstream rejects it for a missing slot; the next
+// observation corrects that.
+//
+// The query calls functions instead of the views pg_stat_activity and pg_stat_replication, which
+// read pg_authid and pg_database. A lock on those catalogs (VACUUM FULL, a forgotten transaction)
+// would make a healthy server appear hung.
 const observation = `
 SELECT r.standby,
   (SELECT system_identifier::text FROM pg_control_system()),
@@ -192,19 +193,19 @@ type answer struct {
 	systemID          string
 	timeline          int64
 	lsn, applied      string
-	receiver          int // its process, 0 for none
+	receiver          int // process ID; 0 if none
 	streaming         bool
-	recovering        bool // its own WAL is not read to the end: nothing was received since the start, and recovery does not wait for more
+	recovering        bool // local WAL is still being replayed: nothing was received since the start, and recovery is not waiting
 	asked             time.Time
-	began             time.Duration // the same, by the clock of Engine.replies
+	began             time.Duration // asked, on the clock of Engine.replies
 	silent            int64         // microseconds
 	upstream, address string
-	patience          string // how long the receiver bears with a silent upstream, as its manager has told it
+	patience          string // the receiver's timeout for a silent upstream, as set by its manager
 	conninfo, cluster string
 	sync              string
-	pendingRestart    bool   // but for roomSettings
-	roomChanges       bool   // the files may have other values of these
-	paused            bool   // the replay
+	pendingRestart    bool   // ignoring roomSettings
+	roomChanges       bool   // the files may have different values for roomSettings
+	paused            bool   // replay is paused
 	delay             string // recovery_min_apply_delay
 	room              string // values of roomSettings
 	receivers         string
@@ -212,8 +213,8 @@ type answer struct {
 	loaded            string         // time of the last reload
 	receiverTimeout   time.Duration
 	noFsync           bool
-	inForce           *appliedNames // before the question
-	detour            error         // why the usual way in was closed
+	inForce           *appliedNames // as of before the query
+	detour            error         // why the usual connection failed
 }
 
 func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observation) error {
@@ -253,7 +254,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 		return err
 	}
 	if a.receiver == 0 {
-		// Nobody tells the timeline of what was received: the WAL itself does.
+		// The server does not report the timeline of received WAL, so derive it from the WAL files.
 		if tli, err := e.timelineAt(ctx, o.LSN); err == nil {
 			o.Timeline = max(o.Timeline, tli)
 		} else {
@@ -269,7 +270,7 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 			e.watchStream(srv, &a, o)
 			o.Silent -= a.unasked(o.Silent)
 		}
-		if o.Address == "" { // somebody else wrote it
+		if o.Address == "" { // another program wrote primary_conninfo
 			o.Address, o.Alias, o.Problem = e.foreignUpstream(a.conninfo, a.cluster)
 		}
 	}
@@ -277,10 +278,10 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	return nil
 }
 
-// foreignUpstream finds in a primary_conninfo that is not ours where the
-// upstream is, and what this server calls itself there when that is not its
-// member's name: application_name, else cluster_name, else walreceiver
-// (libpqrcv_connect in libpqwalreceiver.c).
+// foreignUpstream extracts the upstream's address from a primary_conninfo that the engine did not
+// write. It also returns the name that this server uses there, if that differs from the member
+// name: application_name, else cluster_name, else walreceiver (libpqrcv_connect in
+// libpqwalreceiver.c).
 func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alias ha.MemberID, problem string) {
 	params, err := parseConninfo(conninfo)
 	if err != nil {
@@ -293,7 +294,7 @@ func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alia
 	return params["host"] + ":" + cmp.Or(params["port"], "5432"), alias, ""
 }
 
-// askServer runs the question on the kept connection.
+// askServer runs the observation query on the persistent connection.
 func (e *Engine) askServer(ctx context.Context, srv server) (answer, error) {
 	ask := func(ctx context.Context, conn *pgx.Conn) (a answer, err error) {
 		a.detour, a.asked, a.began = e.session.way.why, time.Now(), e.replies.clock.Since()
@@ -308,17 +309,17 @@ func (e *Engine) askServer(ctx context.Context, srv server) (answer, error) {
 		return a, err
 	}
 	a, err := inquire(ctx, e, srv, ask)
-	if hasCode(err, codeNotInState) { // the replay ended in the middle of the question
+	if hasCode(err, codeNotInState) { // recovery ended during the query
 		a, err = inquire(ctx, e, srv, ask)
 	}
 	return a, err
 }
 
-// receiver is a standby as the server shows it.
+// receiver is a replication client as reported by the server.
 type receiver struct {
 	ha.Receiver
-	connection int    // the server's process for it
-	reply      string // when it last replied, by its own clock
+	connection int    // process ID of its WAL sender
+	reply      string // time of its last reply, on its own clock
 	name       string // its application_name
 	address    string
 	user       uint32 // OID of its role
@@ -326,7 +327,8 @@ type receiver struct {
 	storesOnly bool // it reports no replay position, like pg_receivewal
 }
 
-// parseReceivers reads what the query found. The names need not be those of members.
+// parseReceivers parses the receivers that the query returned. Their names need not be member
+// names.
 func parseReceivers(text string) ([]receiver, error) {
 	var rows []struct {
 		Member     string
@@ -365,7 +367,7 @@ func parseReceivers(text string) ([]receiver, error) {
 	return receivers, nil
 }
 
-// observeFiles says what the files of a server tell that does not answer.
+// observeFiles fills in o from the files of a server that does not respond.
 func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	var errs []error
 	if o.Data == ha.DataPresent {
@@ -393,8 +395,7 @@ func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	return errors.Join(errs...)
 }
 
-// timelineAt finds the timeline of a standby's WAL at lsn by the names of its
-// segments.
+// timelineAt determines the timeline of a standby's WAL at lsn from its segment names.
 func (e *Engine) timelineAt(ctx context.Context, lsn ha.LSN) (uint32, error) {
 	c, err := e.readSizes(ctx)
 	if err != nil {

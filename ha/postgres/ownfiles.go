@@ -13,22 +13,22 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// A copy and pg_rewind bring all files of the upstream, and its certificate is for the
-// upstream's name: whoever checks names, as clients and members with verify-full do,
-// would not come in here again. So a member keeps its own, beside the data meanwhile.
+// A full copy and pg_rewind both fetch all the upstream's files, including a certificate issued for
+// the upstream's host name. Clients and members that use verify-full could then no longer connect.
+// A member therefore preserves its own certificate and key outside the data directory.
 
-// ownDir has these files while others take their place.
+// ownDir holds the preserved files during a copy or rewind.
 const ownDir = "own"
 
-// ownFiles are the settings that name them, with their defaults.
+// ownFiles lists the settings that name the preserved files, with their defaults.
 var ownFiles = [...]struct { // read-only
 	setting, usual string
-	secret         bool // the server does not start when its group may read it
+	secret         bool // the server does not start if the file is group-readable
 }{
 	{"ssl_cert_file", "server.crt", false}, {"ssl_key_file", "server.key", true},
 }
 
-// ownPath is where such a file is, and empty when that is not in the data directory.
+// ownPath returns the path of a preserved file, or "" if it is outside the data directory.
 func (e *Engine) ownPath(setting, usual string) string {
 	path := e.fileSetting(setting)
 	if path == "" {
@@ -43,8 +43,8 @@ func (e *Engine) ownPath(setting, usual string) string {
 	return path
 }
 
-// keepOwn puts them aside. What an attempt before this one has kept stays: by now the
-// upstream's may be in their place.
+// keepOwn copies the files to ownDir. Files saved by an earlier attempt are kept, because the data
+// directory may already contain the upstream's.
 func (e *Engine) keepOwn() error {
 	if kept, err := engine.Exists(e.runPath(ownDir)); kept || err != nil {
 		return err
@@ -59,7 +59,7 @@ func (e *Engine) keepOwn() error {
 	return nil
 }
 
-// returnOwn puts them where the new configuration wants them.
+// returnOwn restores the files to the paths in the new configuration.
 func (e *Engine) returnOwn() error {
 	for _, f := range ownFiles {
 		if path := e.ownPath(f.setting, f.usual); path != "" {
@@ -71,7 +71,7 @@ func (e *Engine) returnOwn() error {
 	return os.RemoveAll(e.runPath(ownDir))
 }
 
-// carry copies a file if it is there, and a link as a link.
+// carry copies a file if it exists. A symbolic link is copied as a link.
 func (e *Engine) carry(from, to string, secret bool) error {
 	info, err := os.Lstat(from)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -95,7 +95,7 @@ func (e *Engine) carry(from, to string, secret bool) error {
 	}
 	text, err := e.readFile(from)
 	if errors.Is(err, ErrPermission) {
-		return nil // the server could not use it either
+		return nil // the server could not read it either
 	}
 	if err != nil {
 		return err
@@ -106,11 +106,11 @@ func (e *Engine) carry(from, to string, secret bool) error {
 	return e.writeAbs(to, string(text))
 }
 
-// takeFiles gives the server's user all files of the data directory. pg_rewind ends
-// half-way at one that it may not write, such as a certificate that root has put there.
+// takeFiles makes the server's user the owner of all files in the data directory. pg_rewind fails
+// partway through on a file that it cannot write, such as a certificate installed by root.
 func (e *Engine) takeFiles() error {
 	if e.user == nil {
-		return nil // whose they are nobody can change then
+		return nil // only root can change ownership
 	}
 	return filepath.WalkDir(e.cfg.DataDir+"/", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {

@@ -22,25 +22,24 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// ErrNotManaged: the server's configuration is still another program's, so that there
-// is no file of ours to change.
+// ErrNotManaged means that another program still owns the server's configuration, so there is no
+// managed file to change.
 var ErrNotManaged = errors.New("the server's configuration is not managed yet")
 
-// parameters are Config.Parameters, or what SetParameters has put in their place.
+// parameters returns Config.Parameters, or the values from SetParameters.
 func (e *Engine) parameters() map[string]string { return *e.params.Load() }
 
-// SetParameters puts parameters in the place of [Config].Parameters, all of them,
-// while the server runs: what a reload changes is in force when it returns, and no
-// session notices. It returns the names of all settings whose new value waits for a
-// restart ([ha.Admin.Restart]), sorted.
+// SetParameters replaces all of [Config].Parameters without a restart. Reloadable settings are in
+// effect when it returns, and no session is interrupted. It returns the sorted names of all
+// settings that are waiting for a restart ([ha.Admin.Restart]).
 //
-// They are checked as [New] checks them, and by the server's own program: one that
-// it does not know or would not take is an error, and nothing was changed. A server
-// that is down gets them when it is started.
+// The parameters are validated as in [New], and also by the postgres program. If one is unknown or
+// invalid, SetParameters returns an error and changes nothing. A stopped server gets the parameters
+// at its next start.
 //
-// They hold for this engine. A program that is started again gives them in its
-// Config; for a server that runs on meanwhile it calls SetParameters with them, too,
-// which changes nothing where nothing is to be changed.
+// The change lasts only as long as this engine. After a restart, the program must pass the
+// parameters in its Config and, if the server kept running, call SetParameters with them too. That
+// call does nothing if they are already in effect.
 func (e *Engine) SetParameters(ctx context.Context, parameters map[string]string) (waiting []string, err error) {
 	v := &problems{}
 	Config{Parameters: parameters}.validateParameters(v)
@@ -62,7 +61,7 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if err != nil {
 		return nil, err
 	}
-	if state != ha.DataPresent { // whoever makes the data writes the files
+	if state != ha.DataPresent { // the files are written when the data is created
 		e.params.Store(&next)
 		return nil, nil
 	}
@@ -88,8 +87,8 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	return e.waitingSettings(ctx)
 }
 
-// writeParameters writes the managed file with other parameters and with the duty that
-// it has. Until that is done the old ones count.
+// writeParameters rewrites the managed file with new parameters and its current duty. The old
+// parameters stay in effect until that succeeds.
 func (e *Engine) writeParameters(next map[string]string) error {
 	main, err := os.ReadFile(e.path("postgresql.conf"))
 	if err != nil {
@@ -121,7 +120,7 @@ func (e *Engine) writeParameters(next map[string]string) error {
 	return nil
 }
 
-// differing names what two sets of parameters do not have in common.
+// differing returns the names of the parameters that differ between a and b.
 func differing(a, b map[string]string) []string {
 	var names []string
 	for name := range a {
@@ -138,9 +137,9 @@ func differing(a, b map[string]string) []string {
 	return names
 }
 
-// tryParameters lets the server's program judge the parameters, without the files that
-// are there: those may have what is to be corrected. They are given in a file of their
-// own, because everybody can read arguments, and a command may have a password in it.
+// tryParameters validates the parameters with the postgres program. It ignores the existing files,
+// which may contain the error being corrected. The parameters are passed in a separate file,
+// because arguments are visible to all users and a command setting may contain a password.
 func (e *Engine) tryParameters(ctx context.Context, next map[string]string) (err error) {
 	text, err := formatConf(next)
 	if err != nil {
@@ -154,13 +153,13 @@ func (e *Engine) tryParameters(ctx context.Context, next map[string]string) (err
 	if _, err := e.tool(ctx, "postgres", nil, "-D", e.cfg.DataDir, "--config-file="+trial, "-C", "max_connections"); err != nil {
 		return err
 	}
-	// The one rule on several settings that a file can break without a value that is
-	// wrong (PostmasterMain in postmaster.c).
+	// Check the one rule that individually valid values can violate together (PostmasterMain in
+	// postmaster.c).
 	var connections, reserved int
 	for _, s := range []struct {
 		name string
 		sum  *int
-		from int // release
+		from int // first major version with the setting
 	}{{"max_connections", &connections, 0}, {"superuser_reserved_connections", &reserved, 0}, {"reserved_connections", &reserved, 16}} {
 		if e.bin().Major < s.from {
 			continue
@@ -169,13 +168,13 @@ func (e *Engine) tryParameters(ctx context.Context, next map[string]string) (err
 		if !given {
 			out, err := e.tool(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", s.name)
 			if err != nil {
-				return nil // the files that are there are in disorder, which the server tells at its start
+				return nil // the existing files are invalid, which the server reports at startup
 			}
 			text = strings.TrimSpace(out)
 		}
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			return nil // a number that only the server reads
+			return nil // a number format that only the server can parse
 		}
 		*s.sum += n
 	}
@@ -185,8 +184,8 @@ func (e *Engine) tryParameters(ctx context.Context, next map[string]string) (err
 	return nil
 }
 
-// reloadAll makes the server read all its files, and returns when every process has
-// been told: a new session, which shows when they were read, is forked after that.
+// reloadAll reloads the configuration and waits until every process has been signaled. A new
+// session that shows the new load time must have been forked after that.
 func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 	const read = "SELECT pg_conf_load_time()::text"
 	before, err := e.value(ctx, read)
@@ -208,7 +207,7 @@ func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 	})
 }
 
-// waitingSettings names the settings that have another value after a restart.
+// waitingSettings returns the names of the settings whose value changes at the next restart.
 func (e *Engine) waitingSettings(ctx context.Context) (names []string, err error) {
 	err = e.with(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, "SELECT name FROM pg_settings WHERE pending_restart ORDER BY name COLLATE \"C\"")

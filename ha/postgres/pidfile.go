@@ -9,29 +9,29 @@ import (
 	"strings"
 )
 
-// pidFile is what postmaster.pid says (src/include/utils/pidfile.h): one fact
-// per line. The server writes the first lines before it opens its sockets and
-// the others later, so all but the pid and the directory may be missing.
+// pidFile is the content of postmaster.pid (src/include/utils/pidfile.h), which has one field per
+// line. The server writes the first lines before it opens its sockets and the rest later, so any
+// field except the PID and the directory may be missing.
 type pidFile struct {
 	PID     int    // process id of the postmaster
-	DataDir string // as the server was told
+	DataDir string // as passed to the server
 	Start   int64  // Unix time of its start, in seconds
 	Port    int
 	Socket  string // first directory with a Unix socket
-	Listens bool   // at an address, not only at the socket
+	Listens bool   // on a TCP address, not only on the socket
 	Status  string // "starting", "stopping", "ready", "standby"
 }
 
-// The server's words for its status.
+// Values of the status line.
 const (
 	statusStarting = "starting"
-	statusStopping = "stopping" // those who are in may go on in a smart shutdown
+	statusStopping = "stopping" // existing sessions continue during a smart shutdown
 	statusReady    = "ready"
-	statusStandby  = "standby" // up, and without hot_standby nobody may connect
+	statusStandby  = "standby" // running, but not accepting connections because hot_standby is off
 )
 
-// parsePidFile reads postmaster.pid. A negative pid is that of a server in
-// single-user mode; it is returned as it is.
+// parsePidFile parses postmaster.pid. A negative PID indicates single-user mode and is returned
+// unchanged.
 func parsePidFile(text string) (pidFile, error) {
 	lines := strings.Split(text, "\n")
 	line := func(i int) string {

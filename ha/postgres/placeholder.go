@@ -21,15 +21,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A placeholder is a history file of a timeline that nobody has begun. Terms number the
-// timelines, and not each term begins one; but servers look for the newest timeline by
-// trying one number after the other, and stop at the first without a file
-// (findNewestTimeLine in timeline.c). A placeholder with a newer timeline behind it is
-// passed over by all of them. As the newest of all it is a trap: its timeline has left the
-// first one before that had any WAL, and a server that aims at it may not read its own.
+// A placeholder is the history file of a timeline that was never started. Timeline IDs follow term
+// numbers, and not every term starts a timeline, but a server finds the newest timeline by probing
+// consecutive IDs until a file is missing (findNewestTimeLine in timeline.c). Servers skip a
+// placeholder that is followed by a newer timeline. A placeholder must never be the newest file:
+// its timeline branches from timeline 1 before any WAL, so a server that targets it cannot read its
+// own WAL.
 //
-// Programs that read an archive want a line in each file: Barman refuses one that has a
-// comment only, as those of the first release have, and shows no backup any more.
+// Archive tools require an entry in every history file. Barman rejects a file that contains only a
+// comment, like the placeholders of the first release, and then lists no backups.
 const placeholderText = "1\t0/1\tleft out, so that each term has a timeline of its own\n"
 
 func historyName(tli uint32) string { return fmt.Sprintf("%08X.history", tli) }
@@ -42,8 +42,8 @@ func isPlaceholder(text string) bool {
 	return err == nil && (len(branches) == 0 || len(branches) == 1 && branches[0].End <= 1)
 }
 
-// histories returns the timelines that have a history file here, in order, and
-// which of them are placeholders.
+// histories returns the sorted timelines that have a local history file, and which of those files
+// are placeholders.
 func (e *Engine) histories() (all []uint32, empty map[uint32]bool, err error) {
 	entries, err := os.ReadDir(e.path("pg_wal"))
 	if err != nil {
@@ -70,8 +70,8 @@ func (e *Engine) histories() (all []uint32, empty map[uint32]bool, err error) {
 	return all, empty, nil
 }
 
-// skipTimelines makes the server begin the given timeline when it is promoted, or the
-// next one that is free. The server takes the number after the last in a row.
+// skipTimelines makes the next promotion start the given timeline, or the next free one. The server
+// picks the ID that follows the last consecutive history file.
 func (e *Engine) skipTimelines(ctx context.Context, srv server, timeline uint32) error {
 	if timeline == 0 && !e.restores() {
 		return nil
@@ -92,9 +92,9 @@ func (e *Engine) skipTimelines(ctx context.Context, srv server, timeline uint32)
 	return nil
 }
 
-// fillGaps makes the files below the newest that are missing: a copy of a primary's
-// data brings only the newest, and a standby that was away for longer asks its upstream
-// for all. The archive has them from others.
+// fillGaps creates the missing history files below the newest one. A copy of a primary includes
+// only the newest, but a standby that has been down for a long time requests all of them from its
+// upstream. Other members have already archived them.
 func (e *Engine) fillGaps() error {
 	all, _, err := e.histories()
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(all) == 0 {
@@ -120,9 +120,8 @@ func (e *Engine) fillGaps() error {
 	return nil
 }
 
-// historyOf returns the text of the history file of a timeline as far as a newer
-// one tells it: what that one says of the time before, if it is an ancestor, and
-// else a placeholder.
+// historyOf derives the history file of a timeline from that of a newer one. For an ancestor it
+// returns the preceding lines; otherwise it returns a placeholder.
 func historyOf(newer string, tli uint32) string {
 	var before strings.Builder
 	for line := range strings.Lines(newer) {
@@ -134,8 +133,8 @@ func historyOf(newer string, tli uint32) string {
 	return placeholderText
 }
 
-// putHistory makes a history file where there is none. It need not outlive a crash
-// of the machine, so nobody waits for the disk.
+// putHistory creates a history file if it is missing. The file need not survive a machine crash, so
+// it is not synced.
 func (e *Engine) putHistory(tli uint32, text string) (made bool, err error) {
 	path := e.path(filepath.Join("pg_wal", historyName(tli)))
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NOFOLLOW, 0o600)
@@ -150,8 +149,8 @@ func (e *Engine) putHistory(tli uint32, text string) (made bool, err error) {
 	return true, errors.Join(err, werr, f.Close())
 }
 
-// dropPlaceholders removes those that no newer timeline follows: a promotion was
-// cut short, or a standby had not fetched all files yet.
+// dropPlaceholders removes the placeholders that no newer timeline follows. They remain after an
+// interrupted promotion, or if a standby had not yet fetched all history files.
 func (e *Engine) dropPlaceholders() error {
 	all, empty, err := e.histories()
 	if errors.Is(err, fs.ErrNotExist) {

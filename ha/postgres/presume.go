@@ -15,11 +15,10 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Only silence speaks against a server. One that has answered with an error
-// lives, and what went wrong on our side says nothing of it at all.
+// Only a lack of response counts against a server. A server that returns an error is running, and a
+// client-side failure says nothing about the server.
 
-// silent reports whether a question has failed in the way of a server that does
-// not answer, or is on its way up or down.
+// silent reports whether err indicates a server that is unresponsive, starting or shutting down.
 func silent(err error) bool {
 	if letsNobodyIn(err) || hasCode(err, codeAdminShutdown, codeCrashShutdown) {
 		return true
@@ -32,16 +31,15 @@ func silent(err error) bool {
 		errors.Is(err, os.ErrDeadlineExceeded) || pgconn.Timeout(err)
 }
 
-// seen is what was observed last of a server that answered in full.
+// seen is the last complete observation of a server.
 type seen struct {
 	pid   int
 	o     ha.Observation
 	asked time.Duration // by the clock of Engine.replies
 }
 
-// presume fills in what a server is that lives and could not be asked: what it was
-// when it was asked last, and by its files. It is for primaries; how far a standby has
-// got must not be guessed.
+// presume fills in o for a running server that could not be queried, using its last observation and
+// its files. It applies only to primaries, because a standby's position must never be guessed.
 func (e *Engine) presume(srv server, o *ha.Observation) {
 	if o.Data != ha.DataPresent || o.Role != ha.RolePrimary {
 		return

@@ -22,30 +22,29 @@ import (
 
 const pidFileName = "postmaster.pid"
 
-// serverPrograms are the names that a server's processes have.
+// serverPrograms returns the program names of server processes.
 func serverPrograms() []string { return []string{"postgres", "postmaster"} }
 
-// server is the processes that run on the data directory, whoever started
-// them.
+// server describes the processes that run on the data directory, regardless of who started them.
 type server struct {
 	pid    int     // of the postmaster; 0 when there is none
-	file   pidFile // what postmaster.pid says, if it is about this postmaster
-	others []int   // processes without a postmaster that the pid file knows
-	astray bool    // the postmaster works in what was the data directory once
-	blind  error   // why the data directory cannot be looked at; nil when it can
+	file   pidFile // content of postmaster.pid, if it refers to this postmaster
+	others []int   // processes found when the pid file names no running postmaster
+	astray bool    // the postmaster's directory is no longer at the data directory's path
+	blind  error   // why the data directory is inaccessible; nil if it is accessible
 }
 
 // runs reports whether any process can still write.
 func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 
-// find looks for the processes of the data directory. The pid file is believed
-// only when its process lives and works in this directory: files go stale and
-// pids are used again. Children that outlive a killed postmaster, and one that
-// has not written its file yet, are found by their working directory; they
-// cannot be told from each other, a child has its parent's title at first.
+// find locates the processes of the data directory. The pid file is trusted only if its process
+// exists and works in this directory, because files go stale and PIDs are reused. Children that
+// outlive a killed postmaster, and a postmaster that has not yet written its file, are found by
+// their working directory. The two cannot be distinguished, because a child initially has its
+// parent's title.
 //
-// A server that was seen once is looked for by its process, too: it goes on when
-// its directory is moved or mounted over. What cannot be looked at is an error,
+// A server that has been seen before is also tracked by its process, because it keeps running if
+// its directory is moved or mounted over. If something cannot be inspected, find returns an error,
 // never "no server".
 func (e *Engine) find() (server, error) {
 	e.reap()
@@ -66,7 +65,7 @@ func (e *Engine) find() (server, error) {
 	return srv, err
 }
 
-// findBlind is find for a directory that cannot be looked at.
+// findBlind is like find for an inaccessible data directory.
 func (e *Engine) findBlind(why error) (server, error) {
 	pid, others, err := e.seen.Blind(why, serverPrograms()...)
 	return server{pid: pid, others: others, astray: pid != 0, blind: why}, err
@@ -74,7 +73,7 @@ func (e *Engine) findBlind(why error) (server, error) {
 
 func (e *Engine) findIn(dir os.FileInfo) (server, error) {
 	file, err := e.readPidFile()
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EIO) { // its processes are seen without the file
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EIO) { // the processes can be found without the file
 		return server{}, err
 	}
 	switch place(dir, file) {
@@ -87,18 +86,18 @@ func (e *Engine) findIn(dir os.FileInfo) (server, error) {
 	return server{others: others}, err
 }
 
-// errAstray: the server lives, and its directory is not where it was.
+// errAstray means that the server is running but its directory has been moved or mounted over.
 var errAstray = errors.New("its server still runs, but in a directory that was moved away or mounted over")
 
-// serverRecord is a file in the run directory that names the server for the next
-// manager: the data directory may have gone elsewhere meanwhile.
+// serverRecord is a file in the run directory that identifies the server to the next manager, in
+// case the data directory is moved in the meantime.
 const serverRecord = "server"
 
-// remember notes which server runs.
+// remember records which server is running.
 func (e *Engine) remember(pid int) {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if err != nil {
-		return // whoever looks for the server will say so
+		return // find reports this error
 	}
 	defer func() {
 		if err := e.volume().Remember(); err != nil {
@@ -112,8 +111,8 @@ func (e *Engine) remember(pid int) {
 	}
 }
 
-// readPidFile reads postmaster.pid. An unreadable text counts as no file: the
-// server may be writing it.
+// readPidFile reads postmaster.pid. A malformed file counts as missing, because the server may be
+// writing it.
 func (e *Engine) readPidFile() (pidFile, error) {
 	text, err := os.ReadFile(e.path(pidFileName))
 	if err != nil {
@@ -126,8 +125,8 @@ func (e *Engine) readPidFile() (pidFile, error) {
 	return file, nil
 }
 
-// place tells where the process of the pid file works. Where processes cannot be
-// seen the file has to name the directory, too.
+// place classifies the working directory of the process in the pid file. Where processes cannot be
+// inspected, the file must also name the data directory.
 func place(dir os.FileInfo, file pidFile) postmaster.Place {
 	if !postmaster.CanScan {
 		info, err := os.Stat(filepath.Clean(file.DataDir))
@@ -141,9 +140,9 @@ func place(dir os.FileInfo, file pidFile) postmaster.Place {
 	return postmaster.Where(file.PID, dir, serverPrograms()...)
 }
 
-// observeAstray says what is known of a server without a data directory. Nothing
-// can be configured there, and it does not come back after it has ended, so it
-// counts as one that does not answer. What it could be told to write matters.
+// observeAstray fills in o for a server that has lost its data directory. Such a server cannot be
+// configured or restarted, so it counts as unresponsive. Its role is still reported, because it may
+// accept writes.
 func (e *Engine) observeAstray(ctx context.Context, srv server, o *ha.Observation) {
 	var seen ha.Observation
 	o.Role = ha.RolePrimary
@@ -156,8 +155,8 @@ func (e *Engine) observeAstray(ctx context.Context, srv server, o *ha.Observatio
 	}
 }
 
-// receiverIn returns the process of the server that receives WAL, 0 for none,
-// and whether it says that it waits to be told what to receive.
+// receiverIn returns the process ID of the server's WAL receiver, or 0 if there is none, and
+// whether its title shows that it is idle.
 func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
 	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
 	if err != nil {
@@ -172,11 +171,11 @@ func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
 	return 0, false, nil
 }
 
-// clear removes the lock files of a server that is gone, in the data directory
-// and beside the socket: their number may belong to somebody else by now, or
-// to a child of ours that nobody has collected, whom the next server would take
-// for its rival. Those of one that somebody has started just now stay. So do those on a
-// disk that became read-only, or does not answer: the server is gone all the same.
+// clear removes the lock files that an exited server left in the data directory and next to the
+// socket. Their PID may now belong to another process or to an unreaped child, which the next
+// server would mistake for a running postmaster. The files of a server that has just been started
+// are kept. So are files on a read-only or unresponsive disk, which does not change the fact that
+// the server has exited.
 func (e *Engine) clear() error {
 	if !postmaster.CanScan {
 		return nil

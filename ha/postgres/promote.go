@@ -20,17 +20,17 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Promote writes the synchronous set, waits until all received WAL is applied,
-// ending sessions that hold that up, asks the postmaster by signal file as pg_ctl
-// does, and looks every few milliseconds whether recovery has ended. Until the set
-// is in force the guard is, so nothing can be acknowledged too early. The members of the
-// set get their slots first. Afterwards a checkpoint is made in the background: until then
-// pg_rewind cannot tell that this server is on a new timeline.
+// Promote writes the synchronous set and waits until all received WAL is replayed, terminating any
+// sessions that block replay. It then requests the promotion with a signal file, as pg_ctl does,
+// and polls until recovery has ended. The guard applies until the set takes effect, so no commit is
+// acknowledged too early. Slots for the members of the set are created first. Afterwards a
+// checkpoint runs in the background; until it completes, pg_rewind cannot see this server's new
+// timeline.
 //
-// WAL that was received and not applied is read from disk before the server is signalled. Unless it
+// WAL that was received but not replayed is read from disk before the server is signaled. Unless it
 // is intact up to spec.LSN, apart from one incomplete record, the error is ha.ErrShortPromotion.
 //
-// Promoting a primary sets its synchronous set.
+// On a server that is already primary, Promote only sets the synchronous set.
 func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 	ctx, leave, err := e.ops.Enter(ctx)
 	if err != nil {
@@ -81,12 +81,12 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *
 			e.forgetSlots(ctx)
 		}
 	}()
-	// Without an upstream recovery begins no new receiver, for whose end it would
-	// wait when it is told to promote.
+	// Without an upstream, recovery starts no new WAL receiver that the promotion would have to
+	// wait for.
 	if err := errors.Join(e.putDuty(duty{Sync: names}), e.clearAuto(duty{})); err != nil {
 		return err
 	}
-	// Whoever has not read it yet goes by the guard, which demands more.
+	// Processes that have not reloaded yet still use the guard, which is stricter.
 	if err := e.reread(ctx, srv, "synchronous_standby_names", names); err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *
 		ctx, cancel := context.WithTimeout(ctx, most)
 		defer cancel()
 		select {
-		case <-time.After(calm): // its standbys come now, and the first writes wait for them
+		case <-time.After(calm): // the standbys are connecting now, and the first writes wait for them
 		case <-ctx.Done():
 			return
 		}
@@ -133,7 +133,7 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *
 	return nil
 }
 
-// awaitPromotion waits for the end of recovery, and verifies where it was.
+// awaitPromotion waits for recovery to end and verifies the position at which it ended.
 func (e *Engine) awaitPromotion(ctx context.Context, srv server, end replayEnd, archive *restoring) error {
 	const query = `SELECT CASE WHEN pg_is_in_recovery() THEN '' ELSE coalesce(pg_last_wal_replay_lsn(), '0/0')::text END`
 	return poll(ctx, "the promotion", func() (bool, error) {
@@ -151,8 +151,8 @@ func (e *Engine) awaitPromotion(ctx context.Context, srv server, end replayEnd, 
 	})
 }
 
-// tellPromotion makes the server begin the given timeline. When it fails, the
-// server knows nothing of a promotion.
+// tellPromotion signals the server to promote onto the given timeline. If it fails, the server has
+// not been signaled.
 func (e *Engine) tellPromotion(ctx context.Context, srv server, timeline uint32) error {
 	if err := e.skipTimelines(ctx, srv, timeline); err != nil {
 		return err
@@ -160,13 +160,13 @@ func (e *Engine) tellPromotion(ctx context.Context, srv server, timeline uint32)
 	if err := e.write(promoteSignal, ""); err != nil {
 		return err
 	}
-	if err := ctx.Err(); err != nil { // last look: from here on it may happen
+	if err := ctx.Err(); err != nil { // last check before the promotion becomes irrevocable
 		return errors.Join(ended(ctx, "the promotion"), os.Remove(e.path(promoteSignal)))
 	}
 	return postmaster.Signal(srv.pid, syscall.SIGUSR1)
 }
 
-// running finds the server, which has to run.
+// running finds the server and returns an error if it is not running.
 func (e *Engine) running() (server, error) {
 	srv, err := e.find()
 	switch {
@@ -180,7 +180,7 @@ func (e *Engine) running() (server, error) {
 
 var errNotRunning = errors.New("the server does not run")
 
-// askRole finds the server, which has to run, and asks whether it is a standby.
+// askRole finds the running server and asks whether it is a standby.
 func (e *Engine) askRole(ctx context.Context) (srv server, standby bool, err error) {
 	if srv, err = e.running(); err != nil {
 		return srv, false, err
@@ -197,8 +197,8 @@ func recoveryOf(ctx context.Context, conn *pgx.Conn) (standby bool, err error) {
 	return standby, err
 }
 
-// reload makes the server read its configuration and waits until all its
-// processes have been told: a new session is forked by the postmaster after that.
+// reload reloads the configuration and waits until all server processes have been signaled. The
+// postmaster forks a new session only after it has done so.
 func (e *Engine) reload(ctx context.Context, srv server, name, want string) error {
 	if err := e.reread(ctx, srv, name, want); err != nil {
 		return err
@@ -206,8 +206,8 @@ func (e *Engine) reload(ctx context.Context, srv server, name, want string) erro
 	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.with(ctx, f) })
 }
 
-// reread makes the server read its configuration and waits until a setting has
-// the value. Some of its processes may be told a moment later.
+// reread reloads the configuration and waits until a setting has the given value. Some server
+// processes may be signaled slightly later.
 func (e *Engine) reread(ctx context.Context, srv server, name, want string) error {
 	if err := postmaster.Signal(srv.pid, sigReload); err != nil {
 		return err
@@ -215,9 +215,10 @@ func (e *Engine) reread(ctx context.Context, srv server, name, want string) erro
 	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.onSession(ctx, srv, f) })
 }
 
-// awaitSetting waits until a setting has the value in the sessions of with.
+// awaitSetting waits until a setting has the given value in the sessions that with provides.
 func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(func(*pgx.Conn) error) error) error {
-	// A value from another file than ours is not late, it is another value.
+	// A value that comes from another file overrides the managed one, so waiting longer does not
+	// help.
 	const settled = 200 * time.Millisecond
 	const soon = 2 * time.Millisecond // a promotion waits for this
 	began, looked := time.Now(), false
@@ -235,14 +236,14 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 			return false, uncertain(err)
 		case got != want && !looked && time.Since(began) > settled:
 			mended, err := e.readAgain(ctx)
-			if looked = !mended; mended { // it reports one kind of fault at a time
+			if looked = !mended; mended { // the server reports one kind of error at a time
 				began = time.Now()
 			}
 			return false, uncertain(err)
 		case name == syncNames && filepath.Base(file) == autoFile && e.autoSetting(name) == want: // see pinSync
 		case got != want && filepath.Base(file) != managedFile && time.Since(began) > settled:
 			err := fmt.Errorf("setting %s is %q from %s, not %q", name, got, file, want)
-			if filepath.Base(file) == autoFile { // somebody knows now; the next try succeeds
+			if filepath.Base(file) == autoFile { // the error reports the override; the next attempt succeeds
 				err = errors.Join(err, e.clearAuto(duty{}))
 			}
 			return false, uncertain(err)
@@ -251,7 +252,7 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 	})
 }
 
-// readAgain mends what keeps the server from reading its files, and tells it to.
+// readAgain fixes the lines that prevent a reload and then reloads the server.
 func (e *Engine) readAgain(ctx context.Context) (mended bool, err error) {
 	srv, err := e.running()
 	if err != nil {

@@ -13,12 +13,12 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// A server that cannot start a process for a session (too many processes, no memory)
-// says so in the way of releases before 7.4: an E and a text, without a length and a
-// code (report_fork_failure_to_client in postmaster.c). Read as a message of today it
-// seems to have a length of gigabytes, and the connection to break: like silence.
+// A server that cannot fork a backend (process limit, out of memory) reports the error in the
+// protocol used before version 7.4: an E followed by text, with no length or error code
+// (report_fork_failure_to_client in postmaster.c). Parsed as a current message, it appears to be
+// gigabytes long and cut off, which looks like an unresponsive server.
 
-// hearRefusal makes an error of that which says what the server has said.
+// hearRefusal wraps conn so that such a message becomes an error with the server's text.
 func hearRefusal(_ context.Context, _ *pgconn.Config, conn net.Conn) (net.Conn, error) {
 	return &refusalReader{Conn: conn}, nil
 }
@@ -28,10 +28,10 @@ type refusalReader struct {
 	heard bool
 }
 
-// Read looks at the first bytes. A server sends what it has to say at once.
+// Read inspects the first bytes received. The server sends the whole message at once.
 func (r *refusalReader) Read(b []byte) (int, error) {
 	n, err := r.Conn.Read(b)
-	const header, most = 5, 30000 // longer than any error, as libpq has it
+	const header, most = 5, 30000 // the limit that libpq uses for the length of an error
 	if r.heard || n < header {
 		return n, err
 	}
@@ -43,8 +43,8 @@ func (r *refusalReader) Read(b []byte) (int, error) {
 	return 0, &pgconn.PgError{Severity: "FATAL", Code: codeNoResources, Message: string(bytes.TrimSpace(text))}
 }
 
-// Write meets a server that has refused and closed the connection before it was asked for
-// a session: what it said is still there to be read.
+// Write handles a server that rejected and closed the connection before the startup message was
+// sent. Its error can still be read.
 func (r *refusalReader) Write(b []byte) (int, error) {
 	n, err := r.Conn.Write(b)
 	if err != nil && !r.heard {

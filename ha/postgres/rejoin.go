@@ -16,17 +16,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Rejoin first finds out exactly where the WAL of this member ends: by the
-// control file after an orderly stop of a primary, and otherwise by starting
-// the data as a standby that follows nobody, which applies all of it and
-// writes nothing. If the upstream has it all, following is enough. If not,
-// pg_rewind takes back what the upstream lacks; and what pg_rewind cannot
-// mend, or has no WAL left for, is copied anew by pg_basebackup.
+// Rejoin first determines exactly where this member's WAL ends. For a cleanly stopped primary it
+// reads the control file. Otherwise it starts the data as a standby without an upstream, which
+// replays all WAL and writes none. If the upstream has all of that WAL, the member simply follows
+// it. If not, pg_rewind undoes the changes that the upstream lacks. If pg_rewind fails or the WAL
+// that it needs is gone, pg_basebackup makes a full copy.
 //
-// A copy is made beside the old data, which it replaces when it is complete;
-// see Config.CopyInPlace. Data with another system identifier than the
-// upstream's is never replaced: ErrForeignData. The exception is a database
-// that Init of this member has made and that nobody can have written to.
+// The copy is made next to the old data and replaces it once complete; see Config.CopyInPlace. Data
+// whose system identifier differs from the upstream's is never replaced, and the error is
+// ErrForeignData. The exception is a database that this member's Init created and that cannot have
+// been written to.
 func (e *Engine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.do(ctx, "rejoin", func(ctx context.Context) error { return e.rejoin(ctx, spec) })
 }
@@ -50,7 +49,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := e.usable(); err != nil && !spec.Copy { // a copy needs nothing from the old data
 		return err
 	}
-	// An upstream that cannot be reached is found out before anything changes.
+	// Detect an unreachable upstream before changing anything.
 	log, err := e.readLog(ctx, spec.Upstream)
 	if err != nil {
 		return err
@@ -58,8 +57,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	c, err := e.readControl(ctx)
 	switch {
 	case err != nil && spec.Copy && ctx.Err() == nil:
-		// Whose it is cannot be said, nor can it ever be started; somebody has
-		// decided that it may go.
+		// The data can be neither identified nor started, and the caller has chosen to discard it.
 		e.log.Warn("cannot read the control file; copying as requested", zap.Error(err))
 	case err != nil:
 		return err
@@ -76,7 +74,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	}
 	if o, err := e.Observe(ctx); err == nil && o.Streaming && o.Upstream == spec.Upstream.Member && o.Address == spec.Upstream.Address && o.Timeline == log.TLI && !o.NeedsRestart {
 		if srv, err := e.running(); err == nil && e.attached(ctx, srv, spec.Upstream) {
-			return nil // it is what it should be
+			return nil // already in the requested state
 		}
 	}
 	mine, err := e.measure(ctx)
@@ -116,8 +114,8 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return e.copyAll(ctx, spec, failure)
 }
 
-// measure returns where the WAL of this member ends. Afterwards the server is
-// stopped cleanly, or runs as a standby that follows nobody.
+// measure returns the end of this member's WAL. Afterwards the server is either cleanly stopped or
+// running as a standby without an upstream.
 func (e *Engine) measure(ctx context.Context) (position, error) {
 	srv, err := e.find()
 	if err != nil {
@@ -150,9 +148,8 @@ func (e *Engine) measure(ctx context.Context) (position, error) {
 	return e.endOfLog(ctx)
 }
 
-// settle makes a running server one that can be measured: a primary is
-// stopped, a standby detached. One that does not answer is killed; its data
-// stand that like a crash.
+// settle prepares a running server for measure by stopping a primary or detaching a standby. An
+// unresponsive server is killed, which its data survives like any crash.
 func (e *Engine) settle(ctx context.Context) error {
 	const patience = 2 * time.Second
 	ask, cancel := context.WithTimeout(ctx, patience)
@@ -160,7 +157,7 @@ func (e *Engine) settle(ctx context.Context) error {
 	cancel()
 	switch {
 	case srv.file.Status == statusStopping:
-		return e.stop(ctx, ha.StopFast) // it waits for its last client only
+		return e.stop(ctx, ha.StopFast) // it is only waiting for its last client
 	case ctx.Err() != nil:
 		return ended(ctx, "the server to answer")
 	case letsNobodyIn(err):
@@ -173,11 +170,10 @@ func (e *Engine) settle(ctx context.Context) error {
 	return e.follow(ctx, ha.Upstream{})
 }
 
-// startBehind makes measured data follow the upstream. A running server is started
-// again: it may have heard of a promotion whose WAL never came, and keeps that
-// timeline in mind (rescanLatestTimeLine in xlogrecovery.c). Then the upstream
-// refuses it for ever, although its WAL is the beginning of the upstream's. Only
-// at a start it chooses anew.
+// startBehind makes measured data follow the upstream. A running server is restarted, because it
+// may have learned of a promotion whose WAL never arrived, and would keep targeting that timeline
+// (rescanLatestTimeLine in xlogrecovery.c). The upstream would then reject it forever, even though
+// its WAL is a prefix of the upstream's. The server chooses the timeline again only at startup.
 func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return err
@@ -189,11 +185,11 @@ func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 	return e.demote(ctx, left, up)
 }
 
-// errTurnedAway: the upstream lets pg_rewind not in at this moment. All clients come
-// after a failover, and to wait until there is a place is quicker than a copy.
+// errTurnedAway means that the upstream is currently rejecting pg_rewind's connection. All clients
+// reconnect after a failover, and waiting for a free connection is faster than a full copy.
 var errTurnedAway = errors.New("the upstream has no place for pg_rewind now")
 
-// rewind runs pg_rewind on data that was measured and starts it.
+// rewind runs pg_rewind on measured data and starts the server.
 func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log logOf) error {
 	database, err := e.rewindable(ctx, up, log.TLI)
 	if err != nil {
@@ -217,7 +213,7 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log logOf) error {
 	}
 	args := []string{"-D", e.cfg.DataDir, "--source-server=" + info + " " + formatConninfo([]param{{"dbname", database}})}
 	if e.caps().rewindEnsures {
-		args = append(args, "--no-ensure-shutdown") // the stop above has done it
+		args = append(args, "--no-ensure-shutdown") // the stop above was clean
 	}
 	if err := e.runRewind(ctx, args); err != nil {
 		if errors.Is(err, errTurnedAway) {
@@ -234,8 +230,8 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log logOf) error {
 	return e.verify(ctx, up)
 }
 
-// runRewind runs pg_rewind. It connects before it writes, so one that does not come in can
-// try again.
+// runRewind runs pg_rewind. The program connects before it writes anything, so a failed connection
+// can be retried.
 func (e *Engine) runRewind(ctx context.Context, args []string) error {
 	const tries, between = 10, time.Second
 	for n := 1; ; n++ {
@@ -254,15 +250,15 @@ func (e *Engine) runRewind(ctx context.Context, args []string) error {
 	}
 }
 
-// turnedAway reports whether pg_rewind has not come in at the upstream.
+// turnedAway reports whether pg_rewind failed to connect to the upstream.
 func turnedAway(err error) bool {
 	failure := (*CommandError)(nil)
 	return errors.As(err, &failure) && (strings.Contains(failure.Line, "connection to server ") || strings.Contains(failure.Line, "could not connect to server"))
 }
 
-// rewindable waits until pg_rewind can see on which timeline the upstream is:
-// it reads the control file, which a promoted server writes at its next
-// checkpoint only. It returns the database that pg_rewind can log in to.
+// rewindable waits until pg_rewind can see the upstream's timeline. pg_rewind reads it from the
+// control file, which a promoted server updates only at its next checkpoint. The result is the
+// database that pg_rewind can connect to.
 func (e *Engine) rewindable(ctx context.Context, up ha.Upstream, tli uint32) (database string, err error) {
 	const most = 30 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, most)
@@ -286,9 +282,8 @@ func (e *Engine) rewindable(ctx context.Context, up ha.Upstream, tli uint32) (da
 	})
 }
 
-// verify checks that rewound data is part of the upstream's WAL. pg_rewind
-// believes that nothing is to be done when the last records of a standby have
-// touched no page.
+// verify checks that the rewound data is part of the upstream's WAL history. pg_rewind wrongly
+// concludes that no rewind is needed if a standby's last records modified no pages.
 func (e *Engine) verify(ctx context.Context, up ha.Upstream) error {
 	var o ha.Observation
 	srv, err := e.find()
@@ -297,7 +292,7 @@ func (e *Engine) verify(ctx context.Context, up ha.Upstream) error {
 	}
 	err = e.observeServer(ctx, srv, &o)
 	if letsNobodyIn(err) {
-		return nil // not consistent before it has the upstream's WAL
+		return nil // the server needs the upstream's WAL to become consistent
 	}
 	if err != nil {
 		return err

@@ -22,12 +22,11 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// errLogGone: an upstream does not have the WAL any more that a standby needs.
+// errLogGone means that the upstream no longer has the WAL that a standby needs.
 var errLogGone = errors.New("the upstream has removed the log that is needed next")
 
-// endOfLog is replayed for a server that may end on the way: it does so when its WAL
-// tells of settings that it has no room for, and has them in its control file then, by
-// which the next start goes.
+// endOfLog is like replayed but handles a server that exits during replay because its WAL requires
+// higher settings. The control file then holds those values, and the next start uses them.
 func (e *Engine) endOfLog(ctx context.Context) (position, error) {
 	for before := (room{}); ; {
 		end, err := e.replayed(ctx)
@@ -45,8 +44,8 @@ func (e *Engine) endOfLog(ctx context.Context) (position, error) {
 	}
 }
 
-// replayed waits until a standby that follows nobody has read its own WAL to the end,
-// however much that is, and returns where that is: before, its position says nothing.
+// replayed waits, however long it takes, until a standby without an upstream has replayed all its
+// local WAL, and returns the end position. Until then the standby's position is meaningless.
 func (e *Engine) replayed(ctx context.Context) (position, error) {
 	var end position
 	var still standstill
@@ -65,10 +64,10 @@ func (e *Engine) replayed(ctx context.Context) (position, error) {
 			}
 			c, err := e.readControl(ctx)
 			if err != nil || c.State == stateCrashRecovery {
-				return false, err // it ends at the end of the WAL, and needs no other
+				return false, err // the server exits at the end of the WAL and needs no more
 			}
-			// Not consistent without WAL from an upstream, so it has never been
-			// anything but a copy: it has nothing of its own.
+			// The data cannot become consistent without WAL from an upstream, so it has only ever
+			// been a copy and has no WAL of its own.
 			end = position{c.timeline(), c.MinEnd}
 			return true, nil
 		case err != nil:
@@ -83,7 +82,7 @@ func (e *Engine) replayed(ctx context.Context) (position, error) {
 	return end, err
 }
 
-// hurry ends a pause and a delay of the replay, until the server follows somebody.
+// hurry resumes paused replay and disables the apply delay until the server follows an upstream.
 func (e *Engine) hurry(ctx context.Context, srv server) error {
 	e.log.Warn("resuming paused or delayed WAL replay, which must finish before this member can rejoin")
 	if err := e.putDuty(duty{Sync: guardNames, Hurry: true}); err != nil {
@@ -98,13 +97,13 @@ func (e *Engine) hurry(ctx context.Context, srv server) error {
 	})
 }
 
-// standstill tells a process that works from one that waits for what does not come.
+// standstill distinguishes a busy process from one that is waiting indefinitely.
 type standstill struct {
 	mark  string
 	since time.Time
 }
 
-// lasts reports whether the mark has been the same for long. An empty one is not known.
+// lasts reports whether the mark has been unchanged for a long time. An empty mark means unknown.
 func (s *standstill) lasts(mark string) bool {
 	const long = 5 * time.Second
 	if mark == "" || mark != s.mark || s.since.IsZero() {
@@ -114,9 +113,9 @@ func (s *standstill) lasts(mark string) bool {
 	return time.Since(s.since) >= long
 }
 
-// replayMark changes as long as the process that replays WAL in a data directory is at
-// work: it has the segment in its title, and uses the processor or the disk. Waiting,
-// it looks up four times a second.
+// replayMark returns a value that keeps changing while a data directory's startup process makes
+// progress. It is based on the segment in the process title and on CPU and disk use. An idle
+// startup process wakes up four times a second.
 func replayMark(data string) string {
 	dir, err := os.Stat(data)
 	if err != nil {
@@ -139,7 +138,7 @@ func replayMark(data string) string {
 		_, rest, _ := strings.Cut(string(stat), ") ")
 		fields := strings.Fields(rest) // state is the first, utime and stime the 12th and 13th (proc(5))
 		if len(fields) < 13 || fields[0] != "S" {
-			return "" // it works, or wants to
+			return "" // running or runnable
 		}
 		var ticks int
 		for _, f := range fields[11:13] {
@@ -154,14 +153,14 @@ func replayMark(data string) string {
 	return ""
 }
 
-// supplies asks an upstream for the WAL that follows a position. The error is
-// errLogGone when it has removed that; everything else is for the receiver to find out.
+// supplies requests the WAL after a position from an upstream. It returns errLogGone if the
+// upstream has removed that WAL. Other failures are left for the WAL receiver to detect.
 func (e *Engine) supplies(ctx context.Context, up ha.Upstream, log logOf, mine position) error {
 	c, err := e.readSizes(ctx)
 	if err != nil {
 		return err
 	}
-	const patience = 2 * time.Second // who has nothing to send says nothing
+	const patience = 2 * time.Second // an upstream with nothing to send stays silent
 	ask, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	conn, err := e.replicate(ask, up, connectLimit)
@@ -169,8 +168,8 @@ func (e *Engine) supplies(ctx context.Context, up ha.Upstream, log logOf, mine p
 		return nil
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	// As a receiver does: from the beginning of the segment, on the timeline that the
-	// upstream's history has for it (RequestXLogStreaming).
+	// Like a WAL receiver, start at the beginning of the segment, on the timeline that the
+	// upstream's history assigns to it (RequestXLogStreaming).
 	begin := mine.LSN - mine.LSN%ha.LSN(c.SegSize)
 	tli := log.timelineAt(mine.LSN)
 	err = firstWord(ask, conn, fmt.Sprintf("START_REPLICATION PHYSICAL %v TIMELINE %d", begin, tli))
@@ -195,7 +194,7 @@ func (e *Engine) archiveHas(ctx context.Context, name string) bool {
 	return e.shell(ctx, template, name, got) == nil
 }
 
-// firstWord begins to replicate and returns the error that comes instead of WAL.
+// firstWord starts replication and returns the error, if any, that the server sends instead of WAL.
 func firstWord(ctx context.Context, conn *pgconn.PgConn, command string) error {
 	conn.Frontend().SendQuery(&pgproto3.Query{String: command})
 	if err := conn.Frontend().Flush(); err != nil {
@@ -215,7 +214,7 @@ func firstWord(ctx context.Context, conn *pgconn.PgConn, command string) error {
 	}
 }
 
-// timelineAt returns the timeline on which the WAL has the byte at lsn.
+// timelineAt returns the timeline that contains the byte at lsn.
 func (l logOf) timelineAt(lsn ha.LSN) uint32 {
 	for _, b := range l.History {
 		if lsn < b.End {

@@ -10,28 +10,28 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-// replies knows how long each standby has been silent. The primary's server shows a standby as
-// streaming until wal_sender_timeout has passed, and of its last reply only the time by the
-// standby's own clock. But when that is another one than at the look before, the reply has come
-// since then. Standbys reply once in wal_receiver_status_interval.
+// replies tracks how long each standby has been silent. The primary shows a standby as streaming
+// until wal_sender_timeout expires, and reports the time of its last reply only on the standby's
+// clock. If that timestamp differs from the previous observation, however, the reply must have
+// arrived in between. Standbys reply once every wal_receiver_status_interval.
 type replies struct {
 	clock monotime.Clock
 	mu    sync.Mutex
-	last  time.Duration // when the server was asked before, 0 for never
-	of    map[int]reply // by the server's process for the connection
+	last  time.Duration // time of the previous query; 0 if none
+	of    map[int]reply // keyed by WAL sender process ID
 }
 
-// reply is the last one on a connection.
+// reply is the latest reply on a connection.
 type reply struct {
 	stamp string
-	heard time.Duration // it came later than that
+	heard time.Duration // the reply arrived after this time
 }
 
-// unheard is for how long a standby has been silent of which nothing is known yet.
+// unheard is the silence assumed for a standby with no known reply.
 const unheard = time.Hour
 
-// note enters into what a primary shows how long each standby has been silent, at the most. It
-// reports whether the server tells.
+// note sets an upper bound on the silence of each of a primary's receivers. It reports whether the
+// server provides reply times.
 func (r *replies) note(asked time.Duration, receivers []receiver) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -42,7 +42,7 @@ func (r *replies) note(asked time.Duration, receivers []receiver) bool {
 		at, known := r.of[v.connection]
 		switch {
 		case v.reply == "":
-			tells = tells && !v.Streaming // releases before 12 do not tell
+			tells = tells && !v.Streaming // versions before 12 report no reply time
 		case r.last == 0:
 			at = reply{v.reply, -unheard}
 		case !known || at.stamp != v.reply:

@@ -17,13 +17,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A server that runs reports a wrong value to its log and goes on with the old one. When it is
-// started again it does not come up, and nothing says so before.
+// A running server logs an invalid value and keeps the old one. It then fails at its next start,
+// with no other warning.
 
-// CheckRestart implements ha.RestartChecker. The server's program reads the settings as it does
-// at a start; the server that runs says in which lines they are wrong, and reads pg_hba.conf
-// anew. What shows only when it starts is not found: memory that the machine does not have, a
-// certificate that cannot be read.
+// CheckRestart implements ha.RestartChecker. The postgres program parses the settings as it would
+// at startup, and the running server identifies the invalid lines and parses pg_hba.conf again.
+// Problems that appear only during startup, such as insufficient memory or an unreadable
+// certificate, are not detected.
 func (e *Engine) CheckRestart(ctx context.Context) error {
 	return e.do(ctx, "check restart", e.checkRestart)
 }
@@ -33,13 +33,13 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 	if err != nil || srv.pid == 0 {
 		return errors.Join(errNotUp, err)
 	}
-	// What a start mends by itself is no obstacle.
+	// Problems that a start repairs automatically do not count.
 	if err := e.editFile("postgresql.conf", withInclude); err != nil {
 		return err
 	}
 	var wrong []string
 	if _, err := e.mendRunning(ctx, srv); err != nil {
-		e.log.Info("cannot repair the configuration before a restart", zap.Error(err)) // the next question tells
+		e.log.Info("cannot repair the configuration before a restart", zap.Error(err)) // the following query reports the problem
 	}
 	libraries, err := e.tool(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", "shared_preload_libraries")
 	if failure := (*CommandError)(nil); errors.As(err, &failure) {
@@ -55,7 +55,7 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 	case err != nil && len(wrong) == 0:
 		return err
 	case err == nil && len(wrong) > 0 && told.settings != "":
-		wrong = []string{told.settings} // with the place
+		wrong = []string{told.settings} // includes the file and line
 	}
 	if told.rules != "" {
 		wrong = append(wrong, told.rules)
@@ -69,10 +69,10 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 	return fmt.Errorf("%w: %s", ha.ErrWouldNotStart, strings.Join(wrong, "; "))
 }
 
-// restartFaults is what a server that runs knows of its next start.
+// restartFaults holds the problems that a running server predicts for its next start.
 type restartFaults struct{ settings, rules, libDir, libPath string }
 
-// wouldFail asks for it. A value that only needs a restart is not wrong.
+// wouldFail queries restartFaults. A value that merely requires a restart is not an error.
 const wouldFail = `SELECT
 	coalesce((SELECT string_agg(format('%s, line %s: %s = %L: %s', sourcefile, sourceline, name, setting, error), '; ' ORDER BY seqno)
 		FROM pg_file_settings WHERE error IS NOT NULL AND error <> 'parameter cannot be changed without restarting the server'), ''),
@@ -80,7 +80,7 @@ const wouldFail = `SELECT
 		FROM pg_hba_file_rules WHERE error IS NOT NULL), ''),
 	(SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'), current_setting('dynamic_library_path')`
 
-// missingLibraries finds out which libraries that a server loads at its start are not installed.
+// missingLibraries returns the preload libraries that are not installed.
 func missingLibraries(dir, list string) (missing []string) {
 	for name := range strings.SplitSeq(strings.TrimSpace(list), ",") {
 		name = strings.Trim(strings.TrimSpace(name), `"`)

@@ -16,24 +16,24 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// With restore_command, recovery asks the archive for more WAL before it ends, and for
-// the histories of newer timelines, one call after the other. The server waits for each
-// however long it takes, and ends when somebody ends the command. An archive that hangs,
-// often together with the primary that was lost, would so keep everybody from writing.
+// With restore_command set, recovery does not end until it has asked the archive for more WAL and
+// for the history files of newer timelines, one call at a time. The server waits indefinitely for
+// each call, and exits if the command is killed. A hung archive, which often fails together with
+// the primary, would therefore block all writes.
 
-// errRestoreHangs: the archive does not answer a standby that is to become primary.
+// errRestoreHangs means that the archive is not responding to a standby that is being promoted.
 var errRestoreHangs = errors.New("restore_command does not return")
 
-// restoring watches the command that the process which applies WAL has started.
+// restoring monitors the restore command that the startup process runs.
 type restoring struct {
-	startup int    // that process; 0 when it is not known
+	startup int    // process ID of the startup process; 0 if unknown
 	command string // process ids of its children
 	since   time.Time
 }
 
-// hangs reports whether the same command runs for long. An archive that lacks a file
-// says so sooner, and one that has it gives a segment in that time. To start again costs
-// time, too: all WAL since the last checkpoint is applied once more.
+// hangs reports whether the same command has been running for too long. A healthy archive reports a
+// missing file or delivers a segment well within the limit. The limit is not shorter because a
+// restart is costly too: it replays all WAL since the last checkpoint.
 func (r *restoring) hangs() bool {
 	const long = 10 * time.Second
 	pid := strconv.Itoa(r.startup)
@@ -49,15 +49,15 @@ func (r *restoring) hangs() bool {
 	return time.Since(r.since) > long
 }
 
-// doWithoutArchive starts a standby again that asks no archive, and applies what it has.
-// It may have been told to become primary. As long as it waits for the archive it is
-// none, and stays none when the process that waits is held: what it would acknowledge
-// later is not to be ended.
+// doWithoutArchive restarts a standby without restore_command, so that it replays only its local
+// WAL. The standby may already have been told to promote, and must not be killed once it can
+// acknowledge commits. It cannot become primary while it waits for the archive, so the startup
+// process is suspended first to keep it in that state.
 func (e *Engine) doWithoutArchive(ctx context.Context, archive *restoring) error {
 	if err := postmaster.Signal(archive.startup, syscall.SIGSTOP); err != nil {
 		return err
 	}
-	if !archive.hangs() { // it has returned in this moment
+	if !archive.hangs() { // the command has just returned
 		return postmaster.Signal(archive.startup, syscall.SIGCONT)
 	}
 	e.log.Warn("restore_command is blocking the promotion; restarting the standby without it")

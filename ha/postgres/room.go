@@ -17,17 +17,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A standby must have room for all that its primary may have done at a time: five
-// settings may not be below those that the WAL was written with
-// (CheckRequiredParameterValues in xlogrecovery.c). The control file has those. With
-// less, a server does not start; one that runs ends its replay when it reads of the
-// change. Since 14 it goes on receiving WAL and confirming writes, and ends when it
-// is promoted; before, it ends at once.
+// Five settings on a standby must be at least as high as on the primary that wrote the WAL
+// (CheckRequiredParameterValues in xlogrecovery.c). The control file records the required values.
+// With lower values a server does not start, and a running standby stops replay when it reaches the
+// change. From version 14 it keeps receiving WAL and acknowledging writes, and exits when promoted.
+// Earlier versions exit immediately.
 
-// room is the values of roomSettings.
+// room holds the values of roomSettings.
 type room [len(roomSettings)]int
 
-// roomSettings are the settings, and pg_controldata's lines for them.
+// roomSettings lists the five settings and their labels in pg_controldata's output.
 var roomSettings = [...]struct{ name, fact string }{ // read-only
 	{"max_connections", "max_connections setting"},
 	{"max_worker_processes", "max_worker_processes setting"},
@@ -36,7 +35,7 @@ var roomSettings = [...]struct{ name, fact string }{ // read-only
 	{"max_locks_per_transaction", "max_locks_per_xact setting"},
 }
 
-// parseRoom reads the values as the observation has them.
+// parseRoom parses the values returned by the observation query.
 func parseRoom(text string) (r room, err error) {
 	fields := strings.Fields(text)
 	if len(fields) != len(r) {
@@ -50,7 +49,7 @@ func parseRoom(text string) (r room, err error) {
 	return r, nil
 }
 
-// lacks says which settings are too low for the WAL; it is empty when none is.
+// lacks describes the settings that are too low for the WAL, or returns "" if there are none.
 func (r room) lacks(log room) string {
 	var list []string
 	for i, v := range r {
@@ -61,21 +60,21 @@ func (r room) lacks(log room) string {
 	return strings.Join(list, ", ")
 }
 
-// capacity is the room as package ha has it.
+// capacity converts r to an ha.Capacity.
 func (r room) capacity() ha.Capacity {
 	return ha.Capacity{Connections: r[0], Workers: r[1], Senders: r[2], Prepared: r[3], Locks: r[4]}
 }
 
-// configuredRoom asks what the files say of roomSettings; a value that only the server
-// can read is an error.
+// configuredRoom queries the values of roomSettings in the configuration files. A value in a format
+// that only the server can parse causes an error.
 const configuredRoom = `
 WITH f AS MATERIALIZED (SELECT lower(name) AS name, setting, seqno FROM pg_file_settings)
 SELECT string_agg(coalesce((SELECT setting FROM f WHERE f.name = s.name ORDER BY seqno DESC LIMIT 1), s.boot_val), ' ' ORDER BY array_position($1, s.name))
 FROM pg_settings s WHERE s.name = ANY ($1)`
 
-// judgeRoom says what the server has room for, and what it would have after a restart.
-// The WAL that a standby has to read sets a limit below which no start goes, see
-// enoughRoom: what only that is in the way of no restart brings yet.
+// judgeRoom reports the server's current capacity and its capacity after a restart. A standby never
+// starts below the values that its WAL requires (see enoughRoom), so a reduction below that minimum
+// does not count as pending yet.
 func (e *Engine) judgeRoom(ctx context.Context, srv server, a answer, o *ha.Observation) {
 	has, err := parseRoom(a.room)
 	if err != nil {
@@ -96,17 +95,17 @@ func (e *Engine) judgeRoom(ctx context.Context, srv server, a answer, o *ha.Obse
 		next, err = parseRoom(text)
 	}
 	if err != nil {
-		o.PendingRestart = true // something was changed, we only cannot say what to
+		o.PendingRestart = true // a value changed, but the new one is unknown
 		return
 	}
 	if next == has {
 		return
 	}
 	o.Configured = next.capacity()
-	var log room // of a primary nothing: it begins with what it has
+	var log room // zero for a primary, which has no minimum
 	if a.standby {
 		c, err := e.readControl(ctx)
-		if err != nil { // it was being written: the next look tells
+		if err != nil { // the file was being written; the next observation retries
 			o.KeepsRoom = true
 			return
 		}
@@ -118,13 +117,13 @@ func (e *Engine) judgeRoom(ctx context.Context, srv server, a answer, o *ha.Obse
 	}
 }
 
-// pausePatience is how long a standby that lost its upstream leaves the election to others
-// when its replay was paused by hand: a promotion resumes it, and has much to apply then.
-// After that there are no others.
+// pausePatience is how long a standby with manually paused replay stays out of the election after
+// losing its upstream. A promotion resumes replay and may have a large backlog to apply. After this
+// time, presumably no other candidate exists.
 const pausePatience = 15 * time.Second
 
-// judgeReplay says what keeps a standby from becoming primary now. One whose settings
-// are too low needs a restart, which raises them.
+// judgeReplay reports why a standby cannot be promoted now. A standby whose settings are too low
+// needs a restart, which raises them.
 func (e *Engine) judgeReplay(ctx context.Context, a answer, o *ha.Observation) {
 	alone := e.session.aloneFor(a)
 	switch {
@@ -148,15 +147,15 @@ func (e *Engine) judgeReplay(ctx context.Context, a answer, o *ha.Observation) {
 	}
 }
 
-// enoughRoom returns the options that a standby's server has to be started with, so
-// that it can read its WAL whatever its files say.
+// enoughRoom returns the server options that let a standby replay its WAL regardless of its
+// configuration files.
 func (e *Engine) enoughRoom(ctx context.Context, mode ha.StartMode) []string {
 	if mode != ha.StartStandby {
 		return nil
 	}
 	c, err := e.readControl(ctx)
 	if err != nil {
-		return nil // the server will say what is wrong
+		return nil // the server will report the problem
 	}
 	var options []string
 	for i, r := range roomSettings {
@@ -173,8 +172,8 @@ func (e *Engine) enoughRoom(ctx context.Context, mode ha.StartMode) []string {
 	return options
 }
 
-// withRoom starts a standby again that has ended because it read of settings in its
-// WAL for which it had no room: then they are in its control file.
+// withRoom calls start again if the standby exited because its WAL requires higher settings. The
+// control file holds the required values by then.
 func (e *Engine) withRoom(ctx context.Context, start func() error) error {
 	for before := (room{}); ; {
 		err := start()

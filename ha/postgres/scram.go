@@ -23,18 +23,18 @@ import (
 // Replication.Password.
 func NewPassword() Secret { return Secret(rand.Text()) }
 
-// scramIterations is the server's own number (SCRAM_DEFAULT_ITERATIONS of
+// scramIterations is the server's default (SCRAM_DEFAULT_ITERATIONS in
 // src/include/common/scram-common.h).
 const scramIterations = 4096
 
-// PasswordVerifier gives what a server stores in the place of a password, for a
-// statement such as CREATE ROLE app LOGIN PASSWORD '...': the password itself reaches
-// neither the server nor its log.
+// PasswordVerifier returns the SCRAM verifier that a server stores for a password. Use it in
+// statements such as CREATE ROLE app LOGIN PASSWORD '...', so that the password reaches neither the
+// server nor its log.
 func PasswordVerifier(password Secret) (string, error) { return newVerifier(password) }
 
-// scramVerifier returns what the server stores for a password (RFC 5802,
-// scram_build_secret of src/common/scram-common.c). A statement that carries
-// it tells a log nothing.
+// scramVerifier computes the verifier that the server stores for a password (RFC 5802;
+// scram_build_secret in src/common/scram-common.c). Logging a statement that contains it does not
+// reveal the password.
 func scramVerifier(password Secret, salt []byte, iterations int) (string, error) {
 	salted, err := pbkdf2.Key(sha256.New, prepared(password), salt, iterations, sha256.Size)
 	if err != nil {
@@ -50,8 +50,8 @@ func scramVerifier(password Secret, salt []byte, iterations int) (string, error)
 	return fmt.Sprintf("SCRAM-SHA-256$%d:%s$%s:%s", iterations, b64(salt), b64(stored[:]), b64(mac("Server Key"))), nil
 }
 
-// prepared is a password as server and libpq hash it: normalised by SASLprep (RFC
-// 4013), or as it is when that forbids it (pg_saslprep of src/common/saslprep.c).
+// prepared returns a password in the form that the server and libpq hash: normalized with SASLprep
+// (RFC 4013), or unchanged if SASLprep rejects it (pg_saslprep in src/common/saslprep.c).
 func prepared(password Secret) string {
 	text, err := stringprep.SASLprep.Prepare(string(password))
 	if err != nil {
@@ -60,9 +60,8 @@ func prepared(password Secret) string {
 	return text
 }
 
-// password returns the password of the replication role and makes sure that
-// the password file has it. With create it makes up a password where there is
-// none.
+// password returns the password of the replication role and ensures that it is in the password
+// file. If create is set and there is no password, it generates one.
 func (e *Engine) password(create bool) (Secret, error) {
 	file, user := e.cfg.Replication.PassFile, e.cfg.Replication.User
 	text, err := os.ReadFile(file)
@@ -91,7 +90,7 @@ func (e *Engine) password(create bool) (Secret, error) {
 	return want, nil
 }
 
-// checkPassFile refuses what libpq would ignore without a word.
+// checkPassFile rejects a password file that libpq would ignore.
 func (e *Engine) checkPassFile(file string) error {
 	if err := e.restricter().File(file, surplusPrivate); err != nil {
 		return fmt.Errorf("%w: password file: %w", ErrPermission, err)
@@ -141,7 +140,7 @@ func passFileEntry(text, user string) (Secret, bool) {
 	return "", false
 }
 
-// withPassLine puts line in the place of the entry that passFileEntry finds.
+// withPassLine replaces the entry that passFileEntry finds with line.
 func withPassLine(text, user, line string) string {
 	var b strings.Builder
 	for l := range strings.Lines(text) {

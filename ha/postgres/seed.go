@@ -15,15 +15,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// People seed a member from a backup: for a large database that is quicker than a copy.
-// Such data has a backup_label, and nothing of its own. It needs WAL from an upstream
-// before it can be started alone, and the control file says nothing of that.
+// A member can be seeded from a backup, which is faster than a copy for a large database. Such data
+// has a backup_label and no WAL of its own. It cannot start without WAL from an upstream, and the
+// control file does not show this.
 
-// backupLabel is removed by the server when it has the WAL that the backup needs.
+// backupLabel is the file that the server removes once it has the WAL that the backup needs.
 const backupLabel = "backup_label"
 
-// seeded returns where the WAL begins that a restored backup needs; it is the zero position for
-// all other data.
+// seeded returns the start of the WAL that a restored backup needs, or the zero position for any
+// other data.
 func (e *Engine) seeded() (position, error) {
 	text, err := os.ReadFile(e.path(backupLabel))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -35,9 +35,8 @@ func (e *Engine) seeded() (position, error) {
 	return parseLabel(string(text))
 }
 
-// parseLabel reads a backup_label (do_pg_backup_start in xlog.c). Before PostgreSQL 15 a
-// primary that crashed during a backup of another kind can have one, too: that has WAL
-// of its own.
+// parseLabel parses a backup_label (do_pg_backup_start in xlog.c). Before PostgreSQL 15, a primary
+// that crashed during an exclusive backup can also have one, but that data has its own WAL.
 func parseLabel(text string) (position, error) {
 	begin, method, err := readLabel(text)
 	if err != nil || method != "streamed" || begin.TLI == 0 {
@@ -46,7 +45,8 @@ func parseLabel(text string) (position, error) {
 	return begin, nil
 }
 
-// readLabel tells where the WAL begins that the data need, and who made the label.
+// readLabel returns the start of the WAL that the data needs, and the backup method that created
+// the label.
 func readLabel(text string) (begin position, method string, err error) {
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
@@ -68,9 +68,9 @@ func readLabel(text string) (begin position, method string, err error) {
 	return begin, method, nil
 }
 
-// suppliesRewound asks an upstream for the WAL that rewound data need and have not. The server
-// would start without it, wait for it for ever, and let nobody in. The error is errLogGone
-// when it is nowhere.
+// suppliesRewound checks that the upstream has the WAL that rewound data needs but lacks. Without
+// it the server would start, wait forever and accept no connections. The error is errLogGone if the
+// WAL is not available anywhere.
 func (e *Engine) suppliesRewound(ctx context.Context, up ha.Upstream, log logOf) error {
 	text, err := os.ReadFile(e.path(backupLabel))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -89,7 +89,7 @@ func (e *Engine) suppliesRewound(ctx context.Context, up ha.Upstream, log logOf)
 	}
 	size := ha.LSN(c.SegSize)
 	for at := begin.LSN - begin.LSN%size; at <= log.LSN; at += size {
-		last := at + size - 1 // a segment in which timelines change is needed of the newest one
+		last := at + size - 1 // a segment with a timeline switch is needed from the newest timeline
 		if _, err := os.Stat(e.path("pg_wal/" + c.walName(log.timelineAt(last), at))); errors.Is(err, fs.ErrNotExist) {
 			return e.supplies(ctx, up, log, position{LSN: last}) // the rest is newer
 		}

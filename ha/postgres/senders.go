@@ -17,22 +17,22 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// client is a sender process whose other side is no standby.
+// client is a WAL sender whose peer is not a standby.
 type client struct {
 	PID         int
 	Application string
 	Slot        string
 }
 
-// clientsQuery finds them: they receive over a logical slot, or do not say how far
-// they have applied the WAL, as programs that only store it.
+// clientsQuery finds the clients: they use a logical slot, or report no replay position, like
+// programs that only store WAL.
 const clientsQuery = `
 SELECT r.pid, coalesce(r.application_name, ''), coalesce(s.slot_name, '') FROM pg_stat_replication r
   LEFT JOIN pg_replication_slots s ON s.active_pid = r.pid
 WHERE s.slot_type = 'logical' OR r.replay_lsn IS NULL AND r.state <> 'startup'`
 
-// clients returns the senders that an orderly stop need not wait for. A server that is
-// to be stopped may be too busy to say so soon: then it goes by who has logged in.
+// clients returns the WAL senders that a clean shutdown need not wait for. If the server is too
+// busy to answer quickly, they are identified by their user name instead.
 func (e *Engine) clients(ctx context.Context, srv server) []client {
 	const patience = 500 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -54,7 +54,7 @@ func (e *Engine) clients(ctx context.Context, srv server) []client {
 	return found
 }
 
-// strangers finds the senders to others than members by the titles of their processes.
+// strangers uses process titles to find the WAL senders that do not serve members.
 func (e *Engine) strangers() (found []client) {
 	for pid, title := range e.senders() {
 		if user := receiverOf(title); user != e.cfg.Replication.User {
@@ -64,20 +64,19 @@ func (e *Engine) strangers() (found []client) {
 	return found
 }
 
-// hungSenders watches the senders of a server that is being stopped.
-type hungSenders map[int]struct { // by process
+// hungSenders tracks the WAL senders of a server that is shutting down.
+type hungSenders map[int]struct { // keyed by process ID
 	title string
 	since time.Time
 }
 
-// standbyPatience is how long an orderly stop waits for a standby that takes nothing: as
-// long as memberPatience. Where the user's wal_sender_timeout is longer, or off because a
-// program that receives changes asks for it, one standby that hangs would keep everybody
-// from writing during a planned change of roles.
+// standbyPatience is how long a clean shutdown waits for a standby that makes no progress. It
+// equals memberPatience. If the user's wal_sender_timeout is longer, or disabled for a logical
+// replication client, one hung standby would otherwise block all writes during a switchover.
 const standbyPatience = 5 * time.Second
 
-// find returns the senders that have stood still for that long. The title of one that sends
-// to a standby has its place in the WAL; without it nobody can tell.
+// find returns the senders that have made no progress for standbyPatience. Progress is known only
+// from the WAL position in the title of a sender that streams to a standby.
 func (h hungSenders) find(e *Engine) (hung []client) {
 	for pid, title := range e.senders() {
 		_, place, streams := strings.Cut(title, " streaming ")
@@ -111,7 +110,7 @@ func (e *Engine) senders() map[int]string {
 	return titles
 }
 
-// receiverOf returns the user that a sender's title names, empty when it is none.
+// receiverOf returns the user in a WAL sender's process title, or "" for any other title.
 func receiverOf(title string) string {
 	_, rest, sends := strings.Cut(title, "walsender ")
 	if !sends || !strings.HasPrefix(title, "postgres: ") {
@@ -121,13 +120,13 @@ func receiverOf(title string) string {
 	return user
 }
 
-// clientPatience is how long an orderly stop waits for them.
+// clientPatience is how long a clean shutdown waits for clients.
 const clientPatience = 2 * time.Second
 
-// dismiss ends the senders of clients that have not taken everything in that time. A
-// stop waits until each client has confirmed all WAL, and one that has stopped
-// reading never does. Its slot keeps its place. A sender that is told to end first
-// wants to say so to its client; told again, it gives that up.
+// dismiss terminates the senders of clients that have not caught up within clientPatience. A
+// shutdown waits until every client has confirmed all WAL, which a client that has stopped reading
+// never does. The client's slot keeps its position. After the first signal a sender tries to notify
+// its client; a repeated signal makes it give up.
 func (e *Engine) dismiss(ctx context.Context, clients []client) {
 	const times, between = 3, 200 * time.Millisecond
 	dir, err := os.Stat(e.cfg.DataDir)
@@ -148,7 +147,7 @@ func (e *Engine) dismiss(ctx context.Context, clients []client) {
 				break
 			}
 			wait, cancel := context.WithTimeout(ctx, between)
-			_ = postmaster.WaitGone(wait, c.PID) // the next look tells
+			_ = postmaster.WaitGone(wait, c.PID) // the next iteration checks
 			cancel()
 		}
 	}

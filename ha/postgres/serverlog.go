@@ -17,12 +17,12 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// collected is what the server says on its standard error before its collector takes
-// the log elsewhere (SysLogger_Start in syslogger.c).
+// collected is the message that the server writes to standard error before the logging collector
+// takes over (SysLogger_Start in syslogger.c).
 const collected = "Future log output will appear in directory"
 
-// serverSaid returns what the server has logged since its log was so long. With
-// logging_collector the reasons stand in the collector's file.
+// serverSaid returns what the server has logged after offset begin. With logging_collector on, the
+// relevant messages are in the collector's file.
 func (e *Engine) serverSaid(begin int64) string {
 	text, err := engine.ReadLog(e.LogFile(), begin)
 	if err != nil {
@@ -50,7 +50,7 @@ func (e *Engine) serverSaid(begin int64) string {
 		case "jsonlog":
 			more = plainJSON(more)
 		}
-		const start = "starting PostgreSQL " // the first line of each server
+		const start = "starting PostgreSQL " // the first line that a server logs
 		if i := strings.LastIndex(more, start); i >= 0 {
 			more = more[i:]
 		}
@@ -59,7 +59,7 @@ func (e *Engine) serverSaid(begin int64) string {
 	return text
 }
 
-// whyGone adds to an error the reason that the server gave when it ended.
+// whyGone adds the reason that the server logged for its exit to an error.
 func (e *Engine) whyGone(err error, begin int64) error {
 	if !errors.Is(err, errGone) {
 		return err
@@ -67,7 +67,7 @@ func (e *Engine) whyGone(err error, begin int64) error {
 	return fmt.Errorf("%w: %w", errGone, e.startFailure(nil, begin))
 }
 
-// readTail reads the end of a log, from the beginning of a line.
+// readTail reads the end of a log, starting at a line boundary.
 func readTail(path string) (string, error) {
 	const most = 256 << 10
 	f, err := os.Open(path)
@@ -88,8 +88,8 @@ func readTail(path string) (string, error) {
 	return rest, nil
 }
 
-// plainCSV writes the lines of a csvlog as the server writes others: severity and
-// message, then DETAIL and HINT.
+// plainCSV converts a csvlog to the plain log format: severity and message, followed by DETAIL and
+// HINT.
 func plainCSV(text string) string {
 	const severity, message, detail, hint = 11, 13, 14, 15 // columns of write_csvlog
 	r := csv.NewReader(strings.NewReader(text))
@@ -106,7 +106,7 @@ func plainCSV(text string) string {
 	}
 }
 
-// plainJSON does the same for a jsonlog.
+// plainJSON is like plainCSV for a jsonlog.
 func plainJSON(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -131,8 +131,8 @@ func writePlain(b *strings.Builder, severity, message, detail, hint string) {
 	}
 }
 
-// decisive picks the lines of a program's output that say why it failed: those of the
-// error that ended it with what belongs to them, else whatever sounds like a reason.
+// decisive selects the lines of a program's output that explain its failure: the fatal error and
+// its details or, failing that, any line that looks like a cause.
 func decisive(out string) string {
 	const most = 4
 	var all []string
@@ -160,7 +160,7 @@ func decisive(out string) string {
 			add(next)
 		}
 	}
-	for i, line := range all[min(1, len(all)):] { // what is wrong in pg_hba.conf stands above the place
+	for i, line := range all[min(1, len(all)):] { // a pg_hba.conf error precedes the line with its location
 		if has(line, "CONTEXT:") && has(line, "configuration file \"") {
 			add(all[i])
 			add(line)
@@ -168,7 +168,7 @@ func decisive(out string) string {
 	}
 	marks := []string{"ERROR:", "error:", "fatal:", "could not", "parameter \"", "syntax error in file"}
 	if len(lines) == 0 {
-		marks = append(marks, "HINT:", "hint:", "DETAIL:", "detail:") // else they belong to something else
+		marks = append(marks, "HINT:", "hint:", "DETAIL:", "detail:") // without a fatal error, these belong to another message
 	}
 	for _, line := range all {
 		if has(line, marks...) {

@@ -18,14 +18,14 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// hangUp closes a session. There is nothing to do about a failure.
+// hangUp closes a session and ignores any error.
 func hangUp(conn *pgx.Conn) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = conn.Close(ctx)
 }
 
-// with calls f with a session of its own.
+// with calls f with a new session.
 func (e *Engine) with(ctx context.Context, f func(*pgx.Conn) error) error {
 	conn, err := e.connect(ctx)
 	if err != nil {
@@ -35,23 +35,23 @@ func (e *Engine) with(ctx context.Context, f func(*pgx.Conn) error) error {
 	return f(conn)
 }
 
-// session is the connection with this member's server that is kept open. Each
-// new one costs the server a process, most of all while roles change: then the
-// machine is busy, and writes wait.
+// session is the persistent connection to the local server. Every new connection forks a server
+// process, which is most costly during a role change, when the machine is busy and writes are
+// waiting.
 type session struct {
-	sem       chan struct{} // held by who uses conn
+	sem       chan struct{} // held while conn is in use
 	conn      *pgx.Conn
-	way       detour                        // by which conn has come in
+	way       detour                        // how conn was opened
 	pid       int                           // of the postmaster that conn belongs to
 	streaming atomic.Bool                   // what the last observation saw
-	alone     atomic.Pointer[time.Duration] // since when a standby does not stream, by the clock of Engine.replies
+	alone     atomic.Pointer[time.Duration] // when the standby stopped streaming, on the clock of Engine.replies
 	seen      atomic.Pointer[seen]
-	entry     atomic.Pointer[string] // why no other connection to the upstream can be made, see noteEntry
+	entry     atomic.Pointer[string] // why a new connection to the upstream fails; see noteEntry
 }
 
 func newSession() *session { return &session{sem: make(chan struct{}, 1)} }
 
-// aloneFor says for how long a standby has not been seen to stream.
+// aloneFor returns how long a standby has been observed not to be streaming.
 func (s *session) aloneFor(a answer) time.Duration {
 	if a.streaming {
 		s.alone.Store(nil)
@@ -77,13 +77,13 @@ func (s *session) drop() {
 	}
 }
 
-// errNotUp: the server says of itself that it lets nobody in.
+// errNotUp means that the server's status shows that it accepts no connections.
 var errNotUp = errors.New("the server is starting or stopping")
 
-// onSession calls f with the kept connection. It is opened anew when the server
-// was started again or the connection broke; then f may be called twice, and must
-// do no harm by that. Others wait for f, so it has to be quick. One that has not come
-// in by the usual door is closed afterwards: it is in the way there.
+// onSession calls f with the persistent connection, reconnecting if the server has restarted or the
+// connection has broken. In that case f may be called twice, so it must be idempotent. It must also
+// be fast, because other callers wait for it. A connection that did not use the usual door is
+// closed afterwards, because it would block other uses of that door.
 func (e *Engine) onSession(ctx context.Context, srv server, f func(*pgx.Conn) error) error {
 	if err := e.session.take(ctx); err != nil {
 		return err
@@ -92,13 +92,13 @@ func (e *Engine) onSession(ctx context.Context, srv server, f func(*pgx.Conn) er
 	return e.talk(ctx, srv, f)
 }
 
-// Limits of a question that nobody waits for any more, and of the connection for it.
+// Timeouts for a query whose caller has stopped waiting, and for opening its connection.
 const (
 	questionLimit = observeLimit
 	openLimit     = 4 * observeLimit
 )
 
-// inquire puts a question to the server over the kept connection, which outlasts ctx: see
+// inquire runs a query on the persistent connection, which stays open even if ctx expires; see
 // [engine.Outlast].
 func inquire[T any](ctx context.Context, e *Engine, srv server, question func(context.Context, *pgx.Conn) (T, error)) (T, error) {
 	var none T
@@ -128,7 +128,7 @@ func (s *session) take(ctx context.Context) error {
 	}
 }
 
-// leave lets the next one use the connection.
+// leave releases the connection to the next caller.
 func (s *session) leave() {
 	if s.way.door != usualDoor {
 		s.drop()
@@ -136,7 +136,7 @@ func (s *session) leave() {
 	<-s.sem
 }
 
-// talk is onSession for who has taken the connection.
+// talk is like onSession for a caller that already holds the connection.
 func (e *Engine) talk(ctx context.Context, srv server, f func(*pgx.Conn) error) error {
 	s := e.session
 	if s.conn != nil && (s.pid != srv.pid || s.conn.IsClosed()) {
@@ -145,7 +145,7 @@ func (e *Engine) talk(ctx context.Context, srv server, f func(*pgx.Conn) error) 
 	for kept := s.conn != nil; ; kept = false {
 		if s.conn == nil {
 			if file, err := e.readPidFile(); err == nil && file.PID == srv.pid && file.shut() {
-				return errNotUp // it would fork a process to say so
+				return errNotUp // connecting would fork a process only to report this
 			}
 			conn, way, err := e.enter(ctx, applicationName, pgx.ConnectConfig)
 			if err != nil {
@@ -165,7 +165,7 @@ func (e *Engine) talk(ctx context.Context, srv server, f func(*pgx.Conn) error) 
 	}
 }
 
-// value asks one question with one text as its answer.
+// value runs a query that returns a single text value.
 func (e *Engine) value(ctx context.Context, sql string, args ...any) (string, error) {
 	var v string
 	err := e.with(ctx, func(conn *pgx.Conn) error {
@@ -174,18 +174,18 @@ func (e *Engine) value(ctx context.Context, sql string, args ...any) (string, er
 	return v, err
 }
 
-// The error codes that we tell apart.
+// The SQLSTATE codes that the engine distinguishes.
 const (
 	codeCannotConnectNow = "57P03"
 	codeAdminShutdown    = "57P01"
 	codeCrashShutdown    = "57P02"
-	codeTooMany          = "53300" // no place for another session
-	codeNoRight          = "28000" // the rules let nobody in, or the role may not log in
-	codeWrongPassword    = "28P01" // or one that has expired
+	codeTooMany          = "53300" // too many connections
+	codeNoRight          = "28000" // rejected by pg_hba.conf, or the role may not log in
+	codeWrongPassword    = "28P01" // or an expired password
 	codeNoPrivilege      = "42501" // the role may not replicate
-	codeNoResources      = "53000" // no process for a session; the server itself gives none
+	codeNoResources      = "53000" // fork failed; the server itself sends no code
 	codeNoDatabase       = "3D000"
-	codeNotInState       = "55000" // a database that lets nobody in, among others
+	codeNotInState       = "55000" // for example, a database that accepts no connections
 	codeDuplicateObject  = "42710"
 	codeObjectInUse      = "55006"
 	codeUndefinedObject  = "42704"
@@ -207,15 +207,15 @@ func hasCode(err error, codes ...string) bool {
 	return false
 }
 
-// letsNobodyIn reports whether the server runs but is starting or stopping.
+// letsNobodyIn reports whether the server is starting or shutting down.
 func letsNobodyIn(err error) bool {
 	return errors.Is(err, errNotUp) || hasCode(err, codeCannotConnectNow)
 }
 
-// replicate opens a replication connection to another member's server. With a within of 0
-// ctx alone says how long that may take.
+// replicate opens a replication connection to another member's server. If within is 0, only ctx
+// limits the time.
 func (e *Engine) replicate(ctx context.Context, up ha.Upstream, within time.Duration) (*pgconn.PgConn, error) {
-	cfg, err := e.remoteConfig(up, usualDatabase, applicationName) // which replication does not enter
+	cfg, err := e.remoteConfig(up, usualDatabase, applicationName) // physical replication ignores the database
 	if err != nil {
 		return nil, err
 	}
@@ -251,7 +251,7 @@ func ask(ctx context.Context, conn *pgconn.PgConn, command string) ([]string, er
 	return nil, nil
 }
 
-// readLog asks an upstream for its WAL: system identifier, position, history.
+// readLog queries an upstream's system identifier, WAL position and timeline history.
 func (e *Engine) readLog(ctx context.Context, up ha.Upstream) (logOf, error) {
 	conn, err := e.replicate(ctx, up, connectLimit)
 	if err != nil {
@@ -277,7 +277,7 @@ func (e *Engine) readLog(ctx context.Context, up ha.Upstream) (logOf, error) {
 		return fail(err)
 	}
 	log := logOf{SystemID: row[0], position: position{uint32(tli), lsn}}
-	log.Major, _ = leadingInt(conn.ParameterStatus("server_version")) // 0: it does not matter much
+	log.Major, _ = leadingInt(conn.ParameterStatus("server_version")) // 0 means unknown, which is harmless
 	if tli == 1 {
 		return log, nil // the first timeline has no history file
 	}

@@ -22,18 +22,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Placeholder settings of ours, which tell whom a standby follows: visible in
-// the file of a stopped server and by SQL in a running one.
+// Custom settings that record which upstream a standby follows. They can be read from the file of a
+// stopped server, and through SQL on a running one.
 const (
 	upstreamSetting = "gausskit.upstream"
 	addressSetting  = "gausskit.address"
 	asSetting       = "gausskit.known_as"
-	patienceSetting = "gausskit.patience" // with an upstream; what wal_receiver_timeout follows from
+	patienceSetting = "gausskit.patience" // set with an upstream; determines wal_receiver_timeout
 )
 
-// managedNames are the settings that only the engine sets: those that say who
-// the server is and whom it follows, and those without which it could not be
-// managed.
+// managedNames lists the settings that only the engine may set: those that define the server's
+// identity and upstream, and those that the engine needs in order to manage it.
 var managedNames = [...]string{ // read-only
 	"port", "listen_addresses", "unix_socket_directories", "data_directory", "hba_file", "ident_file",
 	"config_file", "external_pid_file", "lc_messages",
@@ -47,43 +46,43 @@ var managedNames = [...]string{ // read-only
 
 func managedSetting(name string) bool { return slices.Contains(managedNames[:], name) }
 
-// duty is what the managed settings say about the member's part in its
-// cluster; everything else in them follows from Config.
+// duty is the part of the managed settings that describes the member's role in the cluster. The
+// rest derives from Config.
 type duty struct {
 	Upstream ha.Upstream
 	// Sync is the value of synchronous_standby_names: the guard, unless the
 	// server is primary or about to be.
 	Sync string
-	// Hurry ends a delay of the replay.
+	// Hurry disables the replay delay.
 	Hurry bool
 	// Stopped says that the server reads the duty at its next start.
 	Stopped bool
 }
 
-// settings returns what stands in the managed file. Parameters of the user win
-// over our defaults; New has refused those that must not.
+// settings returns the content of the managed file. The user's Parameters override the engine's
+// defaults; New has already rejected those that may not be overridden.
 func (e *Engine) settings(d duty) (map[string]string, error) {
 	s := map[string]string{
 		"wal_level":             "replica",
 		"max_wal_senders":       "10",
 		"max_replication_slots": "10",
-		// A standby that lost its primary asks again after this long, and
-		// synchronous commits wait for it; the server's default is 5s.
+		// A standby that has lost its primary retries at this interval, and synchronous commits
+		// wait for it. The server's default is 5s.
 		"wal_retrieve_retry_interval":  "250ms",
 		"wal_receiver_status_interval": "1s",
 		receiverTimeout:                "5s",
 	}
 	if p := d.Upstream.Patience; p > 0 {
-		// The receiver asks a silent upstream after half of this time.
+		// The receiver pings a silent upstream after half of this time.
 		s[receiverTimeout] = milliseconds(p)
 	}
 	if e.caps().syncWhole && syncsWhole() {
-		// Otherwise a server that crashed opens and syncs each of its files
-		// before it recovers: with many files that is most of a restart.
+		// Otherwise a crashed server opens and syncs every file before recovery, which dominates
+		// the restart time if there are many files.
 		s["recovery_init_sync_method"] = "syncfs"
 	}
 	if e.restores() {
-		// The archive is asked as often, and each time costs something.
+		// Every retry also queries the archive, which has a cost.
 		s["wal_retrieve_retry_interval"] = "5s"
 		if p := d.Upstream.Patience; p > 0 { // a standby without a stream for this long suspects its primary
 			s["wal_retrieve_retry_interval"] = milliseconds(min(max(p/4, 250*time.Millisecond), 5*time.Second))
@@ -91,7 +90,7 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 	}
 	if e.caps().keepSize {
 		s["wal_keep_size"] = "256MB"
-		// The slot of a member that never comes back must not fill the disk.
+		// The slot of a member that never returns must not fill the disk.
 		s["max_slot_wal_keep_size"] = "8GB"
 	} else {
 		s["wal_keep_segments"] = "16"
@@ -108,8 +107,8 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 		"synchronous_standby_names": d.Sync,
 		"primary_conninfo":          "",
 		"primary_slot_name":         "",
-		// Qualified like the standby's own name. An older manager does not know this upstream,
-		// so after a downgrade it makes the server follow again, under the plain name.
+		// The name is qualified like the standby's own. An older manager does not recognize this
+		// upstream, so after a downgrade it makes the server follow again under the plain name.
 		upstreamSetting: qualifiedName(d.Upstream.Member, d.Upstream.Qualified),
 		addressSetting:  d.Upstream.Address,
 	})
@@ -143,23 +142,21 @@ func (e *Engine) settings(d duty) (map[string]string, error) {
 
 const receiverTimeout = "wal_receiver_timeout"
 
-// milliseconds writes how patient a receiver is.
+// milliseconds formats a WAL receiver interval as a setting value of at least 100ms.
 func milliseconds(p time.Duration) string {
 	return strconv.FormatInt(max(p, 100*time.Millisecond).Milliseconds(), 10) + "ms"
 }
 
-// restores reports whether the server gets WAL from an archive, too.
+// restores reports whether the server also fetches WAL from an archive.
 func (e *Engine) restores() bool { return e.fileSetting("restore_command") != "" }
 
-// syncsWhole reports whether the kernel tells of write errors when it syncs a whole file
-// system: Linux does from 5.8 on.
+// syncsWhole reports whether the kernel reports write errors from syncfs, as Linux does from 5.8.
 func syncsWhole() bool {
 	release, err := os.ReadFile("/proc/sys/kernel/osrelease")
 	return runtime.GOOS == "linux" && err == nil && kernelFrom(string(release), 5, 8)
 }
 
-// kernelFrom reports whether a kernel's release, such as "5.10.0-8-amd64", is at least
-// that one.
+// kernelFrom reports whether a kernel release, such as "5.10.0-8-amd64", is at least major.minor.
 func kernelFrom(release string, major, minor int) bool {
 	first, rest, _ := strings.Cut(release, ".")
 	a, err := leadingInt(first)
@@ -167,12 +164,12 @@ func kernelFrom(release string, major, minor int) bool {
 	return err == nil && merr == nil && (a > major || a == major && b >= minor)
 }
 
-// senderTimeout is how long an upstream waits for a sign of life from a member, which
-// writes wait for, unless the user has another value. Backups, subscribers and archives
-// may stall for longer: they have the server's default.
+// senderTimeout is the setting for how long an upstream waits for a reply. Commits wait for
+// members, so their connections use memberPatience unless the user sets a value. Backups,
+// subscribers and WAL archivers may stall for longer and keep the server's default.
 const senderTimeout, memberPatience = "wal_sender_timeout", "5s"
 
-// receiverInfo is the value of primary_conninfo for an upstream.
+// receiverInfo returns the primary_conninfo for an upstream.
 func (e *Engine) receiverInfo(d duty) (string, error) {
 	info, err := e.conninfo(d.Upstream, e.receiverName(d))
 	if _, given := e.parameters()[senderTimeout]; err == nil && !given {
@@ -184,8 +181,8 @@ func (e *Engine) receiverInfo(d duty) (string, error) {
 	return info, err
 }
 
-// conninfo is how this member's server and tools reach an upstream. The
-// password is in the password file.
+// conninfo returns the connection string with which this member's server and tools reach an
+// upstream. The password is in the password file.
 func (e *Engine) conninfo(up ha.Upstream, application string) (string, error) {
 	host, port, err := splitAddress(up.Address)
 	if err != nil {
@@ -194,7 +191,7 @@ func (e *Engine) conninfo(up ha.Upstream, application string) (string, error) {
 	params := []param{
 		{"host", host}, {"port", strconv.Itoa(int(port))}, {"user", e.cfg.Replication.User},
 		{"passfile", e.cfg.Replication.PassFile}, {"application_name", application},
-		{"connect_timeout", "2"}, // the smallest that libpq takes seriously
+		{"connect_timeout", "2"}, // the minimum that libpq honors
 	}
 	params = slices.DeleteFunc(params, func(p param) bool { return p.value == "" })
 	for _, k := range slices.Sorted(maps.Keys(e.cfg.Replication.Params)) {
@@ -203,7 +200,7 @@ func (e *Engine) conninfo(up ha.Upstream, application string) (string, error) {
 	return formatConninfo(params), nil
 }
 
-// managedText is the content of the managed file.
+// managedText returns the text of the managed file.
 func (e *Engine) managedText(d duty) (string, error) {
 	s, err := e.settings(d)
 	if err != nil {
@@ -229,16 +226,16 @@ func (e *Engine) writeDuty(d duty) error {
 	return e.pinSync(d.Sync)
 }
 
-// putDuty is writeDuty for a server that may have been set up by another
-// program and runs: then all our files are written, and nothing but what a
-// reload changes comes into force before its next start.
+// putDuty is like writeDuty for a running server that another program may have set up. In that case
+// it writes all the engine's files, and only reloadable settings take effect before the next start.
 func (e *Engine) putDuty(d duty) error {
 	text, err := os.ReadFile(e.path(mainFile))
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
 	if withInclude(string(text)) == string(text) {
-		// Config.Access may have changed since the last manager. Roles wait for nothing.
+		// Config.Access may have changed since the last manager ran. A failure must not block a
+		// role change.
 		if err := e.editFiles(); err != nil {
 			e.log.Warn("cannot write pg_hba.conf", zap.Error(err))
 		}
@@ -248,7 +245,7 @@ func (e *Engine) putDuty(d duty) error {
 	return e.writeFiles(d)
 }
 
-// readDuty reads the managed file. Absent, the duty is empty.
+// readDuty reads the managed file. It returns an empty duty if the file is missing.
 func (e *Engine) readDuty() (duty, error) {
 	text, err := os.ReadFile(e.path(managedFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -268,8 +265,8 @@ func (e *Engine) readDuty() (duty, error) {
 	}, nil
 }
 
-// readPatience reads how patient the receiver was told to be. Files of earlier releases
-// have it in wal_receiver_timeout alone, where Parameters do not say otherwise.
+// readPatience reads the timeout that was configured for the WAL receiver. Files from earlier
+// releases have it only in wal_receiver_timeout, unless Parameters overrides that.
 func (e *Engine) readPatience() (time.Duration, error) {
 	text, err := os.ReadFile(e.path(managedFile))
 	if err != nil {
@@ -289,10 +286,10 @@ func (e *Engine) readPatience() (time.Duration, error) {
 	return time.ParseDuration(value)
 }
 
-// writeFiles makes the configuration of the data directory ours: the managed
-// file and its include line, access for members and manager, and no leftovers
-// of ALTER SYSTEM or of another manager that would win over it. After a copy
-// or a rewind these files are the upstream's.
+// writeFiles takes over the configuration of the data directory. It writes the managed file, its
+// include line and the access rules for members and the manager, and removes overriding settings
+// left by ALTER SYSTEM or another manager. This is also needed after a copy or rewind, which leaves
+// the upstream's files.
 func (e *Engine) writeFiles(d duty) error {
 	if err := e.writeDuty(d); err != nil {
 		return err
@@ -303,7 +300,7 @@ func (e *Engine) writeFiles(d duty) error {
 	return e.clearAuto(d)
 }
 
-// fileEdit adds the engine's part to a file of the user.
+// fileEdit adds the engine's section to one of the user's files.
 type fileEdit struct {
 	file string
 	edit func(string) string
@@ -338,19 +335,19 @@ func (e *Engine) editFile(name string, edit func(string) string) error {
 	return nil
 }
 
-// hbaLines are the lines of pg_hba.conf that members and manager need.
+// hbaLines returns the pg_hba.conf rules for the manager, the members and clients.
 func (e *Engine) hbaLines() []string {
 	lines := []string{fmt.Sprintf("local all %s peer map=gausskit", e.cfg.Superuser)}
 	for _, n := range e.cfg.Replication.Networks {
-		// Questions and pg_rewind go to database postgres, or to the other one where
-		// that is missing; everything else replicates.
+		// Queries and pg_rewind use database postgres, or template1 if that is missing. All other
+		// connections are replication connections.
 		lines = append(lines, fmt.Sprintf("host replication,%s,%s %s %s scram-sha-256", usualDatabase, lastDatabase, e.cfg.Replication.User, n))
 	}
 	return append(lines, *e.access.Load()...)
 }
 
-// identLines say which users of the machine are the superuser on the Unix
-// socket: the one the server runs as, and root.
+// identLines returns the pg_ident.conf lines that map root and the server's user to the superuser
+// on the Unix socket.
 func (e *Engine) identLines() []string {
 	lines := []string{fmt.Sprintf("gausskit root %s", e.cfg.Superuser)}
 	if e.userName != "root" {
@@ -359,5 +356,5 @@ func (e *Engine) identLines() []string {
 	return lines
 }
 
-// path is a path below the data directory.
+// path returns a path in the data directory.
 func (e *Engine) path(name string) string { return filepath.Join(e.cfg.DataDir, name) }

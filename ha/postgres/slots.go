@@ -19,9 +19,9 @@ import (
 
 const slotPrefix = "gausskit_"
 
-// slotName derives the name of a member's slot on its upstream. Slots are
-// named with a-z, 0-9 and _ only, so '-' becomes "_d" and '_' becomes "__"; a
-// name that gets too long keeps its beginning and a hash.
+// slotName returns the name of a member's slot on its upstream. Slot names may contain only a-z,
+// 0-9 and _, so '-' becomes "_d" and '_' becomes "__". A name that is too long is truncated and
+// given a hash suffix.
 func slotName(m ha.MemberID) string {
 	name := slotPrefix + strings.NewReplacer("_", "__", "-", "_d").Replace(string(m))
 	if len(name) <= 63 {
@@ -32,9 +32,9 @@ func slotName(m ha.MemberID) string {
 	return fmt.Sprintf("%s_h%016x", name[:63-18], h.Sum64())
 }
 
-// ensureSlot creates this member's slot on an upstream unless it is there. One whose
-// WAL the upstream has removed keeps none from then on, and from PostgreSQL 18 on lets
-// nobody in: it is made anew.
+// ensureSlot creates this member's slot on an upstream if it is missing. It recreates a slot whose
+// WAL the upstream has removed, because such a slot no longer retains WAL and, from PostgreSQL 18,
+// rejects connections.
 func (e *Engine) ensureSlot(ctx context.Context, up ha.Upstream) error {
 	conn, err := e.replicate(ctx, up, 0)
 	if err != nil {
@@ -62,13 +62,13 @@ func (e *Engine) ensureSlot(ctx context.Context, up ha.Upstream) error {
 	return nil
 }
 
-// lostSlot finds a slot that is of no use any more and ends who uses it all the same:
-// a receiver, which comes back at once. The columns depend on the release.
+// lostSlot detects an invalidated slot and terminates any WAL sender that still uses it; the
+// receiver reconnects immediately. The available columns depend on the version.
 const lostSlot = `SELECT coalesce(count(pg_terminate_backend(active_pid)), 0) >= 0 AND count(*) > 0 FROM pg_replication_slots s
 	WHERE slot_name = $1 AND (to_jsonb(s)->>'wal_status' = 'lost' OR to_jsonb(s)->>'invalidation_reason' IS NOT NULL)`
 
-// slotLost reports whether a slot has to be made anew, and frees it then. What cannot
-// be learned is no reason.
+// slotLost reports whether a slot must be recreated, and releases it if so. It reports false if the
+// state cannot be determined.
 func (e *Engine) slotLost(ctx context.Context, up ha.Upstream, name string) (lost bool) {
 	conn, err := e.visit(ctx, up, applicationName, pgx.ConnectConfig)
 	e.noteEntry(up, err)
@@ -80,10 +80,10 @@ func (e *Engine) slotLost(ctx context.Context, up ha.Upstream, name string) (los
 	return err == nil && lost
 }
 
-// noteEntry keeps in mind whether this member could come in at its upstream again. What
-// streams may have come in long ago: a changed password, a certificate that ran out and a
-// spoilt pg_hba.conf show at the next connection, which is most likely a failover. What
-// does not stream is turned away now.
+// noteEntry records whether this member could open a new connection to its upstream. A streaming
+// standby may have logged in long ago, so a changed password, an expired certificate or a broken
+// pg_hba.conf would otherwise show only at the next connection, most likely during a failover. A
+// standby that is not streaming is already affected.
 func (e *Engine) noteEntry(up ha.Upstream, err error) {
 	problem := ""
 	switch {
@@ -98,10 +98,10 @@ func (e *Engine) noteEntry(up ha.Upstream, err error) {
 	}
 }
 
-// reserveSlots creates the slots of members that writes will wait for. They make
-// them themselves when they follow this server; but a receiver that comes before
-// its slot is refused, and the first write would wait for its next attempt. They come
-// as soon as the grant is taken, so this is the first thing that a promotion does.
+// reserveSlots creates the slots of the members that commits will wait for. Members create their
+// own slots when they follow this server, but a receiver that connects before its slot exists is
+// rejected, and the first write would wait for its retry. Receivers connect as soon as the grant is
+// taken, so this is the first step of a promotion.
 func (e *Engine) reserveSlots(ctx context.Context, srv server, members []ha.MemberID) {
 	names := make([]string, len(members))
 	for i, m := range members {
@@ -112,25 +112,25 @@ func (e *Engine) reserveSlots(ctx context.Context, srv server, members []ha.Memb
 			WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)`, names)
 		return err
 	})
-	if err != nil && !hasCode(err, codeDuplicateObject) { // else its member was quicker
-		e.log.Info("cannot create replication slots for the synchronous standbys yet", zap.Error(err)) // there may be no room for more
+	if err != nil && !hasCode(err, codeDuplicateObject) { // a duplicate means that the member created it first
+		e.log.Info("cannot create replication slots for the synchronous standbys yet", zap.Error(err)) // all slots may be in use
 	}
 }
 
-// slotKeeper sees to it that the slot exists on the upstream that is followed:
-// an upstream may be down when it is followed, and it loses its slots when it
-// is copied or rewound itself.
+// slotKeeper ensures that this member's slot exists on the current upstream. The upstream may be
+// down when the member starts to follow it, and loses its slots when it is itself copied or
+// rewound.
 type slotKeeper struct {
 	mu struct {
 		sync.Mutex
 		cancel  context.CancelFunc
-		full    string                        // address of an upstream that has no place for another slot
-		leaving map[string]context.CancelFunc // by address: upstreams that were left, whose slot is to go
+		full    string                        // address of an upstream that has no free slot
+		leaving map[string]context.CancelFunc // former upstreams on which the slot must be dropped, by address
 	}
 }
 
-// leave notes that the slot at an address is to go, and returns the context of
-// the attempts: it ends when that upstream is followed again.
+// leave records that the slot at an address must be dropped. It returns the context for the
+// attempts, which is canceled if the member follows that upstream again.
 func (k *slotKeeper) leave(ctx context.Context, address string, within time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	k.mu.Lock()
@@ -145,7 +145,7 @@ func (k *slotKeeper) leave(ctx context.Context, address string, within time.Dura
 	return ctx, cancel
 }
 
-// stay ends the attempts to give up the slot at an address.
+// stay cancels the attempts to drop the slot at an address.
 func (k *slotKeeper) stay(address string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -155,8 +155,8 @@ func (k *slotKeeper) stay(address string) {
 	}
 }
 
-// full reports whether the upstream at an address had no place for another slot. A
-// standby that asked for one there would never get any WAL.
+// full reports whether the upstream at an address had no free slot. A standby that requested a slot
+// there would never receive WAL.
 func (k *slotKeeper) full(address string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -182,8 +182,8 @@ func (k *slotKeeper) stop() {
 	}
 }
 
-// keepSlot creates the slot now if the upstream answers soon, and looks after
-// it in the background until another upstream is kept, or none.
+// keepSlot creates the slot immediately if the upstream responds quickly, and then maintains it in
+// the background until the next call.
 func (e *Engine) keepSlot(ctx context.Context, up ha.Upstream) {
 	e.slots.stop()
 	if up.Address == "" {
@@ -199,7 +199,7 @@ func (e *Engine) keepSlot(ctx context.Context, up ha.Upstream) {
 	if full {
 		e.log.Warn("the upstream has no free replication slot for this member; raise max_replication_slots there. Until this server restarts, the upstream does not retain WAL for it while it is disconnected",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
-		return // nobody would use one that is made later
+		return // a slot created later would not be used
 	}
 	if err != nil {
 		e.log.Info("cannot create this member's replication slot yet", zap.String("upstream", string(up.Member)), zap.Error(err))
@@ -208,13 +208,13 @@ func (e *Engine) keepSlot(ctx context.Context, up ha.Upstream) {
 	e.noteEntry(up, err)
 }
 
-// watchSlot looks after the slot in the background.
+// watchSlot maintains the slot in the background.
 func (e *Engine) watchSlot(up ha.Upstream, missing bool) {
 	const again = time.Second
-	const rarely, seldom = 5, 60 // looks at a slot that was there, and at one in use
+	const rarely, seldom = 5, 60 // rounds between checks of an existing slot, and of one in use
 	limit := time.Second
 	e.slots.stay(up.Address)
-	e.session.entry.Store(nil) // said of another upstream, or of a former try
+	e.session.entry.Store(nil) // it describes another upstream or an earlier attempt
 	keep, cancel := context.WithCancel(e.background)
 	e.slots.mu.Lock()
 	e.slots.mu.cancel = cancel
@@ -229,7 +229,7 @@ func (e *Engine) watchSlot(up ha.Upstream, missing bool) {
 				return
 			case <-tick.C:
 			}
-			// A receiver that streams has its slot, which may be lost.
+			// A streaming receiver has a slot, but the slot may have been invalidated.
 			if !missing && (n%rarely != 0 || e.session.streaming.Load() && n%seldom != 0) {
 				continue
 			}
@@ -247,25 +247,24 @@ func (e *Engine) watchSlot(up ha.Upstream, missing bool) {
 	})
 }
 
-// patient is the limit of the next try after one that failed. On a long way, and with a busy
-// upstream, a receiver comes in that needs its slot, while a try as short as the last one
-// would never make it.
+// patient returns the timeout for the attempt after a failed one. With a slow link or a busy
+// upstream, the WAL receiver can connect and needs its slot, but attempts with the same short
+// timeout would never succeed.
 func patient(try context.Context, limit time.Duration) time.Duration {
 	const most = 8 * time.Second
 	if try.Err() == nil {
-		return limit // it was refused, not late
+		return limit // the attempt failed without timing out
 	}
 	return min(2*limit, most)
 }
 
-// leaveSlot drops this member's slot on the upstream that it has left, in the
-// background. Most are left because they are down, so it keeps trying for a
-// while: they may come back, and would hold WAL for a standby that streams from
-// somebody else. One that stays away longer holds it within a bound
-// (max_slot_wal_keep_size).
+// leaveSlot drops this member's slot on its former upstream, in the background. Most upstreams are
+// left because they are down, so it retries for a while: if the upstream returned, it would retain
+// WAL for a standby that now streams from another server. If it returns later,
+// max_slot_wal_keep_size limits the retained WAL.
 func (e *Engine) leaveSlot(old, now ha.Upstream) {
 	if old.Address == "" || now.Address == "" || old.Address == now.Address {
-		return // who is detached may come back
+		return // a detached standby may return
 	}
 	const again, within = time.Second, 10 * time.Minute
 	limit := 2 * time.Second
@@ -306,18 +305,18 @@ func (e *Engine) dropSlot(ctx context.Context, up ha.Upstream) error {
 	return err
 }
 
-// dropIdleSlots drops the slots of other members on this server, which would
-// hold its WAL for standbys that now follow somebody else. A slot in use stays.
+// dropIdleSlots drops other members' inactive slots on this server, which would retain WAL for
+// standbys that now follow another server.
 func (e *Engine) dropIdleSlots(ctx context.Context) error {
 	_, err := e.value(ctx, `SELECT count(pg_drop_replication_slot(slot_name))::text FROM pg_replication_slots
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)`, slotPrefix)
 	if hasCode(err, codeObjectInUse) {
-		return nil // its standby came back in this moment
+		return nil // the slot's standby has just reconnected
 	}
 	return err
 }
 
-// forgetSlots drops what reserveSlots has made for a promotion that does not take place.
+// forgetSlots drops the slots that reserveSlots created for an abandoned promotion.
 func (e *Engine) forgetSlots(ctx context.Context) {
 	const patience = time.Second
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
@@ -327,11 +326,11 @@ func (e *Engine) forgetSlots(ctx context.Context) {
 	}
 }
 
-// slotBound is how much WAL a slot may hold for a member that is away.
+// slotBound is the amount of WAL that a slot may retain for an absent member.
 const slotBound = 8 << 30
 
-// boundSlots drops the slots of members that are away and hold more WAL than that.
-// PostgreSQL 12 has no setting for it, and its disk would fill up.
+// boundSlots drops the slots of absent members that retain more than most bytes of WAL. PostgreSQL
+// 12 has no setting for this, so its disk would fill up.
 func (e *Engine) boundSlots(ctx context.Context, most int64) error {
 	dropped, err := e.value(ctx, `SELECT coalesce(string_agg(slot_name || left(pg_drop_replication_slot(slot_name)::text, 0), ' '), '') FROM pg_replication_slots
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)
@@ -340,12 +339,13 @@ func (e *Engine) boundSlots(ctx context.Context, most int64) error {
 		e.log.Warn("dropped replication slots that retained too much WAL for disconnected members", zap.String("slots", dropped))
 	}
 	if hasCode(err, codeObjectInUse, codeNotInState) {
-		return nil // its standby came back in this moment, or this is none
+		return nil // the slot's standby has just reconnected, or this server is not a primary
 	}
 	return err
 }
 
-// watchSlots does so as long as the engine is open, where the server does not.
+// watchSlots runs boundSlots periodically until the engine is closed, for servers without
+// max_slot_wal_keep_size.
 func (e *Engine) watchSlots() {
 	e.bounding.Do(func() {
 		e.run(func(ctx context.Context) {

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// peerQuestion asks a server of another cluster what it is. Everybody who may
-// log in may ask it. A standby's timeline is that of what it has applied.
+// peerQuestion queries the state of a server in another cluster. It requires no privileges. A
+// standby reports the timeline that it has replayed.
 const peerQuestion = `
 SELECT NOT r.standby, (SELECT system_identifier::text FROM pg_control_system()),
   CASE WHEN r.standby THEN greatest((SELECT timeline_id FROM pg_control_checkpoint()), (SELECT min_recovery_end_timeline FROM pg_control_recovery()))::bigint
@@ -26,10 +26,10 @@ SELECT NOT r.standby, (SELECT system_identifier::text FROM pg_control_system()),
   coalesce(CASE WHEN r.standby THEN current_setting('gausskit.address', true) END, '')
 FROM (SELECT pg_is_in_recovery() AS standby) r`
 
-// FindSource implements ha.SourceFinder: it asks all servers at the same time, as
-// the replication role in database postgres. So role, password and pg_hba.conf
-// have to be those of the members there. One that has not answered in three
-// quarters of the time left counts as gone.
+// FindSource implements ha.SourceFinder. It queries all servers concurrently, as the replication
+// role in database postgres, so the other cluster must have the same role and password and admit
+// this member in pg_hba.conf. A server that does not respond within three quarters of the remaining
+// time counts as unreachable.
 func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer, error) {
 	if _, err := e.password(false); err != nil {
 		return nil, e.failed("find source", err)
@@ -74,14 +74,14 @@ func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, error)
 	return p, err
 }
 
-// knownAs is what this server calls itself to an upstream. A name for another
-// cluster's server has a slash, which no member's has.
+// knownAs returns the name under which this server connects to an upstream. A name used in another
+// cluster contains a slash, which member names never do.
 func (e *Engine) knownAs(up ha.Upstream) string {
 	const most = 63 // NAMEDATALEN
 	return postmaster.StandbyName(cmp.Or(up.As, string(e.cfg.Member)), most)
 }
 
-// slotAt is the name of this member's slot on an upstream.
+// slotAt returns the name of this member's slot on an upstream.
 func (e *Engine) slotAt(up ha.Upstream) string {
 	if up.As == "" {
 		return slotName(e.cfg.Member)

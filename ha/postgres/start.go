@@ -22,13 +22,11 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// Start starts the server in a session of its own, so that it outlives this
-// process, or takes over the one that runs. What a killed postmaster has left
-// behind is cleared away first.
+// Start starts the server in its own session, so that it outlives this process, or takes over a
+// server that is already running. It first cleans up after a killed postmaster.
 //
-// Data of a standby that is to be primary is started as a standby and
-// promoted: a standby that went on by itself would write the WAL of a timeline
-// that its old primary may have written further.
+// To start a standby's data as primary, Start runs it as a standby and then promotes it. Otherwise
+// the server would write WAL on a timeline that its old primary may have extended.
 func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 	return e.do(ctx, "start", func(ctx context.Context) error { return e.start(ctx, spec) })
 }
@@ -43,7 +41,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		return err
 	}
 	if srv.astray {
-		return errAstray // what lies here now may lack what that one has acknowledged
+		return errAstray // the current directory may lack commits that the running server has acknowledged
 	}
 	if srv.pid != 0 {
 		e.remember(srv.pid)
@@ -87,8 +85,8 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 	return nil
 }
 
-// takeOver checks that the server that runs has the mode asked for, and brings
-// upstream or synchronous set in line.
+// takeOver checks that the running server has the requested mode, and applies the requested
+// upstream or synchronous set.
 func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	if err := e.awaitAnswer(ctx, ha.StartStandby); err != nil {
 		return err
@@ -118,8 +116,8 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	return e.follow(ctx, spec.Upstream)
 }
 
-// mayFollow returns ErrNeedsRejoin when the data is known to hold WAL that its
-// upstream lacks. An upstream that does not answer proves nothing.
+// mayFollow returns ErrNeedsRejoin if the data is known to contain WAL that the upstream lacks. An
+// unresponsive upstream proves nothing.
 func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) error {
 	if up.Address == "" {
 		return nil
@@ -130,7 +128,7 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 	}
 	ask, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	// What we have is read before what the upstream has: it may be growing.
+	// Read the local position before the upstream's, because both may be advancing.
 	mine := position{c.timeline(), c.proven()}
 	clean := c.State == stateShutDown
 	if clean {
@@ -180,9 +178,9 @@ func (e *Engine) startStandby(ctx context.Context, up ha.Upstream) error {
 	return e.withRoom(ctx, func() error { return e.launch(ctx, duty{Upstream: up, Sync: guardNames}, ha.StartStandby) })
 }
 
-// startAlone starts a stopped server as a standby that applies its own WAL and no
-// other. With the archive at hand it would look for newer timelines there, and find
-// that its data does not belong to them. It is started again before it follows.
+// startAlone starts a stopped server as a standby that replays only its local WAL. With access to
+// the archive, it would find newer timelines there and detect that its data does not belong to
+// them. The server is restarted before it follows an upstream.
 func (e *Engine) startAlone(ctx context.Context) error {
 	if err := e.archiveRest(ctx, archivePatience); err != nil {
 		return err
@@ -193,13 +191,13 @@ func (e *Engine) startAlone(ctx context.Context) error {
 	return e.launch(ctx, duty{Sync: guardNames}, ha.StartStandby, alone()...)
 }
 
-// alone are the arguments for that.
+// alone returns the server arguments for startAlone.
 func alone() []string {
 	return []string{"-c", "recovery_target_timeline=current", "-c", "restore_command="}
 }
 
-// demote starts stopped data as a standby, and gives up what the data of a
-// former primary held for others.
+// demote starts stopped data as a standby and drops the slots that a former primary held for other
+// members.
 func (e *Engine) demote(ctx context.Context, left ha.Role, up ha.Upstream) error {
 	if err := e.startStandby(ctx, up); err != nil {
 		return err
@@ -208,17 +206,16 @@ func (e *Engine) demote(ctx context.Context, left ha.Role, up ha.Upstream) error
 		return nil
 	}
 	if err := e.dropIdleSlots(ctx); err != nil {
-		e.log.Info("cannot drop idle slots", zap.Error(err)) // they are bounded
+		e.log.Info("cannot drop idle slots", zap.Error(err)) // the WAL that they retain is limited
 	}
 	return nil
 }
 
 const logName = "server.log"
 
-// launch starts the postmaster, with further arguments if need be, and waits until it
-// answers.
+// launch starts the postmaster with any additional arguments and waits until it responds.
 func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...string) error {
-	// Children that outlive a killed postmaster would keep this one out.
+	// Children that outlive a killed postmaster would prevent the start.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
@@ -229,7 +226,7 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 		return err
 	}
 	if mode == ha.StartStandby {
-		if c, err := e.readControl(ctx); err == nil { // else the server says what is wrong with it
+		if c, err := e.readControl(ctx); err == nil { // otherwise the server reports the problem
 			if _, err := e.dropHollow(c, false); err != nil {
 				return err
 			}
@@ -293,11 +290,11 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 	return nil
 }
 
-// recoveryGrace is how long a standby may take to accept connections before
-// Start is content with a recovery that is under way.
+// recoveryGrace is how long Start waits for a standby to accept connections before it settles for
+// recovery being in progress.
 const recoveryGrace = time.Second
 
-// awaitUp waits until the child says in its pid file that it is ready.
+// awaitUp waits until the child's pid file shows that it is ready.
 func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.StartMode) error {
 	began := time.Now()
 	err := poll(ctx, "the server to come up", func() (bool, error) {
@@ -319,8 +316,8 @@ func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.S
 	return err
 }
 
-// recovering reports whether the control file says that recovery is under way. That of a
-// restored backup is written when the first WAL has come.
+// recovering reports whether the control file shows recovery in progress. A restored backup updates
+// its control file only after the first WAL arrives, so its backup_label counts too.
 func (e *Engine) recovering(ctx context.Context) (bool, error) {
 	if seed, err := engine.Exists(e.path(backupLabel)); seed || err != nil {
 		return seed, err
@@ -332,7 +329,7 @@ func (e *Engine) recovering(ctx context.Context) (bool, error) {
 	return c.State == stateArchRecovery || c.State == stateCrashRecovery, nil
 }
 
-// startFailure says why the server ended, in the words of its log.
+// startFailure returns an error that explains the server's exit, quoting its log.
 func (e *Engine) startFailure(exit error, logBegin int64) error {
 	text := e.serverSaid(logBegin)
 	failure := &CommandError{Command: "postgres", ExitCode: -1, Line: decisive(text)}
@@ -348,13 +345,13 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 	return failure
 }
 
-// errGone: the server ended while somebody waited for it.
+// errGone means that the server exited while the engine was waiting for it.
 var errGone = errors.New("the server is gone")
 
-// awaitAnswer waits until a session can be opened: a new one, because those that
-// are open outlive a killed postmaster for a moment. A standby in recovery that
-// does not let anybody in for a while has to do. A server that is being killed
-// refuses connections for a moment before it is gone.
+// awaitAnswer waits until a new session can be opened. An existing session proves nothing, because
+// it briefly outlives a killed postmaster. A recovering standby that keeps rejecting connections is
+// accepted after a while. A server that is being killed refuses connections briefly before it
+// exits.
 func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to answer", func() (bool, error) {
@@ -381,8 +378,7 @@ func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
 	})
 }
 
-// transient reports whether a server that is coming up or being killed may
-// have caused err.
+// transient reports whether err may have been caused by a server that is starting or being killed.
 func transient(err error) bool {
 	for _, e := range []error{syscall.ECONNREFUSED, syscall.ECONNRESET, syscall.EPIPE, syscall.ENOENT, syscall.EAGAIN, io.EOF, io.ErrUnexpectedEOF} {
 		if errors.Is(err, e) {
@@ -392,8 +388,8 @@ func transient(err error) bool {
 	return false
 }
 
-// isStandby asks the server whether it is a standby. One in recovery that lets
-// nobody in is deaf: its signal file answers.
+// isStandby asks the server whether it is a standby. If the server accepts no connections, deaf is
+// true and the signal file provides the answer.
 func (e *Engine) isStandby(ctx context.Context) (standby, deaf bool, err error) {
 	_, standby, err = e.askRole(ctx)
 	if letsNobodyIn(err) {
@@ -403,9 +399,9 @@ func (e *Engine) isStandby(ctx context.Context) (standby, deaf bool, err error) 
 	return standby, false, err
 }
 
-// portFree finds out who has the port before the server does. Names that do
-// not resolve here are left to the server. A predecessor that was killed is
-// gone for us a moment before the kernel closes its sockets.
+// portFree checks that the port is free before the server tries to bind it. Host names that do not
+// resolve are left to the server. It waits briefly, because a killed server disappears slightly
+// before the kernel closes its sockets.
 func (e *Engine) portFree(ctx context.Context) error {
 	const patience = 250 * time.Millisecond
 	began := time.Now()

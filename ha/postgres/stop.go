@@ -16,11 +16,10 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Stop sends the signals of pg_ctl itself and waits until no process of the
-// data directory is left, children of a dead postmaster included. It ends what
-// another method is doing. A frozen server only obeys StopKill. StopFast waits for
-// the standbys that take WAL, and for a moment only for other clients that receive it,
-// and for the archive.
+// Stop sends the same signals as pg_ctl and waits until no process of the data directory remains,
+// including children of a dead postmaster. It cancels any other operation in progress. A frozen
+// server responds only to StopKill. StopFast waits for standbys that are receiving WAL, but only
+// briefly for other replication clients and for the archiver.
 func (e *Engine) Stop(ctx context.Context, how ha.StopMode) error {
 	leave, err := e.ops.EnterStop(ctx)
 	if err != nil {
@@ -76,16 +75,16 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 	return e.clear()
 }
 
-// hasShutDown reports whether the server has written its last checkpoint, and waits only
-// for others.
+// hasShutDown reports whether the server has written its shutdown checkpoint and is only waiting
+// for other processes.
 func (e *Engine) hasShutDown(ctx context.Context) bool {
 	c, err := e.readControl(ctx)
 	return err == nil && (c.State == stateShutDown || c.State == stateShutInRecovery)
 }
 
-// findSure is find for who acts on "no server". A process that cannot be looked at is
-// known by its lock file, which is not there yet, or not any more, while the server
-// starts or ends.
+// findSure is like find, for callers that act on the absence of a server. A process that cannot be
+// inspected is identified by its lock file, which is briefly missing while the server starts or
+// exits, so findSure retries.
 func (e *Engine) findSure(ctx context.Context) (srv server, err error) {
 	const patience = 2 * time.Second
 	began := time.Now()
@@ -96,8 +95,8 @@ func (e *Engine) findSure(ctx context.Context) (srv server, err error) {
 	return srv, errors.Join(err, perr)
 }
 
-// awaitEnd waits until the postmaster is gone, or for a while: the next look tells
-// more. What it has left behind nobody waits for: that is killed.
+// awaitEnd waits a limited time for the postmaster to exit; the caller then checks again. Processes
+// that outlive the postmaster are killed.
 func (e *Engine) awaitEnd(ctx context.Context, srv server) error {
 	patience := time.Second
 	if srv.pid == 0 {
@@ -121,7 +120,7 @@ func (e *Engine) awaitEnd(ctx context.Context, srv server) error {
 	return nil
 }
 
-// Checkpoint makes the server write out what a stop would have to write.
+// Checkpoint makes the server flush the data that a shutdown would otherwise have to write.
 func (e *Engine) Checkpoint(ctx context.Context) error {
 	return e.failed("checkpoint", e.checkpoint(ctx))
 }

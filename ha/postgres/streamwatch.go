@@ -13,15 +13,15 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// watchStream watches the receiver that was seen to stream. It enters whether its end will be
-// told, and after how long a silence.
+// watchStream monitors a WAL receiver that was observed streaming. It records in o whether the
+// receiver's exit will be reported, and after how much silence an alarm is raised.
 func (e *Engine) watchStream(srv server, a *answer, o *ha.Observation) {
 	if id, heard := e.stream.Watched(); !heard || id != a.receiver && !postmaster.EndsAreTold() {
 		return
 	}
 	var alarm time.Duration
-	if a.detour == nil { // else each question would take a session of its own
-		alarm, _ = time.ParseDuration(a.patience) // none in files of earlier releases
+	if a.detour == nil { // otherwise every query would need a new session
+		alarm, _ = time.ParseDuration(a.patience) // absent from files of earlier releases
 	}
 	r := postmaster.Receiver{
 		ID:      a.receiver,
@@ -34,8 +34,8 @@ func (e *Engine) watchStream(srv server, a *answer, o *ha.Observation) {
 	}
 }
 
-// silenceOf asks how long nothing has come to a receiver, and whether it is known to stream.
-// The end of the receiver does not end the question: that would cost the session.
+// silenceOf queries how long a WAL receiver has received nothing, and whether it is known to be
+// streaming. The receiver's exit does not cancel the query, because that would close the session.
 func (e *Engine) silenceOf(srv server, receiver int) (silent time.Duration, streams bool) {
 	ctx, cancel := context.WithTimeout(e.background, time.Second)
 	defer cancel()
@@ -46,6 +46,6 @@ func (e *Engine) silenceOf(srv server, receiver int) (silent time.Duration, stre
 	return time.Duration(micros) * time.Microsecond, err == nil && micros >= 0
 }
 
-// silenceQuery gives one row in any case: an error would cost the session, too.
+// silenceQuery always returns one row, because an error would also close the session.
 const silenceQuery = `SELECT coalesce((SELECT greatest(extract(epoch FROM clock_timestamp() - last_msg_receipt_time) * 1e6, 0)::bigint
   FROM pg_stat_wal_receiver WHERE pid = $1 AND status = 'streaming'), -1)`

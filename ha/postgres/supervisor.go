@@ -15,10 +15,9 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// checkSupervisor warns when systemd will end the server together with this process.
-// A session of its own does not take the server out of the unit's control group, and
-// all that is in there is ended unless the unit says KillMode=process
-// (systemd.kill(5)).
+// checkSupervisor warns if systemd will terminate the server together with this process. A separate
+// session does not remove the server from the unit's control group, and systemd terminates the
+// whole group unless the unit sets KillMode=process (systemd.kill(5)).
 func (e *Engine) checkSupervisor() {
 	groups, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -34,7 +33,7 @@ func (e *Engine) checkSupervisor() {
 			ctx, cancel := context.WithTimeout(ctx, most)
 			defer cancel()
 			env := environment()
-			if dir, ok := os.LookupEnv("XDG_RUNTIME_DIR"); ok { // where a user's systemd is found
+			if dir, ok := os.LookupEnv("XDG_RUNTIME_DIR"); ok { // needed to find a user's systemd instance
 				env = environment("XDG_RUNTIME_DIR=" + dir)
 			}
 			out, err := command.Cmd{Path: "/usr/bin/systemctl", Args: args, Env: env}.Run(ctx)
@@ -46,9 +45,8 @@ func (e *Engine) checkSupervisor() {
 	})
 }
 
-// otherStarter is the unit that has started a server beside its manager, empty when none
-// has. It would do so again when the machine is started: as a primary if it was one, with
-// another one there by then.
+// otherStarter returns the unit that started the server if it is not the manager's unit, and ""
+// otherwise. That unit would start the server again at boot, possibly as a second primary.
 func otherStarter(server, manager string) string {
 	unit, _ := unitOf(server)
 	if own, _ := unitOf(manager); unit == own {
@@ -57,7 +55,7 @@ func otherStarter(server, manager string) string {
 	return unit
 }
 
-// checkStarter warns of one.
+// checkStarter warns if another unit started the server.
 func (e *Engine) checkStarter(pid int) {
 	server, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup")
 	own, oerr := os.ReadFile("/proc/self/cgroup")
@@ -69,8 +67,8 @@ func (e *Engine) checkStarter(pid int) {
 	}
 }
 
-// unitOf finds the service that a process belongs to in its /proc/pid/cgroup, and how
-// systemctl is asked for its KillMode. Control groups of its own may lie below it.
+// unitOf finds a process's service in the content of /proc/pid/cgroup, and returns the systemctl
+// arguments that query its KillMode. The service may have nested control groups.
 func unitOf(groups string) (unit string, args []string) {
 	for line := range strings.Lines(groups) {
 		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
@@ -90,7 +88,7 @@ func unitOf(groups string) (unit string, args []string) {
 	return "", nil
 }
 
-// endsTheServer reports whether a KillMode reaches beyond the unit's main process.
+// endsTheServer reports whether a KillMode terminates more than the unit's main process.
 func endsTheServer(killMode string) bool {
 	mode := strings.TrimSpace(killMode)
 	return mode == "control-group" || mode == "mixed"

@@ -17,18 +17,17 @@ import (
 
 const sigReload = syscall.SIGHUP
 
-// SetSync writes synchronous_standby_names and returns when the server acts on
-// it, which a reload alone does not say: commits are released by the sender
-// processes, each by what it has read, and whether commits wait at all is told
-// by the checkpointer.
+// SetSync writes synchronous_standby_names and returns once the server enforces it. A reload alone
+// does not guarantee that: each WAL sender releases commits according to the value that it has
+// read, and the checkpointer publishes whether commits wait at all.
 //
-//   - A sender shows what it has read by its priority, 1 for the members of an
+//   - A sender's priority shows which value it has read: 1 for the members of an
 //     ANY list and 0 for others.
-//   - A change of k leaves no trace there. So a list with FIRST is set in
-//     between, in which each member has a priority of its own above 1; FIRST k
-//     demands at least what ANY k does.
-//   - From asynchronous to synchronous, a checkpoint is made: the checkpointer
-//     reads the configuration before it begins one.
+//   - A change of k does not affect priorities, so SetSync first applies a FIRST
+//     list, in which each member has a distinct priority above 1. FIRST k is at
+//     least as strict as ANY k.
+//   - A change from asynchronous to synchronous runs a checkpoint, because the
+//     checkpointer reloads the configuration before it starts one.
 func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
 	return e.do(ctx, "set sync", func(ctx context.Context) error { return e.setSync(ctx, set) })
 }
@@ -53,7 +52,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		return uncertain(err)
 	}
 	before, err := parseSync(old)
-	unknown := err != nil // somebody else's value
+	unknown := err != nil // the engine did not write this value
 	if names != old || unknown {
 		e.log.Info("changing synchronous_standby_names", zap.String("from", old), zap.String("to", names))
 	}
@@ -77,8 +76,8 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}); err != nil {
 		return err
 	}
-	// That some session shows a value says nothing of the shared memory that
-	// commits go by: an earlier change may have ended before its checkpoint.
+	// The value that a session shows says nothing about the shared memory flag that commits check:
+	// an earlier change may have been interrupted before its checkpoint.
 	if set.K > 0 && (before.K == 0 || unknown || e.syncSure.Load() != int64(srv.pid)) {
 		if err := e.checkpoint(ctx); err != nil { // over a new session: see reload
 			return uncertain(err)
@@ -93,8 +92,8 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	return nil
 }
 
-// applySync writes a value and waits until all senders that could release a
-// commit show the priority that it gives them.
+// applySync writes a value and waits until every WAL sender that could release a commit shows the
+// resulting priority.
 func (e *Engine) applySync(ctx context.Context, srv server, names string, priority func(name string) int) error {
 	if err := e.putDuty(duty{Sync: names}); err != nil {
 		return err
@@ -104,7 +103,7 @@ func (e *Engine) applySync(ctx context.Context, srv server, names string, priori
 	}
 	return e.with(ctx, func(conn *pgx.Conn) error {
 		return poll(ctx, "the senders to read the synchronous set", func() (bool, error) {
-			// Senders that have no flush location count for nobody.
+			// A sender without a flush position cannot release commits.
 			rows, err := conn.Query(ctx, "SELECT lower(s.application_name), w.sync_priority FROM pg_stat_get_activity(NULL) s JOIN pg_stat_get_wal_senders() w ON w.pid = s.pid WHERE w.flush_lsn IS NOT NULL")
 			if err != nil {
 				return false, uncertain(err)

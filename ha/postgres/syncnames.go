@@ -12,16 +12,16 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// See package engine. The server knows at each promotion that commits wait before it
-// learns for whom.
+// See package engine. With the guard, a promoted server makes commits wait even before it has
+// loaded the real synchronous set.
 const (
 	guardName  = engine.GuardName
 	guardNames = engine.GuardNames
 )
 
-// formatSync writes a synchronous set as synchronous_standby_names has it:
-// ANY 1 ("m2","m3"), and nothing for K of zero. A K above the number of members, for
-// which writes wait, has the guard as one more.
+// formatSync formats a synchronous set for synchronous_standby_names, for example ANY 1
+// ("m2","m3"), or as "" if K is zero. If K exceeds the number of members, which blocks writes, the
+// guard is added to the list.
 func formatSync(s ha.SyncSet) (string, error) {
 	if s.K == 0 {
 		return "", nil
@@ -36,15 +36,14 @@ func formatSync(s ha.SyncSet) (string, error) {
 	}
 	names := listedNames(s)
 	if s.K > len(names) {
-		names = append(names, `"`+guardName+`"`) // an empty list would mean that nobody is waited for
+		names = append(names, `"`+guardName+`"`) // an empty list would disable waiting
 	}
 	return fmt.Sprintf("ANY %d (%s)", s.K, strings.Join(names, ",")), nil
 }
 
-// parseSync reads a value of synchronous_standby_names, in all forms of the
-// server's grammar (src/backend/replication/syncrep_gram.y). FIRST promises at
-// least what ANY promises, so both become the same set. "*" has no equal here
-// and is an error, as is a name that is no member's.
+// parseSync parses every form of synchronous_standby_names in the server's grammar
+// (src/backend/replication/syncrep_gram.y). FIRST guarantees at least as much as ANY, so both yield
+// the same set. "*" cannot be represented and is an error, as is an invalid member name.
 func parseSync(value string) (ha.SyncSet, error) {
 	var members, qualified []ha.MemberID
 	k, err := engine.SyncGrammar{AnyCase: true, Doubled: true}.Parse(value, func(name string) error {
@@ -64,7 +63,7 @@ func parseSync(value string) (ha.SyncSet, error) {
 	slices.Sort(members)
 	members = slices.Compact(members)
 	if rest := slices.DeleteFunc(slices.Clone(members), func(m ha.MemberID) bool { return m == guardName }); k > len(rest) {
-		members = rest // more than there are: the guard says nothing more
+		members = rest // k exceeds the member count, so the guard adds no information
 	}
 	slices.Sort(qualified)
 	return ha.SyncSet{K: k, Members: members, Qualified: slices.Compact(qualified)}, nil

@@ -11,15 +11,14 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// targetNames are the settings that end a recovery before the end of the archive.
+// targetNames lists the settings that stop recovery before the end of the archive.
 var targetNames = [...]string{ // read-only
 	"recovery_target", "recovery_target_name", "recovery_target_time", "recovery_target_lsn", "recovery_target_xid",
 }
 
-// restoring names the signal file of data that was prepared for a restore which has not
-// ended, and is empty for other data. The server removes recovery.signal when it ends.
-// Some backup programs write standby.signal for a restore as well: then the data have it
-// together with the backup's label, which the server removes soon after its first start.
+// restoring returns the signal file of an unfinished restore, or "" for other data. The server
+// removes recovery.signal when the restore ends. Some backup tools use standby.signal instead; such
+// data also has a backup_label, which the server removes soon after its first start.
 func (e *Engine) restoring() (signal string, err error) {
 	if there, err := engine.Exists(e.path(recoverySignal)); there || err != nil {
 		return recoverySignal, err
@@ -32,13 +31,13 @@ func (e *Engine) restoring() (signal string, err error) {
 	return standbySignal, nil
 }
 
-// otherTimeline is the setting that leads a recovery away from the newest timeline, and its
-// usual value.
+// otherTimeline is the setting that can direct recovery to an older timeline; newestTimeline is its
+// default.
 const otherTimeline, newestTimeline = "recovery_target_timeline", "latest"
 
-// targetReached refuses data that somebody restores to a moment in the past, for
-// instance to that before a table was dropped, or along a timeline that was left. Started
-// as a member it would go on to the end of the archive, by the newest timeline.
+// targetReached rejects data that is being restored to a past point in time, such as just before a
+// table was dropped, or along an abandoned timeline. As a member, it would replay the newest
+// timeline to the end of the archive.
 func (e *Engine) targetReached(ctx context.Context) error {
 	signal, err := e.restoring()
 	if err != nil || signal == "" {

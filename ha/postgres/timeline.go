@@ -11,15 +11,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// branch is one line of a timeline history file: the WAL left timeline TLI at
-// End.
+// branch is one line of a timeline history file: timeline TLI ended at End.
 type branch struct {
 	TLI uint32
 	End ha.LSN
 }
 
-// parseHistory reads a timeline history file (readTimeLineHistory of
-// src/backend/access/transam/timeline.c): parent timeline, switch point,
+// parseHistory parses a timeline history file (readTimeLineHistory in
+// src/backend/access/transam/timeline.c). Each line has a parent timeline, a switch point and a
 // reason.
 func parseHistory(text string) ([]branch, error) {
 	var branches []branch
@@ -48,23 +47,23 @@ func parseHistory(text string) ([]branch, error) {
 	return branches, nil
 }
 
-// position is a place in the history of a cluster's WAL.
+// position is a point in a cluster's WAL history.
 type position struct {
 	TLI uint32
 	LSN ha.LSN
 }
 
-// logOf is what an upstream has: its WAL and the branches that led to it.
+// logOf describes an upstream's WAL: its end position and timeline history.
 type logOf struct {
 	SystemID string
-	Major    int // release of its server; 0 when not known
+	Major    int // the server's major version; 0 if unknown
 	position
 	History []branch
 	Text    string // of the history file
 }
 
-// has reports whether WAL that ends at p is part of this one, so that its
-// owner can follow without losing anything.
+// has reports whether WAL that ends at p is a prefix of l, so that a standby at p can follow
+// without losing data.
 func (l logOf) has(p position) bool {
 	if p.TLI == l.TLI {
 		return p.LSN <= l.LSN

@@ -16,13 +16,12 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// unservedMarker stands in the run directory as long as nobody can have
-// written to the database that Init has made. It is not in the data directory,
-// where a base backup, or whoever copies the directory to another machine,
-// would take it along.
+// unservedMarker exists in the run directory for as long as the database that Init created cannot
+// have been written to. It is outside the data directory so that base backups and manual copies do
+// not include it.
 const unservedMarker = "unserved"
 
-// markUnserved writes the marker. Init does so before it calls the data whole.
+// markUnserved writes the marker. Init calls it before marking the data as complete.
 func (e *Engine) markUnserved(ctx context.Context) error {
 	c, err := e.readControl(ctx)
 	if err != nil {
@@ -35,8 +34,8 @@ func (e *Engine) markUnserved(ctx context.Context) error {
 	return e.writeAbs(e.runPath(unservedMarker), text+"\n")
 }
 
-// unserved reports whether nobody can have written to the data. Nothing that
-// cannot be read counts as that.
+// unserved reports whether the data cannot have been written to. It reports false on any read
+// error.
 func (e *Engine) unserved(ctx context.Context) bool {
 	b, ok := engine.ReadBirth(e.runPath(unservedMarker))
 	if !ok {
@@ -46,8 +45,7 @@ func (e *Engine) unserved(ctx context.Context) bool {
 	return err == nil && c.bornAs(b)
 }
 
-// bornAs reports whether data is what Init has left, and was at most started
-// as a standby since.
+// bornAs reports whether the data is unchanged since Init, apart from having run as a standby.
 func (c control) bornAs(b engine.Birth) bool {
 	switch c.State {
 	case stateShutDown, stateShutInRecovery, stateArchRecovery:
@@ -56,13 +54,13 @@ func (c control) bornAs(b engine.Birth) bool {
 	return false
 }
 
-// aboutToServe takes the marker away for good before a server begins that
-// could be written to, by a client or by an upstream.
+// aboutToServe permanently removes the marker before starting a server that a client or an upstream
+// could write to.
 func (e *Engine) aboutToServe() error { return atomicfile.Remove(e.runPath(unservedMarker)) }
 
-// aboutToLaunch does the same before any start, but for one as a standby of
-// nobody on data that still is what Init has left. Data that somebody else has
-// started as a primary must not look like that again after a recovery.
+// aboutToLaunch removes the marker before any start, except for unchanged data that starts as a
+// standby without an upstream. Data that another program has run as a primary must not look
+// unchanged again after recovery.
 func (e *Engine) aboutToLaunch(ctx context.Context, d duty, mode ha.StartMode) error {
 	if _, err := os.Lstat(e.runPath(unservedMarker)); errors.Is(err, fs.ErrNotExist) {
 		return nil

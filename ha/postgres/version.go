@@ -9,8 +9,7 @@ import (
 	"strings"
 )
 
-// capabilities are what differs between the releases of PostgreSQL as far as
-// this engine is concerned.
+// capabilities holds the differences between PostgreSQL versions that affect this engine.
 type capabilities struct {
 	// conninfoReload: primary_conninfo and primary_slot_name change with a
 	// reload; before 13 the standby has to be restarted.
@@ -18,8 +17,7 @@ type capabilities struct {
 	// keepSize: wal_keep_size and max_slot_wal_keep_size exist; before 13
 	// there was wal_keep_segments.
 	keepSize bool
-	// rewindEnsures: pg_rewind recovers a crashed target by itself unless told
-	// not to.
+	// rewindEnsures: pg_rewind runs crash recovery on its target by default.
 	rewindEnsures bool
 	// rewindStandby: pg_rewind may read from a standby.
 	rewindStandby bool
@@ -28,15 +26,14 @@ type capabilities struct {
 	syncWhole bool
 	// archiveLibrary: a library may archive the WAL in place of a command.
 	archiveLibrary bool
-	// collations: a database knows the version of the library that sorts its text.
+	// collations: each database records the version of its collation library.
 	collations bool
-	// slotSync: a standby can copy logical slots from its primary, for which it logs in
-	// to the database that primary_conninfo names.
+	// slotSync: a standby can synchronize logical slots from its primary, connecting to the
+	// database named in primary_conninfo.
 	slotSync bool
 }
 
-// oldestMajor is the first release that this engine runs: the first in which
-// a standby is told by standby.signal.
+// oldestMajor is the oldest supported version, the first with standby.signal.
 const oldestMajor = 12
 
 var releases = [...]struct { // read-only, oldest first
@@ -50,13 +47,13 @@ var releases = [...]struct { // read-only, oldest first
 	{17, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true, rewindStandby: true, syncWhole: true, archiveLibrary: true, collations: true, slotSync: true}},
 }
 
-// soundMinors are the first releases of each branch in which commits wait for
-// synchronous standbys from the first moment after a start (release notes of 15.13). 12
-// was never mended.
+// soundMinors holds, for each major version, the first minor version in which commits wait for
+// synchronous standbys immediately after startup (release notes of 15.13). Version 12 was never
+// fixed.
 var soundMinors = map[int]int{13: 21, 14: 18, 15: 13, 16: 9, 17: 5} // read-only
 
-// unsound says what is wrong with a server's release, such as "15.12 (Debian ...)";
-// nothing when all is well, or not known.
+// unsound describes the known defect of a server version such as "15.12 (Debian ...)". It returns
+// "" if the version is unaffected or unknown.
 func unsound(version string) string {
 	major, err := leadingInt(version)
 	if err != nil || major > 17 {
@@ -74,8 +71,8 @@ func unsound(version string) string {
 	return fmt.Sprintf("PostgreSQL %d.%d may acknowledge commits right after a start without a standby: install %d.%d or later", major, minor, major, least)
 }
 
-// capabilitiesOf returns what release major can do: what the last release in
-// the table that is not newer could.
+// capabilitiesOf returns the capabilities of a major version, taken from the last table entry that
+// is not newer.
 func capabilitiesOf(major int) (capabilities, error) {
 	if major < oldestMajor {
 		return capabilities{}, fmt.Errorf("PostgreSQL %d is too old: want %d or later", major, oldestMajor)

@@ -15,14 +15,13 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// proberName is what the session of a write probe calls itself.
+// proberName is the application_name of a write probe's session.
 const proberName = "gausskit:probe"
 
-// DefaultSlowWrite is when a write is slow.
+// DefaultSlowWrite is the default duration at which a write counts as slow.
 const DefaultSlowWrite = time.Second
 
-// WriteProbeConfig says how a server's writes are judged. The zero value is
-// good.
+// WriteProbeConfig configures a write probe. The zero value is valid.
 type WriteProbeConfig struct {
 	// Name of the probe, see ha.Probe. Default "write".
 	Name string
@@ -30,27 +29,24 @@ type WriteProbeConfig struct {
 	Slow time.Duration
 }
 
-// WriteProbe returns a probe that writes on this member's server, as a client
-// would: an ha.Probe with the default pauses, a Limit of 5 s and no Uses; set
-// those. It finds what questions do not: a disk on which commits hang, one that
-// is full, a server that answers and cannot work.
+// WriteProbe returns a probe that writes to this member's server as a client would. The ha.Probe
+// has the default intervals, a Limit of 5 s and no Uses; adjust those as needed. It detects what
+// ordinary queries miss: a hung or full disk, or a server that responds but cannot do work.
 //
-// On a primary it commits a logical message with the prefix "gausskit", about a
-// hundred bytes of WAL, and no table is touched. The session has
-// synchronous_commit = local: the commit is on this server's disk when it
-// returns, and waits for no standby. So a primary without its quorum, whose
-// clients wait, is healthy here: waiting is what it is told to do, and another
-// primary would lose nothing and win nothing by it. On every server it lets a
-// question spill half a megabyte to a temporary file, where the data are.
+// On a primary it commits a logical message with the prefix "gausskit", which writes about a
+// hundred bytes of WAL and touches no table. The session uses synchronous_commit = local, so the
+// commit reaches the local disk but waits for no standby. A primary whose clients are blocked by a
+// missing quorum therefore counts as healthy: it is behaving as configured, and a failover would
+// not help. On every server, the probe also runs a query that spills half a megabyte to a temporary
+// file in the data directory.
 //
-// The verdicts: healthy, suspect when a check took Slow or the server has no
-// room for a session, dead when the server reports that it cannot write
-// (SQLSTATE classes 53, 58 and XX) or does not answer within the
-// probe's Limit. A server that does not run, starts or stops is unknown: that
-// is for the engine's observations.
+// The verdict is suspect if a check takes at least Slow or the server has no free connection. It is
+// dead if the server reports that it cannot write (SQLSTATE classes 53, 58 and XX) or does not
+// respond within the probe's Limit. It is unknown if the server is stopped, starting or shutting
+// down, which the engine's observations cover. Otherwise it is healthy.
 //
-// It uses one connection, and no second one while that is not answered, however
-// long that takes. Engine.Close ends it.
+// The probe uses one connection and never opens a second while the first is waiting, however long
+// that takes. Engine.Close closes the connection.
 func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 	w := &engine.WriteProbe[*pgx.Conn]{
 		Slow: cmp.Or(cfg.Slow, DefaultSlowWrite), Life: e.background, Workers: &e.workers,
@@ -63,11 +59,11 @@ func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 	return ha.Probe{Name: cmp.Or(cfg.Name, "write"), Limit: 5 * time.Second, Check: w.Check, Writes: true}
 }
 
-// tryWrite writes over the session of a write probe, and says what.
+// tryWrite performs the probe's writes on its session and returns a description of them.
 func tryWrite(ctx context.Context, conn *pgx.Conn) (detail string, err error) {
 	defer func() {
 		if conn.Config().Database != usualDatabase {
-			hangUp(conn) // nobody may stay there
+			hangUp(conn) // sessions must not stay open in template1
 		}
 	}()
 	standby, err := recoveryOf(ctx, conn)
@@ -85,8 +81,8 @@ func tryWrite(ctx context.Context, conn *pgx.Conn) (detail string, err error) {
 	return detail, conn.QueryRow(ctx, engine.Spill).Scan(&n)
 }
 
-// connectProbe makes the session of a write probe: as one of many, so that it finds
-// out when there is no place for another.
+// connectProbe opens the probe's session as an ordinary connection, so that the probe detects when
+// connections are exhausted.
 func (e *Engine) connectProbe(ctx context.Context) (*pgx.Conn, error) {
 	try := func(database string) (*pgx.Conn, error) {
 		cfg, err := e.localConfig(door{database: database}, proberName)
