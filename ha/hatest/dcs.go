@@ -20,14 +20,12 @@ type storeLaw struct {
 	check func(storeTest)
 }
 
-// TestDCS checks that a store keeps the contract of dcs.Store. Each rule is a
-// subtest, and the subtest's name says the rule; they run in parallel, each on
-// a store of its own.
+// TestDCS checks that a store satisfies the dcs.Store contract. Each rule is a subtest named after
+// it. The subtests run in parallel, each on its own store.
 //
-// open returns an empty store and registers with Cleanup what must be closed.
-// Several stores may share one server if their keys are apart. Leases are
-// granted for one second, so a store whose shortest time to live is long makes
-// the suite slow: it waits for several leases to end.
+// open must return an empty store and register any teardown with Cleanup. Several stores may share
+// one server if their keys do not overlap. The suite requests one-second leases and waits for
+// several to expire, so it is slow on a store with a long minimum TTL.
 func TestDCS(t *testing.T, open func(testing.TB) dcs.Store) {
 	testDCS(t, open, storePatience, "")
 }

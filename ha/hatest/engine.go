@@ -13,23 +13,23 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// EngineCluster is what TestEngine needs to try an engine: three members whose
-// data directories hold the same database, stopped in an orderly way, so that
-// any of them can be started as primary and the others as its standbys.
+// EngineCluster is the fixture for TestEngine: three cleanly stopped members whose data directories
+// hold the same database, so that any of them can be started as primary and the others as its
+// standbys.
 type EngineCluster interface {
 	// Member returns member i, from 0 to 2.
 	Member(i int) EngineMember
 }
 
-// EngineMember is one member of an EngineCluster, with the means to use its
-// server as a client does and to do it harm.
+// EngineMember is one member of an EngineCluster. It provides client access to the server and ways
+// to inject faults.
 type EngineMember interface {
-	// Engine returns the member's engine, always the same.
+	// Engine returns the member's engine, the same one on every call.
 	Engine() ha.Engine
-	// Twin returns another engine on the same data, as another manager on the
-	// same machine would have it.
+	// Twin returns a second engine on the same data, as a second manager on the same machine would
+	// have.
 	Twin() ha.Engine
-	// Upstream returns the member as its standbys follow it.
+	// Upstream returns the value that standbys use to follow the member.
 	Upstream() ha.Upstream
 
 	// Write stores key durably through the server, and returns nil only when
@@ -38,27 +38,27 @@ type EngineMember interface {
 	// Has reports whether key can be read through the server.
 	Has(ctx context.Context, key string) (bool, error)
 
-	// Kill ends the server's main process as kill -9 does.
+	// Kill kills the server's main process, like kill -9.
 	Kill() error
-	// Freeze makes the server stand still, sockets open.
+	// Freeze suspends the server, leaving its sockets open.
 	Freeze() error
-	// Thaw lets a frozen server go on.
+	// Thaw resumes a frozen server.
 	Thaw() error
 	// Wipe empties the data directory of a stopped member.
 	Wipe() error
 }
 
-// SlowWriter is an EngineMember whose server can be given a write that takes its time.
-// Laws about what runs while something changes are skipped for others.
+// SlowWriter is an EngineMember that can run a long-running write. For other members, TestEngine
+// skips the tests of statements that are in progress during a change.
 type SlowWriter interface {
-	// BeginWrite has the server store key, durably, by a statement that ends d after it
-	// has written, and returns when that statement runs. wait gives its end: nil only when
-	// the server has acknowledged it.
+	// BeginWrite starts a statement that stores key durably and finishes d after writing it. It
+	// returns once the statement is running. wait returns the outcome, which is nil only if the
+	// server has acknowledged the write.
 	BeginWrite(ctx context.Context, key string, d time.Duration) (wait func() error, err error)
 }
 
-// TestEngine checks the contract of ha.Engine, law by law, each on a cluster
-// of its own. Optional abilities are checked where the engine has them.
+// TestEngine checks the ha.Engine contract, running each test on its own cluster. It also checks
+// the optional interfaces that the engine implements.
 func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
 	laws := []struct {
 		name string

@@ -16,32 +16,31 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Exploration is a systematic search, where a random schedule would guess: a
-// cluster of three members that has settled, a beginning, and then every way
-// to deviate from what would happen, at every event of a window. A deviation
-// is a command (a fault, see [Cluster.Do]), or the delay of the event: a
-// request, an answer, a notice, WAL on its way or a timer that comes later than
-// what was to come after it.
+// Exploration is a systematic alternative to random schedules. It starts from a settled
+// three-member cluster, runs some initial commands, and then tries every deviation at every event
+// in a window. A deviation is either a command (a fault; see [Cluster.Do]) or a delay that reorders
+// the event: a request, response, notification, WAL transfer or timer arrives after events that
+// would have followed it.
 type Exploration struct {
 	Mode   string          // "lease" or "quorum"
-	Begin  []string        // commands with which the window begins
+	Begin  []string        // commands that start the window
 	Window int             // events at which to deviate
-	Faults []string        // commands
-	Delays []time.Duration // of an event
-	// Pairs also tries all pairs of deviations of which one at least is a delay.
+	Faults []string        // commands to inject
+	Delays []time.Duration // delays to apply to an event
+	// Pairs also tries every pair of deviations in which at least one is a delay.
 	Pairs bool
 }
 
-// Explored is what an exploration has found.
+// Explored is the result of an exploration.
 type Explored struct {
 	Runs   int
-	States int // distinct states of the cluster that were seen; times, positions and revisions do not count
-	// Broken tells of a run that broke a rule; empty for none.
+	States int // distinct cluster states seen, ignoring times, positions and revisions
+	// Broken describes a run that violated a rule. It is empty if none did.
 	Broken string
 }
 
-// Explorations are the ones that "make explore" runs: both modes, and each of
-// the faults that a failover begins with.
+// Explorations returns the explorations that "make explore" runs: each fault that starts a
+// failover, in both modes.
 func Explorations(window int, pairs bool) []Exploration {
 	begins := [][]string{
 		{"crash primary"}, {"kill-server primary"}, {"kill-node primary"}, {"freeze primary"},
@@ -87,8 +86,8 @@ func (x Exploration) options() Options {
 	return o
 }
 
-// Run tries everything, on so many goroutines, and stops at the first run that
-// breaks a rule.
+// Run tries every deviation on the given number of goroutines, and stops at the first run that
+// violates a rule.
 func (x Exploration) Run(workers int) Explored {
 	plans := x.plans()
 	var next atomic.Int64

@@ -38,10 +38,9 @@ func decode[T any](op dcs.Op) (v T) {
 	return v
 }
 
-// CheckDecision checks one decision against the steps of the safety argument
-// (docs/safety.md), each on its own terms and not by calling the code that is
-// under test. The error begins with the code of the rule that is broken, see [Rules]
-// and [RuleOf]. What needs more than one decision to be seen only a [Cluster] checks.
+// CheckDecision checks one decision against the steps of the safety argument (docs/safety.md). Each
+// check is independent of the code under test. The error starts with the code of the violated rule;
+// see [Rules] and [RuleOf]. Rules that span several decisions are checked only by a [Cluster].
 func CheckDecision(in *ha.Input, d *ha.Decision) error {
 	if err := checkMeans(in, d); err != nil {
 		return err

@@ -12,16 +12,16 @@ import (
 // Rule is one of the rules that decisions and simulated clusters are checked
 // against.
 type Rule struct {
-	Code string // what the error begins with that says that the rule is broken
-	Says string // what has to hold
+	Code string // prefix of the error that reports a violation
+	Says string // the property that must hold
 }
 
-// Rules lists all rules: those that [CheckDecision] checks, those that a [Cluster]
-// checks after every event, and most are checked by both. Each code stands for one
-// rule, and keeps its meaning.
+// Rules returns all rules: those that [CheckDecision] checks and those that a [Cluster] checks
+// after every event. Most are checked by both. Each code identifies one rule and never changes its
+// meaning.
 func Rules() []Rule { return slices.Clone(rules[:]) }
 
-// RuleOf returns the rule that an error says is broken: one of [CheckDecision],
+// RuleOf returns the rule that was violated according to an error from [CheckDecision],
 // [PlayedRule], [Cluster.Broken] or a [Report].
 func RuleOf(err error) (Rule, bool) {
 	if err == nil {

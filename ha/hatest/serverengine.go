@@ -171,7 +171,7 @@ func (v *Server) followLocked(upstream ha.Upstream) error {
 	return nil
 }
 
-// Rejoin implements ha.Engine: the WAL is cut where it leaves upstream's.
+// Rejoin implements ha.Engine. It truncates the WAL where it diverges from the upstream's.
 func (v *Server) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return v.do(ctx, "rejoin", func() error {
 		up := v.set.serverLocked(spec.Upstream)

@@ -12,16 +12,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Servers is a set of simulated database servers in this process that
-// replicate to each other at once, for running real nodes in real time
-// without any database: examples, tests of programs that embed ha, and
-// machines where no server is installed. Clusters that follow each other can
-// share a set when all their members have different names. Faults in virtual
-// time are the business of [Cluster].
+// Servers is a set of simulated, in-process database servers that replicate to each other
+// instantly. It lets real nodes run in real time without a database: in examples, in tests of
+// programs that embed ha, and on machines with no server installed. Clusters that follow each other
+// can share a set if all their member names differ. For faults in virtual time, use [Cluster].
 //
-// Left out: replication delay, disk faults, and everything about SQL. A WAL
-// entry is a text; a commit is acknowledged as a real server would do it,
-// synchronous sets included.
+// Replication delay, disk faults and SQL are not modeled. A WAL entry is a string. Commits are
+// acknowledged as on a real server, including synchronous sets.
 type Servers struct {
 	mu struct {
 		sync.Mutex
@@ -39,8 +36,8 @@ func NewServers() *Servers {
 	return s
 }
 
-// Server is one simulated server with its data directory. It implements
-// [ha.Engine] and all abilities.
+// Server is one simulated server and its data directory. It implements [ha.Engine] and the optional
+// interfaces named in its method comments.
 type Server struct {
 	*serverState
 	holds bool // this manager's engine has the claim; guarded by set.mu
@@ -80,8 +77,7 @@ type serverRow struct {
 // rowSize is how many bytes of WAL an entry takes.
 const rowSize = 0x60
 
-// Server returns the server of a name, and makes it, with an empty data
-// directory, when it is not there.
+// Server returns the named server, creating it with an empty data directory if it does not exist.
 func (s *Servers) Server(name ha.MemberID) *Server {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,14 +89,14 @@ func (s *Servers) Server(name ha.MemberID) *Server {
 	return v
 }
 
-// Twin returns another engine on the same server and data, as a second manager
-// on the same machine would have it.
+// Twin returns a second engine on the same server and data, as a second manager on the same machine
+// would have.
 func (v *Server) Twin() *Server { return &Server{serverState: v.serverState} }
 
-// Address is the host:port under which the other servers know this one.
+// Address returns the host:port at which the other servers reach this one.
 func (v *Server) Address() string { return string(v.name) + ":5432" }
 
-// Upstream names this server as its standbys follow it.
+// Upstream returns the value that standbys use to follow this server.
 func (v *Server) Upstream() ha.Upstream { return ha.Upstream{Member: v.name, Address: v.Address()} }
 
 // Wipe empties the data directory of a stopped server.
@@ -184,12 +180,12 @@ func (v *Server) lsn() ha.LSN { return ha.LSN(0x1000000 + rowSize*len(v.log)) }
 // writable reports whether a commit could be acknowledged.
 func (v *Server) writable() bool { return v.running && !v.standby && !v.frozen }
 
-// ErrServerGone: the connection to the server ended, so a write that was sent
-// may or may not be committed.
+// ErrServerGone means that the connection to the server was lost, so a write in progress may or may
+// not have committed.
 var ErrServerGone = errors.New("hatest: server closed the connection unexpectedly")
 
-// Write writes a row and returns when it is acknowledged: at once with
-// asynchronous replication, else when enough of the synchronous set have it.
+// Write writes a row and returns once it is acknowledged: immediately with asynchronous
+// replication, and otherwise when enough synchronous standbys have it.
 func (v *Server) Write(ctx context.Context, row string) error {
 	s := v.set
 	s.mu.Lock()
@@ -233,7 +229,7 @@ func (v *Server) ackedLocked(n int) bool {
 	return have >= v.sync.K
 }
 
-// Rows returns the rows of the server's log, whether it runs or not.
+// Rows returns the rows in the server's WAL, even if the server is stopped.
 func (v *Server) Rows() []string {
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
@@ -246,7 +242,7 @@ func (v *Server) Rows() []string {
 	return out
 }
 
-// Kill ends the server's process as kill -9 does.
+// Kill kills the server's process, like kill -9.
 func (v *Server) Kill() {
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
@@ -257,17 +253,17 @@ func (v *Server) Kill() {
 	}
 }
 
-// ChangeSetting changes a setting that only a restart brings into force.
+// ChangeSetting changes a setting that requires a restart.
 func (v *Server) ChangeSetting() {
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()
 	v.pending = v.running
 }
 
-// Freeze stops the server's process as SIGSTOP does; Thaw lets it go on.
+// Freeze suspends the server's process, like SIGSTOP.
 func (v *Server) Freeze() { v.freeze(true) }
 
-// Thaw ends a Freeze.
+// Thaw resumes a frozen server.
 func (v *Server) Thaw() { v.freeze(false) }
 
 func (v *Server) freeze(is bool) {
@@ -286,7 +282,7 @@ func (v *Server) pokeLocked() {
 	}
 }
 
-// Writable reports whether the server would take a write now.
+// Writable reports whether the server currently accepts writes.
 func (v *Server) Writable() bool {
 	v.set.mu.Lock()
 	defer v.set.mu.Unlock()

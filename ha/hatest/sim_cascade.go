@@ -14,9 +14,9 @@ import (
 // Cascade standbys in the simulation: who is one, what must never happen to
 // them, and what makes trouble for them.
 
-// WithCascades turns members of a random cluster into cascade standbys: one or
-// two of them for ThemeCascade, and now and then for the other themes. It has
-// dice of its own, so that nothing else about the seed changes.
+// WithCascades turns members of a random cluster into cascade standbys: one or two for
+// ThemeCascade, and occasionally some for other themes. It uses its own random source, so it
+// changes nothing else about the seed.
 func WithCascades(o Options, theme Theme) Options {
 	d := dice{seed: mix(o.Seed ^ 0xca)}
 	if theme != ThemeCascade && !d.oneIn(8) {

@@ -13,88 +13,86 @@ import (
 	"github.com/gausskit/gausskit/internal/kvtree"
 )
 
-// Options say what a simulated cluster is made of. The zero value is three
-// members with asynchronous replication and default settings.
+// Options configures a simulated cluster. The zero value is three members with asynchronous
+// replication and default settings.
 type Options struct {
-	Members  int    // 1 to 9; default 3. They are called m1, m2, ...
-	Seed     uint64 // of latencies, clocks and the writer
+	Members  int    // 1 to 9; default 3. They are named m1, m2, ...
+	Seed     uint64 // seeds latencies, clocks and the writer
 	Settings ha.Settings
 	Tags     map[ha.MemberID]ha.Tags
 
-	// Policy and NodeHook are the user's own, as ha.Config has them. The hook is
-	// asked in the name of each member, with a context that does not end: what it
-	// does takes no virtual time.
+	// Policy and NodeHook are the user's policy and hook, as in ha.Config. The hook is called for
+	// each member with a context that never expires, and takes no virtual time.
 	Policy   ha.Policy
 	NodeHook ha.Hook
-	// Hook is asked when there is no NodeHook.
+	// Hook is called if NodeHook is nil.
 	//
-	// Deprecated: use NodeHook, which takes the hook of a node as it is.
+	// Deprecated: use NodeHook, which accepts a node's hook unchanged.
 	Hook func(member ha.MemberID, phase ha.HookPhase, to ha.MemberID) error
 
-	// Decided is called with each decision of each member, and with what it was made
-	// from. It keeps neither: both are used again. Nil for nobody.
+	// Decided, if set, is called with every decision of every member and its input. It must not
+	// retain either, because both are reused.
 	Decided func(in *ha.Input, d *ha.Decision)
 
-	// Empty lets the cluster begin without a database: the first members make
-	// one. Otherwise m1 has one and the others a copy.
+	// Empty starts the cluster without a database, so the first members create one. Otherwise m1
+	// has a database and the others have copies of it.
 	Empty bool
-	// Late is how many of the members, the last ones, are not there and have
-	// no data until [Cluster.Restart].
+	// Late is the number of members, counted from the last, that are absent and have no data until
+	// [Cluster.Restart].
 	Late int
 	// NoClaim models an engine that cannot lock its data directory.
 	NoClaim bool
-	// NoNote models an engine that is no ha.NoteKeeper.
+	// NoNote models an engine that does not implement ha.NoteKeeper.
 	NoNote bool
-	// NoSaved models an engine that is no ha.RecordSaver, and managers of older releases.
+	// NoSaved models an engine that does not implement ha.RecordSaver, and managers of older
+	// releases.
 	NoSaved bool
-	// NoWatchdog leaves out the watchdog that stops a server whose manager is
-	// dead or frozen. Without it two servers can be writable then, as package
-	// ha documents; the simulation shows the hole and does not call it an error.
+	// NoWatchdog omits the watchdog that stops a server whose manager is dead or frozen. Two
+	// servers can then be writable, as package ha documents. The simulation reports this but does
+	// not treat it as an error.
 	NoWatchdog bool
-	// Device gives the members a watchdog that their managers arm, feed and
-	// disarm, as a node does with ha.Config's; automatic or required. It resets
-	// the machine. Without it a simpler one is modelled, see NoWatchdog.
+	// Device gives each member a watchdog device that its manager arms, feeds and disarms, like the
+	// one in ha.Config, and that resets the machine. It is automatic or, with DeviceRequired,
+	// required. Without Device, a simpler watchdog is modeled; see NoWatchdog.
 	Device, DeviceRequired bool
-	// Fencer gives the members a device that switches another's machine off.
+	// Fencer gives the members a device that powers off another member's machine.
 	Fencer bool
 	// ClockDrift lets the clocks of the members and of the store run up to
 	// one percent too fast or too slow.
 	ClockDrift bool
-	// Sweep is how often the store looks for ended leases; default 500 ms, as
-	// etcd does.
+	// Sweep is how often the store checks for expired leases; default 500 ms, as in etcd.
 	Sweep time.Duration
-	// Loss is how many of a hundred messages are lost on their way and sent
-	// again as TCP does: after 200 ms, and twice as long each time.
+	// Loss is the percentage of messages that are lost and retransmitted as in TCP: after 200 ms,
+	// doubling each time.
 	Loss int
-	// WriteEvery is the mean time between two rows of the client; default
-	// 100 ms. RowSize is their size in the WAL; default 8 KiB.
+	// WriteEvery is the mean interval between the client's writes; default 100 ms. RowSize is the
+	// size of a row in the WAL; default 8 KiB.
 	WriteEvery time.Duration
 	RowSize    ha.Bytes
 	// Base is where the WAL begins; default 0/3000000.
 	Base ha.LSN
-	// Shadow lets the nodes look on beside another manager, until the command
-	// take-over. ForeignSync is how many standbys confirm a write under that one.
+	// Shadow runs the nodes as observers next to another manager until the take-over command.
+	// ForeignSync is the number of synchronous standbys under that manager.
 	Shadow      bool
 	ForeignSync int
-	// Aliases lets the other manager's standbys call themselves something else
-	// than their members are called.
+	// Aliases makes the other manager's standbys use names that differ from their member names.
 	Aliases bool
-	// Group lets the members' database elect by itself; Settings.Arbitration has
-	// to say so, too. GroupPassive is how many of them, the last ones, have no vote.
+	// Group makes the database run its own elections; Settings.Arbitration must match. GroupPassive
+	// is the number of members, counted from the last, that have no vote.
 	Group        bool
 	GroupPassive int
-	// Storage lets all members share one storage, with one database on it;
-	// Settings.Arbitration has to say so, too.
+	// Storage makes all members share one database on shared storage; Settings.Arbitration must
+	// match.
 	Storage bool
-	// Source adds another cluster with the same database: the members' cluster
-	// begins as its standby cluster when it is Empty, and the other way round
-	// when it is not. With Storage it is a site with a storage of its own, and the seed says
-	// which of the two begins as the standby cluster.
+	// Source adds a second cluster with the same database. If Empty is set, the members' cluster
+	// starts as its standby cluster; otherwise the roles are reversed. With Storage, the second
+	// cluster is a site with its own storage, and the seed determines which one starts as the
+	// standby cluster.
 	Source bool
-	// Untaken lets the members of such a new standby cluster have servers that another tool
-	// has set up as its standbys.
+	// Untaken gives the members of such a new standby cluster servers that another tool has already
+	// set up as standbys.
 	Untaken bool
-	// Trace records the story. It costs most of the time of a run.
+	// Trace records every event. It accounts for most of the time of a run.
 	Trace bool
 }
 
@@ -113,13 +111,12 @@ func (o *Options) hooked() bool { return o.NodeHook != nil || o.Hook != nil }
 
 const maxMembers = 9
 
-// Cluster is a whole cluster in virtual time and one goroutine: members with
-// their managers, servers, disks and clocks, a store, a network and a client
-// that writes. Managers decide with [ha.Decide]; everything else is a model.
+// Cluster simulates a whole cluster in virtual time on one goroutine: members with their managers,
+// servers, disks and clocks, a store, a network and a writing client. Managers decide with
+// [ha.Decide]; everything else is a model.
 //
-// Two clusters with the same options to which the same is done at the same
-// times behave the same, to the byte of the trace. A Cluster is not safe for
-// several goroutines.
+// Two clusters with the same options that receive the same calls at the same times produce
+// byte-identical traces. A Cluster is not safe for concurrent use.
 type Cluster struct {
 	opt     Options
 	set     ha.Settings
@@ -153,8 +150,7 @@ type Cluster struct {
 	restored int // how often the whole group got the data of a backup; what was on its way then is lost
 }
 
-// NewCluster makes a cluster and starts its members. Nothing happens before
-// the first Run.
+// NewCluster creates a cluster and starts its members. Nothing happens until the first call to Run.
 func NewCluster(o Options) *Cluster {
 	o = o.withDefaults()
 	c := &Cluster{opt: o, set: o.Settings, keys: ha.KeysOf(clusterName), lastTL: 1, tracing: o.Trace}
@@ -208,7 +204,7 @@ func NewCluster(o Options) *Cluster {
 
 const clusterName = "sim"
 
-// Run lets d of virtual time pass, or less when a rule is broken.
+// Run advances virtual time by d, stopping early if a rule is violated.
 func (c *Cluster) Run(d time.Duration) {
 	c.runUntil(c.now+int64(d), nil)
 }
@@ -255,8 +251,8 @@ func (c *Cluster) strictly(d int64, do func()) {
 // Now returns how much virtual time has passed.
 func (c *Cluster) Now() time.Duration { return time.Duration(c.now) }
 
-// Broken returns the first rule that was broken, or nil. A cluster whose rule
-// is broken stands still.
+// Broken returns the first rule violation, or nil. After a violation the cluster no longer
+// advances.
 func (c *Cluster) Broken() error {
 	if c.judge.broken == "" {
 		return nil
@@ -284,10 +280,10 @@ func (c *Cluster) Members() []ha.MemberID {
 	return names
 }
 
-// Term returns the newest term that was given.
+// Term returns the latest term that was assigned.
 func (c *Cluster) Term() ha.Term { return c.Records().Reign.Term }
 
-// Records returns the cluster's records as the store has them now.
+// Records returns the cluster's current records in the store.
 func (c *Cluster) Records() *ha.Cluster { return c.store.records() }
 
 // State returns the state of a member's node, [ha.StateStopped] when it has none.
@@ -298,19 +294,18 @@ func (c *Cluster) State(m ha.MemberID) ha.State {
 	return ha.StateStopped
 }
 
-// Acked returns how many rows the client was told are committed.
+// Acked returns the number of rows acknowledged to the client.
 func (c *Cluster) Acked() int { return c.writer.acked }
 
 // Lost returns how many acknowledged rows were missing on a primary after a
 // failover. With synchronous replication it must be 0.
 func (c *Cluster) Lost() int { return c.writer.lost }
 
-// Doubles returns at how many events two servers accepted writes although the
-// documentation says that this can happen: without a watchdog, or after a
-// lease was revoked by hand.
+// Doubles returns the number of events at which two servers accepted writes in a situation where
+// the documentation allows it: without a watchdog, or after a lease was revoked manually.
 func (c *Cluster) Doubles() int { return c.judge.doubles }
 
-// Trace returns the story so far, one line per event; see [Options].Trace.
+// Trace returns the events so far, one per line; see [Options].Trace.
 func (c *Cluster) Trace() []string { return c.story }
 
 func (c *Cluster) member(name ha.MemberID) *member {
@@ -354,5 +349,5 @@ type store struct {
 // Resets returns how many machines were reset by their watchdogs.
 func (c *Cluster) Resets() int { return c.resets }
 
-// Left returns how many managers have left their servers, see Leave.
+// Left returns how many managers have exited and left their servers running; see Leave.
 func (c *Cluster) Left() int { return c.left }

@@ -13,85 +13,83 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Do carries out one command, the words in which schedules and transcripts are
-// written:
+// Do runs one command of the language in which schedules and transcripts are written:
 //
 //	crash|restart|kill-node|kill-server|hang|wake|freeze|thaw|close|leave <member>
-//	partition <place>[,<place>...] [<place>...]     groups that reach each other
+//	partition <place>[,<place>...] [<place>...]     only members of a group can communicate
 //	cut <place> <place>                             one way
 //	cut-off <member>                                from the store, both ways
 //	heal                                            the network
-//	exchange|give-back <member>                     its data for another database; of one that does not run
-//	slow-store <member> <duration>                  requests, answers, watches
+//	exchange|give-back <member>                     swap a stopped member's data for another database
+//	slow-store <member> <duration>                  delay requests, responses and watches
 //	slow-disk <member> <times>
-//	forget <member> <n>                             its server ends, and comes back without the last n records
-//	sight <member> true|blind|rosy                  what it sees when it asks the primary's server
-//	probe <member> well|veto|object|dead            what its probes say; dead also triggers
-//	unfit <member> [settings|paused|delayed]        its server could not become primary; without a word it could
+//	forget <member> <n>                             stop its server and drop the last n records
+//	sight <member> true|blind|rosy                  what it observes when it queries the primary
+//	probe <member> well|veto|object|dead            its probe result; dead also triggers a failover
+//	unfit <member> [settings|paused|delayed]        make it unfit for promotion; no reason clears that
 //	slow-log <member> <duration>
-//	dirty <member> <duration>                       its next stop in order, or checkpoint, takes that much longer
-//	quiet-log <member> on|off                       no log comes, and all else gets through
+//	dirty <member> <duration>                       slow its next clean shutdown or checkpoint
+//	quiet-log <member> on|off                       block only its replication traffic
 //	damage-wal <member> on|off                      a standby confirms WAL that it cannot replay
 //	miss-damage <member> on|off                     the same, and its engine notices only after the promotion
-//	fill-disk <member> on|off                       no room for WAL: its server answers, and refuses all writes
-//	spoil <member> on|off                           somebody has spoilt its settings: its server would not start again
-//	hide <member> on|off                            its server goes on, and cannot be looked at
-//	crowd <member> on|off                           clients take all sessions of a primary, and its manager gets none
+//	fill-disk <member> on|off                       no space for WAL: its server responds but rejects writes
+//	spoil <member> on|off                           break its settings, so that its server cannot restart
+//	hide <member> on|off                            its server keeps running but cannot be inspected
+//	crowd <member> on|off                           clients use up a primary's connections, locking out its manager
 //	turn-away <member> on|off                       its server refuses the logins of standbys
-//	in-step <member> on|off                         looks see a receiver that is turned away as streaming
+//	in-step <member> on|off                         observations see a rejected receiver as streaming
 //	slow-watch <member> <duration>
 //	store down|up
-//	back-up-store | restore-store                   its records go back to the last backup
-//	wipe-store                                      it loses all records and leases
+//	back-up-store | restore-store                   back up the store, or revert it to the last backup
+//	wipe-store                                      delete all records and leases
 //	delete-grant
 //	revoke <member>                                 its lease
-//	fail <member> <action> <fate> [<n>]             the action after the next n
+//	fail <member> <action> <fate> [<n>]             apply the fate after skipping n actions
 //	switchover [<member>]
 //	failover [<member>] [force]
 //	reinit <member> [force]
-//	restart-server <member> [force] [in-place]          in-place: the primary's, too
+//	restart-server <member> [force] [in-place]          in-place also restarts the primary
 //	pause [<duration>] | resume
-//	schedule <duration> [<member>]                  a switchover, so much later
-//	cancel                                          it
+//	schedule <duration> [<member>]                  schedule a switchover
+//	cancel                                          cancel the scheduled switchover
 //	downtime <member> [<duration>] [force]
 //	end-downtime <member>
-//	approve [on|off]                                the failover that waits; or whether they have to
+//	approve [on|off]                                approve the pending failover, or set whether approval is required
 //	limit <n> [<duration>]                          automatic failovers per window; -1 for none
 //	remove <member> [force]
-//	clock <member> <duration>                       by which its wall clock is wrong
-//	sync <k>                                        how many must confirm; 0 ends quorum mode
-//	mode lease|quorum                               who decides
-//	fail-safe on|off                                go on while the store is away
-//	degrade <duration>                              without standbys; 0s is never
+//	clock <member> <duration>                       offset its wall clock
+//	sync <k>                                        required acknowledgements; 0 ends quorum mode
+//	mode lease|quorum                               how the primary is chosen
+//	fail-safe on|off                                keep writing while the store is unreachable
+//	degrade <duration>                              wait before writing without standbys; 0s means never
 //	ttl <duration>
 //	big on|off                                      size of the client's rows
 //	writes on|off
-//	minority [<member>|best] honest|all|none [force]   decides alone; whom the operator names as stopped
-//	normal                                          call that off
-//	node <member> joins|logger|leaves|passive|follower   in the group; joins as passive, logger as that
-//	starve <member>                                 takes no WAL of the one that leads now
-//	restore-group                                   all members get the data of a backup
-//	suspend|awake <member>                          the whole host freezes, and goes on
-//	kill-dss <member>                               its dssserver, with which the database ends
-//	storage <member> on|off                         its host's way to the storage they share
+//	minority [<member>|best] honest|all|none [force]   minority mode, and which members the operator declares stopped
+//	normal                                          leave minority mode
+//	node <member> joins|logger|leaves|passive|follower   change the group; joins adds a passive node, logger a logger
+//	starve <member>                                 it receives no WAL from the current leader
+//	restore-group                                   restore all members from a backup
+//	suspend|awake <member>                          freeze or resume the whole host
+//	kill-dss <member>                               kill its dssserver, which terminates the database
+//	storage <member> on|off                         its host's connection to the shared storage
 //	source stop|promote|seize|crash|failover|start|idle|busy|lag|even|cut|reach   the other cluster (Options.Source)
-//	source tool|take                                with Options.Storage, too, while no server runs
-//	partner                                         it is put on record as the partner
-//	follow-cluster [force]                          follow it
-//	promote-cluster [force|unseen]                  follow it no more; unseen: on a word that may be wrong
+//	source tool|take                                also needs Options.Storage and no running server
+//	partner                                         register the other cluster as the partner
+//	follow-cluster [force]                          follow the other cluster
+//	promote-cluster [force|unseen]                  stop following it; unseen relies on a claim that may be wrong
 //	heal-all
 //	foreign on|off|heal | foreign switchover|split [<member>]   the other manager (Options.Shadow)
-//	take-over [<member>...]                         stops it, and the nodes act; without these members
+//	take-over [<member>...]                         stop the other manager and activate all nodes except these
 //	run <duration>
-//	settle <duration>                               until all is well
-//	serve <duration>                                until a write is acknowledged
+//	settle <duration>                               run until the cluster has recovered
+//	serve <duration>                                run until a write is acknowledged
 //
-// Places are members, "store" and "client". Instead of a member stand
-// "primary" for the one whose server accepts writes and "standby" for the
-// first one whose server does not, "main" for who holds the grant, "parent:<member>" for whom that one's server is
-// set to follow; "all" stands for each member, one after the
-// other. What a command cannot do in the
-// present state it leaves undone; an error is a command that makes no sense.
+// A place is a member, "store" or "client". A member can also be given as "primary" (the one
+// whose server accepts writes), "standby" (the first whose server does not), "main" (the holder
+// of the grant), "parent:<member>" (the one that this member's server is set to follow) or "all"
+// (each member in turn). A command that does not apply in the current state does nothing. Do
+// returns an error only for an invalid command.
 func (c *Cluster) Do(command string) error {
 	words := strings.Fields(command)
 	if len(words) == 0 {

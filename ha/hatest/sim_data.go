@@ -10,10 +10,10 @@ import "github.com/gausskit/gausskit/ha"
 // strangeID is the system identifier of a database that no member has made.
 const strangeID = "7310000000000999999"
 
-// Exchange puts another database, which clients have written to, into the data
-// directory of a member whose server and manager do not run: somebody mounts
-// the wrong disk. Nobody may touch it. [Cluster.GiveBack] ends that. While
-// another manager is in charge nothing is done: no database is the cluster's yet.
+// Exchange simulates mounting the wrong disk. It puts another database, which clients have written
+// to, in the data directory of a member whose server and manager are stopped. The cluster must not
+// modify that data. [Cluster.GiveBack] undoes the exchange. Exchange does nothing while another
+// manager is in charge, because the cluster has no database of its own yet.
 func (c *Cluster) Exchange(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || c.judge.looking() || m.alive || m.db.running || m.aside != nil || m.copying || m.db.data != ha.DataPresent {
@@ -30,8 +30,8 @@ func (c *Cluster) Exchange(name ha.MemberID) {
 	m.reconnect()
 }
 
-// GiveBack puts a member's own data in place again; see Exchange. Its manager
-// and machine are started anew by a Restart.
+// GiveBack restores a member's own data after Exchange. Call Restart to start its machine and
+// manager again.
 func (c *Cluster) GiveBack(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || m.aside == nil {

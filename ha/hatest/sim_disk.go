@@ -13,9 +13,9 @@ import (
 
 var errNoRoom = errors.New("hatest: no space left for WAL")
 
-// FillDisk leaves a member's server no room for WAL. A primary answers as before and refuses
-// each write; it would end in a checkpoint, a stop in order or a promotion. A standby receives
-// nothing. Most members have a probe that finds it soon.
+// FillDisk leaves a member's server no space for WAL. A primary still responds but rejects every
+// write, and a standby receives nothing. A checkpoint, a clean shutdown or a promotion crashes the
+// server. Most members have a probe that soon detects the condition.
 func (c *Cluster) FillDisk(name ha.MemberID, full bool) {
 	m := c.member(name)
 	if m == nil || m.full == full {
@@ -43,8 +43,8 @@ func (c *Cluster) FillDisk(name ha.MemberID, full bool) {
 // fullDisk is what a probe that writes says.
 var fullDisk = ha.Health{Lost: "probe write is dead: no space left", Unfit: "probe write is dead: no space left", Weak: true} // read-only
 
-// Spoil lets somebody write settings with which a member's server does not start. One that runs
-// goes on.
+// Spoil writes settings that prevent a member's server from starting. A running server is
+// unaffected.
 func (c *Cluster) Spoil(name ha.MemberID, on bool) {
 	if m := c.member(name); m != nil && m.spoilt != on {
 		m.tell("settings are spoilt: %v", on)

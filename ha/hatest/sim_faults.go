@@ -10,15 +10,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Fate is what can happen to one action of a member's manager.
+// Fate is a fault applied to one action of a member's manager.
 type Fate uint8
 
 // The fates.
 const (
-	FateFail        Fate = iota + 1 // it fails without an effect
-	FateLost                        // it has no effect, and no answer comes
-	FateUnanswered                  // it has its effect, and no answer comes
-	FateLate                        // it has its effect after its time limit
+	FateFail        Fate = iota + 1 // the action fails and has no effect
+	FateLost                        // the action has no effect and no response
+	FateUnanswered                  // the action takes effect but has no response
+	FateLate                        // the action takes effect after its timeout
 	FateCrashBefore                 // the machine crashes right before the effect
 	FateCrashAfter                  // the machine crashes right after the effect
 	FateKillBefore                  // the manager dies right before the effect
@@ -28,8 +28,8 @@ const (
 
 // Fates of a node's own means, which schedules that were made before do not draw.
 const (
-	FateSlow   = numFates + iota // it has its effect right before its time limit
-	FateDenied                   // it has its effect, and the answer is that it failed: of a device only
+	FateSlow   = numFates + iota // the action takes effect just before its timeout
+	FateDenied                   // the action takes effect but reports failure; devices only
 	allFates
 )
 
@@ -37,7 +37,7 @@ var fateNames = [allFates]string{ // read-only
 	"", "fail", "lost", "unanswered", "late", "crash-before", "crash-after", "kill-before", "kill-after", "slow", "denied",
 }
 
-// String gives the fate as schedules and scripts write it.
+// String returns the fate's name in schedules and scripts.
 func (f Fate) String() string {
 	if f < allFates {
 		return fateNames[f]
@@ -139,8 +139,7 @@ func (m *member) suspect() {
 	})
 }
 
-// Crash takes the power from a machine: its manager and its server are gone at
-// once, and WAL that was not flushed is lost.
+// Crash cuts a machine's power. Its manager and server stop immediately, and unflushed WAL is lost.
 func (c *Cluster) Crash(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || !m.up {
@@ -154,7 +153,7 @@ func (c *Cluster) Crash(name ha.MemberID) {
 	m.serverGone()
 }
 
-// KillNode kills a member's manager. Its server lives on.
+// KillNode kills a member's manager. Its server keeps running.
 func (c *Cluster) KillNode(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.alive {
 		m.tell("manager is killed")
@@ -172,15 +171,15 @@ func (m *member) endManager() {
 	m.flights = [8]flight{}
 }
 
-// Restart starts a member's manager, and its machine if that has no power. A
-// member that was late joins with it.
+// Restart starts a member's manager, and powers on its machine if necessary. This is also how a
+// late member joins.
 func (c *Cluster) Restart(name ha.MemberID) {
 	if m := c.member(name); m != nil {
 		m.boot()
 	}
 }
 
-// Close asks a member's manager to end in order. A Restart begins anew.
+// Close asks a member's manager to shut down cleanly. Restart starts it again.
 func (c *Cluster) Close(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || !m.alive {
@@ -193,8 +192,7 @@ func (c *Cluster) Close(name ha.MemberID) {
 	})
 }
 
-// Leave asks a member's manager to end and to leave its server as it is. A Restart
-// begins anew.
+// Leave asks a member's manager to exit without touching its server. Restart starts it again.
 func (c *Cluster) Leave(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || !m.alive {
@@ -237,8 +235,8 @@ func (c *Cluster) KillServer(name ha.MemberID) {
 	}
 }
 
-// Forget ends a member's server, which comes back without the last records that it had
-// flushed and confirmed: a snapshot of its disk was restored, or the disk had lied.
+// Forget stops a member's server and removes the last records that it had flushed and acknowledged,
+// as if a disk snapshot had been restored or the disk had falsely reported a flush.
 func (c *Cluster) Forget(name ha.MemberID, records int) {
 	m := c.member(name)
 	if m == nil || !m.up || !m.db.running {
@@ -260,7 +258,7 @@ func (m *member) killServer() {
 	}
 }
 
-// HangServer makes a member's server not answer and not acknowledge anything.
+// HangServer makes a member's server stop responding and acknowledging.
 func (c *Cluster) HangServer(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.db.running {
 		m.tell("server hangs")
@@ -268,7 +266,7 @@ func (c *Cluster) HangServer(name ha.MemberID) {
 	}
 }
 
-// WakeServer ends what HangServer began.
+// WakeServer undoes HangServer.
 func (c *Cluster) WakeServer(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || !m.db.hung {
@@ -281,7 +279,7 @@ func (c *Cluster) WakeServer(name ha.MemberID) {
 	m.connect()
 }
 
-// Freeze stops a member's manager as SIGSTOP does. Its server lives on.
+// Freeze suspends a member's manager, like SIGSTOP. Its server keeps running.
 func (c *Cluster) Freeze(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.alive && !m.frozen {
 		m.tell("manager freezes")
@@ -290,7 +288,7 @@ func (c *Cluster) Freeze(name ha.MemberID) {
 	}
 }
 
-// Thaw lets a frozen manager go on. All that has arrived meanwhile comes at once.
+// Thaw resumes a frozen manager, which then receives all pending events at once.
 func (c *Cluster) Thaw(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || !m.frozen {
@@ -305,21 +303,21 @@ func (c *Cluster) Thaw(name ha.MemberID) {
 	m.held = nil
 }
 
-// FailNext gives a fate to the next action of a kind of a member's manager.
-// ha.ActNone means the next of any kind.
+// FailNext applies a fate to the next action of the given kind by a member's manager. ha.ActNone
+// matches any kind.
 func (c *Cluster) FailNext(name ha.MemberID, kind ha.ActionKind, how Fate) {
 	c.FailLater(name, kind, 0, how)
 }
 
-// FailLater gives a fate to the action after the next n of a kind: with
-// FateCrashBefore and its like a crash at any call.
+// FailLater is like FailNext but skips n matching actions first. With fates such as
+// FateCrashBefore, it can inject a crash at any call.
 func (c *Cluster) FailLater(name ha.MemberID, kind ha.ActionKind, n int, how Fate) {
 	if m := c.member(name); m != nil {
 		m.fates = append(m.fates, fateOf{kind: kind, skip: n, how: how})
 	}
 }
 
-// SetHealth lets a member's probes say something.
+// SetHealth sets the result of a member's probes.
 func (c *Cluster) SetHealth(name ha.MemberID, h ha.Health) {
 	m := c.member(name)
 	if m == nil {
@@ -332,8 +330,7 @@ func (c *Cluster) SetHealth(name ha.MemberID, h ha.Health) {
 	}
 }
 
-// SlowDisk makes the engine actions of a member take so many times as long;
-// 1 is normal.
+// SlowDisk multiplies the duration of a member's engine actions; 1 is normal.
 func (c *Cluster) SlowDisk(name ha.MemberID, times int) {
 	if m := c.member(name); m != nil {
 		m.tell("disk is %d times as slow", times)
@@ -341,9 +338,9 @@ func (c *Cluster) SlowDisk(name ha.MemberID, times int) {
 	}
 }
 
-// Backlog gives a member so much WAL to apply that its next promotion takes that much
-// longer, that it reads for so long after each start as a standby before it streams, and
-// after a crash as primary before it lets anybody in. It advances all the time.
+// Backlog gives a member a WAL backlog that takes the given time to replay. It delays the member's
+// next promotion, streaming after each start as a standby, and accepting connections after a crash
+// as primary. Replay keeps making progress throughout.
 func (c *Cluster) Backlog(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("has log to apply for %v", by)
@@ -351,9 +348,9 @@ func (c *Cluster) Backlog(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// Dirty gives a member's server so much to write that its next stop in order takes that
-// much longer, or a checkpoint before it. It lets nobody in meanwhile. A stop that is not
-// in order leaves that to the next start.
+// Dirty gives a member's server dirty data that takes the given time to flush. It delays the next
+// clean shutdown, during which the server accepts no connections, or an earlier checkpoint. An
+// unclean stop defers the work to the next start.
 func (c *Cluster) Dirty(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("has pages to write for %v", by)
@@ -361,8 +358,8 @@ func (c *Cluster) Dirty(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// SetUnfit lets a member's server say why it could not become primary, as long as
-// it is a standby; "" for nothing. A promotion would end it.
+// SetUnfit sets the reason that a member's server reports, while it is a standby, for being unfit
+// to become primary; "" clears it. A promotion would crash the server.
 func (c *Cluster) SetUnfit(name ha.MemberID, why string) {
 	m := c.member(name)
 	if m == nil || m.db.unfit == why {
@@ -372,7 +369,7 @@ func (c *Cluster) SetUnfit(name ha.MemberID, why string) {
 	m.db.unfit = why
 }
 
-// SlowReplication delays the WAL on its way to a member; 0 is normal.
+// SlowReplication delays the WAL sent to a member; 0 is normal.
 func (c *Cluster) SlowReplication(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("log arrives %v late", by)
@@ -380,7 +377,7 @@ func (c *Cluster) SlowReplication(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// SlowWatch delays what a member's watch delivers; 0 is normal.
+// SlowWatch delays a member's watch events; 0 is normal.
 func (c *Cluster) SlowWatch(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("watch is %v late", by)

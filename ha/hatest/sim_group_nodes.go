@@ -134,10 +134,10 @@ func (m *member) writeCheckpoint() {
 	}
 }
 
-// Starve lets a member take no log of the server that leads now, as if that had
-// removed what comes next. A copy ends it, and so does log of another leader, of whom
-// it takes some. Nothing is done when the one that leads now would be left without a
-// majority that does.
+// Starve prevents a member from receiving WAL from the current leader, as if the leader had removed
+// the WAL that it needs next. The condition ends with a full copy, or when the member receives WAL
+// from another leader. Starve does nothing if it would leave the leader without a replicating
+// majority.
 func (c *Cluster) Starve(name ha.MemberID) {
 	m := c.member(name)
 	if m == nil || !c.opt.Group || m.group.leader == 0 || m.group.leader == m.i+1 {

@@ -10,11 +10,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// RestoreGroup is what operators do whose group is damaged everywhere: they end it,
-// and give each member the data of one backup, here one that has all rows. A backup has
-// nothing of the group's elections, so their terms begin anew; the store is left as it
-// is. The nodes are started a moment later. Nothing is done while a member decides alone,
-// the group is being changed, or nobody leads.
+// RestoreGroup simulates operators recovering a group that is damaged on all members: they stop it
+// and restore every member from one backup, which here contains all rows. A backup has no election
+// state, so the group's terms start over; the store is unchanged. The nodes start shortly
+// afterwards. RestoreGroup does nothing while a member is in minority mode, the group is being
+// changed, or there is no leader.
 func (c *Cluster) RestoreGroup() {
 	p, r := c.member(c.Primary()), c.Records()
 	if !c.opt.Group || p == nil || !p.up || !p.writable() || r.MinorityRev != 0 || r.Regroup.ID != "" || c.judge.groups.wrong {

@@ -25,8 +25,8 @@ func (c *Cluster) place(name ha.MemberID) (int, bool) {
 	return 0, false
 }
 
-// Cut loses every message from one place to another, in this direction only.
-// Places are members, "store" and "client".
+// Cut drops every message from one endpoint to another, in that direction only. Endpoints are
+// members, "store" and "client".
 func (c *Cluster) Cut(from, to ha.MemberID) {
 	a, ok := c.place(from)
 	b, ok2 := c.place(to)
@@ -36,8 +36,8 @@ func (c *Cluster) Cut(from, to ha.MemberID) {
 	}
 }
 
-// Partition lets only members, "store" and "client" of one group reach each
-// other. Who is in no group is in one of its own with all others like it.
+// Partition allows communication only within each group of members, "store" and "client". All
+// endpoints that are not listed form one additional group.
 func (c *Cluster) Partition(groups ...[]ha.MemberID) {
 	c.tell("partition %v", groups)
 	var in [maxMembers + 2]int
@@ -55,7 +55,7 @@ func (c *Cluster) Partition(groups ...[]ha.MemberID) {
 	}
 }
 
-// Heal makes the network whole.
+// Heal removes all network partitions.
 func (c *Cluster) Heal() {
 	c.tell("network is whole")
 	c.cut = [maxMembers + 2][maxMembers + 2]bool{}
@@ -65,8 +65,8 @@ func (c *Cluster) Heal() {
 	}
 }
 
-// SlowStore makes a member's requests to the store, and the answers and news
-// it gets, take up to so much longer; 0 is normal.
+// SlowStore delays a member's store requests, responses and watch events by up to the given
+// duration; 0 is normal.
 func (c *Cluster) SlowStore(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("store is up to %v slower", by)
@@ -74,8 +74,8 @@ func (c *Cluster) SlowStore(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// StoreDown stops the store. Requests get no answer; its leases wait, as
-// etcd's do while it has no leader.
+// StoreDown stops the store. Requests get no response and leases do not expire, as in etcd without
+// a leader.
 func (c *Cluster) StoreDown() {
 	if !c.store.down {
 		c.tell("store is down")
@@ -83,7 +83,7 @@ func (c *Cluster) StoreDown() {
 	}
 }
 
-// StoreUp ends what StoreDown began.
+// StoreUp undoes StoreDown.
 func (c *Cluster) StoreUp() {
 	s := &c.store
 	if !s.down {
@@ -97,7 +97,7 @@ func (c *Cluster) StoreUp() {
 	c.rewatch()
 }
 
-// DeleteGrant deletes the grant's key, as a careless person would.
+// DeleteGrant deletes the grant's key, as a careless operator might.
 func (c *Cluster) DeleteGrant() {
 	r := c.Records()
 	if c.store.down || r.GrantRev == 0 {
@@ -108,7 +108,7 @@ func (c *Cluster) DeleteGrant() {
 	c.commit(dcs.Txn{Then: []dcs.Op{{Key: c.keys.State() + "grant", Delete: true}}})
 }
 
-// RevokeLease ends the lease of a member's session behind its back.
+// RevokeLease revokes the lease of a member's session without notifying the member.
 func (c *Cluster) RevokeLease(name ha.MemberID) {
 	r := c.Records().Member(name)
 	if c.store.down || r == nil || !r.Alive() {
@@ -130,8 +130,8 @@ func (c *Cluster) commit(txn dcs.Txn) bool {
 	return err == nil
 }
 
-// Order gives the cluster an order as an Admin would, with the same checks,
-// and reports why it was refused: a text, "" when it was taken.
+// Order submits a request to the cluster with the same checks as an Admin. It returns the reason
+// for a rejection, or "" if the request was accepted.
 func (c *Cluster) Order(o ha.Order) string {
 	if c.store.down {
 		return "store is down"
@@ -152,22 +152,22 @@ func (c *Cluster) Order(o ha.Order) string {
 	return ""
 }
 
-// Switchover asks for a planned change of primary; to may be "".
+// Switchover requests a planned change of primary; to may be "".
 func (c *Cluster) Switchover(to ha.MemberID) string {
 	return c.Order(ha.Order{Kind: ha.OrderSwitchover, To: to})
 }
 
-// Failover asks for a change of primary without the old one's help.
+// Failover requests a change of primary without the old primary's cooperation.
 func (c *Cluster) Failover(to ha.MemberID, force bool) string {
 	return c.Order(ha.Order{Kind: ha.OrderFailover, To: to, Force: force})
 }
 
-// Pause stops all automatic changes of roles.
+// Pause disables all automatic role changes.
 func (c *Cluster) Pause() string {
 	return c.Order(ha.Order{Kind: ha.OrderPause, Reason: "maintenance"})
 }
 
-// Resume allows them again.
+// Resume enables automatic role changes again.
 func (c *Cluster) Resume() string { return c.Order(ha.Order{Kind: ha.OrderResume}) }
 
 // Configure changes the cluster's settings in the store.
@@ -175,8 +175,8 @@ func (c *Cluster) Configure(s ha.Settings) string {
 	return c.Order(ha.Order{Kind: ha.OrderConfig, Settings: &s})
 }
 
-// HealAll ends all faults at once: power, network, store, clocks' victims,
-// servers that hang and fates that wait. Members that are late join.
+// HealAll ends all faults at once: power, network, store and clock faults, hung servers and pending
+// fates. Late members join.
 func (c *Cluster) HealAll() {
 	c.tell("all faults end")
 	c.healed = true

@@ -23,8 +23,7 @@ const epoch = 1_800_000_000_000_000_000
 func (c *Cluster) wall() int64                       { return epoch + c.now }
 func (c *Cluster) clockIn(d time.Duration) time.Time { return time.Unix(0, c.wall()+int64(d)).UTC() }
 
-// SkewClock puts a member's wall clock wrong by so much. Its monotonic clock
-// goes on as it did.
+// SkewClock offsets a member's wall clock by the given duration. Its monotonic clock is unaffected.
 func (c *Cluster) SkewClock(name ha.MemberID, by time.Duration) {
 	if m := c.member(name); m != nil {
 		m.tell("wall clock is wrong by %v", by)

@@ -12,19 +12,20 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Play carries out a script and returns it with what happened after each
-// command, in lines that begin with a tab. Such lines of the script itself are
-// left out first, so the result of Play is a script with the same result.
+// Play runs a script and returns it annotated with the events after each command, on lines that
+// start with a tab. Such lines in the input are removed first, so playing the result yields the
+// same result.
 //
-// A script begins with "cluster", followed by words of the form name=value:
-// members, late, seed, sync, degrade, ttl, maxlag, settle (Settings.ParentSettle),
-// cascade and promotable (members that are cascade standbys, each perhaps with
-// the parent that it prefers: m4:m2,m5), never (members that are never promoted),
-// foreignsync, and the flags quorum, empty, noclaim, nonote, nosaved, nowatchdog, device and required
-// (Options.Device, Options.DeviceRequired), drift, waits (Settings.CascadeWaits),
-// shadow, aliases, source (Options.Source) and dcf, which take no value; passive is for dcf. Then come commands, see
-// [Cluster.Do], and "status", which tells of each member. Empty lines and lines
-// that begin with # are kept.
+// A script starts with "cluster", followed by options. These take the form name=value: members,
+// late, seed, sync, degrade, ttl, maxlag, settle (Settings.ParentSettle), cascade and promotable
+// (cascade standbys, each with an optional preferred parent: m4:m2,m5), never (members that are
+// never promoted), foreignsync, and passive (with dcf). These are flags without a value: quorum,
+// empty, noclaim, nonote, nosaved, nowatchdog, device and required (Options.Device,
+// Options.DeviceRequired), drift, waits (Settings.CascadeWaits), shadow, aliases, source
+// (Options.Source) and dcf.
+//
+// The remaining lines are commands (see [Cluster.Do]) or "status", which describes each member.
+// Empty lines and lines that start with # are preserved.
 func Play(script string) (string, error) {
 	var out strings.Builder
 	var c *Cluster
@@ -64,9 +65,8 @@ func Play(script string) (string, error) {
 	return out.String(), nil
 }
 
-// PlayedRule plays a script and returns the rule that it broke first, nil for none.
-// To settle in vain breaks the rule of recovery: a script says "settle" when all
-// should become well.
+// PlayedRule plays a script and returns the first rule violation, or nil. A "settle" command that
+// times out violates the recovery rule, because it states that the cluster should recover.
 func PlayedRule(script string) (broken, err error) {
 	story, err := Play(script)
 	if err != nil {

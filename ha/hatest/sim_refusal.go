@@ -15,9 +15,9 @@ var (
 	errNotRefused = errors.New("hatest: server does not turn this member away")
 )
 
-// TurnAway lets a member's server refuse the logins of other members, though it is well,
-// and ends the streams that they have: its rules were exchanged. A role that has expired is
-// so for all members' servers, because it is a part of the data.
+// TurnAway makes a member's otherwise healthy server reject logins from other members and close
+// their streams, as if its access rules had been replaced. An expired role affects every member's
+// server, because roles are replicated.
 func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 	m := c.member(name)
 	if m == nil || m.refuses == on {

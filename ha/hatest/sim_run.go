@@ -14,12 +14,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Report is what became of one seed.
+// Report is the result of running one seed.
 type Report struct {
 	Seed     uint64
 	Options  Options
 	Schedule Schedule
-	Broken   error // the rule that was broken first; nil for none
+	Broken   error // the first rule violation; nil if none
 	Story    []string
 
 	Virtual     time.Duration
@@ -27,14 +27,14 @@ type Report struct {
 	Promotions  int // servers that began to accept writes
 	Terms       int
 	Switchovers int
-	Acked, Lost int // rows of the client
+	Acked, Lost int // rows written by the client
 	Resets      int // machines that a watchdog reset
-	Left        int // managers that left their servers
+	Left        int // managers that exited and left their servers running
 	Doubles     int // events at which two servers were writable, where the documentation says they may
 }
 
-// String tells the whole: options, schedule, story, the broken rule
-// and what it says last.
+// String returns the full report: the options, the schedule, the trace and, last, the violated rule
+// with its description.
 func (r *Report) String() string {
 	var b strings.Builder
 	o := r.Options
@@ -53,15 +53,15 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// RunSeed runs the random cluster and schedule of a seed and, when a rule is
-// broken, shrinks the schedule and tells the story.
+// RunSeed runs the random cluster and schedule for a seed. If a rule is violated, it shrinks the
+// schedule and records a trace.
 func RunSeed(seed uint64, members int) Report {
 	o := ThemedOptions(seed, members, ThemeOf(seed))
 	return Explain(RunSchedule(o, RandomSchedule(seed, o, ThemeOf(seed))))
 }
 
-// Explain shrinks the schedule of a report whose rule was broken and runs it
-// again with a story. Other reports stay as they are.
+// Explain shrinks the schedule of a failed report and reruns it with tracing. It returns other
+// reports unchanged.
 func Explain(r Report) Report {
 	if r.Broken == nil {
 		return r
@@ -108,8 +108,8 @@ func ruleOf(err error) string {
 	return name
 }
 
-// RunSchedule runs a schedule, ends all faults, and checks that the cluster
-// comes back within a bound that follows from its settings.
+// RunSchedule runs a schedule, ends all faults, and checks that the cluster recovers within a time
+// derived from its settings.
 func RunSchedule(o Options, s Schedule) Report {
 	healed := false
 	ours := !o.hooked() && mix(o.Seed)%4 == 0

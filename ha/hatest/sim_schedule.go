@@ -13,16 +13,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Step is one command of a schedule and when it is carried out.
+// Step is one command of a schedule and the time at which it runs.
 type Step struct {
 	At time.Duration
 	Do string // see [Cluster.Do]
 }
 
-// Schedule is a list of faults and orders, earliest first.
+// Schedule is a list of faults and operator requests, earliest first.
 type Schedule []Step
 
-// String writes one step per line.
+// String returns one step per line.
 func (s Schedule) String() string {
 	var b strings.Builder
 	for _, step := range s {
@@ -54,8 +54,8 @@ func (d *dice) between(lo, hi time.Duration) time.Duration {
 // faultTime is how long a random schedule makes trouble.
 const faultTime = 20 * time.Second
 
-// RandomOptions returns the cluster that a seed stands for: three to five
-// members, or exactly as many as members says when it is not 0.
+// RandomOptions returns the cluster options for a seed. The cluster has the given number of
+// members, or three to five if members is 0.
 func RandomOptions(seed uint64, members int) Options {
 	d := dice{seed: mix(seed ^ 0xc1)}
 	o := Options{Seed: seed, Members: 3 + d.below(5)/2, ClockDrift: !d.oneIn(4), NoClaim: d.oneIn(4), NoWatchdog: d.oneIn(8), Empty: d.oneIn(6)}
@@ -133,34 +133,34 @@ func RandomOptions(seed uint64, members int) Options {
 	return o
 }
 
-// Theme is what a random schedule is about.
+// Theme selects the kind of faults in a random schedule.
 type Theme uint8
 
 // The themes. A seed has the theme of its remainder by their number, unless
 // it is told another.
 const (
-	ThemeAny     Theme = iota // faults of all kinds, most often the primary's
-	ThemeSync                 // members of the synchronous set come, go and lag while primaries crash
-	ThemeTail                 // a primary that is cut off writes on, and comes back when its heir crashes
-	ThemeLease                // requests and answers are slow or lost while leases run out
-	ThemeGrant                // people delete grants, revoke leases and give orders while servers move
-	ThemeHand                 // orders while members lag and observations are old
-	ThemeCut                  // servers lose sight of each other while managers freeze and the store comes and goes
+	ThemeAny     Theme = iota // faults of all kinds, mostly on the primary
+	ThemeSync                 // synchronous standbys join, leave and lag while primaries crash
+	ThemeTail                 // an isolated primary keeps writing, and returns when its successor crashes
+	ThemeLease                // requests and responses are slow or lost while leases expire
+	ThemeGrant                // operators delete grants, revoke leases and send requests while roles change
+	ThemeHand                 // operator requests while members lag and observations are stale
+	ThemeCut                  // servers lose contact while managers freeze and the store is intermittent
 	ThemeOps                  // pauses, downtimes, schedules, approvals and limits while members crash
 	ThemeCascade              // parents of cascade standbys crash, lag, are cut off, promoted or rebuilt
 	numThemes
-	// ThemeShadow: nodes look on beside another manager, and take over.
+	// ThemeShadow: nodes observe next to another manager and then take over.
 	ThemeShadow = numThemes
-	// ThemeDCF: the database elects; leaders and majorities are lost, and
-	// operators order minority and normal.
+	// ThemeDCF: the database runs its own elections; leaders and majorities are lost, and operators
+	// request minority and normal mode.
 	ThemeDCF = numThemes + 1
-	// ThemeStorage: all members share a storage; hosts freeze, are cut off and
-	// fenced while their servers are on their way.
+	// ThemeStorage: all members use shared storage; hosts freeze, are isolated and are fenced while
+	// their servers are changing state.
 	ThemeStorage = numThemes + 2
 	// ThemeSource: two clusters with the same database follow each other.
 	ThemeSource = numThemes + 3
-	// ThemeFailSafe: the store is away for longer than a lease lives, and the primary
-	// goes on by the word of the others (ha.Settings.FailSafe).
+	// ThemeFailSafe: the store is unreachable for longer than the lease TTL, and the primary
+	// continues on acknowledgements from the other members (ha.Settings.FailSafe).
 	ThemeFailSafe = numThemes + 4
 )
 
@@ -181,7 +181,7 @@ func ThemeOf(seed uint64) Theme {
 	return Theme(seed % uint64(numThemes))
 }
 
-// ThemedOptions are the options of a seed as its theme needs them.
+// ThemedOptions returns the options for a seed, adjusted for its theme.
 func ThemedOptions(seed uint64, members int, theme Theme) Options {
 	o := RandomOptions(seed, members)
 	switch theme {
@@ -204,7 +204,7 @@ func ThemedOptions(seed uint64, members int, theme Theme) Options {
 	return o
 }
 
-// RandomSchedule returns the faults and orders that a seed stands for.
+// RandomSchedule returns the faults and operator requests for a seed.
 func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	o = o.withDefaults()
 	g := generator{dice: dice{seed: mix(seed ^ 0x5c)}, o: o}

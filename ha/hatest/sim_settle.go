@@ -47,8 +47,8 @@ func (c *Cluster) settled() bool {
 	return r.RequestRev == 0 && !slices.ContainsFunc(r.Members, func(m ha.Member) bool { return m.OrderRev != 0 })
 }
 
-// Settle runs until the cluster has one writable primary that all others
-// follow and no order waits, or until limit has passed. It reports which.
+// Settle runs until the cluster has one writable primary that all other members follow and no
+// request is pending, or until limit has passed. It reports whether the cluster settled.
 func (c *Cluster) Settle(limit time.Duration) bool {
 	if c.settled() {
 		return true

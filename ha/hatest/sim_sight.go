@@ -11,21 +11,21 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Sight is what a member sees when it asks the primary's server (see
+// Sight determines what a member observes when it queries the primary's server (see
 // ha.Settings.AskPrimary).
 type Sight uint8
 
 // The sights. Two of them lie.
 const (
-	SightTrue  Sight = iota // what is
-	SightBlind              // nothing answers
-	SightRosy               // everything does
+	SightTrue  Sight = iota // the real state
+	SightBlind              // no server responds
+	SightRosy               // every server responds
 	numSights
 )
 
 var sightNames = [numSights]string{"true", "blind", "rosy"} // read-only
 
-// SetSight makes a member see what is, or what is not.
+// SetSight sets what a member observes when it queries the primary's server.
 func (c *Cluster) SetSight(name ha.MemberID, s Sight) {
 	if m := c.member(name); m != nil && s < numSights {
 		m.tell("sees other servers as: %s", sightNames[s])
@@ -33,8 +33,8 @@ func (c *Cluster) SetSight(name ha.MemberID, s Sight) {
 	}
 }
 
-// Quiet keeps the WAL from a member, in both directions and without the end of
-// a connection, while sessions get through: a receiver that hangs.
+// Quiet simulates a hung WAL receiver. Replication traffic to and from a member stops without the
+// connection closing, while ordinary sessions still work.
 func (c *Cluster) Quiet(name ha.MemberID, quiet bool) {
 	m := c.member(name)
 	if m == nil || m.quiet == quiet {
@@ -46,8 +46,8 @@ func (c *Cluster) Quiet(name ha.MemberID, quiet bool) {
 	}
 }
 
-// InStep puts a member's looks at its server in step with the attempts of a
-// receiver that is turned away: each look sees one that streams.
+// InStep synchronizes a member's observations with the retries of a rejected WAL receiver, so that
+// every observation sees the receiver as streaming.
 func (c *Cluster) InStep(name ha.MemberID, on bool) {
 	if m := c.member(name); m != nil && m.inStep != on {
 		m.tell("looks in step with its receiver's attempts: %v", on)

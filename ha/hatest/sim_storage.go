@@ -436,7 +436,7 @@ func (m *member) observeStorage(o *ha.Observation) {
 	}
 }
 
-// Suspend freezes a whole host: manager, servers, and all that they have begun.
+// Suspend freezes a whole host: its manager, its servers and all their operations in progress.
 func (c *Cluster) Suspend(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.up && !m.sharer.asleep {
 		m.tell("the host freezes")
@@ -446,7 +446,7 @@ func (c *Cluster) Suspend(name ha.MemberID) {
 	}
 }
 
-// Awake lets it go on.
+// Awake resumes a suspended host.
 func (c *Cluster) Awake(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.sharer.asleep {
 		m.tell("the host goes on")
@@ -456,14 +456,14 @@ func (c *Cluster) Awake(name ha.MemberID) {
 	}
 }
 
-// LoseStorage cuts a host off from the storage, or mends that.
+// LoseStorage disconnects a host from the storage, or reconnects it.
 func (c *Cluster) LoseStorage(name ha.MemberID, lost bool) {
 	if m := c.member(name); m != nil && c.opt.Storage {
 		m.sharer.failing = lost
 	}
 }
 
-// KillStorageServer kills a member's dssserver: the database ends with it.
+// KillStorageServer kills a member's dssserver, which also terminates the database.
 func (c *Cluster) KillStorageServer(name ha.MemberID) {
 	if m := c.member(name); m != nil && m.up && m.db.running && c.opt.Storage {
 		m.tell("dssserver is killed, and the database ends")
