@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package atomicfile replaces files so that a reader, and this machine after a
-// crash, sees the old content or the new and nothing between.
+// Package atomicfile replaces files atomically: a reader sees either the old or the new content,
+// even after a machine crash.
 package atomicfile
 
 import (
@@ -12,8 +12,7 @@ import (
 	"path/filepath"
 )
 
-// Owner is whom a new file belongs to. The zero Owner is nobody in particular:
-// the file belongs to the user of this process.
+// Owner is the owner of a new file. The zero value means the user of this process.
 type Owner struct {
 	UID, GID int
 	Set      bool
@@ -52,8 +51,7 @@ func fill(f *os.File, data []byte, perm fs.FileMode, owner Owner) error {
 	return f.Sync()
 }
 
-// Remove removes the file at path and syncs its directory. A file that is not
-// there is no error.
+// Remove removes the file at path and syncs its directory. A missing file is not an error.
 func Remove(path string) error {
 	err := os.Remove(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -65,7 +63,7 @@ func Remove(path string) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// SyncDir makes the names in a directory last through a crash.
+// SyncDir makes the entries of a directory durable.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -9,14 +9,14 @@ import (
 	"os"
 )
 
-// ErrChanged: the file is not the one that was read any more.
+// ErrChanged means that the file was modified after it was read.
 var ErrChanged = errors.New("file changed meanwhile")
 
-// Edit replaces the file at path by what change makes of its content; owner and
-// permissions stay. It writes nothing when change fails, whose error is
-// returned as it is, when the text stays the same, or when the file changed
-// meanwhile: who writes without the caller's lock, an editor for instance, is
-// noticed. A symbolic link at path is replaced, not followed.
+// Edit replaces the content of the file at path with the result of change, preserving its owner and
+// permissions. It writes nothing if change returns an error, which is passed through unchanged, or
+// if the text is the same. It also writes nothing if the file was modified in the meantime, which
+// detects writers that do not take the caller's lock, such as an editor. A symbolic link at path is
+// replaced, not followed.
 func Edit(path string, change func(current string) (string, error)) error {
 	before, err := os.ReadFile(path)
 	if err != nil {

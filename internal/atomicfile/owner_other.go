@@ -7,5 +7,5 @@ package atomicfile
 
 import "io/fs"
 
-// OwnerOf knows no owners here.
+// OwnerOf returns the zero Owner on this platform.
 func OwnerOf(fs.FileInfo) Owner { return Owner{} }

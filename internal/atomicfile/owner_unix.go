@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// OwnerOf gives the owner that a new file should have: the old one's, when it
-// is not the user of this process.
+// OwnerOf returns the Owner for a file that replaces the given one: the existing owner, or the zero
+// Owner if that is the user of this process.
 func OwnerOf(info fs.FileInfo) Owner {
 	s, ok := info.Sys().(*syscall.Stat_t)
 	if !ok || int(s.Uid) == os.Geteuid() && int(s.Gid) == os.Getegid() {

@@ -5,6 +5,6 @@ package command
 
 import "syscall"
 
-// dieWithParent makes the kernel end the program when this process dies, so
-// that nobody rewinds a data directory that another manager has taken over.
+// dieWithParent makes the kernel kill the program when this process dies, so that an orphaned tool
+// cannot rewind a data directory that another manager has taken over.
 func dieWithParent(attr *syscall.SysProcAttr) { attr.Pdeathsig = syscall.SIGKILL }

@@ -7,5 +7,5 @@ package command
 
 import "syscall"
 
-// dieWithParent has no equal outside Linux.
+// dieWithParent does nothing outside Linux.
 func dieWithParent(*syscall.SysProcAttr) {}

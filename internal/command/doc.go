@@ -1,10 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package command runs the programs of a database: with nothing inherited from
-// the environment, as another user when this process is root, in a process
-// group of its own so that all of it ends with the context, and so that on
-// Linux it ends when this process dies.
+// Package command runs database programs. A program inherits no environment variables and can run
+// as another user if this process is root. It gets its own process group, which is killed when the
+// context is done. On Linux it is also killed when this process dies.
 //
-// Secrets do not belong in arguments: every user of the machine can read them.
+// Do not pass secrets as arguments: every user on the machine can read them.
 package command

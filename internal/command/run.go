@@ -31,14 +31,14 @@ type Output struct {
 	Stdout, Stderr []byte
 }
 
-// ExitError says how a program failed.
+// ExitError describes how a program failed.
 type ExitError struct {
 	Name   string // the program's name
-	Code   int    // its exit status, -1 when a signal ended it
+	Code   int    // exit status; -1 if killed by a signal
 	Signal string // the signal's name, if any
 }
 
-// Error gives name and status.
+// Error returns the program's name and exit status.
 func (e *ExitError) Error() string {
 	if e.Signal != "" {
 		return fmt.Sprintf("%s: ended by signal %s", e.Name, e.Signal)
@@ -46,9 +46,9 @@ func (e *ExitError) Error() string {
 	return fmt.Sprintf("%s: exit status %d", e.Name, e.Code)
 }
 
-// Run runs the program and waits for its end. When ctx ends, the program and
-// what it started in its process group are killed, and the error wraps that of
-// ctx. A program that fails gives an *ExitError beside its output.
+// Run runs the program and waits for it to exit. When ctx is done, the program's whole process
+// group is killed and the error wraps that of ctx. If the program fails, Run returns its output and
+// an *ExitError.
 func (c Cmd) Run(ctx context.Context) (Output, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.Path, c.Args...)
@@ -63,11 +63,11 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 		}
 		return nil
 	}
-	// What survives in another process group could hold the pipes open.
+	// A descendant in another process group could keep the pipes open.
 	cmd.WaitDelay = 2 * time.Second
 	err := onThread(cmd.Run)
 	if errors.Is(err, exec.ErrWaitDelay) {
-		err = nil // it has succeeded; a server that it started has its pipes
+		err = nil // the program succeeded, but a server that it started holds its pipes
 	}
 	out := Output{stdout.Bytes(), stderr.Bytes()}
 	if ctx.Err() != nil && err != nil {
@@ -80,9 +80,9 @@ func (c Cmd) Run(ctx context.Context) (Output, error) {
 	return out, err
 }
 
-// onThread calls f on a thread that nobody else can end meanwhile: what dies with
-// its parent dies with the thread that has started it (PR_SET_PDEATHSIG in prctl(2)),
-// and a goroutine that ends with its thread locked takes that along.
+// onThread calls f on a locked thread, so that no other goroutine can terminate that thread. The
+// parent-death signal fires when the thread that started the child exits (PR_SET_PDEATHSIG in
+// prctl(2)), and a goroutine that exits while locked terminates its thread.
 func onThread(f func() error) error {
 	done := make(chan error, 1)
 	go func() {
@@ -114,9 +114,8 @@ func (c Cmd) Detach(log *os.File) (int, error) {
 	return pid, p.Release()
 }
 
-// Reap collects the status of a child that Detach started, without waiting.
-// ended is true when it has ended or is no child of this process; err says how
-// it failed, if known.
+// Reap collects the status of a child that Detach started, without blocking. ended is true if the
+// process has exited or is not a child of this process. err describes its failure, if known.
 func Reap(name string, pid int) (ended bool, err error) {
 	var status syscall.WaitStatus
 	for {
@@ -149,7 +148,7 @@ func (c Cmd) dir() string {
 	return c.Dir
 }
 
-// env never gives nil, which would mean the environment of this process.
+// env never returns nil, which would make the program inherit this process's environment.
 func (c Cmd) env() []string { return append([]string{}, c.Env...) }
 
 func (c Cmd) attributes() *syscall.SysProcAttr {

@@ -15,13 +15,13 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// User is whom a program runs as. Only root can run as somebody else.
+// User is the account that a program runs as. Only root can run a program as another user.
 type User struct {
 	UID, GID uint32
 	Groups   []uint32 // supplementary groups
 }
 
-// AsUser is the account u with all its groups.
+// AsUser returns the User for u, including all its groups.
 func AsUser(u *user.User) (*User, error) {
 	groups, err := u.GroupIds()
 	if err != nil {
@@ -44,9 +44,9 @@ func AsUser(u *user.User) (*User, error) {
 	return as, nil
 }
 
-// OwnerOf is whom root runs a program as that refuses root: the owner of its directory.
-// It is nil, the user of this process, for everybody else, and where root is the owner or
-// there is no directory, which is for the program to say.
+// OwnerOf returns the owner of dir, as the user for a program that refuses to run as root. It
+// returns nil, meaning the current user, if this process is not root, if root owns dir, or if dir
+// does not exist; the program then reports any problem itself.
 func OwnerOf(dir string) (*User, error) {
 	if os.Getuid() != 0 {
 		return nil, nil

@@ -9,10 +9,11 @@ import (
 	"unsafe"
 )
 
-// Op says which function of the library a call is for.
+// Op identifies a library function.
 type Op uint32
 
-// The functions. What a call's fields mean is said after each.
+// The library functions. Each comment lists the fields of Call that it uses and, after the arrow,
+// those of Result.
 const (
 	OpStatus      Op = iota // -> Data: dss_server_status_t
 	OpMaintenance           // -> N: 0 or 1
@@ -25,7 +26,7 @@ const (
 	OpOpen                  // A, Flags -> N: handle, Data: dss_stat_t or nothing
 	OpClose                 // Handle
 	OpRead                  // Handle, X: offset, Y: length -> N: read
-	OpWrite                 // Handle, X: offset, Y: length, Flags: WriteGap -> N: Y, or 0: nothing done, X is behind the end
+	OpWrite                 // Handle, X: offset, Y: length, Flags: WriteGap -> N: Y, or 0 if X is past the end and nothing was written
 	OpTruncate              // Handle, X: length
 	OpAllocate              // Handle, X: offset, Y: length
 	OpAllocated             // Handle -> N
@@ -47,17 +48,17 @@ const (
 	NumOps
 )
 
-// Flags of calls that are this package's own; all others are the library's.
+// The call flags that this package defines. All other flags are the library's.
 const (
-	// WriteGap is for OpWrite: write behind the end of the file, too. What is between
-	// then shows what the volume had there.
+	// WriteGap allows OpWrite to write past the end of the file. The gap then exposes the previous
+	// content of the volume.
 	WriteGap = 1
-	// Fresh is for OpFstat: ask the server first.
+	// Fresh makes OpFstat query the server first.
 	Fresh = 1
 )
 
-// Changes reports whether the function can change anything outside the
-// process: when it is cut off, what happened is not known.
+// Changes reports whether the function can modify anything outside the process. If such a call is
+// interrupted, its outcome is unknown.
 func (op Op) Changes() bool {
 	switch op {
 	case OpStatus, OpMaintenance, OpReadDir, OpOpen, OpClose, OpRead, OpAllocated, OpUnit, OpFstat, OpStat, OpLstat,
@@ -76,7 +77,7 @@ func (op Op) ByHandle() bool {
 	return false
 }
 
-// MaxText is how long A and B may be, in bytes.
+// MaxText is the maximum length of A and B, in bytes.
 const MaxText = 1024
 
 // Call is one call of a function.
@@ -85,16 +86,16 @@ type Call struct {
 	Flags, Handle int32
 	X, Y          int64
 	A, B          string
-	// Buf is what OpWrite writes, and where OpRead reads to: Y bytes.
+	// Buf holds the Y bytes that OpWrite writes or OpRead reads.
 	Buf []byte
 }
 
-// Result is what a function gave.
+// Result is the outcome of a call.
 type Result struct {
 	Failed bool
 	Code   int32  // of the first error, 0 when the library gave no reason
-	Text   string // of all errors; of a missing function: its name
-	// Missing: the library lacks the function, or its structures are not known.
+	Text   string // text of all errors, or the name of a missing function
+	// Missing means that the library lacks the function, or that its structures are unknown.
 	Missing bool
 	N       int64
 	Data    []byte
@@ -103,78 +104,74 @@ type Result struct {
 // TooLong is the result of a call whose A or B has more than MaxText bytes.
 func TooLong() Result { return Result{Failed: true, Code: 2409, Text: "text is too long"} }
 
-// Caller carries calls out. Its methods may be used at the same time.
+// Caller executes calls. Its methods are safe for concurrent use.
 type Caller interface {
-	// Call carries c out. Whatever the library says is in the result. The error
-	// is a *LostError when the call began and its end was not seen, because the
-	// process that did it ended or its time was up, and any other when it did
-	// not begin.
+	// Call executes c. Library errors are reported in the result. The error is a *LostError if the
+	// call started but its outcome is unknown, because the executing process exited or the call
+	// timed out. Any other error means that the call did not start.
 	Call(ctx context.Context, c Call) (Result, error)
-	// Pin runs f with a caller that has a thread for itself. Where that is a
-	// thread of this process, f runs on it, and its calls end when they end.
+	// Pin runs f with a caller that has a dedicated thread. If that thread is in this process, f
+	// runs on it and its calls cannot be interrupted.
 	Pin(ctx context.Context, f func(Caller) error) error
-	// Lost is closed when the caller can carry out nothing any more.
+	// Lost returns a channel that is closed when the caller can no longer execute calls.
 	Lost() <-chan struct{}
-	// Close ends the caller and all that it started.
+	// Close stops the caller and everything that it started.
 	Close() error
 }
 
-// LostError says that a call began and that its end was not seen.
+// LostError means that a call started but its outcome is unknown.
 type LostError struct{ Err error }
 
-// Error says why.
+// Error returns the text of the cause.
 func (e *LostError) Error() string { return e.Err.Error() }
 
-// Unwrap gives the reason.
+// Unwrap returns the cause.
 func (e *LostError) Unwrap() error { return e.Err }
 
-// Library is an open library, with its settings made.
+// Library is a loaded and configured library.
 type Library interface {
-	// Thread gives the library to the calling OS thread, which must be locked.
+	// Thread binds the library to the calling OS thread, which must be locked.
 	Thread() Thread
-	// Release gives the library back, when all threads have ended.
+	// Release releases the library. All threads must have exited.
 	Release()
 }
 
 // Thread calls the library on one OS thread.
 type Thread interface {
-	// Do carries a call out. Buf of OpRead must be aligned, see [Read].
+	// Do executes a call. For OpRead, Buf must be aligned; see [Read].
 	Do(c Call) Result
-	// Free ends the use. The library drops what it has for the thread when the
-	// thread ends.
+	// Free releases the Thread. The library frees its per-thread state when the OS thread exits.
 	Free()
 }
 
-// Settings are what the library needs to know at first. They travel to the
-// helper as JSON.
+// Settings holds the library's initial configuration. It is sent to the helper as JSON.
 type Settings struct {
 	Library        string        // file name or path; empty: libdssapi.so
 	Server         string        // "UDS:" and the path of the socket
-	ConnectTimeout time.Duration // milliseconds count; at least one
+	ConnectTimeout time.Duration // in whole milliseconds, at least one
 	LogHome        string        // where the library keeps log files; empty: none
 	LogLevel       uint32        // bits
 	LogFD          int           // the socket for log lines, -1 for none
 	Threads        int
-	Slot           int // bytes of data in one request at most, a multiple of BlockSize
+	Slot           int // maximum data bytes per request, a multiple of BlockSize
 }
 
-// BlockSize is what the length of reads and the memory for them must be aligned to,
-// in bytes.
+// BlockSize is the required alignment of read lengths and read buffers, in bytes.
 const BlockSize = 512
 
-// PageSize is what the offset of reads must be aligned to, in bytes. DSS would take
-// blocks. But it can have a map of the pages of a file that were written, and goes
-// through it in steps that begin where the read does: a read that began within a page
-// would give zeros for parts of the next one (dss_read_volume_with_fs_aux).
+// PageSize is the required alignment of read offsets, in bytes. DSS accepts block-aligned offsets,
+// but it may keep a map of a file's written pages, which it walks in steps from the start of the
+// read. A read that starts within a page would return zeros for parts of the next page
+// (dss_read_volume_with_fs_aux).
 const PageSize = 8192
 
-// pageSize is what buffers are aligned to.
+// pageSize is the alignment of buffers.
 const pageSize = 4096
 
-// Shift is how far an offset is from the page that a read of it begins with.
+// Shift returns the distance of offset from the start of its page.
 func Shift(offset int64) int64 { return offset & (PageSize - 1) }
 
-// Buffer makes a buffer of n bytes that is aligned to a page.
+// Buffer allocates a page-aligned buffer of n bytes.
 func Buffer(n int) []byte {
 	b := make([]byte, n+pageSize)
 	skip := int(-uintptr(unsafe.Pointer(&b[0])) & (pageSize - 1))
@@ -186,13 +183,13 @@ func IsAligned(b []byte) bool {
 	return uintptr(unsafe.Pointer(unsafe.SliceData(b)))%BlockSize == 0
 }
 
-// Room is how many bytes of aligned memory a read of n bytes at offset needs.
+// Room returns the size of the aligned buffer needed to read n bytes at offset.
 func Room(offset, n int64) int64 {
 	return (offset+n+BlockSize-1)&^(BlockSize-1) - (offset - Shift(offset))
 }
 
-// Read carries out c, an OpRead, with any offset and length: into buf, which is
-// aligned and has room for [Room]. The N bytes read begin at [Shift] of the offset.
+// Read executes c, an OpRead with any offset and length, into buf, which must be aligned and hold
+// at least [Room] bytes. The N bytes read start at [Shift] of the offset.
 func Read(t Thread, c Call, buf []byte) Result {
 	shift := Shift(c.X)
 	n := c.Y

@@ -16,18 +16,18 @@ import (
 	"time"
 )
 
-// Command says how the helper is started. It must call Serve.
+// Command specifies how to start the helper. The program must call Serve.
 type Command struct {
 	Path string
 	Args []string // without the program's name
-	Env  []string // further environment, as name=value
+	Env  []string // additional environment, as name=value
 }
 
 // Helper is a running helper process.
 type Helper struct {
 	// Library describes the version of the library that the helper opened.
 	Library string
-	// PID is the helper's.
+	// PID is the helper's process ID.
 	PID int
 
 	cmd     *exec.Cmd
@@ -37,21 +37,21 @@ type Helper struct {
 	all     []*channel
 	free    *stack
 	lost    chan struct{}
-	err     error // why it is lost; for those who saw lost closed
+	err     error // why the helper exited; valid once lost is closed
 	drains  sync.WaitGroup
 	closing sync.Once
 }
 
-// channel is the way to one thread of the helper. Whoever has taken it from the
-// free ones may use it and its slot.
+// channel is the connection to one helper thread. A caller that takes it from the free stack has
+// exclusive use of it and its slot.
 type channel struct {
-	f    *os.File // the bell
+	f    *os.File // socket for wake-ups
 	slot []byte
 	mail mailbox
 }
 
-// stack has the free channels. The last one that was put back is taken first: its
-// thread is connected, and its memory is near.
+// stack holds the free channels. The most recently returned one is reused first, because its thread
+// is connected and its memory is likely to be cached.
 type stack struct {
 	tokens chan struct{} // as many as there are channels
 	mu     sync.Mutex
@@ -67,7 +67,7 @@ func (s *stack) put(c *channel) {
 	s.tokens <- struct{}{}
 }
 
-// pop is for who has taken a token.
+// pop removes a channel. The caller must have taken a token.
 func (s *stack) pop() *channel {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,13 +76,12 @@ func (s *stack) pop() *channel {
 	return c
 }
 
-// ErrGone: the helper ended before the call began.
+// ErrGone means that the helper exited before the call started.
 var ErrGone = errors.New("dsscall: the helper ended")
 
-// StartHelper starts a helper and waits until its library is open. timeout is
-// how long a call may take when its context sets no earlier limit; a thread
-// that has not answered after twice that time is taken for lost, and the helper
-// is ended. log is the library's end of the log's socket, nil for none.
+// StartHelper starts a helper and waits until it has loaded the library. timeout limits each call
+// whose context has no earlier deadline. A thread that has not responded after twice that time is
+// considered lost, and the helper is killed. log is the library's end of the log socket, or nil.
 func StartHelper(ctx context.Context, command Command, s Settings, timeout time.Duration, log *os.File) (*Helper, error) {
 	file, memory, err := newMemory(s.Threads * shareSize(s))
 	if err != nil {
@@ -129,11 +128,11 @@ func (h *Helper) start(command Command, files []*os.File) error {
 	h.cmd = exec.Command(command.Path, command.Args...)
 	h.cmd.Env = append(append(os.Environ(), command.Env...), envHelper+"=1")
 	h.cmd.ExtraFiles = files
-	// A group of its own: the terminal's signals are for the program.
+	// A separate process group keeps terminal signals away from the helper.
 	h.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	said := &tail{}
 	h.cmd.Stderr = said
-	h.cmd.WaitDelay = time.Second // for that; a process of the library could hold it
+	h.cmd.WaitDelay = time.Second // a process started by the library could keep stderr open
 	if err := h.cmd.Start(); err != nil {
 		return fmt.Errorf("dsscall: start the helper %s: %w", command.Path, err)
 	}
@@ -144,14 +143,14 @@ func (h *Helper) start(command Command, files []*os.File) error {
 	h.drains.Add(1)
 	go func() {
 		defer h.drains.Done()
-		_ = h.cmd.Wait() // the state says more
+		_ = h.cmd.Wait() // ProcessState has more detail
 		h.err = fmt.Errorf("%w: %s%s", ErrGone, h.cmd.ProcessState, said)
 		close(h.lost)
 	}()
 	return nil
 }
 
-// greet sends the settings and reads what the helper says to them.
+// greet sends the settings and reads the helper's response.
 func (h *Helper) greet(ctx context.Context, s Settings) error {
 	stop := context.AfterFunc(ctx, func() { _ = h.control.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
@@ -176,27 +175,27 @@ func (h *Helper) greet(ctx context.Context, s Settings) error {
 	return nil
 }
 
-// kill ends the process; that it may be gone already is what is wanted.
+// kill kills the process. It is not an error if the process has already exited.
 func (h *Helper) kill() { _ = h.cmd.Process.Kill() }
 
-// Kill ends the helper, and all calls under way with a LostError.
+// Kill kills the helper. Calls in progress fail with a LostError.
 func (h *Helper) Kill() { h.kill() }
 
-// Lost is closed when the process has ended.
+// Lost returns a channel that is closed when the process has exited.
 func (h *Helper) Lost() <-chan struct{} { return h.lost }
 
-// gone is the error of a call that cannot begin.
+// gone waits for the helper to exit and returns the error for a call that cannot start.
 func (h *Helper) gone() error {
 	<-h.lost
 	return h.err
 }
 
-// Close ends the process and waits until it is gone, and lets everything go.
+// Close kills the process, waits for it to exit and releases all resources.
 func (h *Helper) Close() error {
 	h.closing.Do(func() {
 		h.kill()
 		<-h.lost
-		for range h.all { // when all are here, nobody has one, and no drain begins
+		for range h.all { // once all tokens are taken, no channel is in use and no drain can start
 			<-h.free.tokens
 		}
 		h.drains.Wait()
@@ -212,7 +211,7 @@ func (h *Helper) letGo() {
 	if h.control != nil {
 		h.control.Close()
 	}
-	_ = syscall.Munmap(h.memory) // cannot fail for what Mmap gave
+	_ = syscall.Munmap(h.memory) // cannot fail for a mapping from Mmap
 }
 
 // acquire takes a channel from free, and waits for one until deadline.
@@ -245,7 +244,7 @@ func (h *Helper) acquire(ctx context.Context, free *stack, deadline time.Time) (
 	}
 }
 
-// deadline is when a call's time is up; zero is never.
+// deadline returns the deadline for a call, or the zero time if there is none.
 func (h *Helper) deadline(ctx context.Context) time.Time {
 	var limit time.Time
 	if h.timeout > 0 {
@@ -257,11 +256,11 @@ func (h *Helper) deadline(ctx context.Context) time.Time {
 	return limit
 }
 
-// Call carries c out on one of the helper's threads.
+// Call executes c on one of the helper's threads.
 func (h *Helper) Call(ctx context.Context, c Call) (Result, error) { return h.call(ctx, h.free, c) }
 
-// call makes the call on a channel from free, and puts the channel back when the
-// call is over or leaves that to drain.
+// call executes c on a channel from free. It returns the channel when the call completes, or leaves
+// that to drain.
 func (h *Helper) call(ctx context.Context, free *stack, c Call) (Result, error) {
 	deadline := h.deadline(ctx)
 	ch, err := h.acquire(ctx, free, deadline)
@@ -283,7 +282,7 @@ func (h *Helper) call(ctx context.Context, free *stack, c Call) (Result, error) 
 	return r, err
 }
 
-// exchange sends the call and reads the answer, a long one in parts.
+// exchange sends the call and reads the response, in several parts if it is long.
 func (h *Helper) exchange(ctx context.Context, ch *channel, c Call, deadline time.Time) (Result, error) {
 	r, inSlot, err := h.message(ctx, ch, c, deadline)
 	if err != nil || inSlot == 0 {
@@ -302,8 +301,8 @@ func (h *Helper) exchange(ctx context.Context, ch *channel, c Call, deadline tim
 	}
 }
 
-// message sends one request and reads one answer. When the answer's data are in
-// the slot, inSlot is how many there are in all, and N how many in the slot.
+// message sends one request and reads one response. If the response data is in the slot, inSlot is
+// its total length and N is the length of the part in the slot.
 func (h *Helper) message(ctx context.Context, ch *channel, c Call, deadline time.Time) (r Result, inSlot int64, err error) {
 	if len(c.A) > MaxText || len(c.B) > MaxText {
 		return TooLong(), 0, nil
@@ -327,7 +326,7 @@ func (h *Helper) message(ctx context.Context, ch *channel, c Call, deadline time
 		return Result{}, 0, &LostError{ctx.Err()}
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		if d, ok := ctx.Deadline(); ok && !deadline.Before(d) {
-			return Result{}, 0, &LostError{context.DeadlineExceeded} // the context is about to say so
+			return Result{}, 0, &LostError{context.DeadlineExceeded} // the context is about to expire
 		}
 		return Result{}, 0, &LostError{os.ErrDeadlineExceeded}
 	}
@@ -338,7 +337,7 @@ func (h *Helper) message(ctx context.Context, ch *channel, c Call, deadline time
 	return Result{}, 0, err
 }
 
-// read waits for an answer.
+// read waits for a response.
 func (ch *channel) read(ctx context.Context, deadline time.Time) (Result, int64, error) {
 	if !ch.mail.watch() {
 		if err := ch.sleep(ctx, deadline); err != nil {
@@ -348,7 +347,7 @@ func (ch *channel) read(ctx context.Context, deadline time.Time) (Result, int64,
 	return parseAnswer(ch.mail.take())
 }
 
-// sleep waits for an answer until the deadline or the end of the context.
+// sleep blocks until a response arrives, the deadline passes or ctx is done.
 func (ch *channel) sleep(ctx context.Context, deadline time.Time) error {
 	if err := ch.f.SetReadDeadline(deadline); err != nil {
 		return err
@@ -361,21 +360,21 @@ func (ch *channel) sleep(ctx context.Context, deadline time.Time) error {
 		})
 		defer func() {
 			if !stop() {
-				<-fired // it must not hit the next call
+				<-fired // the deadline must not affect the next call
 			}
 		}()
 	}
 	return ch.mail.sleep()
 }
 
-// drain waits for the answer to a call whose caller has left. A thread that does
-// not answer is lost, and its helper with it.
+// drain waits for the response to an abandoned call. If the thread does not respond, the helper is
+// killed.
 func (h *Helper) drain(ch *channel, free *stack, c Call) {
 	defer h.drains.Done()
 	patience := max(h.timeout, time.Second)
 	r, _, err := ch.read(context.Background(), time.Now().Add(patience))
 	if err == nil && c.Op == OpOpen && !r.Failed {
-		// Nobody knows the handle.
+		// Close the handle, which no caller will receive.
 		_, err = h.exchange(context.Background(), ch, Call{Op: OpClose, Handle: int32(r.N)}, time.Now().Add(patience))
 	}
 	if err != nil {
@@ -384,7 +383,7 @@ func (h *Helper) drain(ch *channel, free *stack, c Call) {
 	free.put(ch)
 }
 
-// Pin keeps one thread of the helper for the calls of f.
+// Pin reserves one helper thread for the calls of f.
 func (h *Helper) Pin(ctx context.Context, f func(Caller) error) error {
 	ch, err := h.acquire(ctx, h.free, h.deadline(ctx))
 	if err != nil {
@@ -399,23 +398,23 @@ func (h *Helper) Pin(ctx context.Context, f func(Caller) error) error {
 	return f(p)
 }
 
-// helperPin is a helper with one channel only.
+// helperPin is a Helper restricted to one channel.
 type helperPin struct {
 	*Helper
-	free *stack // of one
+	free *stack // holds one channel
 }
 
-// Call carries c out on the channel of the pin.
+// Call executes c on the pinned channel.
 func (p *helperPin) Call(ctx context.Context, c Call) (Result, error) { return p.call(ctx, p.free, c) }
 
 // Pin runs f with the same channel.
 func (p *helperPin) Pin(_ context.Context, f func(Caller) error) error { return f(p) }
 
-// Close does nothing: the helper is another's.
+// Close does nothing, because a pin does not own the helper.
 func (p *helperPin) Close() error { return nil }
 
-// tail keeps the end of what the helper says on its standard error: why it ends. Of a
-// crash it is what comes first, the reason and where that was.
+// tail keeps the end of the helper's standard error, which explains why it exited. After a crash it
+// keeps the beginning instead, which has the cause and the location.
 type tail struct {
 	mu struct {
 		sync.Mutex
@@ -426,7 +425,7 @@ type tail struct {
 
 const maxTail = 2048
 
-// trace begins the list of goroutines, of which a crash has many.
+// trace marks the start of the goroutine dump, which is long after a crash.
 var trace = []byte("\n\ngoroutine ") // read-only
 
 // Write keeps the last bytes.
@@ -448,7 +447,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String gives them, as the end of a sentence.
+// String returns the kept output, formatted as the end of an error message.
 func (t *tail) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()

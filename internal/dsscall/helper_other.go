@@ -13,27 +13,27 @@ import (
 	"time"
 )
 
-// ErrGone: the helper ended before the call began.
+// ErrGone means that the helper exited before the call started.
 var ErrGone = errors.New("dsscall: the helper ended")
 
-// errSystem: DSS runs on Linux only.
+// errSystem is returned because DSS runs only on Linux.
 var errSystem = fmt.Errorf("dsscall: there is no DSS for this system: %w", errors.ErrUnsupported) // read-only
 
-// Command says how the helper is started.
+// Command specifies how to start the helper.
 type Command struct {
 	Path string
 	Args []string
 	Env  []string
 }
 
-// Helper cannot be had on this system.
+// Helper is not supported on this platform.
 type Helper struct {
 	Caller
 	Library string
 	PID     int
 }
 
-// StartHelper cannot start a helper on this system.
+// StartHelper returns an error on this platform.
 func StartHelper(context.Context, Command, Settings, time.Duration, *os.File) (*Helper, error) {
 	return nil, errSystem
 }
@@ -44,8 +44,8 @@ func (h *Helper) Kill() {}
 // IsHelper reports false.
 func IsHelper() bool { return false }
 
-// Serve cannot serve on this system.
+// Serve returns an error on this platform.
 func Serve(func(Settings) (Library, string, error)) error { return errSystem }
 
-// LogPair cannot make sockets on this system.
+// LogPair returns an error on this platform.
 func LogPair() (ours, theirs *os.File, err error) { return nil, nil, errSystem }

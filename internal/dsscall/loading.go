@@ -5,9 +5,8 @@ package dsscall
 
 import "errors"
 
-// Loading is how the library comes into this process: package dss says what it
-// needs, and whoever calls C opens it. Package dss shows it to programs as a type
-// that has nothing for them.
+// Loading passes the library into this process: package dss provides the settings, and a package
+// that uses cgo loads the library. Package dss exposes it to programs as an opaque type.
 type Loading struct {
 	Settings Settings
 	Library  Library

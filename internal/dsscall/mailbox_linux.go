@@ -12,13 +12,13 @@ import (
 	"unsafe"
 )
 
-// A box is one direction of a channel, in the shared memory: the last message,
-// its number, and what both ends need to know of each other.
+// A box is one direction of a channel in shared memory. It holds the latest message, its sequence
+// number and the state that both ends share.
 const (
 	boxNumber = 4 * iota // of the message
 	boxSize              // its length
 	boxTaken             // number of the last message that its reader has taken
-	boxAsleep            // 1 when the reader sleeps and wants the bell
+	boxAsleep            // 1 if the reader is asleep and needs a wake-up
 	boxHead   = 64
 	boxBytes  = boxHead + maxMessage
 )
@@ -27,19 +27,18 @@ type box []byte
 
 func (b box) word(at int) *atomic.Uint32 { return (*atomic.Uint32)(unsafe.Pointer(&b[at])) }
 
-// mailbox is one end of a channel. Messages alternate: a request, its answer.
+// mailbox is one end of a channel. Requests and responses alternate.
 type mailbox struct {
 	in, out box
-	bell    io.ReadWriter // a byte for who sleeps
+	bell    io.ReadWriter // a byte written here wakes a sleeping reader
 	awake   *vigil
 	taken   uint32 // number of the last message from in
-	called  bool   // the bell was asked for and not heard yet
-	skip    int    // how often to sleep at once
-	vain    int    // what skip is after the next watch in vain
+	called  bool   // a wake-up was requested and has not arrived yet
+	skip    int    // number of waits that skip spinning
+	vain    int    // backoff for skip after unsuccessful spins
 }
 
-// newMailbox makes an end out of the channel's two boxes; the first is that of
-// requests.
+// newMailbox creates one end of a channel from its two boxes. The first box holds requests.
 func newMailbox(memory []byte, helper bool, bell io.ReadWriter, awake *vigil) mailbox {
 	requests, answers := box(memory[:boxBytes]), box(memory[boxBytes:2*boxBytes])
 	if helper {
@@ -48,10 +47,10 @@ func newMailbox(memory []byte, helper bool, bell io.ReadWriter, awake *vigil) ma
 	return mailbox{in: answers, out: requests, bell: bell, awake: awake}
 }
 
-// room is where the next message is written to, by append.
+// room returns an empty slice to which the caller appends the next message.
 func (m *mailbox) room() []byte { return m.out[boxHead:boxHead:boxBytes] }
 
-// send hands over b, which room was made into.
+// send publishes b, which must have been built by appending to room.
 func (m *mailbox) send(b []byte) error {
 	m.out.word(boxSize).Store(uint32(len(b)))
 	m.out.word(boxNumber).Add(1)
@@ -69,9 +68,8 @@ func (m *mailbox) wasTaken() bool {
 
 func (m *mailbox) isThere() bool { return m.in.word(boxNumber).Load() != m.taken }
 
-// watch waits for a message without sleep, for a short time. Where that is in vain,
-// because calls take long or all processors are busy, it soon is not tried any more
-// but once in maxSkip times.
+// watch spins briefly while waiting for a message. If spinning keeps failing, because calls are
+// slow or all processors are busy, it backs off to one attempt in maxSkip.
 func (m *mailbox) watch() bool {
 	if m.isThere() {
 		return true
@@ -91,7 +89,7 @@ func (m *mailbox) watch() bool {
 				return true
 			}
 		}
-		// The other end may be waiting for this very processor.
+		// The other end may be waiting for this processor.
 		_, _, _ = syscall.RawSyscall(syscall.SYS_SCHED_YIELD, 0, 0, 0)
 	}
 	m.vain = min(2*m.vain+1, maxSkip)
@@ -99,15 +97,15 @@ func (m *mailbox) watch() bool {
 	return false
 }
 
-// sleep waits for a message by the bell. Cut off by a deadline of the bell, it can
-// be called again: a bell that was asked for rings once. It can ring late, for a
-// message that was seen before.
+// sleep blocks on the bell until a message arrives. It can be called again after the bell's
+// deadline interrupts it, because each request produces exactly one wake-up. A wake-up can arrive
+// late, for a message that has already been seen.
 func (m *mailbox) sleep() error {
 	asleep := m.in.word(boxAsleep)
 	for {
 		if !m.called {
-			// Swap, not Store: with the race detector a load may overtake a store,
-			// and a message that came just now would wait for ever.
+			// Use Swap rather than Store: under the race detector a load may be reordered before a
+			// store, and a message that has just arrived would never be noticed.
 			asleep.Swap(1)
 			if m.isThere() && asleep.CompareAndSwap(1, 0) {
 				return nil
@@ -125,8 +123,8 @@ func (m *mailbox) sleep() error {
 	}
 }
 
-// take gives the message that watch or sleep has seen. It is in shared memory, until
-// the next one is sent to this end.
+// take returns the message that watch or sleep detected. The slice points into shared memory and is
+// valid until the next message is sent to this end.
 func (m *mailbox) take() []byte {
 	size := min(m.in.word(boxSize).Load(), maxMessage)
 	m.taken++
@@ -134,14 +132,14 @@ func (m *mailbox) take() []byte {
 	return m.in[boxHead : boxHead+size]
 }
 
-// maxVigil is how long an end waits awake. To sleep and to be woken costs about
-// 10 us: less than 15 % of what takes longer than this.
+// maxVigil is the maximum time spent spinning. Sleeping and waking costs about 10 us, which is less
+// than 15 % of any longer call.
 const maxVigil = 80 * time.Microsecond
 
 const maxSkip = 63
 
-// vigil counts the threads of a process that wait awake: at most half of the
-// processors are for them, so that those they wait for can run.
+// vigil counts the spinning threads of a process. They may occupy at most half of the processors,
+// so that the threads they wait for can run.
 type vigil struct {
 	count atomic.Int32
 	most  int32

@@ -11,14 +11,14 @@ import (
 	"unsafe"
 )
 
-// memfdCreate has the number of the system call memfd_create, which package
-// syscall does not know (linux/arch/*/include/.../unistd*.h).
+// memfdCreate holds the memfd_create system call numbers, which package syscall lacks
+// (linux/arch/*/include/.../unistd*.h).
 var memfdCreate = map[string]uintptr{
 	"386": 356, "amd64": 319, "arm": 385, "arm64": 279, "loong64": 279, "ppc64le": 360, "riscv64": 279, "s390x": 350,
 }
 
-// newMemory makes memory that can be shared with a process that gets the file,
-// and that is gone when both have closed it: it has no name.
+// newMemory creates anonymous memory that can be shared by passing the file to another process. It
+// is freed when both processes have closed it.
 func newMemory(size int) (*os.File, []byte, error) {
 	number, ok := memfdCreate[runtime.GOARCH]
 	if !ok {
@@ -52,28 +52,28 @@ func mapMemory(fd, size int) ([]byte, error) {
 	return b, nil
 }
 
-// The shared memory has for each thread a slot and, at the end of its last page, a
+// For each thread, the shared memory holds a slot and, at the end of the slot's last page, a
 // mailbox.
 
-// slotSize has room for data and for what a read that is not aligned reads more.
+// slotSize returns the size of a slot, including the margin for unaligned reads.
 func slotSize(s Settings) int { return s.Slot + slotMargin }
 
 const slotMargin = PageSize + BlockSize
 
-// shareSize is how far the threads' parts are apart.
+// shareSize returns the size of one thread's region.
 func shareSize(s Settings) int {
 	return (slotSize(s) + 2*boxBytes + pageSize - 1) / pageSize * pageSize
 }
 
-// share gives the parts of thread i.
+// share returns the slot and the boxes of thread i.
 func share(memory []byte, s Settings, i int) (slot, boxes []byte) {
 	size := shareSize(s)
 	memory = memory[i*size : (i+1)*size]
 	return memory[:slotSize(s)], memory[size-2*boxBytes:]
 }
 
-// socketPair makes two connected sockets, of kind SOCK_STREAM or SOCK_SEQPACKET.
-// ours does not block, theirs does.
+// socketPair creates two connected sockets of kind SOCK_STREAM or SOCK_SEQPACKET. ours is
+// non-blocking and theirs is blocking.
 func socketPair(kind int) (ours, theirs *os.File, err error) {
 	fds, err := syscall.Socketpair(syscall.AF_UNIX, kind|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -87,6 +87,6 @@ func socketPair(kind int) (ours, theirs *os.File, err error) {
 	return os.NewFile(uintptr(fds[0]), "DSS helper"), os.NewFile(uintptr(fds[1]), "DSS helper"), nil
 }
 
-// LogPair makes the socket for log lines: the library writes to the second end,
-// which is for Settings.LogFD or a Helper.
+// LogPair creates the socket pair for log lines. The library writes to the second socket; pass it
+// as Settings.LogFD or to a Helper.
 func LogPair() (ours, theirs *os.File, err error) { return socketPair(syscall.SOCK_SEQPACKET) }

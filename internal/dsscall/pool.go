@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// ErrClosed: the caller was closed.
+// ErrClosed means that the caller was closed.
 var ErrClosed = errors.New("dsscall: closed")
 
-// Pool carries calls out in this process, on a fixed number of goroutines that
-// are locked to their threads: a connection belongs to a thread, and when the
-// last one that has a connection ends, all open files are lost. So all threads
-// stay until Close, and then end, by which the library lets its connections go.
+// Pool executes calls in this process on a fixed number of goroutines locked to their threads. Each
+// connection belongs to a thread, and all open files are lost when the last connected thread exits.
+// The threads therefore run until Close and then exit, which makes the library close its
+// connections.
 type Pool struct {
 	lib     Library
 	timeout time.Duration
@@ -29,19 +29,19 @@ type Pool struct {
 	free    sync.Pool // of *job
 }
 
-// job is one call on its way. Its buffer is its own: a caller whose time is up
-// leaves, and the library must not write into memory that was given back.
+// job is a call in progress. It has its own buffer, because a caller may time out and the library
+// must not write to memory that the caller has reclaimed.
 type job struct {
 	call   Call
 	pinned func(Thread)
 	result Result
 	buf    []byte
-	done   chan struct{} // one element
+	done   chan struct{} // capacity 1
 	timer  *time.Timer
 }
 
-// NewPool starts n threads. timeout is how long a call may take when its
-// context sets no earlier limit; 0 is no limit.
+// NewPool starts n threads. timeout limits each call whose context has no earlier deadline; 0 means
+// no limit.
 func NewPool(lib Library, n int, timeout time.Duration) *Pool {
 	p := &Pool{lib: lib, timeout: timeout, jobs: make(chan *job), closing: make(chan struct{})}
 	p.free.New = func() any {
@@ -56,9 +56,8 @@ func NewPool(lib Library, n int, timeout time.Duration) *Pool {
 	return p
 }
 
-// lock makes the goroutine a worker with a thread of its own. The first thread
-// of the process cannot end, so it is not used: the goroutine holds it until
-// another one has another thread.
+// lock turns the goroutine into a worker with a dedicated thread. The main thread cannot exit, so
+// it is never used: the goroutine holds it until a replacement has locked another thread.
 func (p *Pool) lock(first bool) {
 	runtime.LockOSThread()
 	if first && isMainThread() {
@@ -98,7 +97,7 @@ func (j *job) do(t Thread) Result {
 	return t.Do(j.call)
 }
 
-// Call carries c out on one of the threads.
+// Call executes c on one of the threads.
 func (p *Pool) Call(ctx context.Context, c Call) (Result, error) {
 	j := p.free.Get().(*job)
 	j.call, j.pinned, j.result = c, nil, Result{}
@@ -141,7 +140,7 @@ func (p *Pool) Call(ctx context.Context, c Call) (Result, error) {
 	return r, nil
 }
 
-// timeUp says whose time is up: the context's, when both are.
+// timeUp returns the error for a timeout, preferring the context's if both have expired.
 func timeUp(ctx context.Context) error {
 	if d, ok := ctx.Deadline(); ok && !time.Now().Before(d) {
 		return context.DeadlineExceeded
@@ -155,7 +154,7 @@ func (j *job) grow(n int64) {
 	}
 }
 
-// Pin runs f on one of the threads; f's calls are made right there.
+// Pin runs f on one of the threads, where its calls execute directly.
 func (p *Pool) Pin(ctx context.Context, f func(Caller) error) error {
 	err := errors.New("dsscall: the pinned function ended its goroutine")
 	j := &job{done: make(chan struct{}, 1)}
@@ -164,7 +163,7 @@ func (p *Pool) Pin(ctx context.Context, f func(Caller) error) error {
 		returned := false
 		defer func() {
 			pin.ended = true
-			if !returned { // by runtime.Goexit: the thread is lost, another one takes its place
+			if !returned { // runtime.Goexit terminates the thread, so start a replacement
 				p.threads.Add(1)
 				go p.lock(true)
 				j.done <- struct{}{}
@@ -184,10 +183,10 @@ func (p *Pool) Pin(ctx context.Context, f func(Caller) error) error {
 	}
 }
 
-// Lost is never closed: when the server dies, the library ends the process.
+// Lost returns nil, because the library terminates the process if the server dies.
 func (p *Pool) Lost() <-chan struct{} { return nil }
 
-// Close waits for the calls under way and ends the threads.
+// Close waits for calls in progress and stops the threads.
 func (p *Pool) Close() error {
 	p.closed.Do(func() {
 		close(p.closing)
@@ -197,7 +196,7 @@ func (p *Pool) Close() error {
 	return nil
 }
 
-// pinned is a pool's caller on the thread of the function that has it.
+// pinned is the Caller that a pinned function uses on its own thread.
 type pinned struct {
 	*Pool
 	t     Thread
@@ -205,8 +204,7 @@ type pinned struct {
 	buf   []byte
 }
 
-// Call carries c out on the calling thread, and for the caller's own buffer when
-// that is aligned.
+// Call executes c on the calling thread, using the caller's buffer directly if it is aligned.
 func (p *pinned) Call(ctx context.Context, c Call) (Result, error) {
 	if p.ended {
 		return p.Pool.Call(ctx, c)
@@ -222,7 +220,7 @@ func (p *pinned) Call(ctx context.Context, c Call) (Result, error) {
 		copy(c.Buf, p.buf[shift:shift+r.N])
 		return r, nil
 	case c.Op == OpWrite && !IsAligned(c.Buf) && (c.X|c.Y)&(BlockSize-1) == 0:
-		p.grow(c.Y) // only the memory is not aligned
+		p.grow(c.Y) // only the buffer is unaligned
 		c.Buf = p.buf[:copy(p.buf, c.Buf)]
 	}
 	return p.t.Do(c), nil
@@ -242,5 +240,5 @@ func (p *pinned) Pin(ctx context.Context, f func(Caller) error) error {
 	return f(p)
 }
 
-// Close does nothing: the pool is another's.
+// Close does nothing, because a pin does not own the pool.
 func (p *pinned) Close() error { return nil }

@@ -12,27 +12,27 @@ import (
 	"syscall"
 )
 
-// envHelper is set for a process that is to be a helper.
+// envHelper is the environment variable that marks a helper process.
 const envHelper = "GAUSSKIT_DSS_HELPER"
 
-// What a helper finds its files by.
+// The file descriptors that a helper inherits.
 const (
 	fdControl = 3 + iota
 	fdMemory
 	fdLog
-	fdChannels // and those after it, one for each thread
+	fdChannels // the first of one per thread
 )
 
-// IsHelper reports whether this process was started to be a helper.
+// IsHelper reports whether this process was started as a helper.
 func IsHelper() bool { return os.Getenv(envHelper) != "" }
 
-// Serve is the helper: it opens the library, answers calls, and returns when the
-// process that started it ends or closes it, or with an error when the server ends.
-// The caller must then end the process: threads may still be in calls.
+// Serve runs the helper: it loads the library and answers calls. It returns when the parent process
+// exits or closes the helper, or with an error when the server exits. The caller must then exit the
+// process, because threads may still be inside calls.
 func Serve(load func(Settings) (Library, string, error)) error {
 	os.Unsetenv(envHelper)
-	// A terminal or a service manager that ends the whole program must not take
-	// the helper away before the program is ready for it.
+	// A terminal or service manager that signals the whole program must not kill the helper before
+	// the program has finished with it.
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT)
 	control := os.NewFile(fdControl, "control")
 	var s Settings
@@ -72,7 +72,7 @@ func Serve(load func(Settings) (Library, string, error)) error {
 	closed := make(chan struct{})
 	go func() {
 		var nothing any
-		_ = in.Decode(&nothing) // returns at the end of the other process
+		_ = in.Decode(&nothing) // returns when the parent closes the socket
 		close(closed)
 	}()
 	select {
@@ -83,7 +83,7 @@ func Serve(load func(Settings) (Library, string, error)) error {
 	}
 }
 
-// serveChannel answers the calls of one channel, on a thread of its own.
+// serveChannel answers the calls of one channel on a dedicated thread.
 func serveChannel(mail mailbox, slot []byte, lib Library, server *watch) {
 	runtime.LockOSThread()
 	t := lib.Thread()
@@ -91,14 +91,14 @@ func serveChannel(mail mailbox, slot []byte, lib Library, server *watch) {
 	s := session{t: t, slot: slot}
 	for {
 		if !mail.watch() && mail.sleep() != nil {
-			return // Serve sees the same and ends the process
+			return // Serve detects this too, and the process exits
 		}
 		c, err := parseRequest(mail.take())
 		r := Result{Failed: true, Missing: true, Text: "understood"}
 		if err == nil {
 			r = s.do(c)
 		}
-		if !connected { // what went well had a connection
+		if !connected { // a successful call implies a connection
 			server.look()
 			connected = !r.Failed
 		}
@@ -108,7 +108,7 @@ func serveChannel(mail mailbox, slot []byte, lib Library, server *watch) {
 	}
 }
 
-// session is what a channel keeps between two calls: the rest of a directory.
+// session is the state that a channel keeps between calls: the rest of a directory listing.
 type session struct {
 	t    Thread
 	slot []byte
@@ -139,8 +139,8 @@ func (s *session) do(c Call) Result {
 	return r
 }
 
-// more puts the directory's data from an offset on into the slot. Data is then
-// not sent, but its length is that of all; N is how much there is in the slot.
+// more copies the directory listing, starting at from, into the slot. Data is not sent, but its
+// length is the total; N is the number of bytes in the slot.
 func (s *session) more(from int64) Result {
 	if from < 0 || from > int64(len(s.dir)) {
 		return Result{Failed: true, Missing: true, Text: "that goes on there"}

@@ -5,5 +5,5 @@ package dsscall
 
 import "syscall"
 
-// isMainThread reports whether the calling thread is the process's first.
+// isMainThread reports whether the caller runs on the process's main thread.
 func isMainThread() bool { return syscall.Gettid() == syscall.Getpid() }

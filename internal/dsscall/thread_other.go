@@ -5,5 +5,5 @@
 
 package dsscall
 
-// isMainThread is not asked for: there is no libdssapi for other systems.
+// isMainThread is a stub, because libdssapi exists only for Linux.
 func isMainThread() bool { return false }

@@ -13,13 +13,12 @@ import (
 	"time"
 )
 
-// errServer is why a helper ends that has outlived its server.
+// errServer is the reason that a helper exits after its server has exited.
 var errServer = errors.New("dsscall: helper: the server has closed the connection")
 
-// watch notices the end of the server: by the library's own sockets, whose other end
-// is then closed. The library does so by its next request only, goes on reading from
-// volumes that the next life of the server may have given to other files, and a
-// write that needs room waits for ever.
+// watch detects the server's exit by monitoring the library's sockets for a hang-up. The library
+// itself notices only at its next request. Until then it keeps reading from volumes that a
+// restarted server may have reassigned to other files, and a write that needs space blocks forever.
 type watch struct {
 	epoll  int
 	server string // name of its socket
@@ -36,13 +35,13 @@ func newWatch(url string) (*watch, error) {
 	return w, nil
 }
 
-// wait lasts as long as the process: it has a thread of its own.
+// wait runs for the lifetime of the process and occupies a thread.
 func (w *watch) wait() {
 	events := make([]syscall.EpollEvent, 1)
 	for {
 		n, err := syscall.EpollWait(w.epoll, events, -1)
 		if n > 0 {
-			// A connection that the server refuses is soon closed by the library, too.
+			// If the server merely refused a connection, the library soon closes that socket too.
 			time.Sleep(refusal)
 			n, err = syscall.EpollWait(w.epoll, events, 0)
 		}
@@ -51,15 +50,15 @@ func (w *watch) wait() {
 			return
 		}
 		if err != nil && err != syscall.EINTR {
-			return // calls still end with their time
+			return // calls still time out
 		}
 	}
 }
 
 const refusal = 10 * time.Millisecond
 
-// look finds sockets that a call has connected. A socket that the library closes
-// leaves the watch by itself.
+// look registers the sockets that a call has connected. A socket that the library closes is removed
+// from the epoll set automatically.
 func (w *watch) look() {
 	entries, err := os.ReadDir("/proc/self/fd")
 	if err != nil {

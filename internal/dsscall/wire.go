@@ -8,11 +8,11 @@ import (
 	"errors"
 )
 
-// A request is op, flags, handle (32 bits each), lengths of A and B (16 bits
-// each), X, Y (64 bits each), A, B. An answer is kind, code (32 bits each), N,
-// the length of the data (64 bits each), and the text or the data; the data of
-// reads and directories are in the slot. Numbers are little endian. Both ends
-// are the same build or have shaken hands on protocolVersion.
+// A request consists of op, flags and handle (32 bits each), the lengths of A and B (16 bits each),
+// X and Y (64 bits each), A and B. A response consists of kind and code (32 bits each), N and the
+// data length (64 bits each), and the text or data. The data of reads and directory listings is in
+// the slot. Numbers are little-endian. Both ends are the same build or have agreed on
+// protocolVersion.
 const (
 	protocolVersion = 3
 	requestHead     = 32
@@ -20,7 +20,7 @@ const (
 	maxMessage      = 8192
 	maxInline       = maxMessage - answerHead
 
-	// opMore asks for the rest of a directory, from X on.
+	// opMore requests the rest of a directory listing, starting at X.
 	opMore = NumOps
 )
 
@@ -64,7 +64,7 @@ func parseRequest(b []byte) (Call, error) {
 	return c, nil
 }
 
-// appendAnswer leaves out data of more than maxInline bytes: they are in the
+// appendAnswer encodes a response. Data longer than maxInline is omitted, because it is in the
 // slot.
 func appendAnswer(b []byte, r Result) []byte {
 	kind := kindOK
@@ -85,8 +85,7 @@ func appendAnswer(b []byte, r Result) []byte {
 	return b
 }
 
-// parseAnswer gives the result, and the length of its data when they are in the
-// slot.
+// parseAnswer decodes a response. If the data is in the slot, inSlot is its length.
 func parseAnswer(b []byte) (r Result, inSlot int64, err error) {
 	if len(b) < answerHead {
 		return Result{}, 0, errMessage
@@ -113,9 +112,9 @@ func parseAnswer(b []byte) (r Result, inSlot int64, err error) {
 	return r, 0, nil
 }
 
-// greeting is what the helper answers to its settings.
+// greeting is the helper's response to its settings.
 type greeting struct {
 	Version int
-	Library string // the description of its version
+	Library string // description of the library version
 	Problem string // why the library cannot be used
 }

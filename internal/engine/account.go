@@ -13,16 +13,16 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// Account is the operating system's user whom a server runs as.
+// Account is the operating system user that a server runs as.
 type Account struct {
 	Name  string
-	User  *command.User    // whom programs run as; nil is the user of this process
-	Owner atomicfile.Owner // whom files belong to
+	User  *command.User    // account that runs the programs; nil for the current user
+	Owner atomicfile.Owner // owner of created files
 }
 
-// FindAccount settles whom the server runs as: the user that is wanted, and with ""
-// this process's own, or for root the first of the usual ones that there is. product
-// is the server's name for people.
+// FindAccount selects the account that runs the server. If wanted is empty, it selects the current
+// user or, for root, the first existing user in usual. product is the server's name in error
+// messages.
 func FindAccount(wanted, product string, usual ...string) (Account, error) {
 	if me := os.Getuid(); me != 0 {
 		u, err := user.LookupId(strconv.Itoa(me))

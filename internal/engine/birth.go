@@ -10,27 +10,26 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Birth is how the control file was when a new database had been made. It is kept in a
-// marker as long as nobody can have written to the database.
+// Birth is the state of the control file just after a new database was created. It is kept in a
+// marker file for as long as the database cannot have been written to.
 //
-// The marker alone does not make data worthless: the control file has to be what it
-// was. A server that was started as a primary, by whomever, says "in production" there
-// before it lets anybody in, and when it is stopped in order it has written another
-// checkpoint. Data that was put in the place of the new database has another system
-// identifier.
+// The marker alone does not make the data disposable; the control file must also be unchanged. A
+// server started as a primary, by any program, records "in production" before it accepts
+// connections, and writes a new checkpoint when it shuts down cleanly. Data that has replaced the
+// new database has a different system identifier.
 type Birth struct {
 	SystemID   string `json:"systemId"`
 	Checkpoint ha.LSN `json:"checkpoint"`
 	Timeline   uint32 `json:"timeline,omitempty"`
 }
 
-// Text is what the marker says.
+// Text returns the content of the marker.
 func (b Birth) Text() (string, error) {
 	text, err := json.Marshal(b)
 	return string(text), err
 }
 
-// ReadBirth reads a marker. What cannot be read counts as none.
+// ReadBirth reads a marker. An unreadable marker counts as absent.
 func ReadBirth(path string) (b Birth, ok bool) {
 	text, err := os.ReadFile(path)
 	ok = err == nil && json.Unmarshal(text, &b) == nil && b.SystemID != "" && b.SystemID != "0"

@@ -11,14 +11,14 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// ParseConfig reads a list of keywords and values that stands on its own: variables that
-// are set for psql are not meant for us, and a wrong one would look like a server
-// that does not answer. Verifies says that its sslmode wants an authority.
+// ParseConfig parses a keyword/value connection string and ignores the environment. Variables set
+// for psql are not meant for the engine, and a wrong one would make the server appear unresponsive.
+// verifies indicates that the sslmode requires a certificate authority.
 func ParseConfig(conninfo string, verifies bool) (*pgx.ConnConfig, error) {
 	known := "connect_timeout=0 target_session_attrs=any require_auth='' channel_binding=prefer " +
 		"min_protocol_version='' max_protocol_version='' sslnegotiation=postgres sslcertmode=allow "
-	// Receivers and tools do without the certificates of the environment, too. Where a mode
-	// wants an authority and names none, that of the environment is the only one that is known.
+	// WAL receivers and tools ignore the environment's certificates too. If the mode requires an
+	// authority and none is configured, the environment's is the only one available.
 	if os.Getenv("PGSSLROOTCERT") != "" && !verifies {
 		known += "sslrootcert='' "
 	}
@@ -26,8 +26,8 @@ func ParseConfig(conninfo string, verifies bool) (*pgx.ConnConfig, error) {
 		known += "sslcert='' sslkey='' "
 	}
 	if os.Getenv("PGSERVICE") != "" {
-		// pgx reads the service before it looks at anything else, and cannot be told
-		// that there is none: so it gets an empty one.
+		// pgx reads the service before anything else and cannot be told to skip it, so give it an
+		// empty service definition.
 		r, w, err := os.Pipe()
 		if err != nil {
 			return nil, fmt.Errorf("connection: %w", err)
@@ -44,6 +44,6 @@ func ParseConfig(conninfo string, verifies bool) (*pgx.ConnConfig, error) {
 		return nil, fmt.Errorf("connection: %w", err)
 	}
 	cfg.ValidateConnect = nil
-	clear(cfg.RuntimeParams) // PGOPTIONS, PGTZ and their like
+	clear(cfg.RuntimeParams) // from PGOPTIONS, PGTZ and similar
 	return cfg, nil
 }

@@ -17,8 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// Exists reports whether there is anything at a path. What cannot be looked at is an
-// error.
+// Exists reports whether path exists. It returns an error if that cannot be determined.
 func Exists(path string) (bool, error) {
 	_, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -27,11 +26,11 @@ func Exists(path string) (bool, error) {
 	return err == nil, err
 }
 
-// LostFound is in the root of a file system.
+// LostFound is the directory at the root of a file system.
 const LostFound = "lost+found"
 
-// Entries returns what is in a data directory but for lost+found, where that may be left
-// out. The state is DataUnknown when there is something, and it has to be looked at.
+// Entries lists a data directory, omitting lost+found if leaveOut allows it. The state is
+// DataUnknown if the directory has content that the caller must inspect.
 func Entries(dir string, leaveOut func() bool) (names []string, state ha.DataState, err error) {
 	entries, err := os.ReadDir(dir)
 	switch {
@@ -53,8 +52,8 @@ func Entries(dir string, leaveOut func() bool) (names []string, state ha.DataSta
 	return names, ha.DataUnknown, nil
 }
 
-// ClearMount makes a directory empty by the rule of the database's programs that is empty
-// but for a lost+found without anything in it.
+// ClearMount removes an empty lost+found from dir, so that the database's programs consider dir
+// empty.
 func ClearMount(dir string) error {
 	err := os.Remove(filepath.Join(dir, LostFound))
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
@@ -69,8 +68,8 @@ func Within(dir, path string) bool {
 	return err == nil && rel != ".." && !strings.HasPrefix(rel, "../")
 }
 
-// MakeDir creates a directory for the server's user alone. Parents are created for
-// everybody to pass.
+// MakeDir creates a directory that only the server's user can access. Missing parents are created
+// with mode 0755.
 func MakeDir(dir string, owner atomicfile.Owner) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
@@ -87,8 +86,7 @@ func MakeDir(dir string, owner atomicfile.Owner) error {
 	return nil
 }
 
-// OpenLog opens a server's log for appending and returns where it ends. A log that has
-// grown large is put aside.
+// OpenLog opens a server log for appending and returns its size. A large log is rotated first.
 func OpenLog(path string, owner atomicfile.Owner) (*os.File, int64, error) {
 	const large = 16 << 20
 	if info, err := os.Lstat(path); err == nil && info.Size() > large {
@@ -110,7 +108,7 @@ func OpenLog(path string, owner atomicfile.Owner) (*os.File, int64, error) {
 	return f, info.Size(), nil
 }
 
-// ReadLog returns what stands in a log from a place on, as far as it is of use.
+// ReadLog returns up to 64 KiB of a log, starting at offset begin.
 func ReadLog(path string, begin int64) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -20,11 +20,11 @@ const NoteName = "note"
 // RecordsName is the file in a run directory that holds the text of an ha.RecordSaver.
 const RecordsName = "records.json"
 
-// Note keeps such a text.
+// Note stores such a text in a file.
 type Note struct{ writing sync.Mutex }
 
-// Keep replaces the file at path, or removes it for an empty text. A disk that does not answer
-// holds up what start runs, not the caller, and no later text can overtake that one.
+// Keep replaces the file at path, or removes it if text is empty. The write runs through start, so
+// an unresponsive disk does not block the caller. A later write cannot overtake a pending one.
 func (n *Note) Keep(ctx context.Context, start func(func()), path, text string, owner atomicfile.Owner) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -45,7 +45,7 @@ func (n *Note) Keep(ctx context.Context, start func(func()), path, text string, 
 	return err
 }
 
-// ReadNote is the text at path; empty when there is none.
+// ReadNote returns the text at path, or "" if the file does not exist.
 func ReadNote(ctx context.Context, path string) (string, error) {
 	if err := ctx.Err(); err != nil {
 		return "", err

@@ -5,11 +5,12 @@ package engine
 
 import "context"
 
-// Outlast asks a question and gives its answer, or the error of ctx when that ends first.
-// Then the question goes on: whoever uses the same session next has to wait for its end. A
-// session that is given up costs the server a new one, and a busy machine needs longer for that
-// than for an answer: the next question would have no time for both, nor would any other until
-// the machine is calm. start is what runs the question in the background.
+// Outlast runs question in the background through start and returns its result, or the error of ctx
+// if that is done first. In that case the query keeps running, and the next user of the session
+// must wait for it.
+//
+// Canceling the query would close the session. On a busy machine, opening a new session takes
+// longer than answering a query, so every later query would time out too until the load drops.
 func Outlast[T any](ctx context.Context, start func(func()), question func() (T, error)) (T, error) {
 	type answer struct {
 		value T

@@ -10,8 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Aged are the standbys that a server showed so long ago. Nothing was heard of them since: taken
-// for news, they would vouch for ever for a primary that was outvoted (W3).
+// Aged returns a copy of receivers, observed some time ago, with that time added to their silence.
+// Treated as current, stale receivers would vouch forever for a primary that has been outvoted
+// (W3).
 func Aged(receivers []ha.Receiver, by time.Duration) []ha.Receiver {
 	aged := slices.Clone(receivers)
 	for i := range aged {

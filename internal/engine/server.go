@@ -22,18 +22,18 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// Seen knows the server that was seen on a data directory. That one goes on, and
-// accepts writes, when its directory is moved or mounted over.
+// Seen tracks the server last seen on a data directory. That server keeps running and accepting
+// writes if its directory is moved or mounted over.
 type Seen struct {
-	Record string // a file that names the server for the next manager: the data directory may have gone elsewhere meanwhile
+	Record string // file that identifies the server to the next manager, in case the data directory is moved
 
 	last     postmaster.Last
 	recalled sync.Once
 }
 
-// Lost completes what was found in the data directory, dir, which is nil when there is
-// none: the server's process, 0 for none, and further ones. astray says that the server
-// works in what was the data directory once.
+// Lost adds previously seen servers to the processes found in the data directory dir, which is nil
+// if it does not exist. It returns the server's process ID (0 if none) and any other processes.
+// astray means that the server's directory is no longer the data directory.
 func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) (_ int, astray bool, _ []int, err error) {
 	s.recall()
 	if pid != 0 && dir != nil {
@@ -49,8 +49,7 @@ func (s *Seen) Lost(dir os.FileInfo, pid int, others []int, programs ...string) 
 	return pid, astray, append(others, lost...), nil
 }
 
-// Blind finds the server of a data directory that cannot be looked at: see
-// postmaster.Last.
+// Blind finds the server of an inaccessible data directory; see postmaster.Last.
 func (s *Seen) Blind(why error, programs ...string) (pid int, others []int, err error) {
 	s.recall()
 	if pid, others, err = s.last.Blind(why, programs...); err != nil {
@@ -68,8 +67,8 @@ func (s *Seen) recall() {
 	})
 }
 
-// Remember notes which server runs in dir, by writing the file where it says something
-// else. Nothing depends on it as long as the directory stays.
+// Remember records which server runs in dir, rewriting the file only if it differs. The record
+// matters only if the directory is later moved.
 func (s *Seen) Remember(dir os.FileInfo, pid int, write func(path, text string) error) error {
 	s.last.Saw(pid, dir)
 	record := s.last.Record()
@@ -79,7 +78,7 @@ func (s *Seen) Remember(dir os.FileInfo, pid int, write func(path, text string) 
 	return write(s.Record, record)
 }
 
-// Claim locks a file in the run directory, which is made when it is not there.
+// Claim locks a file in the run directory, creating the directory if necessary.
 func Claim(ctx context.Context, claim *postmaster.Claim, path string, owner atomicfile.Owner) (string, error) {
 	if err := ctx.Err(); err != nil {
 		return "", err
@@ -94,7 +93,7 @@ func Claim(ctx context.Context, claim *postmaster.Claim, path string, owner atom
 	return id, err
 }
 
-// StopSignal is what a server is told for a way to stop.
+// StopSignal returns the signal for a stop mode.
 func StopSignal(how ha.StopMode) (syscall.Signal, error) {
 	switch how {
 	case ha.StopFast:
@@ -107,8 +106,8 @@ func StopSignal(how ha.StopMode) (syscall.Signal, error) {
 	return 0, fmt.Errorf("%v: no such way to stop", how)
 }
 
-// PortTaken reports whether a program listens on a port already. An address that
-// cannot be used here is left to the server.
+// PortTaken reports whether a program is already listening on a port. An address that cannot be
+// bound for another reason is left for the server to report.
 func PortTaken(ctx context.Context, host string, port int) (bool, error) {
 	var lc net.ListenConfig
 	l, err := lc.Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
@@ -120,8 +119,8 @@ func PortTaken(ctx context.Context, host string, port int) (bool, error) {
 
 var errOneOnly = errors.New("no second connection")
 
-// OneConnection keeps cfg from a second connection once done was called: pgx would
-// connect again to cancel a question that nobody answers.
+// OneConnection prevents cfg from dialing again once done has been called. By default, pgx opens a
+// second connection to cancel an unanswered query.
 func OneConnection(cfg *pgconn.Config) (done func()) {
 	var connected atomic.Bool
 	dial := cfg.DialFunc

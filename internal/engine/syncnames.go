@@ -13,16 +13,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// GuardName stands in synchronous_standby_names of every server that is not meant to
-// be primary. No standby has this name, so a server that is promoted behind the
-// manager's back acknowledges nothing.
+// GuardName is in the synchronous_standby_names of every server that is not meant to be primary. No
+// standby has this name, so a server promoted without the manager's knowledge acknowledges no
+// commits.
 const GuardName = "gausskit:guard"
 
-// GuardNames is the value with the guard alone.
+// GuardNames is the value that lists only the guard.
 const GuardNames = `ANY 1 ("` + GuardName + `")`
 
-// QuoteNames quotes the names of members for synchronous_standby_names: a hyphen ends
-// one without quotes.
+// QuoteNames quotes member names for synchronous_standby_names, where an unquoted name cannot
+// contain a hyphen.
 func QuoteNames(members []ha.MemberID) []string {
 	names := make([]string, len(members))
 	for i, m := range members {
@@ -31,15 +31,15 @@ func QuoteNames(members []ha.MemberID) []string {
 	return names
 }
 
-// SyncGrammar is how a server reads synchronous_standby_names.
+// SyncGrammar describes how a server parses synchronous_standby_names.
 type SyncGrammar struct {
-	AnyCase bool // ANY and FIRST are known in any letter case
-	Doubled bool // two quotes in a quoted name are one
+	AnyCase bool // ANY and FIRST are case-insensitive
+	Doubled bool // a doubled quote in a quoted name is a literal quote
 }
 
-// Parse reads a value in all forms: a list, which means FIRST 1; k (list); FIRST k
-// (list); ANY k (list). It returns how many have to confirm, 0 for an empty value, and
-// gives the names to add in their order. "*" is an error.
+// Parse parses every form of the value: a bare list (meaning FIRST 1), k (list), FIRST k (list) and
+// ANY k (list). It passes the names to add in order and returns the number of required
+// acknowledgements, which is 0 for an empty value. "*" is an error.
 func (g SyncGrammar) Parse(value string, add func(name string) error) (k int, err error) {
 	tokens, err := g.tokens(value)
 	if err != nil || len(tokens) == 0 {
@@ -117,7 +117,7 @@ func (g SyncGrammar) tokens(s string) ([]syncToken, error) {
 	return tokens, nil
 }
 
-// quoted reads the name that s begins with, and says how long it is with its quotes.
+// quoted parses the quoted name at the start of s and returns its length including the quotes.
 func (g SyncGrammar) quoted(s string) (name string, length int, err error) {
 	for at := 1; ; {
 		end := strings.IndexByte(s[at:], '"')

@@ -14,17 +14,16 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// ErrNotMounted: the data are on a volume that is not there.
+// ErrNotMounted means that the volume that holds the data is not mounted.
 var ErrNotMounted = errors.New("the volume of the data directory is not mounted")
 
-// Volume tells a data directory without data from one whose volume is not mounted, as
-// after a restart of the machine. That is no member without data: a copy of the whole
-// database would fill the disk of the operating system, and hide the data that are still
-// there.
+// Volume distinguishes an empty data directory from one whose volume is not mounted, as can happen
+// after a reboot. The latter must not be treated as a member without data: a full copy would fill
+// the system disk and hide the data that still exists.
 type Volume struct {
 	DataDir string
-	// Note is a file outside the data directory. It is there as long as that is the root of a file
-	// system of its own.
+	// Note is a marker file outside the data directory. It exists while the data directory is a
+	// mount point.
 	Note  string
 	Owner atomicfile.Owner
 }
@@ -51,7 +50,7 @@ func deviceOf(path string) (uint64, error) {
 	return uint64(st.Dev), nil
 }
 
-// Remember writes the note of a server that runs, or takes it away when its data were
+// Remember creates the marker for a running server on a mount point, or removes it if the data has
 // moved.
 func (v Volume) Remember() error {
 	own, err := v.own()
@@ -65,7 +64,7 @@ func (v Volume) Remember() error {
 	return atomicfile.Write(v.Note, []byte("The data directory is a mount point. Remove this file if it is to be one no more.\n"), 0o600, v.Owner)
 }
 
-// Missing returns ErrNotMounted when an empty data directory was a mount point.
+// Missing returns ErrNotMounted if an empty data directory used to be a mount point.
 func (v Volume) Missing() error {
 	if noted, err := Exists(v.Note); err != nil || !noted {
 		return err

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// uncertainError marks an action that failed and may have happened.
+// uncertainError marks a failed action that may still have taken effect.
 type uncertainError struct{ error }
 
-// Unwrap gives the marked error.
+// Unwrap returns the marked error.
 func (e uncertainError) Unwrap() error { return e.error }
 
-// Uncertain is true.
+// Uncertain returns true.
 func (e uncertainError) Uncertain() bool { return true }
 
-// Uncertain marks err, unless it is nil, as that of an action that may have happened:
-// see ha.Uncertain.
+// Uncertain marks a non-nil err as coming from an action that may have taken effect; see
+// ha.Uncertain.
 func Uncertain(err error) error {
 	if err == nil {
 		return nil
@@ -28,7 +28,7 @@ func Uncertain(err error) error {
 	return uncertainError{err}
 }
 
-// Ended turns the end of ctx into an error that says what was waited for.
+// Ended returns the error of ctx, annotated with what was being waited for.
 func Ended(ctx context.Context, waiting string) error {
 	cause := context.Cause(ctx)
 	if !errors.Is(cause, ctx.Err()) {
@@ -37,8 +37,7 @@ func Ended(ctx context.Context, waiting string) error {
 	return Uncertain(fmt.Errorf("while waiting for %s: %w", waiting, cause))
 }
 
-// Poll calls done, again and again with a pause, until it says true or fails, or ctx
-// ends.
+// Poll calls done at the given interval until it returns true or an error, or until ctx is done.
 func Poll(ctx context.Context, pause time.Duration, waiting string, done func() (bool, error)) error {
 	tick := time.NewTicker(pause)
 	defer tick.Stop()

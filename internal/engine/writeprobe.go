@@ -15,40 +15,40 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// DefaultSlowWrite is when a write is slow.
+// DefaultSlowWrite is the default duration at which a write counts as slow.
 const DefaultSlowWrite = time.Second
 
-// Spill is a question whose rows do not fit into a work_mem of 64 kB.
+// Spill is a query whose rows exceed a work_mem of 64 kB.
 const Spill = "SELECT count(*) FROM generate_series(1, 40000)"
 
-// WriteProbe finds out whether a server can write, with one session and one question
-// at a time. Its Check is that of an ha.Probe.
+// WriteProbe checks whether a server can write, using one session and one query at a time. Its
+// Check method serves as the check of an ha.Probe.
 type WriteProbe[C comparable] struct {
 	Slow    time.Duration   // how long a check may take before the server is suspect
-	Life    context.Context // ends with the engine
-	Workers *sync.WaitGroup // of the engine, which waits for them
+	Life    context.Context // canceled when the engine is closed
+	Workers *sync.WaitGroup // the engine's goroutines, which it waits for
 	Runs    func() (bool, error)
 	Connect func(context.Context) (C, error)
 	Wire    func(C) *pgconn.PgConn
-	Write   func(context.Context, C) (detail string, err error) // does the check and says what it did
+	Write   func(context.Context, C) (detail string, err error) // runs the check and describes it
 
-	// Of the goroutine that asks.
+	// Owned by the goroutine that runs the check.
 	conn C
-	keep func() bool // ends the watch that closes conn with the engine
+	keep func() bool // stops the callback that closes conn with the engine
 
 	mu    sync.Mutex
-	asked *question // not answered yet; nil when there is none
+	asked *question // the pending check, or nil
 }
 
-// question is one check on its way.
+// question is a check in progress.
 type question struct {
 	began  time.Time
 	done   chan struct{}
-	err    error // then
+	err    error // valid once done is closed
 	detail string
 }
 
-// Check asks, or waits for what was asked before.
+// Check starts a check, or waits for the pending one.
 func (w *WriteProbe[C]) Check(ctx context.Context) (ha.ProbeVerdict, string) {
 	const closed = "the engine is closed"
 	runs, err := w.Runs()
@@ -79,7 +79,7 @@ func (w *WriteProbe[C]) Check(ctx context.Context) (ha.ProbeVerdict, string) {
 	return ha.ProbeHealthy, detail
 }
 
-// ask asks on a goroutine that the engine waits for when it is closed.
+// ask runs the check on a goroutine that the engine waits for when it is closed.
 func (w *WriteProbe[C]) ask() *question {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -98,7 +98,7 @@ func (w *WriteProbe[C]) ask() *question {
 	return q
 }
 
-// write does the check. A session that ended since the last one is made anew.
+// write runs the check, reconnecting if the session has been lost since the last one.
 func (w *WriteProbe[C]) write(ctx context.Context) (detail string, err error) {
 	var none C
 	known := w.conn != none
@@ -129,13 +129,12 @@ func (w *WriteProbe[C]) writeOnce(ctx context.Context) (detail string, err error
 	return w.Write(ctx, w.conn)
 }
 
-// ErrUnwritable is wrapped with what a server says of a directory in which it may make
-// no file, on a file system that has turned read-only for instance. It is not a matter
-// of the session's rights.
+// ErrUnwritable wraps a server's report that it cannot create a file in a directory, for example on
+// a file system that has become read-only. It is unrelated to the session's privileges.
 var ErrUnwritable = errors.New("no file can be made")
 
-// judgeWrite says what an error means. What is not certainly the server's inability is
-// unknown: a primary must not be moved for it.
+// judgeWrite converts an error to a verdict. An error that does not prove that the server cannot
+// write yields unknown, because it must not trigger a failover.
 func judgeWrite(err error) (ha.ProbeVerdict, string) {
 	var answer *pgconn.PgError
 	if !errors.As(err, &answer) {

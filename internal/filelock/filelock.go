@@ -1,13 +1,12 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package filelock takes the exclusive lock of an open file that the operating
-// system frees when the file is closed or the process ends.
+// Package filelock takes exclusive locks on open files. The operating system releases a lock when
+// the file is closed or the process exits.
 //
-// There are two kinds, and Linux lets both be held at the same time: a lock keeps
-// out only those who take it by the same call. Try and Wait take that of flock(2),
-// for files of our own. TryRecord and WaitRecord take that of fcntl(2), as
-// openGauss does on postgresql.conf.lock, pg_hba.conf.lock and pg_ctl.lock.
+// There are two kinds of lock, and on Linux they are independent: each excludes only locks of the
+// same kind. Try and Wait use flock(2), for gausskit's own files. TryRecord and WaitRecord use
+// fcntl(2), as openGauss does on postgresql.conf.lock, pg_hba.conf.lock and pg_ctl.lock.
 package filelock
 
 import (
@@ -18,14 +17,14 @@ import (
 	"time"
 )
 
-// ErrHeld: somebody else has the lock.
+// ErrHeld means that the file is already locked.
 var ErrHeld = errors.New("file is locked")
 
-// Wait takes the lock of flock(2) and tries until ctx ends; the error wraps ErrHeld
-// and the cause of ctx then. A lock that is free is taken although ctx has ended.
+// Wait takes the flock(2) lock, retrying until ctx is done. The error then wraps ErrHeld and the
+// cause of ctx. A free lock is taken even if ctx is already done.
 func Wait(ctx context.Context, f *os.File) error { return wait(ctx, f, Try) }
 
-// WaitRecord is Wait for the lock of fcntl(2). The file must be open for writing.
+// WaitRecord is like Wait for the fcntl(2) lock. The file must be open for writing.
 func WaitRecord(ctx context.Context, f *os.File) error { return wait(ctx, f, TryRecord) }
 
 func wait(ctx context.Context, f *os.File, try func(*os.File) error) error {

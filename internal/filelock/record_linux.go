@@ -11,13 +11,13 @@ import (
 	"syscall"
 )
 
-// ofdSetlk is F_OFD_SETLK (Linux 3.15): the lock belongs to the open file. That of
-// F_SETLK belongs to the process, which loses it when it closes any descriptor of
-// the file, and does not keep out another goroutine. The two know of each other.
+// ofdSetlk is F_OFD_SETLK (Linux 3.15), whose lock belongs to the open file description. An F_SETLK
+// lock belongs to the process, is lost when any descriptor of the file is closed, and does not
+// exclude other goroutines. The two kinds conflict with each other.
 const ofdSetlk = 37
 
-// TryRecord takes the lock of fcntl(2) on the whole file if it is free; the error is
-// ErrHeld otherwise. The file must be open for writing.
+// TryRecord takes the fcntl(2) lock on the whole file, or returns ErrHeld. The file must be open
+// for writing.
 func TryRecord(f *os.File) error {
 	for {
 		whole := syscall.Flock_t{Type: syscall.F_WRLCK, Whence: io.SeekStart}

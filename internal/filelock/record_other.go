@@ -7,6 +7,5 @@ package filelock
 
 import "os"
 
-// TryRecord takes the lock that Try takes: openGauss, which takes another, runs on
-// Linux only.
+// TryRecord takes the same lock as Try. openGauss, which uses the other kind, runs only on Linux.
 func TryRecord(f *os.File) error { return Try(f) }

@@ -10,5 +10,5 @@ import (
 	"os"
 )
 
-// Try refuses: servers run on Linux only.
+// Try is unsupported on this platform; servers run only on Linux.
 func Try(*os.File) error { return errors.ErrUnsupported }

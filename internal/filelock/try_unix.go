@@ -12,7 +12,7 @@ import (
 	"syscall"
 )
 
-// Try takes the lock if it is free; the error is ErrHeld otherwise.
+// Try takes the lock, or returns ErrHeld.
 func Try(f *os.File) error {
 	for {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)

@@ -1,10 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package growth tells a program that writes files and takes long from one that
-// hangs. How long it takes to make a database or to copy one depends on the
-// machine and on the data, so no fixed limit is right for it. As long as files
-// change, it is at work.
+// Package growth distinguishes a slow program that is writing files from a hung one. The time to
+// create or copy a database depends on the machine and the data, so no fixed timeout fits. A
+// program is making progress as long as its files change.
 package growth
 
 import (
@@ -17,19 +16,19 @@ import (
 	"time"
 )
 
-// ErrStalled is the cause with which a context of [Watch] ends when nothing has
-// been written for too long.
+// ErrStalled is the cause with which a context from [Watch] is canceled when nothing has been
+// written for too long.
 var ErrStalled = errors.New("nothing was written")
 
-// Size is what lies below a directory.
+// Size summarizes the files under a directory.
 type Size struct {
 	Files  int
 	Bytes  int64
-	Newest time.Time // when the file that changed last did so
+	Newest time.Time // latest modification time
 }
 
-// Measure looks at all files below dir. What cannot be read is left out: files
-// come and go while a program works.
+// Measure scans all files under dir. It skips unreadable files, because files appear and disappear
+// while a program runs.
 func Measure(dir string) Size {
 	var s Size
 	_ = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
@@ -62,15 +61,15 @@ func measureAll(dirs []string) Size {
 	return sum
 }
 
-// Watch returns a context that also ends when nothing below dir has changed for
-// as long as quiet; its cause then wraps [ErrStalled]. report, if not nil, gets
-// what is there after each look that found a change. The caller calls stop when
-// the program has ended; no call of report comes after it.
+// Watch returns a context that is also canceled, with a cause that wraps [ErrStalled], when nothing
+// under dir has changed for the duration quiet. report, if not nil, is called after each scan that
+// finds a change. The caller must call stop when the program has exited; report is not called after
+// that.
 func Watch(ctx context.Context, dir string, quiet time.Duration, report func(Size)) (watched context.Context, stop func()) {
 	return WatchAll(ctx, []string{dir}, quiet, report)
 }
 
-// WatchAll is [Watch] for a program that writes to several directories.
+// WatchAll is like [Watch] for a program that writes to several directories.
 func WatchAll(ctx context.Context, dirs []string, quiet time.Duration, report func(Size)) (watched context.Context, stop func()) {
 	watched, cancel := context.WithCancelCause(ctx)
 	done := make(chan struct{})
@@ -80,7 +79,7 @@ func WatchAll(ctx context.Context, dirs []string, quiet time.Duration, report fu
 		for {
 			began := time.Now()
 			now := measureAll(dirs)
-			// Millions of files take long to look at: spend little time on it.
+			// Scanning millions of files is slow, so limit the share of time spent on it.
 			timer := time.NewTimer(max(quiet/40, 50*time.Since(began)))
 			switch {
 			case now != last:

@@ -1,19 +1,17 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kvtree is the deterministic heart of a coordination store: a sorted
-// map of keys with revisions, transactions and leases that behaves as package
-// dcs demands.
+// Package kvtree is the deterministic core of a coordination store: a sorted key-value map with
+// revisions, transactions and leases that follows the contract of package dcs.
 //
-// A [Tree] has no goroutine, clock or randomness, and no result depends on the
-// order of a Go map: the same calls give the same answers, bit for bit. Time is
-// a duration since any fixed moment, passed in by the caller; it is never negative
-// and never goes back. The simulator runs a Tree in virtual time, dcs/memory in real time.
+// A [Tree] uses no goroutines, clock or randomness, and no result depends on Go's map order, so the
+// same calls always give identical results. The caller passes the time as a duration since any
+// fixed instant; it must never be negative or decrease. The simulator runs a Tree in virtual time,
+// and dcs/memory runs one in real time.
 //
-// Promised: everything that dcs.Store promises of Load, Commit, Grant,
-// KeepAlive and Revoke; leases end at multiples of [Options].Sweep, never
-// early. Loads of the same prefix share one slice until an entry below it
-// changes.
+// A Tree provides all guarantees of dcs.Store for Load, Commit, Grant, KeepAlive and Revoke. Leases
+// expire at multiples of [Options].Sweep, and never early. Loads of the same prefix share one slice
+// until an entry under it changes.
 //
-// Not promised: safety for several goroutines.
+// A Tree is not safe for concurrent use.
 package kvtree

@@ -13,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// lease is a lease that the tree still knows.
+// lease is a lease that has not been removed yet.
 type lease struct {
 	id       dcs.LeaseID
 	ttl      time.Duration
-	deadline time.Duration // no renewal is accepted from here on
-	sweep    time.Duration // the entries go here: deadline, rounded up to Options.Sweep
+	deadline time.Duration // renewals are rejected from this time
+	sweep    time.Duration // when the entries are removed: deadline, rounded up to Options.Sweep
 	keys     []string      // of its entries, sorted
 	index    int           // in the heap
 }
@@ -35,8 +35,7 @@ func (l *lease) detach(key string) {
 	}
 }
 
-// leaseHeap has the lease that is swept first at its top. Leases that are swept
-// at the same time go in the order of their ids.
+// leaseHeap orders leases by sweep time, and then by ID.
 type leaseHeap []*lease
 
 func (h leaseHeap) Len() int { return len(h) }
@@ -67,8 +66,8 @@ func (h *leaseHeap) Pop() any {
 	return l
 }
 
-// Grant makes a lease that ends at now + ttl. Ids count up from 1. A ttl that
-// is not positive gives dcs.ErrInvalid.
+// Grant creates a lease that expires at now + ttl. IDs count up from 1. If ttl is not positive, the
+// error is dcs.ErrInvalid.
 func (t *Tree) Grant(ttl, now time.Duration) (dcs.LeaseID, error) {
 	if ttl <= 0 {
 		return 0, fmt.Errorf("dcs: grant: ttl %v: want more than 0: %w", ttl, dcs.ErrInvalid)
@@ -82,9 +81,8 @@ func (t *Tree) Grant(ttl, now time.Duration) (dcs.LeaseID, error) {
 	return l.id, nil
 }
 
-// KeepAlive starts the time to live of a lease again, from now. After the
-// lease's end it gives dcs.ErrLeaseNotFound, even where the entries wait for
-// the next sweep, as etcd does.
+// KeepAlive restarts the TTL of a lease at now. As in etcd, it returns dcs.ErrLeaseNotFound once
+// the lease has expired, even if its entries have not been swept yet.
 func (t *Tree) KeepAlive(id dcs.LeaseID, now time.Duration) error {
 	t.Expire(now)
 	l := t.leases[id]
@@ -96,15 +94,15 @@ func (t *Tree) KeepAlive(id dcs.LeaseID, now time.Duration) error {
 	return nil
 }
 
-// Revoke ends a lease and removes its entries. An unknown lease is no error.
+// Revoke removes a lease and its entries. An unknown lease is ignored.
 func (t *Tree) Revoke(id dcs.LeaseID) {
 	if l := t.leases[id]; l != nil {
 		t.end(l)
 	}
 }
 
-// Expire ends the leases whose time has come and reports whether an entry was
-// removed. The entries of one lease go at one revision.
+// Expire removes the leases that are due and reports whether it removed any entry. All entries of a
+// lease are removed at one revision.
 func (t *Tree) Expire(now time.Duration) bool {
 	before := t.revision
 	for len(t.queue) > 0 && t.queue[0].sweep <= now {
@@ -113,8 +111,8 @@ func (t *Tree) Expire(now time.Duration) bool {
 	return t.revision != before
 }
 
-// NextExpiry returns when Expire will next have something to do, unless the
-// lease is renewed before; false when there is no lease.
+// NextExpiry returns when the next lease is due, unless it is renewed first. It returns false if
+// there are no leases.
 func (t *Tree) NextExpiry() (time.Duration, bool) {
 	if len(t.queue) == 0 {
 		return 0, false
@@ -122,8 +120,7 @@ func (t *Tree) NextExpiry() (time.Duration, bool) {
 	return t.queue[0].sweep, true
 }
 
-// renew sets the end of l. Sums beyond the range of durations are cut off: 292
-// years are as good as for ever.
+// renew sets the expiry of l. The sums saturate at the maximum duration, about 292 years.
 func (t *Tree) renew(l *lease, now time.Duration) {
 	l.deadline = saturatingAdd(now, l.ttl)
 	l.sweep = l.deadline
@@ -141,7 +138,7 @@ func saturatingAdd(a, b time.Duration) time.Duration {
 	return a + b
 }
 
-// end forgets l and removes its entries, at one revision.
+// end removes l and its entries, at one revision.
 func (t *Tree) end(l *lease) {
 	heap.Remove(&t.queue, l.index)
 	delete(t.leases, l.id)

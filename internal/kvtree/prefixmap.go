@@ -5,9 +5,9 @@ package kvtree
 
 import "slices"
 
-// PrefixMap maps prefixes to values and finds those that a key begins with, in
-// one look-up for each length of prefix that is in use: three thousand
-// prefixes of the same length cost as much as one. The zero value is empty.
+// PrefixMap maps prefixes to values and finds the prefixes of a key with one lookup per distinct
+// prefix length, so three thousand prefixes of equal length cost the same as one. The zero value is
+// an empty map.
 type PrefixMap[V any] struct {
 	byPrefix map[string]V
 	lengths  []lengthCount // ascending
@@ -24,7 +24,7 @@ func (m *PrefixMap[V]) Get(prefix string) (V, bool) {
 	return v, ok
 }
 
-// Set gives prefix a value, in place of the one it may have.
+// Set sets the value of prefix, replacing any existing one.
 func (m *PrefixMap[V]) Set(prefix string, v V) {
 	if m.byPrefix == nil {
 		m.byPrefix = make(map[string]V)
@@ -39,7 +39,7 @@ func (m *PrefixMap[V]) Set(prefix string, v V) {
 	m.byPrefix[prefix] = v
 }
 
-// Delete forgets prefix.
+// Delete removes prefix.
 func (m *PrefixMap[V]) Delete(prefix string) {
 	if _, ok := m.byPrefix[prefix]; !ok {
 		return
@@ -51,7 +51,7 @@ func (m *PrefixMap[V]) Delete(prefix string) {
 	}
 }
 
-// Clear forgets all prefixes.
+// Clear removes all prefixes.
 func (m *PrefixMap[V]) Clear() {
 	clear(m.byPrefix)
 	m.lengths = m.lengths[:0]
@@ -65,8 +65,7 @@ func (m *PrefixMap[V]) Match(key string, f func(prefix string, v V)) {
 		if v, ok := m.byPrefix[key[:n]]; ok {
 			f(key[:n], v)
 		}
-		// When f has deleted the last prefix of this length, the next length
-		// has moved to this place.
+		// If f deleted the last prefix of this length, the next length has moved to this index.
 		if i < len(m.lengths) && m.lengths[i].length == n {
 			i++
 		}

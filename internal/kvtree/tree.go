@@ -14,19 +14,19 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Options of a [Tree]. The zero value ends leases the moment their time is up.
+// Options configures a [Tree]. With the zero value, leases are removed as soon as they expire.
 type Options struct {
-	// Sweep is how often the tree looks for ended leases: their entries go at
-	// the first multiple of Sweep that is not before the lease's end. etcd
-	// looks every 500 ms. Zero or less looks all the time.
+	// Sweep is how often the tree checks for expired leases. Their entries are removed at the first
+	// multiple of Sweep at or after the expiry. etcd checks every 500 ms. Zero or less means
+	// continuously.
 	Sweep time.Duration
 }
 
-// Tree is a map of keys with revisions, transactions and leases; see the
-// package comment. Make it with [New].
+// Tree is a key-value map with revisions, transactions and leases; see the package comment. Create
+// it with [New].
 //
-// The methods that take the time first end the leases whose time has come.
-// Whoever waits for changes compares Revision before and after any call.
+// Methods that take the current time first expire any leases that are due. To detect changes,
+// compare Revision before and after every call.
 type Tree struct {
 	sweep     time.Duration
 	revision  dcs.Revision
@@ -35,25 +35,25 @@ type Tree struct {
 	queue     leaseHeap
 	lastLease dcs.LeaseID
 
-	loaded PrefixMap[[]dcs.Entry] // what Load has returned and is still true
+	loaded PrefixMap[[]dcs.Entry] // results of Load that are still valid
 	onKey  func(key string)
 }
 
-// maxLoaded bounds what a tree remembers of Loads with ever new prefixes.
+// maxLoaded limits the number of prefixes whose Load results are cached.
 const maxLoaded = 1 << 16
 
-// New makes an empty tree at revision 0.
+// New creates an empty tree at revision 0.
 func New(o Options) *Tree {
 	return &Tree{sweep: o.Sweep, leases: make(map[dcs.LeaseID]*lease)}
 }
 
-// Backup is the entries and leases of a tree at one moment.
+// Backup is a snapshot of a tree's entries and leases.
 type Backup struct {
 	entries []*dcs.Entry
 	leases  []lease
 }
 
-// Backup returns what [Tree.Restore] goes back to.
+// Backup returns a snapshot for [Tree.Restore].
 func (t *Tree) Backup() *Backup {
 	b := &Backup{entries: slices.Clone(t.entries)}
 	for _, l := range t.queue {
@@ -62,9 +62,8 @@ func (t *Tree) Backup() *Backup {
 	return b
 }
 
-// Restore goes back to a backup, as etcd does with --bump-revision: entries have the revisions
-// that they had, the tree has a new one, and the time of each lease begins anew. The function
-// of OnChange is not called.
+// Restore reverts to a backup, as etcd does with --bump-revision: entries keep their old revisions,
+// the tree gets a new one, and every lease's TTL restarts. The OnChange function is not called.
 func (t *Tree) Restore(b *Backup, now time.Duration) {
 	t.revision++
 	t.entries, t.queue = slices.Clone(b.entries), nil
@@ -78,15 +77,15 @@ func (t *Tree) Restore(b *Backup, now time.Duration) {
 	}
 }
 
-// OnChange sets the function that is called with each key that is put or
-// removed, whatever the cause, as soon as it is. It must not call the tree.
+// OnChange sets a function that is called immediately for each key that is put or removed, for any
+// reason. It must not call the tree.
 func (t *Tree) OnChange(f func(key string)) { t.onKey = f }
 
 // Revision returns the number of changes so far.
 func (t *Tree) Revision() dcs.Revision { return t.revision }
 
-// Load returns the entries below prefix. It ends no lease. Its slice is shared
-// with other callers and stays as it is; it must not be changed.
+// Load returns the entries under prefix without expiring any lease. The slice is shared with other
+// callers and must not be modified; the tree never modifies it either.
 func (t *Tree) Load(prefix string) dcs.Snapshot {
 	s := dcs.Snapshot{Revision: t.revision}
 	entries, ok := t.loaded.Get(prefix)
@@ -111,10 +110,9 @@ func (t *Tree) Load(prefix string) dcs.Snapshot {
 	return s
 }
 
-// Commit carries out a transaction as dcs.Store demands. A transaction that
-// changes nothing (no Op, or only deletes of absent keys) returns the revision
-// of the tree. An empty key, or a key in two Ops, gives dcs.ErrInvalid. Values
-// are copied.
+// Commit applies a transaction as dcs.Store specifies. A transaction that changes nothing (no Op,
+// or only deletes of absent keys) returns the current revision. An empty key, or a key in two Ops,
+// results in dcs.ErrInvalid. Values are copied.
 func (t *Tree) Commit(txn dcs.Txn, now time.Duration) (dcs.Revision, error) {
 	if err := txn.Validate(); err != nil {
 		return 0, fmt.Errorf("dcs: commit: %w", err)
@@ -179,21 +177,21 @@ func (t *Tree) remove(key string, at dcs.Revision) {
 	t.changed(key)
 }
 
-// unbind takes an entry that is about to go from its lease.
+// unbind detaches an entry that is about to be removed from its lease.
 func (t *Tree) unbind(e *dcs.Entry) {
 	if l := t.leases[e.Lease]; l != nil {
 		l.detach(e.Key)
 	}
 }
 
-// find returns where key is, or belongs.
+// find returns the index at which key is, or would be inserted.
 func (t *Tree) find(key string) (int, bool) {
 	return slices.BinarySearchFunc(t.entries, key, func(e *dcs.Entry, k string) int {
 		return strings.Compare(e.Key, k)
 	})
 }
 
-// changed forgets the loaded slices that key was in and tells the observer.
+// changed invalidates the cached loads that cover key and notifies the observer.
 func (t *Tree) changed(key string) {
 	t.loaded.Match(key, func(prefix string, _ []dcs.Entry) { t.loaded.Delete(prefix) })
 	if t.onKey != nil {

@@ -7,5 +7,5 @@ package monotime
 
 import "time"
 
-// boottime: elsewhere Go's clock has to do.
+// boottime is unavailable on this platform, so only Go's clock is used.
 func boottime() (time.Duration, bool) { return 0, false }

@@ -1,17 +1,17 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package monotime reads a clock that never goes back, never jumps with the
-// wall clock, and goes on while the machine sleeps.
+// Package monotime provides a clock that never goes backwards, is unaffected by wall clock changes,
+// and keeps running while the machine is suspended.
 //
-// Go's own monotonic reading stops while a machine is suspended (it is
-// CLOCK_MONOTONIC on Linux). A lease does not: a primary on a virtual machine
-// that was paused for a minute would believe in a lease that ended long ago.
+// Go's monotonic clock (CLOCK_MONOTONIC on Linux) stops during a suspend, but leases keep expiring.
+// A primary on a virtual machine that was paused for a minute would otherwise trust a lease that
+// expired long ago.
 package monotime
 
 import "time"
 
-// Clock measures time since it was made.
+// Clock measures the time since it was started.
 type Clock struct {
 	start time.Time
 	boot  time.Duration
@@ -23,8 +23,8 @@ func Start() Clock {
 	return Clock{start: time.Now(), boot: b}
 }
 
-// Since returns how long ago the clock was started: by Go's clock, or by the
-// system's that counts sleep, whichever says more.
+// Since returns the time since the clock was started, using the larger of Go's clock and the system
+// clock that includes suspends.
 func (c Clock) Since() time.Duration {
 	d := time.Since(c.start)
 	if b, ok := boottime(); ok {
@@ -33,6 +33,6 @@ func (c Clock) Since() time.Duration {
 	return d
 }
 
-// Uptime returns for how long the machine has been up, its sleep included: the same
-// clock for all processes. It is false where the system has none.
+// Uptime returns the time since boot, including suspends. It is the same for all processes. It
+// returns false if the system has no such clock.
 func Uptime() (time.Duration, bool) { return boottime() }

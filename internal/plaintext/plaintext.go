@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package plaintext reads text files as people save them: in the encodings of Windows,
-// with the marks of typesetting that word processors and web pages put in.
+// Package plaintext reads text files as users actually save them: in Windows encodings, and with
+// the typographic characters that word processors and web pages introduce.
 package plaintext
 
 import (
@@ -15,8 +15,8 @@ import (
 	"unicode/utf8"
 )
 
-// Decode gives the text of a file in UTF-8 or UTF-16, without its byte-order mark.
-// Bytes that are no UTF-8 stay as they are; [Bad] finds them.
+// Decode returns the text of a UTF-8 or UTF-16 file without its byte-order mark. Invalid UTF-8 is
+// left unchanged; [Bad] finds it.
 func Decode(raw []byte) (string, error) {
 	text := string(raw)
 	if order := wideOrder(raw); order != nil {
@@ -32,8 +32,8 @@ func Decode(raw []byte) (string, error) {
 	return strings.TrimPrefix(text, "\ufeff"), nil
 }
 
-// wideOrder tells UTF-16 by its mark, or by a zero in one half of the first two
-// characters: a configuration begins with ASCII. nil is another encoding.
+// wideOrder detects UTF-16 by its byte-order mark, or by a zero byte in each of the first two
+// characters, since a configuration starts with ASCII. It returns nil for other encodings.
 func wideOrder(raw []byte) binary.ByteOrder {
 	if len(raw) < 4 {
 		return nil
@@ -53,7 +53,7 @@ func IsWide(line string) bool {
 	return strings.HasPrefix(line, "\xff\xfe") || strings.HasPrefix(line, "\xfe\xff") || wideOrder([]byte(line[:min(len(line), 4)])) != nil
 }
 
-// Bad finds the first character that is not UTF-8: its line and column, from 1.
+// Bad returns the 1-based line and column of the first invalid UTF-8 sequence.
 func Bad(text string) (line, column int, found bool) {
 	for i, r := range text {
 		if r == utf8.RuneError {
@@ -66,16 +66,16 @@ func Bad(text string) (line, column int, found bool) {
 	return 0, 0, false
 }
 
-// Position gives line and column, in characters from 1, of a place in a text.
+// Position returns the 1-based line and column, in characters, of a byte offset in text.
 func Position(text string, at int) (line, column int) {
 	at = min(at, len(text))
 	start := strings.LastIndexByte(text[:at], '\n') + 1
 	return 1 + strings.Count(text[:at], "\n"), 1 + utf8.RuneCountInString(text[start:at])
 }
 
-// Typed writes what word processors, web pages and the keyboards of East Asia make of
-// ASCII as ASCII again: curly quotes, hard blanks, wide letters and signs. Each character
-// becomes one character, so lines and columns stay.
+// Typed converts the substitutes that word processors, web pages and East Asian keyboards produce
+// back to ASCII: curly quotes, non-breaking spaces, and fullwidth letters and symbols. Each
+// character maps to one character, so lines and columns are preserved.
 func Typed(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -98,9 +98,8 @@ func Typed(text string) string {
 	}, text)
 }
 
-// Unseen names the first character of a line that nobody sees, or takes for a plain one:
-// a byte-order mark, a blank that does not break, a curly quote. It is empty when there is
-// none.
+// Unseen describes the first character in a line that is invisible or easily mistaken for ASCII,
+// such as a byte-order mark, a non-breaking space or a curly quote. It returns "" if there is none.
 func Unseen(text string) string {
 	for i, r := range text {
 		if r < utf8.RuneSelf {

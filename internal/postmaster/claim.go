@@ -16,11 +16,11 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// ErrHeld: another process holds the lock.
+// ErrHeld means that another process holds the lock.
 var ErrHeld = errors.New("held by another process")
 
-// Claim is a lock on a file that the operating system frees when this process
-// ends. The zero Claim is free.
+// Claim is a file lock that the operating system releases when this process exits. The zero Claim
+// is not held.
 type Claim struct {
 	mu struct {
 		sync.Mutex
@@ -29,11 +29,10 @@ type Claim struct {
 	}
 }
 
-// Take locks the file at path, which it creates and gives to owner. The text
-// that it returns names the file among all machines: it is made of the
-// machine's id, device and inode of the file, and a random word in it, so that
-// neither a cloned machine nor a copied disk has the same. Taking a claim again
-// is no error.
+// Take locks the file at path, creating it with the given owner. It returns an ID that is unique
+// across machines. The ID combines the machine ID, the file's device and inode, and a random token
+// in the file, so it differs on a cloned machine or a copied disk. Taking a claim that is already
+// held by c is not an error.
 func (c *Claim) Take(ctx context.Context, path string, owner atomicfile.Owner) (string, error) {
 	if err := ctx.Err(); err != nil {
 		return "", err
@@ -55,7 +54,7 @@ func (c *Claim) Take(ctx context.Context, path string, owner atomicfile.Owner) (
 	return id, nil
 }
 
-// Release frees the lock. Without one it does nothing.
+// Release releases the lock. It does nothing if the lock is not held.
 func (c *Claim) Release() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,7 +98,7 @@ func lockFile(f *os.File, owner atomicfile.Owner) (string, error) {
 	return fmt.Sprintf("%s/%d/%d/%s", machine, st.Dev, st.Ino, word), nil
 }
 
-// claimWord reads the word in the file and writes one into a new file.
+// claimWord returns the token in the file, generating one if the file is empty.
 func claimWord(f *os.File) (string, error) {
 	buf := make([]byte, 64)
 	n, err := f.ReadAt(buf, 0)
@@ -115,7 +114,7 @@ func claimWord(f *os.File) (string, error) {
 	return word, f.Sync()
 }
 
-// machineID names this machine.
+// machineID returns an identifier for this machine.
 func machineID() (string, error) {
 	for _, path := range []string{"/etc/machine-id", "/var/lib/dbus/machine-id"} {
 		text, err := os.ReadFile(path)

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package postmaster has what engines of databases share that are run by a
-// postmaster and its processes in one data directory: who works there, waiting
-// for the end of a process, one operation at a time with a stop that pushes in
-// front, the claim on a directory, and the session that asks other members.
+// Package postmaster contains code shared by engines whose database runs as a postmaster and its
+// children in one data directory. It finds those processes, waits for them to exit, serializes
+// operations while letting a stop preempt them, locks a directory, and keeps the session that
+// queries other members.
 package postmaster

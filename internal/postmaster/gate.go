@@ -10,25 +10,24 @@ import (
 	"sync"
 )
 
-// ErrSuperseded: a stop came first.
+// ErrSuperseded means that a stop preempted the operation.
 var ErrSuperseded = errors.New("a stop came first")
 
-// Gate lets one operation through at a time, and lets a stop push out the one
-// that is under way.
+// Gate serializes operations and lets a stop preempt the one in progress.
 type Gate struct {
-	sem chan struct{} // holds a token while an operation is under way
+	sem chan struct{} // holds a token while an operation is in progress
 	mu  struct {
 		sync.Mutex
-		stops  uint64                  // stops that were asked for
-		cancel context.CancelCauseFunc // of the operation under way
+		stops  uint64                  // number of stops requested
+		cancel context.CancelCauseFunc // cancels the operation in progress
 	}
 }
 
-// NewGate makes a gate that is free.
+// NewGate creates an open gate.
 func NewGate() *Gate { return &Gate{sem: make(chan struct{}, 1)} }
 
-// Enter waits for its turn. The context that it returns ends when a stop wants
-// to come through; leave must be called at the end of the operation.
+// Enter waits until no other operation is in progress. The returned context is canceled when a stop
+// is requested. The caller must call leave when the operation is finished.
 func (g *Gate) Enter(ctx context.Context) (_ context.Context, leave func(), err error) {
 	g.mu.Lock()
 	before := g.mu.stops
@@ -53,7 +52,7 @@ func (g *Gate) Enter(ctx context.Context) (_ context.Context, leave func(), err 
 	}, nil
 }
 
-// Do does one operation when it is its turn.
+// Do runs one operation between Enter and leave.
 func (g *Gate) Do(ctx context.Context, operation func(context.Context) error) error {
 	ctx, leave, err := g.Enter(ctx)
 	if err != nil {
@@ -63,8 +62,8 @@ func (g *Gate) Do(ctx context.Context, operation func(context.Context) error) er
 	return operation(ctx)
 }
 
-// EnterStop ends the operation under way and waits until it has left. What
-// waits for its turn finds out that it came too early.
+// EnterStop cancels the operation in progress and waits for it to leave. Operations that are
+// already waiting fail with ErrSuperseded.
 func (g *Gate) EnterStop(ctx context.Context) (leave func(), err error) {
 	g.mu.Lock()
 	g.mu.stops++

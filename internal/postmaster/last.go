@@ -10,10 +10,9 @@ import (
 	"sync"
 )
 
-// Last keeps in mind which servers a data directory was seen to have. A server
-// lives in its working directory, whatever that is called now: when the directory
-// is moved, or another file system is mounted over it, it goes on and accepts
-// writes. The zero Last knows of none.
+// Last remembers the servers that have been seen on a data directory. A server keeps its working
+// directory regardless of the path, so it keeps running and accepting writes if the directory is
+// moved or another file system is mounted over it. The zero Last knows no servers.
 type Last struct {
 	mu struct {
 		sync.Mutex
@@ -21,12 +20,12 @@ type Last struct {
 	}
 }
 
-// sighting is a server that was seen at work.
+// sighting is a server that was seen running.
 type sighting struct {
 	pid   int
 	born  uint64
-	dir   os.FileInfo // nil when it could not be seen
-	until uint64      // when it was last known to live, in ticks since the machine was started
+	dir   os.FileInfo // nil if it could not be inspected
+	until uint64      // when it was last known to be running, in ticks since boot
 }
 
 func (s sighting) lives() bool {
@@ -37,11 +36,11 @@ func (s sighting) lives() bool {
 	return err != nil || began == s.born
 }
 
-// Saw says that process pid is the server that works in dir.
+// Saw records that process pid is the server running in dir.
 func (l *Last) Saw(pid int, dir os.FileInfo) {
 	began, err := born(pid)
 	if err != nil {
-		return // it has ended
+		return // the process has exited
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,9 +48,9 @@ func (l *Last) Saw(pid int, dir os.FileInfo) {
 	l.mu.seen = append(l.mu.seen, sighting{pid: pid, born: began, dir: dir, until: uptime()})
 }
 
-// Blind finds the server of a data directory that cannot be looked at: its disk does not
-// answer any more. It is known by its process, or it could never be said to be stopped.
-// The error is why the directory cannot be seen when no server was seen there before.
+// Blind finds the server of a data directory that is inaccessible because its disk no longer
+// responds. It identifies the server by its process; otherwise the server could never be confirmed
+// as stopped. If no server has been seen there before, Blind returns the error why.
 func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -60,7 +59,7 @@ func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err 
 	}
 	s := l.mu.seen[len(l.mu.seen)-1]
 	others, err = ProcessesIn(s.dir, programs...)
-	if s.lives() { // the others are its children, most likely: they are looked for when it is gone
+	if s.lives() { // the others are probably its children, and are checked once it has exited
 		pid, err = s.pid, nil
 	}
 	if err != nil {
@@ -69,9 +68,8 @@ func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err 
 	return pid, slices.DeleteFunc(others, func(p int) bool { return p == pid }), err
 }
 
-// Astray returns the processes of servers that were seen and work elsewhere by
-// now: not in dir, which is nil when there is no data directory any more. A
-// postmaster comes first.
+// Astray returns the processes of previously seen servers that no longer run in dir, with
+// postmasters first. dir is nil if the data directory no longer exists.
 func (l *Last) Astray(dir os.FileInfo, programs ...string) ([]int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -80,7 +78,7 @@ func (l *Last) Astray(dir os.FileInfo, programs ...string) ([]int, error) {
 	var doubt error
 	for _, s := range l.mu.seen {
 		if dir != nil && s.dir != nil && os.SameFile(s.dir, dir) {
-			kept = append(kept, s) // whoever looks there finds it
+			kept = append(kept, s) // a scan of dir finds this one
 			continue
 		}
 		lives := s.lives()
@@ -99,15 +97,15 @@ func (l *Last) Astray(dir os.FileInfo, programs ...string) ([]int, error) {
 	}
 	l.mu.seen = kept
 	if doubt == nil && len(heads) > 0 && !CanScan {
-		// Its number may be that of another program by now, which nobody may signal.
+		// The PID may now belong to another program, which must not be signaled.
 		doubt = fmt.Errorf("process %d: %w", heads[0], ErrUnseen)
 	}
 	return append(heads, others...), doubt
 }
 
-// children are the other processes in the directory of a server. When that has
-// ended, only those count that are older than its end: after them the number of
-// the directory may have been given to another one.
+// children returns the other processes in a server's directory. If the server has exited, only
+// processes that started before its exit count, because the directory's inode number may have been
+// reused since.
 func (s sighting) children(lives bool, programs []string) ([]int, error) {
 	if s.dir == nil {
 		return nil, nil
@@ -119,8 +117,8 @@ func (s sighting) children(lives bool, programs []string) ([]int, error) {
 	}), err
 }
 
-// Record is the server that was seen last as text for the next manager, and empty
-// when none was or when processes cannot be told apart here.
+// Record encodes the most recently seen server for the next manager. It returns "" if there is
+// none, or if this platform cannot identify processes reliably.
 func (l *Last) Record() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -132,8 +130,8 @@ func (l *Last) Record() string {
 	return fmt.Sprintf("%d %d %s\n", s.pid, s.born, boot)
 }
 
-// Recall reads what Record has written. A server that has ended since, or was on
-// this machine before it was started again, is forgotten.
+// Recall loads the output of Record. It ignores a server that has exited since, or that ran before
+// the last reboot.
 func (l *Last) Recall(record string) {
 	var s sighting
 	var boot string

@@ -8,9 +8,9 @@ import (
 	"hash/fnv"
 )
 
-// StandbyName is what a standby calls itself to its upstream, for a name of any
-// length: one of more bytes than servers keep, which is most, at least 17, has its
-// beginning, a slash and a hash.
+// StandbyName returns the name that a standby presents to its upstream. most is the number of bytes
+// that the server keeps, and must be at least 17. A longer name is shortened to a prefix, a slash
+// and a hash.
 func StandbyName(name string, most int) string {
 	if len(name) <= most {
 		return name
@@ -18,7 +18,7 @@ func StandbyName(name string, most int) string {
 	return fmt.Sprintf("%s/%016x", name[:most-17], Hash(name))
 }
 
-// Hash is a number for a name that does not fit where it is wanted.
+// Hash returns the hash used to shorten a name that is too long.
 func Hash(name string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(name))

@@ -9,21 +9,21 @@ import (
 	"time"
 )
 
-// Watcher pokes whoever wants to know when a server ends or appears.
+// Watcher notifies a listener when a server exits or appears.
 type Watcher struct {
-	PID     func() int      // the server's process, 0 when none is there
-	Ended   func()          // called when it has ended, before the poke
-	Also    <-chan struct{} // passed on; may be nil
+	PID     func() int      // returns the server's process ID, or 0 if none
+	Ended   func()          // called after the server exits, before the notification
+	Also    <-chan struct{} // forwarded to the listener; may be nil
 	Workers *sync.WaitGroup
 }
 
-// Notify pokes the channel when the server ends or appears, from the moment
-// that it returns until ctx or until ends; then it closes the channel. The end is
-// seen at once where the kernel has pidfds (Linux 5.3) and within 50 ms
-// elsewhere; a server that somebody else starts within 250 ms.
+// Notify returns a channel that is signaled whenever the server exits or appears after Notify
+// returns. The channel is closed when ctx or until is done. An exit is detected immediately if the
+// kernel has pidfds (Linux 5.3) and within 50 ms otherwise. A server started by another program is
+// detected within 250 ms.
 func (w Watcher) Notify(ctx, until context.Context) <-chan struct{} {
 	poke := make(chan struct{}, 1)
-	running := w.PID() // before Notify returns: what ends after it is told
+	running := w.PID() // read before Notify returns, so that no later exit is missed
 	w.Workers.Add(1)
 	go func() {
 		defer w.Workers.Done()
@@ -45,7 +45,7 @@ func (w Watcher) Notify(ctx, until context.Context) <-chan struct{} {
 	return poke
 }
 
-// passOn calls changed for what others tell.
+// passOn calls changed for each signal on Also.
 func (w Watcher) passOn(ctx context.Context, changed func()) {
 	for {
 		select {
@@ -57,8 +57,7 @@ func (w Watcher) passOn(ctx context.Context, changed func()) {
 	}
 }
 
-// watch calls changed when the process known ends, and when another appears
-// and ends.
+// watch calls changed when the process known exits, and whenever another server appears or exits.
 func (w Watcher) watch(ctx context.Context, known int, changed func()) {
 	const appears = 250 * time.Millisecond
 	tick := time.NewTicker(appears)

@@ -8,29 +8,29 @@ import (
 	"time"
 )
 
-// keepAsking is how long a session with another member is kept after a question.
-// A node asks in a row, and then not for days.
+// keepAsking is how long a session with another member stays open after a query. A node sends
+// queries in bursts that may be days apart.
 const keepAsking = 10 * time.Second
 
-// PeerSession asks the servers of other members, over one session at most. C is a
-// pointer to it.
+// PeerSession queries other members' servers over at most one session. C is a pointer to the
+// session.
 type PeerSession[C comparable] struct {
 	hangUp func(C)
-	sem    chan struct{} // held by who uses the rest
+	sem    chan struct{} // guards the fields below
 	peer   string
 	conn   C
-	bye    *time.Timer // lets the session go
+	bye    *time.Timer // closes the idle session
 }
 
-// NewPeerSession is for sessions that hangUp ends, without waiting for the other
-// side: that may not listen.
+// NewPeerSession creates a PeerSession. hangUp must close a session without waiting for the peer,
+// which may be unresponsive.
 func NewPeerSession[C comparable](hangUp func(C)) *PeerSession[C] {
 	return &PeerSession[C]{hangUp: hangUp, sem: make(chan struct{}, 1)}
 }
 
-// Ask puts a question to a peer, over the session that is there or one that connect
-// makes. ask returns what is wrong with the answer, or why there is none; the latter
-// ends the session, and is tried again when that was an old one.
+// Ask queries a peer over the existing session, or over a new one from connect. ask returns either
+// a problem with the response or the error that prevented a response. The latter closes the
+// session, and the query is retried if the session had been reused.
 func (p *PeerSession[C]) Ask(ctx context.Context, peer string, connect func(context.Context) (C, error), ask func(context.Context, C) (wrong, err error)) error {
 	select {
 	case p.sem <- struct{}{}:
@@ -79,7 +79,7 @@ func (p *PeerSession[C]) drop() {
 	p.conn = none
 }
 
-// leave ends a session that nobody uses. Who does sets the timer anew.
+// leave closes the session if it is idle. Otherwise its user resets the timer.
 func (p *PeerSession[C]) leave() {
 	select {
 	case p.sem <- struct{}{}:
@@ -89,7 +89,7 @@ func (p *PeerSession[C]) leave() {
 	}
 }
 
-// Close waits for a question that is under way and ends the session.
+// Close waits for any query in progress and closes the session.
 func (p *PeerSession[C]) Close() {
 	p.sem <- struct{}{}
 	defer func() { <-p.sem }()

@@ -8,18 +8,18 @@ import (
 	"os"
 )
 
-// Place says where a process works, as seen from a directory.
+// Place classifies a process's working directory relative to a given directory.
 type Place uint8
 
-// The places of a process. One that cannot be looked at is not elsewhere: it may
-// be the server that must not run.
+// The values of Place. A process that cannot be inspected is Unseen rather than Elsewhere, because
+// it may be a server that must not be running.
 const (
-	Elsewhere Place = iota // it is gone, another program, or works in another directory
+	Elsewhere Place = iota // exited, another program, or in another directory
 	Here
 	Unseen
 )
 
-// ErrUnseen: a process may be a server's, and this one may not look at it.
+// ErrUnseen means that a process may belong to a server but cannot be inspected.
 var ErrUnseen = errors.New("cannot see where it works: that needs its user and group, or CAP_SYS_PTRACE")
 
 // WorksIn reports whether process pid is known to be a server in dir.

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/command"
 )
 
-// Signal sends sig to a process; one that is gone is no error.
+// Signal sends sig to a process. It is not an error if the process has exited.
 func Signal(pid int, sig syscall.Signal) error {
 	err := syscall.Kill(pid, sig)
 	if errors.Is(err, syscall.ESRCH) {
@@ -26,10 +26,9 @@ func Signal(pid int, sig syscall.Signal) error {
 	return nil
 }
 
-// Child is the postmaster that was started last. Its status is collected when
-// it has ended, so that it does not stay as a zombie; no other process is
-// waited for, for it may be a child of the embedding program. The zero Child is
-// none.
+// Child is the most recently started postmaster. Its status is collected when it exits, so that it
+// does not remain a zombie. No other process is reaped, because it may be a child of the embedding
+// program. The zero Child has no process.
 type Child struct {
 	mu struct {
 		sync.Mutex
@@ -39,14 +38,14 @@ type Child struct {
 	}
 }
 
-// Started says that process pid was started.
+// Started records that process pid was started.
 func (c *Child) Started(pid int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.mu.pid, c.mu.ended, c.mu.err = pid, false, nil
 }
 
-// Reap reports whether the child has ended, and how it failed.
+// Reap reports whether the child has exited, and how it failed.
 func (c *Child) Reap(name string) (ended bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -56,10 +55,10 @@ func (c *Child) Reap(name string) (ended bool, err error) {
 	return c.mu.ended, c.mu.err
 }
 
-// pollOften is how often a process is looked for that nobody tells of.
+// pollOften is the polling interval for a process whose exit the kernel cannot report.
 const pollOften = 50 * time.Millisecond
 
-// pollGone is WaitGone without help from the kernel.
+// pollGone implements WaitGone by polling.
 func pollGone(ctx context.Context, every time.Duration, alive func() bool) error {
 	tick := time.NewTicker(every)
 	defer tick.Stop()

@@ -20,21 +20,20 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-// CanScan says that ProcessesIn sees all processes of a directory.
+// CanScan indicates that ProcessesIn can find all processes in a directory.
 const CanScan = true
 
-// Where tells whether process pid lives, is one of the programs, and has dir as
-// its working directory, as every process of a server has. A shell in the
-// directory is none.
+// Where determines whether process pid is running, is one of the programs, and has dir as its
+// working directory, as all server processes do. A shell in the directory does not count.
 func Where(pid int, dir os.FileInfo, programs ...string) Place {
-	// The name first: it is the cheapest question, and most have another one.
+	// Check the name first: it is the cheapest test and rules out most processes.
 	comm, err := os.ReadFile(procPath(pid, "comm"))
 	switch {
 	case err == nil && !slices.Contains(programs, strings.TrimSpace(string(comm))):
 		return Elsewhere
 	case !Alive(pid):
 		return Elsewhere
-	case err != nil: // there, and hidden from us
+	case err != nil: // the process exists but is hidden
 		return unseen(pid, dir, programs)
 	}
 	here, err := isCwd(pid, dir)
@@ -44,19 +43,19 @@ func Where(pid int, dir os.FileInfo, programs ...string) Place {
 	if here {
 		return Here
 	}
-	return Elsewhere // or it has ended meanwhile
+	return Elsewhere // or it has exited in the meantime
 }
 
 func procPath(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }
 
-// hidden reports whether the kernel did not tell: it refused to, or the disk does not
-// answer. A process that has ended has nothing to show.
+// hidden reports whether err means that the information is unavailable, because access was denied
+// or the disk is unresponsive, rather than that the process has exited.
 func hidden(err error) bool {
 	return err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ESRCH)
 }
 
-// isCwd reports whether dir is the working directory of a process. One whose
-// first thread has ended has it in the others.
+// isCwd reports whether dir is the working directory of a process. If its main thread has exited,
+// the other threads are checked.
 func isCwd(pid int, dir os.FileInfo) (bool, error) {
 	cwd, err := os.Stat(procPath(pid, "cwd"))
 	if err == nil {
@@ -77,9 +76,9 @@ func isCwd(pid int, dir os.FileInfo) (bool, error) {
 	return false, nil
 }
 
-// Alive reports whether a process exists and is no zombie. The first thread of a
-// killed process is a zombie while others still hold its files and locks: that
-// counts as alive, and so does a process that is there and that /proc hides.
+// Alive reports whether a process exists and is not a zombie. The main thread of a killed process
+// is a zombie while other threads still hold its files and locks; such a process counts as alive.
+// So does an existing process that /proc hides.
 func Alive(pid int) bool {
 	if pid <= 0 || !exists(pid) {
 		return false
@@ -95,7 +94,7 @@ func Alive(pid int) bool {
 	return err == nil && len(threads) > 1
 }
 
-// exists asks the kernel itself: /proc may be hidden or not mounted.
+// exists asks the kernel directly, because /proc may be restricted or not mounted.
 func exists(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
 
 // readStat returns the state of a process and the fields after it: the first is
@@ -105,7 +104,7 @@ func readStat(pid int) (state byte, rest []string, err error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	// pid (name) state ...: the name may hold anything.
+	// The format is "pid (name) state ...", and the name may contain any character.
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	const known = 20 // up to the start time
 	if len(fields) < known || len(fields[0]) != 1 {
@@ -114,8 +113,8 @@ func readStat(pid int) (state byte, rest []string, err error) {
 	return fields[0][0], fields[1:], nil
 }
 
-// born returns when a process began, in ticks since the machine was started. With
-// its pid that names it for as long as the machine runs.
+// born returns the start time of a process, in ticks since boot. Together with the PID, it
+// identifies the process until the next reboot.
 func born(pid int) (uint64, error) {
 	_, rest, err := readStat(pid)
 	if err != nil {
@@ -125,7 +124,7 @@ func born(pid int) (uint64, error) {
 	return strconv.ParseUint(rest[start], 10, 64)
 }
 
-// bootID names the time since the machine was started.
+// bootID returns the identifier of the current boot.
 func bootID() string {
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -134,16 +133,15 @@ func bootID() string {
 	return strings.TrimSpace(string(text))
 }
 
-// uptime is now, as born tells it.
+// uptime returns the current time in the unit that born uses.
 func uptime() uint64 {
 	const tick = time.Second / 100 // USER_HZ
 	up, _ := monotime.Uptime()
 	return uint64(up / tick)
 }
 
-// ProcessesIn returns the processes of the programs that have dir as their
-// working directory. The error is ErrUnseen when one may be among them that
-// cannot be looked at.
+// ProcessesIn returns the processes of the given programs whose working directory is dir. The error
+// is ErrUnseen if a process that cannot be inspected may be one of them.
 func ProcessesIn(dir os.FileInfo, programs ...string) ([]int, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
@@ -169,8 +167,7 @@ func ProcessesIn(dir os.FileInfo, programs ...string) ([]int, error) {
 // pidfd_open has this number on all architectures; PIDFD_NONBLOCK is O_NONBLOCK.
 const sysPidfdOpen = 434
 
-// EndsAreTold reports whether WaitGone is told by the kernel, and does not have to look
-// for the process all the time.
+// EndsAreTold reports whether the kernel notifies WaitGone of an exit, so that it need not poll.
 func EndsAreTold() bool {
 	fd, _, errno := syscall.Syscall(sysPidfdOpen, uintptr(os.Getpid()), syscall.O_NONBLOCK, 0)
 	if errno != 0 {
@@ -179,7 +176,7 @@ func EndsAreTold() bool {
 	return syscall.Close(int(fd)) == nil
 }
 
-// SignalThread sends sig to one thread of a process; one that is gone is no error.
+// SignalThread sends sig to one thread of a process. It is not an error if the thread has exited.
 func SignalThread(pid, tid int, sig syscall.Signal) error {
 	_, _, errno := syscall.RawSyscall(syscall.SYS_TGKILL, uintptr(pid), uintptr(tid), uintptr(sig))
 	if errno != 0 && errno != syscall.ESRCH {
@@ -188,14 +185,14 @@ func SignalThread(pid, tid int, sig syscall.Signal) error {
 	return nil
 }
 
-// WaitGone returns nil when process pid has ended. It waits on a pidfd in the
-// poller of the runtime, without a thread.
+// WaitGone returns nil once process pid has exited. It waits on a pidfd in the runtime's poller,
+// without occupying a thread.
 func WaitGone(ctx context.Context, pid int) error {
 	return waitGone(ctx, pid, 0, pollOften, func() bool { return Alive(pid) })
 }
 
-// WaitThreadGone returns nil when a thread of process pid has ended. Kernels before 6.9 do not
-// tell: there it is looked for, five times a second.
+// WaitThreadGone returns nil once a thread of process pid has exited. Kernels before 6.9 provide no
+// notification, so there it polls five times a second.
 func WaitThreadGone(ctx context.Context, pid, tid int) error {
 	const pidfdThread = syscall.O_EXCL
 	return waitGone(ctx, tid, pidfdThread, 4*pollOften, func() bool {
@@ -223,10 +220,10 @@ func waitGone(ctx context.Context, id int, flags uintptr, every time.Duration, a
 		return pollGone(ctx, every, alive)
 	}
 	stop := context.AfterFunc(ctx, func() {
-		_ = f.SetReadDeadline(time.Unix(1, 0)) // closed: nobody waits any more
+		_ = f.SetReadDeadline(time.Unix(1, 0)) // fails only if the file is closed and the wait is over
 	})
 	defer stop()
-	told := false // a thread may still be seen then, for a moment
+	told := false // a thread may remain visible briefly after the notification
 	err = conn.Read(func(uintptr) bool {
 		done := told || !alive()
 		told = true

@@ -12,11 +12,11 @@ import (
 	"syscall"
 )
 
-// CanScan says that there is no way here to see all processes of a directory:
-// the pid file has to do.
+// CanScan is false because this platform cannot list the processes in a directory. Callers must
+// rely on the pid file.
 const CanScan = false
 
-// Where tells whether process pid lives; more cannot be seen here.
+// Where returns Here if process pid exists. This platform provides no further information.
 func Where(pid int, _ os.FileInfo, _ ...string) Place {
 	if Alive(pid) {
 		return Here
@@ -30,31 +30,31 @@ func Alive(pid int) bool {
 	return err == nil || errors.Is(err, syscall.EPERM)
 }
 
-// born is not known here: pids are used again after a long while only.
+// born returns 0 on this platform, relying on PIDs not being reused quickly.
 func born(int) (uint64, error) { return 0, nil }
 
-// uptime is now, as born tells it.
+// uptime returns 0, to match born.
 func uptime() uint64 { return 0 }
 
-// workingDir is not known here.
+// workingDir is unsupported on this platform.
 func workingDir(int) (os.FileInfo, error) { return nil, errors.ErrUnsupported }
 
-// bootID is not known here.
+// bootID returns "" on this platform.
 func bootID() string { return "" }
 
-// ProcessesIn finds nothing here.
+// ProcessesIn finds no processes on this platform.
 func ProcessesIn(os.FileInfo, ...string) ([]int, error) { return nil, nil }
 
-// EndsAreTold is false: WaitGone looks for the process all the time.
+// EndsAreTold returns false, because WaitGone polls.
 func EndsAreTold() bool { return false }
 
-// WaitGone returns nil when process pid has ended.
+// WaitGone returns nil once process pid has exited.
 func WaitGone(ctx context.Context, pid int) error {
 	return pollGone(ctx, pollOften, func() bool { return Alive(pid) })
 }
 
-// WaitThreadGone is for threads that were found, and none are here.
+// WaitThreadGone returns immediately, because no threads are found on this platform.
 func WaitThreadGone(context.Context, int, int) error { return nil }
 
-// SignalThread is for Linux alone.
+// SignalThread is supported only on Linux.
 func SignalThread(int, int, syscall.Signal) error { return errors.ErrUnsupported }

@@ -11,14 +11,14 @@ import (
 	"syscall"
 )
 
-// Speaks reports whether anybody speaks for a server at an address: itself, whatever it says,
-// or the system on which it does not run any more. It asks what a server answers before it
-// knows who asks: whether it has TLS.
+// Speaks reports whether anything responds at a server's address: either the server, with any
+// response, or its operating system, by refusing the connection. It sends an SSLRequest, which a
+// server answers before authentication.
 func Speaks(ctx context.Context, address string) bool {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
-		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET) // no way there is silence
+		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ECONNRESET) // an unreachable host is not a response
 	}
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
@@ -26,7 +26,7 @@ func Speaks(ctx context.Context, address string) bool {
 	const wantsTLS = 80877103 // SSLRequest
 	question := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, 8), wantsTLS)
 	if _, err := conn.Write(question); err == nil {
-		_, _ = conn.Read(make([]byte, 1)) // a hang-up is an answer, too
+		_, _ = conn.Read(make([]byte, 1)) // a closed connection also counts as a response
 	}
 	return ctx.Err() == nil
 }

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Stream pokes a manager when the receiver of a standby's log has ended, and when nothing has
-// come to it for long. So nobody has to look at the whole server several times a second for the
-// sake of that. Make it with NewStream.
+// Stream notifies a manager when a standby's WAL receiver exits or has received nothing for too
+// long, so that the manager need not observe the whole server several times a second. Create it
+// with NewStream.
 type Stream struct {
 	ends    chan struct{}
 	life    context.Context
@@ -21,36 +21,37 @@ type Stream struct {
 	mu struct {
 		sync.Mutex
 		listeners int
-		id        int                // of the receiver that is watched, 0 for none
-		stop      context.CancelFunc // ends that
-		sign      time.Time          // last sign of life of the upstream that is known
-		alarm     time.Duration      // the silence to tell of; 0 for none
-		due       *time.Timer        // when it has lasted for so long; stands still once that was told
+		id        int                // of the watched receiver; 0 if none
+		stop      context.CancelFunc // stops watching it
+		sign      time.Time          // latest known sign of life from the upstream
+		alarm     time.Duration      // silence that triggers a notification; 0 for none
+		due       *time.Timer        // fires after that silence; stays stopped once it has been reported
 		before    func() time.Duration
 	}
 }
 
-// Receiver is a process or a thread that receives log.
+// Receiver is a process or thread that receives WAL.
 type Receiver struct {
 	ID   int
-	Gone func(ctx context.Context) error // returns nil when it has ended
-	// Silence asks how long nothing has come to it, false when it is not known to stream. Nil
-	// where that cannot be learned: then no silence is told of.
+	Gone func(ctx context.Context) error // returns nil once it has exited
+	// Silence returns how long the receiver has received nothing, and false if it is not known to
+	// be streaming. It is nil if that cannot be determined, in which case silence is not reported.
 	Silence func() (time.Duration, bool)
-	// Before is asked in place of Silence when the receiver has ended: how long nothing had come
-	// to it by then. It must not take long.
+	// Before replaces Silence once the receiver has exited, and returns how long it had received
+	// nothing by then. It must return quickly.
 	Before func() time.Duration
 }
 
-// NewStream makes a Stream whose goroutines end with life.
+// NewStream creates a Stream whose goroutines exit when life is done.
 func NewStream(life context.Context, workers *sync.WaitGroup) *Stream {
 	return &Stream{ends: make(chan struct{}, 1), life: life, workers: workers}
 }
 
-// Ends is for [Watcher.Also].
+// Ends returns the channel to use as [Watcher.Also].
 func (s *Stream) Ends() <-chan struct{} { return s.ends }
 
-// Listen says that somebody hears of Ends until ctx is over. Without listeners nothing is watched.
+// Listen registers a listener on Ends until ctx is done. Nothing is watched while there are no
+// listeners.
 func (s *Stream) Listen(ctx context.Context) {
 	s.mu.Lock()
 	s.mu.listeners++
@@ -62,17 +63,19 @@ func (s *Stream) Listen(ctx context.Context) {
 	})
 }
 
-// Watched is the receiver that is watched now, 0 for none, and whether anybody listens.
+// Watched returns the currently watched receiver, or 0, and whether there is a listener.
 func (s *Stream) Watched() (id int, heard bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.mu.id, s.mu.listeners > 0
 }
 
-// Watch watches a receiver to which something has come at sign for the last time. It reports
-// whether its end will be told, also one that has been since, and whether a silence of alarm will
-// be: not while it is as silent already. A sign that is worked out from an answer counts from
-// before the question: else the end of a receiver that has given up looks like a hang-up.
+// Watch watches a receiver that last received data at sign. watched reports whether its exit will
+// be notified, even if it has already happened. alarmed reports whether a silence of alarm will be
+// notified, which is not the case if the receiver has already been silent that long.
+//
+// If sign is derived from a query result, it must be measured from before the query. Otherwise a
+// receiver that timed out would look as if its upstream had disconnected.
 func (s *Stream) Watch(r Receiver, sign time.Time, alarm time.Duration) (watched, alarmed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -89,7 +92,7 @@ func (s *Stream) Watch(r Receiver, sign time.Time, alarm time.Duration) (watched
 	return true, s.note(sign)
 }
 
-// begin turns to another receiver.
+// begin switches to another receiver.
 func (s *Stream) begin(r Receiver) {
 	if s.mu.stop != nil {
 		s.mu.stop()
@@ -110,8 +113,8 @@ func (s *Stream) begin(r Receiver) {
 	}
 }
 
-// note notes when something has come for the last time, and reports whether the silence since is
-// less than what is told of. Then the timer is set anew.
+// note records when data last arrived and reports whether the silence since then is below the alarm
+// threshold. If so, it resets the timer.
 func (s *Stream) note(sign time.Time) bool {
 	s.mu.sign = sign
 	silent := time.Since(sign)
@@ -122,8 +125,9 @@ func (s *Stream) note(sign time.Time) bool {
 	return true
 }
 
-// ended notes that the stream has. Its receiver may have given up a silent upstream; one that
-// was not silent for so long has hung up itself, and lived until now.
+// ended records the end of the stream. The receiver may have timed out on a silent upstream. If the
+// silence was shorter than the timeout, the upstream closed the connection itself, so it was alive
+// until now.
 func (s *Stream) ended() {
 	if s.mu.id == 0 {
 		return
@@ -133,14 +137,14 @@ func (s *Stream) ended() {
 	case s.mu.before != nil:
 		s.mu.sign = now.Add(-s.mu.before())
 	case s.mu.alarm == 0:
-		s.mu.sign = time.Time{} // whoever looks from time to time knows better
-	case now.Sub(s.mu.sign) < s.mu.alarm-s.mu.alarm/50: // not all of it: the clocks are read one after the other
+		s.mu.sign = time.Time{} // periodic observations give a better estimate
+	case now.Sub(s.mu.sign) < s.mu.alarm-s.mu.alarm/50: // with a margin, because the clocks are not read simultaneously
 		s.mu.sign = now
 	}
 }
 
-// Silence is for a server that does not stream: how long ago the last sign of life came over the
-// stream that was watched last, and 0 when that is not known.
+// Silence returns, for a server that is not streaming, the time since the last sign of life on the
+// most recently watched stream, or 0 if that is unknown.
 func (s *Stream) Silence() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,10 +162,10 @@ func (s *Stream) tell() {
 	}
 }
 
-// awaitEnd tells when the receiver has ended.
+// awaitEnd sends a notification when the receiver exits.
 func (s *Stream) awaitEnd(ctx context.Context, r Receiver) {
 	if r.Gone(ctx) != nil {
-		return // another one is watched, or the engine was closed
+		return // another receiver is being watched, or the engine was closed
 	}
 	s.mu.Lock()
 	if s.mu.id == r.ID {
@@ -171,8 +175,9 @@ func (s *Stream) awaitEnd(ctx context.Context, r Receiver) {
 	s.tell()
 }
 
-// awaitSilence tells when nothing has come for long. It asks for that alone, and only when it can
-// be so: what cannot be learned is for the manager to find out.
+// awaitSilence sends a notification when nothing has arrived for too long. It queries only the
+// silence, and only when the threshold may have been reached. If the query fails, the manager must
+// investigate.
 func (s *Stream) awaitSilence(ctx context.Context, r Receiver, due *time.Timer) {
 	for {
 		select {
@@ -183,7 +188,7 @@ func (s *Stream) awaitSilence(ctx context.Context, r Receiver, due *time.Timer) 
 		asked := time.Now()
 		silent, streams := r.Silence()
 		if ctx.Err() != nil {
-			return // its end is told by itself
+			return // awaitEnd reports the exit
 		}
 		s.mu.Lock()
 		speaks := streams && s.note(asked.Add(-silent))

@@ -14,9 +14,9 @@ import (
 	"syscall"
 )
 
-// unseen is Where for a process that the kernel does not show to us: reading
-// /proc/pid/cwd takes its user and group, or CAP_SYS_PTRACE (ptrace(2),
-// PTRACE_MODE_READ_FSCREDS), and root in a container has none of that.
+// unseen implements Where for a process that the kernel hides. Reading /proc/pid/cwd requires the
+// process's user and group, or CAP_SYS_PTRACE (PTRACE_MODE_READ_FSCREDS in ptrace(2)), and root in
+// a container has neither.
 func unseen(pid int, dir os.FileInfo, programs []string) Place {
 	owner, ok := dir.Sys().(*syscall.Stat_t)
 	if !ok {
@@ -24,7 +24,7 @@ func unseen(pid int, dir os.FileInfo, programs []string) Place {
 	}
 	uid, gid, err := credentials(pid)
 	if err == nil && uid != int(owner.Uid) {
-		return Elsewhere // a server refuses a directory that is not its user's
+		return Elsewhere // a server refuses a directory that its user does not own
 	}
 	if err != nil {
 		uid, gid = int(owner.Uid), int(owner.Gid)
@@ -53,17 +53,16 @@ func unseen(pid int, dir os.FileInfo, programs []string) Place {
 	return place
 }
 
-// asUser calls f with the user and group that the kernel checks on access to
-// files, /proc among them, on this thread alone. It does nothing unless this
-// process is root. That going back fails is not possible: both are the real ones
-// of this process.
+// asUser calls f with this thread's file system user and group, which also govern access to /proc,
+// set to uid and gid. It does nothing unless this process is root. Switching back cannot fail,
+// because it restores the process's real IDs.
 func asUser(uid, gid int, f func()) {
 	if os.Geteuid() != 0 || os.Getuid() != 0 {
 		return
 	}
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	// Where one is not allowed, f learns no more than before.
+	// If a switch is denied, f simply gains no additional access.
 	defer func() { _ = syscall.Setfsgid(os.Getgid()) }()
 	_ = syscall.Setfsgid(gid)
 	defer func() { _ = syscall.Setfsuid(0) }()
@@ -96,7 +95,7 @@ func credentials(pid int) (uid, gid int, err error) {
 	return uid, gid, nil
 }
 
-// workingDir returns the directory that a process works in.
+// workingDir returns the working directory of a process.
 func workingDir(pid int) (os.FileInfo, error) {
 	path := procPath(pid, "cwd")
 	dir, err := os.Stat(path)
@@ -111,9 +110,8 @@ func workingDir(pid int) (os.FileInfo, error) {
 	return dir, err
 }
 
-// byLockFile finds out where a server works by the directory that it was told:
-// that is right when the lock file there has its number. Its children are where
-// it is.
+// byLockFile locates a server by the data directory in its arguments, which is trusted if the lock
+// file there contains its PID. A child process has the same location as its parent.
 func byLockFile(pid int, dir os.FileInfo, programs []string) Place {
 	for {
 		_, rest, err := readStat(pid)

@@ -10,9 +10,9 @@ import (
 	"strconv"
 )
 
-// Most returns the index of the member that most others are the same as, the
-// first one when none has more; -1 when none is the same as itself. What most
-// members of a cluster say is taken for right.
+// Most returns the index of the member that equals the most others, preferring the first in a tie,
+// or -1 if no member equals itself. Callers treat the value that most members of a cluster have as
+// the correct one.
 func Most[M any](members []M, same func(a, b M) bool) int {
 	found, most := -1, 0
 	for i, m := range members {
@@ -29,8 +29,7 @@ func Most[M any](members []M, same func(a, b M) bool) int {
 	return found
 }
 
-// Repeated yields each member that is the same as one before it, with the first
-// such one.
+// Repeated yields each member that equals an earlier one, together with the first such member.
 func Repeated[M any](members []M, same func(a, b M) bool) iter.Seq2[M, M] {
 	return func(yield func(M, M) bool) {
 		for i, m := range members {
@@ -46,8 +45,8 @@ func Repeated[M any](members []M, same func(a, b M) bool) iter.Seq2[M, M] {
 	}
 }
 
-// Names yields what is wrong with the names of members: the name and why, for
-// each that has none and each that has the name of one before it.
+// Names yields the name and a description of the problem for each member whose name is empty or
+// repeats an earlier one.
 func Names[M any](members []M, nameOf func(M) string) iter.Seq2[string, string] {
 	return func(yield func(name, why string) bool) {
 		seen := map[string]bool{}
@@ -67,8 +66,8 @@ func Names[M any](members []M, nameOf func(M) string) iter.Seq2[string, string] 
 	}
 }
 
-// OfEach joins what is wrong with each member by itself. A problem of what all share is
-// there once, with the first of them.
+// OfEach collects the problems of each individual member. A problem in shared settings is reported
+// once, for the first member.
 func OfEach[M any, P comparable](members []M, check func(M) []P, shared func(P) bool, with func(P, M) P) []P {
 	var found []P
 	seen := map[P]bool{}
@@ -86,7 +85,8 @@ func OfEach[M any, P comparable](members []M, check func(M) []P, shared func(P) 
 	return found
 }
 
-// Own gives each member the settings that all share, and lets own add its own ones.
+// Own returns a copy of the shared settings for each member, after own has added that member's
+// settings to it.
 func Own[M any, S ~map[string]string](members []M, shared S, own func(M, S)) []S {
 	all := make([]S, len(members))
 	for i, m := range members {
@@ -97,8 +97,8 @@ func Own[M any, S ~map[string]string](members []M, shared S, own func(M, S)) []S
 	return all
 }
 
-// Compare compares another list of members with the one that is taken for right: both gets
-// what is in the two of them, other what the other one lacks, and right what it has alone.
+// Compare compares the list with against the reference list. It calls both for items in both lists,
+// other for items missing from with, and right for items that are only in with.
 func Compare[T any](list, with []T, same func(a, b T) bool, both func(want, got T), other, right func(T)) {
 	for _, want := range list {
 		if i := slices.IndexFunc(with, func(got T) bool { return same(want, got) }); i >= 0 {

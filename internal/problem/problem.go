@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package problem has what the value packages' lists of problems share: their
-// texts, the list as an error, and comparisons between the members of a cluster.
+// Package problem contains code shared by the problem lists of the value packages: message
+// formatting, conversion to an error, and comparisons between the members of a cluster.
 package problem
 
 import (
@@ -12,17 +12,16 @@ import (
 	"strings"
 )
 
-// Text says where a problem is, what is wrong, more about it, and the code:
-// "node m1: port: must be decimal digits: want 1 to 9 (not-a-number)". Empty
-// parts are left out.
+// Text formats a problem's location, description, detail and code, as in "node m1: port: must be
+// decimal digits: want 1 to 9 (not-a-number)". Empty parts are omitted.
 func Text(code fmt.Stringer, what, detail string, where ...string) string {
 	parts := slices.DeleteFunc(append(where, what, detail), func(s string) bool { return s == "" })
 	return strings.Join(parts, ": ") + " (" + code.String() + ")"
 }
 
-// Place is where a problem of a cluster's settings is: node, offset in the value, number of
-// the unit ("entry") that the value has there, key, and what stands there. Negative numbers
-// and empty texts say nothing.
+// Place returns the location of a problem in a cluster's settings: the node, the offset in the
+// value, the index of the unit (such as "entry") at that offset, the key, and the offending text.
+// Negative numbers and empty strings are omitted.
 func Place(node string, offset int, unit string, index int, key, text string) []string {
 	return []string{
 		If(node != "", "node "+node), If(offset >= 0, "offset "+strconv.Itoa(offset)), If(index >= 0, unit+" "+strconv.Itoa(index)), key,
@@ -30,10 +29,10 @@ func Place(node string, offset int, unit string, index int, key, text string) []
 	}
 }
 
-// Short is how much of a value a line of a log can carry.
+// Short is the maximum length of a value quoted in a log line.
 const Short = 64
 
-// If returns text when it is to be said, and "" otherwise.
+// If returns text if said is true, and "" otherwise.
 func If(said bool, text string) string {
 	if said {
 		return text
@@ -41,7 +40,7 @@ func If(said bool, text string) string {
 	return ""
 }
 
-// Quote quotes s, cut to what a line of a log can carry.
+// Quote quotes s, truncated to most bytes.
 func Quote(s string, most int) string {
 	if len(s) > most {
 		return fmt.Sprintf("%q...", s[:most])
@@ -49,7 +48,7 @@ func Quote(s string, most int) string {
 	return fmt.Sprintf("%q", s)
 }
 
-// Join is the text of a list of problems as an error that matches invalid.
+// Join returns the error text for a list of problems that matches invalid.
 func Join[P error](invalid error, all []P) string {
 	if len(all) == 0 {
 		name, _, _ := strings.Cut(invalid.Error(), ":")
@@ -62,7 +61,7 @@ func Join[P error](invalid error, all []P) string {
 	return invalid.Error() + ": " + strings.Join(texts, "; ")
 }
 
-// Errors returns the problems one by one.
+// Errors returns the problems as individual errors.
 func Errors[P error](all []P) []error {
 	errs := make([]error, len(all))
 	for i, p := range all {
