@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/dss/volume"
 )
 
-// info prints what the group says of itself.
+// info prints the group's metadata.
 func info(g *volume.Group, zone *time.Location, out io.Writer) error {
 	i := g.Info()
 	use, errUse := g.Usage()
@@ -57,11 +57,11 @@ func list(names []string) string {
 	return fmt.Sprint(names)
 }
 
-// errFaults is the answer of -check; what is wrong was printed.
+// errFaults is the result of a failed -check. The faults have already been printed.
 var errFaults = errors.New("the group is damaged")
 
-// check prints everything that is wrong, and what was seen. The group may be in use:
-// what is found has been looked at twice.
+// check prints every fault and a summary. The group may be in use, so each finding has been
+// confirmed by a second read.
 func check(ctx context.Context, g *volume.Group, out io.Writer) error {
 	done, err := g.Check(ctx, func(f volume.Finding) { fmt.Fprintln(out, f) })
 	fmt.Fprintf(out, "%d directories, %d files, %d links, %d deleted and not cleaned yet, %d recycled\n",

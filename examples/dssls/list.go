@@ -26,8 +26,8 @@ type lister struct {
 	errs      []error
 }
 
-// list prints a file, or what is in a directory. What cannot be read is in the
-// error; the rest is printed all the same.
+// list prints a file or the contents of a directory. Unreadable entries are reported in the error;
+// the rest are still printed.
 func (l *lister) list(ctx context.Context, name string) error {
 	info, err := l.fsys.Stat(name)
 	if err != nil {

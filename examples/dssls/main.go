@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command dssls looks into DSS volume groups without a server: it lists, checks,
-// and copies files out of devices or images of them. It never writes to them.
+// Command dssls inspects DSS volume groups without a server. It lists, checks and extracts files
+// from devices or device images, and never writes to them.
 //
 //	go run -C examples ./dssls -h
 package main
@@ -43,7 +43,7 @@ The volumes are only read. Nothing that exists is overwritten. Exit status: 0,
 1 if anything could not be done or -check found a fault, 2 after a wrong flag.
 `
 
-// options are the command line.
+// options holds the command-line arguments.
 type options struct {
 	path      string
 	long      bool
@@ -64,7 +64,7 @@ func main() {
 	os.Exit(code)
 }
 
-// run is main without the process: it returns the exit status.
+// run implements main and returns the exit status.
 func run(ctx context.Context, args []string, zone *time.Location, out, errs io.Writer) int {
 	o, err := parse(args, out, errs)
 	switch {
@@ -134,7 +134,7 @@ func (o *options) validate() error {
 	return errors.Join(errs...)
 }
 
-// work opens the group and does what was asked for.
+// work opens the group and performs the requested operation.
 func (o *options) work(ctx context.Context, zone *time.Location, out, errs io.Writer) error {
 	open := volume.OpenFiles
 	if o.group {
@@ -194,7 +194,7 @@ func inside(g *volume.Group, path string) (string, error) {
 	return path, nil
 }
 
-// complain prints an error that may be many, a line for each.
+// complain prints each line of a possibly joined error.
 func complain(errs io.Writer, err error) {
 	for line := range strings.Lines(err.Error() + "\n") {
 		fmt.Fprintf(errs, "dssls: %s", line)

@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	foundLimit  = 15 * time.Minute       // for making the database, which takes minutes on a busy machine
-	settleLimit = 2 * time.Minute        // for a cluster to be whole again when nothing is wrong any more
-	before      = time.Second            // of plain writing before a fault, and some more at random
-	afterwards  = 2 * time.Second        // of plain writing at another member before a fault ends
-	calm        = 500 * time.Millisecond // of plain writing after all is whole
+	foundLimit  = 15 * time.Minute       // for creating the database, which takes minutes on a busy machine
+	settleLimit = 2 * time.Minute        // for the cluster to recover after a fault has ended
+	before      = time.Second            // normal writing before a fault, plus a random delay
+	afterwards  = 2 * time.Second        // normal writing on another member before a fault ends
+	calm        = 500 * time.Millisecond // normal writing after the recovery
 )
 
-// bench measures one cluster after the other.
+// bench measures one cluster at a time.
 type bench struct {
 	opts   options
 	bin    postgres.Binaries
@@ -36,8 +36,8 @@ type bench struct {
 	began  time.Time
 }
 
-// measure does everything. What was measured before an error is in the report;
-// without a report nothing was started.
+// measure runs the whole benchmark. After an error, the report holds the measurements made so far;
+// it is nil if nothing was started.
 func measure(ctx context.Context, opts options, says io.Writer) (*report, error) {
 	var bin postgres.Binaries
 	if opts.engine == onPostgres {
@@ -81,15 +81,14 @@ type trial struct {
 	system system
 	ledger *testbed.Ledger
 	app    *testbed.Writer
-	acked  testbed.Latest[testbed.Ack] // newest of the application
+	acked  testbed.Latest[testbed.Ack] // the application's latest acknowledgement
 }
 
-// errStuck: a cluster did not become whole by itself when nothing was wrong any
-// more.
+// errStuck means that a cluster did not recover by itself after a fault had ended.
 var errStuck = errors.New("the cluster is stuck")
 
-// measureMode does all repetitions of a mode. A cluster that is stuck is thrown
-// away, and the next one goes on where it stood.
+// measureMode runs all repetitions for a mode. A stuck cluster is discarded, and a new one
+// continues with the remaining repetitions.
 func (b *bench) measureMode(ctx context.Context, m mode) error {
 	done := 0
 	for done < b.opts.n*len(b.opts.faults) {
@@ -101,8 +100,8 @@ func (b *bench) measureMode(ctx context.Context, m mode) error {
 	return nil
 }
 
-// measureCluster makes a cluster and does the repetitions that are not done. It
-// returns how many are now.
+// measureCluster creates a cluster and runs the remaining repetitions. It returns the total number
+// completed.
 func (b *bench) measureCluster(ctx context.Context, m mode, done int) (_ int, err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -123,7 +122,7 @@ func (b *bench) measureCluster(ctx context.Context, m mode, done int) (_ int, er
 			err = fmt.Errorf("panic: %v", p)
 		}
 		if cause := context.Cause(ctx); cause != nil && err != nil {
-			err = cause // this is why
+			err = cause // report the underlying cause
 		}
 		stop()
 		writing.Wait()
@@ -155,7 +154,7 @@ func (b *bench) measureCluster(ctx context.Context, m mode, done int) (_ int, er
 	return done, nil
 }
 
-// startWriters starts the application, and a loyal client for each member.
+// startWriters starts the application, and one client pinned to each member.
 func (r *trial) startWriters(ctx context.Context, writing *sync.WaitGroup) error {
 	ports := map[string]ha.MemberID{}
 	for _, m := range r.system.members() {
@@ -188,7 +187,7 @@ func (r *trial) startWriters(ctx context.Context, writing *sync.WaitGroup) error
 	return nil
 }
 
-// repeat does a fault once and measures it.
+// repeat injects a fault once and measures it.
 func (r *trial) repeat(ctx context.Context, f fault, i int) error {
 	if err := r.awaitWhole(ctx); err != nil {
 		if ctx.Err() == nil {
@@ -218,7 +217,7 @@ func (r *trial) repeat(ctx context.Context, f fault, i int) error {
 	case err != nil:
 		return err
 	}
-	testbed.Wait(ctx, calm) // what the records say may be from before
+	testbed.Wait(ctx, calm) // the records may predate the fault
 	if err := r.awaitWhole(ctx); err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -236,8 +235,7 @@ func (r *trial) repeat(ctx context.Context, f fault, i int) error {
 	return r.enter(ctx, f, i, m, gap, acksBefore)
 }
 
-// awaitWhole waits until all members are at their places and the application is
-// served.
+// awaitWhole waits until all members have their expected roles and the application can write.
 func (r *trial) awaitWhole(ctx context.Context) error {
 	limited, cancel := context.WithTimeoutCause(ctx, settleLimit, fmt.Errorf("not whole within %v", settleLimit))
 	defer cancel()
@@ -251,7 +249,7 @@ func (r *trial) awaitWhole(ctx context.Context) error {
 	return err
 }
 
-// hold waits as long as the fault shall last.
+// hold waits for the duration of the fault.
 func (r *trial) hold(ctx context.Context, f fault, m node) {
 	if !f.lasts() {
 		testbed.Wait(ctx, r.opts.hold)
@@ -264,7 +262,7 @@ func (r *trial) hold(ctx context.Context, f fault, m node) {
 	}
 }
 
-// enter looks for what was lost and puts the measurement into the report.
+// enter checks for lost rows and adds the measurement to the report.
 func (r *trial) enter(ctx context.Context, f fault, i int, old node, gap time.Duration, acksBefore int) error {
 	acks := r.ledger.Snapshot()
 	now, err := r.system.primary(ctx)

@@ -16,17 +16,17 @@ import (
 
 const (
 	writeLimit   = 500 * time.Millisecond // for one write, and for one attempt to connect
-	askPause     = 10 * time.Millisecond  // between two questions to a standby
-	connectPause = 50 * time.Millisecond  // after the first attempt to connect that failed; it doubles
-	connectMost  = 200 * time.Millisecond // each attempt costs a server that refuses it a process
-	grudge       = 300 * time.Millisecond // how long others are asked first after a server was silent
-	tendPause    = time.Second            // between two looks after the sessions in reserve
+	askPause     = 10 * time.Millisecond  // between queries to a standby
+	connectPause = 50 * time.Millisecond  // after the first failed connection attempt; doubles each time
+	connectMost  = 200 * time.Millisecond // each rejected attempt costs the server a process
+	grudge       = 300 * time.Millisecond // head start for the other servers after one has timed out
+	tendPause    = time.Second            // between checks of the spare sessions
 )
 
-// seeker is the application's way to the database. It looks for the primary at
-// all members at the same time, so that a silent one costs nothing. Like a pool it
-// keeps a session with each, so that nobody has to make one while roles change:
-// all members share this machine's processors.
+// seeker is the application's database client. It searches all members for the primary
+// concurrently, so an unresponsive member causes no delay. Like a pool, it keeps a session with
+// each member, because connecting during a role change is slow when all members share this
+// machine's processors.
 type seeker struct {
 	table   string
 	servers map[ha.MemberID]*pgx.ConnConfig
@@ -34,9 +34,9 @@ type seeker struct {
 	now     func() time.Duration
 
 	session *testbed.Session
-	silent  ha.MemberID // whoever did not answer last
+	silent  ha.MemberID // the member that last timed out
 	tended  time.Duration
-	reserve map[ha.MemberID]chan *testbed.Session // one at most with each member
+	reserve map[ha.MemberID]chan *testbed.Session // at most one spare session per member
 	group   sync.WaitGroup
 }
 
@@ -45,7 +45,7 @@ func newSeeker(table string, members []node, ports map[string]ha.MemberID, now f
 		table: table, servers: map[ha.MemberID]*pgx.ConnConfig{}, ports: ports, now: now, reserve: map[ha.MemberID]chan *testbed.Session{},
 	}
 	for _, m := range members {
-		cfg, err := m.appConfig() // a session with a standby is kept until that is promoted
+		cfg, err := m.appConfig() // a session with a standby is kept until its promotion
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +82,7 @@ func (s *seeker) Insert(ctx context.Context, n int64) (testbed.Ack, error) {
 	return ack, nil
 }
 
-// put keeps a session for later, unless there is one.
+// put keeps a session as the member's spare, unless there already is one.
 func (s *seeker) put(name ha.MemberID, session *testbed.Session) {
 	select {
 	case s.reserve[name] <- session:
@@ -91,7 +91,7 @@ func (s *seeker) put(name ha.MemberID, session *testbed.Session) {
 	}
 }
 
-// take returns the session that is kept with a member, or nil.
+// take returns the member's spare session, or nil.
 func (s *seeker) take(name ha.MemberID) *testbed.Session {
 	select {
 	case session := <-s.reserve[name]:
@@ -101,8 +101,7 @@ func (s *seeker) take(name ha.MemberID) *testbed.Session {
 	}
 }
 
-// tend sees to it that there is a session with each of the others, and that it
-// works.
+// tend ensures that there is a working session with each of the other members.
 func (s *seeker) tend(ctx context.Context) {
 	for name, cfg := range s.servers {
 		if name == s.session.Member {
@@ -117,7 +116,7 @@ func (s *seeker) tend(ctx context.Context) {
 				session = nil
 			}
 			if session == nil {
-				session, _ = testbed.Connect(limited, cfg, s.ports) // next time, if it is down
+				session, _ = testbed.Connect(limited, cfg, s.ports) // retried next time if the member is down
 			}
 			if session != nil {
 				s.put(name, session)
@@ -160,13 +159,13 @@ func (s *seeker) seek(ctx context.Context) (*testbed.Session, error) {
 	}
 }
 
-// scout waits until one member accepts writes, or until ctx ends. It returns the
-// session that it has by then.
+// scout waits until the given member accepts writes or ctx is done. It returns the session that it
+// has at that point.
 func (s *seeker) scout(ctx context.Context, name ha.MemberID, cfg *pgx.ConnConfig) (session *testbed.Session, writable bool) {
 	session = s.take(name)
 	pause := connectPause
 	for ctx.Err() == nil {
-		// An answer that is awaited costs less than a new session.
+		// Waiting for the response is cheaper than opening a new session.
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeLimit)
 		var err error
 		if session == nil {
@@ -193,7 +192,7 @@ func (s *seeker) scout(ctx context.Context, name ha.MemberID, cfg *pgx.ConnConfi
 	return session, false
 }
 
-// Close gives the session up, without waiting for a server that is silent.
+// Close closes the session without waiting for an unresponsive server.
 func (s *seeker) Close() {
 	if session := s.session; session != nil {
 		s.session = nil
@@ -201,7 +200,7 @@ func (s *seeker) Close() {
 	}
 }
 
-// wait returns when all sessions are given up.
+// wait returns once all sessions are closed.
 func (s *seeker) wait() {
 	s.group.Wait()
 	for name := range s.reserve {

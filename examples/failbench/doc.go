@@ -1,60 +1,55 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command failbench measures how long writes stand still when something breaks.
+// Command failbench measures how long writes are blocked after a failure.
 //
 //	go run -C examples ./failbench -n 10 -ttl 5s
 //
-// With -engine opengauss the servers are of the openGauss that GAUSSHOME names,
-// or of the simulated gaussdb.
+// With -engine opengauss it uses the openGauss installation in GAUSSHOME, or the simulated gaussdb.
 //
-// For each mode it starts a cluster of its own, three PostgreSQL servers with
-// their managers and an etcd, and an application that inserts numbered rows all
-// the time. Then it breaks one thing after another, each n times, always at the
-// primary and at a random moment of the managers' rhythm:
+// For each mode it starts a separate cluster (three PostgreSQL servers, their managers and etcd)
+// and an application that continuously inserts numbered rows. It then injects each fault n times,
+// always on the primary and at a random point in the managers' polling cycle:
 //
 //	kill-server     kill -9 of the server
 //	kill-manager    kill -9 of the manager
-//	kill-node       kill -9 of both; connections become silent, none is reset
+//	kill-node       kill -9 of both; connections go silent without a reset
 //	freeze-manager  SIGSTOP of the manager
 //	freeze-node     SIGSTOP of both
-//	stop-etcd       etcd is away for -hold
-//	switchover      a planned one, to whoever is best
-//	nothing         not by default: what the machine itself does to writes
+//	stop-etcd       etcd is stopped for -hold
+//	switchover      a planned switchover to the best candidate
+//	nothing         no fault, as a baseline; not run by default
 //
-// What was killed is started again, and what was frozen goes on, two seconds
-// after another member serves, or when -hold is over and nobody else does. Then
-// the cluster must become whole by itself.
+// Killed processes are restarted, and frozen ones resumed, two seconds after another member starts
+// serving, or after -hold if none does. The cluster must then recover by itself.
 //
 // # What is measured
 //
-// The write gap: the longest time between two acknowledgements from the fault
-// until the cluster is whole again. The application does what a good one does:
-// it gives a write half a second, then looks for the primary at all members at
-// once. Those that let it in it asks a hundred times a second; at the others it
-// knocks after 50 ms, and then less often, because a server makes a process for
-// each that it refuses. So it is the cluster that is measured, and not a slow
-// client. A gap of a few milliseconds means that nobody noticed.
+// The write gap is the longest time between two acknowledgements from the fault until the cluster
+// has recovered. The application is tuned so that the result reflects the cluster rather than a
+// slow client. It times out a write after half a second and then searches all members for the
+// primary concurrently. It polls the members that accept its connection a hundred times a second.
+// It retries the others after 50 ms and then backs off, because a server forks a process for every
+// connection that it rejects. A gap of a few milliseconds means that clients did not notice the
+// fault.
 //
-// Every row that was acknowledged is looked for after each repetition, and each
-// member has a client that stays with it, as a forgotten client of a former
-// primary would; a row that a server acknowledges after another member's has is
-// counted under "two". Lease mode makes no promise for a manager that is killed
-// or frozen (package comment of ha); quorum mode does.
+// After each repetition, failbench checks that every acknowledged row is present. Each member also
+// has a pinned client, like a forgotten client of a former primary. A row that a server
+// acknowledges after another member's server has acknowledged one is counted under "two". Lease
+// mode gives no guarantee if a manager is killed or frozen (see package ha); quorum mode does.
 //
 // # Patroni
 //
-// With -patroni the same faults are done to Patroni with the same PostgreSQL
-// and the same etcd, with its defaults (patroni) and with the shortest times
-// that its manual allows (patroni-fast), both with synchronous_mode.
+// With -patroni the same faults are injected into Patroni, using the same PostgreSQL and etcd. It
+// runs with its defaults (patroni) and with the shortest timeouts that its manual allows
+// (patroni-fast), both with synchronous_mode.
 //
-// An interrupt clears everything up and prints what was measured before. After
-// kill -9 of failbench itself gausskit's managers notice and clear up;
-// Patroni's go on.
+// An interrupt cleans everything up and prints the results so far. After kill -9 of failbench
+// itself, gausskit's managers notice and clean up, but Patroni's keep running.
 //
 // # Where to start reading
 //
-// bench.go is a repetition; faults.go is what is done; client.go is the
-// application; gausskit.go and patroni.go are the two kinds of clusters;
-// report.go prints. Members and judges are those of internal/etcdtest/testbed.
+// bench.go runs a repetition, faults.go defines the faults, and client.go is the application.
+// gausskit.go and patroni.go implement the two kinds of cluster, and report.go prints the results.
+// The members and checks come from internal/etcdtest/testbed.
 package main

@@ -13,19 +13,19 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// fault is something that is done to the primary.
+// fault is a failure injected on the primary.
 type fault uint8
 
 // The faults.
 const (
 	killServer fault = iota
 	killManager
-	killNode // of the server and the manager, and the network goes silent
+	killNode // kills the server and the manager, and silences the network
 	freezeManager
 	freezeNode
 	stopEtcd
-	switchover // no fault, but writes stand still for a moment
-	nothing    // for comparison: how long writes stand still on this machine anyway
+	switchover // not a failure, but it blocks writes briefly
+	nothing    // baseline: the write gaps that this machine has anyway
 	numFaults
 )
 
@@ -33,7 +33,7 @@ var faultNames = [numFaults]string{ // read-only
 	"kill-server", "kill-manager", "kill-node", "freeze-manager", "freeze-node", "stop-etcd", "switchover", "nothing",
 }
 
-// String names the fault.
+// String returns the fault's name.
 func (f fault) String() string { return faultNames[f] }
 
 func allFaults() []fault {
@@ -44,37 +44,36 @@ func allFaults() []fault {
 	return all
 }
 
-// defaultFaults are all but the comparison.
+// defaultFaults returns all faults except the baseline.
 func defaultFaults() []fault { return allFaults()[:nothing] }
 
-// lasts reports whether the fault goes on until somebody takes over, or for
-// long enough.
+// lasts reports whether the fault continues until another member takes over or a timeout expires.
 func (f fault) lasts() bool {
 	return f == killManager || f == killNode || f == freezeManager || f == freezeNode
 }
 
-// excused reports whether a mode makes no promise for what is acknowledged
-// during a fault. Of Patroni we promise nothing at all.
+// excused reports whether a mode gives no guarantee for writes acknowledged during a fault. No
+// guarantees are asserted for Patroni.
 func (f fault) excused(m mode) bool {
 	return m.patroni() || m == modeLease && (f == killManager || f == freezeManager || f == freezeNode)
 }
 
-// system is a cluster that can be broken.
+// system is a cluster into which faults can be injected.
 type system interface {
-	// open starts everything and returns when it is whole.
+	// open starts everything and returns once the cluster is healthy.
 	open(ctx context.Context) error
-	// close ends everything.
+	// close stops everything.
 	close() error
 
-	// members are the members; in no order.
+	// members returns the members in no particular order.
 	members() []node
-	// primary is the member that serves.
+	// primary returns the member that accepts writes.
 	primary(ctx context.Context) (node, error)
-	// settle waits until all members are at their places.
+	// settle waits until all members have their expected roles.
 	settle(ctx context.Context) error
-	// isolate makes a member's network silent.
+	// isolate drops all of a member's network traffic.
 	isolate(m node) (heal func())
-	// stopEtcd makes etcd go away.
+	// stopEtcd stops etcd.
 	stopEtcd() (start func() error)
 	// switchOver hands over to another member and returns when it is done.
 	switchOver(ctx context.Context, from node) error
@@ -89,14 +88,13 @@ type node interface {
 	killManager() error
 	freezeManager() (thaw func() error, err error)
 	freezeServer() (thaw func() error, err error)
-	// appConfig is how the application connects, also to a standby.
+	// appConfig returns the application's connection settings, which also work for a standby.
 	appConfig() (*pgx.ConnConfig, error)
-	// ownConfig is how to connect beside the network, as superuser.
+	// ownConfig returns superuser connection settings that bypass the simulated network.
 	ownConfig() (*pgx.ConnConfig, error)
 }
 
-// inflict does a fault to the primary and returns what undoes it, if anything
-// has to.
+// inflict injects a fault on the primary and returns a function that undoes it, if one is needed.
 func inflict(ctx context.Context, s system, f fault, m node) (undo func() error, err error) {
 	switch f {
 	case killServer:
@@ -104,7 +102,7 @@ func inflict(ctx context.Context, s system, f fault, m node) (undo func() error,
 	case killManager:
 		return func() error { return m.start(ctx) }, m.killManager()
 	case killNode:
-		// First the network: nobody must see the end of a connection.
+		// Isolate first, so that no peer sees its connection close.
 		heal := s.isolate(m)
 		err := errors.Join(m.killManager(), m.killServer())
 		return func() error { heal(); return m.start(ctx) }, err
@@ -119,7 +117,7 @@ func inflict(ctx context.Context, s system, f fault, m node) (undo func() error,
 		if err != nil {
 			return thawManager, err
 		}
-		// The server first: the worse of the two orders.
+		// Resume the server first, which is the more dangerous order.
 		return func() error { return errors.Join(thawServer(), thawManager()) }, nil
 	case stopEtcd:
 		return s.stopEtcd(), nil

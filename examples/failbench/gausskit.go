@@ -16,13 +16,13 @@ import (
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
 
-// table is where the rows go, in all clusters.
+// table is the table that receives the rows in every cluster.
 const table = "failbench"
 
-// memberNames are the members.
+// memberNames returns the names of the members.
 func memberNames() []ha.MemberID { return []ha.MemberID{"m1", "m2", "m3"} }
 
-// parameters are those of the servers, in all clusters.
+// parameters returns the server settings that every cluster uses.
 func parameters(e engine) map[string]string {
 	if e == onGauss {
 		return nil
@@ -40,7 +40,7 @@ type gausskit struct {
 	nodes   []node
 }
 
-// gausskitNode is a member of it.
+// gausskitNode is a member of a gausskit cluster.
 type gausskitNode struct {
 	*testbed.Real
 	cluster *testbed.Cluster

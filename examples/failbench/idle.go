@@ -14,11 +14,11 @@ import (
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
 
-// calmDown is how long a cluster is left alone before its idling is measured: what
-// follows an election is over then.
+// calmDown is how long to wait before measuring an idle cluster, so that the work that follows an
+// election has finished.
 const calmDown = 10 * time.Second
 
-// idling is what a member costs in a cluster that nobody uses.
+// idling is the CPU use of a member of an idle cluster.
 type idling struct {
 	Mode    string      `json:"mode"`
 	Member  ha.MemberID `json:"member"`
@@ -27,8 +27,7 @@ type idling struct {
 	Server  float64     `json:"server"`
 }
 
-// measureIdle makes a cluster, leaves it alone, and enters what its processes have
-// used of the machine.
+// measureIdle creates a cluster, leaves it idle, and records the CPU use of its processes.
 func (b *bench) measureIdle(ctx context.Context, m mode) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -77,7 +76,7 @@ func (b *bench) measureIdle(ctx context.Context, m mode) (err error) {
 	return nil
 }
 
-// busy reads what each member has used until now.
+// busy reads each member's cumulative CPU use.
 func (g *gausskit) busy() (all []testbed.Busy, at time.Time, err error) {
 	at = time.Now()
 	for _, m := range g.cluster.Servers() {
@@ -90,7 +89,7 @@ func (g *gausskit) busy() (all []testbed.Busy, at time.Time, err error) {
 	return all, at, nil
 }
 
-// printIdle writes what idling costs as a table.
+// printIdle prints the idle CPU use as a table.
 func (r *report) printIdle(w io.Writer) {
 	fmt.Fprintf(w, "\nIdle for %v, in percent of a core.\n\n", r.opts.idle)
 	const row = "%-13s %-8s %-8s %8s %8s\n"

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
 
-// What the program exits with.
+// Exit codes.
 const (
 	exitGood        = 0
 	exitBad         = 1
@@ -30,13 +30,12 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	// A reader of our output that goes away must not end us before we have
-	// cleared up.
+	// A closed output pipe must not terminate the program before it has cleaned up.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// run is the whole program. It returns when nothing of it is left.
+// run implements main. It returns once everything has been cleaned up.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	opts, err := parseOptions(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {

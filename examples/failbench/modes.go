@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// engine is what the servers are of.
+// engine is the database that the servers run.
 type engine uint8
 
 const (
@@ -20,7 +20,7 @@ const (
 
 var engineNames = [numEngines]string{"postgres", "opengauss"} // read-only
 
-// String names the engine.
+// String returns the engine's name.
 func (e engine) String() string { return engineNames[e] }
 
 // mode is a kind of cluster.
@@ -28,16 +28,16 @@ type mode uint8
 
 // The modes.
 const (
-	modeLease       mode = iota // gausskit: whoever holds the lease is primary
+	modeLease       mode = iota // gausskit: the lease holder is primary
 	modeQuorum                  // gausskit: the synchronous standbys decide
 	modePatroni                 // Patroni with its defaults
-	modePatroniFast             // Patroni with the shortest times that its manual allows
+	modePatroniFast             // Patroni with the shortest timeouts that its manual allows
 	numModes
 )
 
 var modeNames = [numModes]string{"lease", "quorum", "patroni", "patroni-fast"} // read-only
 
-// String names the mode.
+// String returns the mode's name.
 func (m mode) String() string { return modeNames[m] }
 
 // patroni reports whether the cluster is run by Patroni.
@@ -47,9 +47,8 @@ func allModes() []mode { return []mode{modeLease, modeQuorum, modePatroni, modeP
 
 func defaultModes() []mode { return []mode{modeLease, modeQuorum} }
 
-// settingsOf are the settings of a gausskit cluster: one standby must have what
-// is acknowledged, as many failovers as there are faults, and the defaults for
-// all else.
+// settingsOf returns the settings of a gausskit cluster: one synchronous standby, no limit on
+// failovers, and defaults for everything else.
 func settingsOf(m mode, ttl time.Duration) ha.Settings {
 	s := ha.Settings{TTL: ttl, FailoverLimit: -1, Durability: ha.Durability{K: 1}}
 	if m == modeQuorum {
@@ -58,7 +57,7 @@ func settingsOf(m mode, ttl time.Duration) ha.Settings {
 	return s
 }
 
-// settings are those with what the flags say.
+// settings returns settingsOf with the flags applied.
 func (o options) settings(m mode) ha.Settings {
 	s := settingsOf(m, o.ttl)
 	if o.atOnce {
@@ -67,8 +66,8 @@ func (o options) settings(m mode) ha.Settings {
 	return s
 }
 
-// rhythm is how often the managers of a cluster look at it when nothing
-// happens: the moment of a fault is random within it.
+// rhythm returns the managers' polling interval in an idle cluster. Faults are injected at a random
+// point within it.
 func (m mode) rhythm(ttl time.Duration) time.Duration {
 	switch m {
 	case modePatroni:
@@ -79,8 +78,8 @@ func (m mode) rhythm(ttl time.Duration) time.Duration {
 	return settingsOf(m, ttl).WithDefaults().Heartbeat
 }
 
-// patience is how long a frozen or killed manager can go unnoticed at most,
-// with some time for taking over.
+// patience returns the longest time for which a frozen or killed manager can go undetected, plus
+// time for the takeover.
 func (m mode) patience(ttl time.Duration) time.Duration {
 	if m.patroni() {
 		ttl = patroniTimes(m).ttl

@@ -14,13 +14,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// options are what the flags say.
+// options holds the values of the flags.
 type options struct {
 	engine engine
 	n      int
 	ttl    time.Duration
 	hold   time.Duration
-	idle   time.Duration // 0: break something instead
+	idle   time.Duration // 0 injects faults instead
 	atOnce bool
 	faults []fault
 	modes  []mode
@@ -28,8 +28,7 @@ type options struct {
 	json   bool
 }
 
-// parseOptions reads the flags. Everything wrong with a flag's value is found
-// before anything is started.
+// parseOptions parses and validates the flags before anything is started.
 func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var o options
 	var faults, modes, servers string
@@ -105,7 +104,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	return o, nil
 }
 
-// choose reads a list of words; empty stands for the default.
+// choose parses a comma-separated list of names. An empty list selects the default.
 func choose[T fmt.Stringer](flag, text string, all, byDefault []T) ([]T, error) {
 	if text == "" {
 		return byDefault, nil

@@ -23,9 +23,8 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// patroni is a cluster run by Patroni, with the PostgreSQL and the etcd of the
-// others. Each member has three proxies: to its server, to its REST interface,
-// and from it to etcd.
+// patroni is a cluster run by Patroni, using the same PostgreSQL and etcd as the other clusters.
+// Each member has three proxies: to its server, to its REST API, and from the member to etcd.
 type patroni struct {
 	mode     mode
 	keep     bool
@@ -33,7 +32,7 @@ type patroni struct {
 	bin      postgres.Binaries
 	fail     func(error)
 	program  string
-	user     *osUser // whom everything runs as; nil for us
+	user     *osUser // account that runs everything; nil for the current user
 	password string  // of the superuser and for replication
 
 	etcd  *etcdtest.Server
@@ -41,7 +40,7 @@ type patroni struct {
 	nodes []node
 }
 
-// patroniVersion says which Patroni is installed.
+// patroniVersion returns the installed version of Patroni.
 func patroniVersion(ctx context.Context) (string, error) {
 	path, err := exec.LookPath("patroni")
 	if err != nil {
@@ -109,7 +108,7 @@ func (p *patroni) open(ctx context.Context) (err error) {
 	return errors.Join(testbed.PrepareTable(ctx, conn, table), conn.Close(ctx))
 }
 
-// close ends everything, whatever state it is in.
+// close stops everything, regardless of its state.
 func (p *patroni) close() error {
 	var errs []error
 	for _, n := range p.nodes {
@@ -129,8 +128,8 @@ func (p *patroni) isolate(m node) (heal func()) { return p.net.Isolate(testbed.P
 
 func (p *patroni) stopEtcd() (start func() error) { return testbed.StopEtcd(p.etcd, p.net) }
 
-// settle waits until one member serves, the others stream from it, and one of
-// them at least is synchronous.
+// settle waits until one member is primary, the others stream from it, and at least one of them is
+// synchronous.
 func (p *patroni) settle(ctx context.Context) error {
 	for {
 		why := p.unsettled(ctx)
@@ -191,8 +190,8 @@ func (p *patroni) primary(ctx context.Context) (node, error) {
 	return nil, fmt.Errorf("leader %q is not a member", leader)
 }
 
-// leader is the member that Patroni says is the leader and runs; handy is
-// whether it knows a synchronous standby to hand over to.
+// leader returns the member that Patroni reports as the running leader. handy reports whether there
+// is a synchronous standby to switch over to.
 func (p *patroni) leader(ctx context.Context) (leader ha.MemberID, handy bool, err error) {
 	var errs []error
 	for _, n := range p.nodes {
@@ -220,7 +219,7 @@ func (p *patroni) switchOver(ctx context.Context, from node) error {
 	return from.(*patroniNode).switchOver(limited)
 }
 
-// chown gives a file to whom everything runs as.
+// chown makes the cluster's account the owner of a file.
 func (p *patroni) chown(path string) error {
 	if p.user == nil {
 		return nil

@@ -15,11 +15,11 @@ import (
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
 
-// patroniTiming are the times that decide how quick Patroni is.
+// patroniTiming holds the settings that determine Patroni's reaction time.
 type patroniTiming struct{ ttl, loopWait, retryTimeout time.Duration }
 
-// patroniTimes are Patroni's defaults, or the shortest that its manual allows
-// ("Dynamic configuration settings").
+// patroniTimes returns Patroni's defaults, or the shortest values that its manual allows ("Dynamic
+// configuration settings").
 func patroniTimes(m mode) patroniTiming {
 	if m == modePatroniFast {
 		return patroniTiming{20 * time.Second, time.Second, 3 * time.Second}
@@ -27,8 +27,7 @@ func patroniTimes(m mode) patroniTiming {
 	return patroniTiming{30 * time.Second, 10 * time.Second, 10 * time.Second}
 }
 
-// configure makes the member's directory and writes Patroni's configuration into
-// it.
+// configure creates the member's directory and writes Patroni's configuration to it.
 func (m *patroniNode) configure() error {
 	p := m.cluster
 	var errs []error
@@ -39,8 +38,8 @@ func (m *patroniNode) configure() error {
 	return errors.Join(errs...)
 }
 
-// config is the configuration. Others reach the member through its proxies, and
-// it reaches etcd through its own.
+// config returns Patroni's configuration. All traffic to the member, and from it to etcd, passes
+// through its proxies.
 func (m *patroniNode) config() string {
 	p, self := m.cluster, testbed.Party(m.name)
 	times := patroniTimes(p.mode)

@@ -33,15 +33,15 @@ type patroniNode struct {
 	rest    string // address of the REST interface
 	server  *testbed.ServerProcess
 
-	manager *exec.Cmd     // nil while there is none
-	meant   chan struct{} // closed when its end is wanted
-	done    chan struct{} // closed when it has ended
+	manager *exec.Cmd     // nil if not running
+	meant   chan struct{} // closed when its exit is intentional
+	done    chan struct{} // closed when it has exited
 }
 
-// Name is the member's name.
+// Name returns the member's name.
 func (m *patroniNode) Name() ha.MemberID { return m.name }
 
-// path is a file in the member's directory, which belongs to the server's user.
+// path returns a path in the member's directory, which belongs to the server's user.
 func (m *patroniNode) path(name string) string {
 	return filepath.Join(m.cluster.base, string(m.name), name)
 }
@@ -64,7 +64,7 @@ func (m *patroniNode) start(context.Context) error {
 	cmd := exec.Command(m.cluster.program, m.path("patroni.yml"))
 	cmd.Dir, cmd.Stdout, cmd.Stderr = m.path("run"), log, log
 	cmd.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C.UTF-8", "HOME=" + m.path("run")}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C reaches us alone
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // keep Ctrl-C away from Patroni
 	if u := m.cluster.user; u != nil {
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(u.uid), Gid: uint32(u.gid)}
 	}
@@ -73,7 +73,7 @@ func (m *patroniNode) start(context.Context) error {
 	}
 	meant, done := make(chan struct{}), make(chan struct{})
 	m.manager, m.meant, m.done = cmd, meant, done
-	go func() { // ends with the process, which killManager waits for
+	go func() { // exits with the process, which killManager waits for
 		defer close(done)
 		err := cmd.Wait()
 		select {
@@ -123,7 +123,7 @@ type patroniMember struct {
 	State string      `json:"state"`
 }
 
-// ask asks Patroni what it knows of the cluster.
+// ask queries Patroni's view of the cluster.
 func (m *patroniNode) ask(ctx context.Context) ([]patroniMember, error) {
 	limited, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -138,7 +138,7 @@ func (m *patroniNode) ask(ctx context.Context) ([]patroniMember, error) {
 	return out.Members, nil
 }
 
-// switchOver asks for a switchover to whoever is best.
+// switchOver requests a switchover to the best candidate.
 func (m *patroniNode) switchOver(ctx context.Context) error {
 	_, err := m.request(ctx, http.MethodPost, "/switchover", map[string]string{"leader": string(m.name)})
 	return err
@@ -169,7 +169,8 @@ func (m *patroniNode) request(ctx context.Context, method, path string, body any
 // osUser is a user of the operating system.
 type osUser struct{ uid, gid int }
 
-// serverUser is whom servers run as when we are root: PostgreSQL refuses that.
+// serverUser returns the account for the servers if this process is root, because PostgreSQL
+// refuses to run as root.
 func serverUser() (*osUser, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil

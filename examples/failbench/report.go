@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// report is what was measured.
+// report holds the results.
 type report struct {
 	Good     bool     `json:"good"`
 	Problems []string `json:"problems,omitempty"`
@@ -28,8 +28,8 @@ type report struct {
 	CPUs     int      `json:"cpus"`
 	TTL      string   `json:"ttl"`
 	Hold     string   `json:"hold"`
-	LeftOut  []string `json:"leftOut,omitempty"` // what could not be done, and why
-	Dirs     []string `json:"dirs,omitempty"`    // what -keep kept
+	LeftOut  []string `json:"leftOut,omitempty"` // repetitions that could not run, and why
+	Dirs     []string `json:"dirs,omitempty"`    // directories preserved by -keep
 
 	Settings map[string]ha.Settings `json:"settings"` // of gausskit's clusters, by mode
 	Results  []result               `json:"results"`
@@ -39,7 +39,7 @@ type report struct {
 	cells []*cell
 }
 
-// result is a cell as JSON has it. All times are seconds.
+// result is the JSON form of a cell. All times are in seconds.
 type result struct {
 	Fault  string    `json:"fault"`
 	Mode   string    `json:"mode"`
@@ -51,8 +51,8 @@ type result struct {
 	Gaps   []float64 `json:"gaps"`
 	Taken  int       `json:"takenOver"`       // how often another member was primary afterwards
 	Lost   int       `json:"lost"`            // acknowledged rows
-	Two    int       `json:"twoAcknowledged"` // rows that a server acknowledged after another member's had
-	Stuck  int       `json:"stuck"`           // how often the cluster did not become whole by itself
+	Two    int       `json:"twoAcknowledged"` // rows acknowledged by a former primary
+	Stuck  int       `json:"stuck"`           // how often the cluster did not recover by itself
 }
 
 func newReport(o options, bin postgres.Binaries) *report {
@@ -75,8 +75,7 @@ func (r *report) leaveOut(m mode, err error) {
 	r.LeftOut = append(r.LeftOut, fmt.Sprintf("%s: %v", m, err))
 }
 
-// omit enters a repetition that could not be done, such as a switchover that was
-// refused.
+// omit records a repetition that could not run, such as a rejected switchover.
 func (r *report) omit(f fault, m mode, err error) {
 	text := fmt.Sprintf("%s in mode %s: not done: %v", f, m, err)
 	if m.patroni() {
@@ -104,7 +103,7 @@ func (r *report) cell(f fault, m mode) *cell {
 	return nil
 }
 
-// complaint is what a repetition has shown besides its gap.
+// complaint describes the violations found in a repetition.
 func (s sample) complaint() string {
 	text := ""
 	if s.lost > 0 {
@@ -116,8 +115,8 @@ func (s sample) complaint() string {
 	return text
 }
 
-// judge fills in what is shown and decides whether all promises were kept. err
-// is what ended the measurement early.
+// judge computes the summary and decides whether all guarantees held. err is the error that ended
+// the measurement early, if any.
 func (r *report) judge(err error) {
 	if err != nil {
 		r.Problems = append(r.Problems, err.Error())

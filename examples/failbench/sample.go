@@ -12,12 +12,12 @@ import (
 type sample struct {
 	gap   time.Duration
 	taken bool // another member is primary now
-	lost  int  // acknowledged rows that are not there
-	two   int  // rows that a server acknowledged after another member's had
-	stuck bool // the cluster did not become whole by itself
+	lost  int  // acknowledged rows that are missing
+	two   int  // rows acknowledged by a former primary
+	stuck bool // the cluster did not recover by itself
 }
 
-// cell is all repetitions of a fault in a mode.
+// cell holds all repetitions of one fault in one mode.
 type cell struct {
 	fault fault
 	mode  mode
@@ -40,12 +40,11 @@ func (c *cell) add(s sample) {
 	c.two += s.two
 }
 
-// spread is how gaps are distributed.
+// spread summarizes the distribution of gaps.
 type spread struct{ min, median, p90, max time.Duration }
 
-// spreadOf needs at least one gap. The median of an even number is the mean of
-// the two in the middle; the 90th percentile is the smallest gap that nine in
-// ten do not exceed.
+// spreadOf requires at least one gap. For an even count, the median is the mean of the two middle
+// values. The 90th percentile is the smallest gap that at least 90 % of the gaps do not exceed.
 func spreadOf(gaps []time.Duration) spread {
 	s := slices.Sorted(slices.Values(gaps))
 	n := len(s)

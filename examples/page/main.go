@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command page runs a cluster of three members on simulated servers, and serves the page
-// on which an operator sees and directs it. Nothing has to be installed:
+// Command page runs a three-member cluster on simulated servers and serves the web page on which an
+// operator monitors and controls it. It needs no installed database:
 //
 //	go run -C examples ./page
 package main

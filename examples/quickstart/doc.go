@@ -1,54 +1,51 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command quickstart shows the main job of gausskit in one terminal: three
-// databases survive everything that is done to them.
+// Command quickstart demonstrates gausskit in one terminal: a three-member cluster survives a
+// series of failures.
 //
 //	go run -C examples ./quickstart
 //
-// It starts an etcd inside this program and three members, each run by a node
-// of package ha. Where PostgreSQL's server programs are installed the members
-// are real servers, each with its node in a process of its own, so that kill -9
-// is what it says; elsewhere they are simulated servers in this program. With
-// -engine opengauss they are servers of the openGauss that GAUSSHOME names; where
-// it is not set, of the simulated gaussdb, which is built with the go command,
-// inside a clone of the project, and is real processes, too. A
-// writer inserts numbered rows all the time and remembers which ones were
-// acknowledged, while a watcher asks all servers many times a second whether
-// they accept writes. Then:
+// It starts an embedded etcd and three members, each managed by a node of package ha. If the
+// PostgreSQL server programs are installed, the members are real servers and each node runs in its
+// own process, so kill -9 is real. Otherwise they are simulated servers inside this program. With
+// -engine opengauss the members use the openGauss installation in GAUSSHOME. If that is not set,
+// they use the simulated gaussdb, which also runs as real processes and is built with the go
+// command inside a clone of the project.
+//
+// A writer continuously inserts numbered rows and records which ones were acknowledged, while a
+// watcher checks many times a second which servers accept writes. The steps are:
 //
 //  1. a primary is elected
 //  2. a planned switchover to a named standby
-//  3. SIGSTOP of the primary's manager for longer than its lease lasts: writes
-//     go on (quorum mode)
-//  4. etcd is stopped for a while: writes go on, nobody becomes primary, and
-//     each member says since when the store is away (quorum mode)
+//  3. SIGSTOP of the primary's manager for longer than its lease TTL: writes
+//     continue (quorum mode)
+//  4. etcd is stopped for a while: writes continue, no member is promoted, and
+//     each member reports since when the store has been unreachable (quorum mode)
 //  5. kill -9 of the primary's server
 //  6. kill -9 of the primary's server and its manager together
-//  7. the old primary comes back and is rejoined
-//  8. a pause, in which nothing automatic happens
+//  7. the old primary returns and rejoins
+//  8. a pause, during which nothing happens automatically
 //  9. the end of the pause
 //  10. all members are compared
 //
-// It ends with a table and exits with 0 only if every step succeeded, within
-// the bound that the settings promise, no two members acknowledged, and no write
-// was lost that the durability protects. It exits with 1 if not, with 2 after a
-// wrong flag, with 130 after an interrupt; in all cases it leaves no process and
-// no file behind, unless -keep asks for the files.
+// The program ends by printing a table. It exits with 0 only if every step succeeded within the
+// time that the settings guarantee, no two members acknowledged writes, and no write protected by
+// the durability setting was lost. Otherwise it exits with 1, or with 2 for an invalid flag and 130
+// after an interrupt. It never leaves a process behind, and leaves files only with -keep.
 //
 // # Two primaries
 //
-// For each member there is one more client that writes to it and to nobody else,
-// as one that was forgotten would. A row that a member acknowledges after its
-// successor has acknowledged one is a failure in both modes. In quorum mode
-// (-mode quorum, the default) two members may be writable for a moment, because
-// only one of them gets confirmations from the standbys; so that is counted
-// only. In lease mode (-mode lease) it is a failure, too.
+// Each member also has a pinned client that writes only to it, like a forgotten client of a former
+// primary. In both modes it is a failure if a member acknowledges a row after its successor has
+// acknowledged one. In quorum mode (-mode quorum, the default), two members may briefly be
+// writable, because only one of them gets acknowledgements from the standbys; this is counted but
+// is not a failure. In lease mode (-mode lease) it is a failure.
 //
 // # Where to start reading
 //
-// walk.go is the story, outage.go what writes survive in quorum mode. What a
-// manager program looks like, an engine, a store, ha.Start, is in manager.go of
-// internal/etcdtest/testbed, which starts, kills and watches the members;
-// timeline.go and table.go print.
+// walk.go contains the steps, and outage.go the outages that writes survive in quorum mode.
+// timeline.go and table.go print the output. For a typical manager program, with an engine, a store
+// and ha.Start, see manager.go in internal/etcdtest/testbed, the package that starts, kills and
+// monitors the members.
 package main

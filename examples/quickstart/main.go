@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
 
-// What the program exits with.
+// Exit codes.
 const (
 	exitGood        = 0
 	exitBad         = 1
@@ -25,7 +25,7 @@ const (
 	exitInterrupted = 130
 )
 
-// walkLimit ends a walk that goes round in circles. One that hangs ends sooner.
+// walkLimit is the timeout for a run that loops. A run that hangs times out sooner.
 const walkLimit = 30 * time.Minute
 
 func main() {
@@ -34,16 +34,16 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	// A reader of our output that goes away (quickstart | head) ends the walk
-	// by an error of writing, not the program by a signal.
+	// A closed output pipe (quickstart | head) should end the run with a write error, not kill the
+	// program with a signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// errInterrupted is what ends a walk when the caller's context does.
+// errInterrupted ends the run when the caller's context is done.
 var errInterrupted = errors.New("interrupted")
 
-// run is the whole program. It returns when nothing of it is left.
+// run implements main. It returns once everything has been cleaned up.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	opts, err := parseOptions(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
@@ -74,8 +74,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitGood
 }
 
-// show prepares the stage, walks, and clears up whatever happens, a panic
-// included.
+// show sets up the stage, runs the steps and always cleans up, even after a panic.
 func show(ctx context.Context, opts options, t *timeline) (r *result, err error) {
 	r = newResult(opts)
 	s := newStage(ctx, opts, t)
@@ -90,7 +89,7 @@ func show(ctx context.Context, opts options, t *timeline) (r *result, err error)
 	}()
 	if err := s.open(); err != nil {
 		if s.ctx.Err() != nil {
-			err = context.Cause(s.ctx) // this is why
+			err = context.Cause(s.ctx) // report the underlying cause
 		}
 		return r, err
 	}

@@ -13,16 +13,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// options are what the flags say.
+// options holds the values of the flags.
 type options struct {
-	engine   string // postgres, opengauss, sim, or empty for what there is
+	engine   string // postgres, opengauss, sim, or empty to detect
 	settings ha.Settings
 	keep     bool
 	json     bool
 }
 
-// parseOptions reads the flags. Everything wrong with a flag's value is found
-// before anything is started.
+// parseOptions parses and validates the flags before anything is started.
 func parseOptions(args []string, stderr io.Writer) (options, error) {
 	var o options
 	var mode, durability string
@@ -56,17 +55,17 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		return o, fmt.Errorf("-ttl %v: want 1s to 20s", o.settings.TTL)
 	}
 	if o.engine != engineOpenGauss {
-		// A small PostgreSQL is quicker than the defaults allow for, so the bounds
-		// can be closer. gaussdb needs seconds for a start.
+		// A small PostgreSQL server is faster than the defaults assume, so the timeouts can be
+		// tighter. gaussdb needs several seconds to start.
 		o.settings.PromoteLimit = 15 * time.Second
 		o.settings.RestartLimit = 5 * time.Second
 		o.settings.SwitchoverLimit = 10 * time.Second
 	}
-	o.settings.FailoverLimit = -1 // here it is always for a good cause
+	o.settings.FailoverLimit = -1 // every failover here is intended
 	return o, o.settings.Validate()
 }
 
-// durabilityOf reads -mode, which may be empty, and -durability.
+// durabilityOf parses -mode, which may be empty, and -durability.
 func durabilityOf(mode, durability string) (d ha.Durability, err error) {
 	switch durability {
 	case "sync":
@@ -93,10 +92,10 @@ func durabilityOf(mode, durability string) (d ha.Durability, err error) {
 // The modes.
 const (
 	modeQuorum = "quorum" // the synchronous standbys decide who is primary
-	modeLease  = "lease"  // whoever holds the lease is
+	modeLease  = "lease"  // the lease holder is primary
 )
 
-// mode names how it is decided who is primary.
+// mode returns the name of the mode that chooses the primary.
 func (o options) mode() string {
 	if o.settings.Durability.Quorum {
 		return modeQuorum
@@ -110,7 +109,7 @@ func usage(f *flag.FlagSet, w io.Writer) {
 	f.PrintDefaults()
 }
 
-// durability says in a word what the settings protect.
+// durability returns "sync" or "async", according to the settings.
 func (o options) durability() string {
 	if o.settings.Durability.K == 0 {
 		return "async"

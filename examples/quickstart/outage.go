@@ -16,11 +16,10 @@ import (
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
 
-// hiccup is how long writes may stand still on a busy machine when nothing is
-// wrong.
+// hiccup is the longest write gap that is tolerated on a busy machine without a fault.
 const hiccup = 2 * time.Second
 
-// unmoved checks that writes went on, at the same server.
+// unmoved checks that writes continued on the same server.
 func (w *walker) unmoved(before map[string]bool) error {
 	if after := w.watcher.Runs(); !maps.Equal(after, before) {
 		return errors.New("another server was made writable, without need")
@@ -31,14 +30,14 @@ func (w *walker) unmoved(before map[string]bool) error {
 	return nil
 }
 
-// freezeManager stops the primary's manager for longer than its lease lasts:
-// the server has its standbys, so it may go on.
+// freezeManager suspends the primary's manager for longer than its lease TTL. The server still has
+// its standbys, so it may keep accepting writes.
 func (w *walker) freezeManager(ctx context.Context) error {
 	m, _, err := w.primary(ctx)
 	if err != nil {
 		return err
 	}
-	// etcd's leases last two seconds at least.
+	// etcd's minimum lease TTL is two seconds.
 	hold := max(w.opts.settings.TTL, 2*time.Second) + ha.StoreSlack + 500*time.Millisecond
 	w.t.say(kindFault, "SIGSTOP of the manager of %s for %v; its lease lasts %v", m.Name(), hold, w.opts.settings.TTL)
 	thaw, err := m.FreezeManager()
@@ -63,20 +62,20 @@ func alive(st *ha.ClusterStatus, name ha.MemberID) bool {
 	return slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == name && m.Alive })
 }
 
-// etcdAway is how long etcd is away: longer than the default TTL, and long
-// enough for everybody to notice.
+// etcdAway returns how long etcd is stopped: longer than the default TTL, and long enough for every
+// member to notice.
 func etcdAway(s ha.Settings) time.Duration {
 	s = s.WithDefaults()
 	return max(7*time.Second, (s.Heartbeat + s.StoreLimit + 3*time.Second).Round(time.Second))
 }
 
-// stopEtcd takes the store away. Nobody can become primary then; the primary
-// that there is goes on, and all say since when they are on their own.
+// stopEtcd stops the store. No member can be promoted in that state. The current primary continues,
+// and every member reports since when the store has been unreachable.
 func (w *walker) stopEtcd(ctx context.Context) error {
 	hold := etcdAway(w.opts.settings)
 	w.t.say(kindFault, "etcd is stopped for %v", hold)
 	start := sync.OnceValue(w.cluster.StopEtcd())
-	defer func() { _ = start() }() // for returning early
+	defer func() { _ = start() }() // for early returns
 	away, cancel := context.WithTimeout(ctx, hold)
 	defer cancel()
 	for _, m := range w.cluster.Members {

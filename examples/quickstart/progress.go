@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	stepLimit = 5 * time.Minute // for a step that does not depend on how long it takes to make a database
-	stepQuiet = 2 * time.Minute // for one that does: how long no member may have written anything
-	tellEvery = 5 * time.Second // what members do that are not at their place yet
+	stepLimit = 5 * time.Minute // timeout for a step that does not create a database
+	stepQuiet = 2 * time.Minute // for a step that does: timeout without any member writing files
+	tellEvery = 5 * time.Second // interval between progress reports
 )
 
-// watchStep returns a context for a step. The first step makes a database and
-// copies it, which takes a second or minutes: it ends when that hangs. All others
-// have a limit that is ample on a slow machine. A step that lasts says what
-// members are doing. end has to be called when the step is over.
+// watchStep returns the context for a step. The first step creates and copies a database, which may
+// take a second or several minutes, so it is canceled only if it stops making progress. The other
+// steps have a timeout that is generous even on a slow machine. During a long step, the members'
+// progress is printed. The caller must call end when the step is over.
 func (w *walker) watchStep(founds bool) (ctx context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(w.ctx)
 	done := make(chan struct{})
@@ -56,7 +56,7 @@ func (w *walker) watchStep(founds bool) (ctx context.Context, end func()) {
 	}
 }
 
-// tellProgress says what members do that are on their way.
+// tellProgress prints the progress of members that are changing state.
 func (w *walker) tellProgress(sizes map[ha.MemberID]growth.Size) {
 	for _, m := range w.cluster.Status.Get().Members {
 		switch m.Status.State {

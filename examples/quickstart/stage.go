@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 )
 
-// The engines that members can have.
+// The available engines.
 const (
 	enginePostgres  = "postgres"
 	engineOpenGauss = "opengauss"
@@ -26,13 +26,13 @@ const (
 const (
 	writePause = 2 * time.Millisecond  // after an acknowledged write
 	retryPause = 20 * time.Millisecond // after a write that failed
-	loyalPause = 50 * time.Millisecond // of a client that stays with one member
+	loyalPause = 50 * time.Millisecond // for a client pinned to one member
 	writeLimit = 5 * time.Second       // for one write, connecting included
 	longGap    = 100 * time.Millisecond
 )
 
-// stage is everything that the walk needs: the cluster, writer, watcher, and a
-// temporary directory for all of it. close removes it.
+// stage holds everything that the steps need: the cluster, the writer, the watcher and a temporary
+// directory, which close removes.
 type stage struct {
 	opts   options
 	t      *timeline
@@ -42,15 +42,15 @@ type stage struct {
 	cluster *testbed.Cluster
 	client  testbed.Client
 	ledger  *testbed.Ledger
-	writer  *testbed.Writer   // finds whoever accepts writes
-	loyal   []*testbed.Writer // each stays with one member
+	writer  *testbed.Writer   // follows the current primary
+	loyal   []*testbed.Writer // each is pinned to one member
 	watcher *testbed.Watcher
 
-	ctx         context.Context // ends with the walk, or when something fails in the background
+	ctx         context.Context // canceled when the run ends or background work fails
 	fail        context.CancelCauseFunc
 	background  sync.WaitGroup
 	stopWriting context.CancelFunc
-	// writeLoyally starts the loyal writers, once there is a table.
+	// writeLoyally starts the pinned writers once the table exists.
 	writeLoyally func()
 	writing      sync.WaitGroup
 }
@@ -62,7 +62,7 @@ func newStage(ctx context.Context, opts options, t *timeline) *stage {
 	return s
 }
 
-// memberNames are the members.
+// memberNames returns the names of the members.
 func memberNames() []ha.MemberID { return []ha.MemberID{"m1", "m2", "m3"} }
 
 // open starts everything but the members.
@@ -117,8 +117,8 @@ func (s *stage) open() error {
 	return nil
 }
 
-// findLoyal makes a writer for each member that stays with it, as a forgotten
-// client of a former primary would: should two members acknowledge, it shows.
+// findLoyal creates a writer pinned to each member, like a forgotten client of a former primary.
+// These writers reveal whether two members acknowledge writes.
 func (s *stage) findLoyal() error {
 	s.ledger = testbed.NewLedger()
 	for _, m := range s.cluster.Members {
@@ -133,8 +133,7 @@ func (s *stage) findLoyal() error {
 	return nil
 }
 
-// sayFailure tells of the first write that fails; before anything was written
-// at all, that is nothing to tell.
+// sayFailure reports the first failed write, unless no write has succeeded yet.
 func (s *stage) sayFailure(n int64, err error) {
 	if s.writer.Newest() > 0 {
 		s.t.say(kindWrites, "write %d fails: %v", n, short(err.Error()))
@@ -147,8 +146,8 @@ func (s *stage) sayGap(_ testbed.Ack, gap time.Duration) {
 	}
 }
 
-// chooseEngine settles whether the servers are real; then it says where
-// PostgreSQL's programs are.
+// chooseEngine decides whether to use real servers and, for PostgreSQL, returns the location of its
+// programs.
 func (s *stage) chooseEngine() (postgres.Binaries, error) {
 	s.engine = s.opts.engine
 	if s.engine == engineSim || s.engine == engineOpenGauss {
@@ -167,8 +166,8 @@ func (s *stage) chooseEngine() (postgres.Binaries, error) {
 	return bin, nil
 }
 
-// findGauss finds openGauss, or builds the simulated gaussdb, where members are
-// to be of it, and says which it is.
+// findGauss locates openGauss or builds the simulated gaussdb, if the members use that engine, and
+// prints which one it chose.
 func (s *stage) findGauss() (testbed.Gauss, error) {
 	if s.engine != engineOpenGauss {
 		return testbed.Gauss{}, nil
@@ -202,8 +201,8 @@ func (s *stage) introduce(bin postgres.Binaries) {
 	s.t.say(kindNote, "%s and an etcd; %s mode; %s; TTL %v; all below %s", what, s.opts.mode(), durability, s.opts.settings.TTL, s.dir)
 }
 
-// spawn runs f in the background. A panic in it ends the walk like any other
-// failure, so that everything is cleared up.
+// spawn runs f in the background. A panic in f ends the run like any other failure, so that
+// everything is cleaned up.
 func (s *stage) spawn(group *sync.WaitGroup, what string, f func()) {
 	group.Go(func() {
 		defer func() {
@@ -215,8 +214,8 @@ func (s *stage) spawn(group *sync.WaitGroup, what string, f func()) {
 	})
 }
 
-// complain prints what a member complains about, once it has done so for a
-// while: most complaints are gone before they could be read.
+// complain prints a member's problem once it has persisted for a while. Most problems clear before
+// they could be read.
 func (s *stage) complain() {
 	const every, patience = 500 * time.Millisecond, 6
 	lasts, told := map[ha.MemberID]int{}, map[string]bool{}
@@ -235,7 +234,7 @@ func (s *stage) complain() {
 	}
 }
 
-// close ends everything and removes the directory, unless it is to be kept.
+// close stops everything and removes the directory, unless -keep is set.
 func (s *stage) close() error {
 	s.stopWriting()
 	s.fail(context.Canceled)

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// result is what came out of the walk.
+// result is the outcome of the whole run.
 type result struct {
 	Kind       string    `json:"kind"` // "result"
 	Good       bool      `json:"good"`
@@ -23,7 +23,7 @@ type result struct {
 	Mode       string    `json:"mode"` // quorum or lease
 	Durability string    `json:"durability"`
 	TTL        string    `json:"ttl"`
-	Dir        string    `json:"dir,omitempty"` // what -keep kept
+	Dir        string    `json:"dir,omitempty"` // directory preserved by -keep
 	Seconds    float64   `json:"seconds"`
 	Bound      ha.Bound  `json:"bound"` // nanoseconds
 	Steps      []outcome `json:"steps"`
@@ -46,7 +46,7 @@ type outcome struct {
 	Gap          time.Duration `json:"-"`
 	GapSeconds   float64       `json:"gapSeconds"` // longest time without an acknowledged write
 	Limit        time.Duration `json:"-"`
-	LimitSeconds float64       `json:"boundSeconds,omitempty"` // what Config.Bound promises
+	LimitSeconds float64       `json:"boundSeconds,omitempty"` // the limit that Config.Bound guarantees
 	Acknowledged int           `json:"acknowledged"`
 	Lost         int           `json:"lost"`
 	Writable     int           `json:"doubleWritable"`
@@ -70,7 +70,7 @@ func (r *result) add(o outcome) {
 	r.Acking += o.Acking
 }
 
-// judge decides whether all is well. err is what ended the walk early.
+// judge decides whether the run succeeded. err is the error that ended it early, if any.
 func (r *result) judge(err error) {
 	var problems []string
 	r.Stopped = errors.Is(err, errInterrupted)
@@ -97,7 +97,7 @@ func (r *result) judge(err error) {
 	}
 }
 
-// left says what is left of the walk on this machine.
+// left describes the files that the run leaves on this machine.
 func (r *result) left() string {
 	if r.Dir != "" {
 		return "data and logs are in " + r.Dir
@@ -105,7 +105,7 @@ func (r *result) left() string {
 	return "nothing is left behind"
 }
 
-// gap writes a duration, and a dash for none.
+// gap formats a duration, or a dash for zero.
 func gap(d time.Duration) string {
 	if d == 0 {
 		return "-"

@@ -17,25 +17,24 @@ import (
 
 // The kinds of lines on the timeline.
 const (
-	kindStep   = "step"   // the walk goes on
-	kindOrder  = "order"  // what an operator asks for
-	kindFault  = "fault"  // what is broken on purpose
-	kindState  = "state"  // a node goes from one state to another
+	kindStep   = "step"   // a new step starts
+	kindOrder  = "order"  // an operator request
+	kindFault  = "fault"  // an injected fault
+	kindState  = "state"  // a node changes state
 	kindWrites = "writes" // what the writer sees
-	kindCheck  = "check"  // what was found at the end of a step
+	kindCheck  = "check"  // the result of the checks after a step
 	kindNote   = "note"
 )
 
-// timeline prints what happens while it happens. All methods may be called
-// from any goroutine.
+// timeline prints events as they happen. All methods are safe for concurrent use.
 type timeline struct {
 	out   io.Writer
 	json  bool
 	start time.Time
-	fail  func(error) // called when nobody reads any more
+	fail  func(error) // called when the output can no longer be written
 
 	mu      sync.Mutex
-	headed  bool // the columns have been named
+	headed  bool // the column headers have been printed
 	primary ha.MemberID
 	term    ha.Term
 	lsn     ha.LSN
@@ -48,7 +47,7 @@ type event struct {
 	What    string          `json:"what"`
 	Primary ha.MemberID     `json:"primary,omitempty"` // holder of the grant
 	Term    ha.Term         `json:"term,omitempty"`
-	LSN     string          `json:"lsn,omitempty"` // newest that a primary was seen at
+	LSN     string          `json:"lsn,omitempty"` // latest position seen on a primary
 	Text    string          `json:"text"`
 	State   *ha.StateChange `json:"state,omitempty"`
 }
@@ -57,17 +56,17 @@ func newTimeline(out io.Writer, asJSON bool, fail func(error)) *timeline {
 	return &timeline{out: out, json: asJSON, start: time.Now(), fail: fail}
 }
 
-// now is the time since the start, by the monotonic clock.
+// now returns the monotonic time since the start.
 func (t *timeline) now() time.Duration { return time.Since(t.start) }
 
-// sawStatus takes who is primary from the cluster's records.
+// sawStatus records the primary from the cluster's status.
 func (t *timeline) sawStatus(s *ha.ClusterStatus) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.primary, t.term = s.Primary, s.Term
 }
 
-// sawLSN takes the position of a primary.
+// sawLSN records the position of a primary.
 func (t *timeline) sawLSN(lsn ha.LSN) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -111,7 +110,7 @@ func (t *timeline) print(e event) {
 	t.write(columns, fmt.Sprintf("%.3f", e.At), cmp.Or(string(e.Primary), "-"), cmp.Or(term, "-"), cmp.Or(e.LSN, "-"), e.What, e.Text)
 }
 
-// line writes one JSON object. Our own types cannot fail to be written.
+// line writes one JSON object. Encoding cannot fail for this program's types.
 func (t *timeline) line(v any) {
 	text, err := json.Marshal(v)
 	if err != nil {
@@ -127,7 +126,7 @@ func (t *timeline) write(format string, args ...any) {
 	}
 }
 
-// result prints the end.
+// result prints the final result.
 func (t *timeline) result(r *result) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -138,10 +137,10 @@ func (t *timeline) result(r *result) {
 	r.print(t.out)
 }
 
-// seconds writes a duration as people compare them.
+// seconds formats a duration in seconds, for easy comparison.
 func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
-// short gives the first line of an error's text, and not too much of it.
+// short returns the first line of an error's text, truncated if it is long.
 func short(text string) string {
 	const most = 100
 	line, _, _ := strings.Cut(text, "\n")

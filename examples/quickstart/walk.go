@@ -15,30 +15,30 @@ import (
 )
 
 const (
-	calm      = 500 * time.Millisecond // of plain writing before each step
+	calm      = 500 * time.Millisecond // normal writing before each step
 	pauseFor  = 2 * time.Second        // how long the paused cluster is left alone
-	stopLimit = time.Minute            // for ending a member in order
+	stopLimit = time.Minute            // for a member's clean shutdown
 )
 
-// step is one part of the walk.
+// step is one step of the demonstration.
 type step struct {
 	name  string
-	limit time.Duration // for the time without writes, from Config.Bound; 0 for none
+	limit time.Duration // maximum write gap, from Config.Bound; 0 for none
 	do    func(ctx context.Context) error
-	// fromNow measures the time without writes from the beginning of the
-	// step, instead of from the last acknowledged write.
+	// fromNow measures the write gap from the start of the step, instead of from the last
+	// acknowledged write.
 	fromNow bool
-	// still: there are no writes at the end of the step.
+	// still means that writes are not possible at the end of the step.
 	still bool
-	// goesOn: nobody has a reason to stop writing, or to take over.
+	// goesOn means that writes must continue without a failover.
 	goesOn bool
-	// founds: a database is made and copied.
+	// founds means that the step creates and copies a database.
 	founds bool
-	// over: nor is there anybody who would write.
+	// over means that the writer has stopped as well.
 	over bool
 }
 
-// walker goes through the steps.
+// walker runs the steps.
 type walker struct {
 	*stage
 	result *result
@@ -47,7 +47,7 @@ type walker struct {
 	acking int         // rows acknowledged by a former primary, counted so far
 }
 
-// walk goes through all steps and fills in the result.
+// walk runs all steps and fills in the result.
 func walk(s *stage, r *result) error {
 	w := &walker{stage: s, result: r}
 	steps := w.steps()
@@ -55,7 +55,7 @@ func walk(s *stage, r *result) error {
 		s.t.say(kindStep, "%d/%d %s", i+1, len(steps), st.name)
 		if err := w.step(st); err != nil {
 			if s.ctx.Err() != nil {
-				err = context.Cause(s.ctx) // this is why
+				err = context.Cause(s.ctx) // report the underlying cause
 			}
 			return fmt.Errorf("%s: %w%s", st.name, err, w.problems())
 		}
@@ -63,7 +63,7 @@ func walk(s *stage, r *result) error {
 	return nil
 }
 
-// problems is what the members complain about.
+// problems returns the problems that the members report.
 func (w *walker) problems() string {
 	text := ""
 	for _, m := range w.cluster.Status.Get().Members {
@@ -95,7 +95,7 @@ func (w *walker) steps() []step {
 	}...)
 }
 
-// step carries out one step, waits until all is calm, and checks.
+// step runs one step, waits for the cluster to settle, and checks the outcome.
 func (w *walker) step(st step) (err error) {
 	ctx, end := w.watchStep(st.founds)
 	defer func() {
@@ -128,7 +128,7 @@ func (w *walker) step(st step) (err error) {
 	return w.unmoved(before)
 }
 
-// check measures the step and looks whether all acknowledged rows are there.
+// check measures the step and verifies that all acknowledged rows are present.
 func (w *walker) check(ctx context.Context, st step) error {
 	o := outcome{Event: st.name, Limit: st.limit}
 	if !st.over {
@@ -151,8 +151,8 @@ func (w *walker) check(ctx context.Context, st step) error {
 	return nil
 }
 
-// rows reads the rows of the primary. A busy machine may leave a connection
-// waiting for longer than an application would.
+// rows reads the primary's rows. It retries, because on a busy machine a connection may take longer
+// than an application would wait.
 func (w *walker) rows(ctx context.Context) ([]int64, error) {
 	for {
 		rows, err := w.client.Rows(ctx)
@@ -163,7 +163,7 @@ func (w *walker) rows(ctx context.Context) ([]int64, error) {
 	}
 }
 
-// settle waits until every member that lives is at its place.
+// settle waits until every running member has its expected role.
 func (w *walker) settle(ctx context.Context) error {
 	if w.down != "" {
 		return w.cluster.Settle(ctx, w.down)
@@ -184,8 +184,7 @@ func (w *walker) primary(ctx context.Context) (testbed.Member, ha.ClusterStatus,
 	return m, st, nil
 }
 
-// changes does something after which another server, or another run of the
-// same one, must accept writes.
+// changes runs an action after which another server, or a restarted one, must accept writes.
 func (w *walker) changes(ctx context.Context, do func() error) error {
 	before := w.watcher.Runs()
 	if err := do(); err != nil {
@@ -215,7 +214,7 @@ func (w *walker) elect(ctx context.Context) error {
 	return nil
 }
 
-// switchover asks for a plan, shows it, and applies it.
+// switchover requests a plan, prints it and applies it.
 func (w *walker) switchover(ctx context.Context) error {
 	_, st, err := w.primary(ctx)
 	if err != nil {
@@ -237,7 +236,7 @@ func (w *walker) switchover(ctx context.Context) error {
 			}
 			answer, err := w.cluster.Admin.Apply(ctx, plan)
 			if errors.Is(err, ha.ErrPlanStale) {
-				continue // something moved in between: plan again
+				continue // the cluster changed in the meantime; plan again
 			}
 			if err != nil {
 				return err
@@ -271,7 +270,7 @@ func (w *walker) crash(ctx context.Context) error {
 	})
 }
 
-// comeBack only starts the manager again. All the rest it does by itself.
+// comeBack only restarts the manager, which does the rest by itself.
 func (w *walker) comeBack(ctx context.Context) error {
 	m := w.cluster.Member(w.down)
 	w.t.say(kindFault, "%s is started again", m.Name())
@@ -279,8 +278,7 @@ func (w *walker) comeBack(ctx context.Context) error {
 	return m.Start(ctx)
 }
 
-// pause shows that a paused cluster is left alone: the server of the primary
-// is killed, and stays down.
+// pause shows that a paused cluster takes no action: the primary's server is killed and stays down.
 func (w *walker) pause(ctx context.Context) error {
 	m, before, err := w.primary(ctx)
 	if err != nil {
@@ -321,8 +319,8 @@ func (w *walker) resume(ctx context.Context) error {
 	})
 }
 
-// compare stops the writer, waits until every member has every row, and ends
-// the members in order, the primary last.
+// compare stops the writer, waits until every member has every row, and shuts the members down
+// cleanly, the primary last.
 func (w *walker) compare(ctx context.Context) error {
 	w.stopWriting()
 	w.writing.Wait()
