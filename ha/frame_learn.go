@@ -5,6 +5,7 @@ package ha
 
 import (
 	"math"
+	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -261,6 +262,10 @@ func (d *decider) learnRecords() {
 	switch {
 	case !d.vacant():
 		d.m.FreeSince, d.m.FreeTerm = 0, d.c.Reign.Term+1
+		// If the former primary wins, no action of the engine follows that would clear it.
+		if d.c.GrantRev != 0 && strings.HasPrefix(d.m.Problem, "no election: ") {
+			d.m.Problem = ""
+		}
 	case d.m.FreeSince == 0 || d.m.FreeTerm != d.c.Reign.Term+1 || d.m.FreeMark != order:
 		// Also when a pause ends, or an order or approval comes: only now do the others
 		// begin to fix their positions, and they get the time for it.

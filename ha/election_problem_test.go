@@ -1,0 +1,25 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha_test
+
+import (
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+)
+
+// TestElectionProblemEndsWithTheElection covers a standby that keeps streaming because the
+// former primary was elected again.
+func TestElectionProblemEndsWithTheElection(t *testing.T) {
+	for before, want := range map[string]string{
+		"no election: " + ha.HoldOutdated.String(): "",
+		"follow: connection refused":               "follow: connection refused",
+	} {
+		in := idleStandby()
+		in.Machine.Problem = before
+		if got := ha.Decide(in).Machine.Problem; got != want {
+			t.Errorf("the problem %q became %q, want %q", before, got, want)
+		}
+	}
+}
