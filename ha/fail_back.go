@@ -15,19 +15,19 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// FailBackMode says what the tag Preferred of a member is good for.
+// FailBackMode selects the effect of a member's Preferred tag.
 type FailBackMode uint8
 
 // The modes.
 const (
-	FailBackNever     FailBackMode = iota // for nothing
+	FailBackNever     FailBackMode = iota // no effect
 	FailBackNeeded                        // the next switchover or failover prefers the member
-	FailBackPreferred                     // and the primary switches over to it by itself, see FailBack
+	FailBackPreferred                     // the primary also switches over to it automatically; see FailBack
 )
 
 var failBackNames = [...]string{"never", "needed", "preferred"} // read-only
 
-// String gives the mode in lower case.
+// String returns the mode in lower case.
 func (m FailBackMode) String() string { return nameOf(m, failBackNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -38,18 +38,17 @@ func (m *FailBackMode) UnmarshalText(text []byte) error {
 	return unmarshalName(m, failBackNames[:], text)
 }
 
-// DefaultFailBackAfter is how long a preferred member has to be fit before the
-// primary switches over to it.
+// DefaultFailBackAfter is how long a preferred member must be fit before the primary switches over
+// to it.
 const DefaultFailBackAfter = 10 * time.Minute
 
-// FailBack says whether and when a preferred member (Tags.Preferred) becomes
-// primary again. The zero value is never.
+// FailBack controls whether and when a preferred member (Tags.Preferred) becomes primary again. The
+// zero value means never.
 //
-// In mode preferred a primary that is not preferred itself orders a switchover,
-// with the cause "fail-back", to a preferred member that could take over
-// without loss for After, without a break and by the primary's own clock, when
-// the time of day is in the window. Nothing is ordered during a pause or beside
-// another order, and after a try that was refused After begins anew.
+// In mode preferred, a primary that is not itself preferred requests a switchover with the cause
+// "fail-back". The target is a preferred member that has been able to take over without loss for
+// After, continuously and by the primary's clock, and the time of day must be within the window. No
+// request is made during a pause or another request. After a rejected attempt, After starts again.
 type FailBack struct {
 	// Mode is the effect of a member's preferred tag. With never it has none. With needed, the
 	// next switchover or failover goes to that member. With preferred, the primary also switches
@@ -67,7 +66,7 @@ type FailBack struct {
 
 const day = 24 * time.Hour
 
-// open reports whether the window is open at a wall clock's Unix nanoseconds.
+// open reports whether the window is open at the given time, in Unix nanoseconds.
 func (f FailBack) open(wall int64) bool {
 	at := time.Duration(wall) % day
 	switch {
@@ -129,8 +128,8 @@ func (f *FailBack) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// failBack orders a switchover to a preferred member that has been fit for long
-// enough, in the daily window.
+// failBack requests a switchover to a preferred member that has been fit for long enough, within
+// the daily window.
 func (d grantArbiter) failBack() {
 	f, m := d.set.FailBack, &d.m
 	if f.Mode != FailBackPreferred || d.in.Self.Tags.Preferred || d.c.Paused() || d.c.RequestRev != 0 || m.ReignRev == 0 || d.lapsed() {
@@ -161,7 +160,7 @@ func (d grantArbiter) failBack() {
 	if d.now < due || !f.open(d.in.View.Wall) || !d.storeReady() || !d.holding() {
 		return
 	}
-	m.FitSince = d.now // when it is refused, it has to be fit for that long again
+	m.FitSince = d.now // after a rejection, the wait starts again
 	k := d.keys()
 	q := Request{
 		ID: "fail-back-" + d.in.Self.Instance + "-" + strconv.FormatUint(m.Seq, 10), Kind: RequestSwitchover, To: fit, Term: m.Term,

@@ -10,11 +10,10 @@ import (
 	"time"
 )
 
-// Standby clusters. While the record says that this cluster follows another, its
-// grant names the main standby, and not a right to write: nobody is promoted,
-// whatever fails. So an election needs no final positions and no proof that the
-// last holder is stopped. Two main standbys are two servers that both stream
-// from the other cluster for a moment, which costs bandwidth.
+// Standby clusters. While the records show that this cluster follows another, its grant names the
+// main standby and gives no right to write: no member is promoted, whatever fails. An election
+// therefore needs no final positions and no proof that the last holder is stopped. Two main
+// standbys only mean that two servers briefly stream from the other cluster, which costs bandwidth.
 
 // follows reports whether this cluster is the standby cluster of another.
 func (d *decider) follows() bool { return d.c.FollowingRev != 0 }
@@ -61,17 +60,17 @@ func (d sourceArbiter) trigger() Trigger {
 		}
 		return TriggerSteady
 	case StatePromoting, StatePrimary:
-		if d.c.Revision >= d.m.GrantRev { // it was ordered while the grant was free, which is no right to write any more
+		if d.c.Revision >= d.m.GrantRev { // the cluster became a standby cluster while the grant was free, so the grant no longer allows writes
 			return TriggerGrantLost
 		}
 	}
 	return d.grantArbiter.trigger()
 }
 
-// mainMine reports whether this member holds the grant, as far as it can know.
+// mainMine reports whether this member holds the grant, as far as it knows.
 func (d sourceArbiter) mainMine() bool { return (d.grantMine() || d.m.GrantRev != 0) && d.holding() }
 
-// besideMain is what a standby finds.
+// besideMain returns the trigger for a standby.
 func (d sourceArbiter) besideMain() Trigger {
 	o := &d.in.View.Obs
 	switch {
@@ -91,8 +90,8 @@ func (d sourceArbiter) besideMain() Trigger {
 	return TriggerSteady
 }
 
-// inMain is what a main standby finds, also when the record that made the cluster
-// follow another is gone: then the grant is the right to be primary.
+// inMain returns the trigger for a main standby. It also handles the moment after the Following
+// record is deleted, when the grant becomes the right to be primary.
 func (d grantArbiter) inMain() Trigger {
 	switch {
 	case d.foreign():
@@ -107,9 +106,9 @@ func (d grantArbiter) inMain() Trigger {
 	return TriggerSteady
 }
 
-// mayRejoinFrom reports whether members may be rejoined from the main standby. Data that
-// is whole is rewound or replaced only while the source has a primary that the
-// main standby streams from: before that nobody knows whose WAL is the truth.
+// mayRejoinFrom reports whether members may be rejoined from the main standby. A complete database
+// is rewound or replaced only while the main standby streams from the source's primary. Until then
+// it is unknown whose WAL is authoritative.
 func (d *decider) mayRejoinFrom(lead *Member) bool {
 	if !d.follows() || lead == nil || !lead.Alive() || lead.Status.State != StateMainStandby || lead.Status.Data != DataPresent || !lead.Status.Running {
 		return false
@@ -121,8 +120,8 @@ func (d *decider) mayRejoinFrom(lead *Member) bool {
 	return !whole || lead.Status.Streaming && lead.Status.Source.Writable
 }
 
-// mainUpstream is whom a standby follows: the main standby, unless it has WAL that
-// this one lacks, and may be the only one that has.
+// mainUpstream returns a standby's upstream: the main standby, unless this member has WAL that the
+// main standby lacks and may have the only copy.
 func (d grantArbiter) mainUpstream() Upstream {
 	if d.m.NeedsRejoin || !d.mayAttach() {
 		return Upstream{}
@@ -142,12 +141,12 @@ func (d sourceArbiter) cannotFollowMain() bool {
 		return false
 	}
 	if s := &lead.Status; o.LSN > s.LSN && o.Timeline >= s.Timeline && s.LSN < s.Source.LSN {
-		return false // it is ahead of one that has not caught up
+		return false // it is ahead of a main standby that is still catching up
 	}
 	return d.reached(d.notStreamingSince().Add(d.set.RejoinAfter))
 }
 
-// learn follows since when this member could be the main standby, and there is none.
+// learn tracks since when there has been no main standby and this member could take the role.
 func (d sourceArbiter) learn() {
 	d.noteBlind()
 	s, next := &d.m.Source, d.c.Reign.Term+1
@@ -166,8 +165,8 @@ func (d sourceArbiter) mainFree() bool {
 	return d.m.SessionRev != 0 && d.m.Loaded && d.in.Self.CanSeek && !d.in.View.Closing && d.in.View.ObsKnown && (!d.otherDatabase() || d.givenUp()) && (d.c.GrantRev == 0 || d.ownFormerGrant())
 }
 
-// mainDue reports whether it is this member's turn to be the main standby: the best
-// one's at once, the next one's a store limit later.
+// mainDue reports whether it is this member's turn to become the main standby. The best candidate
+// goes immediately, and each further one StoreLimit later.
 func (d sourceArbiter) mainDue() bool {
 	s, r, me := &d.m.Source, &d.c.Reign, d.in.Self.Name
 	if !d.mainFree() || d.c.awaitsMembers() {
@@ -183,9 +182,8 @@ func (d sourceArbiter) mainDue() bool {
 	return d.reached(s.FreeSince.Add(time.Duration(rank) * d.set.StoreLimit))
 }
 
-// mainOrder lists the members that could be the main standby, best first: who
-// was named, then who has most WAL, because the others wait for the main standby
-// to catch up.
+// mainOrder lists the candidates for main standby, best first: the requested member, then the one
+// with the most WAL, because the others must wait for the main standby to catch up.
 func mainOrder(c *Cluster) []MemberID {
 	r, to := &c.Reign, c.Reign.To
 	if c.RequestRev != 0 && c.Request.Kind <= RequestFailover && c.Request.To != "" {
@@ -216,12 +214,12 @@ func mainOrder(c *Cluster) []MemberID {
 	return names
 }
 
-// whole reports whether a member has all of a database, and keeps it.
+// whole reports whether a member has a complete database that is not being rebuilt.
 func (m *Member) whole() bool {
 	return m.Status.Data == DataPresent && m.Status.State != StateRebuilding
 }
 
-// nextMain is who could take the main standby's place: a member with whole data.
+// nextMain returns a member with a complete database that could replace the main standby.
 func (d sourceArbiter) nextMain() MemberID {
 	for _, name := range mainOrder(d.c) {
 		if m := d.c.Member(name); name != d.in.Self.Name && m.whole() && m.Status.Running {
@@ -231,7 +229,7 @@ func (d sourceArbiter) nextMain() MemberID {
 	return ""
 }
 
-// seek looks at the servers of the other cluster when it is time to.
+// seek queries the other cluster's servers when that is due.
 func (d *decider) seek(addresses []string) {
 	if !d.idle(LaneAsk) {
 		return
@@ -249,14 +247,14 @@ func (d *decider) seek(addresses []string) {
 	d.order(Action{Kind: ActSeek, Seek: s.Asked, Limit: d.set.StoreLimit + time.Second})
 }
 
-// mostLinked is how many servers of another cluster are asked that nobody has named.
+// mostLinked is the maximum number of discovered servers of another cluster that are queried.
 const mostLinked = 8
 
-// followLinks finds the other cluster's primary where the addresses on record lack it: that
-// cluster may have got a server since, or another address. Standbys there say whom they stream
-// from. A server found so counts only as a primary, and not as this cluster's own, which the
-// other one may know under another address: each promotion has a timeline of its own. next are
-// those to ask besides the record's.
+// followLinks finds the other cluster's primary if the recorded addresses do not include it,
+// because that cluster has added a server or changed an address. Its standbys report their
+// upstreams. A server discovered this way counts only if it is a primary and not this cluster's
+// own, which the other cluster may know under a different address; the unique timeline of each
+// promotion tells them apart. next lists the addresses to query in addition to the recorded ones.
 func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next []string) {
 	s := &d.m.Links
 	linked := func(p Peer) bool { return slices.Contains(s.Found, p.Address) }
@@ -286,27 +284,27 @@ func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next
 	return known, next
 }
 
-// absorbSeek takes what was seen of the other cluster.
+// absorbSeek records the result of querying the other cluster.
 func (d *decider) absorbSeek(o *Outcome) {
 	s, obs := &d.m.Source, &d.in.View.Obs
 	every := d.set.Heartbeat
 	beside := d.watchesPartner()
-	if o.Result != ResultDone && !beside { // it could not ask, which says nothing of the other cluster
+	if o.Result != ResultDone && !beside { // a failure to query says nothing about the other cluster
 		s.AskAt = d.now.Add(every / 4)
 		return
 	}
 	id := d.c.Identity.SystemID
 	if q := &d.c.Request; d.c.RequestRev != 0 && q.Kind == RequestFollow && q.Replace {
-		id = "" // whichever it has
+		id = "" // accept any database
 	}
 	peers, next := d.followLinks(o.Peers, id)
 	more := len(next) > len(d.m.Links.Found)
-	if d.m.Links.Found = next; more { // the look is complete when they have been asked
+	if d.m.Links.Found = next; more { // query the newly discovered servers before using the result
 		s.AskAt = d.now
 		return
 	}
 	if s.Best, s.Far, s.Alien = choosePeer(peers, id, obs); !s.Best.Writable && !beside {
-		every /= 4 // its next primary is not to be kept waiting
+		every /= 4 // poll faster, so that its next primary does not have to wait
 	}
 	s.LookedAt, s.AskAt = o.Began, d.now.Add(every)
 	if s.Best.Writable {
@@ -320,11 +318,11 @@ func (d *decider) absorbSeek(o *Outcome) {
 	}
 }
 
-// choosePeer finds whom to follow: the primary, by the newest timeline if there
-// are several; without one a standby that has WAL that this member lacks, so
-// that nothing is left behind there, and two clusters that follow each other
-// stand still. far is who has most WAL of the newest timeline of all that answered
-// with this database; alien says that only others did.
+// choosePeer selects the server to follow: the primary, or the one on the latest timeline if there
+// are several. Without a primary it selects a standby that has WAL that this member lacks, so that
+// nothing is left behind there and two clusters that follow each other converge. far is the
+// responding server of this database with the most WAL on the latest timeline. alien is true if
+// only servers of other databases responded.
 func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, alien bool) {
 	for _, p := range peers {
 		if systemID != "" && p.SystemID != systemID {
@@ -345,7 +343,7 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 	return best, far, alien && far.Address == ""
 }
 
-// status is what a main standby tells of the other cluster.
+// status returns what a main standby publishes about the other cluster.
 func (d sourceArbiter) status() SourceStatus {
 	s, o := &d.m.Source, &d.in.View.Obs
 	st := SourceStatus{Address: o.Address, Writable: s.Best.Writable && o.Address == s.Best.Address, Timeline: s.Told.Timeline, LSN: s.Told.LSN, Lost: s.LostWall}
@@ -358,7 +356,7 @@ func (d sourceArbiter) status() SourceStatus {
 	return st
 }
 
-// problem is what an operator should read of a main standby.
+// problem returns a main standby's problem for operators, if any.
 func (d sourceArbiter) problem() string {
 	s := &d.m.Source
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// What a main standby has to get done, and the two orders that make a cluster
-// follow another, and end that.
+// The duties of a main standby, and the two requests that make a cluster follow another and stop
+// following it.
 
 func (d sourceArbiter) enter(s State, why Trigger) {
 	if s != StateMainStandby {
@@ -42,7 +42,7 @@ func (d sourceArbiter) duty() {
 func (d sourceArbiter) dutyMain() {
 	m := &d.m
 	if d.c.Revision < m.GrantRev || m.GaveRev > m.GrantRev {
-		return // about to be something else
+		return // the state is about to change
 	}
 	d.seek(d.c.other().Addresses)
 	if me := d.c.Member(d.in.Self.Name); me != nil && me.OrderRev != 0 {
@@ -59,15 +59,15 @@ func (d sourceArbiter) dutyMain() {
 	}
 }
 
-// mainLost reports whether another member has to take over, because this one's
-// server does not come back, or does not answer. One that has just taken over waits for a
-// while: the other one's server may be no better, and the two would do nothing else.
+// mainLost reports whether another member must take over because this one's server does not restart
+// or respond. A member that has just taken over waits for a while first, because the other server
+// may be no better and the role would keep alternating.
 func (d sourceArbiter) mainLost() bool {
 	return d.fresh() && !d.handsOff() && d.lasts(d.m.Since, d.set.RejoinAfter) && (d.lasts(d.m.DownSince, d.restartLimit()) || d.lasts(d.m.SilentSince, d.set.HangLimit))
 }
 
-// giveMain gives the grant back. The server goes on as it is: it accepts no
-// writes, so nothing has to be stopped before.
+// giveMain releases the grant. The server keeps running: it accepts no writes, so it need not be
+// stopped first.
 func (d sourceArbiter) giveMain(to MemberID, lost bool) {
 	if !d.storeReady() {
 		return
@@ -77,8 +77,8 @@ func (d sourceArbiter) giveMain(to MemberID, lost bool) {
 	d.commit(ActRelease, d.returnTxn(r))
 }
 
-// feedMain brings the server to stream from the other cluster, with the least
-// that is enough.
+// feedMain makes the server stream from the other cluster, using the least intrusive action that
+// works.
 func (d sourceArbiter) feedMain() {
 	m, o, s := &d.m, &d.in.View.Obs, &d.m.Source
 	if m.Rejoined {
@@ -107,12 +107,14 @@ func (d sourceArbiter) feedMain() {
 	case up.Address != "" && (o.Address != up.Address || o.Upstream != ""):
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
 	case up.Address == "" && o.Upstream != "", d.c.Following.held() && o.Address != "":
-		// A member of this cluster that will follow this one, or a server that it follows no more.
+		// The upstream is a member of this cluster that will follow this one, or a server that the
+		// cluster no longer follows.
 		d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
 	}
 }
 
-// attachTo is the server of the other cluster to follow; no address for none.
+// attachTo returns the server of the other cluster to follow. Its address is empty if there is
+// none.
 func (d sourceArbiter) attachTo() Peer {
 	if d.c.Following.held() {
 		return Peer{}
@@ -120,13 +122,13 @@ func (d sourceArbiter) attachTo() Peer {
 	return d.m.Source.Best
 }
 
-// sourceServer is a server of the other cluster as an upstream.
+// sourceServer returns a server of the other cluster as an Upstream.
 func (d sourceArbiter) sourceServer(address string) Upstream {
 	return Upstream{Address: address, As: d.in.Self.Cluster + "/" + string(d.in.Self.Name), TakeOver: d.takesOver()}
 }
 
-// noteCannotFollow follows since when this data cannot follow the source's primary, which is
-// there: nothing comes from it. Where that is certain no time has to pass.
+// noteCannotFollow tracks since when the source has had a primary but this server has received
+// nothing from it. If the data certainly cannot follow, the wait is skipped.
 func (d sourceArbiter) noteCannotFollow() {
 	o, s := &d.in.View.Obs, &d.m.Source
 	switch {
@@ -143,15 +145,15 @@ func (d sourceArbiter) noteCannotFollow() {
 	}
 }
 
-// otherHistory reports whether this server has more WAL than the source's primary, of an
-// older timeline. It streams none of that one's, though a look may find a receiver that
-// is about to be turned away.
+// otherHistory reports whether this server has more WAL than the source's primary, on an older
+// timeline. It cannot stream from that primary, although an observation may catch a receiver that
+// is about to be rejected.
 func otherHistory(o *Observation, s *SourceMemory) bool {
 	return o.LSN > s.Best.LSN && o.Timeline < s.Best.Timeline && o.LSN == s.StillLSN
 }
 
-// considerMain carries out what is asked of a standby cluster. Until that can be done
-// the server is kept streaming.
+// considerMain executes a request to a standby cluster, and keeps the server streaming in the
+// meantime.
 func (d sourceArbiter) considerMain(next MemberID) {
 	m, q := &d.m, &d.c.Request
 	if d.c.RequestRev == 0 {
@@ -183,12 +185,12 @@ func (d sourceArbiter) considerMain(next MemberID) {
 	}
 }
 
-// considerPromote judges an order to make a cluster of its own of this one: on a
-// look at the source, and at the own WAL, that were begun after the order.
+// considerPromote validates a request to promote this cluster. It uses observations of the source
+// and of the local WAL that began after the request.
 func (d sourceArbiter) considerPromote(q *Request, next MemberID) {
 	m, o, s := &d.m, &d.in.View.Obs, &d.m.Source
 	late, looked := d.reached(m.HandSince.Add(d.set.SwitchoverLimit)), s.LookedAt >= m.HandSince
-	if q.Force && !looked { // force does without, and without need it does not
+	if q.Force && !looked { // a forced request waits briefly for the source, then proceeds without it
 		looked = d.reached(m.HandSince.Add(3 * d.set.StoreLimit))
 	}
 	why := ""
@@ -206,7 +208,7 @@ func (d sourceArbiter) considerPromote(q *Request, next MemberID) {
 			d.answer(AnswerRefused, cmp.Or(d.in.Self.problem(o), "no member with complete data may be promoted"))
 			return
 		}
-		d.giveMain(next, false) // it carries the order out
+		d.giveMain(next, false) // that member executes the request
 		return
 	case q.Force:
 	case s.Best.Writable:
@@ -230,10 +232,10 @@ func (d sourceArbiter) considerPromote(q *Request, next MemberID) {
 	d.feedMain()
 }
 
-// lacks says what the source has and this server has not, as far as can be seen;
-// "" for nothing. Positions are compared on one timeline only: a source that failed
-// over may have a shorter one, and rows in it that never came here; and what a server
-// there has on an older timeline was given up here, when this cluster failed over.
+// lacks describes the WAL that the source is known to have and this server lacks, or returns "".
+// Positions are compared only on the same timeline. A source that has failed over may have a
+// shorter WAL with rows that never arrived here, and WAL that a source server has on an older
+// timeline was given up when this cluster failed over.
 func (d sourceArbiter) lacks(q *Request) string {
 	o, far := &d.in.View.Obs, &d.m.Source.Far
 	need := max(q.UpTo, d.c.Following.needs(o.Timeline))
@@ -252,11 +254,11 @@ func (d sourceArbiter) lacks(q *Request) string {
 	return ""
 }
 
-// logPage is how far a standby's WAL may seem to go on after its upstream's end.
+// logPage is how far a standby's WAL may appear to extend beyond its upstream's end.
 const logPage = 8 * KiB
 
-// holders are the members that have the WAL up to a position by this server's
-// own account, and may count for an election.
+// holders returns the members that can count in an election and, according to this server, have the
+// WAL up to lsn.
 func (d sourceArbiter) holders(lsn LSN) []MemberID {
 	var names []MemberID
 	for i := range d.c.Members {
@@ -271,7 +273,7 @@ func (d sourceArbiter) holders(lsn LSN) []MemberID {
 	return names
 }
 
-// allHave reports whether all members that live and stream have all WAL.
+// allHave reports whether all running, streaming members have all WAL.
 func (d sourceArbiter) allHave(lsn LSN) bool {
 	n := 0
 	for i := range d.c.Members {
@@ -282,9 +284,9 @@ func (d sourceArbiter) allHave(lsn LSN) bool {
 	return len(d.holders(lsn)) >= n
 }
 
-// clusterGap is how many timelines a promoted cluster leaves to the one that it
-// followed, which may go on: two that begin the same one could not be told apart.
-// It is another for each cluster, 16 to 31.
+// clusterGap is the number of timelines that a promoted cluster skips. It leaves them to its former
+// source, which may keep running, because two clusters that created the same timeline could not be
+// told apart. It depends on the cluster's name, and ranges from 16 to 31.
 func clusterGap(cluster string) uint32 {
 	sum := uint32(0)
 	for i := range len(cluster) {
@@ -293,13 +295,13 @@ func clusterGap(cluster string) uint32 {
 	return 16 + sum%16
 }
 
-// causeClusterPromoted is why the term began that promoteCluster begins.
+// causeClusterPromoted is the cause of the term that promoteCluster begins.
 const causeClusterPromoted = "cluster promoted"
 
-// promoteCluster ends that this cluster follows another, and begins the term in
-// which this member is promoted, in one transaction: there is no moment in which
-// the record is gone and the grant is free. What this member has it did not
-// write, and no rule vouches for it; so the rule says who has it as well.
+// promoteCluster stops following the other cluster and begins the term in which this member is
+// promoted. Both happen in one transaction, so there is no moment when the record is gone and the
+// grant is free. This member did not write its WAL and no rule covers it, so the new rule lists the
+// members that also have it.
 func (d sourceArbiter) promoteCluster(q *Request) {
 	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.Deadline() {
 		return
@@ -318,7 +320,7 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 	id.Timeline = max(id.Timeline, o.Timeline, d.m.Source.Told.Timeline, d.c.Following.Rival.Timeline) + clusterGap(s.Cluster)
 	rule := SyncRule{Primary: s.Name, Members: d.holders(o.LSN)}
 	if len(rule.Members) == 0 && need != 0 {
-		rule.Members = []MemberID{s.Name} // nobody else has it all: without this member there is no election
+		rule.Members = []MemberID{s.Name} // no other member has all WAL, so an election requires this one
 	}
 	rule.K = len(rule.Members)
 	txn := d.takeTxn(next, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev}, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
@@ -332,8 +334,8 @@ func (d sourceArbiter) promoteCluster(q *Request) {
 	d.take(next, txn, false)
 }
 
-// nextMainReign is the next term of a standby cluster. Whom an earlier one left to be
-// fenced is handed down.
+// nextMainReign returns the next term of a standby cluster. It inherits the members that an earlier
+// term left to be fenced.
 func (d sourceArbiter) nextMainReign(cause string) Reign {
 	r, next := &d.c.Reign, d.nextReign(cause)
 	next.Timeline, next.Fenced = d.in.View.Obs.Timeline, FenceStopped
@@ -374,8 +376,7 @@ func (d sourceArbiter) takeMain() {
 	d.take(next, txn, false)
 }
 
-// prepareFollow judges an order that this cluster follow another, and prepares
-// the stop of its server.
+// prepareFollow validates a request to follow another cluster, and prepares to stop the server.
 func (d grantArbiter) prepareFollow(q *Request) {
 	m, s := &d.m, &d.m.Source
 	if q.Kind != RequestFollow || q.Source == nil {
@@ -386,7 +387,7 @@ func (d grantArbiter) prepareFollow(q *Request) {
 		d.answer(AnswerRefused, "the engine cannot follow another cluster")
 		return
 	}
-	if len(q.Source.Addresses) == 0 { // it is to follow nobody, whatever others do
+	if len(q.Source.Addresses) == 0 { // there is no source to check
 		d.prepareHandOver(q)
 		return
 	}
@@ -426,17 +427,16 @@ func (d grantArbiter) prepareFollow(q *Request) {
 	}
 }
 
-// becomesStandbyCluster reports whether the server is being stopped because this cluster is to
-// follow another.
+// becomesStandbyCluster reports whether the server is being stopped so that this cluster can follow
+// another.
 func (d *decider) becomesStandbyCluster() bool {
 	q := &d.c.Request
 	return d.m.State == StateDemoting && d.c.RequestRev != 0 && q.Kind == RequestFollow && q.Source != nil && d.m.HandID == q.ID && d.m.HandReady
 }
 
-// becomeStandbyCluster gives the grant back and makes this cluster the standby cluster of
-// another, in one transaction: nobody is elected in between. It is called when
-// the server was stopped in order, so the end of its WAL is known: the other
-// cluster needs that much before it is promoted.
+// becomeStandbyCluster releases the grant and makes this cluster a standby cluster in one
+// transaction, so no member is elected in between. It is called after a clean shutdown, so the end
+// of the WAL is known. The other cluster must reach that position before it is promoted.
 func (d grantArbiter) becomeStandbyCluster(r Reign) {
 	k, q := d.keys(), &d.c.Request
 	r.To = d.in.Self.Name // it has all WAL
@@ -451,15 +451,15 @@ func (d grantArbiter) becomeStandbyCluster(r Reign) {
 			SystemID: d.m.Source.Told.SystemID, By: d.in.Self.Name, Timeline: d.m.Source.Told.Timeline, GivenUp: id.SystemID,
 		})})
 	}
-	if d.c.RulesRev != 0 { // nothing is acknowledged here any more, and all that was ends at End
+	if d.c.RulesRev != 0 { // no more writes are acknowledged here, and all earlier ones precede End
 		txn.Then = append(txn.Then, dcs.Op{Key: k.rules(), Delete: true})
 	}
 	d.commit(ActRelease, txn)
 }
 
-// createStandbyCluster makes a cluster without a database the standby cluster of the one
-// that this node is configured with. The database is that one's; the data comes
-// when there is a main standby.
+// createStandbyCluster makes a cluster without a database a standby cluster of the configured
+// source. It records the source's database identity; the data is copied once there is a main
+// standby.
 func (d grantArbiter) createStandbyCluster() {
 	if !d.in.Self.CanSeek || d.hasPromotedData() {
 		return

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The plans of orders that make a cluster follow another one, and end that.
+// Plans for the requests to follow another cluster and to stop following it.
 
-// planFollow shows how a cluster comes to follow another.
+// planFollow plans following another cluster.
 func (p *Plan) planFollow(c *Cluster) {
 	o, lead := &p.Order, c.Grant.Holder
 	if o.Source == nil {
@@ -76,8 +76,8 @@ func (p *Plan) planFollow(c *Cluster) {
 
 const nobodyElected = "nobody is elected any more; a server that accepts writes is stopped by its manager as soon as that runs"
 
-// mayWriteOn names the last primary when it may accept writes although the grant is free:
-// in quorum mode, and by the word of all others, it does until its manager learns better.
+// mayWriteOn returns a warning if the last primary may accept writes although the grant is free. In
+// quorum mode, or with pledges, it does so until its manager learns of the change.
 func mayWriteOn(c *Cluster) string {
 	if !needsPromises(c) && (c.Reign.FailSafe == nil || c.Reign.Released) {
 		return ""
@@ -85,7 +85,7 @@ func mayWriteOn(c *Cluster) string {
 	return fmt.Sprintf("; %s may accept writes until its manager reads of this", c.Reign.Holder)
 }
 
-// planHold shows how a cluster comes to accept no writes and to follow nobody.
+// planHold plans stopping all writes without following a source.
 func (p *Plan) planHold(c *Cluster) {
 	switch lead := c.Grant.Holder; {
 	case c.FollowingRev != 0 && c.Following.held():
@@ -106,7 +106,7 @@ func (p *Plan) planHold(c *Cluster) {
 	}
 }
 
-// planPromoteCluster shows how a standby cluster becomes one of its own.
+// planPromoteCluster plans the promotion of a standby cluster.
 func (p *Plan) planPromoteCluster(c *Cluster) {
 	o := &p.Order
 	r := sourceReport(c)
@@ -160,7 +160,7 @@ func (p *Plan) planPromoteCluster(c *Cluster) {
 	}
 }
 
-// sourceTxn adds what the two orders write.
+// sourceTxn adds the writes of these two requests to txn.
 func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	o, src := &p.Order, p.Order.Source
 	put := func(key string, v any) { txn.Then = append(txn.Then, dcs.Op{Key: key, Value: encode(v)}) }
@@ -174,7 +174,7 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	}
 	if p.atOnce(c) {
 		next := c.Following
-		if c.FollowingRev == 0 { // an acquisition that is under way fails by this, and a holder of a quorum reign whose lease has ended takes the grant no more
+		if c.FollowingRev == 0 { // this fails any acquisition in progress, and stops a quorum holder with an expired lease from retaking the grant
 			next.End, next.Timeline = lastKnown(c), c.Reign.Timeline
 			r := c.Reign
 			r.Released = true
@@ -193,13 +193,13 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	})
 }
 
-// atOnce reports whether the record alone carries the order out: it changes whom a standby
-// cluster follows, or there is no primary that has to stop first.
+// atOnce reports whether writing the record completes the request: it only changes a standby
+// cluster's source, or there is no primary that must stop first.
 func (p *Plan) atOnce(c *Cluster) bool {
 	return p.Order.Kind == OrderFollowCluster && (c.FollowingRev != 0 || c.GrantRev == 0)
 }
 
-// planMain shows how another member becomes the main standby.
+// planMain plans a change of the main standby.
 func (p *Plan) planMain(c *Cluster) {
 	o := &p.Order
 	if !o.At.IsZero() {

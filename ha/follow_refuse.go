@@ -11,11 +11,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// RefuseHandOver is this standby cluster's durable word that it will not take over from the
-// cluster that it follows by a planned change of places, after that one has ceased to
-// accept writes where its WAL ended: [Admin.PromoteCluster] with that UpTo is refused from
-// then on, unless it has force. So the other cluster can be made the primary one again.
-// The error is a [*RefusedError] when the word comes too late.
+// RefuseHandOver durably rejects a planned switchover from the source, after the source has stopped
+// accepting writes with its WAL ending at end. From then on, [Admin.PromoteCluster] with that UpTo
+// is rejected unless it is forced, so the other cluster can safely become primary again. It returns
+// a [*RefusedError] if it is too late.
 func (a *Admin) RefuseHandOver(ctx context.Context, end LSN) error {
 	for try := 1; ; try++ {
 		c, err := a.load(ctx)
@@ -51,7 +50,7 @@ func (a *Admin) RefuseHandOver(ctx context.Context, end LSN) error {
 	}
 }
 
-// refusesHandOver says why a promotion up to a position is refused; "" when it is not.
+// refusesHandOver returns why a promotion up to a position is rejected, or "" if it is not.
 func (f *Following) refusesHandOver(o *Order) string {
 	if o.UpTo == 0 || o.UpTo != f.Refused || o.Force {
 		return ""

@@ -22,7 +22,7 @@ type Source struct {
 	Addresses []string `json:"addresses"`
 }
 
-// maxSources is how many servers another cluster may have.
+// maxSources is the maximum number of addresses of another cluster.
 const maxSources = 16
 
 // Validate returns all violations, joined, or nil.
@@ -47,38 +47,38 @@ func (s *Source) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Following is the record that makes a cluster the standby cluster of another.
-// While it is there no server of the cluster accepts writes; only an order
-// takes it away, in the transaction that begins a primary's term.
+// Following is the record that makes a cluster a standby cluster of another. While it exists, no
+// server of the cluster accepts writes. Only an operator request removes it, in the transaction
+// that begins a primary's term.
 type Following struct {
 	Source
-	// End is where this cluster's own WAL ended when it gave up writing: all that
-	// it had acknowledged is before it. 0 for one that was founded as a copy.
+	// End is where this cluster's own WAL ended when it stopped accepting writes. All its
+	// acknowledged writes precede it. It is 0 for a cluster that was created as a copy.
 	End  LSN    `json:"end,omitempty"`
 	By   string `json:"by,omitempty"`
 	Why  string `json:"why,omitempty"`
-	Wall int64  `json:"wall,omitempty"` // Unix nanoseconds by the clock of who wrote it
-	// Timeline is that of the WAL that ended at End; 0 in records of earlier versions.
+	Wall int64  `json:"wall,omitempty"` // Unix nanoseconds by the writer's clock
+	// Timeline is the timeline of End. It is 0 in records of earlier versions.
 	Timeline uint32 `json:"timeline,omitempty"`
-	// Refused is where the WAL of the source ended when this cluster gave its word not to
-	// take over; see [Admin.RefuseHandOver].
+	// Refused is the end of the source's WAL at which this cluster has rejected a switchover; see
+	// [Admin.RefuseHandOver].
 	Refused LSN `json:"refused,omitempty"`
 
-	// Rival is, of a cluster that is superseded, the server of the other one that its
-	// members saw: it was promoted in the place of this cluster, and accepted writes. Then
-	// Addresses is empty, so that the cluster follows nobody, and all its data stays as it
-	// is until FollowCluster or PromoteCluster decides.
+	// Rival is set in a superseded cluster. It is the other cluster's server that its members saw
+	// accepting writes after being promoted to replace this cluster. Addresses is then empty, so
+	// the cluster follows no source and its data stays unchanged until FollowCluster or
+	// PromoteCluster is called.
 	Rival Peer `json:"rival,omitzero"`
 
-	// Barrier stands there on a shared storage, for managers of older releases: they read it
-	// as Wall, and cannot.
+	// Barrier is set on shared storage to stop managers of older releases: they decode it as Wall,
+	// which fails.
 	Barrier string `json:"Wall,omitempty"`
 }
 
-// held reports whether the cluster follows nobody for now.
+// held reports whether the cluster currently follows no source.
 func (f *Following) held() bool { return len(f.Addresses) == 0 }
 
-// other is the other cluster of the two, as far as it is on record.
+// other returns the source or the partner, as recorded.
 func (c *Cluster) other() *Source {
 	if c.FollowingRev != 0 && !c.Following.held() {
 		return &c.Following.Source
@@ -86,10 +86,10 @@ func (c *Cluster) other() *Source {
 	return &c.Partner.Source
 }
 
-// needs is how far WAL on a timeline has to go so that nothing is missing that this
-// cluster acknowledged before it followed another. On a newer timeline the WAL is that
-// of the other cluster's primary, which had all of it, or what it lacked was given up
-// when that one was promoted: then the end of WAL that is no more says nothing.
+// needs returns the position that WAL on a timeline must reach to include all writes that this
+// cluster acknowledged before it began following. On a newer timeline the WAL comes from the other
+// cluster's primary, which either had all of them or gave up the rest at its promotion, so End no
+// longer applies.
 func (f *Following) needs(timeline uint32) LSN {
 	if f.Timeline != 0 && timeline > f.Timeline {
 		return 0
@@ -97,98 +97,98 @@ func (f *Following) needs(timeline uint32) LSN {
 	return f.End
 }
 
-// forked reports whether the other cluster's WAL, which ended at upTo, cannot have gone on from
-// this cluster's own, which is still here: what was written there then is missing, however far
-// the WAL here goes.
+// forked reports whether the other cluster's WAL, which ended at upTo, cannot be a continuation of
+// this cluster's own WAL, which is still here. The other cluster's writes are then missing here,
+// however long the local WAL is.
 func (f *Following) forked(upTo LSN, timeline uint32) bool {
 	return upTo != 0 && upTo < f.needs(timeline)
 }
 
-// gaveUp reports whether WAL on a timeline lacks what this cluster acknowledged before it was
-// superseded: that of the other cluster does, whose promotion nobody here had a part in.
+// gaveUp reports whether WAL on a timeline lacks writes that this cluster acknowledged before it
+// was superseded. That is true of the other cluster's WAL, because this cluster took no part in its
+// promotion.
 func (f *Following) gaveUp(timeline uint32) bool {
 	return f.Rival.Address != "" && timeline >= f.Rival.Timeline
 }
 
-// Peer is a server of another cluster as it was seen.
+// Peer is an observation of a server in another cluster.
 type Peer struct {
 	Address  string `json:"address"`
 	Writable bool   `json:"writable"`
 	SystemID string `json:"systemId"`
 	Timeline uint32 `json:"timeline"`
 	LSN      LSN    `json:"lsn"` // end of its WAL: written by a primary, received by a standby
-	// Upstream is, of a standby, the address from which it streams, if it is known.
+	// Upstream is the address from which a standby streams, if known.
 	Upstream string `json:"upstream,omitempty"`
 }
 
-// SourceFinder is an ability of engines: to look at the servers of another
-// cluster. It returns one Peer for each that has answered, none when none has,
-// and an error only when it could not ask. Members of standby clusters need it. A primary
-// of quorum mode that has lost the store looks at the other members by it, see [WritesUntil].
+// SourceFinder is an engine that can query the servers of another cluster. It returns one Peer for
+// each server that responded, and an error only if it could not query at all. Members of standby
+// clusters require it. A primary in quorum mode that has lost the store also uses it to check the
+// other members; see [WritesUntil].
 type SourceFinder interface {
 	FindSource(ctx context.Context, addresses []string) ([]Peer, error)
 }
 
-// SourceMemory is what a main standby remembers of the cluster that it follows, and any
-// other member of the partner, or of one that is to be followed.
+// SourceMemory is what a main standby remembers about its source, and what any other member
+// remembers about the partner or a future source.
 type SourceMemory struct {
-	AskAt    Instant `json:"askAt,omitempty"`    // not before
-	LookedAt Instant `json:"lookedAt,omitempty"` // when the newest question that has ended was sent
-	Best     Peer    `json:"best,omitzero"`      // whom to follow; no address for nobody
-	Told     Peer    `json:"told,omitzero"`      // its primary when it answered last
-	Alien    bool    `json:"alien,omitempty"`    // who answered has another database
-	Far      Peer    `json:"far,omitzero"`       // who has most WAL of the newest timeline, of all that answered
+	AskAt    Instant `json:"askAt,omitempty"`    // earliest time for the next query
+	LookedAt Instant `json:"lookedAt,omitempty"` // when the latest finished query was sent
+	Best     Peer    `json:"best,omitzero"`      // the server to follow; no address for none
+	Told     Peer    `json:"told,omitzero"`      // the source's primary, as last seen
+	Alien    bool    `json:"alien,omitempty"`    // the responding servers have a different database
+	Far      Peer    `json:"far,omitzero"`       // the responding server with the most WAL on the latest timeline
 
-	LostSince Instant `json:"lostSince,omitempty"` // its primary was not seen since; 0 while it is
+	LostSince Instant `json:"lostSince,omitempty"` // since when its primary has not been seen, or 0
 	LostWall  int64   `json:"lostWall,omitempty"`
-	EvenAt    Instant `json:"evenAt,omitempty"` // when this member last had all that it told
+	EvenAt    Instant `json:"evenAt,omitempty"` // when this member last had all WAL that the source reported
 	StillLSN  LSN     `json:"stillLsn,omitempty"`
-	StillAt   Instant `json:"stillAt,omitempty"` // since when the own WAL ends there, or nothing streams
+	StillAt   Instant `json:"stillAt,omitempty"` // since when the local WAL has not advanced, or nothing has streamed
 
-	FreeSince Instant `json:"freeSince,omitempty"` // there is no main standby since
+	FreeSince Instant `json:"freeSince,omitempty"` // since when there has been no main standby
 	FreeTerm  Term    `json:"freeTerm,omitempty"`
 
 	Superseded bool `json:"superseded,omitempty"` // the server was stopped because the partner was promoted
 }
 
-// LinkMemory is what a member remembers of the servers of another cluster that the record does
-// not name. Its slices are never changed in place.
+// LinkMemory is what a member remembers about servers of another cluster that are not in the
+// record. Its slices are never modified in place.
 type LinkMemory struct {
-	Found []string `json:"found,omitempty"` // others there stream from them
-	Asked []string `json:"asked,omitempty"` // by the newest look, those on record, too
+	Found []string `json:"found,omitempty"` // discovered as upstreams of that cluster's standbys
+	Asked []string `json:"asked,omitempty"` // addresses in the latest query, including the recorded ones
 }
 
-// SourceStatus is what a main standby tells of the cluster that it follows, and a primary
-// of its partner.
+// SourceStatus is what a main standby reports about its source, and a primary about its partner.
 type SourceStatus struct {
-	Address string `json:"address,omitempty"` // whom it follows there; empty for nobody
-	// Writable: that server is the other cluster's primary, and so the truth.
+	Address string `json:"address,omitempty"` // the server that it follows there, if any
+	// Writable is true if that server is the other cluster's primary, whose WAL is authoritative.
 	Writable bool   `json:"writable,omitempty"`
 	Timeline uint32 `json:"timeline,omitempty"`
-	LSN      LSN    `json:"lsn,omitempty"` // end of its WAL when it was looked at last
-	// LagTime is for how long this member has not had all that it told, rounded
-	// down to seconds; 0 while it has.
+	LSN      LSN    `json:"lsn,omitempty"` // end of its WAL at the last query
+	// LagTime is how long this member has been behind that position, rounded down to seconds, or 0
+	// if it has caught up.
 	LagTime time.Duration `json:"lagTime,omitempty"`
-	// Lost is since when no primary of it answers, or none of its servers where it is
-	// the partner, Unix nanoseconds by the member's clock; 0 while one does.
+	// Lost is since when the source's primary, or every server of a partner, has not responded, in
+	// Unix nanoseconds by the member's clock. It is 0 while one responds.
 	Lost int64 `json:"lost,omitempty"`
 }
 
-// SourceReport is, in a [ClusterStatus], the cluster that this one follows.
+// SourceReport describes the cluster that this one follows, in a [ClusterStatus].
 type SourceReport struct {
 	Following
-	// Main is the main standby: it alone streams from the other cluster, and the
-	// others stream from it. Empty for none.
+	// Main is the main standby, if there is one. Only it streams from the other cluster; the other
+	// members stream from it.
 	Main   MemberID     `json:"main,omitempty"`
-	Status SourceStatus `json:"status,omitzero"` // its last word
-	// Lag is how much WAL the main standby lacks of what the source has told.
+	Status SourceStatus `json:"status,omitzero"` // the main standby's last report
+	// Lag is how far the main standby is behind the source's reported position.
 	Lag Bytes `json:"lag"`
 	// LagTime is Status.LagTime.
 	LagTime Duration `json:"lagTime,omitempty"`
-	// Has is how far the WAL of the main standby goes: after a planned stop of
-	// the source it has everything when this is not before that one's end.
+	// Has is the end of the main standby's WAL. After a planned stop of the source, the main
+	// standby has everything once this reaches the source's end.
 	Has LSN `json:"has"`
-	// Streams says that the main standby receives WAL.
+	// Streams is true while the main standby receives WAL.
 	Streams bool `json:"streams"`
 }
 
@@ -205,9 +205,9 @@ func sourceReport(c *Cluster) *SourceReport {
 	return out
 }
 
-// memberRole is what a member's server is in its cluster. In a standby cluster,
-// in openGauss's words, the one that streams from the other cluster is the main
-// standby and those that stream from it are cascade standbys.
+// memberRole returns the role of a member's server. In a standby cluster, in openGauss's
+// terminology, the server that streams from the other cluster is the main standby, and those that
+// stream from it are cascade standbys.
 func memberRole(c *Cluster, name MemberID, role Role, upstream MemberID) Role {
 	switch {
 	case c.FollowingRev == 0 || role != RoleStandby:
@@ -220,71 +220,67 @@ func memberRole(c *Cluster, name MemberID, role Role, upstream MemberID) Role {
 	return role
 }
 
-// FollowSpec says which cluster this one is to follow.
+// FollowSpec holds the parameters of [Admin.FollowCluster].
 type FollowSpec struct {
 	Source Source
-	// Force lets a running cluster follow one that accepts writes already (what
-	// that one lacks of this cluster's WAL is thrown away), or that does not
-	// answer, or is far behind.
+	// Force lets a running cluster follow a source that does not respond, is far behind, or already
+	// accepts writes. In the last case, this cluster's WAL that the source lacks is discarded.
 	Force bool
-	// Hold lets the cluster follow nobody for now: it accepts no writes, its data stays
-	// as it is, and a later order lets it follow a cluster or promotes it. Source.Cluster
-	// says in whose favour; addresses are put on record as the partner's, if there are any.
+	// Hold makes the cluster follow no source for now. It accepts no writes and keeps its data
+	// until a later request makes it follow a cluster or promotes it. Source.Cluster names the
+	// cluster that it yields to; any addresses are recorded as the partner's.
 	Hold bool
-	// Replace lets the source have another database: it takes the place of this cluster's,
-	// whose data are lost on all members. Without it the order is refused then.
+	// Replace allows the source to have a different database. It replaces this cluster's, whose
+	// data is lost on all members. Without Replace such a request is rejected.
 	Replace bool
 	Reason  string
 }
 
-// Order is the order that FollowCluster gives, for [Admin.Plan].
+// Order returns the request that FollowCluster submits, for use with [Admin.Plan].
 func (s FollowSpec) Order() Order {
 	return Order{Kind: OrderFollowCluster, Source: &s.Source, Force: s.Force, Hold: s.Hold, Replace: s.Replace, Reason: s.Reason}
 }
 
-// FollowCluster makes a running cluster the standby cluster of another, or
-// changes which one a standby cluster follows. The primary writes a checkpoint,
-// stops its server in order, and gives the grant back in the same transaction
-// that makes the cluster follow; from then on none of its servers accepts writes.
-// Answer.End says where its WAL ends. Members whose WAL the other cluster does
-// not have are rewound or copied.
+// FollowCluster makes a running cluster a standby cluster of another, or changes a standby
+// cluster's source. The primary writes a checkpoint, stops its server cleanly, and releases the
+// grant in the same transaction that makes the cluster follow. From then on, none of its servers
+// accepts writes. Answer.End is the end of its WAL. Members with WAL that the other cluster lacks
+// are rewound or copied.
 //
-// A planned switchover of two clusters, where B follows A, is this:
+// A planned switchover between two clusters, where B follows A, is:
 //
-//	answer, err := a.FollowCluster(ctx, ha.FollowSpec{Source: b}) // A takes no writes any more
+//	answer, err := a.FollowCluster(ctx, ha.FollowSpec{Source: b}) // A stops accepting writes
 //	_, err = b.PromoteCluster(ctx, ha.PromoteClusterSpec{SourceStopped: true, UpTo: answer.End})
 //
-// In between the main standbys of both fetch what they lack of each other. When
-// the second order is refused, the same order to A makes it a primary again.
+// In between, the two main standbys fetch any missing WAL from each other. If the second request is
+// rejected, the same request to A makes it primary again.
 func (a *Admin) FollowCluster(ctx context.Context, spec FollowSpec) (Answer, error) {
 	return a.do(ctx, spec.Order())
 }
 
-// PromoteClusterSpec says what is known of the cluster that this one follows.
+// PromoteClusterSpec holds the parameters of [Admin.PromoteCluster].
 type PromoteClusterSpec struct {
-	// SourceStopped is your word that no server of the source accepts writes, and
-	// that none will: only what answers can be asked. Without it the order takes
-	// Force.
+	// SourceStopped is your confirmation that no server of the source accepts writes, or will. The
+	// managers can check only servers that respond. Without it the request requires Force.
 	SourceStopped bool
-	// UpTo is where the source's WAL ended: Answer.End of the order that it follow
-	// this cluster. The order waits until all of it is here, at most
-	// Settings.SwitchoverLimit, and the verdict on the loss is safe. 0 for not known.
-	// One before the end of this cluster's own WAL shows that the two have diverged, and
-	// needs Force.
+	// UpTo is the end of the source's WAL, from Answer.End of its request to follow this cluster,
+	// or 0 if unknown. The promotion waits up to Settings.SwitchoverLimit for all of that WAL, and
+	// is then reported as safe. A position before the end of this cluster's own WAL shows that the
+	// two have diverged, and requires Force.
 	UpTo LSN
-	// Force promotes whatever the source does, and whatever is missing.
+	// Force promotes regardless of the source's state and of missing WAL.
 	Force  bool
 	Reason string
 }
 
-// Order is the order that PromoteCluster gives, for [Admin.Plan].
+// Order returns the request that PromoteCluster submits, for use with [Admin.Plan].
 func (s PromoteClusterSpec) Order() Order {
 	return Order{Kind: OrderPromoteCluster, SourceStopped: s.SourceStopped, UpTo: s.UpTo, Force: s.Force, Reason: s.Reason}
 }
 
-// PromoteCluster makes a standby cluster one of its own: its main standby becomes
-// the primary. It returns when that accepts writes. The plan has the verdict on
-// what is lost, and so has the reign on record.
+// PromoteCluster makes a standby cluster independent by promoting its main standby. It returns when
+// that server accepts writes. Both the plan and the recorded reign have the assessment of data
+// loss.
 func (a *Admin) PromoteCluster(ctx context.Context, spec PromoteClusterSpec) (Answer, error) {
 	return a.do(ctx, spec.Order())
 }

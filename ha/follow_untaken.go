@@ -3,24 +3,24 @@
 
 package ha
 
-// Servers that another tool has set up as those of a standby cluster (openGauss's gs_sdr
-// does). An engine promotes none of them, whatever it is asked, and lets none go from whom
-// it follows, until it is told that this cluster may take them over. F9: it is told so only
-// while the cluster's records say what becomes of its members: that it follows another
-// cluster, so that nobody is promoted, or that it has been promoted in the place of its
-// partner. So there is no moment at which a server is free of the one and not bound by the
-// other, also when only some members have a manager, or one ends half-way.
+// Servers that another tool, such as openGauss's gs_sdr, has configured for a standby cluster. An
+// engine neither promotes such a server nor changes its upstream until it is allowed to take the
+// server over.
 //
-// An engine that is no [ServerTaker] is told nothing of this. If it reports such a server
-// all the same, as a wrapper does that passes on Observe alone, that server is left as it is.
+// F9: that is allowed only while the cluster's records control its members: the cluster follows
+// another, so no member is promoted, or it was promoted to replace its partner. A server is
+// therefore always bound by either the other tool or the records, even if only some members have a
+// manager or a manager exits half-way.
+//
+// An engine that is not a [ServerTaker] never gets this permission. If it still reports such a
+// server, as a wrapper that forwards only Observe does, the server is left unchanged.
 
-// takesOver reports whether the records allow that, and the engine can.
+// takesOver reports whether the records allow a take-over and the engine supports it.
 func (d *decider) takesOver() bool {
 	return d.in.Self.CanTake && (d.follows() || d.c.PartnerRev != 0 && d.c.Reign.Promoted)
 }
 
-// problem says that the server will not be taken over, whatever the records say; "" where
-// nothing is in the way.
+// problem returns a message if the engine cannot take the server over, and "" otherwise.
 func (s *Self) problem(o *Observation) string {
 	if !o.Untaken || s.CanTake {
 		return ""
@@ -28,8 +28,8 @@ func (s *Self) problem(o *Observation) string {
 	return "another tool has set the server up for a standby cluster, and this member's engine cannot take it over"
 }
 
-// takeIn takes over a standby's server that runs, once its leader's is this cluster's. Until
-// then it follows whom the other tool has said.
+// takeIn takes over a running standby once its leader has been taken over. Until then it keeps the
+// other tool's upstream.
 func (d grantArbiter) takeIn(up Upstream, lead *Member) {
 	if o := &d.in.View.Obs; !up.TakeOver || up.Address == "" || !o.Answers || lead == nil || lead.Status.Untaken {
 		return
@@ -37,13 +37,13 @@ func (d grantArbiter) takeIn(up Upstream, lead *Member) {
 	d.orderTakeIn(up)
 }
 
-// orderTakeIn orders it: the server is started again for that.
+// orderTakeIn starts the take-over, which restarts the server.
 func (d *decider) orderTakeIn(up Upstream) {
 	d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.PromoteLimit})
 }
 
-// takeInMain takes over a main standby's server once the cluster that it is to follow is
-// seen, or where it is to follow nobody.
+// takeInMain takes over a main standby's server once the source has been seen, or if there is no
+// source to follow.
 func (d sourceArbiter) takeInMain(up Upstream) {
 	if up.TakeOver && (up.Address != "" || d.c.Following.held()) {
 		d.orderTakeIn(up)

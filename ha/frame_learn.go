@@ -11,14 +11,14 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// What a decision begins with: the ends of actions, the records and the look at
-// the server become memory.
+// The first step of a decision: update the memory from the outcomes of actions, the records and the
+// observation.
 
-// absorb turns the end of an action into memory.
+// absorb records the outcome of an action in the memory.
 func (d *decider) absorb(o *Outcome) {
 	f := &d.m.Flights[o.Kind.Lane()]
 	if f.ID != o.ID {
-		return // given up before; its effect shows in what is observed next
+		return // abandoned earlier; the next observation shows its effect
 	}
 	*f = Flight{}
 	if o.Fault == FaultLeaseGone {
@@ -30,7 +30,7 @@ func (d *decider) absorb(o *Outcome) {
 	case LaneStore:
 		d.absorbStore(o)
 	case LaneEngine:
-		if o.Kind != ActKick || d.m.State == StateJoining { // that is about another host, and its own runs on
+		if o.Kind != ActKick || d.m.State == StateJoining { // a kick affects another host, not this server
 			d.m.ObsAfter, d.m.ObserveAt = d.now, d.now
 		}
 		d.absorbEngine(o)
@@ -53,7 +53,7 @@ func (d *decider) absorb(o *Outcome) {
 		if o.Result == ResultDone {
 			d.m.Stopped = true
 		} else {
-			if d.m.StopMode == StopKill || d.ending() { // each mode had its try, or there is only one
+			if d.m.StopMode == StopKill || d.ending() { // all modes have been tried, or only one is allowed
 				d.m.StopAt = d.now.Add(d.set.Heartbeat / 10)
 			}
 			d.m.StopMode = min(d.m.StopMode+1, StopKill)
@@ -65,15 +65,15 @@ func (d *decider) absorb(o *Outcome) {
 func (d *decider) absorbRenew(o *Outcome) {
 	switch {
 	case o.Kind == ActLease && d.m.Lease != 0 && (d.m.GrantRev != 0 || d.flying(ActAcquire)):
-		// Made for changed settings, and too late: the grant is, or may be,
-		// bound to the lease at hand. The new one runs out unused.
+		// This lease was requested for changed settings but arrived too late: the grant is, or may
+		// be, bound to the current lease. The new one expires unused.
 	case o.Kind == ActLease && o.Result == ResultDone:
 		d.m.Lease, d.m.LeaseSent = o.Lease, o.Began
 		d.m.LeaseTTL, d.m.LeaseMargin = d.m.AskedTTL, d.m.AskedMargin
 		d.m.RenewAt = o.Began.Add(d.heartbeat())
 		d.m.SessionRev, d.m.Loaded = 0, false
 	case o.Kind == ActRenew && o.Result == ResultDone:
-		d.m.LeaseSent = max(d.m.LeaseSent, o.Began) // R1: counted from the sending
+		d.m.LeaseSent = max(d.m.LeaseSent, o.Began) // R1: measured from the time of sending
 		d.m.RenewAt = o.Began.Add(d.heartbeat())
 	case o.Kind == ActRevoke && o.Result == ResultDone:
 		d.loseSession()
@@ -83,7 +83,7 @@ func (d *decider) absorbRenew(o *Outcome) {
 	}
 }
 
-// loseSession forgets a lease that has ended: everything bound to it is gone.
+// loseSession forgets an expired lease and everything that was bound to it.
 func (d *decider) loseSession() {
 	d.m.Lease, d.m.SessionRev = 0, 0
 	d.m.Loaded = false
@@ -113,7 +113,7 @@ func (d *decider) absorbStore(o *Outcome) {
 		d.m.NeedLoad, d.m.Wrote = false, 0
 		d.m.Loaded = d.m.SessionRev != 0
 	case ActConfirm:
-		// The shell put what was read into the view before this decision.
+		// The caller put the result of the read into the view before this decision.
 		d.m.Confirmed = d.holding() && d.grantMine() && d.c.Grant.Term == d.m.Term
 		d.m.ConfirmAt = o.Began
 	case ActOpenSession:
@@ -135,14 +135,13 @@ func (d *decider) absorbStore(o *Outcome) {
 	}
 	switch k := o.Kind; {
 	case k == ActAcquire, k == ActReign, k == ActSyncRules, k == ActConfirm && d.m.Confirmed, k == ActPublish && d.m.AskedOwn:
-		d.m.OwnAt = max(d.m.OwnAt, o.Began) // the store has said that the grant is this node's
+		d.m.OwnAt = max(d.m.OwnAt, o.Began) // the store has confirmed that this node holds the grant
 	}
 }
 
-// storeAgain is when the store is asked again after a failure: after a pause, but
-// for a conflict. That only says that somebody else was quicker; what he wrote can
-// be read at once, and an election must not wait for a member that has just told
-// of its server. No more than three conflicts in a row are answered like that.
+// storeAgain returns when to retry after a store failure. Most failures are followed by a pause. A
+// conflict only means that another member wrote first, and its write can be read immediately, so an
+// election need not wait. At most three consecutive conflicts are retried without a pause.
 func (d *decider) storeAgain(f Fault) Instant {
 	const atOnce = 3
 	pause := d.set.StoreLimit / 10
@@ -191,7 +190,7 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.m.Job.absorbRejoin(o)
 		d.absorbHold(o)
 	case ActSetSync:
-		// It may still arrive, and let this server acknowledge alone.
+		// The change may still take effect and let this server acknowledge writes alone.
 		d.m.Loose = d.m.Loose || d.m.AskedAsync && o.Result == ResultUncertain
 	case ActCheckpoint:
 		d.absorbCheckpoint(o)
@@ -217,18 +216,18 @@ func (d *decider) absorbHook(o *Outcome) {
 	default:
 		d.m.HandTo, d.m.Problem = "", "hook: "+o.Detail
 		d.m.Hooked = HookNone
-		d.m.HandSince = -1 // refused: the answer says why
+		d.m.HandSince = -1 // refused; the answer gives the reason
 	}
 }
 
-// backoff grows with the failures in a row, from a tenth of a heartbeat to
-// four of them.
+// backoff grows with the number of consecutive failures, from a tenth of a heartbeat to four
+// heartbeats.
 func backoff(fails int, heartbeat time.Duration) time.Duration {
 	return min(heartbeat/10<<min(fails-1, 10), 4*heartbeat)
 }
 
-// noteTaken notes that this node has the grant of a term. What was known of an earlier term
-// counts no more, and the wait begins until an earlier primary has ceased to take writes.
+// noteTaken records that this node holds the grant for a term. It clears the memory of earlier
+// terms, and starts the wait for an earlier primary to stop taking writes.
 func (d *decider) noteTaken(at dcs.Revision, t Term) {
 	m := &d.m
 	m.GrantRev, m.Term, m.ReignRev, m.Confirmed, m.Pledge.Unleased = at, t, 0, false, false
@@ -236,14 +235,14 @@ func (d *decider) noteTaken(at dcs.Revision, t Term) {
 	m.TookAt, m.Hush = d.now, max(m.Hush, d.now.Add(m.HushFor))
 }
 
-// learn keeps the derived part of the memory in step with what is seen.
+// learn updates the derived part of the memory from the view.
 func (d *decider) learn() {
 	d.learnSession()
 	if d.m.Wrote != 0 && d.c.Revision >= d.m.Wrote {
 		d.m.Wrote, d.m.StoreAt = 0, 0
 	}
 	if d.grantMine() && d.c.GrantRev > d.m.GrantRev {
-		d.noteTaken(d.c.GrantRev, d.c.Grant.Term) // the answer to an acquisition was lost; the record tells
+		d.noteTaken(d.c.GrantRev, d.c.Grant.Term) // the response to the acquisition was lost, but the record shows it
 	}
 	d.learnPledges()
 	if d.in.View.Cluster != nil {
@@ -252,13 +251,13 @@ func (d *decider) learn() {
 	d.learnOwn()
 }
 
-// learnRecords follows what only the records give a meaning.
+// learnRecords updates the memory that depends on the records.
 func (d *decider) learnRecords() {
 	d.notePromotion()
 	d.noteHeard()
 	d.noteVouched()
 	d.noteLag()
-	order := max(d.c.PauseRev, d.c.RequestRev, d.c.ApprovalRev) // the newest word of an operator
+	order := max(d.c.PauseRev, d.c.RequestRev, d.c.ApprovalRev) // the latest operator action
 	switch {
 	case !d.vacant():
 		d.m.FreeSince, d.m.FreeTerm = 0, d.c.Reign.Term+1
@@ -267,15 +266,15 @@ func (d *decider) learnRecords() {
 			d.m.Problem = ""
 		}
 	case d.m.FreeSince == 0 || d.m.FreeTerm != d.c.Reign.Term+1 || d.m.FreeMark != order:
-		// Also when a pause ends, or an order or approval comes: only now do the others
-		// begin to fix their positions, and they get the time for it.
+		// Also restart the wait when a pause ends or a request or approval arrives, because the
+		// other members only then begin to report their final positions.
 		d.m.FreeSince, d.m.FreeTerm, d.m.FreeMark = d.now, d.c.Reign.Term+1, order
 	}
 	if d.m.Veto != "" && d.c.GrantRev != 0 && d.c.Reign.Promoted {
 		if d.m.Problem == d.m.Veto {
 			d.m.Problem = ""
 		}
-		d.m.Veto, d.m.Vetoes = "", 0 // somebody is primary
+		d.m.Veto, d.m.Vetoes = "", 0 // a primary exists
 	}
 	d.learnServer()
 	d.noteReturn()
@@ -284,39 +283,39 @@ func (d *decider) learnRecords() {
 	d.learnHold()
 }
 
-// learnSession believes the records more than an answer: one may have been
-// lost, and a name may be taken away.
+// learnSession trusts the records over responses: a response may have been lost, and another
+// manager may have taken the name.
 func (d *decider) learnSession() {
 	if d.in.View.Cluster == nil || d.m.Lease == 0 {
 		return
 	}
 	me := d.c.Member(d.in.Self.Name)
 	if me != nil && me.StatusRev > d.m.PublishedRev && d.m.PublishedRev != 0 && !d.flying(ActPublish) {
-		// An older status whose answer never came has reached the store after a
-		// newer one. What the records say is what the others go by.
+		// An older, unanswered status write reached the store after a newer one. Other members act
+		// on what is stored.
 		d.m.Published, d.m.PublishedRev = me.Status, me.StatusRev
 		if me.Status.Final == 0 && me.Status.Instance == d.in.Self.Instance {
 			d.m.Promised = 0
 		}
 	}
 	if (me == nil || me.StatusRev == 0) && d.m.PublishedRev != 0 && d.c.Revision > d.m.PublishedRev {
-		d.m.Published = MemberStatus{} // it was removed while it was away, and has to say again who it is
+		d.m.Published = MemberStatus{} // the member was removed while offline and must publish its status again
 	}
 	if me != nil && d.m.State == StateStarting && me.Known && me.Status.Instance != d.in.Self.Instance {
-		d.m.Returns = me.Status.State == StateStopping // its server was stopped with its node, and comes back with it
+		d.m.Returns = me.Status.State == StateStopping // the server was stopped with its manager, and restarts with it
 		d.m.WasStandby = me.Status.State == StateStandby || me.Status.State == StateMainStandby || d.m.Returns
 	}
 	bound := me != nil && me.Alive() && me.Lease == d.m.Lease && me.Session.Instance == d.in.Self.Instance
 	switch {
-	case bound && me.SessionRev > d.m.SessionRev: // also a second binding whose answer was lost
+	case bound && me.SessionRev > d.m.SessionRev: // also covers a second binding whose response was lost
 		d.m.SessionRev = me.SessionRev
 	case d.m.SessionRev != 0 && d.c.Revision >= d.m.SessionRev && !bound:
 		d.m.SessionRev, d.m.Loaded = 0, false
 	}
 }
 
-// learnServer follows how long the server has been down, silent or dry. A
-// server that cannot even be looked at counts as silent.
+// learnServer tracks how long the server has been down, unresponsive or not streaming. A server
+// that cannot be observed counts as unresponsive.
 func (d *decider) learnServer() {
 	if !d.in.View.ObsKnown && d.in.View.ObsBegan >= d.m.ObsAfter && d.m.SilentSince == 0 {
 		d.m.SilentSince = d.in.View.ObsBegan
@@ -356,42 +355,43 @@ func (d *decider) learnServer() {
 	}
 }
 
-// recovering reports whether the server says that it lets nobody in yet, because it
-// reads its WAL after a crash: that is no silence.
+// recovering reports whether the server rejects connections because it is in crash recovery. That
+// does not count as unresponsive.
 func (d *decider) recovering() bool {
 	o := &d.in.View.Obs
 	return o.Running && !o.Answers && o.Recovering
 }
 
-// streamsNothing reports whether a standby that shows as streaming gets nothing: it has no
-// more WAL than at the last look, and its upstream had more before; or it could
-// receive no WAL before, and still has none of the newest timeline. Its receiver
-// connects and is turned away again and again, because its WAL left the
-// upstream's at an earlier fork or the upstream has removed what comes next. What
-// receivers show depends on the moment of the look, and looks may be in step with
-// them: so it is not enough that some look shows the truth.
+// streamsNothing reports whether a standby that appears to be streaming receives nothing. Either it
+// has no more WAL than at the last observation although its upstream had more, or it was not
+// receiving before and still has no WAL of the latest timeline.
+//
+// This happens when the receiver keeps connecting and being rejected, because its WAL diverged at
+// an earlier fork or the upstream has removed the next segment. The receiver's state depends on the
+// moment of observation, and polling may be in step with its retries, so one cannot rely on
+// eventually observing the failure.
 func (d *decider) streamsNothing() bool {
 	o, r := &d.in.View.Obs, &d.c.Reign
 	if d.m.StillSince == 0 || d.in.View.ObsBegan <= d.m.StillSince || o.Timeline == 0 || !r.Promoted && !r.Main || d.leader() == nil {
 		return false
 	}
 	up, newest := d.c.Member(o.Upstream), r.Timeline
-	if r.Main { // it takes over what the other cluster's primaries begin
+	if r.Main { // the main standby follows the timelines of the other cluster's primaries
 		newest = max(newest, d.leader().Status.Timeline)
 	}
 	return d.m.DrySince != 0 && o.Timeline < newest || up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline
 }
 
-// Taking is how a node came to its newest grant, kept for the record.
+// Taking describes how a node acquired its latest grant, for the history.
 type Taking struct {
-	Free   Instant    `json:"free,omitempty"` // when an election could be held
+	Free   Instant    `json:"free,omitempty"` // when an election became possible
 	LSN    LSN        `json:"lsn,omitempty"`
 	Table  []Verdict  `json:"table,omitempty"`
 	Forced bool       `json:"forced,omitempty"`
 	Phases TermPhases `json:"phases,omitzero"`
 }
 
-// noteTaking notes what an acquisition stands on.
+// noteTaking records the facts on which an acquisition is based.
 func (d *decider) noteTaking() {
 	t := Taking{LSN: d.in.View.Obs.LSN}
 	if d.election != nil && d.m.FreeSince != 0 {
@@ -403,17 +403,17 @@ func (d *decider) noteTaking() {
 	d.m.Took = t
 }
 
-// termEntry is what history keeps of the reign.
+// termEntry returns the history entry for a reign.
 func (d *decider) termEntry(r Reign) TermEntry {
 	t := &d.m.Took
 	r.name(nil)
 	return TermEntry{Reign: r, LSN: max(t.LSN, d.m.Start), Candidates: t.Table, Forced: t.Forced, Phases: t.Phases}
 }
 
-// When a node looks at its server, and how often.
+// When and how often a node observes its server.
 
-// look orders the next observation. One process may run thousands of idle nodes, and being
-// woken is what they cost: so they look a little early, or late, when they renew their lease.
+// look schedules the next observation. One process may run thousands of idle nodes, whose main cost
+// is waking up, so an observation is moved slightly to coincide with a lease renewal.
 func (d *decider) look() {
 	if d.m.State == StateStopped || !d.idle(LaneObserve) {
 		return
@@ -436,8 +436,8 @@ func (d *decider) look() {
 	d.order(Action{Kind: ActObserve, Limit: d.set.StoreLimit})
 }
 
-// lookEvery is how often the server is looked at: once in a heartbeat, and more often while
-// something has to be known sooner.
+// lookEvery returns the observation interval: one heartbeat, or less while a change must be
+// detected sooner.
 func (d *decider) lookEvery() time.Duration {
 	const soon, usual = 20 * time.Millisecond, 200 * time.Millisecond
 	m, r, every := &d.m, &d.c.Reign, d.observeInterval(d.set.Heartbeat)
@@ -445,12 +445,12 @@ func (d *decider) lookEvery() time.Duration {
 		every = min(every, w)
 	}
 	if g := d.set.Durability.Degrade; g != 0 && m.State == StatePrimary {
-		every = min(every, max(g/10, usual)) // whether too few standbys keep up is known no later
+		every = min(every, max(g/10, usual)) // detect in time that too few standbys keep up
 	}
 	if m.State == StatePrimary && m.WritesFor != 0 && d.now >= d.ownStale() {
 		every = min(every, d.set.SuspectAfter/2) // only the standbys vouch for this primary
 	}
-	// Nobody can write while the rest of the WAL is on its way to the heir of a hand-over.
+	// Writes are blocked while the rest of the WAL is on its way to the target of a handover.
 	awaitsWAL := m.State == StateElecting && m.FreeSince != 0 && r.Released && r.To == d.in.Self.Name &&
 		d.in.View.Obs.LSN < r.End && d.now < m.FreeSince.Add(d.set.ElectionWait)
 	switch {
@@ -459,18 +459,17 @@ func (d *decider) lookEvery() time.Duration {
 	case !d.inTransition():
 		return every
 	}
-	// What a killed server leaves behind is gone after some milliseconds, as a rule, and only
-	// then can it be started: so the first looks come soon, and the others ever later.
+	// The processes of a killed server usually disappear within milliseconds, and only then can it
+	// be started. Poll quickly at first, then back off.
 	since := max(m.DownSince, m.SilentSince)
 	serves := d.set.Arbitration == ArbitrationGrant && (m.State == StatePrimary || m.State == StateStandby)
-	if since == 0 || !serves || !d.idle(LaneEngine) { // what the engine does now ends with a look
+	if since == 0 || !serves || !d.idle(LaneEngine) { // an engine action is followed by an observation anyway
 		return min(every, usual)
 	}
 	return min(every, max(d.now.Sub(since)/4, soon), usual)
 }
 
-// inTransition reports whether the server is on its way somewhere, so that it is
-// looked at more often.
+// inTransition reports whether the server is changing state and should be observed more often.
 func (d *decider) inTransition() bool {
 	o := &d.in.View.Obs
 	switch d.m.State {
@@ -490,8 +489,8 @@ func (d *decider) inTransition() bool {
 	return false
 }
 
-// heartbeat is how often the lease is renewed: as the settings say, but
-// never more seldom than the session's own time to live allows.
+// heartbeat returns the renewal interval: the configured one, but at most a third of the current
+// lease's TTL.
 func (d *decider) heartbeat() time.Duration {
 	if d.m.LeaseTTL == 0 {
 		return d.set.Heartbeat

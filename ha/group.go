@@ -5,31 +5,29 @@ package ha
 
 import "context"
 
-// Arbitration says who decides which member accepts writes.
+// Arbitration selects what decides which member accepts writes.
 type Arbitration uint8
 
 // The arbitrations.
 const (
-	// ArbitrationGrant: the grant in the store decides, guarded by its holder's
-	// lease or by its synchronous standbys; see [Durability].
+	// ArbitrationGrant: the grant in the store decides, protected by its holder's lease or by its
+	// synchronous standbys; see [Durability].
 	ArbitrationGrant Arbitration = iota
-	// ArbitrationDCF: the servers are one group that elects its leader by
-	// itself, by a majority of its votes, as openGauss does with DCF. Nodes
-	// start servers, publish what was elected, and carry out orders. Tags, probes
-	// and downtimes count for orders only. Where no member has data one makes the
-	// database, and leads alone until a majority has a copy.
+	// ArbitrationDCF: the servers form a group that elects its own leader by majority vote, as
+	// openGauss does with DCF. Managers start servers, publish the result of elections, and execute
+	// requests. Tags, probes and downtimes affect only requests. If no member has data, one creates
+	// the database and leads alone until a majority has a copy.
 	ArbitrationDCF
-	// ArbitrationStorage: there is one database, on a storage that all members
-	// share, as openGauss does with DSS and DMS. Whoever has the lock of the
-	// database ([LockReformer]) is made its primary by it, the others run as
-	// standbys. Nodes keep the list of those that share the storage, fence there
-	// who is lost, and move the lock after that. See [StorageMember].
+	// ArbitrationStorage: all members share one database on shared storage, as openGauss does with
+	// DSS and DMS. The database makes the owner of its lock ([LockReformer]) the primary, and the
+	// others run as standbys. Managers maintain the storage's member list, fence lost members
+	// there, and then move the lock. See [StorageMember].
 	ArbitrationStorage
 )
 
 var arbitrationNames = [...]string{"grant", "dcf", "shared storage"} // read-only
 
-// String gives the arbitration in lower case.
+// String returns the arbitration in lower case.
 func (a Arbitration) String() string { return nameOf(a, arbitrationNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -40,19 +38,19 @@ func (a *Arbitration) UnmarshalText(text []byte) error {
 	return unmarshalName(a, arbitrationNames[:], text)
 }
 
-// RunMode says who decides in a DCF group: its majority, or an operator who lets
-// one survivor of a lost majority decide alone.
+// RunMode selects whether a DCF group runs on its majority or, on an operator's request, on a
+// single survivor of a lost majority.
 type RunMode uint8
 
 // The run modes.
 const (
-	RunNormal   RunMode = iota // more than half of the votes decide
-	RunMinority                // a number of votes that was named decides
+	RunNormal   RunMode = iota // more than half of the votes are required
+	RunMinority                // a specified number of votes is enough
 )
 
 var runModeNames = [...]string{"normal", "minority"} // read-only
 
-// String gives the mode in lower case.
+// String returns the mode in lower case.
 func (m RunMode) String() string { return nameOf(m, runModeNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -66,7 +64,7 @@ type GroupRole uint8
 
 // The roles.
 const (
-	GroupUnknown   GroupRole = iota // not known, or the server does not run
+	GroupUnknown   GroupRole = iota // unknown, or the server is not running
 	GroupLeader                     // was elected
 	GroupFollower                   // has WAL and data, votes, can be elected
 	GroupCandidate                  // a follower that sees no leader and asks for votes
@@ -76,7 +74,7 @@ const (
 
 var groupRoleNames = [...]string{"unknown", "leader", "follower", "candidate", "logger", "passive"} // read-only
 
-// String gives the role in lower case.
+// String returns the role in lower case.
 func (r GroupRole) String() string { return nameOf(r, groupRoleNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -87,52 +85,50 @@ func (r *GroupRole) UnmarshalText(text []byte) error {
 	return unmarshalName(r, groupRoleNames[:], text)
 }
 
-// GroupMember is the ability of an engine whose database elects its leader by
-// itself; [ArbitrationDCF] needs it. In such a group
+// GroupMember is an engine whose database elects its own leader. [ArbitrationDCF] requires it. In
+// such a group:
 //
-//   - Observe fills in Observation.Group, and Writable only for a leader whose
-//     first entry was committed: who is Writable can commit what it is told;
-//   - while there is no data, Observation.Group is what the member is configured
-//     to be: its Node, its Role and Nodes, of which Alone follows;
-//   - Start starts the server as the node of the group that it is, whatever the
-//     mode of the StartSpec;
-//   - Promote asks the group to elect this member, and returns when it leads;
-//   - Rejoin with Copy copies the data of the upstream, which leads.
+//   - Observe fills in Observation.Group. It sets Writable only for a leader whose first
+//     entry has been committed, so a Writable server can commit.
+//   - While there is no data, Observation.Group holds the member's configuration: its
+//     Node, Role and Nodes, from which Alone is derived.
+//   - Start starts the server as its node of the group, regardless of StartSpec.Mode.
+//   - Promote asks the group to elect this member, and returns when it is the leader.
+//   - Rejoin with Copy copies the data of the upstream, which is the leader.
 //
 // Follow, Detach and SetSync are not called.
 type GroupMember interface {
-	// SetRunMode lets this member's node be elected, and commit, with that many
-	// votes (minority), or with a majority again (normal, votes 0). It returns
-	// when the group has taken it. Nothing in the database guards it: two nodes
-	// in minority mode are two leaders. A restart of the server ends minority
-	// mode.
+	// SetRunMode lets this member's node be elected, and commit, with the given number of votes
+	// (minority mode) or with a majority again (normal mode, votes 0). It returns when the group
+	// has accepted the change. The database has no safeguard: two nodes in minority mode are two
+	// leaders. Restarting the server ends minority mode.
 	SetRunMode(ctx context.Context, mode RunMode, votes int) error
 }
 
 // Group is a DCF group as the server of one member sees it.
 type Group struct {
 	Node     int       `json:"node"`             // this member's number in the group
-	Role     GroupRole `json:"role"`             // what it is in it now
-	Term     Term      `json:"term"`             // of the group's elections, the newest that it knows; not the one of [Reign]
+	Role     GroupRole `json:"role"`             // its current role
+	Term     Term      `json:"term"`             // latest election term that it knows; not the term of [Reign]
 	Leader   int       `json:"leader,omitempty"` // number of the leader; 0 when it knows none
-	Majority bool      `json:"majority"`         // a leader is known that has enough votes
-	Mode     RunMode   `json:"mode"`             // of this node alone
+	Majority bool      `json:"majority"`         // it knows a leader that has enough votes
+	Mode     RunMode   `json:"mode"`             // of this node only
 	Index    uint64    `json:"index"`            // number of the last entry of its WAL
-	// Alone is with how many votes this node decides by itself in minority mode;
-	// 0 when it cannot: it has no vote, cannot be elected, or is a majority.
+	// Alone is the number of votes with which this node can run alone in minority mode. It is 0 if
+	// the node has no vote, cannot be elected, or is a majority by itself.
 	Alone int         `json:"alone,omitempty"`
-	Nodes []GroupNode `json:"nodes,omitempty"` // all, this one included, by number
+	Nodes []GroupNode `json:"nodes,omitempty"` // all nodes, including this one, sorted by number
 }
 
-// GroupNode is one node of a group as another one knows it.
+// GroupNode is one node of a group, as seen by another.
 type GroupNode struct {
 	Node   int       `json:"node"`
 	Role   GroupRole `json:"role"`            // leader, follower, logger or passive
 	Weight int       `json:"weight"`          // of its vote; 0 for none
-	Index  uint64    `json:"index,omitempty"` // how far it is; only the leader knows
+	Index  uint64    `json:"index,omitempty"` // its log position; known only to the leader
 }
 
-// Quorum is the weight that decides: more than half of all votes.
+// Quorum returns the weight of a majority: more than half of all votes.
 func (g *Group) Quorum() int {
 	sum := 0
 	for i := range g.Nodes {
@@ -141,7 +137,7 @@ func (g *Group) Quorum() int {
 	return sum/2 + 1
 }
 
-// weight is that of one node's vote.
+// weight returns the weight of one node's vote.
 func (g *Group) weight(node int) int {
 	for i := range g.Nodes {
 		if g.Nodes[i].Node == node {
@@ -151,8 +147,8 @@ func (g *Group) weight(node int) int {
 	return 0
 }
 
-// GroupStatus is a member's place in its DCF group, in a [MemberStatus]; see [Group]. While
-// the server is not running, it keeps what cannot change meanwhile.
+// GroupStatus is a member's status in its DCF group, in a [MemberStatus]; see [Group]. While the
+// server is stopped, it keeps the fields that cannot change meanwhile.
 type GroupStatus struct {
 	Node     int       `json:"node,omitempty"`
 	Role     GroupRole `json:"role,omitempty"`
@@ -165,47 +161,47 @@ type GroupStatus struct {
 	Voters   int       `json:"voters,omitempty"` // nodes with a vote, as it knows them
 	Total    int       `json:"total,omitempty"`  // sum of all votes
 	Alone    int       `json:"alone,omitempty"`
-	// Held is the ID of the [Minority] or [Regroup] record for which the member's
-	// server was stopped, and stays so, or the question whether it may be copied.
-	// Exact says that LSN is the end of its log. Saw is the question that was seen
-	// before the look which this status is of.
+	// Held is the ID of the [Minority] or [Regroup] record for which the member's server is kept
+	// stopped, or the member's poll asking whether it may be copied. Exact is true if LSN is the
+	// end of its log. Saw is the latest poll that the member had seen before the observation in
+	// this status.
 	Held  string `json:"held,omitempty"`
 	Saw   string `json:"saw,omitempty"`
 	Exact bool   `json:"exact,omitempty"`
-	// Rebuilt is the ID of the record since which its data was copied.
+	// Rebuilt is the ID of the record under which the member's data was copied.
 	Rebuilt string `json:"rebuilt,omitempty"`
-	// Fencer is what the fencing device of its node proves.
+	// Fencer is the level that the manager's Fencer guarantees.
 	Fencer FenceLevel `json:"fencer,omitempty"`
 }
 
-// quorum is the weight that decides, as the member knows it.
+// quorum returns the weight of a majority, as far as the member knows.
 func (s *GroupStatus) quorum() int { return s.Total/2 + 1 }
 
-// MinorityStep is a step on the way out of a lost majority, and back.
+// MinorityStep is a step in the recovery from a lost majority.
 type MinorityStep uint8
 
 // The steps.
 const (
-	// MinorityHold: all other members stop their servers and say so. The
-	// survivor's server was told nothing yet.
+	// MinorityHold: all other members stop their servers and confirm it. The survivor's server has
+	// not been reconfigured yet.
 	MinorityHold MinorityStep = iota + 1
 	// MinorityAlone: all others are known to be stopped; the survivor is, or is
 	// being, set to minority mode.
 	MinorityAlone
-	// MinorityRebuild: the survivor accepts writes; others are copied from it,
-	// one at a time, until they are a majority with it.
+	// MinorityRebuild: the survivor accepts writes. Other members are copied from it, one at a
+	// time, until they form a majority with it.
 	MinorityRebuild
 	// MinorityReturn: a majority has everything; the survivor is being set to
 	// normal mode.
 	MinorityReturn
-	// MinorityDone: the majority decides again. Members that were not rebuilt
-	// are kept down until they are, one at a time. Then the record goes.
+	// MinorityDone: the group is in normal mode again. Members that were not rebuilt are kept
+	// stopped until they are, one at a time. The record is then deleted.
 	MinorityDone
 )
 
 var minorityStepNames = [...]string{"", "hold", "alone", "rebuild", "return", "done"} // read-only
 
-// String gives the step in lower case.
+// String returns the step in lower case.
 func (s MinorityStep) String() string { return nameOf(s, minorityStepNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -216,69 +212,68 @@ func (s *MinorityStep) UnmarshalText(text []byte) error {
 	return unmarshalName(s, minorityStepNames[:], text)
 }
 
-// Minority is the record of the survivor that decides alone, and how far the way back is. A
-// cluster has at most one, so only one survivor can be in minority mode. Every
-// step stands on it, and any run of the nodes goes on where the last one was.
+// Minority records the survivor that runs alone, and the progress of the return to normal mode. A
+// cluster has at most one such record, so only one survivor can be in minority mode. Every step is
+// conditional on it, and restarted managers resume from it.
 type Minority struct {
 	ID       string       `json:"id"`
 	Survivor MemberID     `json:"survivor"`
-	Votes    int          `json:"votes"` // with which it decides alone
+	Votes    int          `json:"votes"` // votes with which it runs alone
 	Step     MinorityStep `json:"step"`
-	// Stopped are members of which the operator says that their servers do not
-	// run, and stay so until their nodes start them.
+	// Stopped lists members whose servers the operator has declared stopped, until their managers
+	// start them.
 	Stopped []MemberID `json:"stopped,omitempty"`
-	// Fenced are members of which a [Fencer] has made sure.
+	// Fenced lists members that a [Fencer] has fenced.
 	Fenced []MemberID `json:"fenced,omitempty"`
-	// Rebuilt are members whose data was copied since; Turn is the one whose
-	// data is being copied.
+	// Rebuilt lists members whose data has been copied since. Turn is the member that is being
+	// copied.
 	Rebuilt []MemberID `json:"rebuilt,omitempty"`
 	Turn    MemberID   `json:"turn,omitempty"`
-	// Mark is the end of the survivor's WAL after it was seen in normal mode
-	// again: a majority has to have it before the step is MinorityDone.
+	// Mark is the end of the survivor's WAL after it was seen in normal mode again. A majority must
+	// reach it before the step becomes MinorityDone.
 	Mark LSN `json:"mark,omitempty"`
-	// Founding: the survivor has made the cluster's first database, so nobody else
-	// can run on it but those of Had, whose turn it was to be copied.
+	// Founding is true if the survivor created the cluster's first database. No other member can
+	// then run on it, except those in Had, which have had their turn to be copied.
 	Founding bool       `json:"founding,omitempty"`
 	Had      []MemberID `json:"had,omitempty"`
-	// Before is the record that this one has replaced: its survivor decided alone, and
-	// this was by force, or members are still to be copied for it. It counts again when
-	// this one is called off.
+	// Before is the record that this one replaced, either by force while its survivor ran alone, or
+	// while members still had to be copied for it. It is restored if this one is cancelled.
 	Before *Minority `json:"before,omitempty"`
-	// Force: the survivor may have less WAL than another member.
+	// Force allows the survivor to have less WAL than another member.
 	Force bool   `json:"force,omitempty"`
 	Loss  Loss   `json:"loss,omitzero"` // what may be missing on the survivor
 	By    string `json:"by"`
 	Why   string `json:"why,omitempty"`
-	Wall  int64  `json:"wall"` // Unix nanoseconds by the asker's clock
+	Wall  int64  `json:"wall"` // Unix nanoseconds by the requester's clock
 }
 
-// alone reports whether the survivor decides alone, or may already.
+// alone reports whether the survivor runs alone, or may already do so.
 func (r *Minority) alone() bool { return r.Step >= MinorityAlone && r.Step < MinorityDone }
 
 // GroupMemory is the part of a [Machine] for [ArbitrationDCF].
 type GroupMemory struct {
 	Rebuilt string  `json:"rebuilt,omitempty"` // record under which this member's data was copied
-	Copying string  `json:"copying,omitempty"` // the same, of the copy under way
-	StartAt Instant `json:"startAt,omitempty"` // the server is not started before
-	Starts  int     `json:"starts,omitempty"`  // starts that were followed by an end soon after
-	ModeAt  Instant `json:"modeAt,omitempty"`  // the run mode is not ordered before
-	// Normal is the record under which this run has seen its order of normal mode
-	// taken, after any of minority mode; ToNormal that of such an order under way.
+	Copying string  `json:"copying,omitempty"` // the same for the copy in progress
+	StartAt Instant `json:"startAt,omitempty"` // earliest time to start the server
+	Starts  int     `json:"starts,omitempty"`  // starts that were soon followed by an exit
+	ModeAt  Instant `json:"modeAt,omitempty"`  // earliest time to set the run mode
+	// Normal is the record under which this run saw its switch to normal mode succeed, after any
+	// switch to minority mode. ToNormal is the record of such a switch in progress.
 	Normal   string `json:"normal,omitempty"`
 	ToNormal string `json:"toNormal,omitempty"`
 
-	Since   Instant  `json:"since,omitempty"`   // when the record at hand was seen first
+	Since   Instant  `json:"since,omitempty"`   // when the current record was first seen
 	Seen    string   `json:"seen,omitempty"`    // its ID
 	AskedID string   `json:"askedId,omitempty"` // switchover that was seen, since AskedAt
 	AskedAt Instant  `json:"askedAt,omitempty"`
 	Asked   bool     `json:"asked,omitempty"`  // the group was asked to elect this member for it
-	NoWhy   string   `json:"noWhy,omitempty"`  // why it did not
-	Fence   MemberID `json:"fence,omitempty"`  // whom the device was asked to make sure of
-	Fenced  MemberID `json:"fenced,omitempty"` // whom it has, not on record yet
+	NoWhy   string   `json:"noWhy,omitempty"`  // why it was not elected
+	Fence   MemberID `json:"fence,omitempty"`  // member that the Fencer was asked to fence
+	Fenced  MemberID `json:"fenced,omitempty"` // member that was fenced but is not recorded yet
 
-	// A copy over data that is whole: whether the server takes no WAL, what is asked
-	// before it is stopped and after, since when, and when to try again; and the
-	// question of another member, with when it was seen.
+	// For a copy over a complete database: whether the server receives no WAL; the polls before and
+	// after its stop, and when the second began; when to retry; and the current poll of any member,
+	// with when it was seen.
 	Starved bool    `json:"starved,omitempty"`
 	Ask     string  `json:"ask,omitempty"`
 	Mark    string  `json:"mark,omitempty"`
@@ -287,21 +282,21 @@ type GroupMemory struct {
 	Saw     string  `json:"saw,omitempty"`
 	SawAt   Instant `json:"sawAt,omitempty"`
 
-	// A change of the group's nodes: its ID, since when it is known, the next try,
-	// the entry that a majority has to have; whether this run has put on record
-	// that the group is asked, whether it may have happened, and why it did not.
+	// For a membership change: its ID, when it was first seen, the next attempt, and the entry that
+	// a majority must have; whether this run has recorded that the group is being asked, whether
+	// the change may have happened, and why it did not.
 	ChangeID        string  `json:"changeId,omitempty"`
 	ChangeSince     Instant `json:"changeSince,omitempty"`
-	ChangeAsked     Instant `json:"changeAsked,omitempty"` // the nodes are asked since
+	ChangeAsked     Instant `json:"changeAsked,omitempty"` // when the poll of the members began
 	ChangeAt        Instant `json:"changeAt,omitempty"`
-	ChangeFrom      uint64  `json:"changeFrom,omitempty"`      // end of the WAL when the order was seen, and then at ChangeReady
-	ChangeReady     Instant `json:"changeReady,omitempty"`     // who leaves is stopped since
+	ChangeFrom      uint64  `json:"changeFrom,omitempty"`      // end of the WAL when the request was seen, and again at ChangeReady
+	ChangeReady     Instant `json:"changeReady,omitempty"`     // since when the leaving member has been stopped
 	ChangeIdle      uint64  `json:"changeIdle,omitempty"`      // end of the WAL then
-	ChangeWrote     bool    `json:"changeWrote,omitempty"`     // it stayed there, and a checkpoint was ordered
-	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why that has failed
+	ChangeWrote     bool    `json:"changeWrote,omitempty"`     // the WAL did not advance, so a checkpoint was requested
+	ChangeUnwritten string  `json:"changeUnwritten,omitempty"` // why that checkpoint failed
 	ChangeIndex     uint64  `json:"changeIndex,omitempty"`
 	ChangeMine      bool    `json:"changeMine,omitempty"`
-	ChangeSure      bool    `json:"changeSure,omitempty"` // a majority is left, as this run knows since its last try
+	ChangeSure      bool    `json:"changeSure,omitempty"` // since its last attempt, this run has confirmed that a majority remains
 	ChangeDoubt     bool    `json:"changeDoubt,omitempty"`
 	ChangeNo        string  `json:"changeNo,omitempty"`
 	StayAt          Instant `json:"stayAt,omitempty"` // when a member that was to leave stays
@@ -313,13 +308,13 @@ type ChangeKind uint8
 // The kinds.
 const (
 	NodeJoins  ChangeKind = iota + 1 // it is added to the group, as passive or as a logger
-	NodeLeaves                       // it is taken out of the group
+	NodeLeaves                       // it is removed from the group
 	NodeRole                         // a follower becomes passive, or a passive node a follower
 )
 
 var changeKindNames = [...]string{"", "joins", "leaves", "role"} // read-only
 
-// String gives the kind in lower case.
+// String returns the kind in lower case.
 func (k ChangeKind) String() string { return nameOf(k, changeKindNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -333,9 +328,9 @@ func (k *ChangeKind) UnmarshalText(text []byte) error {
 // GroupChange is one change of one node of a DCF group.
 type GroupChange struct {
 	Kind   ChangeKind `json:"kind"`
-	Member MemberID   `json:"member,omitempty"` // whose node it is; may be empty for one that is no member's
-	// Node is its number in the group, 1 to 255. 0 is that of Member, as its node
-	// tells it; a node that joins and has told nothing yet needs the number.
+	Member MemberID   `json:"member,omitempty"` // the node's member; may be empty if it has none
+	// Node is its number in the group, 1 to 255. With 0, the number that Member reports is used. A
+	// joining node that has not reported yet needs an explicit number.
 	Node int `json:"node,omitempty"`
 	// Address is, for NodeJoins, the IP address and port at which its server
 	// listens for the group.
@@ -345,47 +340,46 @@ type GroupChange struct {
 	Role GroupRole `json:"role,omitempty"`
 }
 
-// Order is the order that [Admin.ChangeGroup] gives, for [Admin.Plan].
+// Order returns the request that [Admin.ChangeGroup] submits, for use with [Admin.Plan].
 func (g GroupChange) Order(reason string) Order {
 	return Order{Kind: OrderGroup, Change: &g, Reason: reason}
 }
 
-// GroupChanger is the ability of an engine to change its group; [OrderGroup]
-// needs it. A node that joins or leaves is the business of the member that
-// leads, a role that of the member itself. ChangeGroup returns when the group
-// was asked; what came of it is in Observation.Group. An error that is not
-// [Uncertain] says that it does not happen.
+// GroupChanger is an engine that can change its group's membership. [OrderGroup] requires it.
+// Adding or removing a node is done on the leader, and a role change on the member itself.
+// ChangeGroup returns once the group has been asked; the result appears in Observation.Group. An
+// error that is not [Uncertain] means that the change will not happen.
 type GroupChanger interface {
 	ChangeGroup(ctx context.Context, change GroupChange) error
 }
 
-// Regroup is the record of changes of the group's nodes: the one that is under
-// way, and who is kept out.
+// Regroup records the group's membership change in progress, and the members that are kept out of
+// the group.
 type Regroup struct {
-	ID     string      `json:"id,omitempty"` // of the order under way; empty for none
+	ID     string      `json:"id,omitempty"` // of the request in progress, if any
 	Change GroupChange `json:"change,omitzero"`
-	// Agreed: a majority that is left with the change has answered since the order;
-	// a member that leaves stops its server. Asked: the group was, or is about to
-	// be, asked for it, so that it may have happened.
+	// Agreed is true once a majority that remains after the change has answered the poll; a leaving
+	// member then stops its server. Asked is true once the group has been, or is about to be, asked
+	// for the change, so it may have happened.
 	Agreed bool `json:"agreed,omitempty"`
 	Asked  bool `json:"asked,omitempty"`
-	// Again: that a majority is left was found a while ago, so before the next try all
-	// are asked anew.
+	// Again is true if the last poll is too old, so all members are polled again before the next
+	// attempt.
 	Again bool   `json:"again,omitempty"`
 	By    string `json:"by,omitempty"`
 	Why   string `json:"why,omitempty"`
-	Wall  int64  `json:"wall,omitempty"` // Unix nanoseconds by the asker's clock
-	// Outside are members whose nodes are not in the group. A server that was
-	// taken out does not learn of it, so theirs are kept down.
+	Wall  int64  `json:"wall,omitempty"` // Unix nanoseconds by the requester's clock
+	// Outside lists members whose nodes are not in the group. A removed server does not learn of
+	// its removal, so it is kept stopped.
 	Outside []MemberID `json:"outside,omitempty"`
 }
 
-// alone reports whether a survivor decides alone, or is about to, so that the
-// group is nobody's to change.
+// alone reports whether a survivor runs alone, or is about to, in which case the group must not be
+// changed.
 func (c *Cluster) alone() bool { return c.MinorityRev != 0 && c.Minority.Step != MinorityDone }
 
-// question is what all nodes answer in their status before the group is asked for the
-// change; empty when there is nothing to answer.
+// question returns the poll that all managers answer in their status before the group is asked for
+// the change, or "" if there is none.
 func (r *Regroup) question() string {
 	switch {
 	case r.ID != "" && r.Again:
@@ -396,18 +390,17 @@ func (r *Regroup) question() string {
 	return ""
 }
 
-// ChangeGroup changes one node of a DCF group: it joins,
-// leaves, gets a vote or loses it. It returns when a majority has the change.
+// ChangeGroup adds a node to a DCF group, removes one, or changes whether it votes. It returns when
+// a majority has the change.
 //
-// A node that joins is passive or a logger. Its server may run then: start its
-// member's node, and it copies the data; when it has caught up make it a
-// follower. A member that leaves stops its server first, and keeps it down. What
-// would take the majority away is refused, and so is what the database cannot do:
-// a follower becomes a logger only by leaving and joining again.
+// A node joins as passive or as a logger. Its server may run from then on: start its manager, which
+// copies the data, and make it a follower when it has caught up. A leaving member first stops its
+// server and keeps it stopped. Changes that would lose the majority are rejected, as are those that
+// the database does not support: a follower can become a logger only by leaving and joining again.
 //
-// Errors: a [*RefusedError] with all that is in the way as Obstacles. One for
-// which [Uncertain] is true says that the group was asked, and nobody knows what
-// came of it: the status tells when it has happened.
+// A rejection is a [*RefusedError] that lists all Obstacles. An error for which [Uncertain] is true
+// means that the group was asked and the result is unknown; the status shows the change if it
+// happens.
 func (a *Admin) ChangeGroup(ctx context.Context, change GroupChange, reason string) (Answer, error) {
 	return a.do(ctx, change.Order(reason))
 }

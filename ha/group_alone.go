@@ -10,12 +10,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// What the survivor does while it decides alone, and what those do that it
-// keeps down. Each step looks at what is and orders what is missing, so any run
-// of the node goes on where the last one was.
+// The duties of the survivor in minority mode, and of the members that are kept stopped. Each step
+// compares the current state with the goal, so a restarted manager resumes where the last one left
+// off.
 
-// dutyMinority takes this member from deciding alone to being one of a
-// majority again.
+// dutyMinority takes this member from running alone back to being part of a majority.
 func (d groupArbiter) dutyMinority() {
 	o, r := &d.in.View.Obs, d.c.Minority
 	d.considerJob()
@@ -49,11 +48,11 @@ func (d groupArbiter) dutyMinority() {
 	case MinorityRebuild:
 		switch under := d.withTurn(r); {
 		case d.underMajority(&under):
-			d.returnToMajority(under) // one that was copied leads already
+			d.returnToMajority(under) // a copied member already leads
 		case majority && d.majorityHas(&r, 0):
 			d.returnToMajority(r)
 		case g.Mode == RunNormal, g.Role != GroupLeader:
-			d.setMode(RunMinority, r.Votes) // its server was restarted, or lost its place
+			d.setMode(RunMinority, r.Votes) // its server was restarted, or lost the leadership
 		case d.leads() && d.enthroned():
 			d.rebuildNext(r)
 		}
@@ -62,18 +61,17 @@ func (d groupArbiter) dutyMinority() {
 	}
 }
 
-// outdated reports whether a newer term of the group is on record than the one in
-// which this member leads, or the same one as another's. Minority mode adds to the
-// term that the member knows; one that missed what came since may have been there
-// before it.
+// outdated reports whether the records hold a newer term of the group than the one in which this
+// member leads, or the same term for another member. Minority mode increments the term that the
+// member knows, so a member that missed later elections may reuse a term.
 func (d groupArbiter) outdated(g *Group) bool {
 	r := &d.c.Reign
 	return r.Elected > g.Term || r.Elected == g.Term && r.Holder != d.in.Self.Name
 }
 
-// leadAnew ends the server of a survivor that leads in such a term. Minority mode ends
-// with it, and is set again once the server runs: that adds to the term once more.
-// Nothing is lost by it, and the records never go back.
+// leadAnew stops the server of a survivor that leads in such a term. That ends minority mode, which
+// is set again after the restart and increments the term once more. Nothing is lost, and the
+// recorded term never decreases.
 func (d groupArbiter) leadAnew() {
 	if !d.leaseSure() {
 		return // it could not be started again
@@ -85,9 +83,9 @@ func (d groupArbiter) leadAnew() {
 	d.stop(false)
 }
 
-// heardLeader is the member that leads when it was copied and is another one. It was
-// elected with this member's vote while both ran in normal mode, so it has all WAL
-// that is here. A node that hears a leader follows it in minority mode, too.
+// heardLeader returns the leader if it is another member that was copied. It was elected with this
+// member's vote while both were in normal mode, so it has all of this member's WAL. A node that
+// hears from a leader follows it even in minority mode.
 func (d groupArbiter) heardLeader(r *Minority) *Member {
 	g := d.in.View.Obs.Group
 	for i := range d.c.Members {
@@ -99,8 +97,8 @@ func (d groupArbiter) heardLeader(r *Minority) *Member {
 	return nil
 }
 
-// underMajority reports whether one that was copied leads, and this member, the leader
-// and others that were copied are a majority.
+// underMajority reports whether a copied member leads, and this member and the copied members form
+// a majority.
 func (d groupArbiter) underMajority(r *Minority) bool {
 	if d.heardLeader(r) == nil {
 		return false
@@ -115,8 +113,8 @@ func (d groupArbiter) underMajority(r *Minority) bool {
 	return sum >= g.Quorum()
 }
 
-// withTurn counts the member whose turn it is among those that were copied, when it
-// says that it was: left out, it would be kept down, and its vote missing.
+// withTurn counts the member whose turn it is as copied once it reports so. Otherwise it would be
+// kept stopped, and its vote would be missing.
 func (d groupArbiter) withTurn(r Minority) Minority {
 	if t := d.c.Member(r.Turn); t != nil && t.Status.Group.Rebuilt == r.ID && !slices.Contains(r.Rebuilt, t.Name) {
 		r.Rebuilt = append(slices.Clone(r.Rebuilt), t.Name)
@@ -124,14 +122,14 @@ func (d groupArbiter) withTurn(r Minority) Minority {
 	return r
 }
 
-// goOnAlone orders minority mode, and goes on when writes are accepted.
+// goOnAlone sets minority mode, and advances to the next step once writes are accepted.
 func (d groupArbiter) goOnAlone(r *Minority, majority bool) {
 	g := d.in.View.Obs.Group
 	switch {
 	case g.Mode == RunMinority && d.leads() && d.enthroned():
 		r.Step = MinorityRebuild
 		if d.storeReady() && r.Founding {
-			d.commitMinority(r, nil) // nobody has asked for it
+			d.commitMinority(r, nil) // there is no request to answer
 		} else if d.storeReady() {
 			d.commitMinority(r, &Answer{ID: r.ID, Code: AnswerDone, Term: d.c.Reign.Term, Primary: d.in.Self.Name})
 		}
@@ -142,8 +140,8 @@ func (d groupArbiter) goOnAlone(r *Minority, majority bool) {
 	}
 }
 
-// setMode orders the run mode of this member's node, as long as nobody can
-// count it as gone.
+// setMode sets the run mode of this member's node, provided that no other member can consider it
+// gone.
 func (d groupArbiter) setMode(mode RunMode, votes int) {
 	m := &d.m.Group
 	if d.now < m.ModeAt {
@@ -152,8 +150,8 @@ func (d groupArbiter) setMode(mode RunMode, votes int) {
 	}
 	g := d.in.View.Obs.Group
 	if mode == RunMinority && g.Mode == mode {
-		// It elects itself when it has waited long enough. Asked again before, it would
-		// do so in the next term only, which others may have had.
+		// The node elects itself after a timeout. Setting the mode again before then would move
+		// that election to the next term, which other members may already have used.
 		if again := m.ModeAt.Add(d.set.PromoteLimit); m.ModeAt != 0 && d.now < again || g.Role == GroupLeader {
 			d.at(again)
 			return
@@ -168,22 +166,19 @@ func (d groupArbiter) setMode(mode RunMode, votes int) {
 	d.order(Action{Kind: ActRunMode, RunMode: mode, Votes: votes, Limit: d.set.PromoteLimit})
 }
 
-// followsLeader reports whether a member that was rebuilt runs, and takes the WAL of
-// the leader.
+// followsLeader reports whether a rebuilt member is running and receives the leader's WAL.
 func (d groupArbiter) followsLeader(m *Member) bool {
 	st, g := &m.Status, d.in.View.Obs.Group
 	return m.Alive() && st.Instance == m.Session.Instance && st.Running && st.State == StateStandby && st.Group.Leader != 0 && st.Group.Leader == g.Leader
 }
 
-// caughtUp reports whether such a member has what this one has, but for what
-// is on its way.
+// caughtUp reports whether such a member has this member's WAL, except for what is in transit.
 func (d groupArbiter) caughtUp(m *Member) bool {
 	return d.followsLeader(m) && m.Status.LSN.Behind(d.in.View.Obs.LSN) <= handLag && m.Status.Timeline >= d.in.View.Obs.Timeline
 }
 
-// majorityHas reports whether this member and those that were rebuilt, follow,
-// and have the WAL up to mark, are a majority. With no mark they have to be
-// caught up.
+// majorityHas reports whether this member and the rebuilt members that follow and have the WAL up
+// to mark form a majority. If mark is 0, they must be caught up.
 func (d groupArbiter) majorityHas(r *Minority, mark LSN) bool {
 	g := d.in.View.Obs.Group
 	sum := g.weight(g.Node)
@@ -202,8 +197,7 @@ func (d groupArbiter) fits(m *Member) bool {
 	return d.followsLeader(m) || m.Alive() && m.Status.Running && m.Status.Writable && m.Status.Group.Node == d.in.View.Obs.Group.Leader
 }
 
-// rebuildNext lets one member after the other be copied, until this one and
-// those that were are a majority.
+// rebuildNext has members copied one at a time, until they form a majority with this one.
 func (d groupArbiter) rebuildNext(r Minority) {
 	if !d.storeReady() || d.c.Paused() {
 		return
@@ -231,8 +225,8 @@ func (d groupArbiter) rebuildNext(r Minority) {
 	})
 }
 
-// rebuildRest lets, once the majority decides again, the members be rebuilt
-// that are still kept down. The leader does it.
+// rebuildRest has the remaining stopped members rebuilt after the return to normal mode. The leader
+// runs it.
 func (d groupArbiter) rebuildRest() {
 	r := d.c.Minority
 	if d.c.MinorityRev == 0 || r.Step != MinorityDone || !d.storeReady() || d.c.Paused() {
@@ -247,8 +241,8 @@ func (d groupArbiter) rebuildRest() {
 	d.commitMinority(nil, nil)
 }
 
-// passTurn gives the turn to the next member that is held, and notes when one
-// has come back. A turn whose node is gone goes to another one.
+// passTurn gives the turn to the next held member, and records when one has returned. If a member's
+// manager is gone, its turn passes to another.
 func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 	k := d.keys()
 	if t := d.c.Member(r.Turn); r.Turn != "" && t != nil && t.Alive() && !keptOut(d.c, r.Turn) {
@@ -266,8 +260,8 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		if !m.Alive() || m.Status.Group.Held != r.ID || m.Status.Instance != m.Session.Instance || !may(m) {
 			continue
 		}
-		// Until the majority decides all others have to be known to be stopped; one whose
-		// turn it was may run by now.
+		// Until the return to normal mode, all other members must be known to be stopped. One that
+		// had its turn may be running by now.
 		missing := unproven(d.c, &r)
 		switch {
 		case !d.mayCopyOver(&r, m):
@@ -276,7 +270,7 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 			d.groupProblem("these servers are not known to be stopped: " + names(missing))
 		default:
 			r.Turn = m.Name
-			// Its server runs from now on, whatever was said or done before.
+			// Its server runs from now on, so earlier declarations and fencing no longer apply.
 			r.Stopped, r.Fenced = without(r.Stopped, m.Name), without(r.Fenced, m.Name)
 			if r.Founding && !slices.Contains(r.Had, m.Name) {
 				r.Had = append(slices.Clone(r.Had), m.Name)
@@ -295,7 +289,7 @@ func without(list []MemberID, name MemberID) []MemberID {
 	return slices.DeleteFunc(slices.Clone(list), func(n MemberID) bool { return n == name })
 }
 
-// returnToMajority records that the majority is to decide again.
+// returnToMajority records the start of the return to normal mode.
 func (d groupArbiter) returnToMajority(r Minority) {
 	if !d.storeReady() || d.c.Paused() {
 		return
@@ -304,8 +298,8 @@ func (d groupArbiter) returnToMajority(r Minority) {
 	d.commitMinority(&r, nil)
 }
 
-// finishReturn orders normal mode and ends when a majority has all WAL that was
-// there after it was in force.
+// finishReturn sets normal mode, and finishes when a majority has all WAL that existed once the
+// mode was in effect.
 func (d groupArbiter) finishReturn(r Minority, majority bool) {
 	o := &d.in.View.Obs
 	switch {
@@ -317,15 +311,15 @@ func (d groupArbiter) finishReturn(r Minority, majority bool) {
 		d.setMode(RunNormal, 0)
 	case !majority:
 		if d.now.Sub(d.m.Since) > d.set.RestartLimit && d.storeReady() && d.m.Flights[LaneEngine].ID == 0 && d.now >= d.m.Group.ModeAt.Add(d.set.RestartLimit) {
-			r.Step, r.Mark = MinorityRebuild, 0 // those that were rebuilt are gone again
+			r.Step, r.Mark = MinorityRebuild, 0 // the rebuilt members are gone again
 			d.commitMinority(&r, nil)
 		} else {
 			d.at(d.m.Group.ModeAt.Add(d.set.RestartLimit + 1))
 			d.at(d.m.Since.Add(d.set.RestartLimit + 1))
 		}
 	case d.m.Group.Normal != r.ID:
-		// An order of minority mode whose end nobody knows may still come. A newer one
-		// takes its place.
+		// A switch to minority mode with an unknown result may still take effect. A newer switch
+		// supersedes it.
 		if d.majorityHas(&r, 0) || d.underMajority(&r) {
 			d.setMode(RunNormal, 0)
 		}
@@ -340,12 +334,12 @@ func (d groupArbiter) finishReturn(r Minority, majority bool) {
 	}
 }
 
-// dutyHeld keeps this member's server down, and says so when it is.
+// dutyHeld keeps this member's server stopped, and reports when it is.
 func (d groupArbiter) dutyHeld() {
 	o, r := &d.in.View.Obs, &d.c.Minority
 	d.considerJob()
 	if d.fresh() && d.m.Stopped && o.Running {
-		d.m.Stopped = false // somebody has started it
+		d.m.Stopped = false // it was started externally
 	}
 	if !d.m.Stopped {
 		d.stop(false)
@@ -368,20 +362,20 @@ func (d groupArbiter) dutyHeld() {
 	}
 }
 
-// A group that is founded from nothing. Its first member has a database and no
-// majority, so nobody could be elected; and the others' data has to be a copy of
-// its data before they run. That is the way back from a lost majority, with less
-// to prove: nobody else can have the database. So the same record leads the way
-// (group_minority.go), from the moment on in which the database has a name.
+// Creating a new group. Its first member has a database but no majority, so no leader could be
+// elected, and the other members need a copy of its data before they run. This is the same as
+// recovering from a lost majority, with less to prove, because no other member can have the
+// database. The same record therefore drives it (group_minority.go), from the moment that the
+// database's identity is recorded.
 
-// canFound reports whether this member could make the first database, and lead.
+// canFound reports whether this member could create the first database and lead.
 func (d groupArbiter) canFound() bool {
 	o, s := &d.in.View.Obs, d.in.Self
 	return o.Data == DataNone && s.CanInit && !s.Tags.NeverPromote && o.Group != nil && o.Group.Role == GroupFollower
 }
 
-// founding adds to the naming of a database that this member has made, and that
-// nobody can have written to, who leads the group until others are copied.
+// founding extends the transaction that records a newly created, unused database. It names this
+// member as the group's leader until the others are copied.
 func (d groupArbiter) founding(txn *dcs.Txn, systemID string) {
 	if d.set.Arbitration != ArbitrationDCF || systemID == "" || !d.in.View.Obs.Unserved || d.hasCopy(systemID) != "" {
 		return
@@ -394,7 +388,7 @@ func (d groupArbiter) founding(txn *dcs.Txn, systemID string) {
 	})})
 }
 
-// hasCopy is another member with data of a database; "" for none.
+// hasCopy returns another member that has the given database, or "".
 func (d groupArbiter) hasCopy(systemID string) MemberID {
 	for i := range d.c.Members {
 		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && m.Status.Data == DataPresent && m.Status.SystemID == systemID {
@@ -404,9 +398,8 @@ func (d groupArbiter) hasCopy(systemID string) MemberID {
 	return ""
 }
 
-// foundAlone lets the founder decide alone, unless that is not needed: it is a
-// majority, or somebody has copied its data by hand and the group elects by
-// itself. It returns what it waits for.
+// foundAlone lets the founder run alone, unless that is unnecessary because it is a majority, or
+// its data was copied by hand and the group can elect by itself. It returns what it is waiting for.
 func (d groupArbiter) foundAlone(r Minority, g *Group) string {
 	m := &d.m.Group
 	if m.Seen != r.ID {
@@ -429,9 +422,9 @@ func (d groupArbiter) foundAlone(r Minority, g *Group) string {
 	return ""
 }
 
-// mayCopyOver reports whether a member's data may be replaced. While a group is
-// founded nobody can have data of its database that was not copied then; what
-// says the contrary was put there by somebody, and is not touched.
+// mayCopyOver reports whether a member's data may be replaced. While a group is being created, no
+// member should have its database except through these copies. Any other copy was put there by
+// hand, and is not touched.
 func (d groupArbiter) mayCopyOver(r *Minority, m *Member) bool {
 	st := &m.Status
 	return !r.Founding || st.Data != DataPresent || st.SystemID != d.c.Identity.SystemID || slices.Contains(r.Had, m.Name)

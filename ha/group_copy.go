@@ -11,23 +11,22 @@ import (
 	"time"
 )
 
-// A copy over data that is whole, while the majority decides (docs/dcf.md#copying-a-follower-that-has-data-g8). Such a member may have confirmed what only one other has, for a leader
-// of whom the records know nothing yet. So it asks the others twice, and each
-// answers with a look at its server that was begun after the question. The first
-// time it runs still, and a majority has to do without it. Then its server is
-// stopped, and a majority has to follow the leader on record in one term: from
-// then on all that was ever acknowledged is on that majority, and the copy takes
-// nothing away.
+// Copying over a complete database in normal mode
+// (docs/dcf.md#copying-a-follower-that-has-data-g8). The member may have confirmed writes that only
+// one other has, for a leader that is not recorded yet. It therefore polls the others twice, and
+// each answers with an observation that began after the poll. During the first poll its server is
+// still running, and a majority must exist without it. Its server is then stopped, and a majority
+// must follow the recorded leader in one term. From then on that majority has every acknowledged
+// write, so the copy loses nothing.
 
-// The questions that a member puts into its status, as Group.Held.
+// Prefixes of the polls that a member publishes in Group.Held.
 const (
 	askMark   = "needs a copy: " // its server runs
 	asideMark = "copy of "       // its server is stopped
 )
 
-// question is the one that all answer now: that of a leader which is not on record, of
-// a change of the group, or of the first member that needs a copy. Only one member at a
-// time gets on.
+// question returns the poll that all members answer now: that of an unrecorded leader, of a
+// membership change, or of the first member that needs a copy. Only one member proceeds at a time.
 func question(c *Cluster) string {
 	if q := cmp.Or(leadersQuestion(c), c.Regroup.question()); q != "" {
 		return q
@@ -47,8 +46,8 @@ func question(c *Cluster) string {
 	return first
 }
 
-// hearQuestion looks at the server anew when there is a new question;
-// status says what that look showed.
+// hearQuestion requests a new observation when there is a new poll. The status then publishes the
+// result.
 func (d groupArbiter) hearQuestion() {
 	m := &d.m.Group
 	if q := question(d.c); q != m.Saw {
@@ -57,11 +56,11 @@ func (d groupArbiter) hearQuestion() {
 	}
 }
 
-// spareable reports whether a majority without this member follows the leader in
-// one term, by its own word since the question.
+// spareable reports whether a majority without this member has confirmed, since the poll, that it
+// follows the leader in one term.
 func (d groupArbiter) spareable(question string) bool {
 	if r := &d.c.Minority; d.c.MinorityRev != 0 && r.Step < MinorityDone {
-		return r.alone() // nothing is acknowledged without the survivor, whose data it gets
+		return r.alone() // no write is acknowledged without the survivor, which is the source of the copy
 	}
 	lead := d.leader()
 	if lead == nil || !lead.Alive() || !lead.Status.Writable || lead.Status.Group.Role != GroupLeader {
@@ -71,7 +70,7 @@ func (d groupArbiter) spareable(question string) bool {
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
 		if r := &d.c.Regroup; r.ID != "" && r.Change.Member == m.Name {
-			continue // with its vote or without it the others have to be a majority
+			continue // the others must be a majority with or without its vote
 		}
 		if m.Name != d.in.Self.Name && m.vouches(question, g.Node, g.Term) {
 			sum += m.Status.Group.Weight
@@ -80,8 +79,8 @@ func (d groupArbiter) spareable(question string) bool {
 	return g.Saw == question && sum >= g.quorum()
 }
 
-// hungry reports whether this member's server hears its leader and has taken no
-// WAL for RejoinAfter: only a copy helps.
+// hungry reports whether this member's server is in contact with its leader but has received no WAL
+// for RejoinAfter. Only a copy fixes that.
 func (d groupArbiter) hungry() bool {
 	m, o := &d.m.Group, &d.in.View.Obs
 	if d.m.State == StateRebuilding {
@@ -94,26 +93,27 @@ func (d groupArbiter) hungry() bool {
 	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.handsOff() && d.primaryIsSteady()
 }
 
-// counted reports whether this member's WAL is about to be part of the first majority
-// after a survivor has decided alone. An order to copy it waits for that, with force, too.
+// counted reports whether this member's WAL is about to be part of the first majority after
+// minority mode. A request to copy it waits for that, even with force.
 func (d groupArbiter) counted() bool {
 	r := &d.c.Minority
 	return d.c.MinorityRev != 0 && r.Step == MinorityReturn && slices.Contains(r.Rebuilt, d.in.Self.Name)
 }
 
-// needsCopy reports whether whole data is to be replaced by a copy, because an operator
-// has ordered it or the server takes no WAL.
+// needsCopy reports whether a complete database must be replaced by a copy, because an operator has
+// requested it or the server receives no WAL.
 func (d groupArbiter) needsCopy() bool {
 	return (d.reinitDue() && !d.counted() || d.hungry()) && d.reached(d.m.Group.CopyAt)
 }
 
-// replaceDue reports whether that may be done: the others have been asked.
+// replaceDue reports whether the copy may proceed because the first poll has succeeded or is not
+// needed.
 func (d groupArbiter) replaceDue() bool {
 	asked, unasked := d.m.Group.Ask, d.m.State == StateRebuilding || d.forcedReinit()
 	return (unasked || asked != "") && d.needsCopy() && (unasked || d.spareable(asked))
 }
 
-// askForCopy asks them, and takes the question back when there is no need any more.
+// askForCopy starts the poll, and withdraws it when the copy is no longer needed.
 func (d groupArbiter) askForCopy() {
 	m := &d.m.Group
 	switch {
@@ -130,8 +130,8 @@ func (d groupArbiter) askForCopy() {
 	}
 }
 
-// giveWay takes the question back for a while when no majority can do without this
-// member, and others have one, too: a copy of one of them may be what is missing here.
+// giveWay withdraws the poll for a while if there is no majority without this member and others are
+// also waiting. Copying one of them may restore that majority.
 func (d groupArbiter) giveWay() {
 	m, waiting := &d.m.Group, time.Duration(0)
 	for i := range d.c.Members {
@@ -150,13 +150,13 @@ func (d groupArbiter) giveWay() {
 	m.Ask, m.CopyAt = "", d.now.Add((waiting+1)*d.set.HangLimit) // each has its turn
 }
 
-// isAside reports whether the server is stopped, and a majority can do without it: the
-// copy may begin.
+// isAside reports whether the server is stopped and a majority exists without it, so the copy may
+// begin.
 func (d groupArbiter) isAside() bool {
 	return d.m.Group.Mark != "" && d.m.Stopped && !d.in.View.Obs.Running && d.spareable(d.m.Group.Mark)
 }
 
-// setAside sees to that.
+// setAside stops the server and starts the second poll.
 func (d groupArbiter) setAside() {
 	m := &d.m.Group
 	if m.Mark == "" {
@@ -172,8 +172,8 @@ func (d groupArbiter) setAside() {
 	}
 }
 
-// giveUpAside starts the server again when no majority said what it had to. The
-// members try again one after the other.
+// giveUpAside lets the server start again if no majority has answered the poll in time. Members
+// retry one after another.
 func (d groupArbiter) giveUpAside() {
 	m := &d.m.Group
 	if m.Mark == "" || d.flying(ActRejoin) {
@@ -193,19 +193,18 @@ func (d groupArbiter) giveUpAside() {
 	d.again()
 }
 
-// A group that was restored from a backup begins to count its terms anew, below the
-// one on record. Its leader goes on record all the same when a majority of the votes
-// says, by looks that began after that record was read, that it follows this leader in
-// this term. A majority has voted for the term on record, too, so somebody is in both,
-// and knew the later term: servers do not forget terms, so its data was replaced. That
-// keeps what recordElected promises: as long as no data is taken back, no older
-// election follows a newer one.
+// A group that was restored from a backup counts its terms from below the recorded one. Its leader
+// is still recorded if a majority of the votes confirms, by observations that began after that
+// record was read, that it follows this leader in this term. A majority also voted for the recorded
+// term, so some member is in both and once knew the later term. Servers do not forget terms, so its
+// data must have been replaced. This preserves the guarantee of recordElected: unless data is
+// restored, an older election never follows a newer one.
 
-// termMark begins the question whether that is so, as Group.Held.
+// termMark is the prefix of that poll in Group.Held.
 const termMark = "leads in an earlier term: "
 
-// earlier is that question. It names the record, so an answer to it is newer than that;
-// "" when this member does not lead in such a term.
+// earlier returns that poll, or "" if this member does not lead in such a term. It names the
+// record, so any answer is newer than the record.
 func (d groupArbiter) earlier() string {
 	r := &d.c.Reign
 	if d.m.State != StateStandby || !d.leads() || r.Elected < d.in.View.Obs.Group.Term || r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term {
@@ -214,8 +213,8 @@ func (d groupArbiter) earlier() string {
 	return fmt.Sprintf("%s%s, %d after %d at %d", termMark, d.in.Self.Instance, d.in.View.Obs.Group.Term, r.Elected, d.c.ReignRev)
 }
 
-// leadersQuestion is the one of a member that leads in such a term; of several the one
-// in the newest. It goes before all others: those wait for a leader on record.
+// leadersQuestion returns the poll of a member that leads in such a term, or of the one in the
+// latest term if there are several. It precedes all other polls, which need a recorded leader.
 func leadersQuestion(c *Cluster) string {
 	best := (*Member)(nil)
 	for i := range c.Members {
@@ -231,7 +230,7 @@ func leadersQuestion(c *Cluster) string {
 	return best.Status.Group.Held
 }
 
-// restored reports whether a majority says that it follows this member in its term.
+// restored reports whether a majority confirms that it follows this member in its term.
 func (d groupArbiter) restored() bool {
 	m, g, ask := &d.m.Group, d.in.View.Obs.Group, d.earlier()
 	if ask == "" || m.Saw != ask || d.in.View.ObsBegan < m.SawAt {
@@ -246,8 +245,8 @@ func (d groupArbiter) restored() bool {
 	return sum >= g.Quorum()
 }
 
-// vouches reports whether a member has said, by a look that began after a question,
-// that it is in touch with the leader in a term.
+// vouches reports whether a member has confirmed, by an observation that began after the poll, that
+// it is connected to the leader in the given term.
 func (m *Member) vouches(question string, leader int, term Term) bool {
 	st := &m.Status
 	return m.Alive() && st.Instance == m.Session.Instance && st.Running && st.Group.Saw == question &&

@@ -9,10 +9,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Arbitration DCF: the database elects (docs/dcf.md#why-it-is-safe). A node never
-// makes its server writable, and never makes it cease to be, but for the one
-// case in which an operator lets one survivor of a lost majority decide alone:
-// that is group_minority.go.
+// DCF: the database elects its leader (docs/dcf.md#why-it-is-safe). A manager never makes its
+// server writable or read-only, except when an operator lets one survivor of a lost majority run
+// alone; see group_minority.go.
 
 func (d groupArbiter) trigger() Trigger {
 	switch d.m.State {
@@ -58,7 +57,7 @@ func (d groupArbiter) trigger() Trigger {
 		}
 	case StateHeld:
 		switch {
-		case d.myTurn() && d.m.Stopped: // it may lead, and then there is nobody to copy
+		case d.myTurn() && d.m.Stopped: // stop first: a running server may be the leader, and would have no source to copy
 			return TriggerDiverged
 		case !d.held():
 			return TriggerReady
@@ -75,7 +74,7 @@ func (d groupArbiter) whole() bool {
 	return !d.unusedDatabase() && !(d.fresh() && (o.Data == DataNone || o.Data == DataBroken))
 }
 
-// learn follows whether this member needs a copy of data that it has.
+// learn tracks whether this member's existing data needs to be replaced by a copy.
 func (d groupArbiter) learn() {
 	if d.foreign() || d.in.View.Closing || !d.fresh() {
 		return
@@ -92,8 +91,8 @@ func (d groupArbiter) learn() {
 	}
 }
 
-// copied reports whether a member that is to be copied has whole data, and it is not its
-// turn to lose it.
+// copied reports whether a member that is to be copied has a complete database, and it is not its
+// turn to be replaced.
 func (d groupArbiter) copied() bool {
 	return d.fresh() && d.in.View.Obs.Data == DataPresent && !d.unusedDatabase() && !d.myTurn()
 }
@@ -125,7 +124,7 @@ func (d groupArbiter) inGroupStarting() Trigger {
 
 func (d groupArbiter) inLeading() Trigger {
 	switch {
-	case d.held() && d.c.Minority.Step != MinorityHold: // the majority goes before an order that was told to nobody
+	case d.held() && d.c.Minority.Step != MinorityHold: // the majority takes precedence over a request that has not reconfigured any server
 		return TriggerHeld
 	case d.deciding():
 		return TriggerAlone
@@ -142,26 +141,26 @@ func (d groupArbiter) inGroupRebuilding() Trigger {
 	case d.m.Rejoined:
 		return TriggerRejoined
 	case d.copied() && !d.replaceDue():
-		return TriggerRejoined // nobody wants it to be copied any more, and its vote is needed
+		return TriggerRejoined // the copy is no longer wanted, and its vote is needed
 	}
 	return TriggerSteady
 }
 
-// leads reports whether the server was elected, and can commit what it is told.
+// leads reports whether the server was elected and can commit.
 func (d groupArbiter) leads() bool {
 	o := &d.in.View.Obs
 	return d.fresh() && o.Answers && o.Writable && o.Group != nil && o.Group.Role == GroupLeader
 }
 
-// enthroned reports whether that is on record.
+// enthroned reports whether that election is recorded.
 func (d groupArbiter) enthroned() bool {
 	r := &d.c.Reign
 	return d.grantMine() && r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term
 }
 
-// leaseSure reports whether this node's session certainly lives, and the
-// records were read since it began. Only then nobody can count this member as
-// gone, and its server as stopped on somebody's word.
+// leaseSure reports whether this node's session is certainly alive and the records were read under
+// it. Only then can no other member consider this one gone and accept a declaration that its server
+// is stopped.
 func (d databaseArbiter) leaseSure() bool {
 	return d.m.Lease != 0 && d.m.SessionRev != 0 && d.m.Loaded && d.now < d.m.Deadline()
 }
@@ -189,7 +188,7 @@ func (d groupArbiter) duty() {
 	}
 }
 
-// dutyGroupStarting names the cluster's database, or makes it.
+// dutyGroupStarting records the cluster's database, or creates it.
 func (d groupArbiter) dutyGroupStarting() {
 	if !d.m.Loaded || !d.fresh() {
 		return
@@ -206,8 +205,8 @@ func (d groupArbiter) dutyGroupStarting() {
 	}
 }
 
-// dutyNode keeps the server of a member running that was not elected, as far as
-// the records know, and writes down that it was.
+// dutyNode keeps the server running on a member that is not the recorded leader, and records its
+// election if it becomes the leader.
 func (d groupArbiter) dutyNode() {
 	o := &d.in.View.Obs
 	if d.otherDatabase() {
@@ -241,7 +240,7 @@ func (d groupArbiter) dutyNode() {
 	}
 }
 
-// groupProblem tells what is in the way, unless an action that failed says more.
+// groupProblem sets the member's problem, unless a failed action has a more specific one.
 func (d groupArbiter) groupProblem(why string) {
 	o := &d.in.View.Obs
 	if d.m.Fails > 0 {
@@ -253,9 +252,8 @@ func (d groupArbiter) groupProblem(why string) {
 	d.m.Problem = why
 }
 
-// startNode starts the server as the node of the group that it is, unless a
-// record, a pause or a downtime forbids it. One that ends again and again is
-// started ever more seldom.
+// startNode starts the server as its node of the group, unless a record, a pause or a downtime
+// forbids it. It backs off if the server keeps exiting.
 func (d groupArbiter) startNode() {
 	g := &d.m.Group
 	if d.handsOff() || d.held() || !d.leaseSure() || !d.engineReady() {
@@ -270,9 +268,9 @@ func (d groupArbiter) startNode() {
 	d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
 }
 
-// recordElected writes down whom the database has elected: this member. A term
-// of the group has one reign at most, and an older one never follows a newer, unless
-// the group's data was restored, see group_copy.go.
+// recordElected records that the database has elected this member. Each term of the group has at
+// most one reign, and an older term never follows a newer one unless the group's data was restored;
+// see group_copy.go.
 func (d groupArbiter) recordElected() {
 	o, s, r := &d.in.View.Obs, d.in.Self, d.c.Reign
 	g := o.Group
@@ -301,7 +299,7 @@ func (d groupArbiter) recordElected() {
 	d.commit(ActReign, txn)
 }
 
-// nextElected is the reign that begins with an election of the group.
+// nextElected returns the reign that begins with an election of the group.
 func (d groupArbiter) nextElected(g *Group) Reign {
 	o, r, q := &d.in.View.Obs, d.c.Reign, &d.c.Request
 	next := d.nextReign(causeElected)
@@ -326,16 +324,15 @@ func (d groupArbiter) nextElected(g *Group) Reign {
 	return next
 }
 
-// The causes of terms that begin because the database has elected somebody, by
-// its majority, after its data was restored from a backup, or because an operator let
-// one member decide alone.
+// The causes of terms that begin with an election in the database: by a majority, after a restore
+// from a backup, or because an operator let one member run alone.
 const (
 	causeElected  = "elected"
 	causeRestored = "restored"
 	causeMinority = "minority"
 )
 
-// noteElected logs an election that nobody asked for, and answers a request.
+// noteElected logs an unrequested election as a failover, and answers any pending request.
 func (d databaseArbiter) noteElected(txn *dcs.Txn, next *Reign) {
 	k, q := d.keys(), &d.c.Request
 	if d.c.RequestRev != 0 && q.Term < next.Term {
@@ -359,7 +356,7 @@ func (d databaseArbiter) noteElected(txn *dcs.Txn, next *Reign) {
 	txn.Then = append(txn.Then, dcs.Op{Key: k.failovers(), Value: encode(log)})
 }
 
-// dropGrant takes back that this member is primary: it is not, by its own word.
+// dropGrant deletes this member's grant, because it is no longer primary.
 func (d databaseArbiter) dropGrant() {
 	if d.grantMine() && d.storeReady() {
 		key := d.keys().grant()
@@ -367,8 +364,8 @@ func (d databaseArbiter) dropGrant() {
 	}
 }
 
-// dutyLeading keeps the record of what was elected, and does what one member
-// does for all.
+// dutyLeading keeps the record of the election current, and performs the leader's cluster-wide
+// tasks.
 func (d groupArbiter) dutyLeading() {
 	d.considerJob()
 	if !d.leads() || d.m.SessionRev == 0 {
@@ -429,7 +426,7 @@ func (d groupArbiter) absorb(o *Outcome) {
 		if o.Result == ResultDone {
 			g.Rebuilt, g.Starved = g.Copying, false
 		}
-		g.Mark = "" // whatever was seen since was seen by others
+		g.Mark = "" // other members may have made progress since, so the poll is obsolete
 	case ActRunMode:
 		g.ModeAt = d.now.Add(d.set.Heartbeat)
 		if g.Normal = ""; o.Result == ResultDone {
@@ -446,8 +443,8 @@ func (d groupArbiter) absorb(o *Outcome) {
 	}
 }
 
-// status is what this node tells of its member's place in the group. What
-// a server that does not run cannot tell is what it told before.
+// status returns this member's status in the group. While the server is stopped, fields that it
+// cannot report keep their previous values.
 func (d groupArbiter) status() GroupStatus {
 	o, st := &d.in.View.Obs, d.m.Published.Group
 	if me := d.c.Member(d.in.Self.Name); st.Node == 0 && me != nil {
@@ -460,7 +457,7 @@ func (d groupArbiter) status() GroupStatus {
 	}
 	if g := o.Group; g != nil {
 		st.Node, st.Term, st.Leader, st.Majority, st.Mode, st.Index = g.Node, g.Term, g.Leader, g.Majority, g.Mode, g.Index
-		if o.Answers { // else it is what it is to be
+		if o.Answers { // otherwise g.Role is only the configured role
 			st.Role = g.Role
 		}
 		st.Weight, st.Alone, st.Voters, st.Total = g.weight(g.Node), g.Alone, 0, 0

@@ -5,8 +5,8 @@ package ha
 
 import "fmt"
 
-// A switchover in a group: the target's node asks the group to elect its
-// member. The leader's node ends what comes to nothing.
+// A switchover in a group: the target's manager asks the group to elect its member. The leader's
+// manager answers requests that make no progress.
 
 func (d databaseArbiter) enter(s State, _ Trigger) {
 	switch s {
@@ -16,8 +16,8 @@ func (d databaseArbiter) enter(s State, _ Trigger) {
 	}
 }
 
-// nameDatabase puts on record that this member's database is the cluster's, when the
-// cluster has none and no other member is making one.
+// nameDatabase records this member's database as the cluster's, if the cluster has none and no
+// other member is creating one.
 func (d databaseArbiter) nameDatabase() {
 	o, id := &d.in.View.Obs, &d.c.Identity
 	if id.SystemID == "" && o.Data == DataPresent && o.SystemID != "" && (id.By == "" || id.By == d.in.Self.Name) {
@@ -31,7 +31,7 @@ func (d databaseArbiter) absorb(o *Outcome) {
 	}
 }
 
-// noteRequest remembers since when the request at hand is known.
+// noteRequest records when the current request was first seen.
 func (d databaseArbiter) noteRequest() {
 	g, q := &d.m.Group, &d.c.Request
 	if g.AskedID != q.ID {
@@ -68,7 +68,7 @@ func (d databaseArbiter) considerLead() {
 	}
 }
 
-// askToLead asks the hook, and then the group.
+// askToLead calls the hook, and then asks the group.
 func (d databaseArbiter) askToLead() {
 	if !d.engineReady() || !d.idle(LaneEngine) {
 		return
@@ -81,7 +81,7 @@ func (d databaseArbiter) askToLead() {
 	d.order(Action{Kind: ActPromote, Term: d.c.Reign.Term + 1, Limit: d.set.SwitchoverLimit})
 }
 
-// leadReason is what this member's own look says of it as the next leader.
+// leadReason evaluates this member as the next leader, from its own observation.
 func (d databaseArbiter) leadReason() Reason {
 	o := &d.in.View.Obs
 	m := d.myself()
@@ -92,8 +92,8 @@ func (d databaseArbiter) leadReason() Reason {
 	return judgeLead(d.c, m, false)
 }
 
-// judgeLead says why the group could not make a member its leader instead of
-// the one that leads, ReasonEligible when nothing is against it.
+// judgeLead returns why the group could not elect a member in place of the current leader, or
+// ReasonEligible.
 func judgeLead(c *Cluster, m *Member, force bool) Reason {
 	st := &m.Status
 	switch {
@@ -123,7 +123,7 @@ func judgeLead(c *Cluster, m *Member, force bool) Reason {
 	return ReasonEligible
 }
 
-// bestLead is the member that a switchover which names nobody goes to.
+// bestLead chooses the target of a switchover that names none.
 func bestLead(c *Cluster, force bool) (MemberID, Reason) {
 	best, reason := (*Member)(nil), ReasonNotThere
 	for i := range c.Members {
@@ -141,8 +141,8 @@ func bestLead(c *Cluster, force bool) (MemberID, Reason) {
 	return best.Name, ReasonEligible
 }
 
-// leadsBefore orders candidates: priority, then more WAL; the names of members
-// are in order already.
+// leadsBefore ranks candidates by priority, then by WAL position. Members are already sorted by
+// name.
 func leadsBefore(a, b *Member) bool {
 	if a.Status.Tags.Priority != b.Status.Tags.Priority {
 		return a.Status.Tags.Priority > b.Status.Tags.Priority
@@ -150,7 +150,7 @@ func leadsBefore(a, b *Member) bool {
 	return a.Status.LSN > b.Status.LSN
 }
 
-// watchRequest ends a request that its target does not end.
+// watchRequest answers a request that its target does not answer.
 func (d databaseArbiter) watchRequest() {
 	q := &d.c.Request
 	if d.c.RequestRev == 0 {
@@ -172,8 +172,8 @@ func (d databaseArbiter) watchRequest() {
 	}
 }
 
-// considerGroupScheduled is considerScheduled: a switchover that names nobody
-// goes to the best member of its moment.
+// considerGroupScheduled wraps considerScheduled: a switchover without a target goes to the best
+// member at the scheduled time.
 func (d databaseArbiter) considerGroupScheduled() {
 	q := d.c.Scheduled
 	if d.c.ScheduledRev != 0 && q.To == "" && q.From == d.in.Self.Name && d.passed(q.NotBefore, 0) {
@@ -186,7 +186,7 @@ func (d databaseArbiter) considerGroupScheduled() {
 		c.Scheduled.To = to
 		d.c = &c
 	}
-	d.m.ReignRev = d.c.ReignRev // it is on record: this node leads
+	d.m.ReignRev = d.c.ReignRev // the record shows that this node leads
 	d.m.Term = d.c.Grant.Term
 	d.considerScheduled()
 }

@@ -11,21 +11,19 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The way out of a lost majority (docs/dcf.md#why-it-is-safe). Nothing in the
-// database guards it, so the record does. It holds that
+// Recovery from a lost majority (docs/dcf.md#why-it-is-safe). The database has no safeguard for it,
+// so the record enforces these rules:
 //
-//   - G1: there is one record, and it names one survivor;
-//   - G2: the survivor's server is told nothing before every other member is
-//     known to be stopped;
-//   - G3: no other member's server runs before its data was copied from the
-//     survivor;
-//   - G4: until the majority decides again those that were copied have less
-//     than a majority without the survivor, so nothing is acknowledged that the
-//     survivor does not have;
-//   - G5: the record goes when nobody is left whom it keeps down.
+//   - G1: there is one record, and it names one survivor.
+//   - G2: the survivor's server is not reconfigured until every other member is known to
+//     be stopped.
+//   - G3: no other member's server runs until its data has been copied from the survivor.
+//   - G4: until the return to normal mode, the copied members are not a majority without
+//     the survivor, so the survivor has every acknowledged write.
+//   - G5: the record is deleted when it no longer keeps any member stopped.
 
-// mayRun reports whether the record lets a member's server run. rebuilt is the
-// record under which its data was copied, by its own node's memory.
+// mayRun reports whether the record allows a member's server to run. rebuilt is the record under
+// which its data was copied, according to its own manager.
 func mayRun(c *Cluster, name MemberID, rebuilt string) bool {
 	r := &c.Minority
 	if c.MinorityRev == 0 || r.Survivor == name || slices.Contains(r.Rebuilt, name) || r.Founding && r.Step == MinorityHold {
@@ -34,12 +32,12 @@ func mayRun(c *Cluster, name MemberID, rebuilt string) bool {
 	return r.Step >= MinorityRebuild && r.Turn == name && rebuilt == r.ID
 }
 
-// held reports whether this member's server has to be down.
+// held reports whether this member's server must stay stopped.
 func (d groupArbiter) held() bool {
 	return !mayRun(d.c, d.in.Self.Name, d.m.Group.Rebuilt) || d.out()
 }
 
-// heldFor names the record that keeps the server down.
+// heldFor returns the ID of the record that keeps the server stopped.
 func (d groupArbiter) heldFor() string {
 	if !mayRun(d.c, d.in.Self.Name, d.m.Group.Rebuilt) {
 		return d.c.Minority.ID
@@ -53,13 +51,13 @@ func (d groupArbiter) myTurn() bool {
 	return d.c.MinorityRev != 0 && r.Step >= MinorityRebuild && r.Turn == d.in.Self.Name && d.m.Group.Rebuilt != r.ID && !d.out()
 }
 
-// deciding reports whether this member decides alone, or is about to.
+// deciding reports whether this member runs alone, or is about to.
 func (d groupArbiter) deciding() bool {
 	r := &d.c.Minority
 	return d.c.MinorityRev != 0 && r.Survivor == d.in.Self.Name && r.alone()
 }
 
-// commitMinority writes the record, on what was looked at, and an answer.
+// commitMinority writes the record, if it is unchanged, and an optional answer.
 func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	k := d.keys()
 	txn := dcs.Txn{If: append([]dcs.Cond{{Key: k.minority(), Modified: d.c.MinorityRev}, d.sessionCond()}, more...)}
@@ -74,7 +72,7 @@ func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	d.commit(ActMinority, txn)
 }
 
-// callOff ends an order of which the survivor's server was told nothing.
+// callOff cancels a request for which the survivor's server has not been reconfigured yet.
 func (d groupArbiter) callOff(why string) {
 	r := &d.c.Minority
 	if r.Step == MinorityHold && d.storeReady() {
@@ -82,15 +80,15 @@ func (d groupArbiter) callOff(why string) {
 	}
 }
 
-// callOffByMajority ends such an order because no survivor has to decide alone.
+// callOffByMajority cancels such a request because a majority has elected a leader.
 func (d groupArbiter) callOffByMajority() {
 	if d.c.MinorityRev != 0 && d.c.Minority.Step == MinorityHold && d.in.View.Obs.Group.Mode == RunNormal {
 		d.callOff(fmt.Sprintf("a majority of the group has elected %s", d.in.Self.Name))
 	}
 }
 
-// holdOthers is the survivor's part until it may decide alone: it waits until
-// all others are known to be stopped. It returns what it waits for.
+// holdOthers makes the survivor wait until all other members are known to be stopped. It returns
+// what it is waiting for.
 func (d groupArbiter) holdOthers() string {
 	r, g := d.c.Minority, d.in.View.Obs.Group
 	if d.c.MinorityRev == 0 || r.Survivor != d.in.Self.Name || r.Step != MinorityHold {
@@ -128,7 +126,8 @@ func (d groupArbiter) holdOthers() string {
 	return ""
 }
 
-// goAlone records that this member decides alone, on what all others have said.
+// goAlone records that this member runs alone, on condition that the other members' statuses are
+// unchanged.
 func (d groupArbiter) goAlone(r Minority, g *Group) {
 	if !d.storeReady() || !d.leaseSure() {
 		return
@@ -155,7 +154,7 @@ func (d groupArbiter) groupEnd() MemberEnd {
 	return MemberEnd{Member: d.in.Self.Name, Timeline: o.Timeline, LSN: o.LSN}
 }
 
-// fenceGone lets the user's device make sure of members whose nodes are gone.
+// fenceGone uses the user's Fencer on members whose managers are gone.
 func (d groupArbiter) fenceGone(r Minority, missing []MemberID) {
 	g := &d.m.Group
 	if g.Fenced != "" && d.storeReady() {
@@ -176,9 +175,9 @@ func (d groupArbiter) fenceGone(r Minority, missing []MemberID) {
 	}
 }
 
-// unproven are the members, and nodes without one, whose servers are not known
-// to be stopped. A node that lives says so itself; of others a device has made
-// sure, or the operator gives the word.
+// unproven returns the members, and nodes without a member, whose servers are not known to be
+// stopped. A running manager must report that itself. Other members must be fenced, or declared
+// stopped by the operator.
 func unproven(c *Cluster, r *Minority) []MemberID {
 	var out []MemberID
 	known, named := 0, 0
@@ -208,7 +207,7 @@ func unproven(c *Cluster, r *Minority) []MemberID {
 	return out
 }
 
-// unknownNode stands for nodes of the group that are no member's.
+// unknownNode stands for nodes of the group that belong to no member.
 const unknownNode MemberID = "a node of the group that is no member"
 
 func names(list []MemberID) string {
@@ -219,9 +218,8 @@ func names(list []MemberID) string {
 	return strings.Join(words, ", ")
 }
 
-// furtherThan is a member that lives and has more WAL than that: of a later
-// term, or more entries of the same one. A server that is stopped has as much
-// as it said before.
+// furtherThan returns a running member with more WAL than the given position: from a later term, or
+// with more entries in the same one. A stopped server counts with its last reported position.
 func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) MemberID {
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -234,11 +232,10 @@ func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) Membe
 	return ""
 }
 
-// groupLoss says what is missing on the survivor. A write was acknowledged
-// when enough votes had it: with equal votes that is a rule of [JudgeLoss]
-// under which any so many of all voters confirm, and with others the fewest
-// that suffice. Whoever decided alone before, and is replaced by force, has
-// acknowledged alone.
+// groupLoss assesses what the survivor lacks. A write was acknowledged once enough votes had it.
+// With equal weights, that is a [JudgeLoss] rule in which any majority of the voters confirms; with
+// unequal weights, K is the smallest number of voters that suffices. An earlier survivor that is
+// replaced by force has acknowledged writes alone.
 func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *Minority) Loss {
 	var weights []int
 	var voters []MemberID
@@ -268,7 +265,7 @@ func groupLoss(c *Cluster, survivor MemberID, end MemberEnd, g *Group, before *M
 	return JudgeLoss(in)
 }
 
-// memberOfNode is whose node it is, or a name that no member has.
+// memberOfNode returns the member that a node belongs to, or a name that no member has.
 func memberOfNode(c *Cluster, node int) MemberID {
 	for i := range c.Members {
 		if c.Members[i].Status.Group.Node == node {

@@ -11,32 +11,31 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Changes of a group's nodes (docs/dcf.md#why-it-is-safe). The leader's node adds and
-// takes out, a member's own node asks for its role; the leader's says what came
-// of it. Each looks at what is and orders what is missing, so any run of the
-// nodes goes on where the last one was. That the group may have been asked is on
-// record before it is.
+// Membership changes of a group (docs/dcf.md#why-it-is-safe). The leader's manager adds and removes
+// nodes, a member's own manager requests its role change, and the leader's manager reports the
+// result. Each compares the current state with the goal, so restarted managers resume where the
+// last ones left off. Before the group is asked, the record states that it may have been.
 
 const (
-	regroupLimit = 2 * time.Minute  // from when the order was seen
-	regroupPause = 10 * time.Second // between two tries: the library refuses one while another is not complete
-	regroupTime  = 10 * time.Second // for a try at least: openGauss takes 5 s before a node may leave
+	regroupLimit = 2 * time.Minute  // from when the request was seen
+	regroupPause = 10 * time.Second // between attempts: the library rejects one while another is incomplete
+	regroupTime  = 10 * time.Second // minimum timeout of an attempt: openGauss takes 5 s before a node may leave
 )
 
-// keptOut reports whether a member's server has to be down because its node is
-// not in the group, or is about to leave it.
+// keptOut reports whether a member's server must stay stopped because its node is not in the group,
+// or is about to leave it.
 func keptOut(c *Cluster, name MemberID) bool {
 	r := &c.Regroup
 	return slices.Contains(r.Outside, name) || r.ID != "" && r.Agreed && r.Change.Kind == NodeLeaves && r.Change.Member == name
 }
 
-// out reports whether this member is kept out. One that was elected meanwhile
-// goes on: the order is refused.
+// out reports whether this member is kept out. One that was elected in the meantime keeps running,
+// and the request is rejected.
 func (d groupArbiter) out() bool {
 	return d.m.State != StateLeading && keptOut(d.c, d.in.Self.Name) && !d.leads()
 }
 
-// noteRegroup remembers since when the order at hand is known.
+// noteRegroup records when the current request was first seen.
 func (d groupArbiter) noteRegroup() *GroupMemory {
 	m, r := &d.m.Group, &d.c.Regroup
 	if m.ChangeID != r.ID {
@@ -47,11 +46,11 @@ func (d groupArbiter) noteRegroup() *GroupMemory {
 	return m
 }
 
-// markChange remembers where the WAL is, as far as a majority has to have it.
+// markChange records the WAL position that a majority must reach.
 func (d groupArbiter) markChange() {
 	m, g := &d.m.Group, d.in.View.Obs.Group
 	m.ChangeReady, m.ChangeFrom, m.ChangeAsked = 0, 0, d.now
-	if g != nil && d.c.Regroup.Change.Kind != NodeRole { // of a role the leader's answer tells
+	if g != nil && d.c.Regroup.Change.Kind != NodeRole { // for a role change, the position comes from the leader's answer
 		m.ChangeFrom = g.Index
 	}
 }
@@ -69,7 +68,7 @@ func (d groupArbiter) leadRegroup() {
 	m := d.noteRegroup()
 	late := m.ChangeSince.Add(regroupLimit)
 	d.at(late)
-	d.m.ObserveAt = min(d.m.ObserveAt, d.now.Add(d.set.Heartbeat/10)) // somebody waits for it
+	d.m.ObserveAt = min(d.m.ObserveAt, d.now.Add(d.set.Heartbeat/10)) // poll faster while a request is waiting
 	switch {
 	case r.Change.isDone(g) && !r.Asked:
 		d.endRegroup(AnswerRefused, fmt.Sprintf("the group has this change of node %d already", r.Change.Node))
@@ -110,7 +109,7 @@ func (d groupArbiter) ownRegroup() {
 	}
 }
 
-// change asks the group for the change at hand, after that is on record.
+// change asks the group for the current change, once that is recorded.
 func (d groupArbiter) change() {
 	m, r := &d.m.Group, d.c.Regroup
 	late := m.ChangeSince.Add(regroupLimit)
@@ -122,7 +121,8 @@ func (d groupArbiter) change() {
 	case d.now >= late:
 		d.tooLate()
 	case r.Agreed && !m.ChangeSure && !r.Again && d.now >= m.ChangeAt:
-		// That was by an earlier run, or before a try in vain. Others may be gone by now.
+		// The agreement dates from an earlier run or from before a failed attempt. Other members
+		// may be gone by now.
 		r.Again = true
 		d.markChange()
 		d.commitRegroup(&r, nil)
@@ -133,7 +133,8 @@ func (d groupArbiter) change() {
 	}
 }
 
-// carryOut asks the group, when the votes that are left can do without the one that changes.
+// carryOut asks the group for the change, once the remaining votes suffice without the affected
+// node.
 func (d groupArbiter) carryOut(r Regroup) {
 	m := &d.m.Group
 	if r.Change.Kind != NodeRole {
@@ -160,8 +161,8 @@ func (d groupArbiter) carryOut(r Regroup) {
 	}
 }
 
-// agree goes on when a majority is left with the change at hand, by the word of all that
-// have looked since they were asked.
+// agree proceeds once the members' answers to the poll show that a majority remains after the
+// change.
 func (d groupArbiter) agree(r Regroup) {
 	m := &d.m.Group
 	d.noteFrom(&r.Change)
@@ -182,7 +183,7 @@ func (d groupArbiter) agree(r Regroup) {
 	}
 }
 
-// refuseChange ends the order at hand without asking the group, or without asking it again.
+// refuseChange answers the current request without asking the group, or without asking it again.
 func (d groupArbiter) refuseChange(why string) {
 	if d.c.Regroup.Asked {
 		d.endRegroup(AnswerUncertain, "the group was asked for the change but does not show it; it is not asked again: "+why)
@@ -193,9 +194,9 @@ func (d groupArbiter) refuseChange(why string) {
 
 const fewConfirm = "the group would lose its majority: too few other members have confirmed the newest writes"
 
-// changeConfirmed reports whether the votes that are left with a change have the WAL up to
-// where it was when the order was seen. The leader knows that; a member whose role is
-// to change goes by what each has said since.
+// changeConfirmed reports whether the votes that remain after a change have the WAL up to its
+// position when the request was seen. The leader knows that directly; a member whose role is
+// changing relies on the statuses published since.
 func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	from := d.m.Group.ChangeFrom
 	if ch.Kind != NodeRole {
@@ -219,8 +220,7 @@ func (d groupArbiter) changeConfirmed(ch *GroupChange) bool {
 	return sum > total/2
 }
 
-// noteFrom learns from the leader's answer where the WAL was, for a member whose role is
-// to change.
+// noteFrom reads that position from the leader's answer, on a member whose role is changing.
 func (d groupArbiter) noteFrom(ch *GroupChange) {
 	t := tallyOf(d.c, d.c.Regroup.question())
 	if ch.Kind == NodeRole && d.m.Group.ChangeFrom == 0 && t.lead != nil && t.lead.Status.Group.Saw == t.asked {
@@ -228,9 +228,9 @@ func (d groupArbiter) noteFrom(ch *GroupChange) {
 	}
 }
 
-// noteReady notes, on the leader, how far the votes that are left must have the WAL: up to
-// something that was written after all was ready for the change. In a group that is idle a
-// member that takes no WAL has all of it, so a checkpoint is written there.
+// noteReady determines, on the leader, the position that the remaining votes must reach: WAL that
+// was written after everything was ready for the change. In an idle group, a member that receives
+// no WAL still appears up to date, so the leader writes a checkpoint.
 func (d groupArbiter) noteReady() {
 	m, index := &d.m.Group, d.in.View.Obs.Group.Index
 	if m.ChangeReady == 0 {
@@ -241,7 +241,7 @@ func (d groupArbiter) noteReady() {
 	case m.ChangeWrote || !d.in.Self.CanCheckpoint || m.ChangeIdle != 0 && index > m.ChangeIdle:
 		m.ChangeFrom = index
 	case m.ChangeIdle == 0:
-		m.ChangeReady, m.ChangeIdle = d.now+1, index // the next look tells whether clients write
+		m.ChangeReady, m.ChangeIdle = d.now+1, index // the next observation shows whether clients are writing
 	default:
 		m.ChangeWrote = true
 		d.order(Action{Kind: ActCheckpoint, Limit: d.set.HangLimit / 2})
@@ -256,14 +256,14 @@ func (d groupArbiter) lacksProof() bool {
 
 const noProof = "no client writes and the leader's checkpoint has failed, so it is not known who takes WAL; order it again, or while clients write: "
 
-// answersLater reports whether the leader keeps its answer about a member's role back until
-// noteReady has its end: that member takes from the answer how far the others must be.
+// answersLater reports whether the leader delays its answer to a role change's poll until noteReady
+// has a position. The affected member reads from that answer how far the others must be.
 func (d groupArbiter) answersLater() bool {
 	m, r := &d.m.Group, &d.c.Regroup
 	return d.m.State == StateLeading && r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question() && (m.ChangeID != r.ID || m.ChangeFrom == 0)
 }
 
-// owesIndex reports whether a member whose role is to change may wait to hear that this one has
+// owesIndex reports whether a member whose role is changing may be waiting for this one to report
 // the WAL up to the leader's answer.
 func (d *decider) owesIndex() bool {
 	r := &d.c.Regroup
@@ -274,16 +274,15 @@ func (d *decider) owesIndex() bool {
 	return lead != nil && q != "" && lead.Status.Group.Saw == q && d.m.Published.Group.Index < lead.Status.Group.Index
 }
 
-// bears reports whether the votes that are left have what was written since all was
-// ready for the change. To stop a server takes time, and one of the others may take no
-// WAL any more. Where two votes are left, and one of them is that of such a member,
-// nothing is committed, and nobody can be copied, until an operator helps.
+// bears reports whether the remaining votes have the WAL that was written since everything was
+// ready for the change. Stopping a server takes time, during which another member may stop
+// receiving WAL. If two votes remain and one is such a member's, nothing can be committed or copied
+// until an operator intervenes.
 func (d groupArbiter) bears(ch *GroupChange) bool {
 	return ch.Kind == NodeRole || d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch)
 }
 
-// stopped reports whether a member that leaves has stopped its server, or has no
-// node that could.
+// stopped reports whether a leaving member has stopped its server, or has no manager that could.
 func (r *Regroup) stopped(c *Cluster) bool {
 	m := c.Member(r.Change.Member)
 	if r.Change.Kind != NodeLeaves || m == nil || !m.Alive() {
@@ -293,10 +292,10 @@ func (r *Regroup) stopped(c *Cluster) bool {
 	return (held == r.ID || c.MinorityRev != 0 && held == c.Minority.ID) && !m.Status.Running && m.Status.Instance == m.Session.Instance
 }
 
-// stay lets a member that is about to leave run again when the group has no
-// leader: its vote may be what is missing, or it is the one that is to decide alone. The
-// same goes for one that the group may have taken in already. If it has not, the next
-// leader says so, and its server is stopped again.
+// stay lets a member that is about to leave run again if the group has no leader, because its vote
+// may be needed or it may be the survivor. The same applies to a joining member that the group may
+// already have accepted. If it has not, the next leader records that, and the server is stopped
+// again.
 func (d groupArbiter) stay() {
 	r := &d.c.Regroup
 	moves := r.Change.Kind == NodeLeaves || r.Change.Kind == NodeJoins && r.Asked
@@ -318,7 +317,7 @@ func (d groupArbiter) stay() {
 	d.endRegroup(code, "the group has lost its leader meanwhile")
 }
 
-// tooLate ends an order that has come to nothing, as far as anybody can see.
+// tooLate answers a request that has had no visible effect in time.
 func (d groupArbiter) tooLate() {
 	r, m := &d.c.Regroup, &d.m.Group
 	switch {
@@ -341,8 +340,8 @@ func (ch *GroupChange) isDone(g *Group) bool {
 	return i >= 0 && (g.Nodes[i].Role == GroupPassive) == (ch.Role == GroupPassive)
 }
 
-// has reports whether a majority of the votes has a leader's WAL up to an entry:
-// without the one that leaves, and with one that joins as a voter, if there is one.
+// has reports whether a majority of the votes has the leader's WAL up to an entry. It excludes a
+// leaving node's vote, and counts a joining voter in the total.
 func (g *Group) has(index uint64, change *GroupChange) bool {
 	sum, total := 0, 0
 	if change != nil && change.Kind == NodeJoins && change.Role == GroupLogger {
@@ -361,7 +360,7 @@ func (g *Group) has(index uint64, change *GroupChange) bool {
 	return sum > total/2
 }
 
-// strays are the members whose nodes are not in the group, as its leader has it.
+// strays returns the members whose nodes are not in the group, according to its leader.
 func (d groupArbiter) strays() []MemberID {
 	var out []MemberID
 	g := d.in.View.Obs.Group
@@ -375,7 +374,7 @@ func (d groupArbiter) strays() []MemberID {
 	return out
 }
 
-// noteOutside records who is not in the group.
+// noteOutside records the members that are not in the group.
 func (d groupArbiter) noteOutside() {
 	r := Regroup{Outside: d.strays()}
 	if d.fresh() && !slices.Equal(r.Outside, d.c.Regroup.Outside) {
@@ -383,7 +382,7 @@ func (d groupArbiter) noteOutside() {
 	}
 }
 
-// endRegroup ends the order at hand.
+// endRegroup answers the current request.
 func (d groupArbiter) endRegroup(code AnswerCode, why string) {
 	r := &d.c.Regroup
 	next := Regroup{Outside: r.Outside}
@@ -396,7 +395,7 @@ func (d groupArbiter) endRegroup(code AnswerCode, why string) {
 	d.commitRegroup(&next, &Answer{ID: r.ID, Code: code, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})
 }
 
-// commitRegroup writes the record on what was looked at; one that says nothing goes.
+// commitRegroup writes the record if its inputs are unchanged, or deletes it if it is empty.
 func (d groupArbiter) commitRegroup(r *Regroup, a *Answer) {
 	k := d.keys()
 	op := dcs.Op{Key: k.regroup(), Value: encode(r)}
@@ -416,7 +415,7 @@ func (d groupArbiter) commitRegroup(r *Regroup, a *Answer) {
 	d.commit(ActNodes, txn)
 }
 
-// absorbRegroup notes how the group was asked.
+// absorbRegroup records the outcome of asking the group.
 func (d groupArbiter) absorbRegroup(o *Outcome) {
 	m := &d.m.Group
 	if m.ChangeSure = false; o.Result == ResultDone || o.Result == ResultUncertain {

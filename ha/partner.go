@@ -11,25 +11,24 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Partner is, of a cluster that accepts writes, the other one of the two that can take
-// each other's place. Its members look at the partner's servers, so that they learn when
-// it has been promoted without their word. The partner of a standby cluster is the cluster
-// that it follows; its promotion puts that on record as its partner.
+// Partner is the cluster that can replace this writable one, and vice versa. Members query the
+// partner's servers to detect a promotion that happened without them. A standby cluster's partner
+// is its source, which its promotion records as the partner.
 type Partner struct {
 	Source
 	By   string `json:"by,omitempty"`
 	Why  string `json:"why,omitempty"`
-	Wall int64  `json:"wall,omitempty"` // Unix nanoseconds by the clock of who wrote it
+	Wall int64  `json:"wall,omitempty"` // Unix nanoseconds by the writer's clock
 }
 
-// PartnerReport is, in a [ClusterStatus], the partner on record.
+// PartnerReport describes the recorded partner, in a [ClusterStatus].
 type PartnerReport struct {
 	Partner
-	// Status is what the primary saw of it last. Writable says that a server of the
-	// partner accepts writes, Address which.
+	// Status is the primary's last observation of the partner. Writable is true if one of its
+	// servers accepts writes, and Address identifies that server.
 	Status SourceStatus `json:"status,omitzero"`
-	// Newer says that this server was promoted in the place of this cluster: without a
-	// pause the primary here stops.
+	// Newer is true if that server was promoted to replace this cluster. The primary here then
+	// stops, unless the cluster is paused.
 	Newer bool `json:"newer,omitempty"`
 }
 
@@ -45,35 +44,35 @@ func partnerReport(c *Cluster) *PartnerReport {
 	return out
 }
 
-// ownTimelines is the newest timeline that a member of this cluster may have begun, or
-// may be about to begin. A server on a later one was promoted by an order to another
-// cluster, which leaves that many out; see clusterGap.
+// ownTimelines returns the highest timeline that a member of this cluster may have created, or may
+// be about to create. A server on a later one was promoted as part of another cluster, which skips
+// timelines; see clusterGap.
 func (c *Cluster) ownTimelines() uint32 {
 	return max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline) + 1
 }
 
-// PartnerSpec says which cluster follows this one.
+// PartnerSpec names the cluster that follows this one.
 type PartnerSpec struct {
-	// Partner is the other cluster; nil for none any more.
+	// Partner is the other cluster; nil removes the partner.
 	Partner *Source
 	Reason  string
 }
 
-// Order is the order that SetPartner gives, for [Admin.Plan].
+// Order returns the request that SetPartner submits, for use with [Admin.Plan].
 func (s PartnerSpec) Order() Order {
 	return Order{Kind: OrderPartner, Source: s.Partner, Reason: s.Reason}
 }
 
-// SetPartner puts on record which cluster follows this one, or that none does. With a
-// partner on record a primary stops when it sees that the partner was promoted in its
-// place, and nobody becomes primary then; see [Following]. [ClusterStatus].Partner shows
-// it. A change of places keeps it up to date.
+// SetPartner records which cluster follows this one, or that none does. With a recorded partner,
+// the primary stops when it sees that the partner was promoted to replace it, and no other member
+// becomes primary; see [Following]. [ClusterStatus].Partner shows the record. A switchover between
+// the two clusters keeps it up to date.
 func (a *Admin) SetPartner(ctx context.Context, spec PartnerSpec) error {
 	_, err := a.do(ctx, spec.Order())
 	return err
 }
 
-// planPartner shows what a partner on record means.
+// planPartner plans setting or removing the partner.
 func (p *Plan) planPartner(c *Cluster) {
 	src := p.Order.Source
 	switch {
@@ -106,7 +105,8 @@ func (p *Plan) partnerOp(k Keys, c *Cluster, by Issue) (dcs.Cond, dcs.Op) {
 	return cond, dcs.Op{Key: k.partner(), Value: encode(Partner{Source: *p.Order.Source, By: by.Actor, Why: p.Order.Reason, Wall: by.Wall})}
 }
 
-// ownAddress says which address of another cluster is a member's of this one, "" for none.
+// ownAddress returns a message if an address of the other cluster belongs to a member of this one,
+// and "" otherwise.
 func (c *Cluster) ownAddress(other *Source) string {
 	for i := range c.Members {
 		if m := &c.Members[i]; slices.Contains(other.Addresses, m.Status.Address) {

@@ -5,65 +5,66 @@ package ha
 
 import "github.com/gausskit/gausskit/ha/dcs"
 
-// How a cluster learns that its partner was promoted in its place, and what follows. No
-// transaction spans the stores of two clusters, so each goes by what the other's servers
-// say. Of two that accept writes the one on the newer timeline was promoted later, by an
-// order: it stays, and the other one is superseded. That is the state of a standby cluster
-// that follows nobody: no server accepts writes, and all data stays until an order decides.
+// How a cluster detects and handles the promotion of its partner. No transaction spans the stores
+// of two clusters, so each relies on what the other's servers report. If both accept writes, the
+// one on the newer timeline was promoted later, by an operator. It stays primary, and the other is
+// superseded: it becomes a standby cluster without a source, in which no server accepts writes and
+// all data is kept until an operator decides.
 //
-// What cannot be seen changes nothing: a partner that is far away, or switched off, must not
-// keep this cluster from working.
+// An unreachable partner changes nothing, because one that is far away or powered off must not stop
+// this cluster.
 
-// watchesPartner reports whether the looks at another cluster are at the partner, and not at
-// one that this cluster follows, or that its primary prepares to follow.
+// watchesPartner reports whether queries to another cluster go to the partner, and not to a source
+// that this cluster follows or is preparing to follow.
 func (d *decider) watchesPartner() bool {
 	prepares := d.c.RequestRev != 0 && d.c.Request.Kind == RequestFollow && (d.m.State == StatePrimary || d.m.State == StateLeading)
 	return d.c.PartnerRev != 0 && d.in.Self.CanSeek && !d.follows() && !prepares
 }
 
-// watchPartner looks at the partner's servers when it is time to.
+// watchPartner queries the partner's servers when that is due.
 func (d *decider) watchPartner() {
 	if d.watchesPartner() && d.m.SessionRev != 0 {
 		d.seek(d.c.Partner.Addresses)
 	}
 }
 
-// lately is how long what was seen of the partner stands for how it is: looks come once in
-// a heartbeat, and take a while.
+// lately reports whether an observation of the partner at t is still current. Queries are sent once
+// per heartbeat, and take some time.
 func (d *decider) lately(t Instant) bool { return t != 0 && d.now.Sub(t) <= 2*d.set.TTL }
 
-// rival reports whether a server of the partner was promoted in the place of this cluster.
+// rival reports whether a server of the partner was promoted to replace this cluster.
 func (d *decider) rival() bool {
 	s := &d.m.Source
 	return d.watchesPartner() && s.Best.Writable && d.lately(s.LookedAt) && d.c.Revision >= d.m.GrantRev && s.Best.Timeline > d.c.ownTimelines()
 }
 
-// yieldsToPartner reports whether this member, which could take the grant, must leave it,
-// because the partner was promoted. A server that accepts writes already is taken over
-// first, and then stopped like any primary's.
+// yieldsToPartner reports whether this member must not take the grant because the partner was
+// promoted. A server that already accepts writes is adopted first, and then stopped like any
+// primary.
 func (d grantArbiter) yieldsToPartner() bool {
 	return d.rival() && !d.writable() && d.m.State != StatePrimary
 }
 
-// looksFirst reports whether it has to look at the partner before it takes the grant. Who has
-// heard from the last primary until now need not: that one was looking all the time.
+// looksFirst reports whether this member must query the partner before it takes the grant. It need
+// not if it heard from the last primary until just now, because that primary was monitoring the
+// partner.
 func (d grantArbiter) looksFirst() bool {
 	heard := d.m.Sign != 0 && d.m.FreeSince != 0 && d.m.FreeSince.Sub(d.m.Sign) <= 2*d.set.TTL
 	return d.watchesPartner() && !d.writable() && d.m.State != StatePrimary && !heard && !d.lately(d.m.Source.LookedAt)
 }
 
-// supersededHere reports whether the server is stopped because the partner was promoted. When
-// that was seen too long ago, because the stop took its time or the store was away, the
-// grant is given back like any other, and whoever could take it looks again.
+// supersededHere reports whether the server is being stopped because the partner was promoted. If
+// that observation is too old, because the stop was slow or the store was unreachable, the grant is
+// released normally, and the next candidate checks again.
 func (d *decider) supersededHere() bool {
 	s := &d.m.Source
 	return s.Superseded && d.c.PartnerRev != 0 && !d.follows() && d.lately(s.LookedAt)
 }
 
-// standDown puts on record that the partner was promoted in the place of this cluster, in
-// the transaction that gives the grant back if somebody has it: nobody is elected
-// afterwards. The record has no addresses, so that nobody attaches to the partner, and
-// nothing is rewound, also where a manager of an earlier release reads it.
+// standDown records that the partner was promoted to replace this cluster. The same transaction
+// releases the grant, if it is held, so no member is elected afterwards. The record has no
+// addresses, so no server attaches to the partner and nothing is rewound, even under a manager of
+// an earlier release.
 func (d grantArbiter) standDown(r Reign) {
 	if !d.storeReady() {
 		return
@@ -85,7 +86,7 @@ func (d grantArbiter) standDown(r Reign) {
 	d.commit(ActRelease, txn)
 }
 
-// partnerStatus is what a primary tells of its partner.
+// partnerStatus returns what a primary publishes about its partner.
 func (d *decider) partnerStatus() SourceStatus {
 	s := &d.m.Source
 	if !d.watchesPartner() || s.LookedAt == 0 {

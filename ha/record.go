@@ -57,11 +57,11 @@ type Reign struct {
 	Exact    bool     `json:"exact,omitempty"` // End is exact because the shutdown was clean
 	To       MemberID `json:"to,omitempty"`    // member that should take the grant next
 	Failed   bool     `json:"failed,omitempty"`
-	Lost     bool     `json:"lost,omitempty"`    // the server had crashed or hung: among equals another member goes first
-	Failure  Failure  `json:"failure,omitempty"` // why it was given back, when nobody wanted that
+	Lost     bool     `json:"lost,omitempty"`    // the server crashed or hung, so an equally good candidate is preferred
+	Failure  Failure  `json:"failure,omitempty"` // cause of an unplanned release
 	Problem  string   `json:"problem,omitempty"` // why the holder's server did not restart, or which probe or watchdog failed
-	// Hush is for how long an earlier primary may still have called itself the one for
-	// writes when this was put on record.
+	// Hush is how long after this record was written an earlier primary may still have reported
+	// that it takes writes.
 	Hush time.Duration `json:"hush,omitempty"`
 
 	// Fenced is how the former primary was known to have stopped writing when this term's primary
@@ -91,12 +91,11 @@ type Reign struct {
 	Predecessor MemberID `json:"predecessor,omitempty"`
 
 	Cause string `json:"cause,omitempty"` // why the term began
-	Actor string `json:"actor,omitempty"` // who asked for it
+	Actor string `json:"actor,omitempty"` // author of the request
 	Why   string `json:"why,omitempty"`   // the reason given with the request; without one, how the former primary failed
-	// Behind is how far the promoted WAL was behind the last known position
-	// of the former primary: what may be lost when replication is asynchronous.
-	// The primary tells its position once in a heartbeat, so it is a lower
-	// bound: what was written since then is not in it.
+	// Behind is how far the promoted member's WAL was behind the former primary's last known
+	// position. With asynchronous replication that WAL may be lost. It is a lower bound, because
+	// the primary publishes its position only once per heartbeat.
 	Behind Bytes `json:"behind,omitempty"`
 	Wall   int64 `json:"wall,omitempty"` // when the term began, Unix nanoseconds by its holder's clock
 }

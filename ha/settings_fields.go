@@ -13,22 +13,21 @@ import (
 	"time"
 )
 
-// settingField is one field of Settings: all that its text form, plans,
-// comparisons and checks need to know of it.
+// settingField describes one field of Settings for its JSON form, plans, comparisons and
+// validation.
 type settingField struct {
 	name string // as in Go, in plans and in errors
 	key  string // in JSON
 
-	text   func(*Settings) any                // what JSON has of it, nil for the default
-	read   func(*Settings, []byte) error      // reads what text gives
-	check  func(*Settings) []string           // what is wrong with it, whatever the others are
-	limit  func(*Settings) *time.Duration     // where it is, if it is a duration
+	text   func(*Settings) any                // JSON value, or nil for the default
+	read   func(*Settings, []byte) error      // parses the value that text returns
+	check  func(*Settings) []string           // violations that do not depend on other fields
+	limit  func(*Settings) *time.Duration     // the field's address, if it is a duration
 	differ func(old, next *Settings) []string // "TTL: 5s -> 8s", nothing if they are equal
 }
 
-// settingFields has each field of Settings once, in the order in which plans tell
-// of them. A new field of Settings needs a line here, and TestSettingFields says
-// so.
+// settingFields lists each field of Settings once, in the order in which plans show them. A new
+// field needs an entry here, which TestSettingFields checks.
 //
 // read-only
 var settingFields = [...]settingField{
@@ -62,9 +61,8 @@ var settingFields = [...]settingField{
 	setting("FailSafe", func(s *Settings) *bool { return &s.FailSafe }, nil, nil),
 }
 
-// setting makes the line of a field that JSON has as its type writes itself.
-// check may be nil, for a field of which each value can be right, and so may
-// differ, for one that is told as a whole.
+// setting builds the entry for a field that uses its type's own JSON form. check may be nil if
+// every value is valid, and differ may be nil if changes are shown as a whole.
 func setting[T comparable](name string, at func(*Settings) *T, check func(T) []string, differ func(old, next T) []string) settingField {
 	var none T
 	f := settingField{
@@ -88,8 +86,8 @@ func setting[T comparable](name string, at func(*Settings) *T, check func(T) []s
 	return f
 }
 
-// durationSetting makes the line of a duration, which people write as "5s". word
-// is a value below 0 that means something.
+// durationSetting builds the entry for a duration, which is written as "5s". word is a negative
+// value with a special meaning.
 func durationSetting(name string, at func(*Settings) *time.Duration, word ...time.Duration) settingField {
 	f := setting(name, at, func(d time.Duration) []string {
 		if slices.Contains(word, d) {
@@ -124,10 +122,9 @@ func settingKey(name string) string {
 	return string(name[0]+'a'-'A') + name[1:]
 }
 
-// differences lists in which settings next differs from s, each as "TTL: 5s -> 8s",
-// in the order of the table; nil if they are the same. A setting that is left out
-// differs from one that says its default: compare both WithDefaults, or both as
-// they were given.
+// differences lists the settings in which next differs from s, each as "TTL: 5s -> 8s", in the
+// order of the table, or nil. An omitted setting differs from one that is set to its default, so
+// either apply WithDefaults to both or to neither.
 func (s Settings) differences(next Settings) []string {
 	var all []string
 	for i := range settingFields {
@@ -136,7 +133,7 @@ func (s Settings) differences(next Settings) []string {
 	return all
 }
 
-// change tells of a value that is another one than before.
+// change describes a changed value, or returns nil.
 func change[T comparable](name string, old, next T) []string {
 	if old == next {
 		return nil
@@ -156,8 +153,8 @@ func (f FailBack) differ(next FailBack) []string {
 	return change("FailBack", string(encode(f)), string(encode(next)))
 }
 
-// MarshalJSON writes durations and sizes as people read them, "5s" and
-// "16 MiB", and leaves out what has its default.
+// MarshalJSON writes durations and sizes in readable form, such as "5s" and "16 MiB", and omits
+// unset fields.
 func (s Settings) MarshalJSON() ([]byte, error) {
 	out := map[string]any{}
 	for i := range settingFields {
@@ -166,12 +163,12 @@ func (s Settings) MarshalJSON() ([]byte, error) {
 			out[f.key] = v
 		}
 	}
-	return json.Marshal(out) // keys of a map are written in order
+	return json.Marshal(out) // map keys are written in sorted order
 }
 
-// UnmarshalJSON reads what MarshalJSON writes; null is as good as left out. A name
-// that is not a setting is an error: a typing mistake must not become a default.
-// The error tells of all settings that cannot be read.
+// UnmarshalJSON parses the output of MarshalJSON, and treats null as unset. An unknown name is an
+// error, so that a typo does not silently select a default. The error lists all settings that
+// cannot be parsed.
 func (s *Settings) UnmarshalJSON(text []byte) error {
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal(text, &raw); err != nil {
@@ -201,15 +198,14 @@ func (s *Settings) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// unreadable says in JSON's words that a value is of another kind than the
-// setting; encoding/json names Go's type.
+// unreadable rewords a type error in terms of JSON types, because encoding/json names the Go type.
 func unreadable(err error) error {
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
 		return err
 	}
 	kind := wrong.Type
-	for kind.Kind() == reflect.Pointer { // of types that read themselves
+	for kind.Kind() == reflect.Pointer { // types with their own unmarshaler
 		kind = kind.Elem()
 	}
 	want := "an object"
@@ -229,18 +225,18 @@ func unreadable(err error) error {
 	return fmt.Errorf("%s, not a JSON %s", want, wrong.Value)
 }
 
-// Duration is a time.Duration that JSON has as people write it, "5s", as it has
-// [Settings]. What older releases wrote as a number of nanoseconds stays one, for the
-// programs that read it, and has its text beside it.
+// Duration is a time.Duration that appears in JSON as text such as "5s", as in [Settings]. Fields
+// that older releases wrote as nanoseconds stay numbers for compatibility, and have a text field
+// next to them.
 type Duration time.Duration
 
-// String gives the form of time.Duration.
+// String formats the value like a time.Duration.
 func (d Duration) String() string { return time.Duration(d).String() }
 
 // MarshalText returns the same text as String.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalJSON reads a text such as "5s", and a number of nanoseconds.
+// UnmarshalJSON accepts a text such as "5s", or a number of nanoseconds.
 func (d *Duration) UnmarshalJSON(text []byte) error {
 	var word string
 	if len(text) == 0 || text[0] != '"' {
@@ -262,8 +258,8 @@ func (p Phases) MarshalJSON() ([]byte, error) {
 	return phasesText([...]string{"detect", "decide", "promote"}, p.Detect, p.Decide, p.Promote), nil
 }
 
-// UnmarshalJSON reads the numbers. The texts are for people, so a reader that refuses
-// unknown names takes them, too.
+// UnmarshalJSON reads the numbers and ignores the texts, even in a decoder that rejects unknown
+// fields.
 func (p *Phases) UnmarshalJSON(text []byte) error {
 	type plain Phases
 	return json.Unmarshal(text, (*plain)(p))

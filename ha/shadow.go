@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// Shadow mode (docs/safeguards.md#shadow-mode-and-take-over): nodes beside another manager that look,
-// say what they would do, and do nothing, until Admin.TakeOver.
+// Shadow mode (docs/safeguards.md#shadow-mode-and-take-over): managers run alongside another HA
+// tool, observe, and report what they would do, but do not act until Admin.TakeOver.
 
 // WouldKind is a kind of action that a manager in shadow mode would take.
 type WouldKind uint8
@@ -23,18 +23,18 @@ type WouldKind uint8
 // The kinds, the most important last.
 const (
 	WouldNothing WouldKind = iota
-	WouldSync              // change the synchronous set in force
+	WouldSync              // change the active synchronous set
 	WouldFollow            // let its standby follow another member
 	WouldStart             // start its server: a primary's in place, or as a standby
-	WouldRejoin            // make its data a standby of the primary again, or fill it
+	WouldRejoin            // rejoin its data to the primary, or copy it
 	WouldStop              // stop its server, which has no right to be writable
-	WouldWait              // an election is due that cannot succeed yet, see Would.Hold
+	WouldWait              // an election is due but cannot succeed yet; see Would.Hold
 	WouldPromote           // take the grant and promote its server
 )
 
 var wouldNames = [...]string{"nothing", "sync", "follow", "start", "rejoin", "stop", "wait", "promote"} // read-only
 
-// String gives the kind in lower case.
+// String returns the kind in lower case.
 func (k WouldKind) String() string { return nameOf(k, wouldNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -46,15 +46,15 @@ func (k *WouldKind) UnmarshalText(text []byte) error { return unmarshalName(k, w
 // Would is what a manager in shadow mode would do now if it were in charge.
 type Would struct {
 	Kind   WouldKind `json:"kind,omitempty"`
-	Member MemberID  `json:"member,omitempty"` // whose node would do it
-	To     MemberID  `json:"to,omitempty"`     // follow, rejoin: whom
+	Member MemberID  `json:"member,omitempty"` // member whose manager would act
+	To     MemberID  `json:"to,omitempty"`     // follow, rejoin: the upstream
 	Set    string    `json:"set,omitempty"`    // sync: the set, as SyncSet.String writes it
-	Hold   Hold      `json:"hold,omitempty"`   // wait: for what
+	Hold   Hold      `json:"hold,omitempty"`   // wait: the reason
 	Term   Term      `json:"term,omitempty"`   // promote: the timeline of the primary, plus one
 	Cause  string    `json:"cause,omitempty"`  // promote: why
 }
 
-// String says it in a few words: "promote m2 (failover)".
+// String returns a short description, such as "promote m2 (failover)".
 func (w Would) String() string {
 	switch w.Kind {
 	case WouldNothing:
@@ -78,15 +78,15 @@ type ShadowKind uint8
 
 // The kinds of entries.
 const (
-	ShadowWould   ShadowKind = iota + 1 // a node would have done something, from Wall to End
+	ShadowWould   ShadowKind = iota + 1 // a manager would have acted, from Wall to End
 	ShadowChanged                       // another member became primary
-	ShadowBack                          // the primary came back, after somebody would have been promoted
+	ShadowBack                          // the primary returned after another member would have been promoted
 	ShadowSplit                         // servers of two members accepted writes, from Wall to End
 )
 
 var shadowKindNames = [...]string{"", "would", "changed", "back", "split"} // read-only
 
-// String gives the kind in lower case.
+// String returns the kind in lower case.
 func (k ShadowKind) String() string { return nameOf(k, shadowKindNames[:]) }
 
 // MarshalText returns the same text as String.
@@ -100,24 +100,24 @@ func (k *ShadowKind) UnmarshalText(text []byte) error {
 // ShadowEntry is one entry in the journal of a manager in shadow mode.
 type ShadowEntry struct {
 	Kind ShadowKind `json:"kind"`
-	By   MemberID   `json:"by"`            // whose node recorded it
-	Wall int64      `json:"wall"`          // when it began, Unix nanoseconds by that node's clock
+	By   MemberID   `json:"by"`            // member whose manager recorded it
+	Wall int64      `json:"wall"`          // start, in Unix nanoseconds by that manager's clock
 	End  int64      `json:"end,omitempty"` // would, split: when it ended; 0 while it lasts
-	// Would is what the node would have done; in an entry of another kind, what
-	// was due before: a promotion, or nothing.
+	// Would is what the manager would have done. In entries of other kinds, it is the promotion
+	// that was due before the event, if any.
 	Would Would `json:"would,omitzero"`
-	// After is how long after that promotion was due the present manager's
-	// primary took writes, by this node's monotonic clock.
+	// After is the time from when that promotion was due until the current HA tool's primary took
+	// writes, by this manager's monotonic clock.
 	After    time.Duration `json:"after,omitempty"`
-	From     MemberID      `json:"from,omitempty"`     // changed, back, split: the primary before
-	To       MemberID      `json:"to,omitempty"`       // and the one after; split: the other one
-	Timeline uint32        `json:"timeline,omitempty"` // of the primary after
-	Why      string        `json:"why,omitempty"`      // would: what was found
-	Verdicts []Verdict     `json:"verdicts,omitempty"` // would promote or wait: on each member
-	Loss     Loss          `json:"loss,omitzero"`      // would promote: what that would have lost
+	From     MemberID      `json:"from,omitempty"`     // changed, back, split: the previous primary
+	To       MemberID      `json:"to,omitempty"`       // the new primary; split: the second one
+	Timeline uint32        `json:"timeline,omitempty"` // of the new primary
+	Why      string        `json:"why,omitempty"`      // would: the condition that was detected
+	Verdicts []Verdict     `json:"verdicts,omitempty"` // would promote or wait: one for each member
+	Loss     Loss          `json:"loss,omitzero"`      // would promote: the data loss that it would have caused
 }
 
-// String says it in one sentence.
+// String describes the entry in one sentence.
 func (e ShadowEntry) String() string {
 	due := fmt.Sprintf("%v after %s would have been promoted", e.After.Round(100*time.Millisecond), e.Would.Member)
 	if e.Would.Kind == WouldNothing {
@@ -145,24 +145,23 @@ const KeptShadowEntries = 32
 type ShadowRecord struct {
 	Instance string `json:"instance"` // run of the node
 
-	As       State   `json:"as"`                 // in which it would be
+	As       State   `json:"as"`                 // the state that it would be in
 	Suspect  Term    `json:"suspect,omitempty"`  // as in MemberStatus; terms are timelines here
 	Final    Term    `json:"final,omitempty"`    // the same
-	Released Term    `json:"released,omitempty"` // it would have given the grant back
+	Released Term    `json:"released,omitempty"` // term in which it would have released the grant
 	End      LSN     `json:"end,omitempty"`      // with this end of the WAL
 	Exact    bool    `json:"exact,omitempty"`
 	Lost     bool    `json:"lost,omitempty"`
-	Start    LSN     `json:"start,omitempty"` // primary: where its timeline begins at the latest
-	Sync     SyncSet `json:"sync,omitzero"`   // primary: the set in force, in our names
-	// Alien says that a set is in force whose names nobody knows.
+	Start    LSN     `json:"start,omitempty"` // primary: latest possible start of its timeline
+	Sync     SyncSet `json:"sync,omitzero"`   // primary: the active set, with member names
+	// Alien is true if the active set has names that match no member.
 	Alien bool `json:"alien,omitempty"`
 	// Strangers counts standbys of this server that no shadow node watches.
 	Strangers int      `json:"strangers,omitempty"`
-	Alias     MemberID `json:"alias,omitempty"` // what this member calls itself to its upstream
+	Alias     MemberID `json:"alias,omitempty"` // this member's name at its upstream
 
-	// Saw is the order to take over after which the node has looked at its
-	// server, and Writes what it saw: that it accepts writes, or
-	// would as soon as it stirs.
+	// Saw is the ID of the take-over request after which the manager has observed its server.
+	// Writes is true if that server accepts writes, or would as soon as it resumes.
 	Saw    string `json:"saw,omitempty"`
 	Writes bool   `json:"writes,omitempty"`
 
@@ -171,7 +170,7 @@ type ShadowRecord struct {
 	Entries []ShadowEntry `json:"entries,omitempty"` // the journal, oldest first
 }
 
-// same reports whether two records tell the same.
+// same reports whether two records are equivalent.
 func (r *ShadowRecord) same(o *ShadowRecord) bool {
 	a, b := *r, *o
 	a.Entries, b.Entries, a.Sync.Members, b.Sync.Members = nil, nil, nil, nil
@@ -183,27 +182,27 @@ func (r *ShadowRecord) same(o *ShadowRecord) bool {
 		})
 }
 
-// TakeOver is the order to take a shadowed cluster over, and afterwards the
-// record that it was.
+// TakeOver is the request to take over a cluster in shadow mode, and afterwards the record of that
+// take-over.
 type TakeOver struct {
 	ID      string   `json:"id"`
-	Primary MemberID `json:"primary"` // whose server takes writes, and whose node begins
-	Manager string   `json:"manager"` // that does not act any more, on the operator's word
-	// Without names members that are taken over although no node of theirs lives.
+	Primary MemberID `json:"primary"` // member that takes writes, and whose manager begins the first term
+	Manager string   `json:"manager"` // the HA tool that the operator has declared stopped
+	// Without lists members that are taken over although their managers are not running.
 	Without []MemberID `json:"without,omitempty"`
-	// Settings are those of the cluster from now on; nil for the ones in the
-	// store or, where there are none, in the configuration of the primary's node.
+	// Settings are the cluster's settings after the take-over. If nil, those in the store are used,
+	// or else those in the configuration of the primary's manager.
 	Settings *Settings `json:"settings,omitempty"`
 	By       string    `json:"by"`
 	Why      string    `json:"why,omitempty"`
 	Wall     int64     `json:"wall"` // Unix nanoseconds
 }
 
-// TakeOverLimit is how long an order to take over may wait for the primary's
-// node, by the wall clock. Later it is void: nobody expects it any more.
+// TakeOverLimit is how long a take-over request may wait for the primary's manager, by the wall
+// clock. After that it is void, because it would take operators by surprise.
 const TakeOverLimit = 30 * time.Second
 
-// shadowKeys are all that a shadow node may change.
+// shadowKeys returns the only keys that a shadow node may change.
 func (k Keys) shadowKeys(name MemberID) [3]string {
 	return [...]string{k.session(name), k.member(name), k.shadow(name)}
 }
@@ -220,16 +219,16 @@ func shadowTxn(k Keys, name MemberID, txn dcs.Txn) bool {
 	return true
 }
 
-// shadowed reports whether a node must not act: it is configured to look only
-// and nobody has taken the cluster over, or all others look only. Between the
-// order to take over and the first term only the member that it names acts.
+// shadowed reports whether a node must not act: it is configured for shadow mode and the cluster
+// has not been taken over, or the other managers are in shadow mode. Between the take-over request
+// and the first term, only the member that the request names acts.
 func shadowed(self *Self, c *Cluster) bool {
 	switch {
 	case c == nil:
 		return self.Shadow && !self.Note.TakenOver
 	case c.TakeOverRev != 0:
 		return c.Reign.Term == 0 && c.TakeOver.Primary != self.Name
-	case c.IdentityRev != 0: // somebody manages the cluster
+	case c.IdentityRev != 0: // the cluster is already managed
 		return self.Shadow
 	}
 	return self.Shadow || c.Shadowed()
@@ -241,33 +240,33 @@ func (d *decider) adopting() bool {
 	return d.c.TakeOverRev != 0 && d.c.Reign.Term == 0 && d.c.TakeOver.Primary == d.in.Self.Name
 }
 
-// Shadowed reports whether the cluster's nodes look only.
+// Shadowed reports whether the cluster's managers are in shadow mode.
 func (c *Cluster) Shadowed() bool {
 	return c.Reign.Term == 0 && c.IdentityRev == 0 && slices.ContainsFunc(c.Members, func(m Member) bool {
 		return m.Alive() && m.Known && m.Status.State == StateShadow
 	})
 }
 
-// The walls around a node that looks only: whatever is decided, its actions are
-// carried out with means that can do nothing else.
+// Isolation of a shadow node: whatever is decided, its actions run with restricted access to the
+// engine and the store.
 
-// errShadow: a node in shadow mode was about to act. The table of duties lets
-// no decision order that.
+// errShadow means that a node in shadow mode was about to act. The table of duties prevents
+// decisions from requesting that.
 var errShadow = errors.New("ha: shadow mode: not allowed")
 
-// looker is all of an engine that a node needs for looking.
+// looker is the part of an engine that observation needs.
 type looker interface {
 	Observe(ctx context.Context) (Observation, error)
 }
 
-// means are what a node's actions are carried out with.
+// means are the engine and store handles with which a node's actions run.
 type means struct {
 	eyes  looker
-	hands Engine // nil while another manager is in charge
+	hands Engine // nil while another HA tool is in charge
 	store dcs.Store
 }
 
-// meansFor are the means of a node in a state.
+// meansFor returns the handles for a node in the given state.
 func (n *Node) meansFor(s State) means {
 	if s == StateShadow {
 		return means{eyes: n.cfg.Engine, store: shadowStore{n.cfg.Store, n.keys, n.cfg.Name}}
@@ -290,10 +289,10 @@ func (s shadowStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, err
 	return s.Store.Commit(ctx, txn)
 }
 
-// tellShadow tells of entries that have begun or ended.
+// tellShadow reports journal entries that have begun or ended.
 func (n *Node) tellShadow(from *Shadow, d *Decision) {
 	entries := d.Machine.Shadow.Record.Entries
-	old := entries[:max(0, len(entries)-1)] // of a run before, which has told of them
+	old := entries[:max(0, len(entries)-1)] // already reported by an earlier run
 	if from != nil {
 		old = from.Record.Entries
 	}

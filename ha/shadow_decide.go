@@ -10,24 +10,24 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Shadow is a shadow node's memory. A decision makes a new one.
+// Shadow is a shadow node's memory. Each decision creates a new value.
 type Shadow struct {
-	Machine Machine `json:"machine"` // of the node that would act
+	Machine Machine `json:"machine"` // of the simulated active node
 
-	Record ShadowRecord `json:"record"` // what it has to tell
+	Record ShadowRecord `json:"record"` // the record to publish
 	Since  Instant      `json:"since,omitempty"`
-	Told   bool         `json:"told,omitempty"` // what it would do stands in the journal
+	Told   bool         `json:"told,omitempty"` // the current intended action is in the journal
 
 	Primary  MemberID     `json:"primary,omitempty"`  // last seen to accept writes
-	Timeline uint32       `json:"timeline,omitempty"` // and what it wrote
-	Due      Would        `json:"due,omitzero"`       // a promotion that was due since then
+	Timeline uint32       `json:"timeline,omitempty"` // its timeline
+	Due      Would        `json:"due,omitzero"`       // a promotion that has become due since
 	DueAt    Instant      `json:"dueAt,omitempty"`
 	DueRev   dcs.Revision `json:"dueRev,omitempty"` // of the primary's status then
 
-	Split   MemberID `json:"split,omitempty"` // a second one that accepts writes
+	Split   MemberID `json:"split,omitempty"` // a second member that accepts writes
 	SplitAt Instant  `json:"splitAt,omitempty"`
 
-	Order   string  `json:"order,omitempty"` // to take over, seen
+	Order   string  `json:"order,omitempty"` // ID of the take-over request that was seen
 	OrderAt Instant `json:"orderAt,omitempty"`
 
 	Led      uint32 `json:"led,omitempty"` // timeline that this member's server writes
@@ -46,7 +46,7 @@ func (d shadowArbiter) trigger() Trigger {
 	return TriggerSteady
 }
 
-// duty finds out what this node would do, and orders none of it.
+// duty determines what this node would do, without doing any of it.
 func (d shadowArbiter) duty() {
 	m := &d.m
 	if d.in.View.Closing {
@@ -70,9 +70,8 @@ func (d shadowArbiter) duty() {
 	d.witness(&s)
 }
 
-// witness looks at the server once more when there is an order to take over,
-// and says what it saw: the manager that was stopped may have made another
-// server writable a moment before.
+// witness observes the server again after a take-over request and publishes the result, because the
+// stopped HA tool may have made another server writable just before.
 func (d shadowArbiter) witness(s *Shadow) {
 	if d.c.TakeOverRev == 0 {
 		s.Order = ""
@@ -87,13 +86,12 @@ func (d shadowArbiter) witness(s *Shadow) {
 		d.m.ObserveAt = min(d.m.ObserveAt, d.now)
 	default:
 		o := &d.in.View.Obs
-		// One that is silent on data that is not a standby's is frozen, not harmless.
+		// An unresponsive server on data that is not a standby's may only be frozen.
 		s.Record.Saw, s.Record.Writes = s.Order, o.Writable || o.Running && !o.Answers && o.Role != RoleStandby
 	}
 }
 
-// memory is the one to go on with: a copy, or a new one with the journal of
-// the run before.
+// memory returns a copy of the shadow memory, or a new one with the previous run's journal.
 func (d shadowArbiter) memory() Shadow {
 	if d.m.Shadow != nil {
 		return *d.m.Shadow
@@ -103,18 +101,18 @@ func (d shadowArbiter) memory() Shadow {
 		s.Record.Entries = slices.Clone(me.Shadow.Entries)
 		for i := range s.Record.Entries {
 			if e := &s.Record.Entries[i]; e.End == 0 && (e.Kind == ShadowWould || e.Kind == ShadowSplit) {
-				e.End = max(d.in.View.Wall, e.Wall) // nobody was there to see when it ended
+				e.End = max(d.in.View.Wall, e.Wall) // the real end was not observed
 			}
 		}
 	}
 	return s
 }
 
-// pretendRounds is how often a decision is followed up at once: what counts as
-// done may lead to the next order.
+// pretendRounds limits the simulated decisions in a row: an action that is assumed to be done may
+// lead to another.
 const pretendRounds = 6
 
-// pretend lets the ordinary decision run on the overlay.
+// pretend runs the ordinary decision on the overlay.
 func (d shadowArbiter) pretend(s *Shadow) {
 	obs, rec := translated(&d.in.View.Obs, d.c)
 	c := overlay(d.c, d.set)
@@ -157,7 +155,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	}
 	s.Machine = w
 	if would.Kind == WouldPromote && s.Record.Would.Kind != WouldPromote && d.dueElsewhere(would.Term).Kind != WouldNothing {
-		would = Would{} // that one would have done it by now, so this one's turn would not have come
+		would = Would{} // the other member would have promoted by now, before this one's turn
 	}
 	if obs.Writable && s.Led != obs.Timeline {
 		s.Led, s.LedStart = obs.Timeline, obs.LSN
@@ -181,8 +179,8 @@ type ending struct {
 	lost  bool
 }
 
-// supposed reports whether an order is taken for done: no look could ever show it to
-// be, or its effect is there already.
+// supposed reports whether an action is assumed to be done, because no observation could ever show
+// it or its effect is already there.
 func supposed(a *Action, o *Observation) bool {
 	switch a.Kind {
 	case ActPublish, ActDetach, ActRelease:
@@ -191,7 +189,7 @@ func supposed(a *Action, o *Observation) bool {
 	return a.Kind == ActStop && !o.Running
 }
 
-// suppose remembers what such an order would have done.
+// suppose records the effect of such an action.
 func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {
 	switch {
 	case a.Kind == ActObserve:
@@ -211,7 +209,7 @@ func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster
 	}
 }
 
-// wouldOf is the most important deed of a decision.
+// wouldOf returns the most important action of a decision.
 func wouldOf(in *Input, d *Decision) Would {
 	out := Would{Member: in.Self.Name}
 	see := func(k WouldKind, fill func()) {
@@ -253,9 +251,9 @@ func wouldOf(in *Input, d *Decision) Would {
 	return out
 }
 
-// tellWould begins, goes on with or ends what this node would do. What lasts
-// less than a heartbeat is no entry: servers on their way somewhere show
-// themselves in between. Only a promotion is told at once.
+// tellWould begins, continues or ends the entry for this node's intended action. An intention that
+// lasts less than a heartbeat gets no entry, because servers pass through transient states. Only a
+// promotion is recorded immediately.
 func (d shadowArbiter) tellWould(s *Shadow, now Would, because *Record) {
 	r := &s.Record
 	if r.Would != now {
@@ -289,7 +287,7 @@ func (d shadowArbiter) enterJournal(s *Shadow, e ShadowEntry) {
 	s.Record.Entries = append(append(make([]ShadowEntry, 0, len(old)+1), old...), e)
 }
 
-// endEntry ends the newest entry of a kind.
+// endEntry ends the latest entry of a kind.
 func (s *Shadow) endEntry(k ShadowKind, wall int64) {
 	s.Record.Entries = slices.Clone(s.Record.Entries)
 	for i := len(s.Record.Entries) - 1; i >= 0; i-- {
@@ -300,7 +298,7 @@ func (s *Shadow) endEntry(k ShadowKind, wall int64) {
 	}
 }
 
-// compare notes what the present manager does, beside what was due.
+// compare records what the current HA tool does, next to what was due.
 func (d shadowArbiter) compare(s *Shadow) {
 	p := primaryOf(d.c)
 	if p == nil {
@@ -320,7 +318,7 @@ func (d shadowArbiter) compare(s *Shadow) {
 			e.After = d.now.Sub(s.DueAt)
 		}
 		if s.Timeline == led && s.Primary != p.Name {
-			e.Would, e.After = Would{}, 0 // two shared a timeline: what was due says nothing
+			e.Would, e.After = Would{}, 0 // two primaries shared a timeline, so the due promotion is meaningless
 		}
 		d.enterJournal(s, e)
 		s.Primary, s.Timeline, s.Due, s.DueAt, s.DueRev = p.Name, led, Would{}, 0, 0
@@ -328,9 +326,9 @@ func (d shadowArbiter) compare(s *Shadow) {
 	d.noteSplit(s, p)
 }
 
-// isBack reports whether the primary is well again after somebody else was due:
-// nobody would promote any more, and it has said something since, or would
-// have lost its session if it did not live.
+// isBack reports whether the primary has recovered after another member's promotion was due: no
+// member would promote any longer, and the primary has either published a status since or kept its
+// session for a TTL.
 func (d shadowArbiter) isBack(s *Shadow, p *Member) bool {
 	if s.Due.Kind == WouldNothing || s.Primary != p.Name || d.due(s, p).Kind != WouldNothing {
 		return false
@@ -338,8 +336,8 @@ func (d shadowArbiter) isBack(s *Shadow, p *Member) bool {
 	return d.reached(s.DueAt.Add(d.set.TTL)) || p.StatusRev > s.DueRev
 }
 
-// noteDue notes the first promotion that some node would have ordered since
-// the primary was last seen.
+// noteDue records the first promotion that any node would have started since the primary was last
+// seen.
 func (d shadowArbiter) noteDue(s *Shadow, p *Member) {
 	if s.Due.Kind != WouldNothing {
 		return
@@ -349,7 +347,7 @@ func (d shadowArbiter) noteDue(s *Shadow, p *Member) {
 	}
 }
 
-// due is a promotion that some node would order now, against this primary.
+// due returns a promotion that any node would start now to replace this primary.
 func (d shadowArbiter) due(s *Shadow, p *Member) Would {
 	next := Term(p.Status.Timeline) + 1
 	if w := s.Record.Would; w.Kind == WouldPromote && w.Term == next {
@@ -358,7 +356,7 @@ func (d shadowArbiter) due(s *Shadow, p *Member) Would {
 	return d.dueElsewhere(next)
 }
 
-// dueElsewhere is a promotion that another member's node would order now.
+// dueElsewhere returns a promotion that another member's node would start now.
 func (d shadowArbiter) dueElsewhere(next Term) Would {
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
@@ -370,8 +368,8 @@ func (d shadowArbiter) dueElsewhere(next Term) Would {
 	return Would{}
 }
 
-// noteSplit notes that two servers accept writes, once every node that says so
-// has looked again: one that is frozen is known to be gone after a TTL.
+// noteSplit records that two servers accept writes. It waits for a TTL, by which time each
+// reporting node has observed again or, if frozen, lost its session.
 func (d shadowArbiter) noteSplit(s *Shadow, p *Member) {
 	other := splitOf(d.c)
 	switch {
@@ -390,7 +388,7 @@ func (d shadowArbiter) noteSplit(s *Shadow, p *Member) {
 			return
 		}
 		d.enterJournal(s, ShadowEntry{Kind: ShadowSplit, From: p.Name, To: other.Name, Timeline: p.Status.Timeline})
-		s.SplitAt = -1 // told
+		s.SplitAt = -1 // recorded in the journal
 	}
 }
 

@@ -10,12 +10,12 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The overlay: the records that would stand in the store if the servers, as
-// their members' nodes see them, had been managed by these nodes.
+// The overlay: the records that the store would hold if these nodes had been managing the servers
+// that they observe.
 
-// primaryOf is the member whose server is the primary, or was the last: on the
-// newest timeline of all that accept writes, and of all that are left as a
-// primary's when none does. It is nil when nobody has seen one.
+// primaryOf returns the current or last primary: the writable server on the latest timeline or, if
+// none is writable, the one on the latest timeline whose data was left as a primary's. It returns
+// nil if none has been seen.
 func primaryOf(c *Cluster) *Member {
 	var best *Member
 	for i := range c.Members {
@@ -36,12 +36,12 @@ func morePrimary(a, b *Member) int {
 	)
 }
 
-// leads reports whether a living node says that its server accepts writes.
+// leads reports whether a running manager reports that its server accepts writes.
 func leads(m *Member) bool {
 	return m.Alive() && m.Known && m.Status.Writable && m.Status.Instance == m.Session.Instance
 }
 
-// splitOf is a second member whose server accepts writes, or nil.
+// splitOf returns a second member whose server accepts writes, or nil.
 func splitOf(c *Cluster) *Member {
 	p := primaryOf(c)
 	for i := range c.Members {
@@ -52,9 +52,9 @@ func splitOf(c *Cluster) *Member {
 	return nil
 }
 
-// overlay lays those records over the ones that are there. Revisions are made
-// up: only whether a record exists counts, and for the grant, whether it is
-// another one. A term is the timeline that is written in it.
+// overlay builds those records on top of the real ones. The revisions are synthetic: only a
+// record's existence matters and, for the grant, whether it has changed. A term's number is the
+// timeline written in it.
 func overlay(c *Cluster, set Settings) *Cluster {
 	out := &Cluster{
 		Revision: c.Revision, Settings: c.Settings, SettingsRev: c.SettingsRev, Changes: c.Changes, ChangesRev: c.ChangesRev,
@@ -97,8 +97,8 @@ func overlay(c *Cluster, set Settings) *Cluster {
 	return out
 }
 
-// inheritedRules are what an election has to honour of the set that another
-// manager has put in force: one whose names nobody knows promises nothing.
+// inheritedRules returns the rules for a synchronous set that another HA tool has configured. A set
+// with unknown names guarantees nothing.
 func inheritedRules(p MemberID, r *ShadowRecord) []SyncRule {
 	switch {
 	case r.Alien:
@@ -109,9 +109,9 @@ func inheritedRules(p MemberID, r *ShadowRecord) []SyncRule {
 	return nil
 }
 
-// translated is what was observed, with our names in the place of those that
-// the other manager gave: an upstream is known by its address, a standby by
-// what it calls itself. The record says what could not be translated.
+// translated returns the observation with member names in place of the other HA tool's names. An
+// upstream is identified by its address, and a standby by the name that it uses. The record lists
+// what could not be translated.
 func translated(o *Observation, c *Cluster) (Observation, ShadowRecord) {
 	out := *o
 	out.NeedsSetUp = false // true of every server that another manager runs
@@ -152,7 +152,7 @@ func translated(o *Observation, c *Cluster) (Observation, ShadowRecord) {
 	return out, rec
 }
 
-// named finds the member that calls itself so. Nobody is found when several do.
+// named finds the member that uses an alias. It fails if several do.
 func named(c *Cluster, alias MemberID) (MemberID, bool) {
 	found := MemberID("")
 	for i := range c.Members {
@@ -172,8 +172,8 @@ func named(c *Cluster, alias MemberID) (MemberID, bool) {
 	return found, found != ""
 }
 
-// standIn makes the machine of the node that would act fit what is: a state
-// changes by what is observed, not by what was ordered.
+// standIn aligns the simulated Machine with reality: its state changes according to observations,
+// not according to its own actions.
 func standIn(w *Machine, m *Machine, o *Observation, c *Cluster, me MemberID, now Instant) {
 	mine := c.Reign.Holder == me
 	switch {

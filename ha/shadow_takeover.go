@@ -13,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The take-over of a shadowed cluster: the node that the order names adopts its
-// running primary and begins term 1; all others act from then on.
+// The take-over of a cluster in shadow mode. The node that the request names adopts its running
+// primary and begins term 1; all other nodes act from then on.
 
-// inAdopting finds what counts while this node is to begin (S2): nobody else
-// can be elected before term 1, so the server is left as it is, unless that
-// term may be this node's already and its lease may be over (R1).
+// inAdopting returns the trigger while this node is about to begin the first term (S2). No other
+// member can be elected before term 1, so the server is left running, unless this node may already
+// hold that term and its lease may have expired (R1).
 func (d grantArbiter) inAdopting() Trigger {
 	switch {
 	case d.grantMine() && d.holding():
@@ -29,8 +29,8 @@ func (d grantArbiter) inAdopting() Trigger {
 	return TriggerSteady
 }
 
-// dutyAdopt judges the order on this node's own look at its server, and begins
-// the first term or refuses.
+// dutyAdopt validates the request against this node's own observation, and then begins the first
+// term or rejects the request.
 func (d grantArbiter) dutyAdopt() {
 	if !d.m.Loaded || !d.fresh() || d.flying(ActAcquire) {
 		return
@@ -48,8 +48,7 @@ func (d grantArbiter) dutyAdopt() {
 	}
 }
 
-// witnessed reports whether all others have looked at their servers since the
-// order was given.
+// witnessed reports whether all other members have observed their servers since the request.
 func (d grantArbiter) witnessed() bool {
 	t := &d.c.TakeOver
 	for i := range d.c.Members {
@@ -62,7 +61,7 @@ func (d grantArbiter) witnessed() bool {
 	return true
 }
 
-// notNow is why this node does not begin; "" for nothing.
+// notNow returns why this node cannot begin the first term, or "".
 func (d grantArbiter) notNow() string {
 	t, o := &d.c.TakeOver, &d.in.View.Obs
 	if age := time.Duration(d.in.View.Wall - t.Wall); age > TakeOverLimit || age < -TakeOverLimit {
@@ -109,13 +108,13 @@ func (d grantArbiter) adoptedSettings() Settings {
 	return d.in.Self.Defaults
 }
 
-// refuseTakeOver ends the order; everything is as before.
+// refuseTakeOver rejects the request, which changes nothing else.
 func (d grantArbiter) refuseTakeOver(why string) {
 	d.endOrder(dcs.Cond{Key: d.keys().takeOver(), Modified: d.c.TakeOverRev}, d.verdict(d.c.TakeOver.ID, AnswerRefused, why))
 }
 
-// adopt begins the first term over the running server (S3). It fails when the
-// order, this node's session, or what any other member has said has changed.
+// adopt begins the first term with the running server (S3). The transaction fails if the request,
+// this node's session, or any other member's status has changed.
 func (d grantArbiter) adopt() {
 	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.Deadline() {
 		return
@@ -130,8 +129,8 @@ func (d grantArbiter) adopt() {
 	next.Promoted, next.Adopted, next.Timeline, next.Start, next.Last = true, true, o.Timeline, start, o.LSN
 	next.Former, next.Fenced, next.Actor, next.Why = s.Name, FenceStopped, t.By, strings.TrimSuffix("from "+t.Manager+": "+t.Why, ": ")
 	if s.Shadow && !d.m.armed() {
-		// Should this run end now, the next one does not know whether the term has begun, and
-		// leaves the server alone (S1). So nobody else may be elected until the note says it (E3).
+		// If this run exits now, the next one does not know whether the term has begun, and leaves
+		// the server alone (S1). No other member may be elected until the note records it (E3).
 		next.name(&FailSafe{Successors: []Successor{{s.Name, s.Claim}}, For: Duration(d.m.LeaseTTL)})
 	}
 	txn := d.grantTxn(next, dcs.Cond{Key: k.takeOver(), Modified: d.c.TakeOverRev}, dcs.Cond{Key: k.identity(), Modified: d.c.IdentityRev},
@@ -154,9 +153,8 @@ func (d grantArbiter) adopt() {
 	d.take(next, txn, true)
 }
 
-// newestTimeline is the highest number of a timeline that any member's data has:
-// those of our own promotions are above it, so that nothing that was left behind
-// is taken for one of them.
+// newestTimeline returns the highest timeline of any member's data. Later promotions use higher
+// ones, so leftover data is never mistaken for theirs.
 func (d grantArbiter) newestTimeline() uint32 {
 	newest := d.in.View.Obs.Timeline
 	for i := range d.c.Members {
@@ -165,10 +163,9 @@ func (d grantArbiter) newestTimeline() uint32 {
 	return newest
 }
 
-// renaming reports whether a new synchronous set has to wait: the standbys of
-// a server that was taken over call themselves something else until they follow
-// it in their own names, and a set of those names would let writes wait. It
-// waits no longer than a standby is waited for elsewhere.
+// renaming reports whether a new synchronous set must wait. After a take-over, the standbys keep
+// their old names until they reconnect, and a set of member names would block writes until then. It
+// waits for at most RejoinAfter.
 func (d grantArbiter) renaming(want SyncSet) bool {
 	if d.m.Adopted == 0 || want.K == 0 {
 		return false
@@ -182,7 +179,7 @@ func (d grantArbiter) renaming(want SyncSet) bool {
 	return n < want.K && !over
 }
 
-// takingCause is why a transaction that takes the grant does so.
+// takingCause returns the cause in a transaction that takes the grant.
 func takingCause(a *Action) string {
 	for _, op := range a.Txn.Then {
 		var r Reign

@@ -10,31 +10,30 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// StorageMember is the ability of an engine whose database lies on a storage
-// that all members share; [ArbitrationStorage] needs it. There
+// StorageMember is an engine whose database is on storage that all members share.
+// [ArbitrationStorage] requires it. In such a cluster:
 //
-//   - Observe fills in Observation.Storage. Running is that of the database and
-//     of the storage's own server: one without the other does not run. Answers is a
-//     server that says anything, were it only that it takes no session now. Writable
-//     is a database that was made primary by a reform, and serves sessions;
-//   - Start, as a standby whatever the spec says, first gives this host the right
-//     to write to the storage, unless a server of this member runs, then starts the
-//     storage's server, and then the database's. It returns when both processes run;
-//   - Stop ends them in reverse. When it has returned nil, nothing that began
-//     before it gives this host that right again;
-//   - Promote asks the primary's server to hand over to this one (a switchover),
-//     and returns when this one accepts writes.
+//   - Observe fills in Observation.Storage. Running requires both the database and the
+//     storage's own server. Answers is true for any response, even one that rejects the
+//     session. Writable means that a reform has made the database primary and it serves
+//     sessions.
+//   - Start always starts a standby, regardless of the spec. It first gives this host
+//     write access to the storage, unless a server of this member is running. It then
+//     starts the storage's server and the database, and returns when both are running.
+//   - Stop stops them in reverse order. Once it has returned nil, no earlier call may
+//     give this host write access again.
+//   - Promote asks the primary's server to switch over to this one, and returns when this
+//     one accepts writes.
 //
 // Follow, Detach, Rejoin, Init and SetSync are not called.
 type StorageMember interface {
-	// FenceHost takes the right to write to the storage from the host of another
-	// member's instance. It returns nil only after the storage was seen not to know
-	// that host any more: no write of it arrives from then on, unless a Start there
-	// gives it the right again. Fencing a host that has no such right is no error.
+	// FenceHost revokes the write access of the host of another member's instance. It returns nil
+	// only after verifying that the storage no longer has that host registered, so none of its
+	// writes arrives until a Start there restores its access. Fencing a host without write access
+	// is not an error.
 	//
-	// A member that is to be started fences, too, when nobody else is there to do it.
-	// While no server of this member runs, FenceHost may therefore give this host
-	// itself the right to write, as Start does.
+	// A member that is about to start also fences if no other member can. While no server of this
+	// member is running, FenceHost may therefore give this host write access, as Start does.
 	FenceHost(ctx context.Context, instance int) error
 }
 
@@ -43,53 +42,50 @@ type Attachment struct {
 	// Instance is the member's number there, 0 to 63: INST_ID of its dssserver and
 	// ss_instance_id of its database.
 	Instance int `json:"instance"`
-	// Fenced: the host was seen to have no right to write there. False when that
-	// could not be learned.
+	// Fenced is true if the host was seen to have no write access. It is false if that could not be
+	// determined.
 	Fenced bool `json:"fenced,omitempty"`
-	// Dual: the servers are set up as those of one of two clusters, of which each can follow
-	// the other.
+	// Dual is true if the servers are configured as one of two clusters that can follow each other.
 	Dual bool `json:"dual,omitempty"`
-	// Follows: the storage says that its database is that of a standby cluster.
+	// Follows is true if the storage marks its database as a standby cluster's.
 	Follows bool `json:"follows,omitempty"`
-	// Together is how many servers the last reform has brought together; 0 when that is not
-	// known.
+	// Together is the number of servers in the last reform, or 0 if unknown.
 	Together int `json:"together,omitempty"`
 }
 
 // StorageMemory is the part of a [Machine] for [ArbitrationStorage].
 type StorageMemory struct {
-	// Mine is ResourceInstance.Since of what this manager has written last of its own
-	// instance; 0 when nothing stands on it any more. Asked is that of a change
-	// under way.
+	// Mine is ResourceInstance.Since of this manager's last write to its own instance, or 0 if
+	// nothing depends on it any longer. Asked is the value for a write in progress.
 	Mine   uint64  `json:"mine,omitempty"`
 	Asked  uint64  `json:"asked,omitempty"`
-	Begun  bool    `json:"begun,omitempty"`  // a start was ordered, and has ended well
-	Starts int     `json:"starts,omitempty"` // starts that came to nothing, in a row
-	At     Instant `json:"at,omitempty"`     // the server is not started before
-	// Answered: the server has answered since it was started. Until then it waits
-	// for its first reform, and accepts no connection.
+	Begun  bool    `json:"begun,omitempty"`  // a start has succeeded
+	Starts int     `json:"starts,omitempty"` // consecutive unsuccessful starts
+	At     Instant `json:"at,omitempty"`     // earliest time to start the server
+	// Answered is true once the server has responded since its start. Until then it is waiting for
+	// its first reform and accepts no connections.
 	Answered bool `json:"answered,omitempty"`
-	// Stirred is when this manager last saw the list or its locks changed, or somebody on
-	// it lost: what asks for a reform. Rev is the revision of the list then.
+	// Stirred is when this manager last saw a reason for a reform: a change of the list or its
+	// locks, or a lost member on it. Rev is the list's revision at that time.
 	Stirred Instant      `json:"stirred,omitempty"`
 	Rev     dcs.Revision `json:"rev,omitempty"`
 
-	// Fence is Since of the instance that is being fenced, Proof that of one that
-	// was, since it was marked.
+	// Fence is Since of the instance that is being fenced. Proof is Since of an instance that was
+	// fenced after it was marked.
 	Fence   uint64  `json:"fence,omitempty"`
 	Proof   uint64  `json:"proof,omitempty"`
-	FenceAt Instant `json:"fenceAt,omitempty"` // none before
-	// Vacant is since when no member leads whose manager lives, as this one sees it.
+	FenceAt Instant `json:"fenceAt,omitempty"` // earliest time for the next attempt
+	// Vacant is since when this manager has seen no leader with a running manager.
 	Vacant Instant `json:"vacant,omitempty"`
-	// Chosen is since when this member has the lock and does not accept writes.
+	// Chosen is since when this member has held the lock without accepting writes.
 	Chosen Instant `json:"chosen,omitempty"`
-	// Barren: it had the lock, and its last start has brought no primary.
+	// Barren is true if this member held the lock but its last start did not make it primary.
 	Barren bool `json:"barren,omitempty"`
 }
 
-// Arbitration shared storage (docs/shared-storage.md#why-it-is-safe): the database makes the
-// owner of its lock the primary. A manager signs its member in and off, and moves
-// the lock when its owner is stopped or fenced; that is storage_lists.go.
+// Shared storage (docs/shared-storage.md#why-it-is-safe): the database makes the owner of its lock
+// the primary. A manager registers and deregisters its member, and moves the lock when its owner is
+// stopped or fenced; see storage_lists.go.
 
 func (d storageArbiter) trigger() Trigger {
 	switch d.m.State {
@@ -112,7 +108,7 @@ func (d storageArbiter) trigger() Trigger {
 	}
 	switch {
 	case d.otherDatabase():
-		return TriggerForeign // also data that nobody has written to: there is no copy to take its place
+		return TriggerForeign // even if it was never written to, because no copy can replace it
 	case d.in.View.Closing:
 		return TriggerClosing
 	}
@@ -160,12 +156,12 @@ func (d storageArbiter) inStorageStarting() Trigger {
 	case o.Data != DataPresent, o.SystemID == "", o.Storage == nil:
 		return TriggerSteady
 	case o.Running && !o.Storage.Fenced && d.place() != nil:
-		return TriggerReady // of an earlier run of this manager, and as good as it was
+		return TriggerReady // started by an earlier run of this manager, and still valid
 	}
 	return TriggerOutside
 }
 
-// place is this member's instance on the list; nil when it is on none.
+// place returns this member's instance on the list, or nil.
 func (d storageArbiter) place() *ResourceInstance { return d.c.DMS.Of(d.in.Self.Name) }
 
 // chosen reports whether this member has the lock of the database.
@@ -184,14 +180,13 @@ func (d storageArbiter) rules() bool {
 	return d.fresh() && o.Running && o.Answers && o.Writable && d.chosen()
 }
 
-// reigns reports whether that is on record.
+// reigns reports whether the records show this member as that leader.
 func (d storageArbiter) reigns() bool {
 	r := &d.c.Reign
 	return d.grantMine() && r.Holder == d.in.Self.Name && (r.Promoted || r.Main) && !r.Released
 }
 
-// outside reports whether the server is not one of those that share the storage
-// any more, or is of no use there.
+// outside reports whether the server is no longer attached to the storage, or must be restarted.
 func (d storageArbiter) outside() bool {
 	o := &d.in.View.Obs
 	if d.fresh() && (!o.Running || o.Storage.fenced()) {
@@ -201,7 +196,7 @@ func (d storageArbiter) outside() bool {
 		return true
 	}
 	if d.place() == nil && d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.flying(ActResources) {
-		return true // the others have dropped it
+		return true // the other members have removed it
 	}
 	if d.c.Paused() {
 		return false
@@ -224,8 +219,8 @@ func (d storageArbiter) duty() {
 	}
 }
 
-// dutyStorageStarting names the cluster's database. Somebody has made it, and
-// each member's instance of it, before.
+// dutyStorageStarting records the cluster's database. The database and each member's instance must
+// have been created beforehand.
 func (d storageArbiter) dutyStorageStarting() {
 	o := &d.in.View.Obs
 	if !d.m.Loaded || !d.fresh() {
@@ -247,8 +242,8 @@ func (d storageArbiter) dutyStorageStarting() {
 	}
 }
 
-// dutySharing is that of a member whose server runs: it says so on the list, puts
-// on record whom the database has made primary, and does its part for the others.
+// dutySharing is the duty of a member whose server is running: it marks itself online, records the
+// primary that the database has chosen, and helps to maintain the list.
 func (d storageArbiter) dutySharing() {
 	if d.otherDatabase() {
 		d.again()
@@ -267,7 +262,7 @@ func (d storageArbiter) dutySharing() {
 	}
 	switch {
 	case x == nil:
-		return // not known to be dropped yet
+		return // its removal is not confirmed yet
 	case x.Since != s.Mine, x.Fencing, x.Status != ResourceOnline:
 		d.signIn(ResourceOnline)
 		return
@@ -300,8 +295,7 @@ func (d storageArbiter) dutySharing() {
 	}
 }
 
-// noteChosen follows for how long this member has had the lock without its
-// server being primary.
+// noteChosen tracks how long this member has held the lock without its server being primary.
 func (d storageArbiter) noteChosen() {
 	s := &d.m.Storage
 	switch {
@@ -324,35 +318,35 @@ func (d storageArbiter) enter(s State, why Trigger) {
 	m.stopAnew()
 	m.Problem, st.Mine, st.Begun, st.Chosen, st.Barren = "", 0, false, 0, st.Chosen != 0
 	if m.SilentSince != 0 || d.in.View.Obs.Storage.fenced() {
-		m.StopMode = StopImmediate // it could not write out anything
+		m.StopMode = StopImmediate // it could not write a checkpoint
 	}
 	if d.c.turning() && !d.chosen() {
-		m.StopMode = StopImmediate // it has nothing to write out, and all others wait for it
+		m.StopMode = StopImmediate // it has nothing to write, and all other members are waiting for it
 	}
 }
 
-// dutyJoining stops whatever runs, signs the member in, and starts its server.
-// Each start has a place on the list of its own: a change that comes late, and
-// what others have proven of an earlier one, do not hold for it.
+// dutyJoining stops any running server, registers the member, and starts its server. Each start
+// gets its own version of the list entry, so late changes and proofs about an earlier start do not
+// apply to it.
 //
-// No server comes up beside a dssserver whose master is dead, so who is lost and has
-// a lock leaves the list first, when nobody is up who sees to that.
+// No server can start while the master dssserver is dead. If no running member can do it, this one
+// first removes any lost member that holds a lock.
 func (d storageArbiter) dutyJoining() {
 	m, s, o := &d.m, &d.m.Storage, &d.in.View.Obs
 	lost := d.inTheWay()
 	if m.Stopped && d.flying(ActStart) && (lost != nil || d.place() != nil && d.givesUp() || d.c.turning()) {
-		m.Stopped = false // it hangs, and would as long as it is allowed to, or takes too long
+		m.Stopped = false // abort a start that is hung or taking too long
 	}
 	if !m.Stopped {
 		s.Begun = false
-		d.stop(false) // with it everything is over that an earlier start began
+		d.stop(false) // this also ends everything that an earlier start began
 		return
 	}
 	if !d.fresh() {
 		return
 	}
 	if o.Running {
-		m.Stopped = false // fenced, or started by somebody else
+		m.Stopped = false // fenced, or started externally
 		d.again()
 		return
 	}
@@ -393,9 +387,9 @@ func (d storageArbiter) dutyJoining() {
 	}
 }
 
-// givesUp reports whether this member, whose server is stopped, makes way: when it
-// has the lock, another one can lead, and its own server was not back in time. Any
-// other holds up nobody.
+// givesUp reports whether this member, whose server is stopped, gives up its place. It does so if
+// it holds the lock, another member can lead, and its own server has not returned in time. A member
+// without the lock blocks no other.
 func (d storageArbiter) givesUp() bool {
 	s := &d.m.Storage
 	switch {
@@ -437,7 +431,7 @@ func (d storageArbiter) absorb(o *Outcome) {
 	switch o.Kind {
 	case ActStart:
 		if s.Begun = o.Result == ResultDone; !s.Begun {
-			d.m.Stopped = false // whatever it has begun must be over before the next
+			d.m.Stopped = false // stop whatever it started before the next attempt
 		}
 	case ActKick:
 		if o.Result == ResultDone {
@@ -446,7 +440,7 @@ func (d storageArbiter) absorb(o *Outcome) {
 		}
 		s.FenceAt = d.now.Add(d.set.Heartbeat / 2)
 		if d.m.State == StateJoining {
-			s.FenceAt = d.now.Add(d.set.PromoteLimit) // its start is tried meanwhile
+			s.FenceAt = d.now.Add(d.set.PromoteLimit) // try starting the server in the meantime
 		}
 		d.m.Problem = "a lost member cannot be fenced at the storage, so no other member takes over: " + o.Detail
 	}

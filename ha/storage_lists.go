@@ -12,13 +12,13 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Who shares the storage, and who has the lock of the database. A member is
-// taken off the list by its own manager, which has seen its server stopped, or by
-// another one in three steps, each on record before the next: it is marked, so
-// that nobody is told any more who owns its locks; its host is fenced, and seen to
-// be; and it is dropped, if nothing has changed since it was marked.
+// The members of the shared storage, and the owner of the database lock. A member is removed from
+// the list either by its own manager, after its server has stopped, or by another manager in three
+// steps, each recorded before the next. First it is marked, which hides the ownership of its locks.
+// Then its host is fenced, and that is verified. Finally it is removed, if nothing has changed
+// since it was marked.
 
-// lists are both records, as they are to be.
+// lists holds the new values of both records.
 type lists struct{ dss, dms Resource }
 
 func (d storageArbiter) lists() *lists {
@@ -27,8 +27,8 @@ func (d storageArbiter) lists() *lists {
 	return l
 }
 
-// put says of an instance what both lists say of it. shares is whether its database
-// counts: reforms wait for those that do.
+// put sets an instance in both lists. shares is whether its database is in the working set, for
+// which reforms wait.
 func (l *lists) put(name MemberID, instance uint32, status ResourceStatus, shares, fencing bool) error {
 	x := ResourceInstance{
 		Node: instance + 1, CMInstance: 20001 + instance, ID: instance, Member: true, Status: status, Name: name, Fencing: fencing,
@@ -41,13 +41,13 @@ func (l *lists) put(name MemberID, instance uint32, status ResourceStatus, share
 	return l.dms.Put(x)
 }
 
-// remove takes a member off both lists, and its locks from it.
+// remove deletes a member from both lists and frees its locks.
 func (l *lists) remove(x *ResourceInstance) {
 	l.dss.Remove(x.ID - DMSOffset)
 	l.dms.Remove(x.ID)
 }
 
-// commitLists writes them, in one transaction with what else it has.
+// commitLists writes both lists, together with txn.
 func (d storageArbiter) commitLists(l *lists, txn dcs.Txn) {
 	if !d.storeReady() {
 		return
@@ -75,9 +75,9 @@ func (d storageArbiter) commitLists(l *lists, txn dcs.Txn) {
 	d.commit(ActResources, txn)
 }
 
-// foundLists writes an empty record where there is none, for changes to stand on.
-// That there is none can be true twice, when somebody deletes it, and two changes
-// that began before would both succeed, with one version.
+// foundLists creates each missing record as an empty one, so that changes can be conditional on its
+// revision. A record can be absent twice if it is deleted, and two changes that were conditional on
+// its absence would then both succeed with the same version.
 func (d storageArbiter) foundLists() []dcs.Op {
 	var ops []dcs.Op
 	k := d.keys()
@@ -90,9 +90,9 @@ func (d storageArbiter) foundLists() []dcs.Op {
 	return ops
 }
 
-// signIn puts this member on the list, in a place that is new: its server is
-// stopped (offline), or runs (online). While it is stopped reforms do without it,
-// unless it has the lock, and another dssserver may become master.
+// signIn registers this member on the list with a new version, as stopped (offline) or running
+// (online). While it is stopped, reforms proceed without it unless it holds the lock, and another
+// dssserver may become master.
 func (d storageArbiter) signIn(status ResourceStatus) {
 	at := d.in.View.Obs.Storage
 	if at == nil || at.Instance < 0 || at.Instance >= MaxInstances {
@@ -106,7 +106,7 @@ func (d storageArbiter) signIn(status ResourceStatus) {
 	}
 	l := d.lists()
 	if x := d.place(); x != nil && x.ID != n+DMSOffset {
-		l.remove(x) // it was given another number while it was stopped
+		l.remove(x) // its instance number was changed while it was stopped
 	}
 	if status == ResourceOffline {
 		l.dss.Remove(n)
@@ -120,8 +120,8 @@ func (d storageArbiter) signIn(status ResourceStatus) {
 	d.commitLists(l, dcs.Txn{})
 }
 
-// signOff takes this member, whose server is stopped, off the list. Its locks
-// are free then; a reign that was its own has ended.
+// signOff removes this member, whose server is stopped, from the list. That frees its locks and
+// ends its reign, if it has one.
 func (d storageArbiter) signOff() {
 	l, k, r := d.lists(), d.keys(), d.c.Reign
 	l.remove(d.place())
@@ -143,14 +143,14 @@ func (d storageArbiter) signOff() {
 	d.commitLists(l, txn)
 }
 
-// gone reports whether no manager lives that could speak for an instance.
+// gone reports whether an instance's manager is not running.
 func (d storageArbiter) gone(x *ResourceInstance) bool {
 	m := d.c.Member(x.Name)
 	return m == nil || !m.Alive()
 }
 
-// keepList drops members whose managers are gone. The primary's manager does it, or,
-// when that is gone itself, the one that is to take its place.
+// keepList removes members whose managers are gone. The primary's manager does this or, if it is
+// gone itself, the manager of its successor.
 func (d storageArbiter) keepList() {
 	s := &d.m.Storage
 	if d.c.Paused() || !d.leaseSure() || d.inDowntime() {
@@ -185,7 +185,7 @@ func (d storageArbiter) keepList() {
 	for i := range d.c.DMS.Instances {
 		x := &d.c.DMS.Instances[i]
 		if x.Name != d.in.Self.Name && d.gone(x) && (lost == nil || x.Member && !lost.Member) {
-			lost = x // those first for which reforms wait
+			lost = x // prefer the members that block reforms
 		}
 	}
 	if lost != nil {
@@ -193,7 +193,7 @@ func (d storageArbiter) keepList() {
 	}
 }
 
-// expel takes the next step to drop a member.
+// expel takes the next step in removing a member.
 func (d storageArbiter) expel(x *ResourceInstance) {
 	s := &d.m.Storage
 	switch {
@@ -213,8 +213,8 @@ func (d storageArbiter) expel(x *ResourceInstance) {
 	}
 }
 
-// succeed drops a member that is fenced, and takes the lock of the database if
-// that has no owner then: with the lock, the next term begins.
+// succeed removes a fenced member and takes the database lock if it is then free. Taking the lock
+// begins the next term.
 func (d storageArbiter) succeed(lost *ResourceInstance) {
 	l, k := d.lists(), d.keys()
 	txn := dcs.Txn{If: []dcs.Cond{{Key: k.pause(), Modified: d.c.PauseRev}}}
@@ -225,7 +225,7 @@ func (d storageArbiter) succeed(lost *ResourceInstance) {
 	if d.m.State != StateJoining && l.dms.Give(LockReformer, d.place().ID) {
 		next, r := d.nextRuling(d.successionCause()), &d.c.Reign
 		d.nameCause(&next)
-		next.Fenced = FenceStorage // who has not left by itself was dropped
+		next.Fenced = FenceStorage // a holder that did not leave by itself was fenced and removed
 		if lost == nil && (r.Term == 0 || r.Released || r.Holder == next.Holder) {
 			next.Fenced = FenceStopped
 		}
@@ -247,7 +247,7 @@ func (d storageArbiter) successionCause() string {
 	return causeFailover
 }
 
-// nextRuling is the reign that begins with this member's having the lock.
+// nextRuling returns the reign that begins when this member gets the lock.
 func (d storageArbiter) nextRuling(cause string) Reign {
 	r, next := &d.c.Reign, d.nextReign(cause)
 	next.Timeline, next.Start, next.Parent = d.in.View.Obs.Timeline, r.Start, r.Parent
@@ -255,9 +255,9 @@ func (d storageArbiter) nextRuling(cause string) Reign {
 	return next
 }
 
-// recordRuling writes down that the database has made this member its primary:
-// in the term that began when it got the lock from a manager, or in a new one when
-// the servers have handed it over themselves.
+// recordRuling records that the database has made this member its primary. It uses the term that
+// began when a manager gave it the lock, or a new term if the servers handed the lock over
+// themselves.
 func (d storageArbiter) recordRuling() {
 	r, s, k := d.c.Reign, d.in.Self, d.keys()
 	own := r.Holder == s.Name && !r.Released
@@ -284,7 +284,7 @@ func (d storageArbiter) recordRuling() {
 	d.commit(ActReign, txn)
 }
 
-// causeHanded is the cause of a term that the servers have begun by themselves.
+// causeHanded is the cause of a term that the servers began themselves.
 const causeHanded = "handed over by the database"
 
 // others reports whether another member could take the lock.
@@ -294,8 +294,8 @@ func (d storageArbiter) others() bool {
 	})
 }
 
-// successors judges who may take the lock: the best one at once, the others a while
-// later each, should it not.
+// successors decides which member may take the lock: the best one immediately, and each of the
+// others after a further delay.
 func (d storageArbiter) successors() *Election {
 	e := &Election{Term: d.c.Reign.Term + 1, Loss: Loss{Kind: LossSafe}}
 	var able []*Member
@@ -318,7 +318,7 @@ func (d storageArbiter) successors() *Election {
 	}
 	turn := d.m.Storage.Vacant.Add(time.Duration(4*rank) * d.set.StoreLimit)
 	if d.c.Reign.Term == 0 {
-		turn = turn.Add(d.set.ElectionWait) // others are on their way, and may be better
+		turn = turn.Add(d.set.ElectionWait) // other members are still starting, and may be better
 	}
 	if d.now < turn {
 		e.Hold, e.Until = HoldTurn, turn
@@ -326,8 +326,7 @@ func (d storageArbiter) successors() *Election {
 	return e
 }
 
-// judgeSharing says why a member could not take the lock, ReasonEligible when
-// nothing is against it.
+// judgeSharing returns why a member could not take the lock, or ReasonEligible.
 func judgeSharing(c *Cluster, m *Member, force bool) Reason {
 	if reason := (fitness{purpose: toShare, force: force, last: c.Reign.Holder == m.Name}).judge(c, m); reason != ReasonEligible {
 		return reason
@@ -338,20 +337,19 @@ func judgeSharing(c *Cluster, m *Member, force bool) Reason {
 	return ReasonEligible
 }
 
-// How long a server of a shared storage may be silent. A server that was started
-// accepts no connection before its first reform has ended. That reform waits for
-// the others, and may have much to recover: a server that is stopped meanwhile makes
-// it fail, and then all that wait for it end. In later ones it accepts none for a while,
-// too. So silence counts from the first answer on, and what a reform explains is bounded
-// as a promotion is.
+// How long a server on shared storage may be unresponsive. A started server accepts no connections
+// until its first reform has finished. That reform waits for the other servers and may have much to
+// recover; stopping one server meanwhile makes it fail, and all waiting servers then exit. Later
+// reforms also block connections for a while. Silence therefore counts only after the first
+// response, and silence that a reform explains has the same timeout as a promotion.
 
-// learn follows what the database's server may be waiting for.
+// learn tracks the events that the database server may be waiting for.
 func (d storageArbiter) learn() {
 	s := &d.m.Storage
 	if d.in.View.Cluster == nil {
 		return
 	}
-	if rev := max(d.c.DMSRev, d.c.ReignRev); rev != s.Rev || !d.leaseSure() { // without the store no agent says who has the lock
+	if rev := max(d.c.DMSRev, d.c.ReignRev); rev != s.Rev || !d.leaseSure() { // without the store, no agent can report the lock's owner
 		s.Rev, s.Stirred = rev, d.now
 	}
 	for i := range d.c.DMS.Instances {
@@ -360,32 +358,31 @@ func (d storageArbiter) learn() {
 		}
 	}
 	if x := d.c.DMS.Holder(LockReformer); x != nil && x.Name != d.in.Self.Name && !d.writableAt(x.Name) {
-		s.Stirred = d.now // a reform runs, or is due as soon as that server can be asked
+		s.Stirred = d.now // a reform is running, or is due as soon as that server responds
 	}
 	s.Answered = s.Answered || d.fresh() && d.in.View.Obs.Answers
 	if d.now.Sub(d.in.View.ObsBegan) > 3*(d.set.Heartbeat+d.set.StoreLimit) {
-		d.m.SilentSince = 0 // this manager stood still itself, and is no witness
+		d.m.SilentSince = 0 // this manager was frozen itself, so its measurement is invalid
 	}
 }
 
-// writableAt reports whether a member has said that its server accepts writes, or is the main
-// standby of a standby cluster.
+// writableAt reports whether a member has reported that it accepts writes, or is the main standby
+// of a standby cluster.
 func (d storageArbiter) writableAt(name MemberID) bool {
 	m := d.c.Member(name)
 	return m != nil && (m.Status.Writable || d.follows() && m.Status.Role == RoleMainStandby)
 }
 
-// reformLimit is how long a reform may take. It doubles with each start that came to
-// nothing: with a limit that is too short for what there is to recover, nobody would
-// ever lead.
+// reformLimit returns the timeout of a reform. It doubles with each unsuccessful start, because
+// with a timeout too short for the recovery no member would ever lead.
 func (d storageArbiter) reformLimit() time.Duration {
 	return d.set.PromoteLimit << min(max(d.m.Storage.Starts-1, 0), 4)
 }
 
-// mute reports whether the server has been silent for too long. What a reform explains
-// may take as long as one: from the first sign that one is due to its end a server may
-// accept nobody. One that has not answered yet is stopped only when there is a primary
-// with which it could have come together.
+// mute reports whether the server has been unresponsive for too long. A server may reject
+// connections from the first sign of a reform until its end, so such silence gets the reform's
+// timeout. A server that has never responded is stopped only if there is a primary that it could
+// have joined.
 func (d storageArbiter) mute() bool {
 	s, since, limit := &d.m.Storage, d.m.SilentSince, d.set.HangLimit
 	if since == 0 {
@@ -405,8 +402,8 @@ func (d storageArbiter) mute() bool {
 	return d.lasts(since, limit)
 }
 
-// reformed is when the reforms must be over for which a server waits since then: one
-// may be under way when the lists change, and the next begins after it.
+// reformed returns the deadline for the reforms that a server has awaited since the given time. One
+// may be in progress when the lists change, and the next starts after it.
 func (d storageArbiter) reformed(since Instant) Instant {
 	end := max(since, d.m.Storage.Stirred).Add(d.reformLimit())
 	if d.m.Storage.Answered {
@@ -415,17 +412,17 @@ func (d storageArbiter) reformed(since Instant) Instant {
 	return end
 }
 
-// barren reports whether this member has the lock, and its server has not become
-// primary for longer than a reform may take, while another one could try. A main standby
-// that gets log right after a copy can be silent for good, and answers when it is started again.
+// barren reports whether this member has held the lock for longer than a reform may take without
+// becoming primary, while another member could try. A main standby that receives WAL right after a
+// copy can stay unresponsive until it is restarted.
 func (d storageArbiter) barren() bool {
 	s := &d.m.Storage
 	return s.Chosen != 0 && (d.others() || d.follows()) && d.reached(d.reformed(s.Chosen))
 }
 
-// inTheWay is a lost member that nobody who is up can drop, and because of which no
-// server comes up: it has the lock of the storage's servers, or of the database. It is
-// nil for a while after it could not be fenced.
+// inTheWay returns a lost member that no running member can remove, and that keeps all servers from
+// starting because it holds the storage lock or the database lock. It returns nil for a while after
+// fencing that member has failed.
 func (d storageArbiter) inTheWay() *ResourceInstance {
 	s := &d.m.Storage
 	if d.c.Paused() || d.inDowntime() || !d.leaseSure() || d.others() {

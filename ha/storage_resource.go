@@ -12,32 +12,32 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// The two programs that share a storage, as CM calls them, and the locks by
-// which each chooses who leads.
+// CM's names for the two programs that share a storage, and for the locks that select their
+// leaders.
 const (
-	ResourceDSS  = "dss"     // dssserver; an instance is known by its INST_ID
+	ResourceDSS  = "dss"     // dssserver; an instance is identified by its INST_ID
 	ResourceDMS  = "dms_res" // gaussdb; by its ss_instance_id plus DMSOffset
 	LockDSS      = "dss cm lock"
 	LockReformer = "dms_reformer_lock" // its owner is the primary
 	DMSOffset    = 6001
-	// MaxInstances is how many instances a list has room for.
+	// MaxInstances is the maximum number of instances in a list.
 	MaxInstances = 64
 )
 
-// ResourceStatus is what a list says of an instance. The library that reads the
-// list knows no others: a larger number stops its program.
+// ResourceStatus is the status of an instance in a list. The library that reads the list knows only
+// these values, and aborts its program on a larger one.
 type ResourceStatus uint32
 
 // The states of an instance.
 const (
 	ResourceUnknown ResourceStatus = iota
 	ResourceOnline
-	ResourceOffline // while a member is, no reform begins
+	ResourceOffline // no reform begins while a member of the working set is offline
 )
 
 var resourceStatusNames = [...]string{"unknown", "online", "offline"} // read-only
 
-// String gives the status in lower case.
+// String returns the status in lower case.
 func (s ResourceStatus) String() string {
 	if int(s) < len(resourceStatusNames) {
 		return resourceStatusNames[s]
@@ -45,47 +45,47 @@ func (s ResourceStatus) String() string {
 	return fmt.Sprintf("status %d", uint32(s))
 }
 
-// ResourceInstance is one instance of a program as the list shows it.
+// ResourceInstance is the list entry for one instance of a program.
 type ResourceInstance struct {
 	Node       uint32 `json:"node"`       // of the host
 	CMInstance uint32 `json:"cmInstance"` // CM's own number
 	ID         uint32 `json:"id"`
-	// Member: it belongs to the working set, and may take locks. An instance that
-	// does not is skipped by DSS and DMS.
+	// Member is true if the instance belongs to the working set and may take locks. DSS and DMS
+	// skip other instances.
 	Member bool           `json:"member"`
 	Status ResourceStatus `json:"status"`
 
-	// Name is the member whose instance it is, with ArbitrationStorage.
+	// Name is the member that the instance belongs to, with ArbitrationStorage.
 	Name MemberID `json:"name,omitempty"`
-	// Fencing: somebody makes sure that it can write no more. Until that is over,
-	// nobody is told who owns its locks, so that nobody becomes primary by them.
+	// Fencing is true while the instance is being fenced. The ownership of its locks is hidden
+	// until then, so that no server becomes primary through them.
 	Fencing bool `json:"fencing,omitempty"`
-	// Since is the version of the list in which it was changed last. It is never
-	// the same for two changes: what was proven of one does not hold for the next.
+	// Since is the version of the list in which the entry last changed. It is unique for each
+	// change, so a proof about one does not apply to the next.
 	Since uint64 `json:"since,omitempty"`
 }
 
-// ResourceLock is a lock that somebody holds.
+// ResourceLock is a lock that is held.
 type ResourceLock struct {
 	Name  string `json:"name"`
 	Owner uint32 `json:"owner"` // ID of the instance
 }
 
-// Resource is all that is on record of one program that shares a storage: its
-// working set, and who holds its locks. Both lists are sorted. The rules are
-// those of CM: only members take locks, and who leaves loses them.
+// Resource is the record for one program that shares a storage: its working set and the owners of
+// its locks. Both lists are sorted. The rules are CM's: only members of the working set take locks,
+// and an instance that leaves loses them.
 type Resource struct {
-	// Version grows with every change of Instances, and never stands for two
-	// contents. 0 is no list yet: the library then gives its users none.
+	// Version increases with every change of Instances, and is never reused. 0 means that there is
+	// no list yet, and the library then returns none.
 	Version   uint64             `json:"version"`
 	Instances []ResourceInstance `json:"instances"`
 	Locks     []ResourceLock     `json:"locks,omitempty"`
-	// Reserved is a lock that only managers give and take. Its owner may hand it to
-	// another member, and do nothing else with it.
+	// Reserved is a lock that only managers assign and revoke. Its owner may only transfer it to
+	// another member.
 	Reserved string `json:"reserved,omitempty"`
 }
 
-// Instance finds an instance; nil when there is none.
+// Instance returns the instance with the given ID, or nil.
 func (r *Resource) Instance(id uint32) *ResourceInstance {
 	if i, ok := r.find(id); ok {
 		return &r.Instances[i]
@@ -93,7 +93,7 @@ func (r *Resource) Instance(id uint32) *ResourceInstance {
 	return nil
 }
 
-// Of finds the instance of a member; nil when there is none.
+// Of returns the instance of a member, or nil.
 func (r *Resource) Of(name MemberID) *ResourceInstance {
 	for i := range r.Instances {
 		if r.Instances[i].Name == name && name != "" {
@@ -113,7 +113,7 @@ func (r *Resource) able(id uint32) bool {
 	return x != nil && x.Member && !x.Fencing
 }
 
-// Owner says who holds a lock.
+// Owner returns the ID of a lock's owner, and whether the lock is held.
 func (r *Resource) Owner(lock string) (uint32, bool) {
 	i, ok := r.lock(lock)
 	if !ok {
@@ -122,7 +122,7 @@ func (r *Resource) Owner(lock string) (uint32, bool) {
 	return r.Locks[i].Owner, true
 }
 
-// Holder is the instance that holds a lock; nil when nobody does.
+// Holder returns the instance that holds a lock, or nil.
 func (r *Resource) Holder(lock string) *ResourceInstance {
 	if id, held := r.Owner(lock); held {
 		return r.Instance(id)
@@ -130,8 +130,7 @@ func (r *Resource) Holder(lock string) *ResourceInstance {
 	return nil
 }
 
-// Doubtful reports whether nobody may be told who owns a lock: its owner is
-// being fenced.
+// Doubtful reports whether a lock's owner must be hidden because it is being fenced.
 func (r *Resource) Doubtful(lock string) bool {
 	x := r.Holder(lock)
 	return x != nil && x.Fencing
@@ -141,13 +140,13 @@ func (r *Resource) lock(name string) (int, bool) {
 	return slices.BinarySearchFunc(r.Locks, name, func(l ResourceLock, name string) int { return cmp.Compare(l.Name, name) })
 }
 
-// Take gives a free lock to a member that asks for it. A lock that is held is
-// refused to everybody, its owner included, and a reserved one always.
+// Take gives a free lock to the requesting member. It fails for a lock that is held, even by the
+// requester, and always for the reserved lock.
 func (r *Resource) Take(lock string, who uint32) bool {
 	return lock != r.Reserved && r.Give(lock, who)
 }
 
-// Give is Take for a manager, which also gives the reserved lock.
+// Give is Take for managers, which may also assign the reserved lock.
 func (r *Resource) Give(lock string, who uint32) bool {
 	i, held := r.lock(lock)
 	if held || !r.able(who) {
@@ -157,8 +156,8 @@ func (r *Resource) Give(lock string, who uint32) bool {
 	return true
 }
 
-// Free takes a lock from the owner that gives it back. A reserved one stays
-// until the manager of its owner has seen that it is stopped.
+// Free releases a lock on its owner's request. The reserved lock stays held until the owner's
+// manager has seen the server stopped.
 func (r *Resource) Free(lock string, who uint32) bool {
 	i, held := r.lock(lock)
 	if !held || r.Locks[i].Owner != who || lock == r.Reserved {
@@ -178,7 +177,7 @@ func (r *Resource) Transfer(lock string, from, to uint32) bool {
 	return true
 }
 
-// Put adds an instance or changes it. Whoever is not a member holds no lock.
+// Put adds or updates an instance. An instance outside the working set loses its locks.
 func (r *Resource) Put(x ResourceInstance) error {
 	i, known := r.find(x.ID)
 	switch {
@@ -187,7 +186,7 @@ func (r *Resource) Put(x ResourceInstance) error {
 	case !known && len(r.Instances) >= MaxInstances:
 		return fmt.Errorf("instance %d: the list has %d instances already", x.ID, MaxInstances)
 	case known:
-		x.Since = r.Instances[i].Since // Seal changes it when something else has changed
+		x.Since = r.Instances[i].Since // Seal updates it if another field has changed
 		r.Instances[i] = x
 	default:
 		r.Instances = slices.Insert(r.Instances, i, x)
@@ -198,15 +197,15 @@ func (r *Resource) Put(x ResourceInstance) error {
 	return nil
 }
 
-// Renew makes what is on record of an instance new, so that nothing holds any
-// more that was proven of it, and no change comes late that stands on it.
+// Renew gives an instance a new version, which invalidates all proofs about it and all late changes
+// that depend on it.
 func (r *Resource) Renew(id uint32) {
 	if x := r.Instance(id); x != nil {
 		x.Since = 0
 	}
 }
 
-// Remove takes an instance off the list, and its locks from it.
+// Remove deletes an instance from the list and frees its locks.
 func (r *Resource) Remove(id uint32) {
 	if i, known := r.find(id); known {
 		r.Instances = slices.Delete(r.Instances, i, i+1)
@@ -218,17 +217,16 @@ func (r *Resource) release(id uint32) {
 	r.Locks = slices.DeleteFunc(r.Locks, func(l ResourceLock) bool { return l.Owner == id })
 }
 
-// Clone is a copy that shares nothing.
+// Clone returns a deep copy.
 func (r *Resource) Clone() Resource {
 	out := *r
 	out.Instances, out.Locks = slices.Clone(r.Instances), slices.Clone(r.Locks)
 	return out
 }
 
-// Seal gives a list that was made of old its version, and reports whether
-// there is anything to write. now is the store's revision at which old was
-// read: it also grows when somebody deletes the record, so that no version is
-// given twice.
+// Seal assigns the version of a list that was derived from old, and reports whether there is
+// anything to write. now is the store revision at which old was read. It keeps increasing even if
+// the record is deleted, so no version is reused.
 func (r *Resource) Seal(old *Resource, now dcs.Revision) bool {
 	if slices.Equal(old.Instances, r.Instances) {
 		r.Version = old.Version
@@ -243,7 +241,7 @@ func (r *Resource) Seal(old *Resource, now dcs.Revision) bool {
 	return true
 }
 
-// Check says what is wrong with a record that was read.
+// Check validates a record that was read from the store.
 func (r *Resource) Check() error {
 	var bad []error
 	if len(r.Instances) > MaxInstances {

@@ -11,72 +11,74 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Standby clusters on a storage of their own (docs/second-site.md). A database that starts
-// writes into a file that all members share whether they are a primary cluster or a standby
-// cluster, and the next reform goes by that. So F8: while the record "following" exists, no
-// database of the storage is started as one of a primary cluster. The record comes and goes
-// only while none runs, and none is on its way:
+// Standby clusters on their own shared storage (docs/second-site.md). A starting database writes to
+// a shared file whether it belongs to a primary or a standby cluster, and the next reform uses that
+// value. Hence F8: while the record "following" exists, no database on the storage is started as
+// part of a primary cluster. The record is created or deleted only while no database is running or
+// starting:
 //
-//  1. Who leads judges the order, and says so on record (Request.Agreed). From then on no
-//     member signs in, and none starts its server.
-//  2. All others stop their servers, leave the list, and say so (MemberStatus.Halted).
-//  3. A primary stops last and closes the WAL. It waits for the reform without the others: a
-//     server that is stopped when one begins ends by force. A main standby has nothing to
-//     close, and stops with the others.
-//  4. The transaction that changes the record takes the last member off the list. It stands
-//     on the list and on what each member has said.
+//  1. The leader validates the request and records that (Request.Agreed). From then on, no
+//     member registers or starts its server.
+//  2. All other members stop their servers, leave the list, and report it
+//     (MemberStatus.Halted).
+//  3. A primary stops last and closes the WAL. It first waits for the reform without the
+//     others, because a server that is stopped as a reform begins does not shut down
+//     cleanly. A main standby has nothing to close, and stops with the others.
+//  4. The transaction that changes the record removes the last member from the list. It is
+//     conditional on the list and on each member's status.
 //
-// A start needs a place on the list that is newer than the last stop. Signing in stands on the
-// list, so on the record, too: whoever has a place knows in which mode to start. What another
-// member has dropped may still be starting on a host that was frozen; that one has not said
+// A start requires a list entry that is newer than the last stop. Registering is conditional on the
+// list, and thus on the record, so a registered member knows in which mode to start. A member that
+// another one has removed may still be starting on a host that was frozen, but it has not reported
 // that it has halted.
 
-// StorageFollower is the ability of a [StorageMember] to run its servers as those of a
-// standby cluster. There
+// StorageFollower is a [StorageMember] that can run its servers as part of a standby cluster. For
+// such an engine:
 //
-//   - Start starts them as servers of a primary cluster, and StartFollowing as those of a
-//     standby cluster. The owner of the database's lock is then the main standby
-//     (Observation.Role), applies the WAL of the other cluster, and accepts no writes;
+//   - Start starts them for a primary cluster, and StartFollowing for a standby cluster.
+//     The owner of the database lock is then the main standby (Observation.Role): it
+//     applies the other cluster's WAL and accepts no writes.
 //   - Observation.LSN is the end of the WAL on the storage. It is exact, and Clean is true,
-//     when the database was stopped in order and nobody runs it.
+//     if the database was shut down cleanly and no member is running it.
 type StorageFollower interface {
 	StorageMember
 	SourceFinder
 	StartFollowing(ctx context.Context) error
 }
 
-// turning reports whether all servers of a storage are being stopped, so that they can be
-// started as those of the other kind of cluster.
+// turning reports whether all servers on the storage are being stopped to switch between primary
+// and standby cluster.
 func (c *Cluster) turning() bool {
 	q := &c.Request
 	return c.RequestRev != 0 && q.Agreed && (q.Kind == RequestFollow) == (c.FollowingRev == 0)
 }
 
-// promoting reports whether that is over for an order to promote the cluster, and nobody leads yet.
+// promoting reports whether those stops are complete for a promotion of the cluster, and no member
+// leads yet.
 func (c *Cluster) promoting() bool {
 	q := &c.Request
 	return c.RequestRev != 0 && q.Agreed && q.Kind == RequestPromote && c.FollowingRev == 0
 }
 
-// halts reports whether this member's server has to stop for that.
+// halts reports whether this member's server must stop for the switch.
 func (d storageArbiter) halts() bool {
 	return d.c.turning() && (!d.chosen() || d.follows() || d.unhalted() == "" && d.alone())
 }
 
-// alone reports whether the database was seen to go on without the other members.
+// alone reports whether the database was seen running without the other members.
 func (d storageArbiter) alone() bool {
 	a := d.in.View.Obs.Storage
 	return d.fresh() && (a == nil || a.Together <= 1)
 }
 
-// halted reports whether this member has no server, none on its way, and no place to start one.
+// halted reports whether this member has no running or starting server, and no list entry.
 func (d storageArbiter) halted() bool {
 	return d.m.State == StateJoining && d.c.turning() && d.m.Stopped && d.fresh() && !d.in.View.Obs.Running && d.place() == nil
 }
 
-// unhalted is another member that may have a server, or may be about to; "" for none.
-// After the order to promote the cluster, those that were dropped count no more: what they
-// start late is no server of a primary cluster.
+// unhalted returns another member that may have a running or starting server, or "". For a
+// promotion of the cluster, removed members do not count, because a late start of theirs is not for
+// a primary cluster.
 func (d storageArbiter) unhalted() MemberID {
 	me := d.in.Self.Name
 	for _, list := range []*Resource{&d.c.DMS, &d.c.DSS} {
@@ -96,21 +98,21 @@ func (d storageArbiter) unhalted() MemberID {
 	return ""
 }
 
-// astray reports whether the server is one of the wrong kind of cluster.
+// astray reports whether the server is running for the wrong kind of cluster.
 func (d storageArbiter) astray() bool {
 	o := &d.in.View.Obs
 	return d.fresh() && o.Running && o.Answers && (d.follows() && o.Writable || !d.follows() && o.Role == RoleMainStandby)
 }
 
-// overturned reports whether a reform has made this member the main standby, whose server is known
-// to be one of a primary cluster, and that is not on record yet. Another tool stops all servers
-// first, so it is the doing of one of these managers' own that has come up late.
+// overturned reports whether a reform has made this member the main standby, although its server
+// was started for a primary cluster, and that is not recorded yet. Another tool would stop all
+// servers first, so the cause must be a late start by one of these managers.
 func (d storageArbiter) overturned() bool {
 	r := &d.c.Reign
 	return d.astray() && !d.follows() && d.grantMine() && d.leaseSure() && !r.Main && (d.m.Storage.Begun || r.Promoted)
 }
 
-// recordOverturn ends the term as a main standby's, so that all servers may be started again.
+// recordOverturn ends the term as a main standby's, so that all servers may be restarted.
 func (d storageArbiter) recordOverturn() {
 	if !d.storeReady() {
 		return
@@ -120,24 +122,25 @@ func (d storageArbiter) recordOverturn() {
 	d.commit(ActRelease, dcs.Txn{If: d.grantConds(), Then: []dcs.Op{{Key: k.reign(), Value: encode(r)}, {Key: k.grant(), Delete: true}}})
 }
 
-// followsByOther reports whether somebody else has made this the storage of a standby cluster. A
-// server of a primary cluster would end that. After a main standby of these managers has
-// ceased, the storage says so until the first server of the primary cluster has started.
+// followsByOther reports whether another tool has made this the storage of a standby cluster.
+// Starting a server for a primary cluster would undo that. After a main standby of these managers
+// has stopped, the storage keeps that mark until the first server of the primary cluster has
+// started.
 func (d storageArbiter) followsByOther() bool {
 	return !d.follows() && !d.c.Reign.Main && d.in.View.Obs.Storage.follows()
 }
 
 func (a *Attachment) follows() bool { return a != nil && a.Follows }
 
-// wouldBeFirst reports whether this would be the first server of a cluster that has a partner,
-// which may accept writes in its place (F7). Nobody can tell here which of the two was promoted
-// later, so servers that run go on, with an alarm.
+// wouldBeFirst reports whether this would be the first running server of a cluster whose partner
+// may be accepting writes in its place (F7). This mode cannot tell which of the two was promoted
+// later, so servers that are already running continue, with an alarm.
 func (d storageArbiter) wouldBeFirst() bool {
 	return d.watchesPartner() && !d.c.promoting() && !d.othersRun()
 }
 
-// othersRun reports whether another member says that its servers run. Since its manager was
-// started again that one may not have said anything yet.
+// othersRun reports whether another member reports that its servers are running. A status from
+// before that manager's restart does not count.
 func (d storageArbiter) othersRun() bool {
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
@@ -148,8 +151,8 @@ func (d storageArbiter) othersRun() bool {
 	return false
 }
 
-// considerTurn carries out an order to follow another cluster, or to end that, as far as who
-// leads does while its server runs.
+// considerTurn executes the part of a request to start or stop following another cluster that the
+// leader performs while its server is running.
 func (d storageArbiter) considerTurn() {
 	m, q := &d.m, &d.c.Request
 	if m.HandID != q.ID {
@@ -177,7 +180,7 @@ func (d storageArbiter) considerTurn() {
 	}
 }
 
-// againstTurn says what is against an order, and whether that is so for good.
+// againstTurn returns why a request cannot proceed, and whether that is permanent.
 func (d storageArbiter) againstTurn(q *Request, src *Source) (why string, final bool) {
 	m, o, s := &d.m, &d.in.View.Obs, &d.m.Source
 	if len(src.Addresses) == 0 {
@@ -187,7 +190,7 @@ func (d storageArbiter) againstTurn(q *Request, src *Source) (why string, final 
 		return cannotHalt(name), true
 	}
 	looked := s.LookedAt >= m.HandSince
-	if q.Force && !looked { // force does without, and without need it does not
+	if q.Force && !looked { // a forced request waits briefly for the source, then proceeds without it
 		looked = d.reached(m.HandSince.Add(3 * d.set.StoreLimit))
 	}
 	switch {
@@ -211,9 +214,8 @@ func (d storageArbiter) againstTurn(q *Request, src *Source) (why string, final 
 	return "", false
 }
 
-// cannotFollow is a member of a cluster on shared storage that keeps it from following
-// another: its manager does not run, or could not start its server as one of a standby
-// cluster. "" for none.
+// cannotFollow returns a member that keeps a cluster on shared storage from following another, or
+// "". Its manager is not running, or cannot start its server for a standby cluster.
 func (c *Cluster) cannotFollow() MemberID {
 	for i := range c.Members {
 		if m := &c.Members[i]; (m.Known || m.Alive()) && !(m.Alive() && m.Status.CanFollow) {
@@ -227,7 +229,7 @@ func cannotHalt(name MemberID) string {
 	return fmt.Sprintf("the manager of %s does not run, is of an older release, or has a server that is not set up for a second cluster: it could make this a primary cluster again", name)
 }
 
-// agree says on record that all servers are to be stopped.
+// agree records that all servers must stop.
 func (d storageArbiter) agree(q *Request) {
 	if !d.storeReady() {
 		return
@@ -240,7 +242,7 @@ func (d storageArbiter) agree(q *Request) {
 	})
 }
 
-// dutyTurning is that of a member whose server is stopped for the change.
+// dutyTurning is the duty of a member whose server is stopped for the switch.
 func (d storageArbiter) dutyTurning() {
 	lead := d.c.DMS.Holder(LockReformer)
 	switch {
@@ -257,7 +259,8 @@ func (d storageArbiter) dutyTurning() {
 	}
 }
 
-// endLateTurn ends an order for which not all servers stop: all are started again as before.
+// endLateTurn fails a request for which not all servers stop in time. All are then restarted as
+// before.
 func (d storageArbiter) endLateTurn(late Instant) {
 	name := d.unhalted()
 	if name == "" {
@@ -272,8 +275,7 @@ func (d storageArbiter) endLateTurn(late Instant) {
 	}
 }
 
-// turn changes what kind of cluster this is, in the transaction in which the last member
-// leaves the list.
+// turn switches the kind of cluster, in the transaction in which the last member leaves the list.
 func (d storageArbiter) turn() {
 	q, o, k, r := &d.c.Request, &d.in.View.Obs, d.keys(), d.c.Reign
 	follow := q.Kind == RequestFollow
@@ -291,7 +293,7 @@ func (d storageArbiter) turn() {
 	if d.c.GrantRev != 0 {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.grant(), Delete: true})
 	}
-	if !follow { // the order is done when somebody leads
+	if !follow { // the request is answered once a member leads
 		txn.If = append(txn.If, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
 		txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Delete: true},
 			dcs.Op{Key: k.partner(), Value: encode(Partner{Source: d.c.Following.Source, By: q.By, Why: q.Why, Wall: d.in.View.Wall})})
@@ -310,11 +312,11 @@ func (d storageArbiter) turn() {
 	d.commitLists(l, txn)
 }
 
-// followBarrier keeps managers of older releases from starting servers of a storage whose
-// cluster follows another: they would start them as those of a primary cluster.
+// followBarrier stops managers of older releases from starting servers on the storage of a standby
+// cluster. They would start them for a primary cluster.
 const followBarrier = "this cluster on shared storage follows another one, which this release cannot"
 
-// nameCause says why a term begins with which a cluster has changed.
+// nameCause sets the cause of a term in a standby cluster, or after its promotion.
 func (d storageArbiter) nameCause(next *Reign) {
 	q := &d.c.Request
 	switch {
@@ -328,8 +330,8 @@ func (d storageArbiter) nameCause(next *Reign) {
 	}
 }
 
-// againstFounding says why this new cluster cannot follow another: the storage has to have a
-// copy of that one's database, because nobody here makes one.
+// againstFounding returns why this new cluster cannot follow another. The storage must already hold
+// a copy of the source's database, because the managers do not create one.
 func (d storageArbiter) againstFounding() string {
 	switch {
 	case !d.in.Self.CanFollow || !d.in.View.Obs.Storage.Dual:
@@ -349,8 +351,8 @@ func (d storageArbiter) found(txn *dcs.Txn) {
 	txn.Then[1].Value = encode(Following{Source: *d.in.Self.Source, By: string(d.in.Self.Name), Wall: d.in.View.Wall, Barrier: followBarrier})
 }
 
-// againstTurn says what is against an order to follow another cluster on a shared storage, as
-// far as the records tell.
+// againstTurn returns why a cluster on shared storage cannot follow another, according to the
+// records.
 func (c *Cluster) againstTurn(o *Order) string {
 	able := false
 	for i := range c.Members {
@@ -373,5 +375,5 @@ func (c *Cluster) againstTurn(o *Order) string {
 	return ""
 }
 
-// noMainSwitchover is why the main standby of a shared storage is not moved by order.
+// noMainSwitchover is the reason for rejecting a switchover of the main standby on shared storage.
 const noMainSwitchover = "the main standby of a cluster on shared storage changes only when it is lost"
