@@ -23,7 +23,7 @@ func (d *decider) noteShortPromotion(o *Outcome) {
 	if o.Fault != FaultShortPromotion {
 		return
 	}
-	d.m.PromoFail = true // also if the outcome is uncertain otherwise
+	d.m.PromoFail = true               // also if the outcome is uncertain otherwise
 	timeline := d.in.View.Obs.Timeline // of a term without an election
 	for _, v := range d.m.Took.Table {
 		if v.Member == d.in.Self.Name {

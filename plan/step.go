@@ -263,14 +263,14 @@ func (s Step) check() []error {
 			}
 		}
 		if secrets > 1 || secrets > 0 && where == "Undo" {
-			add(where, errors.New("Do can use at most one secret, and Undo cannot use any"))
+			add(where, errors.New("at most one secret is allowed in Do, and none in Undo"))
 		}
 	}
 	checks := func(where string, list []Check) {
 		for _, c := range list {
 			switch {
 			case !isLine(c.What):
-				add(where, errors.New("What must be a single non-empty line"))
+				add(where, errors.New("the field What must be a single non-empty line"))
 			case c.Look == nil:
 				add(where, fmt.Errorf("%s: Look is required", c.What))
 			default:

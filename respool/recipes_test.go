@@ -136,8 +136,8 @@ func TestRecipeA(t *testing.T) {
 		"dss0/cfg/dss_inst.ini:3: DSS_NODES_LIST", "spaces are not allowed", // the blank in the list
 		"dss1/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH: has a different name", // the underscore
 		"ss_enable_reform: ", "reform is always on", // removed
-		"ss_enable_log_level: ",                                     // removed
-		"is a line of pg_hba.conf: the server does not start",       // the line in the wrong file
+		"ss_enable_log_level: ",                                      // removed
+		"is a line of pg_hba.conf: the server does not start",        // the line in the wrong file
 		"node1: gs_initdb: \"gs_inidb\" is not an openGauss program", // misspelt
 		"commands:5: gs_clt: is not an openGauss program",            // misspelt
 		"the password has fewer than 8 characters",                   // -w Pasword
@@ -175,13 +175,13 @@ func TestRecipeB(t *testing.T) {
 	in := respool.Input{Release: release.V700RC2, Sites: recipeB(t)}
 	mustFind(t, in, []string{
 		"cluster_run_mode: ", "gaussdb -z cluster_standby", // unknown at this release
-		"ss_disaster_mode: is single, but cross_cluster_replconninfo is set",                 // must be set now
-		"commands:1: gs_ctl: gs_ctl does not support -g",                                  // dropped
-		"commands:1: gs_ctl: is refused: the disaster mode of dn0 is single",                 // the same, seen from the build
+		"ss_disaster_mode: is single, but cross_cluster_replconninfo is set",                             // must be set now
+		"commands:1: gs_ctl: gs_ctl does not support -g",                                                 // dropped
+		"commands:1: gs_ctl: is refused: the disaster mode of dn0 is single",                             // the same, seen from the build
 		"commands:2: gs_ctl: starts /home/omm/ss_hatest/dn0 a second time and never starts /home/omm/ss", // the text's mistake
-		"commands:3: pg_controldata: has no option -I",                                       // dropped
-		"commands:1: gs_ctl: starts dn0 without -z",                                          // instead of -M
-		"commands:3: gs_ctl: starts dn1 without -z",                                          // of the standby cluster
+		"commands:3: pg_controldata: has no option -I",                                                   // dropped
+		"commands:1: gs_ctl: starts dn0 without -z",                                                      // instead of -M
+		"commands:3: gs_ctl: starts dn1 without -z",                                                      // of the standby cluster
 	})
 	golden(t, "recipe-b.golden", print(in))
 	// With mode dorado, the shared file is to be left out.

@@ -34,21 +34,21 @@ func TestConfigRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, change := range map[string]func(*dcflog.Config){
-		"Config.Group":   func(c *dcflog.Config) { c.Group = dcf.Config{} },
-		"port":           func(c *dcflog.Config) { c.Group.Nodes[0].Addr = netip.MustParseAddrPort("127.0.0.1:0") },
-		"Config.Node":    func(c *dcflog.Config) { c.Node = 2 },
-		"Config.DataDir": func(c *dcflog.Config) { c.DataDir = "" },
-		"absolute":       func(c *dcflog.Config) { c.LogDir = "log" },
-		`not "/"`:        func(c *dcflog.Config) { c.DataDir = "/" },
-		"is DataDir":     func(c *dcflog.Config) { c.LogDir = c.DataDir + "/" },
-		"whole number of seconds":  func(c *dcflog.Config) { c.ElectionTimeout = 1500 * time.Millisecond },
-		"Elections":      func(c *dcflog.Config) { c.Elections = 9 },
-		"FileSize":       func(c *dcflog.Config) { c.FileSize = 1 << 20 },
-		"Applied":        func(c *dcflog.Config) { c.Applied = map[int]uint64{2: 1} },
+		"Config.Group":            func(c *dcflog.Config) { c.Group = dcf.Config{} },
+		"port":                    func(c *dcflog.Config) { c.Group.Nodes[0].Addr = netip.MustParseAddrPort("127.0.0.1:0") },
+		"Config.Node":             func(c *dcflog.Config) { c.Node = 2 },
+		"Config.DataDir":          func(c *dcflog.Config) { c.DataDir = "" },
+		"absolute":                func(c *dcflog.Config) { c.LogDir = "log" },
+		`not "/"`:                 func(c *dcflog.Config) { c.DataDir = "/" },
+		"is DataDir":              func(c *dcflog.Config) { c.LogDir = c.DataDir + "/" },
+		"whole number of seconds": func(c *dcflog.Config) { c.ElectionTimeout = 1500 * time.Millisecond },
+		"Elections":               func(c *dcflog.Config) { c.Elections = 9 },
+		"FileSize":                func(c *dcflog.Config) { c.FileSize = 1 << 20 },
+		"Applied":                 func(c *dcflog.Config) { c.Applied = map[int]uint64{2: 1} },
 		"use Config.DataDir": func(c *dcflog.Config) {
 			c.Settings = dcf.Settings{"dcf_data_path": "/x"}
 		},
-		"not a parameter":    func(c *dcflog.Config) { c.Settings = dcf.Settings{"port": "5432"} },
+		"not a parameter": func(c *dcflog.Config) { c.Settings = dcf.Settings{"port": "5432"} },
 		"out of range":    func(c *dcflog.Config) { c.Settings = dcf.Settings{"dcf_mec_channel_num": "65"} },
 		"pool":            func(c *dcflog.Config) { c.Settings = dcf.Settings{"dcf_mem_pool_init_size": "512"} },
 		"Config.TLS.Cert": func(c *dcflog.Config) { c.TLS = &dcflog.TLS{CA: open, Key: open} },

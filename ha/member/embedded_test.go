@@ -71,6 +71,9 @@ func (launcher) Launch(context.Context, control.Config, *zap.Logger) (control.Pr
 // must not start a store of its own.
 func TestLostStoreSectionFoundsNoCluster(t *testing.T) {
 	dir := t.TempDir()
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // for the server's user
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(filepath.Join(dir, "PG_VERSION"), []byte("15\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
