@@ -14,8 +14,8 @@ import (
 var errNoRoom = errors.New("hatest: no space left for WAL")
 
 // FillDisk leaves a member's server no space for WAL. A primary still responds but rejects every
-// write, and a standby receives nothing. A checkpoint, a clean shutdown or a promotion crashes the
-// server. Most members have a probe that soon detects the condition.
+// write, and cannot complete a checkpoint or a clean shutdown. A standby receives nothing, and
+// crashes if it is promoted. Most members have a probe that soon detects the condition.
 func (c *Cluster) FillDisk(name ha.MemberID, full bool) {
 	m := c.member(name)
 	if m == nil || m.full == full {

@@ -64,7 +64,7 @@ func (e *Engine) replayed(ctx context.Context) (position, error) {
 			}
 			c, err := e.readControl(ctx)
 			if err != nil || c.State == stateCrashRecovery {
-				return false, err // the server exits at the end of the WAL and needs no more
+				return false, err // crash recovery ends with the local WAL and needs no other
 			}
 			// The data cannot become consistent without WAL from an upstream, so it has only ever
 			// been a copy and has no WAL of its own.
