@@ -4,6 +4,7 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -23,6 +24,8 @@ const (
 	healthInterval  = 3 * time.Second
 	inspectInterval = 10 * time.Second
 	saveInterval    = 10 * time.Second
+	// forceInterval spaces out the defragmentations of a store that stays full.
+	forceInterval = 30 * time.Second
 	// keptRevisions is the history that a compaction keeps, for watches that reconnect.
 	keptRevisions = 1000
 	// maxLog is the size at which the log is rotated.
@@ -146,17 +149,30 @@ func (n *node) lead(ctx context.Context, s *etcdserver.EtcdServer, r *control.Re
 		n.log.Info("defragmenting", zap.String("member", node.Name), zap.Int64("size", node.Size), zap.Int64("inUse", node.SizeInUse))
 		return n.client.Defragment(ctx, node.Peer)
 	}
-	if slices.ContainsFunc(r.Nodes, func(n control.Node) bool { return n.Size > quota/2 }) {
+	return n.relieveFullStore(ctx, s, r)
+}
+
+// relieveFullStore lifts etcd's alarm of a full store once all nodes are well below the quota.
+func (n *node) relieveFullStore(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
+	alarms := s.Alarms()
+	i := slices.IndexFunc(alarms, func(a *pb.AlarmMember) bool { return a.GetAlarm() == pb.AlarmType_NOSPACE })
+	if i < 0 {
 		return nil
 	}
-	for _, alarm := range s.Alarms() {
-		if alarm.GetAlarm() == pb.AlarmType_NOSPACE {
-			n.log.Info("the store is below its quota again")
-			_, err := s.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: alarm.GetMemberID(), Alarm: alarm.GetAlarm()})
-			return err
-		}
+	largest := slices.MaxFunc(r.Nodes, func(a, b control.Node) int { return cmp.Compare(a.Size, b.Size) })
+	if largest.Size <= quota/2 {
+		n.log.Info("the store is below its quota again")
+		_, err := s.Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: alarms[i].GetMemberID(), Alarm: pb.AlarmType_NOSPACE})
+		return err
 	}
-	return nil
+	// Compacted pages count as in use until the next write, which a full store rejects, so
+	// only a defragmentation shows how much is free.
+	if time.Since(n.forcedAt) < forceInterval {
+		return nil
+	}
+	n.forcedAt = time.Now()
+	n.log.Warn("the store is full; defragmenting", zap.String("member", largest.Name), zap.Int64("size", largest.Size))
+	return n.client.Defragment(ctx, largest.Peer)
 }
 
 // compact drops old revisions. It goes by their number and size rather than by time, so
