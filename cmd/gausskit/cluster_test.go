@@ -55,7 +55,12 @@ func newLab(t *testing.T, members ...ha.MemberID) *lab {
 		})
 	}
 	if len(members) > 0 {
-		l.eventually(func(s *ha.ClusterStatus) bool { return s.Writable && len(s.Alarms()) == 0 })
+		l.eventually(func(s *ha.ClusterStatus) bool {
+			if _, blocked := s.WritesBlocked(); len(members) == 1 {
+				return s.Writable && blocked // it has no standby to confirm a commit
+			}
+			return s.Writable && len(s.Alarms()) == 0
+		})
 	}
 	return l
 }
