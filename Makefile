@@ -27,10 +27,20 @@ help: ## list the targets
 test: ## the fast and representative part, at most 6 minutes: all packages, a few real servers; what it leaves to "make check" is listed
 	@$(GO) run ./internal/cmd/testall -short -vet=off -shuffle=on -timeout 10m
 
-ci: lint compat test shortrace ## what .ci/run checks: lint, compat, test and shortrace
+# The tests mostly wait for servers, so the static checks run beside the second round.
+ci: ## what .ci/run checks: test, then shortrace beside lint and compat
+	@status=0; $(MAKE) test || status=1; \
+		nice $(MAKE) --keep-going lint compat & $(MAKE) shortrace || status=1; \
+		wait $$! || status=1; exit $$status
 
-shortrace: ## the tests of "make test" with the race detector
-	@$(RACE) -short -vet=off -shuffle=on -timeout 15m
+# Parsers, source checks, property tests and the simulator compute in one goroutine. The race
+# detector slows them tenfold, so only "make check" applies it to them.
+SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(layout|mutation|walfile|cmd/.*)
+SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumOutlivesEveryAnswer|TestSyncIsAgrees
+
+shortrace: ## the tests of "make test" that use goroutines, with the race detector
+	@status=0; for m in $(MODULES); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
+		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$')) || status=1; done; exit $$status
 
 check: lint cross compat $(if $(PGBIN),newest) ## everything, more than an hour on two cores: lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
 	@$(RACE) -shuffle=on -timeout 30m
