@@ -325,7 +325,7 @@ func TestTwoSites(t *testing.T) {
 
 	gone.Store(true)
 	b.shows(".alarms", "south is unreachable")
-	b.shows(".alarms", "When the site is lost") // what to do about it
+	b.shows(".alarms", "If the site is lost") // what to do about it
 	b.picture("sites-trouble")
 }
 
