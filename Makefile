@@ -45,9 +45,9 @@ shortrace: ## the tests of "make test" that use goroutines, with the race detect
 check: lint cross compat $(if $(PGBIN),newest) ## everything, more than an hour on two cores: lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
 	@$(RACE) -shuffle=on -timeout 30m
 
-newest: ## the test that older servers skip, with PostgreSQL 18 or later in the directory PGBIN
+newest: ## the tests that older servers skip, with PostgreSQL 18 or later in the directory PGBIN
 	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN has no postgres of release 18 or later" >&2; exit 1; }
-	PATH="$(PGBIN):$$PATH" $(GO) test -count=1 -v -run '^TestSlotThatWasIdleForTooLong$$' ./ha/postgres
+	PATH="$(PGBIN):$$PATH" $(GO) test -count=1 -v -run '^(TestSlotThatWasIdleForTooLong|TestFailoverSlotsSurviveThereAndBack|TestLogicalSlotsThatStayBehind)$$' ./ha/postgres
 
 compat: ## compare exported names, commands, flags, JSON names, configuration keys, routes and metrics with each release; .ci/compat.txt lists the exceptions
 	@.ci/compat
