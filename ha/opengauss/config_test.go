@@ -81,7 +81,7 @@ func TestParametersFollowTheRelease(t *testing.T) {
 	c := config("m-1", filepath.Join(shared.base, "nowhere"), 28000, nil)
 	c.Parameters = map[string]string{"no_such_parameter": "1", "shared_buffers": "1GB", "pg_stat_statements.max": "10", "cluster_run_mode": "cluster_primary"}
 	_, err := opengauss.New(c)
-	for _, want := range []string{"no_such_parameter: not a parameter of any known release", "cluster_run_mode: release "} {
+	for _, want := range []string{"no_such_parameter: not a parameter of any known release", "cluster_run_mode: not a parameter of release "} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", want, err)
 		}

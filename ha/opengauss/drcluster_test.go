@@ -184,6 +184,10 @@ func TestManagersWithoutASource(t *testing.T) {
 			t.Fatal(err)
 		}
 		delete(b.nodes, name)
+		// Servers that gs_sdr set up have no saved records. These would refill the store with the source.
+		if err := m.engine.SaveRecords(b.ctx, ""); err != nil {
+			t.Fatal(err)
+		}
 		as := ha.RoleCascade
 		if name == main {
 			as = ha.RoleStandby
