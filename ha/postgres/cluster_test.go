@@ -269,6 +269,14 @@ func newCopy(t testing.TB, base string, name ha.MemberID) *member {
 	return m
 }
 
+// withFsync turns fsync on before the first start, for tests that expect no alarms.
+func (m *member) withFsync() *member {
+	m.t.Helper()
+	m.cfg.Parameters["fsync"] = "on"
+	m.engine = m.newEngine()
+	return m
+}
+
 type cluster []*member
 
 func newCluster(t testing.TB) hatest.EngineCluster {

@@ -43,7 +43,7 @@ func TestManagerIsReplaced(t *testing.T) {
 				})
 			}
 			for _, id := range []ha.MemberID{"m1", "m2", "m3"} {
-				members[id] = newCopy(t, base, id)
+				members[id] = newCopy(t, base, id).withFsync()
 				run(members[id])
 			}
 			status := func() ha.ClusterStatus {

@@ -192,7 +192,7 @@ func TestCapacityRisesAndFalls(t *testing.T) {
 	base, store := tempDir(t), memory.New()
 	members := map[ha.MemberID]*member{}
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {
-		members[name] = newCopy(t, base, name)
+		members[name] = newCopy(t, base, name).withFsync()
 		members[name].manageWith(ctx, t, store, ha.Settings{ // nobody is to be elected, however busy the machine is
 			TTL: 20 * time.Second, SuspectAfter: 8 * time.Second, RestartLimit: time.Minute, Durability: ha.Durability{K: 1, Quorum: true},
 		})

@@ -35,9 +35,9 @@ func newSite(t *testing.T, name string, n int, source *ha.Source) *site {
 	for i := range n {
 		m := ha.MemberID(fmt.Sprintf("m-%d", i+1))
 		if source == nil {
-			s.members[m] = newCopy(t, base, m)
+			s.members[m] = newCopy(t, base, m).withFsync()
 		} else {
-			s.members[m] = newMember(t, base, m) // without data
+			s.members[m] = newMember(t, base, m).withFsync() // without data
 		}
 	}
 	t.Cleanup(func() {
