@@ -87,7 +87,7 @@ func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
 // TestServerThatAdmitsNoSession: a listener that never answers takes the place of the
 // server's socket, while the engine's session stays open.
 func TestServerThatAdmitsNoSession(t *testing.T) {
-	longtest.Skip(t, "a server counts as closed after nine seconds")
+	longtest.Skip(t, "a server counts as closed after seven seconds")
 	m := newMembers(t, 2)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)

@@ -19,7 +19,7 @@ import (
 const (
 	admissionInterval = 3 * time.Second // from the end of one login to the next
 	secondOpinion     = time.Second     // how long the first login fails before the second starts
-	admissionPatience = 5 * time.Second // how long both fail before the server counts as closed
+	admissionPatience = 4 * time.Second // how long the first fails before the server counts as closed
 )
 
 // Admission checks that a server admits new sessions. The engines observe over a session
@@ -80,7 +80,7 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 			}
 		})
 	}
-	if !second.failsFor(now, admissionPatience) {
+	if !first.failsFor(now, admissionPatience) || !second.failsFor(now, secondOpinion) {
 		return nil
 	}
 	return cmp.Or(first.err, errors.New("a login gets no answer"))

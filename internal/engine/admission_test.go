@@ -54,7 +54,7 @@ func TestAdmission(t *testing.T) {
 			return why
 		}
 		for n := range 30 {
-			if why := check(1); (n < 8 && why != nil) || (n > 10 && (why != nil) != x.closed) {
+			if why := check(1); (why != nil) != (x.closed && n >= 7) {
 				t.Fatalf("%s, after %d s: %v", name, n, why)
 			}
 		}
