@@ -32,9 +32,11 @@ func (n *Node) oneRun(ctx context.Context, poke <-chan struct{}) loopEnd {
 
 // mayBeginAnew reports whether a new run can start without interrupting an operation on the server.
 // A primary does not wait, because the restored records may name another member as primary.
+// A pending Leave carries over: it may be waiting for something that the old run can never finish.
 func (n *Node) mayBeginAnew() bool {
 	m := &n.decision.Machine
-	return !n.view.Closing && n.leaver == nil && (m.State == StatePrimary || m.Flights[LaneEngine].ID == 0 && m.Flights[LaneStop].ID == 0)
+	idle := m.Flights[LaneEngine].ID == 0 && m.Flights[LaneStop].ID == 0
+	return !n.view.Closing && (m.State == StatePrimary || idle)
 }
 
 // beginAnew resets the node's memory. All workers must have exited.
@@ -46,7 +48,7 @@ func (n *Node) beginAnew() {
 	old := n.decision.Machine
 	n.self.Instance, n.self.Note = rand.Text(), n.notes.read()
 	n.self.Saved, n.self.Continues = n.latestSaved(), old.State == StatePrimary || (old.State == StateStarting && n.self.Continues)
-	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings()}, Input{}, Decision{}
+	n.view, n.input, n.decision = View{Health: n.probes.health(), Warnings: n.programWarnings(), Leaving: n.leaver != nil}, Input{}, Decision{}
 	n.decision.Machine.Reached = old.Reached
 	n.wentBack, n.unreadable, n.until, n.journal = false, "", 0, journal{}
 	n.reign.set(false)

@@ -120,11 +120,19 @@ func (j *judge) bound(m *member) bool {
 	return r.Reign.FailSafe != nil && slices.ContainsFunc(j.bonds[m.i], func(b bond) bool { return b.until > j.c.now+int64(time.Millisecond) })
 }
 
+// successors returns the members that may follow the last primary. Wiping the store does not
+// change whose pledges that primary needs.
+func (j *judge) successors() *ha.FailSafe {
+	if r := j.c.store.records(); r.Reign.Term != 0 {
+		return r.Reign.FailSafe
+	}
+	return j.lost.successors
+}
+
 // livesOnPledges checks E1 for a server that accepts writes without a lease: all that may
 // take the grant, as the store has them, have pledged not to.
 func (j *judge) livesOnPledges(m *member) bool {
-	r := j.c.store.records()
-	f := r.Reign.FailSafe
+	f := j.successors()
 	if f == nil {
 		return false
 	}

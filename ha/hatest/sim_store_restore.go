@@ -40,11 +40,13 @@ func (c *Cluster) wipeStore() {
 func (c *Cluster) replaceStore(with *kvtree.Backup) {
 	s := &c.store
 	s.restores++
+	successors := c.judge.successors()
 	s.tree.Restore(with, s.time())
 	for id, ttl := range s.ttls {
 		s.ends[id] = s.time() + ttl
 	}
 	c.judge.restored(c.Records())
+	c.judge.lost.successors = successors
 	s.dirty, s.sweepAt = true, 0
 	s.changed()
 }
@@ -76,6 +78,8 @@ type lostStoreJudge struct {
 	// unchecked became primary on such records and could not recognize them. That loses nothing
 	// until it acknowledges a write or another member rejoins it.
 	unchecked *member
+	// successors are the members whose pledges the last primary needs, which an empty store lacks.
+	successors *ha.FailSafe
 
 	// The newest term before the loss, its holder, and the revision of the grant right afterwards.
 	term     ha.Term
@@ -126,7 +130,8 @@ func (j *judge) checkPostponed(m *member) {
 func (m *member) beginsAnew() bool {
 	k := &m.machine
 	busy := k.Flights[ha.LaneEngine].ID != 0 || k.Flights[ha.LaneStop].ID != 0
-	if !m.wentBack || m.view.Closing || m.view.Leaving || busy && k.State != ha.StatePrimary {
+	leaving := m.view.Leaving
+	if !m.wentBack || m.view.Closing || (busy && k.State != ha.StatePrimary) {
 		return false
 	}
 	m.tell("the store went back: the manager begins anew")
@@ -136,7 +141,7 @@ func (m *member) beginsAnew() bool {
 	m.endManager()
 	m.boot()
 	m.machine.Reached, m.self.Saved, m.self.Continues = reached, latest, continues
-	m.saving = latest
+	m.saving, m.view.Leaving = latest, leaving
 	return true
 }
 
