@@ -24,7 +24,9 @@ func (c *Cluster) WentBack(known *Cluster) bool {
 	if known.Identity.SystemID != "" && (c.Identity.SystemID == "" || (c.recovering() && c.RecoveryRev != known.RecoveryRev)) {
 		return true
 	}
-	return c.olderThan(known)
+	// A snapshot of an earlier etcd cluster can have higher revisions in every record.
+	termWentBack := c.ReignRev != 0 && c.Reign.Term < known.Reign.Term
+	return termWentBack || c.olderThan(known)
 }
 
 // olderThan reports whether a record was last changed before the same record in known.
