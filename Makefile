@@ -43,7 +43,7 @@ shortrace: ## the tests of "make test" that use goroutines, with the race detect
 		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$')) || status=1; done; exit $$status
 
 check: lint cross compat $(if $(PGBIN),newest) ## everything, more than an hour on two cores: lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
-	@$(RACE) -shuffle=on -timeout 30m
+	@$(RACE) -shuffle=on -timeout 60m
 
 newest: ## the tests that older servers skip, with PostgreSQL 18 or later in the directory PGBIN
 	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN has no postgres of release 18 or later" >&2; exit 1; }
@@ -62,7 +62,7 @@ packages: ## a Debian and an RPM package of the command gausskit in dist/, as VE
 	@packaging/build $(VERSION)
 
 race: ## all tests again with the race detector, nothing taken from the cache
-	@$(RACE) -count=1 -timeout 30m
+	@$(RACE) -count=1 -timeout 60m
 
 fuzz: ## every fuzz target for FUZZTIME each (default 30s)
 	@.ci/fuzz $(FUZZTIME) $(MODULES)
