@@ -4,6 +4,7 @@
 package postgres_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -107,10 +108,18 @@ func TestLookAtTheServerOfAnother(t *testing.T) {
 	if o := m.observe(ctx, t); !o.Running || !o.Writable {
 		t.Errorf("observed: %+v", o)
 	}
-	must(t, m.engine.Stop(ctx, ha.StopFast))
+	// A hidden server of another test cannot be located until it has written its lock file. The
+	// engine rightly refuses to act meanwhile, and a manager would retry.
+	retry := func(action func() error) {
+		t.Helper()
+		var err error
+		eventually(ctx, t, func() bool { err = action(); return !errors.Is(err, postmaster.ErrUnseen) })
+		must(t, err)
+	}
+	retry(func() error { return m.engine.Stop(ctx, ha.StopFast) })
 	if postmaster.Alive(pid) {
 		t.Error("stopped, and the server lives")
 	}
-	m.start(ctx, t)
+	retry(func() error { return m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1}) })
 	must(t, m.Write(ctx, "written"))
 }
