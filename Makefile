@@ -15,7 +15,7 @@ MODULES := $(shell find . -name go.mod -not -path './tools/*' -not -path '*/test
 STATICCHECK := $(GO) tool -modfile=$(CURDIR)/tools/go.mod staticcheck
 # A program with the race detector sleeps for a second before it ends, and the tests end
 # hundreds: managers, guards, helpers.
-RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/cmd/testall -race
+RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -race
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 .DEFAULT_GOAL := help
@@ -25,7 +25,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 test: ## the fast and representative part, at most 6 minutes: all packages, a few real servers; what it leaves to "make check" is listed
-	@$(GO) run ./internal/cmd/testall -short -vet=off -shuffle=on -timeout 10m
+	@$(GO) run ./internal/testinfra/cmd/testall -short -vet=off -shuffle=on -timeout 10m
 
 # The tests mostly wait for servers, so the static checks run beside the second round.
 ci: ## what .ci/run checks: test, then shortrace beside lint and compat
@@ -35,7 +35,7 @@ ci: ## what .ci/run checks: test, then shortrace beside lint and compat
 
 # Parsers, source checks, property tests and the simulator compute in one goroutine. The race
 # detector slows them tenfold, so only "make check" applies it to them.
-SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(layout|mutation|walfile|cmd/.*)
+SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(walfile|testinfra/(layout|mutation|cmd/.*))
 SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumOutlivesEveryAnswer|TestSyncIsAgrees
 
 shortrace: ## the tests of "make test" that use goroutines, with the race detector
@@ -68,35 +68,35 @@ fuzz: ## every fuzz target for FUZZTIME each (default 30s)
 	@.ci/fuzz $(FUZZTIME) $(MODULES)
 
 sim: ## SEEDS fault schedules (default 200000) in virtual time, in lease and in quorum mode; it begins at a new place each time, which the first line shows, SEED=n at n; THEME=10 is DCF, 11 shared storage, 12 standby clusters
-	$(GO) run ./internal/cmd/hasim -seeds $(SEEDS) -seed $(or $(SEED),$(shell od -An -N4 -tu4 /dev/urandom | tr -d ' '))$(if $(THEME), -theme $(THEME))
+	$(GO) run ./internal/testinfra/cmd/hasim -seeds $(SEEDS) -seed $(or $(SEED),$(shell od -An -N4 -tu4 /dev/urandom | tr -d ' '))$(if $(THEME), -theme $(THEME))
 
 mutants: ## the simulation must catch every planted bug, and how soon it does ("make check" plants them all, too)
-	$(GO) test -count=1 -timeout 20m -parallel 2 -v -run TestPlantedBugsAreCaught ./internal/mutation
+	$(GO) test -count=1 -timeout 20m -parallel 2 -v -run TestPlantedBugsAreCaught ./internal/testinfra/mutation
 
 holes: ## the known holes of other managers, and which planted bugs, reasons and tests stand for each
-	@$(GO) test -count=1 -run TestHolesAreAccountedFor -v ./internal/mutation
+	@$(GO) test -count=1 -run TestHolesAreAccountedFor -v ./internal/testinfra/mutation
 
 explore: ## every deviation from how three members get over a fault, and every pair of them at the first events
-	$(GO) run ./internal/cmd/haexplore
+	$(GO) run ./internal/testinfra/cmd/haexplore
 
 torture: ## faults on three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); STORE=embedded also hits the store's nodes; SEED=n draws the same faults again
-	@set -ex; for mode in $(MODE); do $(GO) run -C internal/etcdtest ./torture -engine $(ENGINE) -store $(STORE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -store $(STORE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
 drill: ## operator mistakes and machine faults against the command, on real servers of ENGINE, for DURATION in each MODE; SEED=n draws the same scenarios; needs root
-	@set -ex; for mode in $(MODE); do $(GO) test -count=1 -v -timeout 0 ./internal/drill -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+	@set -ex; for mode in $(MODE); do $(GO) test -count=1 -v -timeout 0 ./internal/testinfra/drill -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
 calm: ## pauses of 1.5 s of everything and a fifth of all packets lost, for DURATION in each MODE: three real servers of ENGINE, balanced profile, and nobody may be elected
-	@set -ex; for mode in $(MODE); do $(GO) run -C internal/etcdtest ./torture -engine $(ENGINE) -calm -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
 failbench: ## how long writes of ENGINE's servers stand still after each of N faults (default 5) of a kind, in lease and in quorum mode
 	$(GO) run -C examples ./failbench -engine $(ENGINE) -n $(N)
 
 asan: ## the tests that call C with the address sanitizer, the stand-ins of the libraries with it, too
 	$(ASAN) ./internal/clib/... ./dss/dssapi ./dms/dmsapi ./dcf/dcflog
-	cd internal/etcdtest && $(ASAN) ./cmhosts
+	cd internal/testinfra/etcdtest && $(ASAN) ./cmhosts
 
 clibbench: ## calls of DSS and writes of DCF from Go beside the same from C, as a table; BENCHTIME=2000x is quick
-	@$(GO) run ./internal/cmd/clibbench$(if $(BENCHTIME), -benchtime $(BENCHTIME))
+	@$(GO) run ./internal/testinfra/cmd/clibbench$(if $(BENCHTIME), -benchtime $(BENCHTIME))
 
 bench: ## all benchmarks of all modules, with allocations
 	@set -e; for m in $(MODULES); do (cd $$m && $(GO) test -run '^$$' -bench . -benchmem ./...); done

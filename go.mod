@@ -18,7 +18,7 @@ require (
 	go.uber.org/zap v1.28.0 // loggers that are passed in
 	go.yaml.in/yaml/v4 v4.0.0 // ha/member, cmd/gausskit: configuration files
 	golang.org/x/crypto v0.58.0 // plan/sshexec
-	golang.org/x/sync v0.24.0 // internal/cmd/hasim: workers that are waited for
+	golang.org/x/sync v0.24.0 // internal/testinfra/cmd/hasim: workers that are waited for
 	golang.org/x/term v0.47.0 // cmd/gausskit: whether somebody sits there, and how wide the terminal is
 	google.golang.org/grpc v1.83.2 // ha/dcs/etcd: codes of the etcd client's errors
 )

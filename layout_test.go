@@ -3,7 +3,7 @@
 
 // The architecture as a test: what may import what, which files only decide,
 // and the habits of the house. The checks themselves, with tests that plant a
-// breach of each, are in internal/layout.
+// breach of each, are in internal/testinfra/layout.
 
 package gausskit_test
 
@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/layout"
+	"github.com/gausskit/gausskit/internal/testinfra/layout"
 )
 
 const module = "github.com/gausskit/gausskit"

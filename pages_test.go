@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/layout"
+	"github.com/gausskit/gausskit/internal/testinfra/layout"
 )
 
 // TestTestingPage: docs/testing.md has each target of the Makefile, and no other, and

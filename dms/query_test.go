@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dms"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

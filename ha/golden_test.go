@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files")

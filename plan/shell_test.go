@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/plan"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/respool"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 	"github.com/gausskit/gausskit/respool"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestStatusOfBlockedWrites: the primary is well, but both synchronous standbys are stopped.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // mainVariable makes the test program the command, which the demo starts as its members.

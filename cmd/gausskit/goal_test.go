@@ -7,7 +7,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestSwitchoverThatEndsWithTheOldPrimary: the only standby's manager has just died, so the old

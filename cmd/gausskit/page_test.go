@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/ha/guard"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files and the blocks of docs/command.md")

@@ -14,7 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
-	"github.com/gausskit/gausskit/internal/dcfstub"
+	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
 )
 
 const window = 64 // entries that are under way at a time

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dcf/dcflog"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // TestLateAnswers gives up questions to a frozen leader. The library numbers them from 0

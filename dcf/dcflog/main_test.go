@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/cc"
 	"github.com/gausskit/gausskit/internal/clib"
-	"github.com/gausskit/gausskit/internal/dcfstub"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/cc"
+	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // site is what the tests run on: the stand-in, or a real library that

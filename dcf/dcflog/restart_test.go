@@ -14,7 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/dcf"
 	"github.com/gausskit/gausskit/dcf/dcflog"
-	"github.com/gausskit/gausskit/internal/dcfstub"
+	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
 )
 
 // restart closes a node and starts it again with the same directories.

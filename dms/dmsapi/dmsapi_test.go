@@ -12,9 +12,9 @@ import (
 
 	"github.com/gausskit/gausskit/dms"
 	"github.com/gausskit/gausskit/dms/dmsapi"
-	"github.com/gausskit/gausskit/internal/cc"
 	"github.com/gausskit/gausskit/internal/clib"
-	"github.com/gausskit/gausskit/internal/dmsstub"
+	"github.com/gausskit/gausskit/internal/testinfra/cc"
+	"github.com/gausskit/gausskit/internal/testinfra/dmsstub"
 )
 
 // build makes a stand-in of a version and opens it.

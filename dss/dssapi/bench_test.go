@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/dss"
-	"github.com/gausskit/gausskit/internal/dssstub"
+	"github.com/gausskit/gausskit/internal/testinfra/dssstub"
 )
 
 // span is the part of the file that the benchmarks read and write.

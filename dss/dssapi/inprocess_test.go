@@ -17,7 +17,7 @@ import (
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/dss/dssapi"
-	"github.com/gausskit/gausskit/internal/dssstub"
+	"github.com/gausskit/gausskit/internal/testinfra/dssstub"
 )
 
 func openInProcess(ctx context.Context, cfg dss.ClientConfig) (*dss.Client, error) {

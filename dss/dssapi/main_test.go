@@ -17,10 +17,10 @@ import (
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/dss/dssapi"
-	"github.com/gausskit/gausskit/internal/cc"
 	"github.com/gausskit/gausskit/internal/clib"
-	"github.com/gausskit/gausskit/internal/cmstub"
-	"github.com/gausskit/gausskit/internal/dssstub"
+	"github.com/gausskit/gausskit/internal/testinfra/cc"
+	"github.com/gausskit/gausskit/internal/testinfra/cmstub"
+	"github.com/gausskit/gausskit/internal/testinfra/dssstub"
 )
 
 // site is what the tests run on: the stand-ins, or a real library that

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/dss"
-	"github.com/gausskit/gausskit/internal/dssstub"
+	"github.com/gausskit/gausskit/internal/testinfra/dssstub"
 )
 
 var update = flag.Bool("update", false, "write testdata anew, from the library that the test runs on")

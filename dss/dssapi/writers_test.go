@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/dss"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // fileOptions is one combination of what changes how a file is written.

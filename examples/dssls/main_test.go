@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")

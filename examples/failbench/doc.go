@@ -51,5 +51,5 @@
 //
 // bench.go runs a repetition, faults.go defines the faults, and client.go is the application.
 // gausskit.go and patroni.go implement the two kinds of cluster, and report.go prints the results.
-// The members and checks come from internal/etcdtest/testbed.
+// The members and checks come from internal/testinfra/etcdtest/testbed.
 package main

@@ -15,8 +15,8 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var update = flag.Bool("update", false, "rewrite testdata")

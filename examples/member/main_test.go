@@ -18,7 +18,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/etcdtest"
+	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
 // programVariable makes the test program behave as member does.

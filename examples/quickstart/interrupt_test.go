@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // program is quickstart as a process, with a directory of its own for

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
+	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
 // hiccup is the longest write gap that is tolerated on a busy machine without a fault.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/etcdtest/testbed"
 	"github.com/gausskit/gausskit/internal/growth"
+	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
 const (

@@ -23,9 +23,9 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/guard"
-	"github.com/gausskit/gausskit/internal/longtest"
 	"github.com/gausskit/gausskit/internal/monotime"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 var _ ha.Watchdog = (*guard.Guard)(nil)

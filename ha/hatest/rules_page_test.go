@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/mutation"
+	"github.com/gausskit/gausskit/internal/testinfra/mutation"
 )
 
 // withoutBug says in which files of package ha a rule is decided that no planted bug

@@ -15,7 +15,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/guard"
 	"github.com/gausskit/gausskit/ha/member"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const minimal = `cluster: orders

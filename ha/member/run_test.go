@@ -24,8 +24,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 const limit = 4 * time.Minute // for whatever a busy machine needs long for

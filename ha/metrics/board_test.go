@@ -24,7 +24,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/metrics"
 	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestBoardHasAnswers: a real Prometheus reads three members, and has an answer to each

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // ask bounds one question.

@@ -28,9 +28,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/xlog"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // limit bounds every wait of these tests. It is reached only when something is wrong: a

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/xlog"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
 // TestGroupChanges lets an operator change a group of real processes while a

@@ -120,7 +120,7 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 func TestMainStandbyIsTakenOver(t *testing.T) {
 	c := newMembers(t, 3)
 	if !shared.simulated {
-		t.Skip("a real main standby wants a key and a user; internal/etcdtest/sites tries that")
+		t.Skip("a real main standby wants a key and a user; internal/testinfra/etcdtest/sites tries that")
 	}
 	ctx := t.Context()
 	c.pair(t)

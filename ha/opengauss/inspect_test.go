@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // TestInspection: a read-only default and the archive's queue reach the observation.

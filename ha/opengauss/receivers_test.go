@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/server"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
 // logs gives what the server has written so far, wherever it does.

@@ -9,7 +9,7 @@ import (
 	"errors"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/disk"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )
 
 // ReadSimulated makes the engine read a simulated volume, which is none of DSS.

@@ -25,10 +25,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
-	"github.com/gausskit/gausskit/internal/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/disk"
 	"github.com/gausskit/gausskit/internal/postmaster"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // sharers are hosts whose members share one storage: each with a node, an agent, a

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/disk"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )
 
 // status waits until the cluster's status is as wanted.

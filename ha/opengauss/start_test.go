@@ -12,7 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/server"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
 // TestSlowStartOfKilledStandby: what a killed standby has left in its control file says

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/server"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
 // deafen makes a server wait for its sessions at its next stop, as a real one does for a

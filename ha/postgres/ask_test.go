@@ -14,7 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 const sessionsOf = "SELECT count(*)::text FROM pg_stat_activity WHERE application_name = '%s'"

@@ -26,7 +26,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/ha/postgres"
 	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // limit bounds every wait of these tests.

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 	"github.com/gausskit/gausskit/ha/postgres"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // host is a member with its manager, that can be cut off from the store and from the other

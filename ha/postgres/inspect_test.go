@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func hasWarning(o ha.Observation, code ha.AlarmCode, part string) bool {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/cc"
 	"github.com/gausskit/gausskit/internal/clib"
+	"github.com/gausskit/gausskit/internal/testinfra/cc"
 )
 
 // sample compiles the library of testdata into dir.

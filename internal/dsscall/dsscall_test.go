@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/internal/dsscall"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 // fake is a library in Go, so that what carries calls is tested without C. It

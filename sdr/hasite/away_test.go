@@ -11,7 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/memory"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/hasite"

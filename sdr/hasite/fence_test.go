@@ -12,7 +12,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/hatest"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 )

@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"

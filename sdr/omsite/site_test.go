@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/gaussdbsim/regions"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 	"github.com/gausskit/gausskit/sdr"
 )
 

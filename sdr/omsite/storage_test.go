@@ -21,8 +21,8 @@ import (
 
 	"github.com/gausskit/gausskit/dss"
 	"github.com/gausskit/gausskit/ha/opengauss/release"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/regions"
-	"github.com/gausskit/gausskit/internal/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/respool"
 	"github.com/gausskit/gausskit/sdr"

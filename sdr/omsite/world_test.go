@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gausskit/gausskit/internal/gaussdbsim"
-	"github.com/gausskit/gausskit/internal/gaussdbsim/regions"
-	"github.com/gausskit/gausskit/internal/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
 	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"

@@ -20,7 +20,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded"
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 // issue creates an authority and a certificate for an address.

@@ -26,7 +26,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/hatest"
 	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 func TestMain(m *testing.M) {

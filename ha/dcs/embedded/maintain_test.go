@@ -23,7 +23,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 	"github.com/gausskit/gausskit/internal/freeport"
-	"github.com/gausskit/gausskit/internal/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
 var days = flag.Int("days", 2, "days of status updates in TestSizeStaysFlat") // read-only

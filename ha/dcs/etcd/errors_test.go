@@ -30,7 +30,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha/dcs"
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
-	"github.com/gausskit/gausskit/internal/testkit"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gausskit/gausskit/internal/cc"
 	"github.com/gausskit/gausskit/internal/clib"
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
-	"github.com/gausskit/gausskit/internal/dcfstub"
+	"github.com/gausskit/gausskit/internal/testinfra/cc"
+	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
 )
 
 // library gives the stand-in, or the real one that GAUSSKIT_LIBDCF names.

@@ -1,0 +1,80 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Command clibbench compares calls of the C libraries from Go with the same calls
+// from C, and prints a table with the aims beside the numbers.
+//
+// Usage, in the root of the repository:
+//
+//	go run ./internal/testinfra/cmd/clibbench [flags for go test, for the calls]
+//
+// It runs the benchmarks of dss/dssapi and dcf/dcflog, on the stand-ins or on the
+// real libraries that the environment names (CONTRIBUTING.md). The stand-in of DSS
+// goes to the disk, as the real library does. "-benchtime 2000x" is a quick look. The exit status is 1 when a benchmark failed; a missed aim is
+// said in the table only, because it depends on the machine.
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strings"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	if err := run(ctx, os.Args[1:], os.Stdout, os.Stderr); err != nil {
+		fmt.Fprintln(os.Stderr, "clibbench:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, flags []string, stdout, stderr io.Writer) error {
+	var t table
+	err := t.measure(ctx, stderr, append(flags, "-bench", "^BenchmarkCall$", "./dss/dssapi")...)
+	if err == nil { // one operation is 20000 writes
+		err = t.measure(ctx, stderr, "-benchtime", "3x", "-bench", "^BenchmarkWrites$", "./dcf/dcflog")
+	}
+	if err != nil {
+		return err
+	}
+	return t.print(stdout)
+}
+
+// measure runs benchmarks and takes their results.
+func (t *table) measure(ctx context.Context, stderr io.Writer, flags ...string) error {
+	cmd := exec.CommandContext(ctx, "go", append([]string{"test", "-run", "^$", "-timeout", "30m"}, flags...)...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.Env = append(os.Environ(), "DSSSTUB_DIRECT=1")
+	cmd.Stderr = stderr
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return fmt.Errorf("go test: %w", err)
+	}
+	if err := cmd.Start(); err != nil {
+		return fmt.Errorf("go test: %w", err)
+	}
+	readErr := t.read(out, stderr)
+	if err := errors.Join(readErr, cmd.Wait()); err != nil {
+		return fmt.Errorf("go test: %w", err)
+	}
+	return nil
+}
+
+// read takes the results, and shows all else: that is progress, or why it failed.
+func (t *table) read(from io.Reader, rest io.Writer) error {
+	lines := bufio.NewScanner(from)
+	for lines.Scan() {
+		line := lines.Text()
+		if !t.add(line) && !strings.HasPrefix(line, "goarch") {
+			fmt.Fprintln(rest, line)
+		}
+	}
+	return lines.Err()
+}

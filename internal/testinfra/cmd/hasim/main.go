@@ -1,0 +1,212 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Command hasim runs seeded fault schedules against the role machine in
+// virtual time: "go run ./internal/testinfra/cmd/hasim -seeds 100000". When a rule is
+// broken it prints the shrunk story of the first seed that broke one, and
+// exits with status 1. With -play it plays a transcript instead.
+//
+// With -digest it prints a hash of all that the nodes decided. Two versions of the
+// code that print the same behave the same on these seeds: compare before and after
+// a change that is to change no behaviour, then narrow a difference down with
+// "-digest 1" and look at the story of that seed with -v.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/hatest"
+)
+
+func main() {
+	debug.SetGCPercent(gcPercent)
+	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
+}
+
+// gcPercent: a simulated cluster is small and makes much garbage. To collect it less
+// often makes seeds run in two thirds of the time.
+const gcPercent = 400
+
+// totals add up what the seeds did.
+type totals struct {
+	seeds, promotions, terms, switchovers, acked, lost, doubles, resets, broken int
+	decisions                                                                   int64
+	virtual                                                                     time.Duration
+}
+
+func (t *totals) add(r *hatest.Report) {
+	t.seeds++
+	t.promotions += r.Promotions
+	t.terms += r.Terms
+	t.switchovers += r.Switchovers
+	t.acked += r.Acked
+	t.lost += r.Lost
+	t.resets += r.Resets
+	t.decisions += r.Decisions
+	t.virtual += r.Virtual
+	if r.Doubles > 0 {
+		t.doubles++
+	}
+}
+
+func run(args []string, out, errs io.Writer) int {
+	fs := flag.NewFlagSet("hasim", flag.ContinueOnError)
+	fs.SetOutput(errs)
+	seeds := fs.Int("seeds", 1000, "how many seeds to run")
+	first := fs.Uint64("seed", 1, "first seed")
+	members := fs.Int("members", 0, "number of members; 0 lets the seed choose three to five")
+	theme := fs.Int("theme", -1, fmt.Sprintf("give all seeds this theme (0 to %d); -1 lets the seed choose", hatest.ThemeFailSafe))
+	mode := fs.String("mode", "", "give all seeds this mode: lease or quorum; empty lets the seed choose")
+	workers := fs.Int("workers", runtime.GOMAXPROCS(0), "seeds that run at the same time")
+	all := fs.Bool("all", false, "go on after a seed that breaks a rule, and list them all")
+	quiet := fs.Bool("q", false, "print the broken rule only, not its story")
+	story := fs.Bool("v", false, "print the story of every seed")
+	digest := fs.Int("digest", 0, "print a hash of all decisions for each `n` seeds, and nothing else")
+	texts := fs.Bool("texts", true, "with -digest: count what people read, too; -texts=false after a change of words")
+	script := fs.String("play", "", "play this `file` instead, a script as in ha/hatest/testdata")
+	if err := fs.Parse(args); err != nil {
+		return 2
+	}
+	if *script != "" {
+		return play(*script, *quiet, out, errs)
+	}
+	if *seeds < 1 || *workers < 1 || *digest < 0 || *members < 0 || *members > 9 || *theme < -1 || *theme > int(hatest.ThemeFailSafe) || !slices.Contains([]string{"", "lease", "quorum"}, *mode) {
+		fmt.Fprintf(errs, "hasim: want -seeds and -workers above 0, -members 0 to 9 and -theme -1 to %d, -mode lease or quorum\n", hatest.ThemeFailSafe)
+		return 2
+	}
+	plan := plan{first: *first, seeds: *seeds, members: *members, theme: *theme, mode: *mode, workers: *workers, all: *all}
+	if *digest > 0 {
+		return printDigests(plan, *digest, *texts, out)
+	}
+	began := time.Now()
+	sum, worst := simulate(plan, nil, func(r *hatest.Report) {
+		switch {
+		case *story:
+			o := r.Options
+			o.Trace = true
+			told := hatest.RunSchedule(o, r.Schedule)
+			fmt.Fprint(out, told.String())
+		case *all && r.Broken != nil:
+			fmt.Fprintf(out, "seed %d: %v\n", r.Seed, r.Broken)
+		}
+	})
+	took := time.Since(began)
+	fmt.Fprintf(out, "%d seeds in %.1f s: %.0f seeds per second, %.0f s of virtual time per seed, %.0f decisions per seed\n",
+		sum.seeds, took.Seconds(), float64(sum.seeds)/took.Seconds(), sum.virtual.Seconds()/float64(sum.seeds), float64(sum.decisions)/float64(sum.seeds))
+	fmt.Fprintf(out, "%d terms, %d promotions and restarts as primary, %d switchovers; %d rows acknowledged, %d of them lost where that was allowed: asynchronous replication, or an operator's word\n",
+		sum.terms, sum.promotions, sum.switchovers, sum.acked, sum.lost)
+	fmt.Fprintf(out, "%d seeds without a watchdog, or with a lease revoked by hand, in which two servers were writable for a moment\n", sum.doubles)
+	fmt.Fprintf(out, "%d machines reset by their watchdogs\n", sum.resets)
+	if worst == nil {
+		fmt.Fprintln(out, "no rule was broken")
+		return 0
+	}
+	if *quiet {
+		fmt.Fprintf(out, "seed %d: %v\n", worst.Seed, worst.Broken)
+	} else {
+		told := hatest.Explain(*worst)
+		fmt.Fprint(out, told.String())
+	}
+	if *all {
+		fmt.Fprintf(out, "%d of %d seeds broke a rule\n", sum.broken, sum.seeds)
+	}
+	return 1
+}
+
+// play plays a script and prints its story, or the broken rule only.
+func play(file string, quiet bool, out, errs io.Writer) int {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		fmt.Fprintf(errs, "hasim: %v\n", err)
+		return 2
+	}
+	story, err := hatest.Play(string(text))
+	if err != nil {
+		fmt.Fprintf(errs, "hasim: %s: %v\n", file, err)
+		return 2
+	}
+	broken, err := hatest.PlayedRule(story)
+	if err != nil {
+		fmt.Fprintf(errs, "hasim: %s: %v\n", file, err)
+		return 2
+	}
+	if !quiet {
+		fmt.Fprint(out, story)
+	}
+	if broken == nil {
+		fmt.Fprintln(out, "no rule was broken")
+		return 0
+	}
+	fmt.Fprintf(out, "play: %v\n", broken)
+	return 1
+}
+
+// plan says which seeds to run, and how.
+type plan struct {
+	first                 uint64
+	seeds, members, theme int
+	mode                  string
+	workers               int
+	all                   bool // go on after a seed that breaks a rule
+}
+
+// simulate runs the seeds and returns the totals and the report of the lowest
+// seed that broke a rule. Without all it stops soon after the first. prepare may
+// change the options of the seed with a number.
+func simulate(p plan, prepare func(n uint64, o *hatest.Options), each func(*hatest.Report)) (totals, *hatest.Report) {
+	var next atomic.Uint64
+	var stop atomic.Bool
+	var mu sync.Mutex
+	var sum totals
+	var worst *hatest.Report
+	var group sync.WaitGroup
+	for range p.workers {
+		group.Go(func() {
+			for !stop.Load() {
+				n := next.Add(1) - 1
+				if n >= uint64(p.seeds) {
+					return
+				}
+				about := hatest.ThemeOf(p.first + n)
+				if p.theme >= 0 {
+					about = hatest.Theme(p.theme)
+				}
+				o := hatest.ThemedOptions(p.first+n, p.members, about)
+				switch {
+				case o.Group: // it elects by itself
+				case p.mode == "lease":
+					o.Settings.Durability.Quorum = false
+				case p.mode == "quorum":
+					o.Settings.Durability.K = max(o.Settings.Durability.K, 1)
+					o.Settings.Durability.Quorum = true
+				}
+				if prepare != nil {
+					prepare(n, &o)
+				}
+				r := hatest.RunSchedule(o, hatest.RandomSchedule(p.first+n, o, about))
+				mu.Lock()
+				sum.add(&r)
+				if r.Broken != nil {
+					sum.broken++
+					if worst == nil || r.Seed < worst.Seed {
+						worst = &r
+					}
+					stop.Store(!p.all)
+				}
+				each(&r)
+				mu.Unlock()
+			}
+		})
+	}
+	group.Wait()
+	return sum, worst
+}

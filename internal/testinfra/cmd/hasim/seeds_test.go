@@ -1,0 +1,32 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+// TestSeeds runs the simulation as people run it, which is without the race
+// detector: it would find nothing in the one goroutine of a seed, and take ten times
+// as long.
+func TestSeeds(t *testing.T) {
+	longtest.Skip(t, "some thousand schedules of faults")
+	program := filepath.Join(t.TempDir(), "hasim")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for _, args := range []string{"-seeds 1600", "-seeds 300 -theme 10", "-seeds 300 -theme 11", "-seeds 300 -theme 12"} {
+		out, err := exec.CommandContext(t.Context(), program, strings.Fields(args)...).CombinedOutput()
+		if text := string(out); err != nil || !strings.HasSuffix(text, "no rule was broken\n") {
+			t.Errorf("hasim %s: %v\n%s", args, err, text)
+		} else {
+			t.Logf("hasim %s: %s", args, text)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package dmsstub
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/gausskit/gausskit/internal/testinfra/cc"
+)
+
+//go:embed csrc/dms.c
+var source []byte // read-only
+
+// Version is a version of the stand-in.
+type Version struct {
+	Number int  // 0 is 179
+	Sizes  int  // where its profile has the sizes; 0 is 1480, as in 7.0.0-RC2
+	Old    bool // it cannot estimate memory
+	Fails  bool // it refuses to, with an error
+}
+
+// Build compiles the library into dir, which must have none yet, and gives its
+// path. flags go to the compiler, too, "-fsanitize=address" for instance. The
+// error is cc.ErrMissing when the machine has none.
+func Build(ctx context.Context, dir string, v Version, flags ...string) (string, error) {
+	c, path := filepath.Join(dir, "dms.c"), filepath.Join(dir, "libdms.so")
+	if err := os.WriteFile(c, source, 0o600); err != nil {
+		return "", fmt.Errorf("dmsstub: %w", err)
+	}
+	args := []string{"-shared", "-fPIC", "-fvisibility=hidden", "-fno-builtin", "-o", path}
+	if v.Number != 0 {
+		args = append(args, fmt.Sprintf("-DSTUB_VERSION=%d", v.Number))
+	}
+	if v.Sizes != 0 {
+		args = append(args, fmt.Sprintf("-DSTUB_SIZES=%d", v.Sizes))
+	}
+	if v.Old {
+		args = append(args, "-DSTUB_OLD")
+	}
+	if v.Fails {
+		args = append(args, "-DSTUB_FAILS")
+	}
+	return path, cc.Compile(ctx, append(append(args, flags...), c)...)
+}

@@ -1,0 +1,321 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+)
+
+const (
+	memberHosts = 4
+	password    = "Drill_pw_1"
+	ttl         = 10 * time.Second // as in memberFile
+	// timeout bounds every wait. It detects a cluster that does not recover, not a slow one.
+	timeout = 3 * time.Minute
+)
+
+// cluster is the system under test, with the application that writes to it.
+type cluster struct {
+	*testing.T
+	rand    *rand.Rand
+	dir     string
+	program string
+	engine  engine
+	hosts   []*host // can run a member
+	spare   *host   // runs servers that gausskit does not manage
+	store   *store
+	app     *application
+
+	unchanged     *primaryIdentity // set while a scenario does not affect the primary
+	blockedChecks atomic.Int64
+	cause         atomic.Pointer[string] // pattern that status must match while writes are blocked
+}
+
+// host is a machine with a disk.
+type host struct {
+	*hostlab.Host
+	name, dir string
+	member    bool
+	manager   *exec.Cmd
+	exited    chan struct{} // closed when manager has exited
+}
+
+func (h *host) file() string    { return filepath.Join(h.dir, "member.yaml") }
+func (h *host) disk() string    { return filepath.Join(h.dir, "disk") }
+func (h *host) dataDir() string { return filepath.Join(h.disk(), "data") }
+
+func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand) *cluster {
+	dir, err := os.MkdirTemp("", "drill") // short, for Unix sockets
+	c := &cluster{T: t, rand: random, dir: dir, program: *programFlag}
+	c.must(errors.Join(err, os.Chmod(dir, 0o755)))
+	t.Cleanup(func() {
+		for _, h := range lan.Hosts {
+			h.CutPower(t)
+		}
+		if t.Failed() {
+			t.Logf("logs and data are kept in %s", dir)
+			return
+		}
+		c.must(os.RemoveAll(dir))
+	})
+	if c.program == "" {
+		c.program = c.path("gausskit")
+		c.run(exec.Command("go", "build", "-o", c.program, "../../../cmd/gausskit"))
+	}
+	c.engine = c.chooseEngine()
+	c.createDir(c.path("tablespace"))
+	c.createArchive()
+	c.write(c.path("password"), password, 0o600)
+	for i, machine := range lan.Hosts[:memberHosts+1] {
+		name := "m" + strconv.Itoa(i+1)
+		h := &host{Host: machine, name: name, dir: c.path(name), member: i < 3}
+		c.formatDisk(h)
+		c.hosts = append(c.hosts, h)
+	}
+	c.hosts, c.spare = c.hosts[:memberHosts], c.hosts[memberHosts]
+	c.store = &store{c: c, host: lan.Hosts[memberHosts+1]}
+	c.store.create()
+	for _, h := range c.members() {
+		c.configure(h)
+		c.boot(h)
+	}
+	c.awaitHealthy()
+	c.app = newApplication(c)
+
+	ctx, stop := context.WithCancel(t.Context())
+	var group sync.WaitGroup
+	t.Cleanup(func() { stop(); group.Wait() })
+	for _, h := range c.hosts {
+		group.Go(func() { c.app.write(ctx, h) })
+	}
+	group.Go(func() { c.app.churn(ctx) })
+	group.Go(func() { c.watchStatus(ctx) })
+	c.verify()
+	c.store.snapshot()
+	return c
+}
+
+const memberFile = `cluster: orders
+name: %[1]s
+engine: %[2]s
+address: %[3]s:5432
+dataDir: %[4]s
+store: {endpoints: [%[5]q]}
+replication: {password: {file: %[6]s}, peers: [%[7]s]}
+server:
+  programs: %[8]s
+  parameters: {%[9]s}
+  access: [host all all samenet %[10]s, host replication dba samenet %[10]s]
+setup:
+  initOptions: [%[11]s]
+  roles: [{name: dba, password: {file: %[6]s}, options: [login, superuser, replication]}]
+  databases: [{name: orders, owner: dba}]
+settings: {ttl: 10s, heartbeat: 2s, storeLimit: 1s, suspectAfter: 3s, failoverLimit: -1, durability: {k: 1, quorum: %[12]t}}
+`
+
+// configure writes the member file of a host.
+func (c *cluster) configure(h *host) {
+	var peers []string
+	for _, other := range c.others(h) {
+		if c.engine.name == "opengauss" {
+			peers = append(peers, fmt.Sprintf("{name: %s, address: '%s:5432'}", other.name, other.Addr))
+		}
+	}
+	e := c.engine
+	c.write(h.file(), fmt.Sprintf(memberFile, h.name, e.name, h.Addr, h.dataDir(), c.store.endpoint(), c.path("password"),
+		strings.Join(peers, ", "), e.programs, e.parameters, e.auth, e.initOptions, quorumMode()), 0o600)
+}
+
+func quorumMode() bool { return *modeFlag == "quorum" }
+
+// onHost returns a command that has the host's network, and the host's own directory at the
+// tablespace location that all hosts share.
+func (c *cluster) onHost(h *host, args ...string) *exec.Cmd {
+	mount := []string{"-m", "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", filepath.Join(h.disk(), "tablespace"), c.path("tablespace")}
+	cmd := h.Command(context.Background(), "unshare", append(mount, args...)...)
+	cmd.Dir = c.dir
+	return cmd
+}
+
+// boot connects a host and starts its manager.
+func (c *cluster) boot(h *host) {
+	c.logf("start %s", h.name)
+	h.Plug(c.T)
+	program := c.program
+	if c.engine.simulated {
+		program, _ = os.Executable() // see TestMain; an empty name fails below
+	}
+	h.manager = c.onHost(h, program, "member", "-c", h.file())
+	h.exited = c.start(h.manager, h.name+".log")
+}
+
+func (c *cluster) powerOff(h *host) {
+	c.logf("power off %s", h.name)
+	h.CutPower(c.T)
+}
+
+// stopManager sends a signal that makes the manager exit, and waits for that.
+func (c *cluster) stopManager(h *host, signal syscall.Signal) {
+	c.logf("signal %q to the manager of %s", signal, h.name)
+	c.must(h.manager.Process.Signal(signal))
+	select {
+	case <-h.exited:
+	case <-time.After(timeout):
+		c.Fatalf("the manager of %s does not exit", h.name)
+	}
+}
+
+// restartManager applies a new member file, as "systemctl restart" does.
+func (c *cluster) restartManager(h *host) {
+	c.configure(h)
+	c.stopManager(h, syscall.SIGUSR1)
+	c.boot(h)
+}
+
+func (c *cluster) formatDisk(h *host) {
+	c.must(os.RemoveAll(h.disk()))
+	c.createDir(h.disk())
+	c.createDir(filepath.Join(h.disk(), "tablespace"))
+}
+
+// serverPID reads the process ID of the postmaster.
+func (c *cluster) serverPID(h *host) int {
+	text, err := os.ReadFile(filepath.Join(h.dataDir(), "postmaster.pid"))
+	c.must(err)
+	line, _, _ := strings.Cut(string(text), "\n")
+	pid, err := strconv.Atoi(line)
+	c.must(err)
+	return pid
+}
+
+func (c *cluster) members() []*host {
+	return slices.DeleteFunc(slices.Clone(c.hosts), func(h *host) bool { return !h.member })
+}
+
+// others returns the members except one, in random order.
+func (c *cluster) others(except *host) []*host {
+	all := slices.DeleteFunc(c.members(), func(h *host) bool { return h == except })
+	c.rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return all
+}
+
+// primary returns the host that acknowledged the newest write.
+func (c *cluster) primary() *host { return c.app.lastHost() }
+
+// gausskit runs the command as an operator on a workstation would.
+func (c *cluster) gausskit(args ...string) (output string, exitCode int) {
+	cmd := exec.CommandContext(c.Context(), c.program, append(args, "--cluster", "orders", "--etcd", c.store.endpoint())...)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		return err.Error(), -1
+	}
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// request runs a command that changes the cluster, and repeats it while it is refused.
+func (c *cluster) request(args ...string) {
+	c.Helper()
+	c.logf("gausskit %s", strings.Join(args, " "))
+	c.await("gausskit "+args[0], func() error {
+		switch out, code := c.gausskit(append(args, "--yes")...); code {
+		case 0:
+		case 3:
+			return errors.New(out)
+		default:
+			c.Fatalf("gausskit %s: exit code %d: %s", args[0], code, out)
+		}
+		return nil
+	})
+}
+
+// await polls until check succeeds.
+func (c *cluster) await(what string, check func() error) {
+	c.Helper()
+	tick := time.NewTicker(500 * time.Millisecond)
+	defer tick.Stop()
+	for end := time.Now().Add(timeout); ; <-tick.C {
+		err := check()
+		if c.Failed() {
+			c.FailNow()
+		}
+		if err == nil {
+			return
+		}
+		if time.Now().After(end) {
+			status, _ := c.gausskit("status")
+			c.Fatalf("timed out waiting for %s: %v\n%s", what, err, status)
+		}
+	}
+}
+
+// start starts a program that logs to a file. The channel is closed when it has exited.
+func (c *cluster) start(cmd *exec.Cmd, logName string) chan struct{} {
+	log, err := os.OpenFile(c.path(logName), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	c.must(err)
+	defer log.Close()
+	cmd.Stdout, cmd.Stderr = log, log
+	c.must(cmd.Start())
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		_ = cmd.Wait() // most are killed, at the latest by the cleanup
+	}()
+	return exited
+}
+
+func (c *cluster) run(cmd *exec.Cmd) string {
+	c.Helper()
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		c.Fatalf("%v: %v: %s", cmd, err, out)
+	}
+	return string(out)
+}
+
+// createDir creates a directory that the server's user owns.
+func (c *cluster) createDir(path string) {
+	c.must(os.MkdirAll(path, 0o755))
+	switch {
+	case c.engine.name == "postgresql":
+		c.run(exec.Command("chown", "postgres:", path))
+	case !c.engine.simulated:
+		c.run(exec.Command("chown", "omm:", path))
+	}
+}
+
+func (c *cluster) path(name string) string { return filepath.Join(c.dir, name) }
+
+func (c *cluster) write(path, text string, mode os.FileMode) {
+	c.Helper()
+	c.must(os.WriteFile(path, []byte(text), mode))
+}
+
+func (c *cluster) must(err error) {
+	c.Helper()
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
+func (c *cluster) logf(format string, args ...any) {
+	fmt.Fprintf(c.Output(), "%s %s\n", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
+}

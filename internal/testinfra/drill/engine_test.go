@@ -1,0 +1,142 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/guard"
+	"github.com/gausskit/gausskit/ha/member"
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
+)
+
+// engine is what differs between the databases.
+type engine struct {
+	name     string // as in a member file
+	programs string // server.programs
+	walDir   string
+	auth     string // method in pg_hba.conf
+	// parameters keep the server small, so that WAL is recycled within a scenario.
+	parameters, initOptions string
+	maxWAL                  int64    // bytes in walDir of a healthy member
+	schema                  []string // creates the tables
+	tables                  []string // compared between members
+	churn                   []string // executed in a loop beside the writers
+	recycle                 []string // makes old WAL removable
+	simulated               bool
+}
+
+const rowsTable = "CREATE TABLE acked (id bigint PRIMARY KEY)"
+
+// workload returns the schema and the background statements for a real server.
+func workload(tablespace, switchWAL string) (schema, churn, recycle []string) {
+	const text = "repeat(md5(random()::text), 25)"
+	schema = []string{
+		rowsTable,
+		"CREATE TABLESPACE cold LOCATION '" + tablespace + "'",
+		"CREATE TABLE large (id int PRIMARY KEY, body text) TABLESPACE cold",
+		"CREATE TABLE rebuilt (id int, body text) TABLESPACE cold",
+		"CREATE UNLOGGED TABLE scratch (id int, body text)",
+		"INSERT INTO large SELECT i, " + text + " FROM generate_series(1, 20000) i",
+	}
+	churn = []string{
+		"UPDATE large SET body = " + text + " WHERE id % 100 = (SELECT floor(random() * 100))",
+		"INSERT INTO scratch SELECT i, " + text + " FROM generate_series(1, 100) i",
+		"TRUNCATE rebuilt; INSERT INTO rebuilt SELECT i, " + text + " FROM generate_series(1, 200) i",
+		"DELETE FROM scratch WHERE id % 2 = 0",
+		"VACUUM large",
+		"TRUNCATE scratch",
+	}
+	return schema, churn, []string{"SELECT " + switchWAL, "CHECKPOINT"}
+}
+
+func needPrograms(t *testing.T) {
+	for _, program := range []string{"etcd", "etcdctl", "unshare", "setpriv"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("the drill needs %s (Debian: etcd-server, etcd-client, util-linux)", program)
+		}
+	}
+	if _, err := postgres.FindBinaries(t.Context()); err != nil && *engineFlag == "postgres" {
+		t.Skip(err)
+	}
+}
+
+func (c *cluster) chooseEngine() engine {
+	e := engine{tables: []string{"acked", "large", "rebuilt"}}
+	switch *engineFlag {
+	case "postgres":
+		found, err := postgres.FindBinaries(c.Context())
+		c.must(err)
+		e.name, e.programs, e.walDir, e.auth, e.maxWAL = "postgresql", found.Dir, "pg_wal", "scram-sha-256", 64<<20
+		e.initOptions = "--wal-segsize=1, --data-checksums, --no-sync"
+		e.parameters = fmt.Sprintf("shared_buffers: 32MB, min_wal_size: 4MB, max_wal_size: 16MB, wal_keep_size: 8MB, archive_mode: on, "+
+			`archive_command: '%s %%p %%f', restore_command: 'cp %s/%%f %%p 2>/dev/null'`, c.path("archive.sh"), c.path("archive"))
+		e.schema, e.churn, e.recycle = workload(c.path("tablespace"), "pg_switch_wal()")
+	case "opengauss":
+		e.name, e.programs, e.walDir, e.auth, e.maxWAL = "opengauss", os.Getenv("GAUSSHOME"), "pg_xlog", "sha256", 1<<30
+		e.initOptions = "--locale=C, -E, UTF8"
+		e.parameters = "wal_keep_segments: 4, checkpoint_segments: 4"
+		e.schema, e.churn, e.recycle = workload(c.path("tablespace"), "pg_switch_xlog()")
+		if e.programs == "" {
+			// The simulated server has no tablespaces and never removes WAL.
+			e.programs, e.simulated, e.parameters = c.path("opengauss"), true, ""
+			e.schema, e.tables, e.churn, e.recycle = []string{rowsTable}, []string{"acked"}, nil, nil
+			c.must(gaussdbsim.InstallPlain(c.Context(), e.programs))
+		}
+	default:
+		c.Fatalf("unknown engine %q", *engineFlag)
+	}
+	return e
+}
+
+// TestMain lets the test binary act as "gausskit member -c FILE" for the simulated openGauss,
+// whose WAL format the command cannot read. It does not reload its file.
+func TestMain(m *testing.M) {
+	helper := guard.Helper()
+	if len(os.Args) != 4 || !slices.Equal(os.Args[1:3], []string{"member", "-c"}) {
+		os.Exit(m.Run())
+	}
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGUSR1)
+	ctx, end := context.WithCancelCause(context.Background())
+	go func() {
+		if <-signals == syscall.SIGUSR1 {
+			end(ha.ErrLeave)
+		}
+		end(nil)
+	}()
+	cfg, err := member.Load(os.Args[3])
+	if err == nil {
+		cfg.Guard = helper
+		cfg.OpenGauss = func(c *opengauss.Config) { c.ReadRecord = readSimulatedRecord }
+		err = member.Run(ctx, cfg)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+func readSimulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
+	log, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
+	if err != nil {
+		return opengauss.LogRecord{}, err
+	}
+	return opengauss.LogRecord{End: at, Term: ha.Term(log.Before(uint64(at)).Term)}, log.Close()
+}

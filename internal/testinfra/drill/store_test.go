@@ -1,0 +1,126 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package drill
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+)
+
+// store is a single etcd server, operated with etcdctl.
+type store struct {
+	c          *cluster
+	host       *hostlab.Host
+	generation atomic.Int32 // each replacement has its own ports and directory
+	started    atomic.Int64 // Unix nanoseconds of the last start with existing data
+	process    *exec.Cmd
+	exited     chan struct{}
+}
+
+func (s *store) url(offset int) string {
+	return fmt.Sprintf("http://%s:%d", s.host.Addr, 20000+2*int(s.generation.Load())+offset)
+}
+
+func (s *store) endpoint() string { return s.url(0) }
+func (s *store) dir() string      { return s.c.path(fmt.Sprint("etcd", s.generation.Load())) }
+
+// identity returns the flags that etcd and "etcdctl snapshot restore" share.
+func (s *store) identity() []string {
+	return []string{"--name=e", "--data-dir=" + s.dir(), "--initial-cluster=e=" + s.url(1), "--initial-advertise-peer-urls=" + s.url(1)}
+}
+
+// create starts an empty etcd at a new address. A previous one keeps running.
+func (s *store) create() {
+	s.generation.Add(1)
+	s.start()
+}
+
+func (s *store) start() {
+	s.c.logf("start etcd at %s", s.endpoint())
+	if _, err := os.Stat(s.dir()); err == nil {
+		s.started.Store(time.Now().UnixNano())
+	}
+	s.process = s.host.Command(context.Background(), "etcd", append(s.identity(), "--listen-peer-urls="+s.url(1),
+		"--listen-client-urls="+s.endpoint(), "--advertise-client-urls="+s.endpoint(), "--quota-backend-bytes=33554432")...)
+	s.exited = s.c.start(s.process, "etcd.log")
+	s.c.await("etcd", func() error { _, err := s.ctl("", "get", "probe"); return err })
+}
+
+// extendsLeases reports whether etcd still lists managers that died while it was down: it gives
+// every stored lease a full TTL when it starts. Status reads only the store, so it cannot know.
+func (s *store) extendsLeases() bool {
+	const startup = 4 * time.Second // election, and the extension by one election timeout
+	return time.Since(time.Unix(0, s.started.Load())) < ttl+startup
+}
+
+func (s *store) kill() {
+	s.c.logf("kill etcd")
+	s.c.must(s.process.Process.Kill())
+	<-s.exited
+}
+
+func (s *store) erase() {
+	s.c.logf("erase the data of etcd")
+	s.c.must(os.RemoveAll(s.dir()))
+}
+
+func (s *store) snapshot() {
+	s.c.logf("save a snapshot of etcd")
+	s.mustCtl("snapshot", "save", s.c.path("snapshot.db"))
+}
+
+func (s *store) restore() {
+	s.erase()
+	s.c.logf("restore the snapshot of etcd")
+	s.mustCtl(append([]string{"snapshot", "restore", s.c.path("snapshot.db")}, s.identity()...)...)
+}
+
+// fill writes another application's data until etcd exceeds its quota.
+func (s *store) fill() {
+	s.c.logf("fill etcd")
+	for i := range 1000 {
+		if _, err := s.ctl(strings.Repeat("x", 1<<20), "put", "/other/"+strconv.Itoa(i)); err != nil && strings.Contains(err.Error(), "space exceeded") {
+			return
+		}
+	}
+	s.c.Fatal("etcd does not reach its quota")
+}
+
+// reclaim follows etcd's procedure for an exceeded quota.
+func (s *store) reclaim() {
+	s.c.logf("reclaim the space of etcd")
+	var reply struct{ Header struct{ Revision int64 } }
+	s.c.must(json.Unmarshal([]byte(s.mustCtl("del", "--prefix", "/other/", "-w", "json")), &reply))
+	s.mustCtl("compact", "--physical", strconv.FormatInt(reply.Header.Revision, 10))
+	s.mustCtl("defrag")
+	s.mustCtl("alarm", "disarm")
+}
+
+func (s *store) ctl(input string, args ...string) (string, error) {
+	cmd := exec.Command("etcdctl", append(args, "--endpoints="+s.endpoint(), "--command-timeout=30s")...)
+	cmd.Stdin = strings.NewReader(input)
+	out, err := cmd.Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = fmt.Errorf("etcdctl %s: %w: %s", args[0], err, exit.Stderr)
+	}
+	return string(out), err
+}
+
+func (s *store) mustCtl(args ...string) string {
+	out, err := s.ctl("", args...)
+	s.c.must(err)
+	return out
+}

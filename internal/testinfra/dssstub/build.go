@@ -1,0 +1,68 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package dssstub
+
+import (
+	"context"
+	"embed"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/gausskit/gausskit/internal/testinfra/cc"
+)
+
+//go:embed csrc
+var sources embed.FS // read-only
+
+// Files are the paths of what Build made.
+type Files struct {
+	Library string // as libdssapi.so
+	Server  string // the program
+}
+
+// Build compiles library and server into dir. flags go to the compiler, too,
+// "-fsanitize=address" for instance. The error is cc.ErrMissing when the machine
+// has none.
+func Build(ctx context.Context, dir string, flags ...string) (Files, error) {
+	f := Files{Library: filepath.Join(dir, "libdssapi.so"), Server: filepath.Join(dir, "dssstub")}
+	err := compile(ctx, dir, f.Library, "api.c", append([]string{"-fvisibility=hidden", "-shared", "-fPIC", "-pthread"}, flags...)...)
+	if err == nil {
+		err = compile(ctx, dir, f.Server, "server.c")
+	}
+	return f, err
+}
+
+// BuildOld compiles the library of an older version, without dss_fallocate.
+func BuildOld(ctx context.Context, dir string, flags ...string) (string, error) {
+	path := filepath.Join(dir, "libdssapi-old.so")
+	flags = append([]string{"-DSTUB_OLD", "-fvisibility=hidden", "-shared", "-fPIC", "-pthread"}, flags...)
+	return path, compile(ctx, dir, path, "api.c", flags...)
+}
+
+// BuildBench compiles a program that makes calls from C, see bench.c.
+func BuildBench(ctx context.Context, dir string) (string, error) {
+	path := filepath.Join(dir, "dssbench")
+	return path, compile(ctx, dir, path, "bench.c", "-ldl")
+}
+
+// BuildManners compiles the program that shows the library's manners, see manners.c.
+func BuildManners(ctx context.Context, dir string) (string, error) {
+	path := filepath.Join(dir, "dssmanners")
+	return path, compile(ctx, dir, path, "manners.c", "-ldl")
+}
+
+// compile makes out of a source, which it puts into dir.
+func compile(ctx context.Context, dir, out, source string, flags ...string) error {
+	for _, name := range []string{"stub.h", source} {
+		text, err := sources.ReadFile("csrc/" + name)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(dir, name), text, 0o600)
+		}
+		if err != nil {
+			return fmt.Errorf("dssstub: %w", err)
+		}
+	}
+	return cc.Compile(ctx, append([]string{"-o", out, filepath.Join(dir, source)}, flags...)...)
+}

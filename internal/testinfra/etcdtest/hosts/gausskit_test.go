@@ -1,0 +1,96 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// gausskit is set up as docs/member.md and docs/http.md say.
+type gausskit struct{ program string }
+
+const (
+	appPassword = "of the app"
+	// debian is what Debian's package of HAProxy puts before a site's own lines.
+	debian = "defaults\n\tmode http\n\toption httplog\n\toption dontlognull\n\ttimeout connect 5000\n\ttimeout client 50000\n\ttimeout server 50000\n\n"
+)
+
+// manual gives the first block of a page that begins with a line, with this site's
+// addresses.
+func manual(page, begin string) (string, error) {
+	text, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", page))
+	if err != nil {
+		return "", err
+	}
+	_, block, found := strings.Cut(string(text), "\n"+begin)
+	block, _, closed := strings.Cut(block, "\n```")
+	if !found || !closed {
+		return "", fmt.Errorf("docs/%s has no block that begins with %q", page, begin)
+	}
+	return strings.ReplaceAll(begin+block, "10.0.0.", "10.77.0.") + "\n", nil
+}
+
+func (g *gausskit) configure(s *site, h *host) error {
+	if g.program == "" {
+		g.program = filepath.Join(s.dir, "gausskit")
+		build := exec.Command("go", "build", "-o", g.program, "./cmd/gausskit")
+		build.Dir = filepath.Join("..", "..", "..", "..")
+		if out, err := build.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+	}
+	text, err := manual("member.md", "cluster: orders\n")
+	if err != nil {
+		return err
+	}
+	password := filepath.Join(s.dir, "replication-password")
+	text = strings.NewReplacer("name: m1 ", "name: "+h.name+" ", "10.77.0.11:", h.Addr+":", "/var/lib/gausskit/m1", h.dir,
+		"/etc/gausskit/replication-password", password,
+		"settings: {", "settings: {failoverLimit: -1, " /* more fails here in an hour than elsewhere in years */).Replace(text) +
+		"setup: {roles: [{name: app, password: {env: APP_PASSWORD}}], databases: [{name: orders, owner: app}]}\n"
+	if err := os.WriteFile(password, []byte("between members\n"), 0o600); err != nil {
+		return err
+	}
+	return os.WriteFile(h.file, []byte(text), 0o600)
+}
+
+func (g *gausskit) command(s *site, h *host) *exec.Cmd {
+	cmd := h.Command(s.Context(), g.program, "member", "-c", h.file)
+	cmd.Env = append(os.Environ(), "APP_PASSWORD="+appPassword)
+	return cmd
+}
+
+// replace is "systemctl restart" with the unit of the manual.
+func (g *gausskit) replace(s *site, h *host) error {
+	if err := h.end(syscall.SIGUSR1); err != nil {
+		return err
+	}
+	return s.start(h)
+}
+
+func (g *gausskit) switchOver(s *site, from *host) error {
+	out, err := from.Command(s.Context(), g.program, "switchover", "--yes", "-c", from.file).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, out)
+	}
+	return nil
+}
+
+func (g *gausskit) balancer(s *site) (text, address string) {
+	text, err := manual("http.md", "defaults\n")
+	must(s, err)
+	return debian + text, "10.77.0.254:5000"
+}
+
+func (g *gausskit) calm() time.Duration { return 2 * time.Second }
+
+func (g *gausskit) user() (name, password, database string) { return "app", appPassword, "orders" }

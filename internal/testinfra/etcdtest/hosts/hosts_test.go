@@ -1,0 +1,294 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package hosts
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/server/v3/embed"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+)
+
+const (
+	etcdVariable = "GAUSSKIT_TEST_ETCD" // a store, as JSON: this program is that etcd server
+	patience     = 4 * time.Minute      // reached only when something is wrong
+	lookPause    = 50 * time.Millisecond
+)
+
+func TestMain(m *testing.M) {
+	text := os.Getenv(etcdVariable)
+	if text == "" {
+		os.Exit(m.Run())
+	}
+	if err := serveStore(text); err != nil {
+		fmt.Fprintln(os.Stderr, "etcd:", err)
+		os.Exit(1)
+	}
+}
+
+// store is an etcd server of a host, with etcd's own times.
+type store struct {
+	Host  int
+	Dir   string
+	Addrs []string // of all hosts
+}
+
+func serveStore(text string) error {
+	var s store
+	if err := json.Unmarshal([]byte(text), &s); err != nil {
+		return err
+	}
+	at := func(host, port int) url.URL {
+		return url.URL{Scheme: "http", Host: fmt.Sprintf("%s:%d", s.Addrs[host], port)}
+	}
+	cfg := embed.NewConfig()
+	cfg.Name, cfg.Dir, cfg.ZapLoggerBuilder = fmt.Sprintf("e%d", s.Host+1), s.Dir, embed.NewZapLoggerBuilder(zap.NewNop())
+	cfg.ListenClientUrls, cfg.ListenPeerUrls = []url.URL{at(s.Host, 2379)}, []url.URL{at(s.Host, 2380)}
+	cfg.AdvertiseClientUrls, cfg.AdvertisePeerUrls = cfg.ListenClientUrls, cfg.ListenPeerUrls
+	var all []string
+	for i := range s.Addrs {
+		peer := at(i, 2380)
+		all = append(all, fmt.Sprintf("e%d=%s", i+1, peer.String()))
+	}
+	cfg.InitialCluster = strings.Join(all, ",")
+	e, err := embed.StartEtcd(cfg)
+	if err != nil {
+		return err
+	}
+	return <-e.Err()
+}
+
+// host is a machine with etcd, a manager and its database server.
+type host struct {
+	*hostlab.Host
+	name    string
+	dir     string // of the manager's files
+	file    string // the manager's configuration
+	etcd    *exec.Cmd
+	manager *exec.Cmd // nil while there is none
+	log     string    // what it says, and servers that outlive it
+}
+
+// site is three hosts, and what runs on them.
+type site struct {
+	*testing.T
+	system system
+	dir    string
+	hosts  []*host
+	began  time.Time
+}
+
+// system is what manages the database servers.
+type system interface {
+	// configure writes a host's configuration.
+	configure(s *site, h *host) error
+	// command is its manager, in the foreground.
+	command(s *site, h *host) *exec.Cmd
+	// replace ends a manager and starts another one, and the database runs on.
+	replace(s *site, h *host) error
+	// switchOver makes another host the primary.
+	switchOver(s *site, from *host) error
+	// balancer is the configuration of HAProxy in its manual.
+	balancer(s *site) (text, address string)
+	// calm is how long after a change its members go by what was before.
+	calm() time.Duration
+	// user is who may make the application's table, and its password.
+	user() (name, password, database string)
+}
+
+func newSite(t *testing.T, with system) *site {
+	t.Helper()
+	longtest.Skip(t, "three hosts with real servers take their time")
+	bin, err := postgres.FindBinaries(t.Context())
+	if err != nil {
+		t.Skipf("no real servers: %v", err)
+	}
+	if _, err := exec.LookPath("haproxy"); err != nil {
+		t.Skipf("no load balancer: %v", err)
+	}
+	lan := hostlab.New(t, 3)
+	if lan == nil {
+		return nil
+	}
+	dir, err := os.MkdirTemp("", "gkh") // short, for Unix sockets
+	must(t, err)
+	must(t, os.Chmod(dir, 0o755)) // the servers have a user of their own
+	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
+	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
+	s := &site{T: t, system: with, dir: dir, began: time.Now()}
+	var addrs []string
+	for _, h := range lan.Hosts {
+		addrs = append(addrs, h.Addr)
+	}
+	for i, h := range lan.Hosts {
+		name := fmt.Sprintf("m%d", i+1)
+		m := &host{Host: h, name: name, dir: filepath.Join(dir, name), file: filepath.Join(dir, name+".yaml"), log: filepath.Join(dir, name+".log")}
+		s.hosts = append(s.hosts, m)
+		text, err := json.Marshal(store{i, filepath.Join(dir, "etcd-"+name), addrs})
+		must(t, err)
+		m.etcd = h.Command(context.Background(), os.Args[0])
+		m.etcd.Env = append(os.Environ(), etcdVariable+"="+string(text))
+		t.Cleanup(func() {
+			h.CutPower(t)
+			_ = errors.Join(m.etcd.Wait(), m.wait()) // killed
+			if t.Failed() {
+				text, err := os.ReadFile(m.log)
+				t.Logf("%s: %v\n%s", name, err, tail(string(text)))
+			}
+		})
+		must(t, m.etcd.Start())
+	}
+	for _, h := range s.hosts {
+		must(t, with.configure(s, h))
+		must(t, s.start(h))
+	}
+	return s
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// tail is the end of a log.
+func tail(text string) string {
+	const most = 8000
+	return text[max(0, len(text)-most):]
+}
+
+// start starts a host's manager.
+func (s *site) start(h *host) error {
+	log, err := os.OpenFile(h.log, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	h.manager = s.system.command(s, h)
+	h.manager.Stdout, h.manager.Stderr = log, log
+	return h.manager.Start()
+}
+
+// wait returns when a host's manager has ended.
+func (h *host) wait() error {
+	if h.manager == nil {
+		return nil
+	}
+	err := h.manager.Wait()
+	h.manager = nil
+	return err
+}
+
+// end ends a host's manager by a signal.
+func (h *host) end(how syscall.Signal) error {
+	return errors.Join(h.manager.Process.Signal(how), h.wait())
+}
+
+// says asks the health check of a host's manager.
+func (s *site) says(h *host, path string) bool {
+	ctx, cancel := context.WithTimeout(s.Context(), time.Second)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+h.Addr+":8008"+path, nil)
+	must(s, err)
+	req.Close = true
+	answer, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return false
+	}
+	_ = answer.Body.Close() // only the status counts
+	return answer.StatusCode == http.StatusOK
+}
+
+// primary is the host that takes writes, or nil.
+func (s *site) primary() *host {
+	for _, h := range s.hosts {
+		if s.says(h, "/primary") {
+			return h
+		}
+	}
+	return nil
+}
+
+// whole waits until one host takes writes and the others are its standbys, one of them
+// synchronous.
+func (s *site) whole() *host {
+	s.Helper()
+	for until := time.Now().Add(patience); ; <-time.After(lookPause) {
+		replicas, synchronous := 0, 0
+		for _, h := range s.hosts {
+			if s.says(h, "/replica") {
+				replicas++
+			}
+			if s.says(h, "/sync") {
+				synchronous++
+			}
+		}
+		if p := s.primary(); p != nil && replicas == len(s.hosts)-1 && synchronous > 0 {
+			return p
+		}
+		if time.Now().After(until) {
+			s.Fatalf("the cluster is not whole within %v: %d replicas, %d of them synchronous", patience, replicas, synchronous)
+		}
+	}
+}
+
+// balance starts HAProxy beside the application, and returns its address for writes.
+func (s *site) balance() string {
+	s.Helper()
+	text, address := s.system.balancer(s)
+	file := filepath.Join(s.dir, "haproxy.cfg")
+	must(s, os.WriteFile(file, []byte(text), 0o600))
+	cmd := exec.CommandContext(s.Context(), "haproxy", "-db", "-f", file)
+	said, err := cmd.StderrPipe()
+	must(s, err)
+	must(s, cmd.Start())
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		for lines := bufio.NewScanner(said); lines.Scan(); {
+			s.note("haproxy: %s", lines.Text())
+		}
+	})
+	s.Cleanup(func() {
+		reading.Wait()
+		_ = cmd.Wait() // killed at the end of the test
+		if s.Failed() {
+			s.Log(text)
+		}
+	})
+	return address
+}
+
+// note logs what explains a gap, with the time since the site began.
+func (s *site) note(format string, args ...any) {
+	s.Logf("%7.2f s: "+format, append([]any{time.Since(s.began).Seconds()}, args...)...)
+}
+
+var (
+	rounds = flag.Int("rounds", 1, "how often each thing is done")                                 // read-only
+	away   = flag.Duration("away", 20*time.Second, "how long etcd is away, and hosts are cut off") // read-only
+	which  = flag.String("system", "gausskit", "gausskit or patroni")                              // read-only
+	only   = flag.String("faults", "", "only these, separated by commas")                          // read-only
+)

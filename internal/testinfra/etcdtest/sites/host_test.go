@@ -1,0 +1,158 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package sites_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs/etcd"
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+)
+
+const (
+	nodeVariable = "GAUSSKIT_TEST_NODE" // a member, as JSON: this program is its node
+	password     = "Gauss_123"
+	port         = 5432 // of servers that the test has made itself
+	queryLimit   = 10 * time.Second
+)
+
+func TestMain(m *testing.M) {
+	text := os.Getenv(nodeVariable)
+	if text == "" {
+		os.Exit(m.Run())
+	}
+	if err := serve(text); err != nil {
+		fmt.Fprintln(os.Stderr, "node:", err)
+		os.Exit(1)
+	}
+}
+
+// member is what the program on a host has to know.
+type member struct {
+	Cluster string
+	Name    ha.MemberID
+	Host    string
+	Port    int                    // the same on all hosts of a site
+	Peers   map[ha.MemberID]string // their hosts
+	Others  []string               // addresses of the other cluster's servers
+	Source  *ha.Source             // whom a new cluster follows
+	Etcd    []string               // of this site
+	DataDir string
+	Home    string
+}
+
+func addressOf(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
+
+func (m member) address() string { return addressOf(m.Host, m.Port) }
+
+func (m member) engine(log *zap.Logger) (*opengauss.Engine, error) {
+	c := opengauss.Config{
+		Member: m.Name, DataDir: m.DataDir, Host: m.Host, Port: m.Port, OtherCluster: m.Others, Home: m.Home, Password: password,
+		InitOptions: []string{"--locale=C", "-E", "UTF8"}, Logger: log,
+	}
+	for name, host := range m.Peers {
+		c.Peers = append(c.Peers, opengauss.Peer{Member: name, Host: host, Port: m.Port})
+	}
+	if gaussdbsim.IsIn(m.Home) {
+		c.ReadRecord = simulatedRecord
+	}
+	return opengauss.New(c)
+}
+
+// simulatedRecord reads the log of the simulated server, whose positions are
+// those behind a record.
+func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
+	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
+	if err != nil {
+		return opengauss.LogRecord{}, err
+	}
+	m := l.Before(uint64(at))
+	return opengauss.LogRecord{End: at, Term: ha.Term(m.Term)}, l.Close()
+}
+
+// serve runs a node until the test has gone, and then ends its server with it.
+func serve(text string) error {
+	var m member
+	if err := json.Unmarshal([]byte(text), &m); err != nil {
+		return err
+	}
+	out := zapcore.NewCore(zapcore.NewConsoleEncoder(zap.NewDevelopmentEncoderConfig()), zapcore.Lock(os.Stderr), zapcore.InfoLevel)
+	log := zap.New(out).Named(m.Cluster + "/" + string(m.Name))
+	ctx := context.Background()
+	e, err := m.engine(log)
+	if err != nil {
+		return err
+	}
+	store, err := etcd.Open(ctx, etcd.Config{Endpoints: m.Etcd})
+	if err != nil {
+		return errors.Join(err, e.Close())
+	}
+	node, err := ha.Start(ctx, ha.Config{
+		Cluster: m.Cluster, Name: m.Name, Address: m.address(), Engine: e, Store: store, Source: m.Source, Logger: log,
+		Settings: ha.Settings{TTL: 4 * time.Second, RejoinAfter: 8 * time.Second, Durability: ha.Durability{K: 1, Degrade: time.Second}},
+	})
+	if err != nil {
+		return errors.Join(err, store.Close(), e.Close())
+	}
+	query := func(ctx context.Context, sql string) (string, error) { return ask(ctx, e, sql) }
+	err = hostlab.Serve(ctx, e, query, os.Stdin, os.Stdout)
+	ended, cancel := context.WithCancel(ctx)
+	cancel()
+	if cerr := node.Close(ended); !errors.Is(cerr, context.Canceled) {
+		err = errors.Join(err, cerr)
+	}
+	return errors.Join(err, e.Stop(ctx, ha.StopKill), store.Close(), e.Close())
+}
+
+// ask runs a statement on the host's own server and gives the first value.
+func ask(ctx context.Context, e *opengauss.Engine, sql string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryLimit)
+	defer cancel()
+	conn, err := gausspgx.Connect(ctx, e.ConnString("postgres")+" password="+password)
+	if err != nil {
+		return "", err
+	}
+	var value any
+	err = conn.QueryRow(ctx, sql).Scan(&value)
+	if errors.Is(err, pgx.ErrNoRows) { // a statement without an answer
+		err = nil
+	}
+	return fmt.Sprint(value), errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
+}
+
+// killServer ends a server as the loss of its machine does.
+func killServer(dataDir string) error {
+	text, err := os.ReadFile(filepath.Join(dataDir, "postmaster.pid"))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	file, err := opengauss.ParsePIDFile(string(text))
+	if err != nil {
+		return err
+	}
+	return syscall.Kill(file.PID, syscall.SIGKILL)
+}

@@ -1,0 +1,235 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package sites_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
+	"github.com/gausskit/gausskit/internal/testinfra/hostlab"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr"
+	"github.com/gausskit/gausskit/sdr/gssdr"
+	"github.com/gausskit/gausskit/sdr/hasite"
+	"github.com/gausskit/gausskit/sdr/omsite"
+)
+
+// there runs programs on the hosts of a cluster's members.
+type there map[string]string
+
+// Run implements [plan.Executor].
+func (e there) Run(ctx context.Context, host string, c plan.Command) (plan.Result, error) {
+	c.Args = slices.Concat(strings.Fields(e[host]), c.Args)
+	return plan.Local{AnyHost: true}.Run(ctx, host, c)
+}
+
+// relate makes a relation of two clusters as gs_sdr leaves one: no manager, a main standby and
+// a cascade standby that are started as such.
+func relate(t *testing.T, p, s *regions.Cluster) {
+	t.Helper()
+	p.Start()
+	s.Start()
+	p.SQL(p.Members[0], "create user dr_user with replication password '"+password+"'; create user gausskit with sysadmin password '"+password+"'; CREATE TABLE rows (key text PRIMARY KEY)")
+	var both [2]sdr.Site
+	for i, c := range []*regions.Cluster{p, s} {
+		run := there{}
+		cfg := omsite.Config{Name: c.Name, Port: c.Port, Parallel: len(c.Members), Exec: run, Patience: patience, Poll: 100 * time.Millisecond,
+			Login: func(context.Context) (gssdr.Login, error) { return gssdr.NewLogin("dr_user", password) }}
+		for _, m := range c.Members {
+			run[m.Name] = m.Enter
+			cfg.Nodes = append(cfg.Nodes, omsite.Node{Name: m.Name, Host: m.Name, Address: m.Address, Dir: m.Dir, Env: m.Env()})
+		}
+		site, err := omsite.New(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		both[i] = site
+	}
+	perform(t)(sdr.Start(both[0], both[1]))
+	s.Becomes(s.Members[0], "Main Standby|Normal")
+	s.Becomes(s.Members[1], "Cascade Standby|Normal")
+	// The managers ask each other's servers, as gausskit.
+	for _, c := range []*regions.Cluster{p, s} {
+		for _, m := range c.Members {
+			err := conf.EditHBA(t.Context(), filepath.Join(m.Dir, "pg_hba.conf"), func(h *conf.HBA) error {
+				return h.Set(conf.HBARule{Type: "host", Databases: conf.Words("postgres"), Users: conf.Words("gausskit"), Method: "sha256", Address: conf.HBAToken{Text: "10.77.0.0/24"}})
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.Must(m, "gs_ctl", "reload", "-D", m.Dir)
+		}
+	}
+}
+
+// adopt makes managers for the members of a cluster that runs.
+func (s *site) adopt(c *regions.Cluster, other *regions.Cluster, source *ha.Source) {
+	s.machines = map[ha.MemberID]*machine{}
+	for i, m := range c.Members {
+		n := &machine{member: member{
+			Cluster: s.name, Name: memberName(i), Host: m.Address, Port: c.Port, Peers: map[ha.MemberID]string{}, Etcd: s.etcd.Endpoints(),
+			DataDir: m.Dir, Home: m.Home, Source: source,
+		}}
+		for k, peer := range c.Members {
+			if k != i {
+				n.Peers[memberName(k)] = peer.Address
+			}
+		}
+		for _, o := range other.Members {
+			n.Others = append(n.Others, addressOf(o.Address, other.Port))
+		}
+		s.machines[n.Name] = n
+	}
+}
+
+// TestTakeOverOfDisasterRecovery: a relation that gs_sdr could have made comes under managers
+// while somebody writes. The standby site's members take each other's place as main standby,
+// nobody copies, and no server there accepts writes, also while only one of them has a manager
+// and after that was killed on its way. Then the sites change places, there and back.
+func TestTakeOverOfDisasterRecovery(t *testing.T) {
+	longtest.Skip(t, "two clusters of servers that are processes")
+	lan := hostlab.New(t, 4)
+	if lan == nil {
+		return
+	}
+	dir := testDir(t)
+	installed := home(t, dir)
+	var hosts []regions.Host
+	for _, h := range lan.Hosts {
+		hosts = append(hosts, regions.Host{Address: h.Addr, Enter: h.Enter()})
+	}
+	p, s := regions.On(t, installed, "north", hosts[:2]...), regions.On(t, installed, "south", hosts[2:]...)
+	relate(t, p, s)
+	var marks []string // a copy would take them away
+	for _, m := range s.Members {
+		marks = append(marks, filepath.Join(m.Dir, "not-copied"))
+		if err := os.WriteFile(marks[len(marks)-1], nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	a, b := &site{T: t, name: "north"}, &site{T: t, name: "south"}
+	a.openStore(filepath.Join(dir, "north-etcd"), "10.77.0.254:2379")
+	b.openStore(filepath.Join(dir, "south-etcd"), "10.77.0.254:2380")
+	a.adopt(p, s, nil)
+	source := a.asSource()
+	b.adopt(s, p, &source)
+	for _, x := range []*site{a, b} {
+		for i, h := range map[string][]*hostlab.Host{"north": lan.Hosts[:2], "south": lan.Hosts[2:]}[x.name] {
+			x.machines[memberName(i)].host = h
+		}
+	}
+	never := neverWritable(t, s)
+
+	a.start("m-1")
+	a.leads(1)
+	a.start("m-2")
+	a.leads(2)
+	a.write("m-1", "a")
+	hasRows(t, s, "1") // under gs_sdr's rule still
+
+	b.start("m-2") // the cascade standby; the main standby has no manager
+	b.until("a main standby", func(st ha.ClusterStatus) bool {
+		return st.Source != nil && st.Source.Main == "m-2" && st.Source.Streams && !st.Members[0].Status.Untaken
+	})
+	a.write("m-1", "b")
+	hasRows(t, s, "2")
+	s.Becomes(s.Members[0], "Main Standby|Normal") // nobody has touched it
+	b.start("m-1")
+	b.follows()
+	a.write("m-1", "c")
+	b.has("a", "b", "c")
+	for _, m := range marks {
+		if _, err := os.Stat(m); errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("%s: the data were copied", m)
+		}
+	}
+	never()
+
+	north, south := hasite.New(a.store, "north", "test"), hasite.New(b.store, "south", "test")
+	perform(t)(sdr.Start(north, south)) // it finds the relation, and makes them partners
+	for _, m := range marks {
+		if _, err := os.Stat(m); errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("%s: the data were copied by a start of what works", m)
+		}
+	}
+	perform(t)(sdr.Switchover(north, south))
+	b.write(b.leads(2), "d")
+	a.follows()
+	a.has("a", "b", "c", "d")
+	perform(t)(sdr.Switchover(south, north))
+	a.write(a.leads(2), "e")
+	b.follows()
+	b.has("a", "b", "c", "d", "e")
+}
+
+// visit asks a server as the managers do, whoever has started it.
+func visit(ctx context.Context, c *regions.Cluster, m regions.Member, sql string) (value string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, queryLimit)
+	defer cancel()
+	conn, err := gausspgx.Connect(ctx, fmt.Sprintf("host=%s port=%d user=gausskit password=%s dbname=postgres sslmode=prefer", m.Address, c.Port, password))
+	if err != nil {
+		return "", err
+	}
+	var got any
+	err = conn.QueryRow(ctx, sql).Scan(&got)
+	return fmt.Sprint(got), errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
+}
+
+// hasRows waits until all servers of a cluster have so many rows.
+func hasRows(t *testing.T, c *regions.Cluster, want string) {
+	t.Helper()
+	for _, m := range c.Members {
+		c.Eventually(m.Name+": rows", func() bool {
+			got, err := visit(t.Context(), c, m, "SELECT count(*) FROM rows")
+			return err == nil && got == want
+		})
+	}
+}
+
+// neverWritable asks the servers of a cluster all the time whether they accept writes, until
+// the function that it returns is called.
+func neverWritable(t *testing.T, c *regions.Cluster) func() {
+	ctx, cancel := context.WithCancel(t.Context())
+	done, asked := make(chan struct{}), 0
+	go func() {
+		defer close(done)
+		for ctx.Err() == nil {
+			for _, m := range c.Members {
+				switch got, err := visit(ctx, c, m, "SELECT pg_is_in_recovery()"); {
+				case err != nil: // it is being started again
+				case got != "true":
+					t.Errorf("%s %s accepts writes: %s", c.Name, m.Name, got)
+				default:
+					asked++
+				}
+			}
+			select {
+			case <-ctx.Done():
+			case <-time.After(100 * time.Millisecond):
+			}
+		}
+	}()
+	t.Cleanup(func() { cancel(); <-done })
+	return func() {
+		cancel()
+		<-done
+		t.Logf("%s has answered %d times that it accepts no writes", c.Name, asked)
+	}
+}

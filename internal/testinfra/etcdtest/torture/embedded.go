@@ -1,0 +1,66 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+)
+
+// kinds are the kinds of faults that apply to the run's store.
+func (s *stage) kinds() []kind {
+	if s.opts.embedded != nil {
+		return s.opts.kinds
+	}
+	return slices.DeleteFunc(slices.Clone(s.opts.kinds), func(k kind) bool { return k >= killStore })
+}
+
+// storeParts returns the store nodes that a fault needs for itself.
+func (s *stage) storeParts(k kind, victim ha.MemberID) []string {
+	var parts []string
+	for _, name := range memberNames() {
+		hit := name == victim && (k >= killStore || k == isolate || k == vanish)
+		if s.opts.embedded != nil && (hit || k == stopEtcd) {
+			parts = append(parts, "store "+string(name))
+		}
+	}
+	if k == wipeStore {
+		parts = append(parts, "wipe") // a second lost directory would be a lost majority
+	}
+	return parts
+}
+
+// hitStore does a fault's share to a member's store node, and returns what undoes it. The
+// nodes' own traffic passes no proxy, so the node of an isolated member is frozen.
+func (s *stage) hitStore(ctx context.Context, k kind, victim ha.MemberID) (undo func() error, err error) {
+	node := s.cluster.StoreNode(victim)
+	start := func() error { return node.Start(ctx) }
+	switch {
+	case node == nil:
+		return func() error { return nil }, nil
+	case k == freezeStore || k == isolate:
+		return node.Freeze()
+	case k != wipeStore:
+		return start, node.Kill()
+	}
+	return func() error {
+		rejoin, cancel := context.WithTimeout(ctx, settleLimit)
+		defer cancel()
+		return errors.Join(start(), s.cluster.AwaitStore(rejoin))
+	}, node.Wipe()
+}
+
+// hitHost isolates a member with its store node, and with vanish kills both.
+func (s *stage) hitHost(ctx context.Context, k kind, m *testbed.Real) (undo func() error, err error) {
+	heal := s.cluster.Isolate(m.Name())
+	undoStore, err := s.hitStore(ctx, k, m.Name())
+	if k == isolate {
+		return func() error { heal(); return undoStore() }, err
+	}
+	return func() error { heal(); return errors.Join(undoStore(), m.Start(ctx)) }, errors.Join(err, m.Crash())
+}

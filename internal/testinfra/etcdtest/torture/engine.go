@@ -1,0 +1,72 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
+)
+
+// engine is what the servers are of.
+type engine uint8
+
+// The engines.
+const (
+	onPostgres engine = iota
+	onGauss           // the installation of $GAUSSHOME, or the simulated gaussdb
+	numEngines
+)
+
+var engineNames = [numEngines]string{"postgres", "opengauss"} // read-only
+
+// String is the word of the command line.
+func (e engine) String() string { return engineNames[e] }
+
+func parseEngine(word string) (engine, error) {
+	for e := range numEngines {
+		if e.String() == word {
+			return e, nil
+		}
+	}
+	return 0, fmt.Errorf("-engine %q: want postgres or opengauss", word)
+}
+
+// binaries finds PostgreSQL's programs, where they are wanted.
+func (e engine) binaries(ctx context.Context) (postgres.Binaries, error) {
+	if e != onPostgres {
+		return postgres.Binaries{}, nil
+	}
+	return postgres.FindBinaries(ctx)
+}
+
+// gauss finds openGauss, or builds the simulated one below dir, where it is
+// wanted.
+func (e engine) gauss(ctx context.Context, dir string) (testbed.Gauss, error) {
+	if e != onGauss {
+		return testbed.Gauss{}, nil
+	}
+	return testbed.FindGauss(ctx, dir)
+}
+
+// title names the servers.
+func (e engine) title(bin postgres.Binaries) string {
+	if e == onPostgres {
+		return fmt.Sprintf("PostgreSQL %d", bin.Major)
+	}
+	return "openGauss"
+}
+
+// parameters of the servers. Servers are killed here, machines are not: what the
+// kernel has is safe.
+func (e engine) parameters() map[string]string {
+	p := map[string]string{"fsync": "off", "autovacuum": "off"}
+	if e == onPostgres {
+		maps.Copy(p, map[string]string{"min_wal_size": "4MB", "max_wal_size": "64MB", "wal_keep_size": "64MB"})
+	}
+	return p
+}

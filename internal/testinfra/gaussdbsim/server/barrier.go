@@ -1,0 +1,163 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
+)
+
+// The planned switchover between two clusters (streaming disaster recovery). The old
+// primary is started with a file in its data directory, which makes transactions
+// read-only unless they say otherwise; then it puts a barrier into its log, behind which
+// nothing can be written while the process lives; then it and the main standby agree that
+// the standby has everything.
+
+// maintenanceFile is looked at once, when the server starts. The spelling is the real one's.
+const maintenanceFile = "cluster_maintance"
+
+// kindBarrier is the record of that barrier.
+const kindBarrier = 'b'
+
+// parting is how far a server is in such a switchover. A restart forgets it.
+type parting struct {
+	barrier uint64 // end of the last barrier in the log
+	marked  bool   // a main standby was asked for it
+	agreed  bool   // both have the same end
+}
+
+// putBarrier is gs_streaming_dr_in_switchover(). The writer is never given back: a
+// second call hangs, as any write does.
+func putBarrier(e *env, _ []any) ([][]any, error) {
+	s := e.c.s
+	if !s.maintained || s.inRecovery() {
+		return [][]any{{false}}, nil
+	}
+	select {
+	case <-s.writer:
+	case <-e.ctx.Done():
+		return nil, context.Cause(e.ctx)
+	}
+	if err := s.record(s.takeTerm(), kindBarrier); err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	s.mu.parting.barrier = s.log.End().LSN
+	s.mu.Unlock()
+	s.resync()
+	e.c.notice("WARNING", "01000", "LWLock HadrSwitchoverLock is held when commit transaction")
+	return [][]any{{true}}, nil
+}
+
+// askTruncation is gs_streaming_dr_service_truncation_check(): it asks the main standby,
+// and says whether that has answered an earlier question.
+func askTruncation(e *env, _ []any) ([][]any, error) {
+	s := e.c.s
+	s.mu.Lock()
+	p, all := s.mu.parting, s.sendersLocked()
+	primary := s.mu.mode == opengauss.ModePrimary
+	s.mu.Unlock()
+	if !s.maintained || !primary || p.barrier == 0 {
+		return [][]any{{false}}, nil
+	}
+	for _, snd := range all {
+		if strings.HasPrefix(snd.name, hadrPrefix) && !p.agreed {
+			_ = snd.send(FrameBarrier, Position{LSN: p.barrier}) // it is asked again
+		}
+	}
+	return [][]any{{p.agreed}}, nil
+}
+
+// hasBarrier is gs_streaming_dr_get_switchover_barrier(). The first call on a main standby
+// only lets it answer the primary.
+func hasBarrier(e *env, _ []any) ([][]any, error) {
+	s := e.c.s
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.isMainLocked() {
+		return [][]any{{s.mu.parting.barrier != 0 && s.mu.parting.barrier == s.replayAt.Load()}}, nil
+	}
+	s.mu.parting.marked = true
+	return [][]any{{s.mu.parting.agreed}}, nil
+}
+
+// agree is how a main standby answers the primary's barrier.
+func (r *receiver) agree(body []byte) error {
+	var p Position
+	if err := json.Unmarshal(body, &p); err != nil {
+		return err
+	}
+	s := r.s
+	s.mu.Lock()
+	t := &s.mu.parting
+	has := t.marked && t.barrier == p.LSN && s.log.Flushed() == p.LSN && s.replayAt.Load() == p.LSN
+	t.agreed = t.agreed || has
+	conn := r.conn
+	s.mu.Unlock()
+	if !has {
+		return nil
+	}
+	return WriteFrame(conn, FrameBarrier, p)
+}
+
+// lagFields are those of gs_hadr_local_rto_and_rpo_stat(); the view below dbe_perf lacks
+// the four in the middle.
+const (
+	lagNames = "hadr_sender_node_name hadr_receiver_node_name "
+	lagPeers = "source_ip source_port:int4 dest_ip dest_port:int4 "
+	lagTimes = "current_rto:int8 target_rto:int8 current_rpo:int8 target_rpo:int8 rto_sleep_time:int8 rpo_sleep_time:int8"
+)
+
+// lagOf gives the rows, one for each main standby. Behind is counted from when it last
+// had everything.
+func lagOf(withPeers bool) func(e *env, _ []any) ([][]any, error) {
+	return func(e *env, _ []any) ([][]any, error) {
+		s := e.c.s
+		target := func(name string) int64 { return int64(s.cfg.int(name)) }
+		var out [][]any
+		for _, r := range s.senderRows() {
+			if !strings.HasPrefix(r.name, hadrPrefix) {
+				continue
+			}
+			s.mu.Lock()
+			behind := int64(0)
+			if r.ack.Flush < s.log.Flushed() {
+				behind = int64(time.Since(r.sender.whole) / time.Second)
+			}
+			s.mu.Unlock()
+			row := []any{s.cfg.nodeName(), r.name}
+			if withPeers {
+				lhost, lport := peerName(r.conn.LocalAddr())
+				rhost, rport := peerName(r.conn.RemoteAddr())
+				row = append(row, lhost, lport, rhost, rport)
+			}
+			out = append(out, append(row, behind, target("hadr_recovery_time_target"), behind, target("hadr_recovery_point_target"), int64(0), int64(0)))
+		}
+		return out, nil
+	}
+}
+
+func distributedOnly(*env, []any) ([][]any, error) {
+	return nil, sql.Errorf(sql.CodeUnsupported, "unsupported view in single node mode.")
+}
+
+// recoveryFunctions are those of a streaming disaster recovery.
+func recoveryFunctions(add func(name, fields string, args int, rows func(*env, []any) ([][]any, error))) {
+	for name, rows := range map[string]func(*env, []any) ([][]any, error){
+		"gs_streaming_dr_in_switchover":            putBarrier,
+		"gs_streaming_dr_service_truncation_check": askTruncation,
+		"gs_streaming_dr_get_switchover_barrier":   hasBarrier,
+		"gs_hadr_in_recovery":                      one(func(*Server) []any { return []any{true} }), // a primary says so, too
+		"gs_hadr_has_barrier_creator":              one(func(*Server) []any { return []any{false} }),
+		"gs_hadr_remote_rto_and_rpo_stat":          distributedOnly,
+	} {
+		add(name, name+":bool", 0, rows)
+	}
+	add("gs_hadr_local_rto_and_rpo_stat", lagNames+lagPeers+lagTimes, 0, lagOf(true))
+}

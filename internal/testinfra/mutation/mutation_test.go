@@ -1,0 +1,106 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package mutation_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha/hatest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/mutation"
+)
+
+const root = "../../.."
+
+// seeds is how many seeds each bug has to hide in. Most are caught within some dozens;
+// but each change of the core gives the seeds other stories, and the last bug is to be
+// caught after that, too.
+const seeds = 10000
+
+// TestPlantedBugsAreCaught builds the simulation with the bugs and demands of each
+// that one of the rules that the bug must break is seen to break. A program without
+// an awake bug has to break none: "make sim" and the tests of ha/hatest show that.
+func TestPlantedBugsAreCaught(t *testing.T) {
+	longtest.Skip(t, "the simulation is played with each planted bug")
+	const pkg = "./internal/testinfra/cmd/hasim"
+	bugs := mutation.Bugs()
+	all := filepath.Join(t.TempDir(), "hasim")
+	alone, err := mutation.BuildTogether(t.Context(), root, t.TempDir(), pkg, all, bugs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, bug := range bugs {
+		t.Run(bug.Name, func(t *testing.T) {
+			t.Parallel()
+			program := all
+			if slices.Contains(alone, i) {
+				program = filepath.Join(t.TempDir(), "hasim")
+				if err := bug.Build(t.Context(), root, t.TempDir(), pkg, program); err != nil {
+					t.Fatal(err)
+				}
+			}
+			args := []string{"-q", "-workers", "1", "-theme", strconv.Itoa(bug.Theme), "-mode", bug.Mode,
+				"-seed", strconv.FormatUint(max(bug.First, 1), 10), "-seeds", strconv.Itoa(seeds)}
+			where := fmt.Sprintf("%d seeds from %d on", seeds, max(bug.First, 1))
+			if bug.Play != "" {
+				where = filepath.Join(root, "ha/hatest/testdata", bug.Play+".txt")
+				args = []string{"-q", "-play", where}
+			}
+			cmd := exec.CommandContext(t.Context(), program, args...)
+			cmd.Env = append(cmd.Environ(), mutation.Planted+"="+strconv.Itoa(i+1))
+			out, err := cmd.CombinedOutput()
+			var exit *exec.ExitError
+			if err == nil {
+				t.Fatalf("the bug survived %s", where)
+			}
+			if !errors.As(err, &exit) || exit.ExitCode() != 1 {
+				t.Fatalf("%v\n%s", err, out)
+			}
+			broken := regexp.MustCompile(`(seed \d+|play): hatest: at [^:]+: ([^:]+): .*`).FindSubmatch(out)
+			if broken == nil || !slices.Contains(bug.Breaks, string(broken[2])) {
+				t.Fatalf("want one of %v to break:\n%s", bug.Breaks, out)
+			}
+			t.Logf("%s", broken[0])
+		})
+	}
+}
+
+// TestBugsApply keeps the bugs in step with the sources, quickly.
+func TestBugsApply(t *testing.T) {
+	rules := hatest.Rules()
+	for _, bug := range mutation.Bugs() {
+		for _, code := range bug.Breaks {
+			if !slices.ContainsFunc(rules, func(r hatest.Rule) bool { return r.Code == code }) {
+				t.Errorf("%s: breaks %q, which is no rule", bug.Name, code)
+			}
+		}
+		for _, e := range bug.Edits {
+			source, err := os.ReadFile(filepath.Join(root, e.File))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := e.Apply(string(source)); err != nil {
+				t.Errorf("%s: %s: %v", bug.Name, e.File, err)
+			}
+		}
+	}
+}
+
+func TestApplyWantsTheOldTextOnce(t *testing.T) {
+	e := mutation.Edit{File: "f.go", Old: "a", New: "b"}
+	for source, want := range map[string]bool{"": false, "a": true, "xax": true, "aa": false} {
+		got, err := e.Apply(source)
+		if (err == nil) != want {
+			t.Errorf("Apply(%q) = %q, %v", source, got, err)
+		}
+	}
+}
