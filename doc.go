@@ -35,6 +35,11 @@
 //     time with injected faults, and provides the conformance suites for engines
 //     and stores.
 //
+// Clusters that gausskit did not build:
+//
+//   - [github.com/gausskit/gausskit/ha/topology] discovers a cluster from one address and
+//     analyzes its problems.
+//
 // Disaster recovery:
 //
 //   - [github.com/gausskit/gausskit/sdr] maintains a second cluster at another site

@@ -75,6 +75,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/opengauss/conf", May: []string{"ha/wal", "replconn", "dcf", "ha/opengauss/release", internal}},
 		{Package: "ha/member", May: []string{"ha", "ha/dcs", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/postgres", "ha/opengauss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,
 			"github.com/coreos/go-systemd/v22/daemon"}},
+		{Package: "ha/topology", May: []string{"ha/wal", "plan", internal}},
 		{Package: "ha/hatest", May: []string{"ha", "ha/dcs", "ha/dcs/memory", internal, zap}},
 	}
 }
@@ -92,7 +93,7 @@ func free() []string { return []string{"cmd", "examples", "internal", "tools"} }
 func values() []string {
 	return []string{
 		"replconn", "dcf", "dms", "dss", "dss/volume", "plan", "respool", "sdr", "sdr/gssdr", "sdr/omsite",
-		"ha/dcs", "ha/wal", "ha/guard", "ha/watchdog", "ha/opengauss/conf", "ha/opengauss/release",
+		"ha/dcs", "ha/wal", "ha/topology", "ha/guard", "ha/watchdog", "ha/opengauss/conf", "ha/opengauss/release",
 	}
 }
 

@@ -1,0 +1,224 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package topology
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// GTIDSet is an immutable set of MySQL or MariaDB transactions. The zero value is the empty set.
+//
+// MariaDB reports only the last GTID of each domain and server (gtid_binlog_state). Such a GTID
+// stands for all transactions of that domain and server up to its sequence number.
+type GTIDSet struct {
+	ranges []gtidRange // sorted, disjoint and not adjacent
+}
+
+type gtidRange struct {
+	source      string // "uuid", "uuid:tag", or MariaDB's "domain-server"
+	first, last uint64
+}
+
+// uuidLength is longer than any "domain-server" of MariaDB.
+const uuidLength = 36
+
+func (r gtidRange) mariaDB() bool { return len(r.source) < uuidLength }
+
+var (
+	gtidUUID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+	gtidTag  = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,31}$`)
+)
+
+// ParseGTIDSet parses MySQL's form "uuid:1-20:25:tag:1,uuid2:1" or MariaDB's form "0-1-43,0-4-21".
+func ParseGTIDSet(text string) (GTIDSet, error) {
+	var ranges []gtidRange
+	for part := range strings.SplitSeq(strings.ToLower(text), ",") {
+		part = strings.TrimSpace(part)
+		if part == "" {
+			continue
+		}
+		parse := parseMariaDBGTID
+		if strings.Contains(part, ":") {
+			parse = parseMySQLGTIDs
+		}
+		parsed, ok := parse(part)
+		if !ok {
+			return GTIDSet{}, fmt.Errorf("topology: invalid GTID %.80q", part)
+		}
+		ranges = append(ranges, parsed...)
+	}
+	return normalize(ranges), nil
+}
+
+func parseMariaDBGTID(text string) ([]gtidRange, bool) {
+	fields := strings.Split(text, "-")
+	if len(fields) != 3 {
+		return nil, false
+	}
+	var numbers [3]uint64
+	for i, bits := range [3]int{32, 32, 64} {
+		n, err := strconv.ParseUint(fields[i], 10, bits)
+		if err != nil {
+			return nil, false
+		}
+		numbers[i] = n
+	}
+	if numbers[2] == 0 {
+		return nil, true
+	}
+	return []gtidRange{{fmt.Sprintf("%d-%d", numbers[0], numbers[1]), 1, numbers[2]}}, true
+}
+
+func parseMySQLGTIDs(text string) ([]gtidRange, bool) {
+	fields := strings.Split(text, ":")
+	if !gtidUUID.MatchString(fields[0]) {
+		return nil, false
+	}
+	var ranges []gtidRange
+	source := fields[0]
+	for _, field := range fields[1:] {
+		if gtidTag.MatchString(field) {
+			source = fields[0] + ":" + field
+			continue
+		}
+		from, to, isRange := strings.Cut(field, "-")
+		if !isRange {
+			to = from
+		}
+		first, errFirst := strconv.ParseUint(from, 10, 63)
+		last, errLast := strconv.ParseUint(to, 10, 63)
+		if errFirst != nil || errLast != nil || first == 0 || last < first {
+			return nil, false
+		}
+		ranges = append(ranges, gtidRange{source, first, last})
+	}
+	return ranges, true
+}
+
+func normalize(ranges []gtidRange) GTIDSet {
+	slices.SortFunc(ranges, func(a, b gtidRange) int {
+		return cmp.Or(strings.Compare(a.source, b.source), cmp.Compare(a.first, b.first))
+	})
+	var merged []gtidRange
+	for _, r := range ranges {
+		if n := len(merged) - 1; n >= 0 && merged[n].source == r.source && r.first-1 <= merged[n].last {
+			merged[n].last = max(merged[n].last, r.last)
+			continue
+		}
+		merged = append(merged, r)
+	}
+	return GTIDSet{merged}
+}
+
+// Empty reports whether the set has no transactions.
+func (s GTIDSet) Empty() bool { return len(s.ranges) == 0 }
+
+// Union returns the transactions that are in s or in other.
+func (s GTIDSet) Union(other GTIDSet) GTIDSet {
+	return normalize(slices.Concat(s.ranges, other.ranges))
+}
+
+// Contains reports whether s has every transaction of other.
+func (s GTIDSet) Contains(other GTIDSet) bool { return other.Subtract(s).Empty() }
+
+// Subtract returns the transactions of s that are not in other.
+func (s GTIDSet) Subtract(other GTIDSet) GTIDSet {
+	var rest []gtidRange
+	cuts := other.ranges
+next:
+	for _, r := range s.ranges {
+		for ; len(cuts) > 0; cuts = cuts[1:] {
+			cut := cuts[0]
+			if cut.source > r.source || (cut.source == r.source && cut.first > r.last) {
+				break
+			}
+			if cut.source < r.source || cut.last < r.first {
+				continue
+			}
+			if cut.first > r.first {
+				rest = append(rest, gtidRange{r.source, r.first, cut.first - 1})
+			}
+			if cut.last >= r.last {
+				continue next
+			}
+			r.first = cut.last + 1
+		}
+		rest = append(rest, r)
+	}
+	return GTIDSet{rest}
+}
+
+// Lacks returns the number of transactions of other that are not in s. For MariaDB, whose servers
+// share the sequence numbers of a domain, it is the difference of those numbers and a lower bound.
+func (s GTIDSet) Lacks(other GTIDSet) uint64 {
+	var count uint64
+	counted := map[string]bool{}
+	for _, r := range other.Subtract(s).ranges {
+		if !r.mariaDB() {
+			count += r.last - r.first + 1
+			continue
+		}
+		if domain, _, _ := strings.Cut(r.source, "-"); !counted[domain] {
+			counted[domain] = true
+			has, wanted := s.sequence(domain), other.sequence(domain)
+			count += max(wanted-min(has, wanted), 1)
+		}
+	}
+	return count
+}
+
+// sequence returns the highest sequence number of a MariaDB domain.
+func (s GTIDSet) sequence(domain string) (highest uint64) {
+	for _, r := range s.ranges {
+		if r.mariaDB() && strings.HasPrefix(r.source, domain+"-") {
+			highest = max(highest, r.last)
+		}
+	}
+	return highest
+}
+
+// String returns the set as the server prints it, without line breaks.
+func (s GTIDSet) String() string {
+	var text []byte
+	previous := ""
+	for _, r := range s.ranges {
+		uuid, tag, _ := strings.Cut(r.source, ":")
+		switch {
+		case r.source == previous:
+		case !r.mariaDB() && strings.HasPrefix(previous, uuid):
+			text = append(text, ":"+tag...)
+		case previous == "":
+			text = append(text, r.source...)
+		default:
+			text = append(text, ","+r.source...)
+		}
+		previous = r.source
+		switch {
+		case r.mariaDB():
+			text = fmt.Appendf(text, "-%d", r.last)
+		case r.first == r.last:
+			text = fmt.Appendf(text, ":%d", r.first)
+		default:
+			text = fmt.Appendf(text, ":%d-%d", r.first, r.last)
+		}
+	}
+	return string(text)
+}
+
+// MarshalText returns the same text as String.
+func (s GTIDSet) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// UnmarshalText accepts the same forms as [ParseGTIDSet].
+func (s *GTIDSet) UnmarshalText(text []byte) error {
+	parsed, err := ParseGTIDSet(string(text))
+	if err == nil {
+		*s = parsed
+	}
+	return err
+}

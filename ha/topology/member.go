@@ -1,0 +1,264 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package topology
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/wal"
+)
+
+// Kind is a database product.
+type Kind string
+
+// The supported databases.
+const (
+	PostgreSQL Kind = "postgresql"
+	OpenGauss  Kind = "opengauss"
+	MySQL      Kind = "mysql"
+	MariaDB    Kind = "mariadb"
+)
+
+// Role is what a server does in its cluster. It is empty if the server has never been probed.
+type Role string
+
+// The roles. A replica of a replica is a [Replica] too; see [Snapshot.Depth].
+const (
+	Primary     Role = "primary"      // has no upstream, or leads its group
+	Replica     Role = "replica"      // follows an upstream or a group leader
+	MainStandby Role = "main-standby" // openGauss: follows the primary of another site
+)
+
+// Failure is the reason why a probe failed. It is empty if the probe succeeded.
+type Failure string
+
+// The reasons for a failed probe.
+const (
+	Refused     Failure = "refused"     // the host answered, and nothing listens on the port
+	Unreachable Failure = "unreachable" // timeout, no route, or the connection was lost
+	Unresolved  Failure = "unresolved"  // the host name cannot be resolved
+	Denied      Failure = "denied"      // the server rejected the credentials
+	Unavailable Failure = "unavailable" // the server answered with an error: starting, stopping, out of connections
+	Foreign     Failure = "foreign"     // another kind of server, or a server of another cluster, answers
+	NotAllowed  Failure = "not-allowed" // outside the allowed networks; no connection was attempted
+)
+
+// Manager is the software that runs a cluster. It is empty if none was recognized.
+type Manager string
+
+// The recognized managers.
+const (
+	Gausskit Manager = "gausskit"
+	Patroni  Manager = "patroni"
+	CM       Manager = "cm"
+)
+
+// Member is one server as a probe saw it. After a failed probe, Failure and Error are set and all
+// other fields keep the values of the last successful probe, at Seen. Its slices and maps are shared
+// between snapshots and must not be modified.
+type Member struct {
+	// Set by the collector.
+
+	Address string    `json:"address"`           // host:port; the member's key in a snapshot
+	Aliases []string  `json:"aliases,omitempty"` // other addresses of the same server
+	Parent  string    `json:"parent,omitempty"`  // Address of the member that it follows, or last followed
+	Seen    time.Time `json:"seen,omitzero"`     // start of the last successful probe
+	Failure Failure   `json:"failure,omitempty"`
+	Error   string    `json:"error,omitempty"`
+	// FailedSince is the start of the first of the consecutive failed probes.
+	FailedSince time.Time `json:"failed_since,omitzero"`
+
+	// Set by the driver.
+
+	// ID is equal for two addresses only if they reach the same server.
+	ID string `json:"id,omitempty"`
+	// SystemID is shared by all physical copies of a database. MySQL and MariaDB have none.
+	SystemID string `json:"system_id,omitempty"`
+	// Name is the name under which the upstream lists this member, such as its application_name.
+	Name    string    `json:"name,omitempty"`
+	Kind    Kind      `json:"kind,omitempty"`
+	Version string    `json:"version,omitempty"` // starts with major.minor, such as "8.4.2"
+	Started time.Time `json:"started,omitzero"`  // changes at a restart
+	DataDir string    `json:"data_dir,omitempty"`
+	Role    Role      `json:"role,omitempty"`
+	State   string    `json:"state,omitempty"` // in the server's words, such as "Need repair (Disconnected)"
+	// Writable reports whether the server accepts writes from ordinary users.
+	Writable bool    `json:"writable"`
+	Manager  Manager `json:"manager,omitempty"`
+	Term     uint64  `json:"term,omitempty"` // openGauss only
+
+	Received Position `json:"received,omitzero"` // everything that the server has, applied or not
+	Applied  Position `json:"applied,omitzero"`  // on a primary, equal to Received
+	Purged   Position `json:"purged,omitzero"`   // the part of the log that it can no longer send
+
+	Upstream    *Upstream    `json:"upstream,omitempty"` // nil on a primary
+	Downstreams []Downstream `json:"downstreams,omitempty"`
+	// Peers are the addresses of other members that the server's configuration or group lists.
+	Peers   []string `json:"peers,omitempty"`
+	Sync    Sync     `json:"sync,omitzero"`
+	Group   *Group   `json:"group,omitempty"`
+	Binlog  *Binlog  `json:"binlog,omitempty"` // MySQL and MariaDB only
+	Slots   []Slot   `json:"slots,omitempty"`
+	Archive *Archive `json:"archive,omitempty"` // nil if archiving is off
+
+	// NeedsRebuild is the server's reason why it cannot follow any upstream without a new copy.
+	NeedsRebuild string `json:"needs_rebuild,omitempty"`
+	// Settings are the parameters that should be equal on all members of a cluster.
+	Settings map[string]string `json:"settings,omitempty"`
+	// MissingRights lists the statements that grant what the probe was not allowed to read.
+	MissingRights []string `json:"missing_rights,omitempty"`
+}
+
+// Up reports whether the last probe succeeded.
+func (m *Member) Up() bool { return m.Failure == "" }
+
+// Down reports whether the last probe found no sign of life. A server that answers with an error, or
+// that was not contacted, is neither up nor down. A member that is down may still be running.
+func (m *Member) Down() bool { return m.Failure == Refused || m.Failure == Unreachable }
+
+// Receiving reports whether the member is up and its upstream is sending to it.
+func (m *Member) Receiving() bool {
+	return m.Up() && m.Upstream != nil && m.Upstream.State == Streaming && !m.Upstream.Silent()
+}
+
+// Replicating reports whether the member is receiving and also applies what it receives.
+func (m *Member) Replicating() bool { return m.Receiving() && m.Upstream.Applying }
+
+// LinkState is the state of a replica's receiver. It is empty if the probe may not read it.
+type LinkState string
+
+// The states of a receiver.
+const (
+	Streaming  LinkState = "streaming"
+	Connecting LinkState = "connecting" // not connected, and retrying
+	Stopped    LinkState = "stopped"    // stopped by an operator or by [Operator.Detach]
+	Failed     LinkState = "failed"     // stopped by an error
+)
+
+// Upstream is a replica's view of its replication link.
+type Upstream struct {
+	Address  string    `json:"address,omitempty"` // host:port as the replica reaches it; empty if unknown
+	ID       string    `json:"id,omitempty"`      // the upstream's Member.ID, if the replica knows it
+	State    LinkState `json:"state,omitempty"`
+	Error    string    `json:"error,omitempty"` // the receiver's last error
+	Applying bool      `json:"applying"`
+	// ApplyError is the error that stopped the applier.
+	ApplyError string `json:"apply_error,omitempty"`
+	Slot       string `json:"slot,omitempty"`
+	// Acknowledges reports whether the replica sends acknowledgements. See [Sync.Admits].
+	Acknowledges bool          `json:"acknowledges"`
+	Delay        time.Duration `json:"delay_ns,omitempty"` // configured apply delay
+	Lag          time.Duration `json:"lag_ns,omitempty"`   // age of the oldest change that is not applied
+	// Heartbeat is the longest interval between two messages from a healthy upstream; 0 if unknown.
+	Heartbeat time.Duration `json:"heartbeat_ns,omitempty"`
+	// Silence is the time since the last message. A driver that cannot read it sets Heartbeats, and
+	// the collector measures how long that count and Member.Received have not changed.
+	Silence    time.Duration `json:"silence_ns,omitempty"`
+	Heartbeats uint64        `json:"heartbeats,omitempty"`
+}
+
+// Silent reports whether the upstream has missed two heartbeats.
+func (u *Upstream) Silent() bool { return u.Heartbeat > 0 && u.Silence > 2*u.Heartbeat }
+
+// Downstream is a server's view of a connected replica.
+type Downstream struct {
+	// Addresses are the candidates for the replica's address, most likely first. Servers often know
+	// only a replica's host. A candidate that does not answer does not become a member.
+	Addresses []string `json:"addresses,omitempty"`
+	ID        string   `json:"id,omitempty"`     // the replica's Member.ID, if the server knows it
+	Name      string   `json:"name,omitempty"`   // the replica's Member.Name
+	Member    string   `json:"member,omitempty"` // set by the collector: the replica's Member.Address
+	Streaming bool     `json:"streaming"`
+	// Synchronous reports whether the replica's acknowledgements currently count for commits.
+	Synchronous bool     `json:"synchronous"`
+	Flushed     Position `json:"flushed,omitzero"`
+	Slot        string   `json:"slot,omitempty"`
+	OtherSite   bool     `json:"other_site,omitempty"` // the replica is the main standby of another site
+}
+
+// Sync describes the synchronous or semi-synchronous replication of a server.
+type Sync struct {
+	// Required is the number of acknowledgements that a commit waits for; 0 means asynchronous.
+	Required int `json:"required"`
+	// Names lists the replicas that may acknowledge. Empty or "*" admits all.
+	Names []string `json:"names,omitempty"`
+	// Setting is the server's own text, such as the value of synchronous_standby_names.
+	Setting   string `json:"setting,omitempty"`
+	Connected int    `json:"connected"` // connected replicas that may acknowledge
+	Waiting   int    `json:"waiting"`   // commits that are waiting for an acknowledgement
+	// FellBack reports that commits currently return without the required acknowledgements.
+	FellBack bool `json:"fell_back,omitempty"`
+	// Unacknowledged counts the commits that returned without them since the server started.
+	Unacknowledged uint64 `json:"unacknowledged,omitempty"`
+	// Gaps lists the settings that allow a commit to return before Required replicas have it.
+	Gaps []string `json:"gaps,omitempty"`
+}
+
+// Strict reports whether every acknowledged commit is on at least Required replicas.
+func (s Sync) Strict() bool { return s.Required > 0 && !s.FellBack && len(s.Gaps) == 0 }
+
+// Admits reports whether the acknowledgements of a direct replica can count. If the replica's name
+// or link is unknown, it assumes that they can.
+func (s Sync) Admits(m *Member) bool {
+	if s.Required == 0 || (m.Upstream != nil && !m.Upstream.Acknowledges) {
+		return false
+	}
+	if len(s.Names) == 0 || m.Name == "" {
+		return true
+	}
+	return slices.ContainsFunc(s.Names, func(name string) bool { return name == "*" || strings.EqualFold(name, m.Name) })
+}
+
+// GroupKind is a form of clustering in which the servers choose their own primary.
+type GroupKind string
+
+// The kinds of groups.
+const (
+	DCF              GroupKind = "dcf"
+	SharedStorage    GroupKind = "shared-storage"
+	GroupReplication GroupKind = "group-replication"
+	Galera           GroupKind = "galera"
+)
+
+// Group is a server's view of its group. The other members are in [Member].Peers.
+type Group struct {
+	Kind      GroupKind `json:"kind"`
+	Name      string    `json:"name,omitempty"`
+	Role      string    `json:"role,omitempty"` // in the server's words, such as "FOLLOWER"
+	Size      int       `json:"size,omitempty"`
+	HasQuorum bool      `json:"has_quorum"`
+	Minority  bool      `json:"minority,omitempty"` // DCF's minority mode is on
+}
+
+// Binlog holds the replication settings of MySQL and MariaDB.
+type Binlog struct {
+	ServerID    uint32 `json:"server_id"`
+	Enabled     bool   `json:"enabled"`
+	LogsApplied bool   `json:"logs_applied"`        // log_replica_updates
+	Format      string `json:"format,omitempty"`    // ROW, MIXED or STATEMENT
+	GTIDMode    string `json:"gtid_mode,omitempty"` // empty on MariaDB
+	UsesGTID    bool   `json:"uses_gtid"`           // a replica connects by GTID; a primary assigns GTIDs
+	Filtered    bool   `json:"filtered,omitempty"`  // replication filters are set
+	File        string `json:"file,omitempty"`
+	Offset      uint64 `json:"offset,omitempty"`
+	// WritableAtStart reports that the server would accept writes after a restart.
+	WritableAtStart bool `json:"writable_at_start,omitempty"`
+}
+
+// Slot is a replication slot.
+type Slot struct {
+	Name     string    `json:"name"`
+	Logical  bool      `json:"logical,omitempty"`
+	Active   bool      `json:"active"`
+	Retained wal.Bytes `json:"retained,omitzero"`
+	Lost     bool      `json:"lost,omitempty"` // the WAL that the slot needs has been removed
+}
+
+// Archive is the state of WAL archiving.
+type Archive struct {
+	Failing    bool   `json:"failing"`
+	FailedFile string `json:"failed_file,omitempty"`
+}

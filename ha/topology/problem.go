@@ -1,0 +1,75 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package topology
+
+// Severity says how urgent a problem is.
+type Severity string
+
+// The severities.
+const (
+	Critical Severity = "critical" // writes fail, or acknowledged writes are at risk
+	Warning  Severity = "warning"  // redundancy is reduced
+	Notice   Severity = "notice"   // the configuration would hinder a recovery
+)
+
+// Rank orders severities: 3 for [Critical] down to 0 for none.
+func (s Severity) Rank() int {
+	switch s {
+	case Critical:
+		return 3
+	case Warning:
+		return 2
+	case Notice:
+		return 1
+	}
+	return 0
+}
+
+// Code identifies a kind of problem. Codes are stable across releases.
+type Code string
+
+// Problems of a primary.
+const (
+	DeadPrimary                Code = "dead-primary" // down, and all replicas are up and have lost it
+	DeadPrimaryAndSomeReplicas Code = "dead-primary-and-some-replicas"
+	DeadPrimaryAndReplicas     Code = "dead-primary-and-replicas"
+	DeadPrimaryWithoutReplicas Code = "dead-primary-without-replicas"
+	UnreachablePrimary         Code = "unreachable-primary" // down, but the replicas do not confirm it
+	DeadFormerPrimary          Code = "dead-former-primary" // down, and another primary has replaced it
+	NoPrimary                  Code = "no-primary"
+	ReadOnlyPrimary            Code = "read-only-primary"
+	MultiplePrimaries          Code = "multiple-primaries" // reported on each writable primary but the one that most replicas follow
+	StrayPrimary               Code = "stray-primary"      // read-only, follows no member, and another primary exists
+	NoReplicaReplicating       Code = "no-replica-replicating"
+	CommitsBlocked             Code = "commits-blocked"
+	SyncFellBack               Code = "sync-fell-back"
+)
+
+// Problems of a replica. An intermediate is a replica that has replicas.
+const (
+	DeadIntermediate        Code = "dead-intermediate" // down, and the replicas that are up have lost it
+	UnreachableIntermediate Code = "unreachable-intermediate"
+	BrokenCascade           Code = "broken-cascade" // an intermediate is up, and none of its replicas can connect
+	DeadReplica             Code = "dead-replica"
+	ReplicaNotReceiving     Code = "replica-not-receiving"
+	ReplicaNotApplying      Code = "replica-not-applying"
+	ReplicaLagging          Code = "replica-lagging"
+	WritableReplica         Code = "writable-replica"
+	ErrantTransactions      Code = "errant-transactions"
+	DivergedHistory         Code = "diverged-history"
+	LogPurged               Code = "log-purged"
+	NeedsRebuild            Code = "needs-rebuild"
+)
+
+// Problem is one finding of the analysis.
+type Problem struct {
+	Code     Code     `json:"code"`
+	Severity Severity `json:"severity"`
+	Member   string   `json:"member"`            // Address of the member that has the problem
+	Related  []string `json:"related,omitempty"` // addresses of the other members involved
+	Evidence string   `json:"evidence"`          // what was observed, as one sentence
+	Advice   string   `json:"advice"`
+	// Orchestrator is the name that Orchestrator or Ham4DB gives this case; empty if neither has one.
+	Orchestrator string `json:"orchestrator,omitempty"`
+}
