@@ -102,7 +102,7 @@ func inLab(t *testing.T, members int, change func(*httpapi.Config), test func(*l
 			defer api.Close()
 			l.nodes[name], l.apis[name] = node, api
 		}
-		l.eventually("a primary whom all follow", func() bool {
+		l.eventually("a writable primary with all standbys streaming", func() bool {
 			s := l.status()
 			streams := 0
 			for _, m := range s.Members {
@@ -110,7 +110,9 @@ func inLab(t *testing.T, members int, change func(*httpapi.Config), test func(*l
 					streams++
 				}
 			}
-			return s.Writable && streams == members-1 && l.nodes[s.Primary].Status().TakesWrites
+			// The primary's report in the store can be one heartbeat older than its own status.
+			_, blocked := s.WritesBlocked()
+			return s.Writable && !blocked && streams == members-1 && l.nodes[s.Primary].Status().TakesWrites
 		})
 		test(l)
 	})
