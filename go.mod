@@ -5,6 +5,7 @@ go 1.26.0
 require (
 	github.com/cenkalti/backoff/v4 v4.3.0 // ha/dcs/etcd: pauses between tries
 	github.com/coreos/go-systemd/v22 v22.7.0 // ha/member: tells systemd that it has started
+	github.com/go-sql-driver/mysql v1.11.0 // ha/topology/mysql
 	github.com/jackc/pgx/v5 v5.12.0 // ha/postgres, ha/opengauss/gausspgx
 	github.com/prometheus/client_golang v1.25.0 // ha/metrics
 	github.com/spf13/cobra v1.10.2 // cmd/gausskit: commands, completion, man pages
@@ -24,6 +25,7 @@ require (
 )
 
 require (
+	filippo.io/edwards25519 v1.2.0 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/cenkalti/backoff/v5 v5.0.3 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect

@@ -1,0 +1,129 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package mysqltest
+
+import (
+	"bytes"
+	"context"
+	"net"
+	"sync"
+	"sync/atomic"
+)
+
+// Traffic is a set of connections to a server.
+type Traffic int32
+
+// The kinds of traffic.
+const (
+	Nothing    Traffic = 0
+	Replicas   Traffic = 1 // connections of the account Replication, without TLS
+	Clients    Traffic = 2 // all others
+	Everything         = Replicas | Clients
+)
+
+// proxy forwards connections, and holds their data back while they are cut.
+type proxy struct {
+	target string
+	stop   context.CancelFunc
+	group  sync.WaitGroup
+
+	mu      sync.Mutex
+	stalled Traffic
+	changed chan struct{} // closed when stalled changes
+}
+
+func (p *proxy) cut(traffic Traffic) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.changed != nil {
+		close(p.changed)
+	}
+	p.stalled, p.changed = traffic, make(chan struct{})
+}
+
+// pass waits until traffic of the kind may flow.
+func (p *proxy) pass(ctx context.Context, kind Traffic) {
+	for ctx.Err() == nil {
+		p.mu.Lock()
+		stalled, changed := p.stalled, p.changed
+		p.mu.Unlock()
+		if stalled&kind != kind {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (p *proxy) listen(address string) error {
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	p.stop = func() {
+		cancel()
+		_ = l.Close() // it may be closed already
+	}
+	p.group.Go(func() {
+		for {
+			client, err := l.Accept()
+			if err != nil {
+				return
+			}
+			p.group.Go(func() { p.serve(ctx, client) })
+		}
+	})
+	return nil
+}
+
+func (p *proxy) close() {
+	if p.stop != nil {
+		p.stop()
+	}
+	p.group.Wait()
+}
+
+func (p *proxy) serve(ctx context.Context, client net.Conn) {
+	defer client.Close()
+	p.pass(ctx, Everything)
+	server, err := net.Dial("tcp", p.target)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var kind atomic.Int32
+	kind.Store(int32(Everything)) // unknown until the client names its account
+	forward := func(to, from net.Conn) {
+		defer cancel()
+		buffer := make([]byte, 32<<10)
+		for {
+			n, err := from.Read(buffer)
+			if from == client && Traffic(kind.Load()) == Everything {
+				kind.Store(int32(classify(buffer[:n])))
+			}
+			p.pass(ctx, Traffic(kind.Load()))
+			if err != nil || ctx.Err() != nil {
+				return
+			}
+			if _, err := to.Write(buffer[:n]); err != nil {
+				return
+			}
+		}
+	}
+	p.group.Go(func() { forward(server, client) })
+	p.group.Go(func() { forward(client, server) })
+	<-ctx.Done()
+}
+
+func classify(login []byte) Traffic {
+	if bytes.Contains(login, []byte(Replication+"\x00")) {
+		return Replicas
+	}
+	return Clients
+}
