@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
@@ -126,9 +127,11 @@ func TestSettingsByHTTP(t *testing.T) {
 	})
 }
 
-// TestStatusWhileTheStoreIsAway: what the member heard last, and that it is old.
+// TestStatusByHTTP checks that a store outage yields the last known status, marked as stale.
 func TestStatusByHTTP(t *testing.T) {
 	inLab(t, 3, nil, func(l *lab) {
+		l.eventually("no alarms", func() bool { s := l.status(); return len(s.Alarms()) == 0 })
+		synctest.Wait()
 		primary := l.status().Primary
 		var s httpapi.Status
 		if got := l.ask(primary, readerToken, http.MethodGet, orders, "", &s); got != http.StatusOK || s.Primary != primary || len(s.Members) != 3 || len(s.Alarms) != 0 || s.Stale != "" {
