@@ -8,12 +8,11 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
-	"unicode"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/httpkit"
 	"github.com/gausskit/gausskit/sdr"
 	"go.uber.org/zap"
 )
@@ -89,9 +88,6 @@ func (s Secret) GoString() string { return strconv.Quote(s.String()) }
 // MarshalText returns asterisks.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// minToken is the minimum length of a token. Sixteen random characters cannot be guessed.
-const minToken = 16
-
 // ErrConfig is wrapped by the error for an invalid configuration, which lists all violations.
 var ErrConfig = errors.New("httpapi: invalid configuration")
 
@@ -104,27 +100,8 @@ func (c *Config) Validate() error {
 		}
 	}
 	bad(c.Node == nil && c.Store == nil, "Node, Store: both are missing")
-	names, tokens, certificates := map[string]int{}, map[Secret]int{}, map[string]int{}
-	for i, client := range c.Clients {
-		where := fmt.Sprintf("Clients[%d]", i)
-		bad(client.Name == "", "%s.Name: missing", where)
-		bad(len(client.Name) > 63 || strings.ContainsFunc(client.Name, unicode.IsControl), "%s.Name %q: want at most 63 bytes without control characters", where, client.Name)
-		bad(client.Token == "" && client.Certificate == "", "%s: neither Token nor Certificate", where)
-		bad(client.Token != "" && !validToken(client.Token), "%s.Token: want %d visible ASCII characters or more", where, minToken)
-		same := func(of int, found bool, field string) {
-			bad(found, "%s.%s: the same as that of Clients[%d]", where, field, of)
-		}
-		of, found := names[client.Name]
-		same(of, found && client.Name != "", "Name")
-		of, found = tokens[client.Token]
-		same(of, found && client.Token != "", "Token")
-		of, found = certificates[client.Certificate]
-		same(of, found && client.Certificate != "", "Certificate")
-		names[client.Name], tokens[client.Token], certificates[client.Certificate] = i, i, i
-	}
-	for i, host := range c.Hosts {
-		bad(host == "" || strings.ContainsAny(host, ":/ *"), "Hosts[%d] %q: want a name without port", i, host)
-	}
+	access := c.access()
+	errs = append(errs, access.Check()...)
 	bad(c.OrderWait < 0, "OrderWait %v: negative", c.OrderWait)
 	if len(errs) == 0 {
 		return nil
@@ -132,6 +109,12 @@ func (c *Config) Validate() error {
 	return fmt.Errorf("%w: %w", ErrConfig, errors.Join(errs...))
 }
 
-func validToken(t Secret) bool {
-	return len(t) >= minToken && !strings.ContainsFunc(string(t), func(r rune) bool { return r <= ' ' || r > '~' })
+func (c *Config) access() httpkit.Access {
+	a := httpkit.Access{OpenRead: c.OpenRead, Hosts: c.Hosts, MemberPath: pledgePath}
+	for _, client := range c.Clients {
+		a.Clients = append(a.Clients, httpkit.Client{
+			Name: client.Name, Token: string(client.Token), Certificate: client.Certificate, ReadOnly: client.ReadOnly, Member: client.Member,
+		})
+	}
+	return a
 }

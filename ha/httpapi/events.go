@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
 const (
@@ -24,14 +25,14 @@ const (
 // value of each. A slow client may miss intermediate values but always gets the latest. A client
 // that stops reading is disconnected.
 func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
-	c, err := h.admit(r, false)
+	c, err := h.gate.Admit(r, false)
 	if err != nil {
 		writeError(w, err)
 		return
 	}
-	free := h.listeners.take(c.name)
-	if free == nil {
-		writeError(w, problem(CodeTooMany, "close another stream", "this client already has %d open streams", maxListeners))
+	free, err := h.gate.Streams.Take(c.Name)
+	if err != nil {
+		writeError(w, err)
 		return
 	}
 	defer free()
@@ -124,7 +125,7 @@ type stream struct {
 }
 
 func (s *stream) send(text []byte) error {
-	_ = s.rc.SetWriteDeadline(time.Now().Add(answerLimit)) // not every server supports deadlines
+	_ = s.rc.SetWriteDeadline(time.Now().Add(httpkit.WriteTimeout)) // not every server supports deadlines
 	if _, err := s.w.Write(text); err != nil {
 		return err
 	}

@@ -3,19 +3,23 @@
 
 package httpapi
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/gausskit/gausskit/internal/httpkit"
+)
 
 // Patterns are those of all requests that the handler knows.
 func (h *Handler) Patterns() []string { return h.patterns }
 
 // Limits of a server and its streams.
 const (
-	MaxListeners  = maxListeners
-	MaxPerAddress = maxPerAddress
+	MaxListeners  = httpkit.MaxStreams
+	MaxPerAddress = httpkit.MaxPerAddress
 )
 
 // StatusOf is the HTTP status of a code.
-func StatusOf(c Code) int { return statusOf(c) }
+func StatusOf(c Code) int { return httpkit.StatusOf(httpkit.Code(c)) }
 
 // Codes are all that an [Error] can have.
 func Codes() []Code {
@@ -28,10 +32,10 @@ func Codes() []Code {
 // LimitTexts are the limits as a page has them.
 func LimitTexts() []string {
 	return []string{
-		fmt.Sprintf("%d in total, %d per address", maxConnections, maxPerAddress),
-		fmt.Sprintf("a burst of %d, then %d per second; %d concurrent requests, %d streams", requestBurst, requestRate, maxBusy, maxListeners),
-		fmt.Sprintf("%.0f s for the header, %.0f s for a body, %.0f s for the client to read a response", headerLimit.Seconds(), bodyLimit.Seconds(), answerLimit.Seconds()),
-		fmt.Sprintf("%d KiB of header, %d KiB of body", maxHeaderBytes>>10, maxBody>>10),
+		fmt.Sprintf("%d in total, %d per address", httpkit.MaxConnections, httpkit.MaxPerAddress),
+		fmt.Sprintf("a burst of %d, then %d per second; %d concurrent requests, %d streams", httpkit.RequestBurst, httpkit.RequestRate, httpkit.MaxBusy, httpkit.MaxStreams),
+		fmt.Sprintf("%.0f s for the header, %.0f s for a body, %.0f s for the client to read a response", httpkit.HeaderTimeout.Seconds(), httpkit.BodyTimeout.Seconds(), httpkit.WriteTimeout.Seconds()),
+		fmt.Sprintf("%d KiB of header, %d KiB of body", httpkit.MaxHeaderBytes>>10, httpkit.MaxBody>>10),
 	}
 }
 

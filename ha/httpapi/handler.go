@@ -4,40 +4,38 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"net/http"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/httpkit"
 	"go.uber.org/zap"
 )
 
 // Handler serves the health checks and the API that its [Config] selects. It is safe for concurrent
 // use.
 type Handler struct {
-	cfg            Config
-	own            *ha.Admin // for the node's cluster; nil without a node
-	log            *zap.Logger
-	mux            *http.ServeMux
-	patterns       []string // registered with the mux, which cannot list them
-	cross          *http.CrossOriginProtection
-	rates, denials rates
-	ctx            context.Context // canceled by Close
-	end            context.CancelFunc
-	heir           atomic.Pointer[Handler] // the handler that replaced this one; see Replace
-	checksClients  atomic.Bool             // Serve verifies client certificates
+	cfg           Config
+	own           *ha.Admin // for the node's cluster; nil without a node
+	log           *zap.Logger
+	mux           *http.ServeMux
+	patterns      []string // registered with the mux, which cannot list them
+	gate          *httpkit.Gate
+	ctx           context.Context // canceled by Close
+	end           context.CancelFunc
+	heir          atomic.Pointer[Handler] // the handler that replaced this one; see Replace
+	checksClients atomic.Bool             // Serve verifies client certificates
 
-	busy, listeners seats
 	survey          survey
 	challenges      *challenges
 	unsignedWarning sync.Once
 }
+
+type caller = httpkit.Caller
 
 // endpoint handles an authorized request under /api/.
 type endpoint func(http.ResponseWriter, *http.Request, caller) (any, error)
@@ -61,9 +59,9 @@ func (h *Handler) routes() []route {
 		{pattern: "GET " + cluster, serve: h.getStatus},
 		{pattern: "GET " + cluster + "/history", serve: h.getHistory},
 		{pattern: "GET " + cluster + "/settings", serve: h.getSettings},
-		{pattern: "PATCH " + cluster + "/settings", serve: h.patchSettings, orders: true, changes: true, params: []string{paramDryRun, paramReason}},
+		{pattern: "PATCH " + cluster + "/settings", serve: h.patchSettings, orders: true, changes: true, params: []string{httpkit.ParamDryRun, paramReason}},
 		{pattern: "POST " + cluster + "/plans", serve: h.postPlan},
-		{pattern: "POST " + cluster + "/orders", serve: h.postOrder, orders: true, changes: true, params: []string{paramDryRun}},
+		{pattern: "POST " + cluster + "/orders", serve: h.postOrder, orders: true, changes: true, params: []string{httpkit.ParamDryRun}},
 		{pattern: "GET " + cluster + "/orders/{id}", serve: h.getOrder, waits: true},
 	}
 }
@@ -78,10 +76,7 @@ func New(cfg Config) (*Handler, error) {
 		cfg.OrderWait = time.Minute
 	}
 	h := &Handler{
-		cfg: cfg, log: cfg.Logger, mux: http.NewServeMux(), cross: http.NewCrossOriginProtection(), rates: rates{second: requestRate, once: requestBurst, left: map[string]allowance{}},
-		denials: rates{second: denialRate, once: denialBurst, left: map[string]allowance{}},
-		busy:    seats{each: maxBusy, taken: map[string]int{}}, listeners: seats{each: maxListeners, taken: map[string]int{}},
-		survey: survey{store: cfg.Store, known: map[string]Summary{}}, challenges: newChallenges(),
+		cfg: cfg, log: cfg.Logger, mux: http.NewServeMux(), survey: survey{store: cfg.Store, known: map[string]Summary{}}, challenges: newChallenges(),
 	}
 	if cfg.Node != nil {
 		h.own = cfg.Node.Admin()
@@ -89,6 +84,7 @@ func New(cfg Config) (*Handler, error) {
 	if h.log == nil {
 		h.log = zap.NewNop()
 	}
+	h.gate = httpkit.NewGate(cfg.access(), h.log)
 	h.ctx, h.end = context.WithCancel(context.Background())
 	for path, c := range checkPaths() {
 		for _, method := range []string{"GET ", "OPTIONS "} { // GET also matches HEAD
@@ -120,7 +116,7 @@ func (h *Handler) handle(pattern string, f http.HandlerFunc) {
 // old handler, and its streams end. Replace can be called repeatedly. Close also closes the latest
 // replacement.
 func (h *Handler) Replace(next *Handler) {
-	next.warnOfCertificates(h.checksClients.Load())
+	next.gate.WarnOfCertificates(h.checksClients.Load())
 	if last := h.heir.Swap(next); last != nil {
 		last.end()
 	}
@@ -136,7 +132,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	rc := http.NewResponseController(w)
-	_ = rc.SetWriteDeadline(time.Now().Add(h.cfg.OrderWait + answerLimit)) // not every server supports deadlines
+	_ = rc.SetWriteDeadline(time.Now().Add(h.cfg.OrderWait + httpkit.WriteTimeout)) // not every server supports deadlines
 	h.mux.ServeHTTP(w, canonicalCheck(r))
 	_ = rc.SetWriteDeadline(time.Time{}) // another handler may reuse the connection
 }
@@ -144,21 +140,21 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // serveAPI returns the handler for one route under /api/.
 func (h *Handler) serveAPI(of route) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		c, err := h.admit(r, of.orders)
+		c, err := h.gate.Admit(r, of.orders)
 		if err == nil && of.changes {
-			err = checkQuery(r, of.params...)
+			err = httpkit.CheckQuery(r, of.params...)
 		}
 		if err != nil {
 			writeError(w, err)
 			return
 		}
-		places := &h.busy
+		places := &h.gate.Busy
 		if of.waits {
-			places = &h.listeners
+			places = &h.gate.Streams
 		}
-		free := places.take(c.name)
-		if free == nil {
-			writeError(w, problem(CodeTooMany, "wait for earlier requests to finish", "this client already has %d requests in progress", places.each))
+		free, err := places.Take(c.Name)
+		if err != nil {
+			writeError(w, err)
 			return
 		}
 		defer free()
@@ -171,24 +167,13 @@ func (h *Handler) serveAPI(of route) http.HandlerFunc {
 		if o, ok := answer.(OrderResult); ok && !o.Done {
 			status = http.StatusAccepted
 		}
-		writeJSON(w, status, answer)
+		httpkit.WriteJSON(w, status, answer)
 	}
 }
 
 // serveUnknown rejects an unknown path or an unsupported method.
 func (h *Handler) serveUnknown(w http.ResponseWriter, r *http.Request) {
-	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch} {
-		other := r.Clone(r.Context())
-		other.Method = method
-		if _, pattern := h.mux.Handler(other); pattern != "/" {
-			w.Header().Add("Allow", method)
-		}
-	}
-	if w.Header().Get("Allow") != "" {
-		writeError(w, problem(CodeMethod, "use another method", "method %s is not allowed for this path", r.Method))
-		return
-	}
-	writeError(w, problem(CodeNotFound, "/api/v1/openapi.json lists all paths", "no such path"))
+	writeError(w, httpkit.NoRoute(w, r, h.mux, "/api/v1/openapi.json lists all paths"))
 }
 
 // Close ends all streams and unblocks all waiting requests. Operations that have started continue.
@@ -213,23 +198,9 @@ func (h *Handler) serveMetrics(w http.ResponseWriter, r *http.Request) {
 		writeError(w, problem(CodeNotFound, "set Config.Metrics on the handler", "metrics are not enabled"))
 		return
 	}
-	if _, err := h.admit(r, false); err != nil {
+	if _, err := h.gate.Admit(r, false); err != nil {
 		writeError(w, err)
 		return
 	}
 	h.cfg.Metrics.ServeHTTP(w, r)
-}
-
-// writeJSON sends a value with a Content-Length, so that the connection can be reused.
-func writeJSON(w http.ResponseWriter, status int, v any) {
-	var body bytes.Buffer
-	enc := json.NewEncoder(&body)
-	if err := enc.Encode(v); err != nil {
-		http.Error(w, "cannot encode the response as JSON", http.StatusInternalServerError)
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Content-Length", strconv.Itoa(body.Len()))
-	w.WriteHeader(status)
-	_, _ = w.Write(body.Bytes()) // fails only if the client has disconnected
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
 // check is a kind of health check, as used by load balancers and supervisors.
@@ -289,7 +290,7 @@ func (h *Handler) serveCheck(c check) http.HandlerFunc {
 			w.WriteHeader(status)
 			return
 		}
-		writeJSON(w, status, HealthAnswer{OK: why == "", Why: why, Member: s.Member, Role: s.Role, State: s.State})
+		httpkit.WriteJSON(w, status, HealthAnswer{OK: why == "", Why: why, Member: s.Member, Role: s.Role, State: s.State})
 	}
 }
 

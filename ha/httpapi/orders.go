@@ -8,12 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/httpkit"
 	"go.uber.org/zap"
 )
 
@@ -36,60 +35,9 @@ type OrderResult struct {
 }
 
 const (
-	maxBody     = 64 << 10 // size of a request body
-	maxRetries  = 20       // when the cluster changes between planning and applying
-	maxDocument = 32       // nesting depth of JSON
+	maxRetries  = 20 // when the cluster changes between planning and applying
+	paramReason = "reason"
 )
-
-// readBody reads one JSON value, and rejects unknown fields.
-func readBody(w http.ResponseWriter, r *http.Request, into any) error {
-	return readJSON(w, r, into, true)
-}
-
-// readJSON reads one JSON value. Unless strict is set, it ignores unknown fields.
-func readJSON(w http.ResponseWriter, r *http.Request, into any, strict bool) error {
-	body, err := readBytes(w, r)
-	if err != nil {
-		return err
-	}
-	return decodeJSON(body, into, strict)
-}
-
-// readBytes reads a body that is declared as JSON.
-func readBytes(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	if !isJSON(r) {
-		return nil, problem(CodeMediaType, "send Content-Type: application/json", "the Content-Type is not application/json")
-	}
-	rc := http.NewResponseController(w)
-	_ = rc.SetReadDeadline(time.Now().Add(bodyLimit)) // not every server supports deadlines
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-	_ = rc.SetReadDeadline(time.Time{})
-	var large *http.MaxBytesError
-	if errors.As(err, &large) {
-		return nil, problem(CodeTooLarge, "send a smaller body", "the body is longer than %d bytes", maxBody)
-	}
-	if err != nil {
-		return nil, problem(CodeInvalid, "send the body again", "cannot read the body: %v", err)
-	}
-	return body, nil
-}
-
-func decodeJSON(body []byte, into any, strict bool) error {
-	dec := json.NewDecoder(strings.NewReader(string(body)))
-	if strict {
-		dec.DisallowUnknownFields()
-	}
-	if err := dec.Decode(into); err != nil {
-		return problem(CodeInvalid, "compare the body with /api/v1/openapi.json", "invalid body: %v", err)
-	}
-	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return problem(CodeInvalid, "send one JSON object", "unexpected data after the JSON object in the body")
-	}
-	if err := checkNames(body); err != nil {
-		return problem(CodeInvalid, "compare the body with /api/v1/openapi.json", "invalid body: %.200v", err)
-	}
-	return nil
-}
 
 // existing returns the admin of a cluster, or an error if the cluster does not exist.
 func (h *Handler) existing(ctx context.Context, cluster string) (*ha.Admin, error) {
@@ -103,7 +51,7 @@ func (h *Handler) existing(ctx context.Context, cluster string) (*ha.Admin, erro
 
 func (h *Handler) postPlan(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 	var order ha.Order
-	if err := readBody(w, r, &order); err != nil {
+	if err := httpkit.ReadBody(w, r, &order); err != nil {
 		return nil, err
 	}
 	admin, err := h.existing(r.Context(), r.PathValue("cluster"))
@@ -112,12 +60,12 @@ func (h *Handler) postPlan(w http.ResponseWriter, r *http.Request, c caller) (an
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
 	defer cancel()
-	return admin.As(c.name).Plan(ctx, order)
+	return admin.As(c.Name).Plan(ctx, order)
 }
 
 func (h *Handler) postOrder(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 	var req OrderRequest
-	if err := readBody(w, r, &req); err != nil {
+	if err := httpkit.ReadBody(w, r, &req); err != nil {
 		return nil, err
 	}
 	admin, err := h.existing(r.Context(), r.PathValue("cluster"))
@@ -131,8 +79,8 @@ func (h *Handler) postOrder(w http.ResponseWriter, r *http.Request, c caller) (a
 		}
 		return p, err
 	}
-	if isDryRun(r) {
-		return dryRun(r, admin.As(c.name), plan)
+	if httpkit.IsDryRun(r) {
+		return dryRun(r, admin.As(c.Name), plan)
 	}
 	return h.carryOut(r, c, admin, plan, req.State == "")
 }
@@ -149,7 +97,7 @@ func dryRun(r *http.Request, admin *ha.Admin, plan func(context.Context, *ha.Adm
 func (h *Handler) carryOut(r *http.Request, c caller, admin *ha.Admin, plan func(context.Context, *ha.Admin) (ha.Plan, error), again bool) (any, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, h.cfg.OrderWait)
 	defer cancel()
-	admin = admin.As(c.name)
+	admin = admin.As(c.Name)
 	begin := time.Now()
 	var p ha.Plan
 	var answer ha.Answer
@@ -183,7 +131,7 @@ func (h *Handler) carryOut(r *http.Request, c caller, admin *ha.Admin, plan func
 
 // audit returns the log fields that identify the client and its address.
 func (h *Handler) audit(r *http.Request, c caller, admin *ha.Admin) []zap.Field {
-	return []zap.Field{zap.String("client", c.name), zap.String("from", r.RemoteAddr), zap.String("cluster", admin.Cluster())}
+	return []zap.Field{zap.String("client", c.Name), zap.String("from", r.RemoteAddr), zap.String("cluster", admin.Cluster())}
 }
 
 // orderFields returns the log fields that describe an operation.
@@ -220,7 +168,7 @@ func (h *Handler) getOrder(_ http.ResponseWriter, r *http.Request, _ caller) (an
 // its default.
 func (h *Handler) patchSettings(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
 	var patch map[string]any
-	if err := readBody(w, r, &patch); err != nil {
+	if err := httpkit.ReadBody(w, r, &patch); err != nil {
 		return nil, err
 	}
 	admin, err := h.existing(r.Context(), r.PathValue("cluster"))
@@ -230,7 +178,7 @@ func (h *Handler) patchSettings(w http.ResponseWriter, r *http.Request, c caller
 	plan := func(ctx context.Context, admin *ha.Admin) (ha.Plan, error) {
 		return planPatch(ctx, admin, patch, r.URL.Query().Get(paramReason))
 	}
-	if isDryRun(r) {
+	if httpkit.IsDryRun(r) {
 		return dryRun(r, admin, plan)
 	}
 	return h.carryOut(r, c, admin, plan, true)
@@ -268,7 +216,7 @@ func merge(s ha.Settings, patch map[string]any) (ha.Settings, error) {
 	if err := json.Unmarshal(text, &all); err != nil {
 		return s, err
 	}
-	if text, err = json.Marshal(mergePatch(all, patch, maxDocument)); err != nil {
+	if text, err = json.Marshal(mergePatch(all, patch, httpkit.MaxDepth)); err != nil {
 		return s, err
 	}
 	var next ha.Settings

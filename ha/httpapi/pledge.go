@@ -10,9 +10,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/httpkit"
 	"go.uber.org/zap"
 )
 
@@ -33,7 +33,7 @@ func (h *Handler) serveChallenge(w http.ResponseWriter, _ *http.Request) {
 		writeError(w, problem(CodeNotFound, "send the request to a member", "this handler accepts no signed pledge requests"))
 		return
 	}
-	writeJSON(w, http.StatusOK, pledgeChallenge{h.challenges.issue()})
+	httpkit.WriteJSON(w, http.StatusOK, pledgeChallenge{h.challenges.issue()})
 }
 
 // servePledge answers a signed request, or one that is authenticated like any other.
@@ -43,7 +43,7 @@ func (h *Handler) servePledge(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := h.serveSignedPledge(w, r); err != nil {
-		if h.denials.take("", time.Now()) {
+		if h.gate.MayLogDenial() {
 			h.log.Warn("rejected a fail-safe request", zap.String("from", r.RemoteAddr), zap.Error(err))
 		}
 		writeError(w, err)
@@ -51,7 +51,7 @@ func (h *Handler) servePledge(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) error {
-	if err := checkQuery(r); err != nil {
+	if err := httpkit.CheckQuery(r); err != nil {
 		return err
 	}
 	words := strings.Fields(r.Header.Get("Authorization"))
@@ -59,7 +59,7 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 		return problem(CodeUnauthorized, "send the challenge, a nonce and the signature to a member's handler", "cannot verify the signed request")
 	}
 	challenge, nonce, signature := words[1], words[2], words[3]
-	body, err := readBytes(w, r)
+	body, err := httpkit.ReadBytes(w, r)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 		return problem(CodeUnauthorized, "get a new challenge", "the challenge has expired or was already used")
 	}
 	var q ha.PledgeRequest
-	if err := decodeJSON(body, &q, false); err != nil { // a newer release may send more fields
+	if err := httpkit.DecodeJSON(body, &q, false); err != nil { // a newer release may send more fields
 		return err
 	}
 	q.Claim = claim // the signature proves that the request is for this data directory
@@ -96,14 +96,14 @@ func (h *Handler) serveSignedPledge(w http.ResponseWriter, r *http.Request) erro
 // postPledge answers a manager that is known by its certificate, or that runs an older
 // release and sends its token.
 func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (any, error) {
-	if !c.isMember {
-		return nil, problem(CodeForbidden, "only the managers of other members may use this path", "client %s is not a member", c.name)
+	if !c.Member {
+		return nil, problem(CodeForbidden, "only the managers of other members may use this path", "client %s is not a member", c.Name)
 	}
 	if h.cfg.Node == nil {
 		return nil, problem(CodeNotFound, "send the request to a member", "this server does not run a member")
 	}
 	var q ha.PledgeRequest
-	if err := readJSON(w, r, &q, false); err != nil { // a newer release may send more fields
+	if err := httpkit.ReadJSON(w, r, &q, false); err != nil { // a newer release may send more fields
 		return nil, err
 	}
 	if r.TLS == nil {

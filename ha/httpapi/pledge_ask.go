@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
 // Members sends fail-safe requests to the other managers over HTTP. Use it as a node's
@@ -135,7 +136,7 @@ func (c pledgeCall) send(ctx context.Context, method, authorization string, body
 		return nil, nil, fmt.Errorf("cannot reach the manager at %s: %w", c.address, err)
 	}
 	defer w.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(w.Body, maxBody))
+	text, err := io.ReadAll(io.LimitReader(w.Body, httpkit.MaxBody))
 	if err != nil || w.StatusCode == http.StatusOK {
 		return w.Header, text, err
 	}

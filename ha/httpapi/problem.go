@@ -11,6 +11,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
 // Error is the response to a request under /api/ that failed.
@@ -47,33 +48,6 @@ const (
 	CodeUnavailable  Code = "unavailable"  // 503: the store is unavailable, or the handler is closing
 )
 
-// statusOf is the HTTP status of a code.
-func statusOf(c Code) int {
-	switch c {
-	case CodeInvalid:
-		return http.StatusBadRequest
-	case CodeUnauthorized:
-		return http.StatusUnauthorized
-	case CodeForbidden:
-		return http.StatusForbidden
-	case CodeNotFound:
-		return http.StatusNotFound
-	case CodeMethod:
-		return http.StatusMethodNotAllowed
-	case CodeRefused, CodeStale:
-		return http.StatusConflict
-	case CodeTooLarge:
-		return http.StatusRequestEntityTooLarge
-	case CodeMediaType:
-		return http.StatusUnsupportedMediaType
-	case CodeTooMany:
-		return http.StatusTooManyRequests
-	case CodeUnavailable:
-		return http.StatusServiceUnavailable
-	}
-	return http.StatusInternalServerError
-}
-
 func problem(code Code, do, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...), Do: do}
 }
@@ -81,8 +55,11 @@ func problem(code Code, do, format string, args ...any) *Error {
 // asError converts any error to the response for the client.
 func asError(err error) *Error {
 	var known *Error
+	var shared *httpkit.Error
 	var refused *ha.RefusedError
 	switch {
+	case errors.As(err, &shared):
+		return &Error{Code: Code(shared.Code), Message: shared.Message, Do: shared.Do}
 	case errors.As(err, &known):
 		return known
 	case errors.As(err, &refused):
@@ -108,11 +85,5 @@ func asError(err error) *Error {
 
 func writeError(w http.ResponseWriter, err error) {
 	e := asError(err)
-	switch e.Code {
-	case CodeUnauthorized:
-		w.Header().Set("WWW-Authenticate", "Bearer")
-	case CodeTooMany, CodeUnavailable:
-		w.Header().Set("Retry-After", "1")
-	}
-	writeJSON(w, statusOf(e.Code), e)
+	httpkit.WriteError(w, httpkit.Code(e.Code), e)
 }

@@ -6,131 +6,16 @@ package httpapi
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"net"
-	"net/http"
-	"sync"
-	"time"
 
-	"go.uber.org/zap"
-)
-
-// Limits of Serve. The server shares its file descriptors with the member's manager, so slow or
-// numerous clients must not be able to exhaust them.
-const (
-	maxConnections  = 1024 // concurrent connections
-	maxPerAddress   = 128  // concurrent connections from one address
-	headerLimit     = 5 * time.Second
-	bodyLimit       = 15 * time.Second // timeout for reading a request body
-	answerLimit     = 15 * time.Second // timeout for writing a response or a stream event
-	idleLimit       = 2 * time.Minute
-	maxHeaderBytes  = 16 << 10
-	shutdownPatient = 2 * time.Second // grace period for requests in progress at shutdown
+	"github.com/gausskit/gausskit/internal/httpkit"
 )
 
 // Serve serves HTTP on l, with TLS unless secure is nil, until ctx is canceled or the listener
 // fails. It then closes the listener. On cancellation, requests in progress get two seconds to
 // finish, and streams end immediately. Serve does not call Close.
 func (h *Handler) Serve(ctx context.Context, l net.Listener, secure *tls.Config) error {
-	errorLog, err := zap.NewStdLogAt(h.log, zap.DebugLevel) // reports clients that disconnect early
-	if err != nil {
-		return err
-	}
-	h.checksClients.Store(secure != nil && secure.ClientAuth >= tls.VerifyClientCertIfGiven)
-	h.warnOfCertificates(h.checksClients.Load())
-	server := &http.Server{
-		Handler: h, ReadHeaderTimeout: headerLimit, IdleTimeout: idleLimit, MaxHeaderBytes: maxHeaderBytes,
-		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: errorLog, TLSConfig: secure,
-		DisableGeneralOptionsHandler: true, // it answers "OPTIONS *" with 200 on any member
-	}
-	failed := make(chan error, 1)
-	go func() {
-		if few := (&limited{Listener: l, from: map[string]int{}}); secure != nil {
-			failed <- server.ServeTLS(few, "", "")
-		} else {
-			failed <- server.Serve(few)
-		}
-	}()
-	select {
-	case err := <-failed:
-		return errors.Join(err, server.Close())
-	case <-ctx.Done():
-	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownPatient)
-	defer cancel()
-	if err = server.Shutdown(last); err != nil {
-		err = server.Close()
-	}
-	if ended := <-failed; !errors.Is(ended, http.ErrServerClosed) {
-		err = errors.Join(err, ended)
-	}
-	return err
-}
-
-// warnOfCertificates warns about clients that cannot authenticate because the server does not
-// verify certificates. That is not an error, because health checks must still be served.
-func (h *Handler) warnOfCertificates(checked bool) {
-	for _, c := range h.cfg.Clients {
-		if c.Certificate != "" && !checked {
-			h.log.Warn("a client is configured with a certificate, but this server does not verify client certificates", zap.String("client", c.Name))
-		}
-	}
-}
-
-// limited is a listener that immediately closes connections beyond the limits.
-type limited struct {
-	net.Listener
-	mu   sync.Mutex
-	all  int
-	from map[string]int
-}
-
-// Accept returns the next connection within the limits.
-func (l *limited) Accept() (net.Conn, error) {
-	for {
-		c, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		host, _, err := net.SplitHostPort(c.RemoteAddr().String())
-		if err != nil {
-			host = "" // a Unix socket has no addresses
-		}
-		if l.take(host) {
-			return &counted{Conn: c, end: sync.OnceFunc(func() { l.give(host) })}, nil
-		}
-		_ = c.Close() // nothing was sent on it yet
-	}
-}
-
-func (l *limited) take(host string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.all >= maxConnections || host != "" && l.from[host] >= maxPerAddress {
-		return false
-	}
-	l.all++
-	l.from[host]++
-	return true
-}
-
-func (l *limited) give(host string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.all--
-	if l.from[host]--; l.from[host] == 0 {
-		delete(l.from, host)
-	}
-}
-
-// counted is a connection that releases its place in the limits when it is closed.
-type counted struct {
-	net.Conn
-	end func()
-}
-
-// Close closes the connection.
-func (c *counted) Close() error {
-	defer c.end()
-	return c.Conn.Close()
+	h.checksClients.Store(httpkit.VerifiesClients(secure))
+	h.gate.WarnOfCertificates(h.checksClients.Load())
+	return httpkit.Serve(ctx, h, l, secure, h.log)
 }

@@ -16,12 +16,13 @@ import (
 //go:embed site
 var site embed.FS // read-only
 
-// scripts are inlined in this order, because each uses the ones before it.
-var scripts = [...]string{"dom.js", "api.js", "judge.js", "view.js", "orders.js", "main.js"} // read-only
-
-// Handler serves the page. The API must be reachable at the relative path api/v1/.
+// Handler serves the page of a member. The API must be reachable at the relative path api/v1/.
 func Handler() http.Handler {
-	document, policy := assemble()
+	return serve(read("page.html"), read("page.css"), read("dom.js", "api.js", "dialog.js", "judge.js", "view.js", "orders.js", "main.js"))
+}
+
+func serve(html, style, script []byte) http.Handler {
+	document, policy := assemble(html, style, script)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			w.Header().Set("Allow", "GET, HEAD")
@@ -41,25 +42,22 @@ func Handler() http.Handler {
 
 // assemble inlines the style and the scripts, and returns a Content-Security-Policy that allows
 // only their hashes. Text from a cluster therefore cannot run as a script.
-func assemble() (document []byte, policy string) {
-	style := read("page.css")
-	var script []byte
-	for _, name := range scripts {
-		script = append(script, read(name)...)
-	}
-	document = bytes.Replace(read("page.html"), []byte("<style></style>"), tagged("style", style), 1)
+func assemble(html, style, script []byte) (document []byte, policy string) {
+	document = bytes.Replace(html, []byte("<style></style>"), tagged("style", style), 1)
 	document = bytes.Replace(document, []byte("<script></script>"), tagged("script", script), 1)
 	policy = fmt.Sprintf("default-src 'none'; connect-src 'self'; img-src data:; style-src %s; script-src %s; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
 		hashOf(style), hashOf(script))
 	return document, policy
 }
 
-func read(name string) []byte {
-	text, err := site.ReadFile("site/" + name)
-	if err != nil {
-		return nil // TestPage checks that each file exists
+// read concatenates files. Each script uses the ones before it.
+func read(names ...string) []byte {
+	var all []byte
+	for _, name := range names {
+		text, _ := site.ReadFile("site/" + name) // the browser tests fail if a file is missing
+		all = append(all, text...)
 	}
-	return text
+	return all
 }
 
 func tagged(tag string, text []byte) []byte {

@@ -14,8 +14,6 @@ const words = {
   remove: { title: (o) => `Remove ${o.member} from the cluster's records`, act: "Remove", force: "Proceed even if the member may be needed" },
 };
 
-const dialog = document.getElementById("dialog");
-
 // openOrder plans an order, and carries out what its plan says when it is confirmed.
 function openOrder(cluster, order) {
   const word = words[order.kind], path = clusterPath(cluster);
@@ -87,33 +85,4 @@ function planned(plan) {
     plan.verdicts?.length > 0 && el("details", {}, el("summary", {}, "Assessment of each member"),
       el("ul", {}, plan.verdicts.map((v) => el("li", {}, `${v.member}: ${v.reason}${v.why ? ` (${v.why})` : ""}`)))),
   ].filter(Boolean);
-}
-
-function refusal(err) {
-  return el("div", { class: "note bad", role: "alert" }, el("strong", {}, err.message), err.todo && el("p", {}, `What to do: ${err.todo}`),
-    err.uncertain && el("p", {}, "The operation may have completed anyway."));
-}
-
-function show(title, children) {
-  dialog.replaceChildren(el("h2", { id: "dialog-title" }, title), ...children.filter(Boolean));
-  if (!dialog.open) dialog.showModal();
-}
-
-const showKey = () => { document.getElementById("key").textContent = token.get() ? "Logged in" : "Log in"; };
-
-// logIn asks for the token, and goes on with what needed it.
-function logIn(then) {
-  const field = el("input", { id: "token", type: "password", autocomplete: "off", required: true });
-  const form = el("form", {}, el("p", {}, "Enter the token of a client from the member's configuration. It is kept in this tab until you close it."),
-    el("label", {}, "Token", field),
-    el("div", { class: "row" }, token.get() && el("button", { type: "button", "data-do": "forget" }, "Log out"), el("button", { class: "main" }, "Log in")));
-  form.addEventListener("submit", (event) => {
-    event.preventDefault();
-    token.set(field.value.trim());
-    showKey();
-    dialog.close();
-    then();
-  });
-  show("Log in", [form]);
-  field.focus();
 }
