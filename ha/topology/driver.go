@@ -67,6 +67,11 @@ func (c Credentials) String() string { return c.User }
 
 type allowedKey struct{}
 
+var (
+	errNotAllowed = errors.New("the address is outside the allowed networks")
+	errMoved      = errors.New("its previous address now reaches another member")
+)
+
 // Dial opens a TCP connection. During a collection it connects only to the allowed networks. The
 // check applies to the resolved address, so a DNS answer cannot bypass it.
 func Dial(ctx context.Context, address string) (net.Conn, error) {
@@ -74,12 +79,16 @@ func Dial(ctx context.Context, address string) (net.Conn, error) {
 	if allowed, ok := ctx.Value(allowedKey{}).(func(netip.Addr) bool); ok {
 		dialer.Control = func(_, resolved string, _ syscall.RawConn) error {
 			if to, err := netip.ParseAddrPort(resolved); err != nil || !allowed(to.Addr().Unmap().WithZone("")) {
-				return &ProbeError{NotAllowed, errors.New("outside the allowed networks")}
+				return &ProbeError{NotAllowed, errNotAllowed}
 			}
 			return nil
 		}
 	}
-	return dialer.DialContext(ctx, "tcp", address)
+	conn, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return awaitGreeting(ctx, conn)
 }
 
 // Operation names a method of [Operator] or [Lifecycle].

@@ -62,18 +62,20 @@ const (
 type Member struct {
 	// Set by the collector.
 
-	Address string    `json:"address"`           // host:port; the member's key in a snapshot
-	Aliases []string  `json:"aliases,omitempty"` // other addresses of the same server
-	Parent  string    `json:"parent,omitempty"`  // Address of the member that it follows, or last followed
-	Seen    time.Time `json:"seen,omitzero"`     // start of the last successful probe
-	Failure Failure   `json:"failure,omitempty"`
-	Error   string    `json:"error,omitempty"`
-	// FailedSince is the start of the first of the consecutive failed probes.
+	Address string        `json:"address"`           // host:port; the member's key in a snapshot
+	Aliases []string      `json:"aliases,omitempty"` // other addresses of the same server
+	Parent  string        `json:"parent,omitempty"`  // Address of the member that it follows, or last followed
+	Seen    time.Time     `json:"seen,omitzero"`     // start of the last successful probe
+	Took    time.Duration `json:"took_ns,omitempty"` // duration of that probe
+	Failure Failure       `json:"failure,omitempty"`
+	Error   string        `json:"error,omitempty"`
+	// FailedSince is the start of the first of the consecutive failed probes. It restarts when
+	// the result of [Member.Down] changes.
 	FailedSince time.Time `json:"failed_since,omitzero"`
 
 	// Set by the driver.
 
-	// ID is equal for two addresses only if they reach the same server.
+	// ID is equal for two addresses only if they reach the same server. It may change at a restart.
 	ID string `json:"id,omitempty"`
 	// SystemID is shared by all physical copies of a database. MySQL and MariaDB have none.
 	SystemID string `json:"system_id,omitempty"`

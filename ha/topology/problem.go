@@ -37,6 +37,9 @@ const (
 	DeadPrimaryWithoutReplicas Code = "dead-primary-without-replicas"
 	UnreachablePrimary         Code = "unreachable-primary" // down, but the replicas do not confirm it
 	DeadFormerPrimary          Code = "dead-former-primary" // down, and another primary has replaced it
+	UnavailablePrimary         Code = "unavailable-primary"
+	NoReplicas                 Code = "no-replicas"
+	SyncNotStrict              Code = "sync-not-strict"
 	NoPrimary                  Code = "no-primary"
 	ReadOnlyPrimary            Code = "read-only-primary"
 	MultiplePrimaries          Code = "multiple-primaries" // reported on each writable primary but the one that most replicas follow
@@ -50,7 +53,7 @@ const (
 const (
 	DeadIntermediate        Code = "dead-intermediate" // down, and the replicas that are up have lost it
 	UnreachableIntermediate Code = "unreachable-intermediate"
-	BrokenCascade           Code = "broken-cascade" // an intermediate is up, and none of its replicas can connect
+	BrokenCascade           Code = "broken-cascade" // an intermediate is up, and none of its replicas is replicating
 	DeadReplica             Code = "dead-replica"
 	ReplicaNotReceiving     Code = "replica-not-receiving"
 	ReplicaNotApplying      Code = "replica-not-applying"
@@ -60,6 +63,33 @@ const (
 	DivergedHistory         Code = "diverged-history"
 	LogPurged               Code = "log-purged"
 	NeedsRebuild            Code = "needs-rebuild"
+)
+
+// Problems of any member.
+const (
+	NoQuorum           Code = "no-quorum"
+	MinorityMode       Code = "minority-mode"
+	DeadGroupMember    Code = "dead-group-member"
+	LoginDenied        Code = "login-denied"
+	UnavailableMember  Code = "unavailable-member"
+	UnresolvedHost     Code = "unresolved-host"
+	AddressNotAllowed  Code = "address-not-allowed"
+	ForeignServer      Code = "foreign-server"
+	ReplicaNotFound    Code = "replica-not-found"
+	MissingRights      Code = "missing-rights"
+	InactiveSlot       Code = "inactive-slot"
+	ArchiveFailing     Code = "archive-failing"
+	ConfigurationDrift Code = "configuration-drift"
+	MixedVersions      Code = "mixed-versions"
+)
+
+// Problems of MySQL and MariaDB.
+const (
+	MixedLogFormats   Code = "mixed-log-formats"
+	NoLoggingReplicas Code = "no-logging-replicas"
+	NoGTID            Code = "no-gtid"
+	MixedGTIDModes    Code = "mixed-gtid-modes"
+	WritableAtStart   Code = "writable-at-start"
 )
 
 // Problem is one finding of the analysis.

@@ -14,6 +14,10 @@ type Snapshot struct {
 	Kind    Kind      `json:"kind"`
 	Manager Manager   `json:"manager,omitempty"`
 	Members []Member  `json:"members"` // sorted by address
+	// Seeds are the addresses that the user gave. They are exempt from the allowed networks.
+	Seeds []string `json:"seeds,omitempty"`
+	// Searched is when the collector last tried the addresses that had led to no member.
+	Searched time.Time `json:"searched,omitzero"`
 }
 
 // Member returns the member with the given address or alias, or nil.

@@ -1,0 +1,123 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package topology
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/wal"
+)
+
+// Thresholds are the limits of the analysis. A zero field means its default.
+type Thresholds struct {
+	Lag             time.Duration // a replica's lag beyond its configured delay; default 10 s
+	LagBytes        wal.Bytes     // default 256 MiB
+	LagTransactions uint64        // default 10,000
+}
+
+func (t Thresholds) withDefaults() Thresholds {
+	return Thresholds{cmp.Or(t.Lag, 10*time.Second), cmp.Or(t.LagBytes, 256*wal.MiB), cmp.Or(t.LagTransactions, 10_000)}
+}
+
+// Rule describes one kind of problem.
+type Rule struct {
+	Code      Code     `json:"code"`
+	Severity  Severity `json:"severity"`
+	Condition string   `json:"condition"`
+	Advice    string   `json:"advice"`
+	// Orchestrator lists the codes of Orchestrator and Ham4DB that the rule covers.
+	Orchestrator []string `json:"orchestrator,omitempty"`
+}
+
+// rule is a row of the analysis table.
+type rule struct {
+	code      Code
+	severity  Severity
+	condition string
+	advice    string
+	names     string // of Orchestrator and Ham4DB, separated by spaces
+	check     func(*node) finding
+}
+
+// finding is the result of a check. Without evidence, the rule does not apply.
+type finding struct {
+	evidence string
+	related  []*node
+	name     int // index in rule.names; past the end for none
+}
+
+func found(format string, args ...any) finding {
+	return finding{evidence: fmt.Sprintf(format, args...)}
+}
+
+func (f finding) with(related ...*node) finding {
+	f.related = related
+	return f
+}
+
+// named selects the name for the first case that is true, or the one after the last case.
+func (f finding) named(cases ...bool) finding {
+	if f.name = slices.Index(cases, true); f.name < 0 {
+		f.name = len(cases)
+	}
+	return f
+}
+
+func rules() []rule {
+	return slices.Concat(primaryRules(), replicaRules(), serverRules(), binlogRules())
+}
+
+// Rules returns the rules that [Analyze] applies.
+func Rules() []Rule {
+	var all []Rule
+	for _, r := range rules() {
+		all = append(all, Rule{r.code, r.severity, r.condition, r.advice, strings.Fields(r.names)})
+	}
+	return all
+}
+
+// Analyze returns the problems of a cluster, the most severe first. It is a pure function.
+func Analyze(s Snapshot, limits Thresholds) []Problem {
+	t := newTree(s, limits.withDefaults())
+	table := rules()
+	slices.SortStableFunc(table, func(a, b rule) int { return b.severity.Rank() - a.severity.Rank() })
+	var problems []Problem
+	for _, r := range table {
+		for _, n := range t.nodes {
+			f := r.check(n)
+			if f.evidence == "" {
+				continue
+			}
+			p := Problem{Code: r.code, Severity: r.severity, Member: n.Address, Evidence: f.evidence, Advice: r.advice}
+			if names := strings.Fields(r.names); f.name < len(names) {
+				p.Orchestrator = names[f.name]
+			}
+			for _, other := range f.related {
+				p.Related = append(p.Related, other.Address)
+			}
+			problems = append(problems, p)
+		}
+	}
+	return problems
+}
+
+// count returns a number with its noun.
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// detail returns text in parentheses, or nothing if it is empty.
+func detail(text string) string {
+	if text == "" {
+		return ""
+	}
+	return " (" + text + ")"
+}

@@ -1,0 +1,270 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package topology
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Defaults and limits of a [Collector].
+const (
+	DefaultTimeout  = 2 * time.Second
+	DefaultParallel = 256
+	// MaxMembers bounds the number of members that a collection adds to a cluster.
+	MaxMembers = 10_000
+)
+
+// Collector discovers clusters and refreshes their snapshots. It is safe for concurrent use. Its
+// fields must not change after the first call.
+type Collector struct {
+	Drivers []Driver
+	// Networks limits where the collector connects, and thus where credentials are sent, when it
+	// follows an address that a server reported. The addresses given to Discover are always allowed.
+	// Empty means their hosts, loopback, and the private networks of RFC 1918 and RFC 4193.
+	Networks []netip.Prefix
+	// Ports are tried on the host of a replica whose upstream does not know its port.
+	Ports    []uint16
+	Timeout  time.Duration // for one probe; 0 means DefaultTimeout
+	Parallel int           // concurrent probes of all calls together; 0 means DefaultParallel
+
+	once  sync.Once
+	slots chan struct{}
+}
+
+// Driver returns the driver for a kind of database, or nil.
+func (c *Collector) Driver(kind Kind) Driver {
+	for _, d := range c.Drivers {
+		if slices.Contains(d.Kinds(), kind) {
+			return d
+		}
+	}
+	return nil
+}
+
+// Discover finds the cluster of the servers at the given addresses (host:port). It fails only if
+// none of them can be probed; [FailureOf] classifies that error.
+func (c *Collector) Discover(ctx context.Context, addresses ...string) (Snapshot, error) {
+	var seeds []string
+	for _, text := range addresses {
+		address, err := ParseAddress(text, 0)
+		if err != nil {
+			return Snapshot{}, err
+		}
+		if !slices.Contains(seeds, address) {
+			seeds = append(seeds, address)
+		}
+	}
+	if len(seeds) == 0 {
+		return Snapshot{}, errors.New("topology: discovery needs an address")
+	}
+	results := make([]result, len(seeds))
+	each(len(seeds), func(i int) { results[i] = c.probe(ctx, seeds[i], c.detect) })
+	first := slices.IndexFunc(results, func(r result) bool { return r.err == nil })
+	if first < 0 {
+		errs := make([]error, len(seeds))
+		for i, r := range results {
+			errs[i] = fmt.Errorf("cannot probe %s: %w", seeds[i], r.err)
+		}
+		return Snapshot{}, errors.Join(errs...)
+	}
+	run := newCollection(Snapshot{Kind: results[first].member.Kind, Seeds: seeds}, c.Ports, time.Now())
+	run.systemID = results[first].member.SystemID
+	for i, seed := range seeds {
+		run.add(seed, results[i])
+	}
+	return c.collect(ctx, run), ctx.Err()
+}
+
+// Refresh probes all members of a snapshot again, and adds the members that have joined. A member
+// that no longer answers stays in the snapshot with its last known state. If ctx is done first, the
+// members that were not probed are [Unavailable].
+func (c *Collector) Refresh(ctx context.Context, previous Snapshot) Snapshot {
+	return c.collect(ctx, newCollection(previous, c.Ports, time.Now()))
+}
+
+// Probe probes one member again. It keeps the member's place in the tree.
+func (c *Collector) Probe(ctx context.Context, m Member) Member {
+	if m.Seen.IsZero() {
+		ctx = c.restrict(ctx, m.Address, nil)
+	}
+	probe := c.detect
+	if d := c.Driver(m.Kind); d != nil {
+		probe = d.Probe
+	}
+	return updated(m, c.probe(ctx, m.Address, probe).ofCluster(m.Kind, m.SystemID))
+}
+
+func (c *Collector) collect(ctx context.Context, run *collection) Snapshot {
+	probe := c.detect
+	if d := c.Driver(run.previous.Kind); d != nil {
+		probe = d.Probe
+	}
+	probeAll := func(addresses []string) {
+		results := make([]result, len(addresses))
+		each(len(addresses), func(i int) {
+			results[i] = c.probe(c.restrict(ctx, addresses[i], run.previous.Seeds), addresses[i], probe)
+		})
+		for i, address := range addresses {
+			run.add(address, results[i])
+		}
+	}
+	probeAll(run.known())
+	s := run.assemble()
+	for next := run.leads(s); len(next) > 0; next = run.leads(s) {
+		probeAll(next)
+		s = run.assemble()
+	}
+	// A replica that was read after its primary can appear to be ahead of it.
+	if again := overtaken(s); len(again) > 0 {
+		probeAll(again)
+		s = run.assemble()
+	}
+	return s
+}
+
+func each(n int, do func(i int)) {
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { do(i) })
+	}
+	wg.Wait()
+}
+
+// restrict returns a context in which [Dial] connects to address only if it is allowed.
+func (c *Collector) restrict(ctx context.Context, address string, seeds []string) context.Context {
+	onSeedHost := slices.ContainsFunc(seeds, func(seed string) bool { return hostOf(seed) == hostOf(address) })
+	if slices.Contains(seeds, address) || (onSeedHost && len(c.Networks) == 0) {
+		return ctx
+	}
+	return context.WithValue(ctx, allowedKey{}, c.allows)
+}
+
+func (c *Collector) allows(ip netip.Addr) bool {
+	if len(c.Networks) == 0 {
+		return ip.IsLoopback() || ip.IsPrivate()
+	}
+	return slices.ContainsFunc(c.Networks, func(network netip.Prefix) bool { return network.Contains(ip) })
+}
+
+// result is the outcome of one probe.
+type result struct {
+	member Member
+	err    error
+	start  time.Time
+	took   time.Duration
+}
+
+func (c *Collector) probe(ctx context.Context, address string, probe func(context.Context, string) (Member, error)) result {
+	c.once.Do(func() { c.slots = make(chan struct{}, cmp.Or(max(c.Parallel, 0), DefaultParallel)) })
+	r := result{start: time.Now(), err: context.Canceled}
+	select {
+	case c.slots <- struct{}{}:
+		timeout := cmp.Or(c.Timeout, DefaultTimeout)
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		r.start = time.Now()
+		r.member, r.err = probe(limited, address)
+		r.took = time.Since(r.start)
+		cancel()
+		<-c.slots
+		switch failure := FailureOf(r.err); {
+		case failure == Unreachable && r.took >= timeout:
+			r.err = &ProbeError{failure, fmt.Errorf("no answer within %s", timeout)}
+		case failure == Refused:
+			r.err = &ProbeError{failure, errors.New("connection refused")}
+		case failure == NotAllowed:
+			r.err = &ProbeError{failure, errNotAllowed}
+		}
+	case <-ctx.Done():
+	}
+	if r.err != nil && ctx.Err() != nil {
+		// The caller gave up, which says nothing about the server.
+		r.err = &ProbeError{Unavailable, fmt.Errorf("the probe was interrupted: %w", ctx.Err())}
+	}
+	if r.err == nil {
+		r.member = canonical(r.member, address)
+	}
+	return r
+}
+
+// canonical rewrites the addresses that a server reported.
+func canonical(m Member, address string) Member {
+	if m.Upstream != nil {
+		upstream := *m.Upstream
+		upstream.Address = reportedAddress(upstream.Address, address)
+		m.Upstream = &upstream
+	}
+	m.Peers = reportedAddresses(m.Peers, address)
+	m.Downstreams = slices.Clone(m.Downstreams)
+	for i := range m.Downstreams {
+		m.Downstreams[i].Addresses = reportedAddresses(m.Downstreams[i].Addresses, address)
+	}
+	return m
+}
+
+// ofCluster turns the answer of a server from another cluster into a failure.
+func (r result) ofCluster(kind Kind, systemID string) result {
+	m := r.member
+	switch {
+	case r.err != nil:
+	case kind != "" && m.Kind != kind && !(m.Kind.greets() && kind.greets()):
+		r.err = &ProbeError{Foreign, fmt.Errorf("the server is %s, but the cluster is %s", m.Kind, kind)}
+	case systemID != "" && m.SystemID != "" && m.SystemID != systemID:
+		r.err = &ProbeError{Foreign, fmt.Errorf("the server has system identifier %s, but the cluster has %s", m.SystemID, systemID)}
+	}
+	return r
+}
+
+// updated returns the state of a member after a probe.
+func updated(old Member, r result) Member {
+	if r.err != nil {
+		// A member that was merely denied or interrupted has not been down for that long.
+		wasDown := old.Down()
+		old.Failure, old.Error = FailureOf(r.err), r.err.Error()
+		if old.FailedSince.IsZero() || old.Down() != wasDown {
+			old.FailedSince = r.start
+		}
+		return old
+	}
+	m := r.member
+	m.Address, m.Aliases, m.Seen, m.Took = old.Address, old.Aliases, r.start, r.took
+	if m.Role != Primary {
+		m.Parent = old.Parent
+	}
+	if heardNothing(&old, &m) {
+		upstream := *m.Upstream
+		upstream.Silence = old.Upstream.Silence + max(m.Seen.Sub(old.Seen)-old.Took, 0)
+		m.Upstream = &upstream
+	}
+	return m
+}
+
+// heardNothing reports whether a replica that counts heartbeats received no message between two probes.
+func heardNothing(old, m *Member) bool {
+	if old.Upstream == nil || m.Upstream == nil || m.Upstream.Silence != 0 {
+		return false
+	}
+	before, now := old.Upstream, m.Upstream
+	sameLink := before.Address == now.Address && before.State == Streaming && now.State == Streaming
+	return sameLink && before.Heartbeats == now.Heartbeats && old.Received.Compare(m.Received) == Equal
+}
+
+// overtaken returns the primaries that appear to lack something that one of their replicas has.
+func overtaken(s Snapshot) []string {
+	var addresses []string
+	for _, n := range newTree(s, Thresholds{}).nodes {
+		if top := n.top; n.Up() && top.Up() && !slices.Contains(addresses, top.Address) {
+			if order := n.Received.Compare(top.Received); order == Ahead || order == Diverged {
+				addresses = append(addresses, top.Address)
+			}
+		}
+	}
+	return addresses
+}
