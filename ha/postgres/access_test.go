@@ -238,7 +238,7 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 				m.engine = m.newEngine()
 			}
 			primary.start(ctx, t)
-			verifier, err := postgres.NewVerifier(password)
+			verifier, err := postgres.PasswordVerifier(password)
 			must(t, err)
 			primary.exec(ctx, t, "ALTER ROLE gausskit PASSWORD '"+verifier+"'")
 			must(t, standby.engine.AskPeer(ctx, primary.Upstream())) // which pgx does

@@ -11,15 +11,16 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // admissionName is the application name of the sessions that test logins.
 const admissionName = "gausskit:login"
 
-// loginFacts is what only a new session can tell, or what takes locks that an observation
+// loginInfo is what only a new session can tell, or what takes locks that an observation
 // must not wait for.
-type loginFacts struct {
+type loginInfo struct {
 	server    int    // postmaster
 	role      uint32 // OID of the members' role; 0 if it does not exist
 	commit    string // synchronous_commit that a client gets
@@ -39,7 +40,7 @@ FROM pg_settings WHERE name = 'synchronous_commit'`
 
 // checkAdmission marks a server that answers the engine's open session but admits no new one.
 func (e *Engine) checkAdmission(srv server, o *ha.Observation) {
-	engine.MarkClosed(o, e.admission.Check(time.Now(), srv.pid, e.run, func(ctx context.Context, second bool) error {
+	engine.MarkClosed(o, e.admission.Check(time.Now(), srv.pid, e.tasks.run, func(ctx context.Context, second bool) error {
 		return e.tryLogin(ctx, srv, second)
 	}))
 }
@@ -47,17 +48,17 @@ func (e *Engine) checkAdmission(srv server, o *ha.Observation) {
 // tryLogin opens a session as a client would. The second login uses another database,
 // because a lock in one database blocks only the logins to it.
 func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
-	database, names := usualDatabase, e.inForce.Load()
+	database, names := defaultDatabase, e.inForce.Load()
 	if second {
-		database = lastDatabase
+		database = fallbackDatabase
 	}
-	conn, err := e.loginTo(ctx, database)
+	conn, err := e.local.loginTo(ctx, database)
 	if hasCode(err, codeNoDatabase, codeNotInState) && !second {
-		conn, err = e.loginTo(ctx, lastDatabase)
+		conn, err = e.local.loginTo(ctx, fallbackDatabase)
 	}
 	if transient(err) {
 		// The Unix socket may have been deleted while clients still connect over TCP.
-		remote, err := e.replicate(ctx, e.Upstream(), 0)
+		remote, err := e.peers.replicate(ctx, e.Upstream(), 0)
 		if err == nil {
 			return remote.Close(ctx)
 		}
@@ -69,42 +70,42 @@ func (e *Engine) tryLogin(ctx context.Context, srv server, second bool) error {
 	if err != nil {
 		return err
 	}
-	defer hangUp(conn)
+	defer closeSession(conn)
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	f := loginFacts{server: srv.pid, pinned: names != nil && names.value != ""}
-	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, waitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) == nil {
+	f := loginInfo{server: srv.pid, pinned: names != nil && names.value != ""}
+	if conn.QueryRow(ctx, loginQuery, e.cfg.Replication.User, pgconf.WaitingLevels()).Scan(&f.role, &f.commit, &f.source, &f.overrides) == nil {
 		e.login.Store(&f)
 	}
 	return nil
 }
 
-func (e *Engine) loginTo(ctx context.Context, database string) (*pgx.Conn, error) {
-	cfg, err := e.localConfig(door{database: database}, admissionName)
+func (s *localServer) loginTo(ctx context.Context, database string) (*pgx.Conn, error) {
+	cfg, err := s.config(route{database: database}, admissionName)
 	if err != nil {
 		return nil, err
 	}
-	delete(cfg.RuntimeParams, syncCommit) // to see what clients get
+	delete(cfg.RuntimeParams, pgconf.SyncCommit) // to see what clients get
 	return connectOnce(ctx, cfg)
 }
 
-// loginFactsOf returns what the last login to this server found; zero before the first.
-func (e *Engine) loginFactsOf(srv server) loginFacts {
+// loginInfoOf returns what the last login to this server found; zero before the first.
+func (e *Engine) loginInfoOf(srv server) loginInfo {
 	if f := e.login.Load(); f != nil && f.server == srv.pid {
 		return *f
 	}
-	return loginFacts{}
+	return loginInfo{}
 }
 
 // loginHangs reports whether a new session gets no answer at all. Such a postmaster does
 // not pass a reload on, so whoever waits for one would wait forever.
-func (e *Engine) loginHangs(ctx context.Context) bool {
+func (s *localServer) loginHangs(ctx context.Context) bool {
 	const timeout = 15 * time.Second
 	try, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn, err := e.loginTo(try, usualDatabase)
+	conn, err := s.loginTo(try, defaultDatabase)
 	if err == nil {
-		hangUp(conn)
+		closeSession(conn)
 	}
 	return err != nil && try.Err() != nil && ctx.Err() == nil
 }

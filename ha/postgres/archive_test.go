@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
 // archive is a directory that servers archive to with the command of PostgreSQL's
@@ -184,7 +185,7 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 			must(t, m2.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 3}))
 			eventually(ctx, t, func() bool { return a.has(gap...) })
 			for _, name := range gap {
-				if text, err := os.ReadFile(filepath.Join(a.dir, name)); err != nil || string(text) != postgres.Placeholder {
+				if text, err := os.ReadFile(filepath.Join(a.dir, name)); err != nil || string(text) != pgdata.Placeholder {
 					t.Errorf("%s in the archive: %q, %v", name, text, err)
 				}
 			}

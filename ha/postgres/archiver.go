@@ -4,38 +4,63 @@
 package postgres
 
 import (
-	"bytes"
-	"os"
+	"context"
+	"errors"
+	"strings"
 	"syscall"
 
-	"go.uber.org/zap"
+	"github.com/jackc/pgx/v5"
 
+	"github.com/gausskit/gausskit/ha/postgres/internal/archive"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// endArchiver terminates the archiver when it is all that delays a shutdown. In a clean shutdown
-// the archiver processes every pending file, so a hung archive blocks the shutdown forever while
-// clients cannot write. The remaining files are archived later, at the next start as primary or by
-// archiveRest.
-func (e *Engine) endArchiver() {
-	dir, err := os.Stat(e.cfg.DataDir)
+// localArchiver implements archive.Archiver for the local server.
+type localArchiver struct {
+	cfg      *Config
+	programs *programs
+	procs    *processes
+	local    *localServer
+}
+
+// Settings reads the archiving settings of the data directory. The server need not be running.
+func (la *localArchiver) Settings(ctx context.Context) (archive.Settings, error) {
+	value := func(name string) (string, error) {
+		out, err := la.programs.run(ctx, "postgres", nil, "-C", name, "-D", la.cfg.DataDir)
+		return strings.TrimSuffix(out, "\n"), err
+	}
+	mode, err := value("archive_mode")
+	if err != nil || mode == "off" {
+		return archive.Settings{}, err
+	}
+	a := archive.Settings{On: true}
+	var cerr, rerr error
+	a.Command, cerr = value("archive_command")
+	a.Restore, rerr = value("restore_command")
+	if la.programs.caps().archiveLibrary {
+		a.Library, err = value("archive_library")
+	}
+	return a, errors.Join(cerr, rerr, err)
+}
+
+// Wake tells the server's archiver to check for work, which it otherwise does once a
+// minute.
+func (la *localArchiver) Wake(ctx context.Context) error {
+	srv, err := la.procs.running()
 	if err != nil {
-		return
+		return err
 	}
-	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
-	if err != nil {
-		return
+	var pid int
+	err = la.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		return conn.QueryRow(ctx, "SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE backend_type = 'archiver'").Scan(&pid)
+	})
+	if err != nil || pid == 0 {
+		return err
 	}
-	for _, pid := range pids {
-		title, err := processTitle(pid)
-		if err != nil || !bytes.HasPrefix(title, []byte("postgres:")) || !bytes.Contains(title, []byte("archiver")) {
-			continue
-		}
-		e.log.Warn("terminating the archiver, which is delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid))
-		// Signal the process group to include the archive command: every server process is a group
-		// leader.
-		if err := postmaster.Signal(-pid, syscall.SIGTERM); err != nil {
-			e.log.Warn("cannot terminate the archiver", zap.Error(err))
-		}
-	}
+	return postmaster.Signal(pid, syscall.SIGUSR1)
+}
+
+// LastFailed returns the name of the last file that the archiver could not archive.
+func (la *localArchiver) LastFailed(ctx context.Context) (string, error) {
+	return la.local.value(ctx, "SELECT coalesce(last_failed_wal, '') FROM pg_stat_get_archiver()")
 }

@@ -5,16 +5,12 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 
-	"go.uber.org/zap"
-
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/command"
 )
 
@@ -24,8 +20,8 @@ type Binaries struct {
 	Major int    // 15
 }
 
-// programs lists the programs that the engine runs.
-var programs = [...]string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} // read-only
+// requiredPrograms lists the programs that the engine runs.
+var requiredPrograms = [...]string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} // read-only
 
 // binaryDirs lists glob patterns for the directories in which packages install the server programs.
 var binaryDirs = [...]string{ // read-only
@@ -96,66 +92,13 @@ func findBinaries(ctx context.Context, major int) (Binaries, error) {
 	return best, nil
 }
 
-// installation holds the binaries that an engine runs and the capabilities of their version.
-type installation struct {
-	Binaries
-	capabilities
-}
-
-func (e *Engine) bin() Binaries      { return e.installed.Load().Binaries }
-func (e *Engine) caps() capabilities { return e.installed.Load().capabilities }
-
-// install switches the engine to the given binaries.
-func (e *Engine) install(b Binaries) error {
-	caps, err := capabilitiesOf(b.Major)
-	if err == nil {
-		e.installed.Store(&installation{b, caps})
-	}
-	return err
-}
-
-// fit switches to binaries of the data's major version, if they are installed and Config.BinDir is
-// not set.
-func (e *Engine) fit(ctx context.Context, major int) error {
-	if major == e.bin().Major {
-		return nil
-	}
-	if e.cfg.BinDir == "" {
-		b, err := findBinaries(ctx, major)
-		if err != nil {
-			return err
-		}
-		if b.Major == major {
-			e.log.Info("using the binaries that match the data directory's major version", zap.String("programs", b.Dir), zap.Int("release", major))
-			return e.install(b)
-		}
-	}
-	return e.otherRelease("the data", major)
-}
-
-func (e *Engine) otherRelease(what string, major int) error {
-	return fmt.Errorf("%w: %s is of release %d, the programs in %s are of %d", ErrVersion, what, major, e.bin().Dir, e.bin().Major)
-}
-
-// fitUpstream calls fit before copying an upstream of the given major version. Zero means unknown.
-func (e *Engine) fitUpstream(ctx context.Context, major int) error {
-	if major == 0 {
-		return nil
-	}
-	err := e.fit(ctx, major)
-	if errors.Is(err, ErrVersion) {
-		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, e.otherRelease("the upstream", major))
-	}
-	return err
-}
-
 // binariesIn checks that dir contains all required programs and determines their version.
 func binariesIn(ctx context.Context, dir string) (Binaries, error) {
 	if !filepath.IsAbs(dir) {
 		return Binaries{}, fmt.Errorf("%q: want an absolute path", dir)
 	}
 	var missing []string
-	for _, name := range programs {
+	for _, name := range requiredPrograms {
 		info, err := os.Stat(filepath.Join(dir, name))
 		if err != nil || info.IsDir() || info.Mode()&0o111 == 0 {
 			missing = append(missing, name)
@@ -176,38 +119,4 @@ func binariesIn(ctx context.Context, dir string) (Binaries, error) {
 		return Binaries{}, fmt.Errorf("%w: %s: %w", ErrNoPostgres, dir, err)
 	}
 	return Binaries{Dir: dir, Major: major}, nil
-}
-
-// environment returns the environment for the server and its tools. It selects English messages,
-// which the engine parses, and omits the caller's PG* variables.
-func environment(more ...string) []string {
-	return slices.Concat([]string{"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin"}, more)
-}
-
-// tool runs a PostgreSQL program as the server's user. On failure it returns a *CommandError with
-// the relevant lines of the output.
-func (e *Engine) tool(ctx context.Context, name string, stdin []byte, args ...string) (string, error) {
-	out, err := e.output(ctx, name, stdin, args...)
-	return string(out.Stdout), err
-}
-
-// output is like tool but returns both standard output and standard error.
-func (e *Engine) output(ctx context.Context, name string, stdin []byte, args ...string) (command.Output, error) {
-	out, err := command.Cmd{
-		Path: filepath.Join(e.bin().Dir, name), Args: args, Env: environment(), Stdin: stdin, User: e.user,
-	}.Run(ctx)
-	if err == nil {
-		return out, nil
-	}
-	if ctx.Err() != nil {
-		return command.Output{}, uncertain(err)
-	}
-	line := decisive(string(out.Stderr) + string(out.Stdout))
-	if exit := (*command.ExitError)(nil); errors.As(err, &exit) {
-		if exit.Signal != "" && line == "" {
-			line = "ended by signal " + exit.Signal
-		}
-		return command.Output{}, &CommandError{Command: name, ExitCode: exit.Code, Line: line}
-	}
-	return command.Output{}, fmt.Errorf("%s: %w", name, err)
 }

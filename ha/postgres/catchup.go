@@ -41,10 +41,10 @@ func (r replay) waitsForPromotion() bool {
 	return r.Event == "RecoveryApplyDelay" || r.Paused && r.Target
 }
 
-// heldUp reports whether a session is blocking replay (src/backend/storage/ipc/standby.c).
-// PostgreSQL 12 reports no wait event for a snapshot conflict, so heldUp also considers still, the
+// blocked reports whether a session is blocking replay (src/backend/storage/ipc/standby.c).
+// PostgreSQL 12 reports no wait event for a snapshot conflict, so blocked also considers still, the
 // time since replay last advanced.
-func (r replay) heldUp(still time.Duration) bool {
+func (r replay) blocked(still time.Duration) bool {
 	const silent = 500 * time.Millisecond
 	return r.Kind == "Lock" || r.Kind == "BufferPin" || slices.Contains([]string{"RecoveryConflictSnapshot", "RecoveryConflictTablespace"}, r.Event) ||
 		r.Event == "" && !r.Paused && still > silent
@@ -53,14 +53,14 @@ func (r replay) heldUp(still time.Duration) bool {
 // catchUp waits until a standby has replayed all its WAL. A promotion cannot finish before that and
 // cannot be canceled once it is requested, so the slow part comes first. Sessions that block replay
 // are terminated, because clients cannot write in the meantime.
-func (e *Engine) catchUp(ctx context.Context, srv server, archive *restoring) error {
+func (e *Engine) catchUp(ctx context.Context, srv server, restore *restoreMonitor) error {
 	const between = 50 * time.Millisecond // terminated sessions take a moment to exit
 	var last string
 	var moved, cleared time.Time
 	resumed := false
 	return poll(ctx, "the standby to apply its log", func() (bool, error) {
 		var r replay
-		err := e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, replayQuery).Scan(&r.PID, &r.Standby, &r.Applied, &r.Kind, &r.Event, &r.Paused, &r.Target)
 		})
 		if err != nil {
@@ -70,33 +70,33 @@ func (e *Engine) catchUp(ctx context.Context, srv server, archive *restoring) er
 			return false, err
 		}
 		now := time.Now()
-		archive.startup = r.PID
+		restore.startup = r.PID
 		if r.Applied != last || moved.IsZero() {
 			last, moved = r.Applied, now
 		}
 		switch {
 		case r.drained(), r.waitsForPromotion():
 			return true, nil
-		case archive.hangs():
+		case restore.hangs():
 			return false, errRestoreHangs
 		case r.Paused && !resumed:
 			e.log.Info("resuming WAL replay, which was paused manually")
 			resumed = true
-			return false, e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+			return false, e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 				_, err := conn.Exec(ctx, "SELECT pg_wal_replay_resume()")
 				return err
 			})
-		case archive.command == "" && r.heldUp(now.Sub(moved)) && now.Sub(cleared) > between:
+		case restore.command == "" && r.blocked(now.Sub(moved)) && now.Sub(cleared) > between:
 			cleared = now
-			return false, e.endInTheWay(ctx, srv)
+			return false, e.terminateBlockers(ctx, srv)
 		}
 		return false, nil
 	})
 }
 
-// inTheWay finds the sessions that block replay: those holding a lock that it needs, or else those
-// with the oldest snapshot. pg_blocking_pids does not work for the startup process.
-const inTheWay = `
+// blockersQuery finds the sessions that block replay: those holding a lock that it needs, or else
+// those with the oldest snapshot. pg_blocking_pids does not work for the startup process.
+const blockersQuery = `
 WITH blockers AS (SELECT g.pid FROM pg_stat_activity s JOIN pg_locks w ON w.pid = s.pid AND NOT w.granted JOIN pg_locks g ON g.granted AND g.pid <> w.pid
       AND (g.locktype, g.database, g.relation, g.page, g.tuple, g.virtualxid, g.transactionid, g.classid, g.objid, g.objsubid)
         IS NOT DISTINCT FROM (w.locktype, w.database, w.relation, w.page, w.tuple, w.virtualxid, w.transactionid, w.classid, w.objid, w.objsubid)
@@ -106,9 +106,9 @@ WITH blockers AS (SELECT g.pid FROM pg_stat_activity s JOIN pg_locks w ON w.pid 
 SELECT pid, coalesce(usename, ''), coalesce(application_name, ''), pg_terminate_backend(pid) FROM c
 WHERE CASE WHEN EXISTS (SELECT FROM blockers) THEN pid IN (SELECT pid FROM blockers) ELSE age = (SELECT max(age) FROM c) END`
 
-func (e *Engine) endInTheWay(ctx context.Context, srv server) error {
-	return e.onSession(ctx, srv, func(conn *pgx.Conn) error {
-		rows, err := conn.Query(ctx, inTheWay)
+func (e *Engine) terminateBlockers(ctx context.Context, srv server) error {
+	return e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		rows, err := conn.Query(ctx, blockersQuery)
 		if err != nil {
 			return err
 		}

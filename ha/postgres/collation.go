@@ -14,29 +14,29 @@ import (
 // built an index, for example after an OS upgrade on one member, queries miss rows and unique
 // indexes accept duplicates once that member is primary.
 
-// sortsOtherwise lists the databases whose recorded collation version differs from this machine's.
+// collationQuery lists the databases whose recorded collation version differs from this machine's.
 // PostgreSQL 15 and later record the version per database.
-const sortsOtherwise = `SELECT coalesce(string_agg(quote_ident(datname) || ' (version ' || datcollversion || ', here ' || pg_database_collation_actual_version(oid) || ')', ', ' ORDER BY datname), '')
+const collationQuery = `SELECT coalesce(string_agg(quote_ident(datname) || ' (version ' || datcollversion || ', here ' || pg_database_collation_actual_version(oid) || ')', ', ' ORDER BY datname), '')
 	FROM pg_database WHERE datcollversion <> pg_database_collation_actual_version(oid)`
 
 // checkCollations checks each server once, shortly after it starts. A mismatch remains a problem
 // for the member until its indexes are rebuilt.
 func (e *Engine) checkCollations(srv server) {
-	if !e.caps().collations || e.collated.Swap(int64(srv.pid)) == int64(srv.pid) {
+	if !e.programs.caps().collations || e.collationChecked.Swap(int64(srv.pid)) == int64(srv.pid) {
 		return
 	}
-	e.run(func(ctx context.Context) {
-		const calm, most = time.Second, time.Minute
-		ctx, cancel := context.WithTimeout(ctx, most)
+	e.tasks.run(func(ctx context.Context) {
+		const delay, limit = time.Second, time.Minute
+		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		select {
-		case <-time.After(calm):
+		case <-time.After(delay):
 		case <-ctx.Done():
 			return
 		}
-		found, err := e.value(ctx, sortsOtherwise)
+		found, err := e.local.value(ctx, collationQuery)
 		if err != nil {
-			e.collated.Store(0)
+			e.collationChecked.Store(0)
 			return
 		}
 		problem := ""
@@ -45,6 +45,6 @@ func (e *Engine) checkCollations(srv server) {
 				": as primary this member could give wrong answers and take a unique value twice. Give all members the same libraries, or REINDEX on the primary and ALTER DATABASE ... REFRESH COLLATION VERSION"
 			e.log.Warn(problem, zap.String("data", e.cfg.DataDir))
 		}
-		e.sorting.Store(&problem)
+		e.collationProblem.Store(&problem)
 	})
 }

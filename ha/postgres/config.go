@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/savedwal"
 )
@@ -216,7 +217,7 @@ func (c Config) Validate() error {
 	c.Replication.validate(v, c.Superuser)
 	c.validateParameters(v)
 	for _, rule := range c.Access {
-		if err := checkAccess(rule); err != nil {
+		if err := pgconf.CheckRule(rule); err != nil {
 			v.add("Access", "%w", err)
 		}
 	}
@@ -276,7 +277,7 @@ func (c Config) validateParameters(v *problems) {
 		switch {
 		case !settingName.MatchString(name):
 			v.add("Parameters", "%q is not the name of a setting in lower case", name)
-		case managedSetting(name):
+		case pgconf.IsManaged(name):
 			v.add("Parameters", "%s is managed by the engine", name)
 		case name == "wal_level" && value != "replica" && value != "logical":
 			v.add("Parameters", "wal_level = %q: want replica or logical", value)

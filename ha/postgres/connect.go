@@ -5,25 +5,23 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
 // applicationName is the application_name of the engine's sessions. It is not a valid member name.
 const applicationName = "gausskit:manager"
 
-// ownSettings are set in each of the engine's sessions. Otherwise the user's file, role and
+// engineSettings are set in each of the engine's sessions. Otherwise the user's file, role and
 // database settings could change the meaning of the engine's statements or interrupt them.
-var ownSettings = [...]struct { // read-only
+var engineSettings = [...]struct { // read-only
 	name, value string
 	since       int // the first major version with the setting; 0 for all
 	super       bool
@@ -49,7 +47,7 @@ var ownSettings = [...]struct { // read-only
 // sessionSettings returns the startup parameters for a session on the given major version.
 func sessionSettings(application string, major int, super bool) map[string]string {
 	s := map[string]string{"application_name": application}
-	for _, o := range ownSettings {
+	for _, o := range engineSettings {
 		if o.since <= major && (super || !o.super) {
 			s[o.name] = o.value
 		}
@@ -64,13 +62,13 @@ func parseConfig(params []param) (*pgx.ConnConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.AfterNetConnect = hearRefusal
+	cfg.AfterNetConnect = detectForkFailure
 	return cfg, nil
 }
 
-// door is one way to connect to the local server. The usual way can fail even if the server is
+// route is one way to connect to the local server. The usual way can fail even if the server is
 // healthy.
-type door struct {
+type route struct {
 	database string
 	// sender selects a WAL sender connection. These have their own connection slots
 	// (max_wal_senders) and accept SQL.
@@ -80,21 +78,21 @@ type door struct {
 // The databases that the engine connects to. The first is optional, and administrators sometimes
 // drop it. Sessions must not stay open in the second, because it is the template for new databases.
 const (
-	usualDatabase = "postgres"
-	lastDatabase  = "template1"
+	defaultDatabase  = "postgres"
+	fallbackDatabase = "template1"
 )
 
-// usualDoor is the only door whose session is kept open.
-var usualDoor = door{database: usualDatabase} // read-only
+// defaultRoute is the only route whose session is kept open.
+var defaultRoute = route{database: defaultDatabase} // read-only
 
-// localConfig returns the configuration for a superuser connection to the local server.
-func (e *Engine) localConfig(d door, application string) (*pgx.ConnConfig, error) {
-	cfg, err := parseConfig(e.localParams(d.database))
+// config returns the configuration for a superuser connection to the local server.
+func (s *localServer) config(d route, application string) (*pgx.ConnConfig, error) {
+	cfg, err := parseConfig(s.params(d.database))
 	if err != nil {
 		return nil, err
 	}
 	cfg.Password, cfg.Fallbacks, cfg.ConnectTimeout = "", nil, 0
-	cfg.RuntimeParams = sessionSettings(application, e.dataMajor(), true)
+	cfg.RuntimeParams = sessionSettings(application, s.programs.dataMajor(), true)
 	delete(cfg.RuntimeParams, "default_transaction_read_only")
 	cfg.AfterConnect = allowWrites
 	if d.sender {
@@ -106,128 +104,51 @@ func (e *Engine) localConfig(d door, application string) (*pgx.ConnConfig, error
 
 // connect opens a session on the local server. A newly forked backend sees all settings that the
 // postmaster has loaded.
-func (e *Engine) connect(ctx context.Context) (*pgx.Conn, error) {
-	conn, _, err := e.enter(ctx, applicationName, pgx.ConnectConfig)
+func (s *localServer) connect(ctx context.Context) (*pgx.Conn, error) {
+	conn, _, err := s.open(ctx, applicationName, pgx.ConnectConfig)
 	return conn, err
 }
 
-// detour records the door that a session used and why the usual door failed.
-type detour struct {
-	door
-	why error
+// usedRoute records the route that a session used and why the default route failed.
+type usedRoute struct {
+	route
+	defaultErr error
 }
 
-// enter opens a session through the first door that works.
-func (e *Engine) enter(ctx context.Context, application string, connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, detour, error) {
-	way := detour{door: usualDoor}
+// open opens a session through the first route that works.
+func (s *localServer) open(ctx context.Context, application string, connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, usedRoute, error) {
+	used := usedRoute{route: defaultRoute}
 	for {
-		cfg, err := e.localConfig(way.door, application)
+		cfg, err := s.config(used.route, application)
 		if err != nil {
-			return nil, way, err
+			return nil, used, err
 		}
 		conn, err := connect(ctx, cfg)
 		if err == nil {
-			return conn, way, nil
+			return conn, used, nil
 		}
-		next, ok := way.next(err)
-		if way.why == nil {
-			way.why = err
+		next, ok := used.fallback(err)
+		if used.defaultErr == nil {
+			used.defaultErr = err
 		}
 		if !ok {
-			return nil, way, way.why
+			return nil, used, used.defaultErr
 		}
-		way.door = next
+		used.route = next
 	}
 }
 
-// next returns the door to try after the server has rejected this one.
-func (d door) next(err error) (door, bool) {
+// fallback returns the route to try after the server has rejected this one.
+func (d route) fallback(err error) (route, bool) {
 	switch {
-	case hasCode(err, codeNoDatabase, codeNotInState) && d.database == usualDatabase:
-		d.database = lastDatabase
+	case hasCode(err, codeNoDatabase, codeNotInState) && d.database == defaultDatabase:
+		d.database = fallbackDatabase
 	case hasCode(err, codeTooMany) && !d.sender:
 		d.sender = true
 	default:
 		return d, false
 	}
 	return d, true
-}
-
-// connectLimit is the timeout for connecting to another member's server.
-const connectLimit = 2 * time.Second
-
-// remoteConfig returns the configuration for connecting to another member's server as the
-// replication role.
-func (e *Engine) remoteConfig(up ha.Upstream, database, application string) (*pgx.ConnConfig, error) {
-	password, err := e.password(false)
-	if err != nil {
-		return nil, err
-	}
-	host, port, err := splitAddress(up.Address)
-	if err != nil {
-		return nil, fmt.Errorf("upstream %s: %w", up.Member, err)
-	}
-	params := []param{{"host", host}, {"port", strconv.Itoa(int(port))}, {"user", e.cfg.Replication.User}, {"dbname", database}}
-	for k, v := range e.cfg.Replication.Params {
-		params = append(params, param{k, v})
-	}
-	cfg, err := parseConfig(params)
-	if err != nil {
-		return nil, fmt.Errorf("upstream %s: %w", up.Member, err)
-	}
-	cfg.Password, cfg.ConnectTimeout = prepared(password), connectLimit    // pgx would normalize it differently
-	cfg.RuntimeParams = sessionSettings(application, e.bin().Major, false) // replication requires equal major versions
-	return cfg, nil
-}
-
-// visit opens a session on another member's server, in database postgres or, if that is missing, in
-// template1.
-func (e *Engine) visit(ctx context.Context, up ha.Upstream, application string, connect func(context.Context, *pgx.ConnConfig) (*pgx.Conn, error)) (*pgx.Conn, error) {
-	var first error
-	for _, database := range []string{usualDatabase, lastDatabase} {
-		cfg, err := e.remoteConfig(up, database, application)
-		if err != nil {
-			return nil, err
-		}
-		conn, err := connect(ctx, cfg)
-		if hasCode(err, codeUndefinedObject) {
-			forElders(cfg)
-			conn, err = connect(ctx, cfg)
-		}
-		if err == nil {
-			return conn, nil
-		}
-		if first == nil {
-			first = err
-		}
-		if !hasCode(err, codeNoDatabase, codeNotInState) {
-			break
-		}
-	}
-	return nil, first
-}
-
-// forElders removes the settings that some versions lack. Until the engine has selected binaries
-// that match the remote server, that server may be older than they are.
-func forElders(cfg *pgx.ConnConfig) {
-	for _, o := range ownSettings {
-		if o.since > 0 {
-			delete(cfg.RuntimeParams, o.name)
-		}
-	}
-}
-
-// toolInfo returns the connection string that a PostgreSQL tool uses to reach another member's
-// server. It includes the engine's session settings and those in others.
-func (e *Engine) toolInfo(up ha.Upstream, others map[string]string) (string, error) {
-	info, err := e.conninfo(up, applicationName)
-	if err != nil {
-		return "", err
-	}
-	settings := sessionSettings(applicationName, e.bin().Major, false)
-	delete(settings, "application_name")
-	maps.Copy(settings, others)
-	return info + " " + formatConninfo([]param{{"options", formatOptions(settings)}}), nil
 }
 
 // formatOptions formats settings for the options connection parameter: words are separated by
@@ -239,4 +160,20 @@ func formatOptions(settings map[string]string) string {
 		words = append(words, "-c "+name+"="+escape.Replace(settings[name]))
 	}
 	return strings.Join(words, " ")
+}
+
+// params returns the connection parameters for the running server. A server set up by another
+// program has its socket elsewhere until this engine restarts it.
+func (s *localServer) params(database string) []param {
+	if file, err := s.dir.ReadPidFile(); err == nil && filepath.IsAbs(file.Socket) && file.Port != 0 {
+		return s.socketParams(file.Socket, file.Port, database)
+	}
+	return s.socketParams(s.cfg.RunDir, s.cfg.Port, database)
+}
+
+func (s *localServer) socketParams(dir string, port int, database string) []param {
+	return []param{
+		{"host", dir}, {"port", strconv.Itoa(port)},
+		{"user", s.cfg.Superuser}, {"dbname", database}, {"sslmode", "disable"},
+	}
 }

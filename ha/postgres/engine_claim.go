@@ -16,7 +16,7 @@ const claimName = "claim"
 // copies of the data do not include it. The returned ID combines the machine ID, the file's device
 // and inode, and a random token in the file, so it differs on a cloned machine or a copied disk.
 func (e *Engine) Claim(ctx context.Context) (string, error) {
-	id, err := engine.Claim(ctx, &e.claim, e.runPath(claimName), e.owner)
+	id, err := engine.Claim(ctx, &e.claim, e.dir.RunPath(claimName), e.dir.Owner)
 	return id, e.failed("claim", err)
 }
 
@@ -25,23 +25,23 @@ func (e *Engine) Release() error { return e.failed("release", e.claim.Release())
 
 // KeepNote implements ha.NoteKeeper, with the file "note" in the run directory.
 func (e *Engine) KeepNote(ctx context.Context, text string) error {
-	return e.failed("keep note", e.note.Keep(ctx, e.workers.Go, e.runPath(engine.NoteName), text, e.owner))
+	return e.failed("keep note", e.note.Keep(ctx, e.tasks.workers.Go, e.dir.RunPath(engine.NoteName), text, e.dir.Owner))
 }
 
 // KeptNote implements ha.NoteKeeper.
 func (e *Engine) KeptNote(ctx context.Context) (string, error) {
-	text, err := engine.ReadNote(ctx, e.runPath(engine.NoteName))
+	text, err := engine.ReadNote(ctx, e.dir.RunPath(engine.NoteName))
 	return text, e.failed("read note", err)
 }
 
 // SaveRecords implements ha.RecordSaver, with the file "records.json" in the run directory.
 func (e *Engine) SaveRecords(ctx context.Context, text string) error {
-	return e.failed("save records", e.records.Keep(ctx, e.workers.Go, e.runPath(engine.RecordsName), text, e.owner))
+	return e.failed("save records", e.records.Keep(ctx, e.tasks.workers.Go, e.dir.RunPath(engine.RecordsName), text, e.dir.Owner))
 }
 
 // SavedRecords implements ha.RecordSaver.
 func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
-	text, err := engine.ReadNote(ctx, e.runPath(engine.RecordsName))
+	text, err := engine.ReadNote(ctx, e.dir.RunPath(engine.RecordsName))
 	return text, e.failed("read saved records", err)
 }
 
@@ -52,18 +52,5 @@ func (e *Engine) SavedRecords(ctx context.Context) (string, error) {
 // timeout (ha.Observation.Watched and Alarm).
 func (e *Engine) Notify(ctx context.Context) <-chan struct{} {
 	e.stream.Listen(ctx)
-	return postmaster.Watcher{PID: e.postmaster, Ended: e.reap, Also: e.stream.Ends(), Workers: &e.workers}.Notify(ctx, e.background)
+	return postmaster.Watcher{PID: e.procs.postmaster, Ended: e.procs.reap, Also: e.stream.Ends(), Workers: &e.tasks.workers}.Notify(ctx, e.tasks.ctx)
 }
-
-// postmaster returns the server's process ID, or 0 if it is not running.
-func (e *Engine) postmaster() int {
-	file, err := e.readPidFile()
-	if err != nil || file.PID <= 0 || !postmaster.Alive(file.PID) {
-		return 0
-	}
-	return file.PID
-}
-
-// reap collects the exit status of a server that this engine started, so that it does not remain a
-// zombie. The code that started the server reports how it exited.
-func (e *Engine) reap() { _, _ = e.child.Reap(serverPrograms()[0]) }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -18,7 +19,7 @@ var (
 	ErrPortInUse = errors.New("postgres: port is in use")
 	// ErrForeignData means that the directory contains files that the engine must not modify:
 	// either they are not a database, or they belong to another cluster.
-	ErrForeignData = errors.New("postgres: data directory is not ours to touch")
+	ErrForeignData = pgdata.ErrForeignData // read-only
 	// ErrVersion means that the binaries and the data directory have different major versions.
 	ErrVersion = errors.New("postgres: binaries do not fit the data directory")
 	// ErrUnfinishedRestore means that the data is being restored to a recovery target that the
@@ -26,7 +27,7 @@ var (
 	ErrUnfinishedRestore = errors.New("postgres: data directory is being restored")
 	// ErrPermission means that the owner or mode of a file or directory prevents the server from
 	// running.
-	ErrPermission = errors.New("postgres: wrong owner or permissions")
+	ErrPermission = pgdata.ErrPermission // read-only
 )
 
 // CommandError describes the failure of a PostgreSQL program. Line holds the relevant lines of its

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -56,11 +57,11 @@ func (e *Engine) Detach(ctx context.Context) error {
 
 // follow points a running standby at an upstream, or detaches it if up is zero.
 func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
-	srv, err := e.running()
+	srv, err := e.procs.running()
 	if err != nil {
 		return err
 	}
-	standby, deaf, err := e.isStandby(ctx)
+	standby, refusing, err := e.local.isStandby(ctx)
 	if err != nil {
 		return uncertain(err)
 	}
@@ -71,62 +72,62 @@ func (e *Engine) follow(ctx context.Context, up ha.Upstream) error {
 		e.log.Info("disconnecting from the upstream")
 	} else {
 		e.log.Info("setting the upstream", zap.String("upstream", string(up.Member)), zap.String("address", up.Address))
-		if _, err := e.password(false); err != nil {
+		if _, err := e.passFile.Password(false); err != nil {
 			return err
 		}
 	}
-	old, err := e.readDuty()
+	old, err := e.conf.ReadRole()
 	if err != nil {
 		return err
 	}
 	if up.Address != "" && (old.Upstream.Address == "" || old.Upstream.Address == up.Address) {
-		if err := e.keepsStream(ctx, srv, up); err != nil {
+		if err := e.checkReconnect(ctx, srv, up); err != nil {
 			return err
 		}
 	}
 	e.slots.stop()
 	e.slots.stay(up.Address)
-	if err := e.repoint(ctx, srv, up, deaf); err != nil {
+	if err := e.repoint(ctx, srv, up, refusing); err != nil {
 		if up.Address != "" {
-			e.watchSlot(up, true) // the server may have read the change
+			e.slots.watch(up, true) // the server may have read the change
 		}
 		return err
 	}
 	if up.Address == "" {
-		err := e.uncover(ctx, srv)
-		if errors.Is(err, errHidden) {
-			err = e.readAll(ctx)
+		err := e.removePartialSegments(ctx, srv)
+		if errors.Is(err, errHiddenWAL) {
+			err = e.restartToReadWAL(ctx)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	if e.attached(ctx, srv, up) {
-		e.watchSlot(up, false)
+		e.slots.watch(up, false)
 	} else {
-		e.keepSlot(ctx, up)
+		e.slots.maintain(ctx, up)
 		if up.Address != "" {
-			e.wakeReceiver() // its first attempt may have come before the slot
+			e.procs.wakeReceiver() // its first attempt may have come before the slot
 		}
 	}
-	e.leaveSlot(old.Upstream, up)
+	e.slots.dropOnFormer(old.Upstream, up)
 	return nil
 }
 
-// keepsStream returns an error if the standby is streaming but the upstream would reject its next
+// checkReconnect returns an error if the standby is streaming but the upstream would reject its next
 // connection. The current connection may use another manager's role, or may have logged in long
 // ago.
-func (e *Engine) keepsStream(ctx context.Context, srv server, up ha.Upstream) error {
+func (e *Engine) checkReconnect(ctx context.Context, srv server, up ha.Upstream) error {
 	streams := false
-	if e.session.streaming.Load() {
-		_ = e.onSession(ctx, srv, func(conn *pgx.Conn) error { // an error counts as not streaming
+	if e.local.streaming.Load() {
+		_ = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { // an error counts as not streaming
 			return conn.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')").Scan(&streams)
 		})
 	}
 	if !streams {
 		return nil
 	}
-	conn, err := e.replicate(ctx, up, 0)
+	conn, err := e.peers.replicate(ctx, up, 0)
 	switch {
 	case err == nil:
 		return conn.Close(ctx)
@@ -136,16 +137,8 @@ func (e *Engine) keepsStream(ctx context.Context, srv server, up ha.Upstream) er
 	return fmt.Errorf("keeping the current replication connection, because a new one would fail: %w", err)
 }
 
-// wakeReceiver makes a standby that is not streaming connect immediately. A reload interrupts the
-// wait for wal_retrieve_retry_interval.
-func (e *Engine) wakeReceiver() {
-	if srv, err := e.running(); err == nil {
-		_ = postmaster.Signal(srv.pid, sigReload) // the standby reconnects eventually anyway
-	}
-}
-
 // attached waits briefly for the server to stream from an upstream. A newly promoted upstream has
-// already created the slots (see reserveSlots) and is too busy to handle a request from every
+// already created the slots (see reserve) and is too busy to handle a request from every
 // standby. A WAL receiver reports "streaming" before it has requested its slot; until the upstream
 // responds, all its timestamps equal its start time (WalReceiverMain in walreceiver.c).
 func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool {
@@ -153,11 +146,11 @@ func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool 
 	if err != nil {
 		return false
 	}
-	const patience, every = 200 * time.Millisecond, 25 * time.Millisecond
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	const timeout, every = 200 * time.Millisecond, 25 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return pollEach(ctx, every, "the receiver to stream", func() (streams bool, err error) {
-		err = e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+		err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_stat_wal_receiver
 				WHERE status = 'streaming' AND sender_host = $1 AND sender_port = $2 AND last_msg_send_time <> last_msg_receipt_time)`, host, int(port)).Scan(&streams)
 		})
@@ -166,9 +159,9 @@ func (e *Engine) attached(ctx context.Context, srv server, up ha.Upstream) bool 
 }
 
 // repoint switches the server to another upstream.
-func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf bool) error {
-	d := duty{Upstream: up, Sync: guardNames}
-	if !e.caps().conninfoReload || e.misled(ctx, up) {
+func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, refusing bool) error {
+	d := pgconf.RoleSettings{Upstream: up, Sync: pgconf.GuardNames}
+	if !e.programs.caps().conninfoReload || e.followsWrongTimeline(ctx, up) {
 		if err := e.stop(ctx, ha.StopFast); err != nil {
 			return err
 		}
@@ -176,20 +169,20 @@ func (e *Engine) repoint(ctx context.Context, srv server, up ha.Upstream, deaf b
 		if up.Address == "" { // the upstream may have announced a timeline that the data has diverged from
 			args = []string{"-c", "recovery_target_timeline=current"} // keep the archive, which a promotion searches for timelines
 		}
-		return e.withRoom(ctx, func() error { return e.launch(ctx, d, ha.StartStandby, args...) })
+		return e.retryWithLimits(ctx, func() error { return e.launch(ctx, d, ha.StartStandby, args...) })
 	}
 	if up.Address != "" {
-		if err := e.aboutToServe(); err != nil {
+		if err := e.dir.MarkInUse(); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(e.putDuty(d), e.clearAuto(d)); err != nil {
+	if err := errors.Join(e.applyRole(d), e.conf.ClearAuto(d)); err != nil {
 		return err
 	}
 	if up.Address == "" {
-		return e.detached(ctx, srv, deaf)
+		return e.detached(ctx, srv, refusing)
 	}
-	if deaf { // the server accepts no sessions, so the reload cannot be verified
+	if refusing { // the server accepts no sessions, so the reload cannot be verified
 		return postmaster.Signal(srv.pid, sigReload)
 	}
 	info, err := e.receiverInfo(d)
@@ -224,8 +217,8 @@ func (e *Engine) endIdleReceiver(ctx context.Context) error {
 // detached reloads the server without an upstream and waits until two consecutive checks find no
 // WAL receiver. Recovery may start a receiver with the old settings, and stops it once it has read
 // the change. An idle receiver would never exit, so it is terminated here; see endIdleReceiver.
-func (e *Engine) detached(ctx context.Context, srv server, deaf bool) error {
-	if deaf {
+func (e *Engine) detached(ctx context.Context, srv server, refusing bool) error {
+	if refusing {
 		if err := postmaster.Signal(srv.pid, sigReload); err != nil {
 			return err
 		}
@@ -237,10 +230,10 @@ func (e *Engine) detached(ctx context.Context, srv server, deaf bool) error {
 		return err
 	}
 	const enough = 3
-	const patience = time.Second // for a receiver that does not report its state
+	const timeout = time.Second // for a receiver that does not report its state
 	gone, began := 0, time.Now()
 	return poll(ctx, "the receiver to end", func() (bool, error) {
-		pid, idle, err := e.receiver(ctx, dir, deaf)
+		pid, idle, err := e.receiver(ctx, dir, refusing)
 		if err != nil && ctx.Err() == nil {
 			return false, uncertain(err)
 		}
@@ -250,7 +243,7 @@ func (e *Engine) detached(ctx context.Context, srv server, deaf bool) error {
 		}
 		if pid != 0 {
 			gone = 0
-			if idle || time.Since(began) > patience {
+			if idle || time.Since(began) > timeout {
 				return false, postmaster.Signal(pid, syscall.SIGTERM)
 			}
 			return false, nil
@@ -262,14 +255,14 @@ func (e *Engine) detached(ctx context.Context, srv server, deaf bool) error {
 
 // receiver returns the process ID of the WAL receiver, or 0 if there is none. It scans the
 // processes where that is supported, and queries the server otherwise.
-func (e *Engine) receiver(ctx context.Context, dir os.FileInfo, deaf bool) (pid int, idle bool, err error) {
+func (e *Engine) receiver(ctx context.Context, dir os.FileInfo, refusing bool) (pid int, idle bool, err error) {
 	if postmaster.CanScan {
 		return receiverIn(dir)
 	}
-	if deaf {
+	if refusing {
 		return 0, false, fmt.Errorf("the server is not yet consistent and cannot be asked")
 	}
-	err = e.with(ctx, func(conn *pgx.Conn) error {
+	err = e.local.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SELECT coalesce(max(pid), 0), coalesce(bool_or(status = 'waiting'), false) FROM pg_stat_wal_receiver").Scan(&pid, &idle)
 	})
 	return pid, idle, err

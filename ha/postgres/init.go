@@ -6,7 +6,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -14,6 +13,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/growth"
 )
@@ -26,81 +27,72 @@ func (e *Engine) Init(ctx context.Context) error {
 	return e.do(ctx, "init", func(ctx context.Context) error { return e.init(ctx) })
 }
 
-const (
-	initMark = "initialisation"
-	// initQuiet is how long initdb may write nothing before it is considered hung.
-	initQuiet = 10 * time.Minute
-)
+// initIdleTimeout is how long initdb may write nothing before it is considered hung.
+const initIdleTimeout = 10 * time.Minute
 
-// halfMade reports whether an initialization was interrupted, in which case its files can be
-// discarded.
-func (e *Engine) halfMade() bool {
-	mark, err := os.ReadFile(e.runPath(brokenMarker))
-	return err == nil && strings.TrimSpace(string(mark)) == initMark
-}
-
-// bear fills the data directory and marks it as never written to. The caller removes brokenMarker
-// only afterwards, because complete data without unservedMarker is treated as user data.
-func (e *Engine) bear(ctx context.Context, password Secret) error {
-	if err := e.fill(ctx, password); err != nil {
+// createDatabase fills the data directory and marks it as never written to. The caller removes
+// pgdata.IncompleteMarker only afterwards, because complete data without pgdata.UnservedMarker is
+// treated as user data.
+func (e *Engine) createDatabase(ctx context.Context, password string) error {
+	if err := e.runInitdb(ctx, password); err != nil {
 		return err
 	}
 	if err := e.setUp(ctx); err != nil {
 		return err
 	}
-	return e.markUnserved(ctx)
+	return e.control.MarkUnserved(ctx)
 }
 
 func (e *Engine) init(ctx context.Context) error {
-	state, err := e.dataState()
+	state, err := e.dir.State()
 	if err != nil {
 		return err
 	}
 	if state != ha.DataNone {
 		return fmt.Errorf("%w (%v)", ha.ErrDataExists, state)
 	}
-	if e.halfMade() {
-		if err := emptyDir(e.cfg.DataDir); err != nil {
+	if e.dir.InitInterrupted() {
+		if err := pgdata.Clear(e.cfg.DataDir); err != nil {
 			return err
 		}
 	}
-	if err := e.makeDir(e.cfg.DataDir); err != nil {
+	if err := e.dir.MakeDir(e.cfg.DataDir); err != nil {
 		return err
 	}
-	if err := e.canRead(filepath.Dir(e.cfg.DataDir)); err != nil { // the directory itself is chowned to the server's user
+	if err := e.dir.CheckAccess(filepath.Dir(e.cfg.DataDir)); err != nil { // the directory itself is chowned to the server's user
 		return err
 	}
 	if err := engine.ClearMount(e.cfg.DataDir); err != nil {
 		return err
 	}
-	password, err := e.password(true)
+	password, err := e.passFile.Password(true)
 	if err != nil {
 		return err
 	}
-	if err := e.markBroken(initMark); err != nil {
+	if err := e.dir.MarkIncomplete(pgdata.InitMark); err != nil {
 		return err
 	}
 	e.log.Info("initializing a new database", zap.String("data", e.cfg.DataDir)) // this can take a minute without other output
-	if err := e.bear(ctx, password); err != nil {
-		if cerr := emptyDir(e.cfg.DataDir); cerr != nil {
+	if err := e.createDatabase(ctx, password); err != nil {
+		if cerr := pgdata.Clear(e.cfg.DataDir); cerr != nil {
 			return fmt.Errorf("%w (and cannot clear up: %w)", err, cerr)
 		}
-		return fmt.Errorf("%w", joinMark(err, e.markWhole()))
+		return fmt.Errorf("%w", joinCleanup(err, e.dir.MarkComplete()))
 	}
 	e.log.Info("initialized a new database", zap.String("data", e.cfg.DataDir))
-	return e.markWhole()
+	return e.dir.MarkComplete()
 }
 
-func joinMark(err, mark error) error {
+func joinCleanup(err, mark error) error {
 	if mark == nil {
 		return err
 	}
 	return fmt.Errorf("%w (and %w)", err, mark)
 }
 
-// fill creates the database in the empty data directory.
-func (e *Engine) fill(ctx context.Context, password Secret) error {
-	if err := e.adopt(e.cfg.DataDir); err != nil {
+// runInitdb creates the database in the empty data directory.
+func (e *Engine) runInitdb(ctx context.Context, password string) error {
+	if err := e.dir.MakePrivate(e.cfg.DataDir); err != nil {
 		return err
 	}
 	args := append([]string{
@@ -108,33 +100,23 @@ func (e *Engine) fill(ctx context.Context, password Secret) error {
 		"--auth-local=peer", "--auth-host=scram-sha-256",
 	}, e.cfg.InitOptions...)
 	// initdb may take minutes on a busy machine, but it writes continuously.
-	made, stop := growth.Watch(ctx, e.cfg.DataDir, initQuiet, nil)
-	_, err := e.tool(made, "initdb", nil, args...)
+	made, stop := growth.Watch(ctx, e.cfg.DataDir, initIdleTimeout, nil)
+	_, err := e.programs.run(made, "initdb", nil, args...)
 	if stop(); err != nil {
 		return err
 	}
-	if err := e.writeFiles(duty{Sync: guardNames}); err != nil {
+	if err := e.writeFiles(pgconf.RoleSettings{Sync: pgconf.GuardNames}); err != nil {
 		return err
 	}
-	verifier, err := newVerifier(password)
+	verifier, err := pgconf.NewVerifier(password)
 	if err != nil {
 		return err
 	}
 	// In single-user mode no client can connect, and synchronous commits have no standby to wait
 	// for.
-	_, err = e.tool(ctx, "postgres", []byte(roleStatements(e.cfg.Replication.User, verifier)),
+	_, err = e.programs.run(ctx, "postgres", []byte(roleStatements(e.cfg.Replication.User, verifier)),
 		"--single", "-D", e.cfg.DataDir, "-c", "exit_on_error=on", "-c", "synchronous_standby_names=", "postgres")
 	return err
-}
-
-// adopt makes an existing directory private to the server's user.
-func (e *Engine) adopt(dir string) error {
-	if e.user != nil {
-		if err := os.Chown(dir, e.owner.UID, e.owner.GID); err != nil {
-			return err
-		}
-	}
-	return os.Chmod(dir, 0o700)
 }
 
 // roleStatements returns the statements that create the replication role, one per line.

@@ -55,8 +55,8 @@ func allowWrites(ctx context.Context, conn *pgconn.PgConn) error {
 // addInspection adds to an observation what blocks commits or holds WAL back.
 func (e *Engine) addInspection(srv server, o *ha.Observation) {
 	primary := o.Writable
-	e.inspector.Apply(srv.pid, o, e.run, func(ctx context.Context) (engine.Inspection, error) {
-		found, err := inquire(ctx, e, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
+	e.inspector.Apply(srv.pid, o, e.tasks.run, func(ctx context.Context) (engine.Inspection, error) {
+		found, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (engine.Inspection, error) {
 			found, err := e.readActivity(ctx, conn)
 			if err == nil && primary {
 				found.WritesRefused, err = readRefusal(ctx, conn)
@@ -74,13 +74,13 @@ func (e *Engine) addInspection(srv server, o *ha.Observation) {
 // its role and database had when it began.
 func (e *Engine) confirmReadOnly(ctx context.Context, found *engine.Inspection) {
 	var again string
-	err := e.with(ctx, func(conn *pgx.Conn) (err error) {
+	err := e.local.withSession(ctx, func(conn *pgx.Conn) (err error) {
 		again, err = readRefusal(ctx, conn)
 		return err
 	})
 	if err == nil && again != found.WritesRefused {
 		found.WritesRefused = again
-		e.session.close()
+		e.local.close()
 	}
 }
 
@@ -106,7 +106,7 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 		found.Slots = append(found.Slots, engine.SlotUse{Name: s.Name, Active: s.Active, Held: ha.Bytes(s.Held)})
 	}
 	if found.NormalWAL = ha.Bytes(normal); archives {
-		found.ArchiveStatus = e.path("pg_wal/archive_status")
+		found.ArchiveStatus = e.dir.Path("pg_wal/archive_status")
 	}
 	if clients >= allowed {
 		found.Warnings = found.Warnings.With(ha.AlarmConnectionsFull,
@@ -119,7 +119,7 @@ func (e *Engine) readActivity(ctx context.Context, conn *pgx.Conn) (found engine
 // are locked.
 func readRefusal(ctx context.Context, conn *pgx.Conn) (string, error) {
 	const lockNotAvailable = "55P03"
-	row, err := ask(ctx, conn.PgConn(), refusalQuery)
+	row, err := runCommand(ctx, conn.PgConn(), refusalQuery)
 	switch {
 	case hasCode(err, lockNotAvailable):
 	case err != nil:

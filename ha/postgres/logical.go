@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -63,28 +64,28 @@ func (v *slotView) successorSlots(successors []ha.MemberID) string {
 // synchronization on and has not set it.
 func (e *Engine) managesWaiting() bool {
 	on := []string{"on", "true", "yes", "1"}
-	_, given := e.parameters()[waitSetting]
-	return e.caps().slotSync && !given && e.fileSetting(waitSetting) == "" &&
-		slices.Contains(on, strings.ToLower(e.fileSetting("sync_replication_slots")))
+	_, given := e.conf.Parameters()[waitSetting]
+	return e.programs.caps().slotSync && !given && e.conf.Setting(waitSetting) == "" &&
+		slices.Contains(on, strings.ToLower(e.conf.Setting("sync_replication_slots")))
 }
 
 // waitingSlots returns the value of waitSetting for the managed file. A new primary starts
 // with the slots of its synchronous set.
-func (e *Engine) waitingSlots(d duty) string {
+func (e *Engine) waitingSlots(d pgconf.RoleSettings) string {
 	if !e.managesWaiting() {
 		return ""
 	}
-	care := &e.slotCare
+	care := &e.slots.state
 	care.Lock()
 	defer care.Unlock()
-	if d.Sync == guardNames {
+	if d.Sync == pgconf.GuardNames {
 		care.waitFor = nil
 		return ""
 	}
 	if care.waitFor != nil {
 		return *care.waitFor
 	}
-	set, err := parseSync(d.Sync)
+	set, err := pgconf.ParseSync(d.Sync)
 	if err != nil {
 		return ""
 	}
@@ -98,26 +99,26 @@ func (e *Engine) waitingSlots(d duty) string {
 // holdSubscribers keeps the subscribers of failover slots behind the members that could
 // be promoted.
 func (e *Engine) holdSubscribers(ctx context.Context, v *slotView, spec ha.SlotSpec) error {
-	if v.standby || v.sync == guardNames || !v.syncs || !e.managesWaiting() {
+	if v.standby || v.sync == pgconf.GuardNames || !v.syncs || !e.managesWaiting() {
 		return nil
 	}
 	want := v.successorSlots(spec.Successors)
-	e.slotCare.Lock()
-	e.slotCare.waitFor = &want
-	e.slotCare.Unlock()
+	e.slots.state.Lock()
+	e.slots.state.waitFor = &want
+	e.slots.state.Unlock()
 	if want == v.waitsFor {
 		return nil
 	}
 	return e.ops.Do(ctx, func(ctx context.Context) error {
-		srv, standby, err := e.askRole(ctx)
+		srv, standby, err := e.local.queryRole(ctx)
 		if err != nil || standby {
 			return err
 		}
-		d, err := e.readDuty()
+		d, err := e.conf.ReadRole()
 		if err != nil || d.Sync != v.sync {
 			return err // the synchronous set is changing; the next call tries again
 		}
-		if err := e.writeDuty(d); err != nil {
+		if err := e.writeRole(d); err != nil {
 			return err
 		}
 		e.log.Info("changed the standbys that logical subscribers wait for", zap.String("from", v.waitsFor), zap.String("to", want))

@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -17,10 +16,12 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
-// observeLimit is the timeout for an observation whose context has no earlier deadline.
-const observeLimit = 5 * time.Second
+// observeTimeout is the timeout for an observation whose context has no earlier deadline.
+const observeTimeout = 5 * time.Second
 
 // Observe runs one query over a persistent connection. Only if the server is stopped or
 // unresponsive does it read the data directory, running pg_controldata if the control file has
@@ -30,69 +31,69 @@ const observeLimit = 5 * time.Second
 // pg_hba.conf broken) counts as responsive. Observe tries other ways to connect and, if all fail,
 // reports the last observed state with the reason in Problem.
 func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
-	ctx, cancel := context.WithTimeout(ctx, observeLimit)
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
-	state, derr := e.dataState()
+	state, derr := e.dir.State()
 	o.Data = state
-	srv, err := e.find()
+	srv, err := e.procs.find()
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)
 	}
-	if derr != nil && srv.blind == nil { // a reply served from memory does not prove that the server can write
-		srv.blind, srv.astray = derr, srv.pid != 0
+	if derr != nil && srv.dirErr == nil { // a reply served from memory does not prove that the server can write
+		srv.dirErr, srv.displaced = derr, srv.pid != 0
 	}
 	o.Running = srv.runs()
 	defer func() {
-		e.session.streaming.Store(o.Streaming)
+		e.local.streaming.Store(o.Streaming)
 		if !o.Streaming && !o.Writable {
 			o.Silent = e.stream.Silence()
 		}
 	}()
-	if srv.astray {
-		e.observeAstray(ctx, srv, &o)
+	if srv.displaced {
+		e.observeDisplaced(ctx, srv, &o)
 		return o, nil
 	}
-	if srv.blind != nil {
-		o.Problem = "the data directory cannot be looked at: " + srv.blind.Error()
+	if srv.dirErr != nil {
+		o.Problem = "the data directory cannot be looked at: " + srv.dirErr.Error()
 		return o, nil
 	}
 	if state == ha.DataForeign {
-		o.Problem = e.foreign().Error()
+		o.Problem = e.dir.ForeignError().Error()
 	}
 	if state == ha.DataNone || state == ha.DataForeign {
 		return o, nil
 	}
 	if state == ha.DataPresent {
-		defer func() { o.Unserved = !o.Writable && e.unserved(ctx) }()
+		defer func() { o.Unserved = !o.Writable && e.control.Unserved(ctx) }()
 	}
 	var problems []string
-	lives := false
+	responded := false
 	if srv.pid != 0 {
 		asked := e.replies.clock.Since()
 		err := e.observeServer(ctx, srv, &o)
 		if err == nil {
-			e.session.seen.Store(&seen{srv.pid, o, asked})
-			e.reportSlots(&o)
-			e.reportArchive(&o)
+			e.local.seen.Store(&lastObservation{srv.pid, o, asked})
+			e.slots.report(&o)
+			e.archive.Report(&o)
 			e.checkCollations(srv)
-			e.stayOpen(srv, &o)
-			if entry := e.session.entry.Load(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && entry != nil {
+			e.recheckRole(srv, &o)
+			if entry := e.local.loginProblem.Load(); o.Problem == "" && o.Role == ha.RoleStandby && o.Address != "" && entry != nil {
 				o.Problem = *entry
 			}
-			if sorting := e.sorting.Load(); o.Problem == "" && sorting != nil {
+			if sorting := e.collationProblem.Load(); o.Problem == "" && sorting != nil {
 				o.Problem = *sorting
 			}
-			e.judgeDoor(srv, &o)
+			e.checkAddress(srv, &o)
 			e.addInspection(srv, &o)
 			e.checkAdmission(srv, &o)
-			if srv.file.Status == statusStopping {
-				closing(&o)
+			if srv.file.Status == pgdata.StatusStopping {
+				markShuttingDown(&o)
 			}
 			return o, nil
 		}
-		o = ha.Observation{Data: state, Running: true, Recovering: letsNobodyIn(err)}
+		o = ha.Observation{Data: state, Running: true, Recovering: notAcceptingConnections(err)}
 		what := "the server does not answer: "
-		if lives = !silent(err); lives {
+		if responded = !unresponsive(err); responded {
 			what = "the server could not be asked: "
 		}
 		problems = append(problems, what+err.Error())
@@ -100,17 +101,17 @@ func (e *Engine) Observe(ctx context.Context) (o ha.Observation, err error) {
 	if err := e.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())
 	}
-	if lives {
-		e.presume(srv, &o)
+	if responded {
+		e.reuseLastObservation(srv, &o)
 	}
 	o.Problem = strings.Join(problems, "; ")
 	return o, nil
 }
 
-// closing updates o for a server that serves existing sessions but accepts no new ones. SIGTERM,
-// from kill or a supervisor, makes the server wait for its last client, and the engine's own
-// session is such a client. The server is unusable until it is restarted.
-func closing(o *ha.Observation) {
+// markShuttingDown updates o for a server that serves existing sessions but accepts no new ones.
+// SIGTERM, from kill or a supervisor, makes the server wait for its last client, and the engine's
+// own session is such a client. The server is unusable until it is restarted.
+func markShuttingDown(o *ha.Observation) {
 	const why = "the server was told to stop when its last client has left (SIGTERM), and lets nobody in"
 	o.Problem = why
 	if o.Role == ha.RoleStandby {
@@ -120,13 +121,13 @@ func closing(o *ha.Observation) {
 	o.Answers, o.Writable = false, false
 }
 
-// judgeDoor detects a server that is unreachable at its configured address, typically because it
+// checkAddress detects a server that is unreachable at its configured address, typically because it
 // was started manually for maintenance on another port or only on its socket. Such a standby must
 // be restarted; if promoted, it would be a primary without clients or standbys.
-func (e *Engine) judgeDoor(srv server, o *ha.Observation) {
+func (e *Engine) checkAddress(srv server, o *ha.Observation) {
 	var why string
 	switch {
-	case srv.file.Status != statusReady: // the pid file is written line by line, with the status last
+	case srv.file.Status != pgdata.StatusReady: // the pid file is written line by line, with the status last
 		return
 	case srv.file.Port != e.cfg.Port:
 		why = fmt.Sprintf("the server was started at port %d in the place of %d", srv.file.Port, e.cfg.Port)
@@ -142,7 +143,7 @@ func (e *Engine) judgeDoor(srv server, o *ha.Observation) {
 	}
 }
 
-// observation fetches the whole state in one query, using only features of PostgreSQL 12.
+// observationQuery fetches the whole state in one query, using only features of PostgreSQL 12.
 //
 // The control file holds the timeline of the last checkpoint, so the query takes a primary's
 // timeline from the name of its current segment and a standby's from its WAL receiver. A receiver
@@ -152,7 +153,7 @@ func (e *Engine) judgeDoor(srv server, o *ha.Observation) {
 // The query calls functions instead of the views pg_stat_activity and pg_stat_replication, which
 // read pg_authid and pg_database. A lock on those catalogs (VACUUM FULL, a forgotten transaction)
 // would make a healthy server appear hung.
-const observation = `
+const observationQuery = `
 SELECT r.standby,
   (SELECT system_identifier::text FROM pg_control_system()),
   CASE WHEN r.standby THEN greatest((SELECT timeline_id FROM pg_control_checkpoint()),
@@ -187,8 +188,8 @@ FROM (SELECT pg_is_in_recovery() AS standby) r LEFT JOIN pg_stat_wal_receiver w 
     FROM (SELECT *, name IN ('max_connections', 'max_worker_processes', 'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction') AS room
       FROM pg_settings) s) g`
 
-// answer is one row of observation.
-type answer struct {
+// observationRow is one row of observation.
+type observationRow struct {
 	standby           bool
 	systemID          string
 	timeline          int64
@@ -200,33 +201,33 @@ type answer struct {
 	began             time.Duration // asked, on the clock of Engine.replies
 	silent            int64         // microseconds
 	upstream, address string
-	patience          string // the receiver's timeout for a silent upstream, as set by its manager
+	wantedTimeout     string // the receiver's timeout for a silent upstream, as set by its manager
 	conninfo, cluster string
 	sync              string
-	pendingRestart    bool   // ignoring roomSettings
-	roomChanges       bool   // the files may have different values for roomSettings
+	pendingRestart    bool   // ignoring pgdata.LimitSettings
+	limitsChanged     bool   // the files may have different values for pgdata.LimitSettings
 	paused            bool   // replay is paused
 	delay             string // recovery_min_apply_delay
-	room              string // values of roomSettings
+	limits            string // values of pgdata.LimitSettings
 	receivers         string
 	slots             map[string]int // the sender that holds each slot, or 0
 	loaded            string         // time of the last reload
 	receiverTimeout   time.Duration
 	noFsync           bool
 	inForce           *appliedNames // as of before the query
-	detour            error         // why the usual connection failed
+	routeErr          error         // why the usual connection failed
 }
 
 func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observation) error {
-	a, err := e.askServer(ctx, srv)
+	a, err := e.queryServer(ctx, srv)
 	if err != nil {
 		return err
 	}
 	o.Answers, o.SystemID, o.Timeline = true, a.systemID, uint32(a.timeline)
 	o.PendingRestart = a.pendingRestart
-	e.judgeRoom(ctx, srv, a, o)
-	if a.detour != nil {
-		o.Problem = "asked by another way: " + a.detour.Error()
+	e.reportLimits(ctx, srv, a, o)
+	if a.routeErr != nil {
+		o.Problem = "asked by another way: " + a.routeErr.Error()
 	}
 	if o.LSN, err = ha.ParseLSN(a.lsn); err != nil {
 		return err
@@ -238,43 +239,43 @@ func (e *Engine) observeServer(ctx context.Context, srv server, o *ha.Observatio
 	defer e.warnOfSettings(&a, o)
 	if !a.standby {
 		o.Role, o.Writable = ha.RolePrimary, true
-		o.TimelineStart = timelineStart(e.path("pg_wal"), o.Timeline)
-		if o.Sync, err = parseSync(a.sync); err != nil {
+		o.TimelineStart = pgdata.TimelineStart(e.dir.Path("pg_wal"), o.Timeline)
+		if o.Sync, err = pgconf.ParseSync(a.sync); err != nil {
 			o.Problem = err.Error()
 		}
-		receivers = e.judgeSync(srv, &a, receivers, o)
-		o.Hears = e.replies.note(a.began, receivers)
+		receivers = e.checkSync(srv, &a, receivers, o)
+		o.Hears = e.replies.update(a.began, receivers)
 		o.Receivers = receiversOf(receivers)
 		return nil
 	}
 	o.Receivers = receiversOf(validMembers(receivers))
 	o.Role, o.Recovering = ha.RoleStandby, a.recovering
-	e.judgeReplay(ctx, a, o)
+	e.checkReplay(ctx, a, o)
 	if o.Applied, err = ha.ParseLSN(a.applied); err != nil {
 		return err
 	}
 	if a.receiver == 0 {
 		// The server does not report the timeline of received WAL, so derive it from the WAL files.
-		if tli, err := e.timelineAt(ctx, o.LSN); err == nil {
+		if tli, err := e.control.TimelineAt(ctx, o.LSN); err == nil {
 			o.Timeline = max(o.Timeline, tli)
 		} else {
 			o.Problem = err.Error()
 		}
 	}
 	if a.conninfo != "" {
-		o.Upstream, _ = splitName(a.upstream)
+		o.Upstream, _ = pgconf.SplitName(a.upstream)
 		o.Address, o.Streaming, o.Qualified = a.address, a.streaming, e.usesQualifiedName(a.conninfo, a.cluster)
-		o.Patience, _ = time.ParseDuration(cmp.Or(a.patience, memberPatience)) // 0 if it was changed by hand
+		o.Patience, _ = time.ParseDuration(cmp.Or(a.wantedTimeout, memberTimeout)) // 0 if it was changed by hand
 		if o.Streaming {
 			o.Silent = max(0, time.Duration(a.silent)*time.Microsecond)
 			e.watchStream(srv, &a, o)
-			o.Silent -= a.unasked(o.Silent)
+			o.Silent -= a.unprobed(o.Silent)
 		}
 		if o.Address == "" { // another program wrote primary_conninfo
 			o.Address, o.Alias, o.Problem = e.foreignUpstream(a.conninfo, a.cluster)
 		}
 	}
-	checkBacklog(ctx, e.path("pg_wal"), o)
+	checkBacklog(ctx, e.dir.Path("pg_wal"), o)
 	return nil
 }
 
@@ -294,23 +295,23 @@ func (e *Engine) foreignUpstream(conninfo, cluster string) (address string, alia
 	return params["host"] + ":" + cmp.Or(params["port"], "5432"), alias, ""
 }
 
-// askServer runs the observation query on the persistent connection.
-func (e *Engine) askServer(ctx context.Context, srv server) (answer, error) {
-	ask := func(ctx context.Context, conn *pgx.Conn) (a answer, err error) {
-		a.detour, a.asked, a.began = e.session.way.why, time.Now(), e.replies.clock.Since()
+// queryServer runs the observation query on the persistent connection.
+func (e *Engine) queryServer(ctx context.Context, srv server) (observationRow, error) {
+	ask := func(ctx context.Context, conn *pgx.Conn) (a observationRow, err error) {
+		a.routeErr, a.asked, a.began = e.local.route.defaultErr, time.Now(), e.replies.clock.Since()
 		a.inForce = e.inForce.Load()
 		var slots string
-		err = conn.QueryRow(ctx, observation).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
-			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.patience, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.roomChanges,
-			&a.paused, &a.delay, &a.room, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout)
+		err = conn.QueryRow(ctx, observationQuery).Scan(&a.standby, &a.systemID, &a.timeline, &a.lsn, &a.applied,
+			&a.receiver, &a.streaming, &a.recovering, &a.silent, &a.upstream, &a.address, &a.wantedTimeout, &a.conninfo, &a.cluster, &a.sync, &a.pendingRestart, &a.limitsChanged,
+			&a.paused, &a.delay, &a.limits, &a.receivers, &slots, &a.loaded, &a.noFsync, &a.receiverTimeout)
 		if err == nil {
 			err = json.Unmarshal([]byte(slots), &a.slots)
 		}
 		return a, err
 	}
-	a, err := inquire(ctx, e, srv, ask)
+	a, err := inquire(ctx, e.local, srv, ask)
 	if hasCode(err, codeNotInState) { // recovery ended during the query
-		a, err = inquire(ctx, e, srv, ask)
+		a, err = inquire(ctx, e.local, srv, ask)
 	}
 	return a, err
 }
@@ -347,7 +348,7 @@ func parseReceivers(text string) ([]receiver, error) {
 	}
 	var receivers []receiver
 	for _, r := range rows {
-		member, _ := splitName(r.Member)
+		member, _ := pgconf.SplitName(r.Member)
 		rec := receiver{
 			Receiver: ha.Receiver{Member: member, Streaming: r.Streaming, Sync: r.Sync}, connection: r.Connection,
 			name: r.Member, address: r.Address, user: r.User, logical: r.Logical, storesOnly: r.Flushed != nil && r.Applied == nil,
@@ -371,43 +372,26 @@ func parseReceivers(text string) ([]receiver, error) {
 func (e *Engine) observeFiles(ctx context.Context, o *ha.Observation) error {
 	var errs []error
 	if o.Data == ha.DataPresent {
-		role, err := e.leftRole()
+		role, err := e.dir.LastRole()
 		o.Role = role
 		errs = append(errs, err)
 	}
-	d, err := e.readDuty()
+	d, err := e.conf.ReadRole()
 	errs = append(errs, err)
 	if o.Role == ha.RoleStandby {
 		o.Upstream, o.Address = d.Upstream.Member, d.Upstream.Address
 	}
-	c, err := e.readControl(ctx)
+	c, err := e.control.Read(ctx)
 	if err != nil {
 		return errors.Join(append(errs, err)...)
 	}
-	o.SystemID, o.Timeline, o.LSN = c.SystemID, c.timeline(), c.proven()
-	if c.State == stateShutDown && !o.Running && o.Data == ha.DataPresent {
-		end, err := e.cleanEnd(c)
+	o.SystemID, o.Timeline, o.LSN = c.SystemID, c.CurrentTimeline(), c.KnownEnd()
+	if c.State == pgdata.StateShutDown && !o.Running && o.Data == ha.DataPresent {
+		end, err := e.dir.CleanEnd(c)
 		if err == nil {
 			o.Clean, o.LSN = true, end
 		}
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
-}
-
-// timelineAt determines the timeline of a standby's WAL at lsn from its segment names.
-func (e *Engine) timelineAt(ctx context.Context, lsn ha.LSN) (uint32, error) {
-	c, err := e.readSizes(ctx)
-	if err != nil {
-		return 0, err
-	}
-	entries, err := os.ReadDir(e.path("pg_wal"))
-	if err != nil {
-		return 0, err
-	}
-	names := make([]string, len(entries))
-	for i, entry := range entries {
-		names[i] = entry.Name()
-	}
-	return c.newestTimeline(names, lsn), nil
 }

@@ -17,6 +17,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
 	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
@@ -25,9 +27,6 @@ import (
 // ErrNotManaged means that another program still owns the server's configuration, so there is no
 // managed file to change.
 var ErrNotManaged = errors.New("the server's configuration is not managed yet")
-
-// parameters returns Config.Parameters, or the values from SetParameters.
-func (e *Engine) parameters() map[string]string { return *e.params.Load() }
 
 // SetParameters replaces all of [Config].Parameters without a restart. Reloadable settings are in
 // effect when it returns, and no session is interrupted. It returns the sorted names of all
@@ -57,22 +56,22 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	if next == nil {
 		next = map[string]string{}
 	}
-	state, err := e.dataState()
+	state, err := e.dir.State()
 	if err != nil {
 		return nil, err
 	}
 	if state != ha.DataPresent { // the files are written when the data is created
-		e.params.Store(&next)
+		e.conf.SwapParameters(next)
 		return nil, nil
 	}
-	srv, err := e.find()
+	srv, err := e.procs.find()
 	if err != nil {
 		return nil, err
 	}
-	if srv.astray {
-		return nil, errAstray
+	if srv.displaced {
+		return nil, errDisplaced
 	}
-	if err := e.tryParameters(ctx, next); err != nil {
+	if err := e.programs.checkParameters(ctx, next); err != nil {
 		return nil, err
 	}
 	if err := e.writeParameters(next); err != nil {
@@ -87,36 +86,36 @@ func (e *Engine) setParameters(ctx context.Context, next map[string]string) ([]s
 	return e.waitingSettings(ctx)
 }
 
-// writeParameters rewrites the managed file with new parameters and its current duty. The old
+// writeParameters rewrites the managed file with new parameters and its current role settings. The old
 // parameters stay in effect until that succeeds.
 func (e *Engine) writeParameters(next map[string]string) error {
-	main, err := os.ReadFile(e.path("postgresql.conf"))
+	main, err := os.ReadFile(e.dir.Path("postgresql.conf"))
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
-	managed, err := engine.Exists(e.path(managedFile))
+	managed, err := engine.Exists(e.dir.Path(pgdata.ManagedFile))
 	if err != nil {
 		return err
 	}
-	if !managed || withInclude(string(main)) != string(main) {
+	if !managed || pgconf.WithInclude(string(main)) != string(main) {
 		return fmt.Errorf("%w: a node that starts the server, or takes it over, does that", ErrNotManaged)
 	}
-	d, err := e.readDuty()
+	d, err := e.conf.ReadRole()
 	if err != nil {
 		return err
 	}
-	if d.Upstream.Patience, err = e.readPatience(); err != nil {
+	if d.Upstream.Patience, err = e.conf.ReadReceiverTimeout(); err != nil {
 		return err
 	}
 	if names := e.inForce.Load(); names != nil {
 		d.Sync = names.value // the files may have been overwritten
 	}
-	old := e.params.Swap(&next)
-	if err := e.writeDuty(d); err != nil {
-		e.params.Store(old)
+	old := e.conf.SwapParameters(next)
+	if err := e.writeRole(d); err != nil {
+		e.conf.SwapParameters(old)
 		return err
 	}
-	e.log.Info("changed the server's parameters", zap.Strings("settings", differing(*old, next)))
+	e.log.Info("changed the server's parameters", zap.Strings("settings", differing(old, next)))
 	return nil
 }
 
@@ -137,20 +136,20 @@ func differing(a, b map[string]string) []string {
 	return names
 }
 
-// tryParameters validates the parameters with the postgres program. It ignores the existing files,
+// checkParameters validates the parameters with the postgres program. It ignores the existing files,
 // which may contain the error being corrected. The parameters are passed in a separate file,
 // because arguments are visible to all users and a command setting may contain a password.
-func (e *Engine) tryParameters(ctx context.Context, next map[string]string) (err error) {
-	text, err := formatConf(next)
+func (p *programs) checkParameters(ctx context.Context, next map[string]string) (err error) {
+	text, err := pgconf.Format(next)
 	if err != nil {
 		return err
 	}
-	trial := e.runPath("parameters.trial")
-	if err := errors.Join(e.makeRunDir(), e.writeAbs(trial, text)); err != nil {
+	trial := p.dir.RunPath("parameters.trial")
+	if err := errors.Join(p.dir.MakeRunDir(), p.dir.WritePath(trial, text)); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, atomicfile.Remove(trial)) }()
-	if _, err := e.tool(ctx, "postgres", nil, "-D", e.cfg.DataDir, "--config-file="+trial, "-C", "max_connections"); err != nil {
+	if _, err := p.run(ctx, "postgres", nil, "-D", p.cfg.DataDir, "--config-file="+trial, "-C", "max_connections"); err != nil {
 		return err
 	}
 	// Check the one rule that individually valid values can violate together (PostmasterMain in
@@ -161,12 +160,12 @@ func (e *Engine) tryParameters(ctx context.Context, next map[string]string) (err
 		sum  *int
 		from int // first major version with the setting
 	}{{"max_connections", &connections, 0}, {"superuser_reserved_connections", &reserved, 0}, {"reserved_connections", &reserved, 16}} {
-		if e.bin().Major < s.from {
+		if p.bin().Major < s.from {
 			continue
 		}
 		text, given := next[s.name]
 		if !given {
-			out, err := e.tool(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", s.name)
+			out, err := p.run(ctx, "postgres", nil, "-D", p.cfg.DataDir, "-C", s.name)
 			if err != nil {
 				return nil // the existing files are invalid, which the server reports at startup
 			}
@@ -188,8 +187,8 @@ func (e *Engine) tryParameters(ctx context.Context, next map[string]string) (err
 // session that shows the new load time must have been forked after that.
 func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 	const read = "SELECT pg_conf_load_time()::text"
-	before, err := e.value(ctx, read)
-	if letsNobodyIn(err) {
+	before, err := e.local.value(ctx, read)
+	if notAcceptingConnections(err) {
 		return postmaster.Signal(srv.pid, sigReload) // a standby that is not consistent yet
 	}
 	if err != nil {
@@ -199,8 +198,8 @@ func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 		return err
 	}
 	return poll(ctx, "the server to read its configuration", func() (bool, error) {
-		now, err := e.value(ctx, read)
-		if letsNobodyIn(err) || err != nil && ctx.Err() != nil {
+		now, err := e.local.value(ctx, read)
+		if notAcceptingConnections(err) || err != nil && ctx.Err() != nil {
 			return false, nil
 		}
 		return now != before, uncertain(err)
@@ -209,7 +208,7 @@ func (e *Engine) reloadAll(ctx context.Context, srv server) error {
 
 // waitingSettings returns the names of the settings whose value changes at the next restart.
 func (e *Engine) waitingSettings(ctx context.Context) (names []string, err error) {
-	err = e.with(ctx, func(conn *pgx.Conn) error {
+	err = e.local.withSession(ctx, func(conn *pgx.Conn) error {
 		rows, err := conn.Query(ctx, "SELECT name FROM pg_settings WHERE pending_restart ORDER BY name COLLATE \"C\"")
 		if err != nil {
 			return err
@@ -217,7 +216,7 @@ func (e *Engine) waitingSettings(ctx context.Context) (names []string, err error
 		names, err = pgx.CollectRows(rows, pgx.RowTo[string])
 		return err
 	})
-	if letsNobodyIn(err) {
+	if notAcceptingConnections(err) {
 		return nil, nil
 	}
 	return names, uncertain(err)

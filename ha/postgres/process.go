@@ -12,26 +12,37 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
-
-const pidFileName = "postmaster.pid"
 
 // serverPrograms returns the program names of server processes.
 func serverPrograms() []string { return []string{"postgres", "postmaster"} }
 
+// processes finds and signals the processes that run on the data directory. It needs no
+// connection to the server.
+type processes struct {
+	cfg   *Config
+	dir   *pgdata.Dir
+	log   *zap.Logger
+	seen  engine.Seen      // the server, in case its directory is moved
+	child postmaster.Child // the postmaster, if this engine started it
+}
+
 // server describes the processes that run on the data directory, regardless of who started them.
 type server struct {
-	pid    int     // of the postmaster; 0 when there is none
-	file   pidFile // content of postmaster.pid, if it refers to this postmaster
-	others []int   // processes found when the pid file names no running postmaster
-	astray bool    // the postmaster's directory is no longer at the data directory's path
-	blind  error   // why the data directory is inaccessible; nil if it is accessible
+	pid       int            // of the postmaster; 0 when there is none
+	file      pgdata.PidFile // content of postmaster.pid, if it refers to this postmaster
+	others    []int          // processes found when the pid file names no running postmaster
+	displaced bool           // the postmaster's directory is no longer at the data directory's path
+	dirErr    error          // why the data directory is inaccessible; nil if it is accessible
 }
 
 // runs reports whether any process can still write.
@@ -46,33 +57,33 @@ func (s server) runs() bool { return s.pid != 0 || len(s.others) > 0 }
 // A server that has been seen before is also tracked by its process, because it keeps running if
 // its directory is moved or mounted over. If something cannot be inspected, find returns an error,
 // never "no server".
-func (e *Engine) find() (server, error) {
-	e.reap()
-	dir, err := os.Stat(e.cfg.DataDir)
+func (ps *processes) find() (server, error) {
+	ps.reap()
+	dir, err := os.Stat(ps.cfg.DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		dir, err = nil, nil
 	}
 	if err != nil {
-		return e.findBlind(err)
+		return ps.findWithoutDir(err)
 	}
 	var srv server
 	if dir != nil {
-		if srv, err = e.findIn(dir); err != nil {
+		if srv, err = ps.findIn(dir); err != nil {
 			return server{}, fmt.Errorf("whether a server runs: %w", err)
 		}
 	}
-	srv.pid, srv.astray, srv.others, err = e.seen.Lost(dir, srv.pid, srv.others, serverPrograms()...)
+	srv.pid, srv.displaced, srv.others, err = ps.seen.Lost(dir, srv.pid, srv.others, serverPrograms()...)
 	return srv, err
 }
 
-// findBlind is like find for an inaccessible data directory.
-func (e *Engine) findBlind(why error) (server, error) {
-	pid, others, err := e.seen.Blind(why, serverPrograms()...)
-	return server{pid: pid, others: others, astray: pid != 0, blind: why}, err
+// findWithoutDir is like find for an inaccessible data directory.
+func (ps *processes) findWithoutDir(why error) (server, error) {
+	pid, others, err := ps.seen.Blind(why, serverPrograms()...)
+	return server{pid: pid, others: others, displaced: pid != 0, dirErr: why}, err
 }
 
-func (e *Engine) findIn(dir os.FileInfo) (server, error) {
-	file, err := e.readPidFile()
+func (ps *processes) findIn(dir os.FileInfo) (server, error) {
+	file, err := ps.dir.ReadPidFile()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EIO) { // the processes can be found without the file
 		return server{}, err
 	}
@@ -80,54 +91,40 @@ func (e *Engine) findIn(dir os.FileInfo) (server, error) {
 	case postmaster.Here:
 		return server{pid: file.PID, file: file}, nil
 	case postmaster.Unseen:
-		return server{}, fmt.Errorf("process %d of %s: %w", file.PID, pidFileName, postmaster.ErrUnseen)
+		return server{}, fmt.Errorf("process %d of %s: %w", file.PID, pgdata.PidFileName, postmaster.ErrUnseen)
 	}
 	others, err := postmaster.ProcessesIn(dir, serverPrograms()...)
 	return server{others: others}, err
 }
 
-// errAstray means that the server is running but its directory has been moved or mounted over.
-var errAstray = errors.New("its server still runs, but in a directory that was moved away or mounted over")
+// errDisplaced means that the server is running but its directory has been moved or mounted over.
+var errDisplaced = errors.New("its server still runs, but in a directory that was moved away or mounted over")
 
 // serverRecord is a file in the run directory that identifies the server to the next manager, in
 // case the data directory is moved in the meantime.
 const serverRecord = "server"
 
-// remember records which server is running.
-func (e *Engine) remember(pid int) {
+// recordServer records which server is running.
+func (e *Engine) recordServer(pid int) {
 	dir, err := os.Stat(e.cfg.DataDir)
 	if err != nil {
 		return // find reports this error
 	}
 	defer func() {
-		if err := e.volume().Remember(); err != nil {
+		if err := e.dir.Volume().Remember(); err != nil {
 			e.log.Warn("cannot record where the data directory is", zap.Error(err))
 		}
 	}()
-	e.boundLog()
-	err = e.seen.Remember(dir, pid, func(path, text string) error { return errors.Join(e.makeRunDir(), e.writeAbs(path, text)) })
+	e.limitLogSize()
+	err = e.procs.seen.Remember(dir, pid, func(path, text string) error { return errors.Join(e.dir.MakeRunDir(), e.dir.WritePath(path, text)) })
 	if err != nil {
 		e.log.Warn("cannot record which server is running", zap.Error(err))
 	}
 }
 
-// readPidFile reads postmaster.pid. A malformed file counts as missing, because the server may be
-// writing it.
-func (e *Engine) readPidFile() (pidFile, error) {
-	text, err := os.ReadFile(e.path(pidFileName))
-	if err != nil {
-		return pidFile{}, err
-	}
-	file, err := parsePidFile(string(text))
-	if err != nil {
-		return pidFile{}, fs.ErrNotExist
-	}
-	return file, nil
-}
-
 // place classifies the working directory of the process in the pid file. Where processes cannot be
 // inspected, the file must also name the data directory.
-func place(dir os.FileInfo, file pidFile) postmaster.Place {
+func place(dir os.FileInfo, file pgdata.PidFile) postmaster.Place {
 	if !postmaster.CanScan {
 		info, err := os.Stat(filepath.Clean(file.DataDir))
 		if err != nil || !os.SameFile(info, dir) {
@@ -140,18 +137,18 @@ func place(dir os.FileInfo, file pidFile) postmaster.Place {
 	return postmaster.Where(file.PID, dir, serverPrograms()...)
 }
 
-// observeAstray fills in o for a server that has lost its data directory. Such a server cannot be
+// observeDisplaced fills in o for a server that has lost its data directory. Such a server cannot be
 // configured or restarted, so it counts as unresponsive. Its role is still reported, because it may
 // accept writes.
-func (e *Engine) observeAstray(ctx context.Context, srv server, o *ha.Observation) {
+func (e *Engine) observeDisplaced(ctx context.Context, srv server, o *ha.Observation) {
 	var seen ha.Observation
 	o.Role = ha.RolePrimary
 	if err := e.observeServer(ctx, srv, &seen); err == nil {
 		o.Role, o.SystemID, o.Timeline, o.LSN = seen.Role, seen.SystemID, seen.Timeline, seen.LSN
 	}
-	o.Problem = fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errAstray, srv.pid)
-	if srv.blind != nil {
-		o.Problem = fmt.Sprintf("the data directory cannot be looked at: %v (process %d)", srv.blind, srv.pid)
+	o.Problem = fmt.Sprintf("%s: %v (process %d)", e.cfg.DataDir, errDisplaced, srv.pid)
+	if srv.dirErr != nil {
+		o.Problem = fmt.Sprintf("the data directory cannot be looked at: %v (process %d)", srv.dirErr, srv.pid)
 	}
 }
 
@@ -171,31 +168,104 @@ func receiverIn(dir os.FileInfo) (pid int, idle bool, err error) {
 	return 0, false, nil
 }
 
-// clear removes the lock files that an exited server left in the data directory and next to the
-// socket. Their PID may now belong to another process or to an unreaped child, which the next
-// server would mistake for a running postmaster. The files of a server that has just been started
-// are kept. So are files on a read-only or unresponsive disk, which does not change the fact that
-// the server has exited.
-func (e *Engine) clear() error {
+// removeLockFiles removes the lock files that an exited server left in the data directory and next
+// to the socket. Their PID may now belong to another process or to an unreaped child, which the
+// next server would mistake for a running postmaster. The files of a server that has just been
+// started are kept. So are files on a read-only or unresponsive disk, which does not change the
+// fact that the server has exited.
+func (ps *processes) removeLockFiles() error {
 	if !postmaster.CanScan {
 		return nil
 	}
-	e.reap()
-	if dir, err := os.Stat(e.cfg.DataDir); err == nil {
-		if srv, err := e.findIn(dir); err != nil || srv.runs() {
+	ps.reap()
+	if dir, err := os.Stat(ps.cfg.DataDir); err == nil {
+		if srv, err := ps.findIn(dir); err != nil || srv.runs() {
 			return errors.Join(err, uncertain(errors.New("somebody has started the server again")))
 		}
 	}
-	lock := e.cfg.socketPath() + ".lock"
+	lock := ps.cfg.socketPath() + ".lock"
 	text, err := os.ReadFile(lock)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	if file, perr := parsePidFile(string(text)); err == nil && (perr != nil || file.DataDir == e.cfg.DataDir) {
+	if file, perr := pgdata.ParsePidFile(string(text)); err == nil && (perr != nil || file.DataDir == ps.cfg.DataDir) {
 		err = atomicfile.Remove(lock)
 	}
-	if err = errors.Join(err, atomicfile.Remove(e.path(pidFileName))); err != nil {
-		e.log.Warn("cannot remove the lock files of an exited server", zap.Error(err))
+	if err = errors.Join(err, atomicfile.Remove(ps.dir.Path(pgdata.PidFileName))); err != nil {
+		ps.log.Warn("cannot remove the lock files of an exited server", zap.Error(err))
 	}
 	return nil
+}
+
+// running finds the server and returns an error if it is not running.
+func (ps *processes) running() (server, error) {
+	srv, err := ps.find()
+	switch {
+	case err == nil && srv.displaced:
+		err = errDisplaced
+	case err == nil && srv.pid == 0:
+		err = errNotRunning
+	}
+	return srv, err
+}
+
+var errNotRunning = errors.New("the server does not run")
+
+// postmaster returns the server's process ID, or 0 if it is not running.
+func (ps *processes) postmaster() int {
+	file, err := ps.dir.ReadPidFile()
+	if err != nil || file.PID <= 0 || !postmaster.Alive(file.PID) {
+		return 0
+	}
+	return file.PID
+}
+
+// reap collects the exit status of a server that this engine started, so that it does not remain a
+// zombie. The code that started the server reports how it exited.
+func (ps *processes) reap() { _, _ = ps.child.Reap(serverPrograms()[0]) }
+
+// findCertain is like find, for callers that act on the absence of a server. A process that cannot
+// be inspected is identified by its lock file, which is briefly missing while the server starts or
+// exits, so findCertain retries.
+func (ps *processes) findCertain(ctx context.Context) (srv server, err error) {
+	const timeout = 2 * time.Second
+	began := time.Now()
+	perr := poll(ctx, "the server to be seen", func() (bool, error) {
+		srv, err = ps.find()
+		return !errors.Is(err, postmaster.ErrUnseen) || time.Since(began) > timeout, nil
+	})
+	return srv, errors.Join(err, perr)
+}
+
+// awaitExit waits a limited time for the postmaster to exit; the caller then checks again. Processes
+// that outlive the postmaster are killed.
+func (ps *processes) awaitExit(ctx context.Context, srv server) error {
+	timeout := time.Second
+	if srv.pid == 0 {
+		timeout = pollInterval
+	}
+	for _, pid := range srv.others {
+		if err := postmaster.Signal(pid, syscall.SIGKILL); err != nil {
+			return err
+		}
+	}
+	wait, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if srv.pid == 0 {
+		<-wait.Done()
+	} else if err := postmaster.WaitGone(wait, srv.pid); err != nil && wait.Err() == nil {
+		return err
+	}
+	if ctx.Err() != nil {
+		return ended(ctx, "the server to stop")
+	}
+	return nil
+}
+
+// wakeReceiver makes a standby that is not streaming connect immediately. A reload interrupts the
+// wait for wal_retrieve_retry_interval.
+func (ps *processes) wakeReceiver() {
+	if srv, err := ps.running(); err == nil {
+		_ = postmaster.Signal(srv.pid, sigReload) // the standby reconnects eventually anyway
+	}
 }

@@ -17,6 +17,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
@@ -42,13 +44,13 @@ func (e *Engine) Promote(ctx context.Context, spec ha.PromoteSpec) error {
 
 func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	for {
-		var archive restoring
-		err := e.promoteOnce(ctx, spec, &archive)
+		var restore restoreMonitor
+		err := e.promoteOnce(ctx, spec, &restore)
 		switch {
 		case errors.Is(err, errRestoreHangs):
-			err = e.doWithoutArchive(ctx, &archive)
-		case errors.Is(err, errHidden):
-			err = e.readAll(ctx)
+			err = e.restartWithoutArchive(ctx, &restore)
+		case errors.Is(err, errHiddenWAL):
+			err = e.restartToReadWAL(ctx)
 		default:
 			return err
 		}
@@ -58,75 +60,75 @@ func (e *Engine) promote(ctx context.Context, spec ha.PromoteSpec) error {
 	}
 }
 
-func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *restoring) error {
+func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, restore *restoreMonitor) error {
 	set := spec.Sync
-	names, err := formatSync(set)
+	names, err := pgconf.FormatSync(set)
 	if err != nil {
 		return err
 	}
-	srv, standby, err := e.askRole(ctx)
+	srv, standby, err := e.local.queryRole(ctx)
 	if err != nil {
 		return err
 	}
 	if !standby {
 		return e.setSync(ctx, set)
 	}
-	if err := e.aboutToServe(); err != nil {
+	if err := e.dir.MarkInUse(); err != nil {
 		return err
 	}
-	e.reserveSlots(ctx, srv, set.Members)
+	e.slots.reserve(ctx, srv, set.Members)
 	told := false
 	defer func() {
 		if !told {
-			e.forgetSlots(ctx)
+			e.slots.dropReserved(ctx)
 		}
 	}()
 	// Without an upstream, recovery starts no new WAL receiver that the promotion would have to
 	// wait for.
-	if err := errors.Join(e.putDuty(duty{Sync: names}), e.clearAuto(duty{})); err != nil {
+	if err := errors.Join(e.applyRole(pgconf.RoleSettings{Sync: names}), e.conf.ClearAuto(pgconf.RoleSettings{})); err != nil {
 		return err
 	}
 	// Processes that have not reloaded yet still use the guard, which is stricter.
 	if err := e.reread(ctx, srv, "synchronous_standby_names", names); err != nil {
 		return err
 	}
-	if err := e.catchUp(ctx, srv, archive); err != nil {
+	if err := e.catchUp(ctx, srv, restore); err != nil {
 		return err
 	}
-	if err := e.uncover(ctx, srv); err != nil {
+	if err := e.removePartialSegments(ctx, srv); err != nil {
 		return err
 	}
 	end, err := e.replayable(ctx, srv, spec.LSN)
 	if err == nil && end.pending() { // no commit may return before the result is verified
-		err = cmp.Or(e.putDuty(duty{Sync: guardNames}), e.reread(ctx, srv, "synchronous_standby_names", guardNames))
+		err = cmp.Or(e.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames}), e.reread(ctx, srv, "synchronous_standby_names", pgconf.GuardNames))
 	}
 	if err != nil {
 		return err
 	}
-	if err := e.tellPromotion(ctx, srv, spec.Timeline); err != nil {
-		return errors.Join(err, e.dropPlaceholders())
+	if err := e.signalPromotion(ctx, srv, spec.Timeline); err != nil {
+		return errors.Join(err, e.dir.DropPlaceholders())
 	}
 	told = true
 	e.log.Info("promoting the server", zap.String("synchronous_standby_names", names))
 	e.slots.stop()
-	if err = e.awaitPromotion(ctx, srv, end, archive); err == nil && end.pending() {
+	if err = e.awaitPromotion(ctx, srv, end, restore); err == nil && end.pending() {
 		err = e.setSync(ctx, set)
 	}
 	if err != nil {
 		return err
 	}
-	e.completeArchive()
-	e.serving()
-	e.run(func(ctx context.Context) {
-		const calm, most = 500 * time.Millisecond, time.Minute
-		ctx, cancel := context.WithTimeout(ctx, most)
+	e.archive.Complete()
+	e.preparePrimary()
+	e.tasks.run(func(ctx context.Context) {
+		const delay, limit = 500 * time.Millisecond, time.Minute
+		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		select {
-		case <-time.After(calm): // the standbys are connecting now, and the first writes wait for them
+		case <-time.After(delay): // the standbys are connecting now, and the first writes wait for them
 		case <-ctx.Done():
 			return
 		}
-		if err := e.checkpoint(ctx); err != nil {
+		if err := e.local.checkpoint(ctx); err != nil {
 			e.log.Info("cannot run a checkpoint after the promotion", zap.Error(err))
 		}
 	})
@@ -134,67 +136,36 @@ func (e *Engine) promoteOnce(ctx context.Context, spec ha.PromoteSpec, archive *
 }
 
 // awaitPromotion waits for recovery to end and verifies the position at which it ended.
-func (e *Engine) awaitPromotion(ctx context.Context, srv server, end replayEnd, archive *restoring) error {
+func (e *Engine) awaitPromotion(ctx context.Context, srv server, end replayEnd, restore *restoreMonitor) error {
 	const query = `SELECT CASE WHEN pg_is_in_recovery() THEN '' ELSE coalesce(pg_last_wal_replay_lsn(), '0/0')::text END`
 	return poll(ctx, "the promotion", func() (bool, error) {
 		var replayed string
-		err := e.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, query).Scan(&replayed) })
+		err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, query).Scan(&replayed) })
 		switch {
 		case err != nil && ctx.Err() == nil:
 			return false, uncertain(err)
 		case err == nil && replayed != "":
 			return true, end.verify(replayed)
-		case archive.hangs():
+		case restore.hangs():
 			return false, errRestoreHangs
 		}
 		return false, nil
 	})
 }
 
-// tellPromotion signals the server to promote onto the given timeline. If it fails, the server has
+// signalPromotion signals the server to promote onto the given timeline. If it fails, the server has
 // not been signaled.
-func (e *Engine) tellPromotion(ctx context.Context, srv server, timeline uint32) error {
+func (e *Engine) signalPromotion(ctx context.Context, srv server, timeline uint32) error {
 	if err := e.skipTimelines(ctx, srv, timeline); err != nil {
 		return err
 	}
-	if err := e.write(promoteSignal, ""); err != nil {
+	if err := e.dir.Write(pgdata.PromoteSignal, ""); err != nil {
 		return err
 	}
 	if err := ctx.Err(); err != nil { // last check before the promotion becomes irrevocable
-		return errors.Join(ended(ctx, "the promotion"), os.Remove(e.path(promoteSignal)))
+		return errors.Join(ended(ctx, "the promotion"), os.Remove(e.dir.Path(pgdata.PromoteSignal)))
 	}
 	return postmaster.Signal(srv.pid, syscall.SIGUSR1)
-}
-
-// running finds the server and returns an error if it is not running.
-func (e *Engine) running() (server, error) {
-	srv, err := e.find()
-	switch {
-	case err == nil && srv.astray:
-		err = errAstray
-	case err == nil && srv.pid == 0:
-		err = errNotRunning
-	}
-	return srv, err
-}
-
-var errNotRunning = errors.New("the server does not run")
-
-// askRole finds the running server and asks whether it is a standby.
-func (e *Engine) askRole(ctx context.Context) (srv server, standby bool, err error) {
-	if srv, err = e.running(); err != nil {
-		return srv, false, err
-	}
-	err = e.onSession(ctx, srv, func(conn *pgx.Conn) (err error) {
-		standby, err = recoveryOf(ctx, conn)
-		return err
-	})
-	return srv, standby, err
-}
-
-func recoveryOf(ctx context.Context, conn *pgx.Conn) (standby bool, err error) {
-	err = conn.QueryRow(ctx, "SELECT pg_is_in_recovery()").Scan(&standby)
-	return standby, err
 }
 
 // reload reloads the configuration and waits until all server processes have been signaled. The
@@ -203,7 +174,7 @@ func (e *Engine) reload(ctx context.Context, srv server, name, want string) erro
 	if err := e.reread(ctx, srv, name, want); err != nil {
 		return err
 	}
-	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.with(ctx, f) })
+	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.local.withSession(ctx, f) })
 }
 
 // reread reloads the configuration and waits until a setting has the given value. Some server
@@ -212,7 +183,7 @@ func (e *Engine) reread(ctx context.Context, srv server, name, want string) erro
 	if err := postmaster.Signal(srv.pid, sigReload); err != nil {
 		return err
 	}
-	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.onSession(ctx, srv, f) })
+	return e.awaitSetting(ctx, name, want, func(f func(*pgx.Conn) error) error { return e.local.onSession(ctx, srv, f) })
 }
 
 // awaitSetting waits until a setting has the given value in the sessions that with provides.
@@ -221,30 +192,30 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 	// help.
 	const settled = 200 * time.Millisecond
 	const soon = 2 * time.Millisecond // a promotion waits for this
-	began, looked := time.Now(), false
+	began, checked := time.Now(), false
 	return pollEach(ctx, soon, "setting "+name, func() (bool, error) {
 		var got, file string
 		err := with(func(conn *pgx.Conn) error {
 			return conn.QueryRow(ctx, `SELECT setting, coalesce(sourcefile, source) FROM pg_settings WHERE name = $1`, name).Scan(&got, &file)
 		})
 		switch {
-		case letsNobodyIn(err):
+		case notAcceptingConnections(err):
 			return false, nil
 		case err != nil && ctx.Err() != nil:
 			return false, nil
 		case err != nil:
 			return false, uncertain(err)
-		case got != want && !looked && time.Since(began) > settled:
-			mended, err := e.readAgain(ctx)
-			if looked = !mended; mended { // the server reports one kind of error at a time
+		case got != want && !checked && time.Since(began) > settled:
+			repaired, err := e.repairAndReload(ctx)
+			if checked = !repaired; repaired { // the server reports one kind of error at a time
 				began = time.Now()
 			}
 			return false, uncertain(err)
-		case name == syncNames && filepath.Base(file) == autoFile && e.autoSetting(name) == want: // see pinSync
-		case got != want && filepath.Base(file) != managedFile && time.Since(began) > settled:
+		case name == pgconf.SyncNames && filepath.Base(file) == pgconf.AutoFile && e.conf.AutoSetting(name) == want: // see PinSync
+		case got != want && filepath.Base(file) != pgdata.ManagedFile && time.Since(began) > settled:
 			err := fmt.Errorf("setting %s is %q from %s, not %q", name, got, file, want)
-			if filepath.Base(file) == autoFile { // the error reports the override; the next attempt succeeds
-				err = errors.Join(err, e.clearAuto(duty{}))
+			if filepath.Base(file) == pgconf.AutoFile { // the error reports the override; the next attempt succeeds
+				err = errors.Join(err, e.conf.ClearAuto(pgconf.RoleSettings{}))
 			}
 			return false, uncertain(err)
 		}
@@ -252,13 +223,13 @@ func (e *Engine) awaitSetting(ctx context.Context, name, want string, with func(
 	})
 }
 
-// readAgain fixes the lines that prevent a reload and then reloads the server.
-func (e *Engine) readAgain(ctx context.Context) (mended bool, err error) {
-	srv, err := e.running()
+// repairAndReload fixes the lines that prevent a reload and then reloads the server.
+func (e *Engine) repairAndReload(ctx context.Context) (repaired bool, err error) {
+	srv, err := e.procs.running()
 	if err != nil {
 		return false, err
 	}
-	if mended, err = e.mendRunning(ctx, srv); err != nil || !mended {
+	if repaired, err = e.repairRunning(ctx, srv); err != nil || !repaired {
 		return false, err
 	}
 	return true, postmaster.Signal(srv.pid, sigReload)

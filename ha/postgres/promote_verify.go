@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/walfile"
 )
 
@@ -25,7 +26,7 @@ type replayEnd struct{ applied, required ha.LSN }
 // and all that it has received. It reads the WAL only if the standby has not applied that much.
 func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (replayEnd, error) {
 	var received, applied string
-	err := e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, `SELECT coalesce(pg_last_wal_receive_lsn(), '0/0')::text, coalesce(pg_last_wal_replay_lsn(), '0/0')::text`).Scan(&received, &applied)
 	})
 	if err != nil {
@@ -40,11 +41,11 @@ func (e *Engine) replayable(ctx context.Context, srv server, elected ha.LSN) (re
 	if err := e.observeServer(ctx, srv, &o); err != nil {
 		return replayEnd{}, err
 	}
-	dir, err := walfile.Open(e.path("pg_wal"), walfile.PostgreSQL)
+	dir, err := walfile.Open(e.dir.Path("pg_wal"), walfile.PostgreSQL)
 	if err != nil {
 		return replayEnd{}, err
 	}
-	end, intact, err := logIn(dir, o.Timeline).Reach(ctx, from, to)
+	end, intact, err := pgdata.LogIn(dir, o.Timeline).Reach(ctx, from, to)
 	if err == nil && !intact {
 		err = shortOf(end, to)
 	}
@@ -64,7 +65,7 @@ func checkBacklog(ctx context.Context, walDir string, o *ha.Observation) {
 	if err != nil {
 		return // the promotion reports it
 	}
-	if end, intact, err := logIn(dir, o.Timeline).Reach(ctx, o.Applied, min(o.LSN, o.Applied+window)); err == nil && !intact {
+	if end, intact, err := pgdata.LogIn(dir, o.Timeline).Reach(ctx, o.Applied, min(o.LSN, o.Applied+window)); err == nil && !intact {
 		o.Unfit = fmt.Sprintf("its WAL is damaged at %v and cannot be replayed up to %v, which it has received", end, o.LSN)
 	}
 }
@@ -84,13 +85,4 @@ func (r replayEnd) verify(replayed string) error {
 
 func shortOf(end, elected ha.LSN) error {
 	return fmt.Errorf("%w: replay ends at %v, but WAL was received up to %v", ha.ErrShortPromotion, end, elected)
-}
-
-// timelineStart returns where a timeline begins according to its history file, or 0.
-func timelineStart(walDir string, timeline uint32) ha.LSN {
-	history := historyIn(&walfile.Dir{Path: walDir}, timeline)
-	if len(history) == 0 {
-		return 0
-	}
-	return history[len(history)-1].End
 }

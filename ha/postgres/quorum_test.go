@@ -19,6 +19,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 )
 
 // quorumCluster is three members in quorum mode.
@@ -229,7 +230,7 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 	for name, change := range map[string]struct{ file, text string }{
 		"postgresql.conf":              {"postgresql.conf", template},
 		"postgresql.conf with no set":  {"postgresql.conf", template + "synchronous_standby_names = ''\n"},
-		"postgresql.conf with commit":  {"postgresql.conf", template + "synchronous_commit = off\n" + postgres.IncludeLine + "\n"},
+		"postgresql.conf with commit":  {"postgresql.conf", template + "synchronous_commit = off\n" + pgconf.IncludeLine + "\n"},
 		"gausskit.conf":                {"gausskit.conf", ""},
 		"postgresql.auto.conf":         {"postgresql.auto.conf", "work_mem = 8MB\n"},
 		"pg_ident.conf":                {"pg_ident.conf", ""},
@@ -263,7 +264,7 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 					return false
 				}
 				must(t, conn.Close(ctx))
-				return o.Sync.K == 1 && m.file(t, "gausskit.conf") == managed && strings.Contains(m.file(t, "postgresql.conf"), postgres.IncludeLine)
+				return o.Sync.K == 1 && m.file(t, "gausskit.conf") == managed && strings.Contains(m.file(t, "postgresql.conf"), pgconf.IncludeLine)
 			})
 		})
 	}

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
 // Rejoin first determines exactly where this member's WAL ends. For a cleanly stopped primary it
@@ -34,13 +35,13 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	if err := e.checkUpstream(spec.Upstream); err != nil {
 		return err
 	}
-	state, err := e.dataState()
+	state, err := e.dir.State()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, err)
 	}
 	switch state {
 	case ha.DataForeign:
-		return e.foreign()
+		return e.dir.ForeignError()
 	case ha.DataNone:
 		return e.copyAll(ctx, spec, nil)
 	case ha.DataBroken:
@@ -50,11 +51,11 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return err
 	}
 	// Detect an unreachable upstream before changing anything.
-	log, err := e.readLog(ctx, spec.Upstream)
+	log, err := e.peers.readWAL(ctx, spec.Upstream)
 	if err != nil {
 		return err
 	}
-	c, err := e.readControl(ctx)
+	c, err := e.control.Read(ctx)
 	switch {
 	case err != nil && spec.Copy && ctx.Err() == nil:
 		// The data can be neither identified nor started, and the caller has chosen to discard it.
@@ -64,7 +65,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	case c.SystemID == log.SystemID:
 	case c.SystemID == spec.GivenUp:
 		return e.copyAll(ctx, spec, fmt.Errorf("its database %s was given up for %s", c.SystemID, log.SystemID))
-	case e.unserved(ctx):
+	case e.control.Unserved(ctx):
 		return e.copyAll(ctx, spec, fmt.Errorf("it holds a new database of its own, %s, which nobody has written to", c.SystemID))
 	default:
 		return fmt.Errorf("%w: its system identifier is %s, that of upstream %s is %s", ErrForeignData, c.SystemID, spec.Upstream.Member, log.SystemID)
@@ -73,26 +74,26 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 		return e.copyAll(ctx, spec, errors.New("a copy was requested"))
 	}
 	if o, err := e.Observe(ctx); err == nil && o.Streaming && o.Upstream == spec.Upstream.Member && o.Address == spec.Upstream.Address && o.Timeline == log.TLI && !o.NeedsRestart {
-		if srv, err := e.running(); err == nil && e.attached(ctx, srv, spec.Upstream) {
+		if srv, err := e.procs.running(); err == nil && e.attached(ctx, srv, spec.Upstream) {
 			return nil // already in the requested state
 		}
 	}
 	mine, err := e.measure(ctx)
 	if err != nil {
-		if ctx.Err() != nil || ha.Uncertain(err) || !mendable(err) {
+		if ctx.Err() != nil || ha.Uncertain(err) || !copyMayHelp(err) {
 			return err
 		}
 		e.log.Warn("cannot recover the data directory; falling back to a full copy", zap.Error(err))
 		return e.copyAll(ctx, spec, err)
 	}
-	if log, err = e.readLog(ctx, spec.Upstream); err != nil {
+	if log, err = e.peers.readWAL(ctx, spec.Upstream); err != nil {
 		return err
 	}
-	if err := e.sameTimeline(log, mine.TLI); err != nil {
+	if err := e.dir.CheckSameTimeline(log, mine.TLI); err != nil {
 		return e.copyAll(ctx, spec, err)
 	}
-	if log.has(mine) {
-		if err := e.supplies(ctx, spec.Upstream, log, mine); err != nil {
+	if log.Has(mine) {
+		if err := e.checkWALAvailable(ctx, spec.Upstream, log, mine); err != nil {
 			return e.copyAll(ctx, spec, err)
 		}
 		e.log.Info("this member's WAL has not diverged; following the upstream without a rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI))
@@ -104,7 +105,7 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	e.log.Info("this member's WAL has diverged from the upstream's; running pg_rewind", zap.Stringer("lsn", mine.LSN), zap.Uint32("timeline", mine.TLI),
 		zap.String("upstream", string(spec.Upstream.Member)), zap.Stringer("upstreamLsn", log.LSN), zap.Uint32("upstreamTimeline", log.TLI))
 	failure := e.rewind(ctx, spec.Upstream, log)
-	if failure == nil || errors.Is(failure, errTurnedAway) {
+	if failure == nil || errors.Is(failure, errRewindRejected) {
 		return failure
 	}
 	if ctx.Err() != nil {
@@ -116,53 +117,53 @@ func (e *Engine) rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 
 // measure returns the end of this member's WAL. Afterwards the server is either cleanly stopped or
 // running as a standby without an upstream.
-func (e *Engine) measure(ctx context.Context) (position, error) {
-	srv, err := e.find()
+func (e *Engine) measure(ctx context.Context) (pgdata.Position, error) {
+	srv, err := e.procs.find()
 	if err != nil {
-		return position{}, err
+		return pgdata.Position{}, err
 	}
 	if srv.pid != 0 {
-		if err := e.settle(ctx); err != nil {
-			return position{}, err
+		if err := e.stopOrDetach(ctx); err != nil {
+			return pgdata.Position{}, err
 		}
 	}
-	if srv, err = e.find(); err != nil {
-		return position{}, err
+	if srv, err = e.procs.find(); err != nil {
+		return pgdata.Position{}, err
 	}
 	if srv.pid == 0 {
-		c, err := e.readControl(ctx)
+		c, err := e.control.Read(ctx)
 		if err != nil {
-			return position{}, err
+			return pgdata.Position{}, err
 		}
-		if c.State == stateShutDown {
-			end, err := e.cleanEnd(c)
-			return position{c.Timeline, end}, err
+		if c.State == pgdata.StateShutDown {
+			end, err := e.dir.CleanEnd(c)
+			return pgdata.Position{TLI: c.Timeline, LSN: end}, err
 		}
-		if begin, err := e.seeded(); err != nil || begin.LSN != 0 {
+		if begin, err := e.dir.BackupStart(); err != nil || begin.LSN != 0 {
 			return begin, err
 		}
-		if err := e.withRoom(ctx, func() error { return e.startAlone(ctx) }); err != nil {
-			return position{}, err
+		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
+			return pgdata.Position{}, err
 		}
 	}
-	return e.endOfLog(ctx)
+	return e.endOfWAL(ctx)
 }
 
-// settle prepares a running server for measure by stopping a primary or detaching a standby. An
-// unresponsive server is killed, which its data survives like any crash.
-func (e *Engine) settle(ctx context.Context) error {
-	const patience = 2 * time.Second
-	ask, cancel := context.WithTimeout(ctx, patience)
-	srv, standby, err := e.askRole(ask)
+// stopOrDetach prepares a running server for measure by stopping a primary or detaching a standby.
+// An unresponsive server is killed, which its data survives like any crash.
+func (e *Engine) stopOrDetach(ctx context.Context) error {
+	const timeout = 2 * time.Second
+	ask, cancel := context.WithTimeout(ctx, timeout)
+	srv, standby, err := e.local.queryRole(ask)
 	cancel()
 	switch {
-	case srv.file.Status == statusStopping:
+	case srv.file.Status == pgdata.StatusStopping:
 		return e.stop(ctx, ha.StopFast) // it is only waiting for its last client
 	case ctx.Err() != nil:
 		return ended(ctx, "the server to answer")
-	case letsNobodyIn(err):
+	case notAcceptingConnections(err):
 		return e.follow(ctx, ha.Upstream{})
-	case err != nil, e.loginHangs(ctx):
+	case err != nil, e.local.loginHangs(ctx):
 		return e.stop(ctx, ha.StopKill)
 	case !standby:
 		return e.stop(ctx, ha.StopFast)
@@ -178,50 +179,50 @@ func (e *Engine) startBehind(ctx context.Context, up ha.Upstream) error {
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return err
 	}
-	left, err := e.leftRole()
+	left, err := e.dir.LastRole()
 	if err != nil {
 		return err
 	}
 	return e.demote(ctx, left, up)
 }
 
-// errTurnedAway means that the upstream is currently rejecting pg_rewind's connection. All clients
-// reconnect after a failover, and waiting for a free connection is faster than a full copy.
-var errTurnedAway = errors.New("the upstream has no place for pg_rewind now")
+// errRewindRejected means that the upstream is currently rejecting pg_rewind's connection. All
+// clients reconnect after a failover, and waiting for a free connection is faster than a full copy.
+var errRewindRejected = errors.New("the upstream has no place for pg_rewind now")
 
 // rewind runs pg_rewind on measured data and starts the server.
-func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log logOf) error {
-	database, err := e.rewindable(ctx, up, log.TLI)
+func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) error {
+	database, err := e.peers.awaitRewindable(ctx, up, log.TLI)
 	if err != nil {
 		return err
 	}
 	if err := e.stop(ctx, ha.StopFast); err != nil {
 		return err
 	}
-	if err := e.archiveRest(ctx, archivePatience); err != nil {
+	if err := e.archiveRemaining(ctx, archiveTimeout); err != nil {
 		return err
 	}
-	info, err := e.toolInfo(up, nil)
+	info, err := e.peers.toolConninfo(up, nil)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(e.takeFiles(), e.keepOwn()); err != nil {
+	if err := errors.Join(e.dir.ChownAll(), e.conf.SaveCertificate()); err != nil {
 		return err
 	}
-	if err := e.markBroken("rewind to " + up.Address); err != nil {
+	if err := e.dir.MarkIncomplete("rewind to " + up.Address); err != nil {
 		return err
 	}
 	args := []string{"-D", e.cfg.DataDir, "--source-server=" + info + " " + formatConninfo([]param{{"dbname", database}})}
-	if e.caps().rewindEnsures {
+	if e.programs.caps().rewindEnsures {
 		args = append(args, "--no-ensure-shutdown") // the stop above was clean
 	}
 	if err := e.runRewind(ctx, args); err != nil {
-		if errors.Is(err, errTurnedAway) {
-			return errors.Join(err, e.returnOwn(), e.markWhole())
+		if errors.Is(err, errRewindRejected) {
+			return errors.Join(err, e.conf.RestoreCertificate(), e.dir.MarkComplete())
 		}
 		return err
 	}
-	if err := errors.Join(e.settleStatus(), e.suppliesRewound(ctx, up, log)); err != nil {
+	if err := errors.Join(e.dir.MarkAllArchived(), e.checkRewoundWAL(ctx, up, log)); err != nil {
 		return err
 	}
 	if err := e.startCopied(ctx, up); err != nil {
@@ -235,12 +236,12 @@ func (e *Engine) rewind(ctx context.Context, up ha.Upstream, log logOf) error {
 func (e *Engine) runRewind(ctx context.Context, args []string) error {
 	const tries, between = 10, time.Second
 	for n := 1; ; n++ {
-		_, err := e.tool(ctx, "pg_rewind", nil, args...)
+		_, err := e.programs.run(ctx, "pg_rewind", nil, args...)
 		switch {
-		case err == nil, ctx.Err() != nil, !turnedAway(err):
+		case err == nil, ctx.Err() != nil, !rewindRejected(err):
 			return err
 		case n == tries:
-			return fmt.Errorf("%w: %w", errTurnedAway, err)
+			return fmt.Errorf("%w: %w", errRewindRejected, err)
 		}
 		select {
 		case <-time.After(between):
@@ -250,30 +251,30 @@ func (e *Engine) runRewind(ctx context.Context, args []string) error {
 	}
 }
 
-// turnedAway reports whether pg_rewind failed to connect to the upstream.
-func turnedAway(err error) bool {
+// rewindRejected reports whether pg_rewind failed to connect to the upstream.
+func rewindRejected(err error) bool {
 	failure := (*CommandError)(nil)
 	return errors.As(err, &failure) && (strings.Contains(failure.Line, "connection to server ") || strings.Contains(failure.Line, "could not connect to server"))
 }
 
-// rewindable waits until pg_rewind can see the upstream's timeline. pg_rewind reads it from the
+// awaitRewindable waits until pg_rewind can see the upstream's timeline. pg_rewind reads it from the
 // control file, which a promoted server updates only at its next checkpoint. The result is the
 // database that pg_rewind can connect to.
-func (e *Engine) rewindable(ctx context.Context, up ha.Upstream, tli uint32) (database string, err error) {
-	const most = 30 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, most)
+func (pc *peerClient) awaitRewindable(ctx context.Context, up ha.Upstream, tli uint32) (database string, err error) {
+	const limit = 30 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	conn, err := e.visit(ctx, up, applicationName, pgx.ConnectConfig)
+	conn, err := pc.open(ctx, up, applicationName, pgx.ConnectConfig)
 	if err != nil {
-		return "", fmt.Errorf("%w: upstream %s at %s: %w", errTurnedAway, up.Member, up.Address, err)
+		return "", fmt.Errorf("%w: upstream %s at %s: %w", errRewindRejected, up.Member, up.Address, err)
 	}
-	defer hangUp(conn)
-	standby, err := recoveryOf(ctx, conn)
+	defer closeSession(conn)
+	standby, err := inRecovery(ctx, conn)
 	if err != nil {
 		return "", err
 	}
-	if standby && !e.caps().rewindStandby {
-		return "", fmt.Errorf("pg_rewind of release %d cannot read from a standby", e.bin().Major)
+	if standby && !pc.programs.caps().rewindStandby {
+		return "", fmt.Errorf("pg_rewind of release %d cannot read from a standby", pc.programs.bin().Major)
 	}
 	return conn.Config().Database, poll(ctx, "the upstream's checkpoint after its promotion", func() (bool, error) {
 		var at uint32
@@ -286,22 +287,22 @@ func (e *Engine) rewindable(ctx context.Context, up ha.Upstream, tli uint32) (da
 // concludes that no rewind is needed if a standby's last records modified no pages.
 func (e *Engine) verify(ctx context.Context, up ha.Upstream) error {
 	var o ha.Observation
-	srv, err := e.find()
+	srv, err := e.procs.find()
 	if err != nil {
 		return err
 	}
 	err = e.observeServer(ctx, srv, &o)
-	if letsNobodyIn(err) {
+	if notAcceptingConnections(err) {
 		return nil // the server needs the upstream's WAL to become consistent
 	}
 	if err != nil {
 		return err
 	}
-	log, err := e.readLog(ctx, up)
+	log, err := e.peers.readWAL(ctx, up)
 	if err != nil {
 		return err
 	}
-	if mine := (position{o.Timeline, o.Applied}); !log.has(mine) {
+	if mine := (pgdata.Position{TLI: o.Timeline, LSN: o.Applied}); !log.Has(mine) {
 		return fmt.Errorf("after pg_rewind the log still ends at %v on timeline %d", mine.LSN, mine.TLI)
 	}
 	return nil

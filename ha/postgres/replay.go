@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strconv"
 	"strings"
@@ -19,26 +20,28 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// errLogGone means that the upstream no longer has the WAL that a standby needs.
-var errLogGone = errors.New("the upstream has removed the log that is needed next")
+// errWALRemoved means that the upstream no longer has the WAL that a standby needs.
+var errWALRemoved = errors.New("the upstream has removed the log that is needed next")
 
-// endOfLog is like replayed but handles a server that exits during replay because its WAL requires
+// endOfWAL is like replayed but handles a server that exits during replay because its WAL requires
 // higher settings. The control file then holds those values, and the next start uses them.
-func (e *Engine) endOfLog(ctx context.Context) (position, error) {
-	for before := (room{}); ; {
+func (e *Engine) endOfWAL(ctx context.Context) (pgdata.Position, error) {
+	for before := (pgdata.Limits{}); ; {
 		end, err := e.replayed(ctx)
 		if !errors.Is(err, errNotRunning) {
 			return end, err
 		}
-		c, cerr := e.readControl(ctx)
-		if cerr != nil || c.Room == before {
+		c, cerr := e.control.Read(ctx)
+		if cerr != nil || c.Limits == before {
 			return end, fmt.Errorf("the server has ended while it read its log: %w", errors.Join(err, cerr))
 		}
-		before = c.Room
-		if err := e.withRoom(ctx, func() error { return e.startAlone(ctx) }); err != nil {
+		before = c.Limits
+		if err := e.retryWithLimits(ctx, func() error { return e.startDetached(ctx) }); err != nil {
 			return end, err
 		}
 	}
@@ -46,65 +49,66 @@ func (e *Engine) endOfLog(ctx context.Context) (position, error) {
 
 // replayed waits, however long it takes, until a standby without an upstream has replayed all its
 // local WAL, and returns the end position. Until then the standby's position is meaningless.
-func (e *Engine) replayed(ctx context.Context) (position, error) {
-	var end position
-	var still standstill
-	hurried := false
+func (e *Engine) replayed(ctx context.Context) (pgdata.Position, error) {
+	var end pgdata.Position
+	var still stallDetector
+	resumed := false
 	err := pollEach(ctx, 20*time.Millisecond, "the end of the replay", func() (bool, error) {
-		srv, err := e.running()
+		srv, err := e.procs.running()
 		if err != nil {
 			return false, err
 		}
 		var o ha.Observation
 		err = e.observeServer(ctx, srv, &o)
 		switch {
-		case letsNobodyIn(err):
-			if !still.lasts(replayMark(e.cfg.DataDir)) {
+		case notAcceptingConnections(err):
+			if !still.stalled(replayMark(e.cfg.DataDir)) {
 				return false, nil
 			}
-			c, err := e.readControl(ctx)
-			if err != nil || c.State == stateCrashRecovery {
+			c, err := e.control.Read(ctx)
+			if err != nil || c.State == pgdata.StateCrashRecovery {
 				return false, err // crash recovery ends with the local WAL and needs no other
 			}
 			// The data cannot become consistent without WAL from an upstream, so it has only ever
 			// been a copy and has no WAL of its own.
-			end = position{c.timeline(), c.MinEnd}
+			end = pgdata.Position{TLI: c.CurrentTimeline(), LSN: c.MinEnd}
 			return true, nil
 		case err != nil:
 			return false, err
-		case o.Recovering && o.Unfit != "" && !hurried:
-			hurried = true
-			return false, e.hurry(ctx, srv)
+		case o.Recovering && o.Unfit != "" && !resumed:
+			resumed = true
+			return false, e.resumeReplay(ctx, srv)
 		}
-		end = position{o.Timeline, o.LSN}
+		end = pgdata.Position{TLI: o.Timeline, LSN: o.LSN}
 		return !o.Recovering, nil
 	})
 	return end, err
 }
 
-// hurry resumes paused replay and disables the apply delay until the server follows an upstream.
-func (e *Engine) hurry(ctx context.Context, srv server) error {
+// resumeReplay resumes paused replay and disables the apply delay until the server follows an
+// upstream.
+func (e *Engine) resumeReplay(ctx context.Context, srv server) error {
 	e.log.Warn("resuming paused or delayed WAL replay, which must finish before this member can rejoin")
-	if err := e.putDuty(duty{Sync: guardNames, Hurry: true}); err != nil {
+	if err := e.applyRole(pgconf.RoleSettings{Sync: pgconf.GuardNames, NoDelay: true}); err != nil {
 		return err
 	}
 	if err := postmaster.Signal(srv.pid, sigReload); err != nil {
 		return err
 	}
-	return e.with(ctx, func(conn *pgx.Conn) error {
+	return e.local.withSession(ctx, func(conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, "SELECT pg_wal_replay_resume()")
 		return err
 	})
 }
 
-// standstill distinguishes a busy process from one that is waiting indefinitely.
-type standstill struct {
+// stallDetector distinguishes a busy process from one that is waiting indefinitely.
+type stallDetector struct {
 	mark  string
 	since time.Time
 }
 
-// lasts reports whether the mark has been unchanged for a long time. An empty mark means unknown.
-func (s *standstill) lasts(mark string) bool {
+// stalled reports whether the mark has been unchanged for a long time. An empty mark means unknown.
+func (s *stallDetector) stalled(mark string) bool {
 	const long = 5 * time.Second
 	if mark == "" || mark != s.mark || s.since.IsZero() {
 		s.mark, s.since = mark, time.Now()
@@ -153,17 +157,17 @@ func replayMark(data string) string {
 	return ""
 }
 
-// supplies requests the WAL after a position from an upstream. It returns errLogGone if the
-// upstream has removed that WAL. Other failures are left for the WAL receiver to detect.
-func (e *Engine) supplies(ctx context.Context, up ha.Upstream, log logOf, mine position) error {
-	c, err := e.readSizes(ctx)
+// checkWALAvailable requests the WAL after a position from an upstream. It returns errWALRemoved if
+// the upstream has removed that WAL. Other failures are left for the WAL receiver to detect.
+func (e *Engine) checkWALAvailable(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL, mine pgdata.Position) error {
+	c, err := e.control.Sizes(ctx)
 	if err != nil {
 		return err
 	}
-	const patience = 2 * time.Second // an upstream with nothing to send stays silent
-	ask, cancel := context.WithTimeout(ctx, patience)
+	const timeout = 2 * time.Second // an upstream with nothing to send stays silent
+	ask, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn, err := e.replicate(ask, up, connectLimit)
+	conn, err := e.peers.replicate(ask, up, connectTimeout)
 	if err != nil {
 		return nil
 	}
@@ -171,11 +175,11 @@ func (e *Engine) supplies(ctx context.Context, up ha.Upstream, log logOf, mine p
 	// Like a WAL receiver, start at the beginning of the segment, on the timeline that the
 	// upstream's history assigns to it (RequestXLogStreaming).
 	begin := mine.LSN - mine.LSN%ha.LSN(c.SegSize)
-	tli := log.timelineAt(mine.LSN)
-	err = firstWord(ask, conn, fmt.Sprintf("START_REPLICATION PHYSICAL %v TIMELINE %d", begin, tli))
+	tli := log.TimelineAt(mine.LSN)
+	err = firstResponse(ask, conn, fmt.Sprintf("START_REPLICATION PHYSICAL %v TIMELINE %d", begin, tli))
 	switch {
-	case hasCode(err, codeUndefinedFile) && !e.archiveHas(ctx, c.walName(tli, begin)):
-		return fmt.Errorf("%w: %w", errLogGone, err)
+	case hasCode(err, codeUndefinedFile) && !e.archiveHas(ctx, c.WALName(tli, begin)):
+		return fmt.Errorf("%w: %w", errWALRemoved, err)
 	case err != nil:
 		e.log.Info("cannot check which WAL the upstream still has", zap.Error(err))
 	}
@@ -184,18 +188,14 @@ func (e *Engine) supplies(ctx context.Context, up ha.Upstream, log logOf, mine p
 
 // archiveHas reports whether a segment can be restored from the archive.
 func (e *Engine) archiveHas(ctx context.Context, name string) bool {
-	out, err := e.tool(ctx, "postgres", nil, "-C", "restore_command", "-D", e.cfg.DataDir)
+	out, err := e.programs.run(ctx, "postgres", nil, "-C", "restore_command", "-D", e.cfg.DataDir)
 	template := strings.TrimSuffix(out, "\n")
-	if err != nil || template == "" {
-		return false
-	}
-	got := e.runPath("restored")
-	defer os.Remove(got)
-	return e.shell(ctx, template, name, got) == nil
+	return err == nil && template != "" && e.archive.Restores(ctx, template, name)
 }
 
-// firstWord starts replication and returns the error, if any, that the server sends instead of WAL.
-func firstWord(ctx context.Context, conn *pgconn.PgConn, command string) error {
+// firstResponse starts replication and returns the error, if any, that the server sends instead of
+// WAL.
+func firstResponse(ctx context.Context, conn *pgconn.PgConn, command string) error {
 	conn.Frontend().SendQuery(&pgproto3.Query{String: command})
 	if err := conn.Frontend().Flush(); err != nil {
 		return err
@@ -214,12 +214,31 @@ func firstWord(ctx context.Context, conn *pgconn.PgConn, command string) error {
 	}
 }
 
-// timelineAt returns the timeline that contains the byte at lsn.
-func (l logOf) timelineAt(lsn ha.LSN) uint32 {
-	for _, b := range l.History {
-		if lsn < b.End {
-			return b.TLI
+// checkRewoundWAL checks that the upstream has the WAL that rewound data needs but lacks. Without
+// it the server would start, wait forever and accept no connections. The error is errWALRemoved if
+// the WAL is not available anywhere.
+func (e *Engine) checkRewoundWAL(ctx context.Context, up ha.Upstream, log pgdata.UpstreamWAL) error {
+	text, err := os.ReadFile(e.dir.Path(pgdata.BackupLabel))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // there was nothing to rewind
+	}
+	if err != nil {
+		return err
+	}
+	begin, _, err := pgdata.ReadLabel(string(text))
+	if err != nil {
+		return err
+	}
+	c, err := e.control.Sizes(ctx)
+	if err != nil {
+		return err
+	}
+	size := ha.LSN(c.SegSize)
+	for at := begin.LSN - begin.LSN%size; at <= log.LSN; at += size {
+		last := at + size - 1 // a segment with a timeline switch is needed from the newest timeline
+		if _, err := os.Stat(e.dir.Path("pg_wal/" + c.WALName(log.TimelineAt(last), at))); errors.Is(err, fs.ErrNotExist) {
+			return e.checkWALAvailable(ctx, up, log, pgdata.Position{LSN: last}) // the rest is newer
 		}
 	}
-	return l.TLI
+	return nil
 }

@@ -27,24 +27,24 @@ type reply struct {
 	heard time.Duration // the reply arrived after this time
 }
 
-// unheard is the silence assumed for a standby with no known reply.
-const unheard = time.Hour
+// unknownSilence is the silence assumed for a standby with no known reply.
+const unknownSilence = time.Hour
 
-// note sets an upper bound on the silence of each of a primary's receivers. It reports whether the
+// update sets an upper bound on the silence of each of a primary's receivers. It reports whether the
 // server provides reply times.
-func (r *replies) note(asked time.Duration, receivers []receiver) bool {
+func (r *replies) update(asked time.Duration, receivers []receiver) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := make(map[int]reply, len(receivers))
-	tells := true
+	reports := true
 	for i := range receivers {
 		v := &receivers[i]
 		at, known := r.of[v.connection]
 		switch {
 		case v.reply == "":
-			tells = tells && !v.Streaming // versions before 12 report no reply time
+			reports = reports && !v.Streaming // versions before 12 report no reply time
 		case r.last == 0:
-			at = reply{v.reply, -unheard}
+			at = reply{v.reply, -unknownSilence}
 		case !known || at.stamp != v.reply:
 			at = reply{v.reply, r.last}
 		}
@@ -52,5 +52,5 @@ func (r *replies) note(asked time.Duration, receivers []receiver) bool {
 		v.Silent = asked - at.heard
 	}
 	r.last, r.of = asked, now
-	return tells
+	return reports
 }

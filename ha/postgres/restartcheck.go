@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 )
 
 // A running server logs an invalid value and keeps the old one. It then fails at its next start,
@@ -29,26 +30,26 @@ func (e *Engine) CheckRestart(ctx context.Context) error {
 }
 
 func (e *Engine) checkRestart(ctx context.Context) error {
-	srv, err := e.find()
+	srv, err := e.procs.find()
 	if err != nil || srv.pid == 0 {
 		return errors.Join(errNotUp, err)
 	}
 	// Problems that a start repairs automatically do not count.
-	if err := e.editFile("postgresql.conf", withInclude); err != nil {
+	if err := e.conf.EditFile("postgresql.conf", pgconf.WithInclude); err != nil {
 		return err
 	}
 	var wrong []string
-	if _, err := e.mendRunning(ctx, srv); err != nil {
+	if _, err := e.repairRunning(ctx, srv); err != nil {
 		e.log.Info("cannot repair the configuration before a restart", zap.Error(err)) // the following query reports the problem
 	}
-	libraries, err := e.tool(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", "shared_preload_libraries")
+	libraries, err := e.programs.run(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", "shared_preload_libraries")
 	if failure := (*CommandError)(nil); errors.As(err, &failure) {
 		wrong = []string{failure.Line}
 	} else if err != nil {
 		return err
 	}
-	told, err := inquire(ctx, e, srv, func(ctx context.Context, conn *pgx.Conn) (told restartFaults, err error) {
-		err = conn.QueryRow(ctx, wouldFail).Scan(&told.settings, &told.rules, &told.libDir, &told.libPath)
+	told, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (told restartFaults, err error) {
+		err = conn.QueryRow(ctx, restartFaultsQuery).Scan(&told.settings, &told.rules, &told.libDir, &told.libPath)
 		return told, err
 	})
 	switch {
@@ -72,8 +73,8 @@ func (e *Engine) checkRestart(ctx context.Context) error {
 // restartFaults holds the problems that a running server predicts for its next start.
 type restartFaults struct{ settings, rules, libDir, libPath string }
 
-// wouldFail queries restartFaults. A value that merely requires a restart is not an error.
-const wouldFail = `SELECT
+// restartFaultsQuery queries restartFaults. A value that merely requires a restart is not an error.
+const restartFaultsQuery = `SELECT
 	coalesce((SELECT string_agg(format('%s, line %s: %s = %L: %s', sourcefile, sourceline, name, setting, error), '; ' ORDER BY seqno)
 		FROM pg_file_settings WHERE error IS NOT NULL AND error <> 'parameter cannot be changed without restarting the server'), ''),
 	coalesce((SELECT string_agg(format('%s, line %s: %s', current_setting('hba_file'), line_number, error), '; ' ORDER BY line_number)

@@ -4,6 +4,7 @@
 package postgres
 
 import (
+	"bytes"
 	"context"
 	"os"
 	"strconv"
@@ -34,11 +35,11 @@ WHERE s.slot_type = 'logical' OR r.replay_lsn IS NULL AND r.state <> 'startup'`
 // clients returns the WAL senders that a clean shutdown need not wait for. If the server is too
 // busy to answer quickly, they are identified by their user name instead.
 func (e *Engine) clients(ctx context.Context, srv server) []client {
-	const patience = 500 * time.Millisecond
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	const timeout = 500 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var found []client
-	err := e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err := e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		found = nil
 		rows, err := conn.Query(ctx, clientsQuery)
 		if err != nil {
@@ -49,15 +50,15 @@ func (e *Engine) clients(ctx context.Context, srv server) []client {
 	})
 	if err != nil {
 		e.log.Info("cannot read which standbys receive WAL", zap.Error(err))
-		return e.strangers()
+		return e.procs.nonMembers()
 	}
 	return found
 }
 
-// strangers uses process titles to find the WAL senders that do not serve members.
-func (e *Engine) strangers() (found []client) {
-	for pid, title := range e.senders() {
-		if user := receiverOf(title); user != e.cfg.Replication.User {
+// nonMembers uses process titles to find the WAL senders that do not serve members.
+func (ps *processes) nonMembers() (found []client) {
+	for pid, title := range ps.senders() {
+		if user := receiverOf(title); user != ps.cfg.Replication.User {
 			found = append(found, client{PID: pid, Application: "user " + user})
 		}
 	}
@@ -70,20 +71,20 @@ type hungSenders map[int]struct { // keyed by process ID
 	since time.Time
 }
 
-// standbyPatience is how long a clean shutdown waits for a standby that makes no progress. It
-// equals memberPatience. If the user's wal_sender_timeout is longer, or disabled for a logical
+// standbyTimeout is how long a clean shutdown waits for a standby that makes no progress. It
+// equals memberTimeout. If the user's wal_sender_timeout is longer, or disabled for a logical
 // replication client, one hung standby would otherwise block all writes during a switchover.
-const standbyPatience = 5 * time.Second
+const standbyTimeout = 5 * time.Second
 
-// find returns the senders that have made no progress for standbyPatience. Progress is known only
+// find returns the senders that have made no progress for standbyTimeout. Progress is known only
 // from the WAL position in the title of a sender that streams to a standby.
-func (h hungSenders) find(e *Engine) (hung []client) {
-	for pid, title := range e.senders() {
+func (h hungSenders) find(senders map[int]string) (hung []client) {
+	for pid, title := range senders {
 		_, place, streams := strings.Cut(title, " streaming ")
 		if last, known := h[pid]; !known || last.title != title {
 			last.title, last.since = title, time.Now()
 			h[pid] = last
-		} else if streams && place != "" && time.Since(last.since) > standbyPatience {
+		} else if streams && place != "" && time.Since(last.since) > standbyTimeout {
 			hung = append(hung, client{PID: pid, Application: "standby at " + strings.TrimSpace(place)})
 		}
 	}
@@ -91,8 +92,8 @@ func (h hungSenders) find(e *Engine) (hung []client) {
 }
 
 // senders returns the titles of the server's sender processes.
-func (e *Engine) senders() map[int]string {
-	dir, err := os.Stat(e.cfg.DataDir)
+func (ps *processes) senders() map[int]string {
+	dir, err := os.Stat(ps.cfg.DataDir)
 	if err != nil {
 		return nil
 	}
@@ -120,16 +121,16 @@ func receiverOf(title string) string {
 	return user
 }
 
-// clientPatience is how long a clean shutdown waits for clients.
-const clientPatience = 2 * time.Second
+// clientTimeout is how long a clean shutdown waits for clients.
+const clientTimeout = 2 * time.Second
 
-// dismiss terminates the senders of clients that have not caught up within clientPatience. A
+// terminateClients terminates the senders of clients that have not caught up within clientTimeout. A
 // shutdown waits until every client has confirmed all WAL, which a client that has stopped reading
 // never does. The client's slot keeps its position. After the first signal a sender tries to notify
 // its client; a repeated signal makes it give up.
-func (e *Engine) dismiss(ctx context.Context, clients []client) {
+func (ps *processes) terminateClients(ctx context.Context, clients []client) {
 	const times, between = 3, 200 * time.Millisecond
-	dir, err := os.Stat(e.cfg.DataDir)
+	dir, err := os.Stat(ps.cfg.DataDir)
 	if err != nil {
 		return
 	}
@@ -139,16 +140,43 @@ func (e *Engine) dismiss(ctx context.Context, clients []client) {
 				break
 			}
 			if n == 0 {
-				e.log.Warn("terminating a client connection that is delaying the shutdown", zap.Int("pid", c.PID),
+				ps.log.Warn("terminating a client connection that is delaying the shutdown", zap.Int("pid", c.PID),
 					zap.String("application", c.Application), zap.String("slot", c.Slot))
 			}
 			if err := postmaster.Signal(c.PID, syscall.SIGTERM); err != nil {
-				e.log.Warn("cannot terminate the connection", zap.Error(err))
+				ps.log.Warn("cannot terminate the connection", zap.Error(err))
 				break
 			}
 			wait, cancel := context.WithTimeout(ctx, between)
 			_ = postmaster.WaitGone(wait, c.PID) // the next iteration checks
 			cancel()
+		}
+	}
+}
+
+// terminateArchiver terminates the archiver when it is all that delays a shutdown. In a clean
+// shutdown the archiver processes every pending file, so a hung archive blocks the shutdown forever
+// while clients cannot write. The remaining files are archived later, at the next start as primary
+// or by archiveRemaining.
+func (ps *processes) terminateArchiver() {
+	dir, err := os.Stat(ps.cfg.DataDir)
+	if err != nil {
+		return
+	}
+	pids, err := postmaster.ProcessesIn(dir, serverPrograms()...)
+	if err != nil {
+		return
+	}
+	for _, pid := range pids {
+		title, err := processTitle(pid)
+		if err != nil || !bytes.HasPrefix(title, []byte("postgres:")) || !bytes.Contains(title, []byte("archiver")) {
+			continue
+		}
+		ps.log.Warn("terminating the archiver, which is delaying the shutdown; the remaining WAL will be archived later", zap.Int("pid", pid))
+		// Signal the process group to include the archive command: every server process is a group
+		// leader.
+		if err := postmaster.Signal(-pid, syscall.SIGTERM); err != nil {
+			ps.log.Warn("cannot terminate the archiver", zap.Error(err))
 		}
 	}
 }

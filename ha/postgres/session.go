@@ -6,8 +6,6 @@ package postgres
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -15,64 +13,69 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// hangUp closes a session and ignores any error.
-func hangUp(conn *pgx.Conn) {
+// closeSession closes a session and ignores any error.
+func closeSession(conn *pgx.Conn) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = conn.Close(ctx)
 }
 
-// with calls f with a new session.
-func (e *Engine) with(ctx context.Context, f func(*pgx.Conn) error) error {
-	conn, err := e.connect(ctx)
+// withSession calls f with a new session.
+func (s *localServer) withSession(ctx context.Context, f func(*pgx.Conn) error) error {
+	conn, err := s.connect(ctx)
 	if err != nil {
 		return err
 	}
-	defer hangUp(conn)
+	defer closeSession(conn)
 	return f(conn)
 }
 
-// session is the persistent connection to the local server. Every new connection forks a server
-// process, which is most costly during a role change, when the machine is busy and writes are
-// waiting.
-type session struct {
-	sem       chan struct{} // held while conn is in use
-	conn      *pgx.Conn
-	way       detour                        // how conn was opened
-	pid       int                           // of the postmaster that conn belongs to
-	streaming atomic.Bool                   // what the last observation saw
-	alone     atomic.Pointer[time.Duration] // when the standby stopped streaming, on the clock of Engine.replies
-	seen      atomic.Pointer[seen]
-	entry     atomic.Pointer[string] // why a new connection to the upstream fails; see noteEntry
+// localServer runs SQL on this member's server, in new sessions or in one persistent connection.
+// Every new connection forks a server process, which is most costly during a role change, when the
+// machine is busy and writes are waiting.
+type localServer struct {
+	cfg      *Config
+	dir      *pgdata.Dir
+	programs *programs
+	procs    *processes
+	tasks    *tasks
+
+	sem          chan struct{} // held while conn is in use
+	conn         *pgx.Conn
+	route        usedRoute                     // how conn was opened
+	pid          int                           // of the postmaster that conn belongs to
+	streaming    atomic.Bool                   // what the last observation saw
+	detachedAt   atomic.Pointer[time.Duration] // when the standby stopped streaming, on the clock of Engine.replies
+	seen         atomic.Pointer[lastObservation]
+	loginProblem atomic.Pointer[string] // why a new connection to the upstream fails; see recordLogin
 }
 
-func newSession() *session { return &session{sem: make(chan struct{}, 1)} }
-
-// aloneFor returns how long a standby has been observed not to be streaming.
-func (s *session) aloneFor(a answer) time.Duration {
+// detachedFor returns how long a standby has been observed not to be streaming.
+func (s *localServer) detachedFor(a observationRow) time.Duration {
 	if a.streaming {
-		s.alone.Store(nil)
+		s.detachedAt.Store(nil)
 		return 0
 	}
-	s.alone.CompareAndSwap(nil, &a.began)
-	if since := s.alone.Load(); since != nil {
+	s.detachedAt.CompareAndSwap(nil, &a.began)
+	if since := s.detachedAt.Load(); since != nil {
 		return a.began - *since
 	}
 	return 0
 }
 
-func (s *session) close() {
+func (s *localServer) close() {
 	s.sem <- struct{}{}
 	defer func() { <-s.sem }()
 	s.drop()
 }
 
-func (s *session) drop() {
+func (s *localServer) drop() {
 	if s.conn != nil {
-		hangUp(s.conn)
+		closeSession(s.conn)
 		s.conn = nil
 	}
 }
@@ -82,44 +85,44 @@ var errNotUp = errors.New("the server is starting or stopping")
 
 // onSession calls f with the persistent connection, reconnecting if the server has restarted or the
 // connection has broken. In that case f may be called twice, so it must be idempotent. It must also
-// be fast, because other callers wait for it. A connection that did not use the usual door is
-// closed afterwards, because it would block other uses of that door.
-func (e *Engine) onSession(ctx context.Context, srv server, f func(*pgx.Conn) error) error {
-	if err := e.session.take(ctx); err != nil {
+// be fast, because other callers wait for it. A connection that did not use the default route is
+// closed afterwards, because it would block other uses of that route.
+func (s *localServer) onSession(ctx context.Context, srv server, f func(*pgx.Conn) error) error {
+	if err := s.acquire(ctx); err != nil {
 		return err
 	}
-	defer e.session.leave()
-	return e.talk(ctx, srv, f)
+	defer s.release()
+	return s.onHeldSession(ctx, srv, f)
 }
 
 // Timeouts for a query whose caller has stopped waiting, and for opening its connection.
 const (
-	questionLimit = observeLimit
-	openLimit     = 4 * observeLimit
+	queryTimeout = observeTimeout
+	openTimeout  = 4 * observeTimeout
 )
 
 // inquire runs a query on the persistent connection, which stays open even if ctx expires; see
 // [engine.Outlast].
-func inquire[T any](ctx context.Context, e *Engine, srv server, question func(context.Context, *pgx.Conn) (T, error)) (T, error) {
+func inquire[T any](ctx context.Context, s *localServer, srv server, query func(context.Context, *pgx.Conn) (T, error)) (T, error) {
 	var none T
-	if err := e.session.take(ctx); err != nil {
+	if err := s.acquire(ctx); err != nil {
 		return none, err
 	}
-	return engine.Outlast(ctx, e.workers.Go, func() (value T, err error) {
-		defer e.session.leave()
-		opening, cancel := context.WithTimeout(e.background, openLimit)
+	return engine.Outlast(ctx, s.tasks.workers.Go, func() (value T, err error) {
+		defer s.release()
+		opening, cancel := context.WithTimeout(s.tasks.ctx, openTimeout)
 		defer cancel()
-		err = e.talk(opening, srv, func(conn *pgx.Conn) (err error) {
-			asking, cancel := context.WithTimeout(e.background, questionLimit)
+		err = s.onHeldSession(opening, srv, func(conn *pgx.Conn) (err error) {
+			asking, cancel := context.WithTimeout(s.tasks.ctx, queryTimeout)
 			defer cancel()
-			value, err = question(asking, conn)
+			value, err = query(asking, conn)
 			return err
 		})
 		return value, err
 	})
 }
 
-func (s *session) take(ctx context.Context) error {
+func (s *localServer) acquire(ctx context.Context) error {
 	select {
 	case s.sem <- struct{}{}:
 		return nil
@@ -128,30 +131,29 @@ func (s *session) take(ctx context.Context) error {
 	}
 }
 
-// leave releases the connection to the next caller.
-func (s *session) leave() {
-	if s.way.door != usualDoor {
+// release releases the connection to the next caller.
+func (s *localServer) release() {
+	if s.route.route != defaultRoute {
 		s.drop()
 	}
 	<-s.sem
 }
 
-// talk is like onSession for a caller that already holds the connection.
-func (e *Engine) talk(ctx context.Context, srv server, f func(*pgx.Conn) error) error {
-	s := e.session
+// onHeldSession is like onSession for a caller that already holds the connection.
+func (s *localServer) onHeldSession(ctx context.Context, srv server, f func(*pgx.Conn) error) error {
 	if s.conn != nil && (s.pid != srv.pid || s.conn.IsClosed()) {
 		s.drop()
 	}
 	for kept := s.conn != nil; ; kept = false {
 		if s.conn == nil {
-			if file, err := e.readPidFile(); err == nil && file.PID == srv.pid && file.shut() {
+			if file, err := s.dir.ReadPidFile(); err == nil && file.PID == srv.pid && file.Refuses() {
 				return errNotUp // connecting would fork a process only to report this
 			}
-			conn, way, err := e.enter(ctx, applicationName, pgx.ConnectConfig)
+			conn, used, err := s.open(ctx, applicationName, pgx.ConnectConfig)
 			if err != nil {
 				return err
 			}
-			s.conn, s.way, s.pid = conn, way, srv.pid
+			s.conn, s.route, s.pid = conn, used, srv.pid
 		}
 		err := f(s.conn)
 		if err == nil {
@@ -166,9 +168,9 @@ func (e *Engine) talk(ctx context.Context, srv server, f func(*pgx.Conn) error) 
 }
 
 // value runs a query that returns a single text value.
-func (e *Engine) value(ctx context.Context, sql string, args ...any) (string, error) {
+func (s *localServer) value(ctx context.Context, sql string, args ...any) (string, error) {
 	var v string
-	err := e.with(ctx, func(conn *pgx.Conn) error {
+	err := s.withSession(ctx, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, sql, args...).Scan(&v)
 	})
 	return v, err
@@ -180,7 +182,7 @@ const (
 	codeAdminShutdown    = "57P01"
 	codeCrashShutdown    = "57P02"
 	codeTooMany          = "53300" // too many connections
-	codeNoRight          = "28000" // rejected by pg_hba.conf, or the role may not log in
+	codeNotAuthorized    = "28000" // rejected by pg_hba.conf, or the role may not log in
 	codeWrongPassword    = "28P01" // or an expired password
 	codeNoPrivilege      = "42501" // the role may not replicate
 	codeNoResources      = "53000" // fork failed; the server itself sends no code
@@ -207,90 +209,35 @@ func hasCode(err error, codes ...string) bool {
 	return false
 }
 
-// letsNobodyIn reports whether the server is starting or shutting down.
-func letsNobodyIn(err error) bool {
+// notAcceptingConnections reports whether the server is starting or shutting down.
+func notAcceptingConnections(err error) bool {
 	return errors.Is(err, errNotUp) || hasCode(err, codeCannotConnectNow)
 }
 
-// replicate opens a replication connection to another member's server. If within is 0, only ctx
-// limits the time.
-func (e *Engine) replicate(ctx context.Context, up ha.Upstream, within time.Duration) (*pgconn.PgConn, error) {
-	cfg, err := e.remoteConfig(up, usualDatabase, applicationName) // physical replication ignores the database
-	if err != nil {
-		return nil, err
+// queryRole finds the running server and asks whether it is a standby.
+func (s *localServer) queryRole(ctx context.Context) (srv server, standby bool, err error) {
+	if srv, err = s.procs.running(); err != nil {
+		return srv, false, err
 	}
-	cfg.ConnectTimeout = within
-	cfg.RuntimeParams["replication"] = "true"
-	conn, err := pgconn.ConnectConfig(ctx, &cfg.Config)
-	if hasCode(err, codeUndefinedObject) {
-		forElders(cfg)
-		conn, err = pgconn.ConnectConfig(ctx, &cfg.Config)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("upstream %s at %s: %w", up.Member, up.Address, e.adviceFor(err))
-	}
-	return conn, nil
+	err = s.onSession(ctx, srv, func(conn *pgx.Conn) (err error) {
+		standby, err = inRecovery(ctx, conn)
+		return err
+	})
+	return srv, standby, err
 }
 
-// ask sends a replication command and returns its first row.
-func ask(ctx context.Context, conn *pgconn.PgConn, command string) ([]string, error) {
-	results, err := conn.Exec(ctx, command).ReadAll()
-	if err != nil {
-		return nil, err
+// isStandby asks the server whether it is a standby. If the server accepts no connections, refusing is
+// true and the signal file provides the answer.
+func (s *localServer) isStandby(ctx context.Context) (standby, refusing bool, err error) {
+	_, standby, err = s.queryRole(ctx)
+	if notAcceptingConnections(err) {
+		left, err := s.dir.LastRole()
+		return left == ha.RoleStandby, true, err
 	}
-	for _, r := range results {
-		if len(r.Rows) == 0 {
-			continue
-		}
-		fields := make([]string, len(r.Rows[0]))
-		for i, f := range r.Rows[0] {
-			fields[i] = string(f)
-		}
-		return fields, nil
-	}
-	return nil, nil
+	return standby, false, err
 }
 
-// readLog queries an upstream's system identifier, WAL position and timeline history.
-func (e *Engine) readLog(ctx context.Context, up ha.Upstream) (logOf, error) {
-	conn, err := e.replicate(ctx, up, connectLimit)
-	if err != nil {
-		return logOf{}, err
-	}
-	defer conn.Close(context.WithoutCancel(ctx))
-	fail := func(err error) (logOf, error) {
-		return logOf{}, fmt.Errorf("upstream %s at %s: %w", up.Member, up.Address, err)
-	}
-	row, err := ask(ctx, conn, "IDENTIFY_SYSTEM")
-	if err != nil {
-		return fail(err)
-	}
-	if len(row) < 3 {
-		return fail(errors.New("IDENTIFY_SYSTEM: no answer"))
-	}
-	tli, err := strconv.ParseUint(row[1], 10, 32)
-	if err != nil {
-		return fail(fmt.Errorf("IDENTIFY_SYSTEM: timeline %q", row[1]))
-	}
-	lsn, err := ha.ParseLSN(row[2])
-	if err != nil {
-		return fail(err)
-	}
-	log := logOf{SystemID: row[0], position: position{uint32(tli), lsn}}
-	log.Major, _ = leadingInt(conn.ParameterStatus("server_version")) // 0 means unknown, which is harmless
-	if tli == 1 {
-		return log, nil // the first timeline has no history file
-	}
-	row, err = ask(ctx, conn, fmt.Sprintf("TIMELINE_HISTORY %d", tli))
-	if err != nil {
-		return fail(err)
-	}
-	if len(row) < 2 {
-		return fail(errors.New("TIMELINE_HISTORY: no answer"))
-	}
-	log.Text = row[1]
-	if log.History, err = parseHistory(log.Text); err != nil {
-		return fail(err)
-	}
-	return log, nil
+func inRecovery(ctx context.Context, conn *pgx.Conn) (standby bool, err error) {
+	err = conn.QueryRow(ctx, "SELECT pg_is_in_recovery()").Scan(&standby)
+	return standby, err
 }

@@ -17,13 +17,13 @@ var _ ha.DataMover = (*Engine)(nil)
 // in Config.RunDir.
 func (e *Engine) SetAside(ctx context.Context) error {
 	return e.do(ctx, "set aside", func(context.Context) error {
-		srv, err := e.find()
+		srv, err := e.procs.find()
 		if err != nil {
 			return err
 		}
 		if srv.runs() {
 			return fmt.Errorf("%w: a server is running on the data; stop it first", ha.ErrCannotCopy)
 		}
-		return engine.SetAside(e.cfg.DataDir, e.cfg.RunDir, e.owner, e.log)
+		return engine.SetAside(e.cfg.DataDir, e.cfg.RunDir, e.dir.Owner, e.log)
 	})
 }

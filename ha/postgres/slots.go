@@ -15,7 +15,30 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/postmaster"
 )
+
+// slotKeeper manages replication slots: this member's slot on its upstream, and the slots of other
+// members on the local server. The upstream may be down when the member starts to follow it, and
+// loses its slots when it is itself copied or rewound.
+type slotKeeper struct {
+	cfg   *Config
+	log   *zap.Logger
+	procs *processes
+	local *localServer
+	peers *peerClient
+	tasks *tasks
+
+	state   slotState
+	limiter sync.Once // starts limitRetention
+
+	mu struct {
+		sync.Mutex
+		cancel  context.CancelFunc
+		full    string                        // address of an upstream that has no free slot
+		leaving map[string]context.CancelFunc // former upstreams on which the slot must be dropped, by address
+	}
+}
 
 const slotPrefix = "gausskit_"
 
@@ -32,27 +55,27 @@ func slotName(m ha.MemberID) string {
 	return fmt.Sprintf("%s_h%016x", name[:63-18], h.Sum64())
 }
 
-// ensureSlot creates this member's slot on an upstream if it is missing. It recreates a slot whose
+// ensure creates this member's slot on an upstream if it is missing. It recreates a slot whose
 // WAL the upstream has removed, because such a slot no longer retains WAL and, from PostgreSQL 18,
 // rejects connections.
-func (e *Engine) ensureSlot(ctx context.Context, up ha.Upstream) error {
-	conn, err := e.replicate(ctx, up, 0)
+func (k *slotKeeper) ensure(ctx context.Context, up ha.Upstream) error {
+	conn, err := k.peers.replicate(ctx, up, 0)
 	if err != nil {
 		return err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	name := e.slotAt(up)
+	name := k.nameAt(up)
 	create := func() error {
-		_, err := ask(ctx, conn, fmt.Sprintf("CREATE_REPLICATION_SLOT %s PHYSICAL RESERVE_WAL", name))
+		_, err := runCommand(ctx, conn, fmt.Sprintf("CREATE_REPLICATION_SLOT %s PHYSICAL RESERVE_WAL", name))
 		return err
 	}
 	err = create()
 	if hasCode(err, codeDuplicateObject) {
-		if !e.slotLost(ctx, up, name) {
+		if !k.isLost(ctx, up, name) {
 			return nil
 		}
-		e.log.Info("recreating a lost replication slot", zap.String("upstream", string(up.Member)), zap.String("slot", name))
-		if _, err = ask(ctx, conn, "DROP_REPLICATION_SLOT "+name); err == nil {
+		k.log.Info("recreating a lost replication slot", zap.String("upstream", string(up.Member)), zap.String("slot", name))
+		if _, err = runCommand(ctx, conn, "DROP_REPLICATION_SLOT "+name); err == nil {
 			err = create()
 		}
 	}
@@ -67,65 +90,53 @@ func (e *Engine) ensureSlot(ctx context.Context, up ha.Upstream) error {
 const lostSlot = `SELECT coalesce(count(pg_terminate_backend(active_pid)), 0) >= 0 AND count(*) > 0 FROM pg_replication_slots s
 	WHERE slot_name = $1 AND (to_jsonb(s)->>'wal_status' = 'lost' OR to_jsonb(s)->>'invalidation_reason' IS NOT NULL)`
 
-// slotLost reports whether a slot must be recreated, and releases it if so. It reports false if the
+// isLost reports whether a slot must be recreated, and releases it if so. It reports false if the
 // state cannot be determined.
-func (e *Engine) slotLost(ctx context.Context, up ha.Upstream, name string) (lost bool) {
-	conn, err := e.visit(ctx, up, applicationName, pgx.ConnectConfig)
-	e.noteEntry(up, err)
+func (k *slotKeeper) isLost(ctx context.Context, up ha.Upstream, name string) (lost bool) {
+	conn, err := k.peers.open(ctx, up, applicationName, pgx.ConnectConfig)
+	k.recordLogin(up, err)
 	if err != nil {
 		return false
 	}
-	defer hangUp(conn)
+	defer closeSession(conn)
 	err = conn.QueryRow(ctx, lostSlot, name).Scan(&lost)
 	return err == nil && lost
 }
 
-// noteEntry records whether this member could open a new connection to its upstream. A streaming
+// recordLogin records whether this member could open a new connection to its upstream. A streaming
 // standby may have logged in long ago, so a changed password, an expired certificate or a broken
 // pg_hba.conf would otherwise show only at the next connection, most likely during a failover. A
 // standby that is not streaming is already affected.
-func (e *Engine) noteEntry(up ha.Upstream, err error) {
+func (k *slotKeeper) recordLogin(up ha.Upstream, err error) {
 	problem := ""
 	switch {
-	case err == nil || silent(err):
-	case !e.session.streaming.Load():
+	case err == nil || unresponsive(err):
+	case !k.local.streaming.Load():
 		problem = fmt.Sprintf("it is turned away by %s: %v", up.Member, err)
 	default:
 		problem = fmt.Sprintf("it streams from %s, and could not connect there again: %v", up.Member, err)
 	}
-	if before := e.session.entry.Swap(&problem); problem != "" && (before == nil || *before != problem) {
-		e.log.Warn(problem)
+	if before := k.local.loginProblem.Swap(&problem); problem != "" && (before == nil || *before != problem) {
+		k.log.Warn(problem)
 	}
 }
 
-// reserveSlots creates the slots of the members that commits will wait for. Members create their
+// reserve creates the slots of the members that commits will wait for. Members create their
 // own slots when they follow this server, but a receiver that connects before its slot exists is
 // rejected, and the first write would wait for its retry. Receivers connect as soon as the grant is
 // taken, so this is the first step of a promotion.
-func (e *Engine) reserveSlots(ctx context.Context, srv server, members []ha.MemberID) {
+func (k *slotKeeper) reserve(ctx context.Context, srv server, members []ha.MemberID) {
 	names := make([]string, len(members))
 	for i, m := range members {
 		names[i] = slotName(m)
 	}
-	err := e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err := k.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, `SELECT pg_create_physical_replication_slot(name, true) FROM unnest($1::text[]) name
 			WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)`, names)
 		return err
 	})
 	if err != nil && !hasCode(err, codeDuplicateObject) { // a duplicate means that the member created it first
-		e.log.Info("cannot create replication slots for the synchronous standbys yet", zap.Error(err)) // all slots may be in use
-	}
-}
-
-// slotKeeper ensures that this member's slot exists on the current upstream. The upstream may be
-// down when the member starts to follow it, and loses its slots when it is itself copied or
-// rewound.
-type slotKeeper struct {
-	mu struct {
-		sync.Mutex
-		cancel  context.CancelFunc
-		full    string                        // address of an upstream that has no free slot
-		leaving map[string]context.CancelFunc // former upstreams on which the slot must be dropped, by address
+		k.log.Info("cannot create replication slots for the synchronous standbys yet", zap.Error(err)) // all slots may be in use
 	}
 }
 
@@ -182,44 +193,44 @@ func (k *slotKeeper) stop() {
 	}
 }
 
-// keepSlot creates the slot immediately if the upstream responds quickly, and then maintains it in
+// maintain creates the slot immediately if the upstream responds quickly, and then maintains it in
 // the background until the next call.
-func (e *Engine) keepSlot(ctx context.Context, up ha.Upstream) {
-	e.slots.stop()
+func (k *slotKeeper) maintain(ctx context.Context, up ha.Upstream) {
+	k.stop()
 	if up.Address == "" {
 		return
 	}
 	const soon = time.Second
-	e.slots.stay(up.Address)
+	k.stay(up.Address)
 	first, cancel := context.WithTimeout(ctx, soon)
-	err := e.ensureSlot(first, up)
+	err := k.ensure(first, up)
 	cancel()
 	full := hasCode(err, codeNoSlot)
-	e.slots.noteFull(up.Address, full)
+	k.noteFull(up.Address, full)
 	if full {
-		e.log.Warn("the upstream has no free replication slot for this member; raise max_replication_slots there. Until this server restarts, the upstream does not retain WAL for it while it is disconnected",
+		k.log.Warn("the upstream has no free replication slot for this member; raise max_replication_slots there. Until this server restarts, the upstream does not retain WAL for it while it is disconnected",
 			zap.String("upstream", string(up.Member)), zap.Error(err))
 		return // a slot created later would not be used
 	}
 	if err != nil {
-		e.log.Info("cannot create this member's replication slot yet", zap.String("upstream", string(up.Member)), zap.Error(err))
+		k.log.Info("cannot create this member's replication slot yet", zap.String("upstream", string(up.Member)), zap.Error(err))
 	}
-	e.watchSlot(up, err != nil)
-	e.noteEntry(up, err)
+	k.watch(up, err != nil)
+	k.recordLogin(up, err)
 }
 
-// watchSlot maintains the slot in the background.
-func (e *Engine) watchSlot(up ha.Upstream, missing bool) {
+// watch maintains the slot in the background.
+func (k *slotKeeper) watch(up ha.Upstream, missing bool) {
 	const again = time.Second
-	const rarely, seldom = 5, 60 // rounds between checks of an existing slot, and of one in use
+	const interval, whileStreaming = 5, 60 // rounds between checks of an existing slot, and of one in use
 	limit := time.Second
-	e.slots.stay(up.Address)
-	e.session.entry.Store(nil) // it describes another upstream or an earlier attempt
-	keep, cancel := context.WithCancel(e.background)
-	e.slots.mu.Lock()
-	e.slots.mu.cancel = cancel
-	e.slots.mu.Unlock()
-	e.run(func(context.Context) {
+	k.stay(up.Address)
+	k.local.loginProblem.Store(nil) // it describes another upstream or an earlier attempt
+	keep, cancel := context.WithCancel(k.tasks.ctx)
+	k.mu.Lock()
+	k.mu.cancel = cancel
+	k.mu.Unlock()
+	k.tasks.run(func(context.Context) {
 		defer cancel()
 		tick := time.NewTicker(again)
 		defer tick.Stop()
@@ -230,27 +241,27 @@ func (e *Engine) watchSlot(up ha.Upstream, missing bool) {
 			case <-tick.C:
 			}
 			// A streaming receiver has a slot, but the slot may have been invalidated.
-			if !missing && (n%rarely != 0 || e.session.streaming.Load() && n%seldom != 0) {
+			if !missing && (n%interval != 0 || k.local.streaming.Load() && n%whileStreaming != 0) {
 				continue
 			}
 			try, cancel := context.WithTimeout(keep, limit)
-			if missing || !e.session.streaming.Load() || e.slotLost(try, up, e.slotAt(up)) {
-				err := e.ensureSlot(try, up)
+			if missing || !k.local.streaming.Load() || k.isLost(try, up, k.nameAt(up)) {
+				err := k.ensure(try, up)
 				missing = err != nil
-				e.noteEntry(up, err)
+				k.recordLogin(up, err)
 			}
 			if missing {
-				limit = patient(try, limit)
+				limit = nextTimeout(try, limit)
 			}
 			cancel()
 		}
 	})
 }
 
-// patient returns the timeout for the attempt after a failed one. With a slow link or a busy
+// nextTimeout returns the timeout for the attempt after a failed one. With a slow link or a busy
 // upstream, the WAL receiver can connect and needs its slot, but attempts with the same short
 // timeout would never succeed.
-func patient(try context.Context, limit time.Duration) time.Duration {
+func nextTimeout(try context.Context, limit time.Duration) time.Duration {
 	const most = 8 * time.Second
 	if try.Err() == nil {
 		return limit // the attempt failed without timing out
@@ -258,25 +269,25 @@ func patient(try context.Context, limit time.Duration) time.Duration {
 	return min(2*limit, most)
 }
 
-// leaveSlot drops this member's slot on its former upstream, in the background. Most upstreams are
-// left because they are down, so it retries for a while: if the upstream returned, it would retain
-// WAL for a standby that now streams from another server. If it returns later,
+// dropOnFormer drops this member's slot on its former upstream, in the background. Most upstreams
+// are left because they are down, so it retries for a while: if the upstream returned, it would
+// retain WAL for a standby that now streams from another server. If it returns later,
 // max_slot_wal_keep_size limits the retained WAL.
-func (e *Engine) leaveSlot(old, now ha.Upstream) {
+func (k *slotKeeper) dropOnFormer(old, now ha.Upstream) {
 	if old.Address == "" || now.Address == "" || old.Address == now.Address {
 		return // a detached standby may return
 	}
 	const again, within = time.Second, 10 * time.Minute
 	limit := 2 * time.Second
-	leave, cancel := e.slots.leave(e.background, old.Address, within)
-	e.run(func(context.Context) {
+	leave, cancel := k.leave(k.tasks.ctx, old.Address, within)
+	k.tasks.run(func(context.Context) {
 		defer cancel()
 		tick := time.NewTicker(again)
 		defer tick.Stop()
 		for {
 			try, cancel := context.WithTimeout(leave, limit)
-			err := e.dropSlot(try, old)
-			limit = patient(try, limit)
+			err := k.dropOn(try, old)
+			limit = nextTimeout(try, limit)
 			cancel()
 			if err == nil {
 				return
@@ -284,31 +295,31 @@ func (e *Engine) leaveSlot(old, now ha.Upstream) {
 			select {
 			case <-tick.C:
 			case <-leave.Done():
-				e.log.Info("cannot drop this member's slot on the former upstream", zap.String("upstream", string(old.Member)), zap.Error(err))
+				k.log.Info("cannot drop this member's slot on the former upstream", zap.String("upstream", string(old.Member)), zap.Error(err))
 				return
 			}
 		}
 	})
 }
 
-// dropSlot drops this member's slot on an upstream.
-func (e *Engine) dropSlot(ctx context.Context, up ha.Upstream) error {
-	conn, err := e.replicate(ctx, up, 0)
+// dropOn drops this member's slot on an upstream.
+func (k *slotKeeper) dropOn(ctx context.Context, up ha.Upstream) error {
+	conn, err := k.peers.replicate(ctx, up, 0)
 	if err != nil {
 		return err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
-	_, err = ask(ctx, conn, "DROP_REPLICATION_SLOT "+e.slotAt(up))
+	_, err = runCommand(ctx, conn, "DROP_REPLICATION_SLOT "+k.nameAt(up))
 	if hasCode(err, codeUndefinedObject) {
 		return nil
 	}
 	return err
 }
 
-// dropIdleSlots drops other members' inactive slots on this server, which would retain WAL for
+// dropIdle drops other members' inactive slots on this server, which would retain WAL for
 // standbys that now follow another server.
-func (e *Engine) dropIdleSlots(ctx context.Context) error {
-	_, err := e.value(ctx, `SELECT count(pg_drop_replication_slot(slot_name))::text FROM pg_replication_slots
+func (k *slotKeeper) dropIdle(ctx context.Context) error {
+	_, err := k.local.value(ctx, `SELECT count(pg_drop_replication_slot(slot_name))::text FROM pg_replication_slots
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)`, slotPrefix)
 	if hasCode(err, codeObjectInUse) {
 		return nil // the slot's standby has just reconnected
@@ -316,27 +327,27 @@ func (e *Engine) dropIdleSlots(ctx context.Context) error {
 	return err
 }
 
-// forgetSlots drops the slots that reserveSlots created for an abandoned promotion.
-func (e *Engine) forgetSlots(ctx context.Context) {
-	const patience = time.Second
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+// dropReserved drops the slots that reserve created for an abandoned promotion.
+func (k *slotKeeper) dropReserved(ctx context.Context) {
+	const timeout = time.Second
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
-	if err := e.dropIdleSlots(ctx); err != nil {
-		e.log.Info("cannot drop other members' replication slots", zap.Error(err))
+	if err := k.dropIdle(ctx); err != nil {
+		k.log.Info("cannot drop other members' replication slots", zap.Error(err))
 	}
 }
 
-// slotBound is the amount of WAL that a slot may retain for an absent member.
-const slotBound = 8 << 30
+// maxSlotWAL is the amount of WAL that a slot may retain for an absent member.
+const maxSlotWAL = 8 << 30
 
-// boundSlots drops the slots of absent members that retain more than most bytes of WAL. PostgreSQL
-// 12 has no setting for this, so its disk would fill up.
-func (e *Engine) boundSlots(ctx context.Context, most int64) error {
-	dropped, err := e.value(ctx, `SELECT coalesce(string_agg(slot_name || left(pg_drop_replication_slot(slot_name)::text, 0), ' '), '') FROM pg_replication_slots
+// dropOversized drops the slots of absent members that retain more than most bytes of WAL.
+// PostgreSQL 12 has no setting for this, so its disk would fill up.
+func (k *slotKeeper) dropOversized(ctx context.Context, limit int64) error {
+	dropped, err := k.local.value(ctx, `SELECT coalesce(string_agg(slot_name || left(pg_drop_replication_slot(slot_name)::text, 0), ' '), '') FROM pg_replication_slots
 		WHERE NOT active AND slot_type = 'physical' AND starts_with(slot_name::text, $1)
-		AND CASE WHEN NOT pg_is_in_recovery() THEN pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > $2::bigint END`, slotPrefix, most)
+		AND CASE WHEN NOT pg_is_in_recovery() THEN pg_wal_lsn_diff(pg_current_wal_lsn(), restart_lsn) > $2::bigint END`, slotPrefix, limit)
 	if dropped != "" {
-		e.log.Warn("dropped replication slots that retained too much WAL for disconnected members", zap.String("slots", dropped))
+		k.log.Warn("dropped replication slots that retained too much WAL for disconnected members", zap.String("slots", dropped))
 	}
 	if hasCode(err, codeObjectInUse, codeNotInState) {
 		return nil // the slot's standby has just reconnected, or this server is not a primary
@@ -344,11 +355,11 @@ func (e *Engine) boundSlots(ctx context.Context, most int64) error {
 	return err
 }
 
-// watchSlots runs boundSlots periodically until the engine is closed, for servers without
+// limitRetention runs dropOversized periodically until the engine is closed, for servers without
 // max_slot_wal_keep_size.
-func (e *Engine) watchSlots() {
-	e.bounding.Do(func() {
-		e.run(func(ctx context.Context) {
+func (k *slotKeeper) limitRetention() {
+	k.limiter.Do(func() {
+		k.tasks.run(func(ctx context.Context) {
 			const every = 30 * time.Second
 			tick := time.NewTicker(every)
 			defer tick.Stop()
@@ -358,15 +369,24 @@ func (e *Engine) watchSlots() {
 					return
 				case <-tick.C:
 				}
-				if srv, err := e.find(); err != nil || srv.pid == 0 {
+				if srv, err := k.procs.find(); err != nil || srv.pid == 0 {
 					continue
 				}
 				look, cancel := context.WithTimeout(ctx, every)
-				if err := e.boundSlots(look, slotBound); err != nil {
-					e.log.Info("cannot limit the WAL that slots keep", zap.Error(err))
+				if err := k.dropOversized(look, maxSlotWAL); err != nil {
+					k.log.Info("cannot limit the WAL that slots keep", zap.Error(err))
 				}
 				cancel()
 			}
 		})
 	})
+}
+
+// nameAt returns the name of this member's slot on an upstream.
+func (k *slotKeeper) nameAt(up ha.Upstream) string {
+	if up.As == "" {
+		return slotName(k.cfg.Member)
+	}
+	// No member's slot has a single '_' followed by this letter, see slotName.
+	return fmt.Sprintf("%s_c%016x", slotPrefix, postmaster.Hash(up.As))
 }

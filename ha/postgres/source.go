@@ -4,21 +4,18 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/gausskit/gausskit/ha"
-	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// peerQuestion queries the state of a server in another cluster. It requires no privileges. A
+// peerQuery queries the state of a server in another cluster. It requires no privileges. A
 // standby reports the timeline that it has replayed.
-const peerQuestion = `
+const peerQuery = `
 SELECT NOT r.standby, (SELECT system_identifier::text FROM pg_control_system()),
   CASE WHEN r.standby THEN greatest((SELECT timeline_id FROM pg_control_checkpoint()), (SELECT min_recovery_end_timeline FROM pg_control_recovery()))::bigint
     ELSE ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint END,
@@ -31,10 +28,10 @@ FROM (SELECT pg_is_in_recovery() AS standby) r`
 // this member in pg_hba.conf. A server that does not respond within three quarters of the remaining
 // time counts as unreachable.
 func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer, error) {
-	if _, err := e.password(false); err != nil {
+	if _, err := e.passFile.Password(false); err != nil {
 		return nil, e.failed("find source", err)
 	}
-	limit := observeLimit
+	limit := observeTimeout
 	if end, ok := ctx.Deadline(); ok {
 		limit = time.Until(end) * 3 / 4
 	}
@@ -44,7 +41,7 @@ func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer,
 	var asked sync.WaitGroup
 	for i, address := range addresses {
 		asked.Go(func() {
-			if p, err := e.askSource(ctx, address); err == nil {
+			if p, err := e.peers.querySource(ctx, address); err == nil {
 				found[i] = p
 			}
 		})
@@ -59,33 +56,17 @@ func (e *Engine) FindSource(ctx context.Context, addresses []string) ([]ha.Peer,
 	return peers, nil
 }
 
-func (e *Engine) askSource(ctx context.Context, address string) (ha.Peer, error) {
-	conn, err := e.visit(ctx, ha.Upstream{Address: address}, askerName, pgx.ConnectConfig)
+func (pc *peerClient) querySource(ctx context.Context, address string) (ha.Peer, error) {
+	conn, err := pc.open(ctx, ha.Upstream{Address: address}, askerName, pgx.ConnectConfig)
 	if err != nil {
 		return ha.Peer{}, err
 	}
-	defer hangUp(conn)
+	defer closeSession(conn)
 	p, timeline, lsn := ha.Peer{Address: address}, int64(0), ""
-	if err := conn.QueryRow(ctx, peerQuestion).Scan(&p.Writable, &p.SystemID, &timeline, &lsn, &p.Upstream); err != nil {
+	if err := conn.QueryRow(ctx, peerQuery).Scan(&p.Writable, &p.SystemID, &timeline, &lsn, &p.Upstream); err != nil {
 		return ha.Peer{}, err
 	}
 	p.Timeline = uint32(timeline)
 	p.LSN, err = ha.ParseLSN(lsn)
 	return p, err
-}
-
-// knownAs returns the name under which this server connects to an upstream. A name used in another
-// cluster contains a slash, which member names never do.
-func (e *Engine) knownAs(up ha.Upstream) string {
-	const most = 63 // NAMEDATALEN
-	return postmaster.StandbyName(cmp.Or(up.As, string(e.cfg.Member)), most)
-}
-
-// slotAt returns the name of this member's slot on an upstream.
-func (e *Engine) slotAt(up ha.Upstream) string {
-	if up.As == "" {
-		return slotName(e.cfg.Member)
-	}
-	// No member's slot has a single '_' followed by this letter, see slotName.
-	return fmt.Sprintf("%s_c%016x", slotPrefix, postmaster.Hash(up.As))
 }

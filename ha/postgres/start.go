@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 	"github.com/gausskit/gausskit/internal/command"
 	"github.com/gausskit/gausskit/internal/engine"
 )
@@ -32,22 +35,22 @@ func (e *Engine) Start(ctx context.Context, spec ha.StartSpec) error {
 }
 
 func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
-	e.timelines.stored.Store(spec.Timeline)
+	e.storedTimeline.Store(spec.Timeline)
 	if err := e.usable(); err != nil {
 		return err
 	}
-	srv, err := e.find()
+	srv, err := e.procs.find()
 	if err != nil {
 		return err
 	}
-	if srv.astray {
-		return errAstray // the current directory may lack commits that the running server has acknowledged
+	if srv.displaced {
+		return errDisplaced // the current directory may lack commits that the running server has acknowledged
 	}
 	if srv.pid != 0 {
-		e.remember(srv.pid)
+		e.recordServer(srv.pid)
 		e.checkStarter(srv.pid)
 		err := e.takeOver(ctx, spec)
-		if !errors.Is(err, errGone) {
+		if !errors.Is(err, errExited) {
 			return err
 		}
 		e.log.Info("the server exited while the manager was adopting it", zap.Error(err))
@@ -57,7 +60,7 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 			return err
 		}
 	}
-	left, err := e.leftRole()
+	left, err := e.dir.LastRole()
 	if err != nil {
 		return err
 	}
@@ -73,28 +76,28 @@ func (e *Engine) start(ctx context.Context, spec ha.StartSpec) error {
 		}
 		return e.promote(ctx, ha.PromoteSpec{Sync: spec.Sync})
 	}
-	names, err := formatSync(spec.Sync)
+	names, err := pgconf.FormatSync(spec.Sync)
 	if err != nil {
 		return err
 	}
-	if err := e.launch(ctx, duty{Sync: names}, ha.StartPrimary); err != nil {
+	if err := e.launch(ctx, pgconf.RoleSettings{Sync: names}, ha.StartPrimary); err != nil {
 		return err
 	}
-	e.completeArchive()
-	e.serving()
+	e.archive.Complete()
+	e.preparePrimary()
 	return nil
 }
 
 // takeOver checks that the running server has the requested mode, and applies the requested
 // upstream or synchronous set.
 func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
-	if err := e.awaitAnswer(ctx, ha.StartStandby); err != nil {
+	if err := e.awaitConnection(ctx, ha.StartStandby); err != nil {
 		return err
 	}
-	standby, _, err := e.isStandby(ctx)
+	standby, _, err := e.local.isStandby(ctx)
 	if err != nil {
-		if srv, ferr := e.find(); ferr == nil && srv.pid == 0 {
-			err = fmt.Errorf("%w: %w", errGone, err)
+		if srv, ferr := e.procs.find(); ferr == nil && srv.pid == 0 {
+			err = fmt.Errorf("%w: %w", errExited, err)
 		}
 		return uncertain(err)
 	}
@@ -102,15 +105,15 @@ func (e *Engine) takeOver(ctx context.Context, spec ha.StartSpec) error {
 	case standby != (spec.Mode == ha.StartStandby):
 		return ha.ErrWrongMode
 	case !standby:
-		e.completeArchive()
+		e.archive.Complete()
 		return e.setSync(ctx, spec.Sync)
 	}
-	d, err := e.readDuty()
+	d, err := e.conf.ReadRole()
 	if err != nil {
 		return err
 	}
 	if d.Upstream == spec.Upstream {
-		e.keepSlot(ctx, spec.Upstream)
+		e.slots.maintain(ctx, spec.Upstream)
 		return nil
 	}
 	return e.follow(ctx, spec.Upstream)
@@ -122,21 +125,21 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 	if up.Address == "" {
 		return nil
 	}
-	c, err := e.readControl(ctx)
+	c, err := e.control.Read(ctx)
 	if err != nil {
 		return err
 	}
 	ask, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	// Read the local position before the upstream's, because both may be advancing.
-	mine := position{c.timeline(), c.proven()}
-	clean := c.State == stateShutDown
+	mine := pgdata.Position{TLI: c.CurrentTimeline(), LSN: c.KnownEnd()}
+	clean := c.State == pgdata.StateShutDown
 	if clean {
-		if mine.LSN, err = e.cleanEnd(c); err != nil {
+		if mine.LSN, err = e.dir.CleanEnd(c); err != nil {
 			return err
 		}
 	}
-	log, err := e.readLog(ask, up)
+	log, err := e.peers.readWAL(ask, up)
 	if err != nil {
 		if ctx.Err() != nil {
 			return ended(ctx, "the upstream")
@@ -147,11 +150,11 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 	switch {
 	case log.SystemID != c.SystemID:
 		return fmt.Errorf("%w: its system identifier is %s, that of upstream %s is %s", ErrForeignData, c.SystemID, up.Member, log.SystemID)
-	case left == ha.RoleStandby && (mine.TLI == log.TLI || log.has(mine)):
+	case left == ha.RoleStandby && (mine.TLI == log.TLI || log.Has(mine)):
 		return nil
 	case left != ha.RoleStandby && !clean:
 		return fmt.Errorf("%w: a primary crashed here, the end of its log is not known", ha.ErrNeedsRejoin)
-	case log.has(mine):
+	case log.Has(mine):
 		return nil
 	}
 	return fmt.Errorf("%w: log ends at %v on timeline %d, which %s does not have", ha.ErrNeedsRejoin, mine.LSN, mine.TLI, up.Member)
@@ -160,39 +163,41 @@ func (e *Engine) mayFollow(ctx context.Context, left ha.Role, up ha.Upstream) er
 // startStandby starts a stopped server as a standby.
 func (e *Engine) startStandby(ctx context.Context, up ha.Upstream) error {
 	if up.Address != "" {
-		if _, err := e.password(false); err != nil {
+		if _, err := e.passFile.Password(false); err != nil {
 			return err
 		}
 	}
-	patience := archivePatience
+	timeout := archiveTimeout
 	if up.Address == "" {
-		patience = electionPatience
+		timeout = electionArchiveTimeout
 	}
-	if err := e.archiveRest(ctx, patience); err != nil {
+	if err := e.archiveRemaining(ctx, timeout); err != nil {
 		return err
 	}
-	if err := e.write(standbySignal, ""); err != nil {
+	if err := e.dir.Write(pgdata.StandbySignal, ""); err != nil {
 		return err
 	}
-	e.keepSlot(ctx, up)
-	return e.withRoom(ctx, func() error { return e.launch(ctx, duty{Upstream: up, Sync: guardNames}, ha.StartStandby) })
+	e.slots.maintain(ctx, up)
+	return e.retryWithLimits(ctx, func() error {
+		return e.launch(ctx, pgconf.RoleSettings{Upstream: up, Sync: pgconf.GuardNames}, ha.StartStandby)
+	})
 }
 
-// startAlone starts a stopped server as a standby that replays only its local WAL. With access to
+// startDetached starts a stopped server as a standby that replays only its local WAL. With access to
 // the archive, it would find newer timelines there and detect that its data does not belong to
 // them. The server is restarted before it follows an upstream.
-func (e *Engine) startAlone(ctx context.Context) error {
-	if err := e.archiveRest(ctx, archivePatience); err != nil {
+func (e *Engine) startDetached(ctx context.Context) error {
+	if err := e.archiveRemaining(ctx, archiveTimeout); err != nil {
 		return err
 	}
-	if err := e.write(standbySignal, ""); err != nil {
+	if err := e.dir.Write(pgdata.StandbySignal, ""); err != nil {
 		return err
 	}
-	return e.launch(ctx, duty{Sync: guardNames}, ha.StartStandby, alone()...)
+	return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, detachedArgs()...)
 }
 
-// alone returns the server arguments for startAlone.
-func alone() []string {
+// detachedArgs returns the server arguments for startDetached.
+func detachedArgs() []string {
 	return []string{"-c", "recovery_target_timeline=current", "-c", "restore_command="}
 }
 
@@ -205,47 +210,45 @@ func (e *Engine) demote(ctx context.Context, left ha.Role, up ha.Upstream) error
 	if left == ha.RoleStandby || up.Address == "" {
 		return nil
 	}
-	if err := e.dropIdleSlots(ctx); err != nil {
+	if err := e.slots.dropIdle(ctx); err != nil {
 		e.log.Info("cannot drop idle slots", zap.Error(err)) // the WAL that they retain is limited
 	}
 	return nil
 }
 
-const logName = "server.log"
-
 // launch starts the postmaster with any additional arguments and waits until it responds.
-func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...string) error {
+func (e *Engine) launch(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode, args ...string) error {
 	// Children that outlive a killed postmaster would prevent the start.
 	if err := e.stop(ctx, ha.StopKill); err != nil {
 		return err
 	}
-	if err := os.Remove(e.path(promoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(e.dir.Path(pgdata.PromoteSignal)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if err := errors.Join(e.alignTimelines(ctx, d.Upstream), e.dropPlaceholders(), e.fillGaps()); err != nil {
+	if err := errors.Join(e.alignTimelines(ctx, d.Upstream), e.dir.DropPlaceholders(), e.dir.FillHistoryGaps()); err != nil {
 		return err
 	}
 	if mode == ha.StartStandby {
-		if c, err := e.readControl(ctx); err == nil { // otherwise the server reports the problem
-			if _, err := e.dropHollow(c, false); err != nil {
+		if c, err := e.control.Read(ctx); err == nil { // otherwise the server reports the problem
+			if _, err := e.dir.DropPartial(c, false); err != nil {
 				return err
 			}
 		}
 	}
-	if err := e.makeRunDir(); err != nil {
+	if err := e.dir.MakeRunDir(); err != nil {
 		return err
 	}
-	if err := e.canRead(e.cfg.RunDir); err != nil {
+	if err := e.dir.CheckAccess(e.cfg.RunDir); err != nil {
 		return err
 	}
 	info, err := os.Stat(e.cfg.RunDir)
 	if err != nil {
 		return err
 	}
-	if err := e.owned(e.cfg.RunDir, info); err != nil {
+	if err := e.dir.CheckOwner(e.cfg.RunDir, info); err != nil {
 		return err
 	}
-	if err := e.aboutToLaunch(ctx, d, mode); err != nil {
+	if err := e.markInUseBeforeStart(ctx, d, mode); err != nil {
 		return err
 	}
 	d.Stopped = true
@@ -258,32 +261,32 @@ func (e *Engine) launch(ctx context.Context, d duty, mode ha.StartMode, args ...
 	if ctx.Err() != nil {
 		return ended(ctx, "the start")
 	}
-	log, begin, err := engine.OpenLog(e.LogFile(), e.owner)
+	log, begin, err := engine.OpenLog(e.LogFile(), e.dir.Owner)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
 	pid, err := command.Cmd{
-		Path: filepath.Join(e.bin().Dir, "postgres"), Args: slices.Concat([]string{"-D", e.cfg.DataDir}, e.nameArgs(mode), e.enoughRoom(ctx, mode), args),
-		Dir: e.cfg.DataDir, Env: environment(), User: e.user,
+		Path: filepath.Join(e.programs.bin().Dir, "postgres"), Args: slices.Concat([]string{"-D", e.cfg.DataDir}, e.nameArgs(mode), e.limitArgs(ctx, mode), args),
+		Dir: e.cfg.DataDir, Env: environment(), User: e.dir.User,
 	}.Detach(log)
 	if err != nil {
 		return fmt.Errorf("postgres: %w", err)
 	}
-	e.child.Started(pid)
-	e.remember(pid)
-	e.archiveAside()
+	e.procs.child.Started(pid)
+	e.recordServer(pid)
+	e.archive.FlushBacklog()
 	e.checkSupervisor()
 	e.log.Debug("launched the server process", zap.Int("pid", pid))
 	if err := e.awaitUp(ctx, pid, begin, mode); err != nil {
-		if errors.Is(err, errNotItsData) {
-			if mended, merr := e.mendStopped(e.serverSaid(begin)); mended && merr == nil {
+		if errors.Is(err, errNotDataRelated) {
+			if repaired, merr := e.conf.RepairFromLog(e.dir.ReadServerLog(begin)); repaired && merr == nil {
 				return e.launch(ctx, d, mode, args...)
 			}
 		}
 		return err
 	}
-	if err := e.whyGone(e.awaitAnswer(ctx, mode), begin); err != nil {
+	if err := e.explainExit(e.awaitConnection(ctx, mode), begin); err != nil {
 		return err
 	}
 	e.log.Info("started the server", zap.Int("pid", pid), zap.Bool("standby", mode == ha.StartStandby), zap.String("upstream", string(d.Upstream.Member)))
@@ -298,41 +301,28 @@ const recoveryGrace = time.Second
 func (e *Engine) awaitUp(ctx context.Context, pid int, logBegin int64, mode ha.StartMode) error {
 	began := time.Now()
 	err := poll(ctx, "the server to come up", func() (bool, error) {
-		if ended, err := e.child.Reap(serverPrograms()[0]); ended {
+		if ended, err := e.procs.child.Reap(serverPrograms()[0]); ended {
 			return false, e.startFailure(err, logBegin)
 		}
-		file, err := e.readPidFile()
+		file, err := e.dir.ReadPidFile()
 		if err != nil || file.PID != pid {
 			return false, nil
 		}
-		if file.Status == statusReady || file.Status == statusStandby {
+		if file.Status == pgdata.StatusReady || file.Status == pgdata.StatusStandby {
 			return true, nil
 		}
 		if mode == ha.StartStandby && time.Since(began) > recoveryGrace {
-			return e.recovering(ctx)
+			return e.control.Recovering(ctx)
 		}
 		return false, nil
 	})
 	return err
 }
 
-// recovering reports whether the control file shows recovery in progress. A restored backup updates
-// its control file only after the first WAL arrives, so its backup_label counts too.
-func (e *Engine) recovering(ctx context.Context) (bool, error) {
-	if seed, err := engine.Exists(e.path(backupLabel)); seed || err != nil {
-		return seed, err
-	}
-	c, err := e.readControl(ctx)
-	if err != nil {
-		return false, err
-	}
-	return c.State == stateArchRecovery || c.State == stateCrashRecovery, nil
-}
-
 // startFailure returns an error that explains the server's exit, quoting its log.
 func (e *Engine) startFailure(exit error, logBegin int64) error {
-	text := e.serverSaid(logBegin)
-	failure := &CommandError{Command: "postgres", ExitCode: -1, Line: decisive(text)}
+	text := e.dir.ReadServerLog(logBegin)
+	failure := &CommandError{Command: "postgres", ExitCode: -1, Line: pgdata.FailureLines(text)}
 	if x := (*command.ExitError)(nil); errors.As(exit, &x) {
 		failure.ExitCode = x.Code
 	}
@@ -340,39 +330,39 @@ func (e *Engine) startFailure(exit error, logBegin int64) error {
 		return fmt.Errorf("%w: %s: %w", ErrPortInUse, e.cfg.address(), failure)
 	}
 	if !blamesData(text) {
-		return fmt.Errorf("%w: %w", failure, errNotItsData)
+		return fmt.Errorf("%w: %w", failure, errNotDataRelated)
 	}
 	return failure
 }
 
-// errGone means that the server exited while the engine was waiting for it.
-var errGone = errors.New("the server is gone")
+// errExited means that the server exited while the engine was waiting for it.
+var errExited = errors.New("the server is gone")
 
-// awaitAnswer waits until a new session can be opened. An existing session proves nothing, because
-// it briefly outlives a killed postmaster. A recovering standby that keeps rejecting connections is
-// accepted after a while. A server that is being killed refuses connections briefly before it
-// exits.
-func (e *Engine) awaitAnswer(ctx context.Context, mode ha.StartMode) error {
+// awaitConnection waits until a new session can be opened. An existing session proves nothing,
+// because it briefly outlives a killed postmaster. A recovering standby that keeps rejecting
+// connections is accepted after a while. A server that is being killed refuses connections briefly
+// before it exits.
+func (e *Engine) awaitConnection(ctx context.Context, mode ha.StartMode) error {
 	began := time.Now()
 	return poll(ctx, "the server to answer", func() (bool, error) {
-		conn, err := e.connect(ctx)
+		conn, err := e.local.connect(ctx)
 		switch {
 		case err == nil:
-			hangUp(conn)
+			closeSession(conn)
 			return true, nil
 		case ctx.Err() != nil:
 			return false, nil
-		case letsNobodyIn(err):
+		case notAcceptingConnections(err):
 			if mode == ha.StartStandby && time.Since(began) > recoveryGrace {
-				return e.recovering(ctx)
+				return e.control.Recovering(ctx)
 			}
 			return false, nil
 		case !transient(err):
 			return false, uncertain(err)
 		}
-		srv, ferr := e.find()
+		srv, ferr := e.procs.find()
 		if ferr == nil && srv.pid == 0 {
-			return false, uncertain(fmt.Errorf("%w: %w", errGone, err))
+			return false, uncertain(fmt.Errorf("%w: %w", errExited, err))
 		}
 		return false, ferr
 	})
@@ -388,26 +378,15 @@ func transient(err error) bool {
 	return false
 }
 
-// isStandby asks the server whether it is a standby. If the server accepts no connections, deaf is
-// true and the signal file provides the answer.
-func (e *Engine) isStandby(ctx context.Context) (standby, deaf bool, err error) {
-	_, standby, err = e.askRole(ctx)
-	if letsNobodyIn(err) {
-		left, err := e.leftRole()
-		return left == ha.RoleStandby, true, err
-	}
-	return standby, false, err
-}
-
 // portFree checks that the port is free before the server tries to bind it. Host names that do not
 // resolve are left to the server. It waits briefly, because a killed server disappears slightly
 // before the kernel closes its sockets.
 func (e *Engine) portFree(ctx context.Context) error {
-	const patience = 250 * time.Millisecond
+	const timeout = 250 * time.Millisecond
 	began := time.Now()
 	return poll(ctx, "the port", func() (bool, error) {
 		taken, err := e.portTaken(ctx)
-		if taken && time.Since(began) > patience {
+		if taken && time.Since(began) > timeout {
 			return false, fmt.Errorf("%w: another program listens on port %d of %s", ErrPortInUse, e.cfg.Port, e.cfg.Listen)
 		}
 		return !taken, err
@@ -428,4 +407,18 @@ func (e *Engine) portTaken(ctx context.Context) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// markInUseBeforeStart removes the marker before any start, except for unchanged data that starts
+// as a standby without an upstream. Data that another program has run as a primary must not look
+// unchanged again after recovery.
+func (e *Engine) markInUseBeforeStart(ctx context.Context, d pgconf.RoleSettings, mode ha.StartMode) error {
+	if _, err := os.Lstat(e.dir.RunPath(pgdata.UnservedMarker)); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if mode == ha.StartStandby && d.Upstream.Address == "" && e.control.Unserved(ctx) {
+		return nil
+	}
+	e.log.Info("marking the new database as in use", zap.String("data", e.cfg.DataDir))
+	return e.dir.MarkInUse()
 }

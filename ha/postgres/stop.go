@@ -5,8 +5,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
-	"syscall"
 	"time"
 
 	"go.uber.org/zap"
@@ -39,7 +37,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 	var since time.Time
 	standbys := hungSenders{}
 	for sent := 0; ; {
-		srv, err := e.findSure(ctx)
+		srv, err := e.procs.findCertain(ctx)
 		if err != nil {
 			return err
 		}
@@ -57,80 +55,35 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 			}
 			since = time.Now()
 		}
-		if len(others) > 0 && time.Since(since) > clientPatience {
-			e.dismiss(ctx, others)
+		if len(others) > 0 && time.Since(since) > clientTimeout {
+			e.procs.terminateClients(ctx, others)
 			others = nil
 		}
 		if how == ha.StopFast && srv.pid != 0 {
-			hung := standbys.find(e)
-			if time.Since(since) > clientPatience && e.hasShutDown(ctx) {
-				e.endArchiver()
-				e.dismiss(ctx, hung)
+			hung := standbys.find(e.procs.senders())
+			if time.Since(since) > clientTimeout && e.control.HasShutDown(ctx) {
+				e.procs.terminateArchiver()
+				e.procs.terminateClients(ctx, hung)
 			}
 		}
-		if err := e.awaitEnd(ctx, srv); err != nil {
+		if err := e.procs.awaitExit(ctx, srv); err != nil {
 			return err
 		}
 	}
-	return e.clear()
-}
-
-// hasShutDown reports whether the server has written its shutdown checkpoint and is only waiting
-// for other processes.
-func (e *Engine) hasShutDown(ctx context.Context) bool {
-	c, err := e.readControl(ctx)
-	return err == nil && (c.State == stateShutDown || c.State == stateShutInRecovery)
-}
-
-// findSure is like find, for callers that act on the absence of a server. A process that cannot be
-// inspected is identified by its lock file, which is briefly missing while the server starts or
-// exits, so findSure retries.
-func (e *Engine) findSure(ctx context.Context) (srv server, err error) {
-	const patience = 2 * time.Second
-	began := time.Now()
-	perr := poll(ctx, "the server to be seen", func() (bool, error) {
-		srv, err = e.find()
-		return !errors.Is(err, postmaster.ErrUnseen) || time.Since(began) > patience, nil
-	})
-	return srv, errors.Join(err, perr)
-}
-
-// awaitEnd waits a limited time for the postmaster to exit; the caller then checks again. Processes
-// that outlive the postmaster are killed.
-func (e *Engine) awaitEnd(ctx context.Context, srv server) error {
-	patience := time.Second
-	if srv.pid == 0 {
-		patience = pollEvery
-	}
-	for _, pid := range srv.others {
-		if err := postmaster.Signal(pid, syscall.SIGKILL); err != nil {
-			return err
-		}
-	}
-	wait, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	if srv.pid == 0 {
-		<-wait.Done()
-	} else if err := postmaster.WaitGone(wait, srv.pid); err != nil && wait.Err() == nil {
-		return err
-	}
-	if ctx.Err() != nil {
-		return ended(ctx, "the server to stop")
-	}
-	return nil
+	return e.procs.removeLockFiles()
 }
 
 // Checkpoint makes the server flush the data that a shutdown would otherwise have to write.
 func (e *Engine) Checkpoint(ctx context.Context) error {
-	return e.failed("checkpoint", e.checkpoint(ctx))
+	return e.failed("checkpoint", e.local.checkpoint(ctx))
 }
 
-func (e *Engine) checkpoint(ctx context.Context) error {
-	conn, err := e.connect(ctx)
+func (s *localServer) checkpoint(ctx context.Context) error {
+	conn, err := s.connect(ctx)
 	if err != nil {
 		return err
 	}
-	defer hangUp(conn)
+	defer closeSession(conn)
 	_, err = conn.Exec(ctx, "CHECKPOINT")
 	return err
 }

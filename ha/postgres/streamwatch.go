@@ -15,13 +15,13 @@ import (
 
 // watchStream monitors a WAL receiver that was observed streaming. It records in o whether the
 // receiver's exit will be reported, and after how much silence an alarm is raised.
-func (e *Engine) watchStream(srv server, a *answer, o *ha.Observation) {
+func (e *Engine) watchStream(srv server, a *observationRow, o *ha.Observation) {
 	if id, heard := e.stream.Watched(); !heard || id != a.receiver && !postmaster.EndsAreTold() {
 		return
 	}
 	var alarm time.Duration
-	if a.detour == nil { // otherwise every query would need a new session
-		alarm, _ = time.ParseDuration(a.patience) // absent from files of earlier releases
+	if a.routeErr == nil { // otherwise every query would need a new session
+		alarm, _ = time.ParseDuration(a.wantedTimeout) // absent from files of earlier releases
 	}
 	r := postmaster.Receiver{
 		ID:      a.receiver,
@@ -37,9 +37,9 @@ func (e *Engine) watchStream(srv server, a *answer, o *ha.Observation) {
 // silenceOf queries how long a WAL receiver has received nothing, and whether it is known to be
 // streaming. The receiver's exit does not cancel the query, because that would close the session.
 func (e *Engine) silenceOf(srv server, receiver int) (silent time.Duration, streams bool) {
-	ctx, cancel := context.WithTimeout(e.background, time.Second)
+	ctx, cancel := context.WithTimeout(e.tasks.ctx, time.Second)
 	defer cancel()
-	micros, err := inquire(ctx, e, srv, func(ctx context.Context, conn *pgx.Conn) (micros int64, err error) {
+	micros, err := inquire(ctx, e.local, srv, func(ctx context.Context, conn *pgx.Conn) (micros int64, err error) {
 		err = conn.QueryRow(ctx, silenceQuery, receiver).Scan(&micros)
 		return micros, err
 	})

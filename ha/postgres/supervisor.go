@@ -28,16 +28,16 @@ func (e *Engine) checkSupervisor() {
 		return
 	}
 	e.supervisor.Do(func() {
-		e.run(func(ctx context.Context) {
-			const most = 5 * time.Second
-			ctx, cancel := context.WithTimeout(ctx, most)
+		e.tasks.run(func(ctx context.Context) {
+			const limit = 5 * time.Second
+			ctx, cancel := context.WithTimeout(ctx, limit)
 			defer cancel()
 			env := environment()
 			if dir, ok := os.LookupEnv("XDG_RUNTIME_DIR"); ok { // needed to find a user's systemd instance
 				env = environment("XDG_RUNTIME_DIR=" + dir)
 			}
 			out, err := command.Cmd{Path: "/usr/bin/systemctl", Args: args, Env: env}.Run(ctx)
-			if err == nil && endsTheServer(string(out.Stdout)) {
+			if err == nil && killsServer(string(out.Stdout)) {
 				e.log.Warn("systemd will kill the server whenever it stops or restarts the manager; set KillMode=process in the unit",
 					zap.String("unit", unit), zap.String("killMode", strings.TrimSpace(string(out.Stdout))))
 			}
@@ -88,8 +88,8 @@ func unitOf(groups string) (unit string, args []string) {
 	return "", nil
 }
 
-// endsTheServer reports whether a KillMode terminates more than the unit's main process.
-func endsTheServer(killMode string) bool {
+// killsServer reports whether a KillMode terminates more than the unit's main process.
+func killsServer(killMode string) bool {
 	mode := strings.TrimSpace(killMode)
 	return mode == "control-group" || mode == "mixed"
 }

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 )
 
 const sigReload = syscall.SIGHUP
@@ -33,11 +34,11 @@ func (e *Engine) SetSync(ctx context.Context, set ha.SyncSet) error {
 }
 
 func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
-	names, err := formatSync(set)
+	names, err := pgconf.FormatSync(set)
 	if err != nil {
 		return err
 	}
-	srv, standby, err := e.askRole(ctx)
+	srv, standby, err := e.local.queryRole(ctx)
 	if err != nil {
 		return err
 	}
@@ -45,22 +46,22 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		return ha.ErrWrongMode
 	}
 	var old string
-	err = e.onSession(ctx, srv, func(conn *pgx.Conn) error {
+	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SELECT current_setting('synchronous_standby_names')").Scan(&old)
 	})
 	if err != nil {
 		return uncertain(err)
 	}
-	before, err := parseSync(old)
+	before, err := pgconf.ParseSync(old)
 	unknown := err != nil // the engine did not write this value
 	if names != old || unknown {
 		e.log.Info("changing synchronous_standby_names", zap.String("from", old), zap.String("to", names))
 	}
 	if set.K > 0 && before.K > 0 && before.K != set.K {
-		list := append([]string{`"` + guardName + `"`}, listedNames(set)...)
+		list := append([]string{`"` + pgconf.GuardName + `"`}, pgconf.ListedNames(set)...)
 		between := fmt.Sprintf("FIRST %d (%s)", set.K, strings.Join(list, ","))
 		if err := e.applySync(ctx, srv, between, func(name string) int {
-			if i := placeIn(set, name); i >= 0 {
+			if i := pgconf.IndexIn(set, name); i >= 0 {
 				return i + 2 // after the guard, which is first
 			}
 			return 0
@@ -69,7 +70,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		}
 	}
 	if err := e.applySync(ctx, srv, names, func(name string) int {
-		if placeIn(set, name) >= 0 {
+		if pgconf.IndexIn(set, name) >= 0 {
 			return 1
 		}
 		return 0
@@ -78,16 +79,16 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 	}
 	// The value that a session shows says nothing about the shared memory flag that commits check:
 	// an earlier change may have been interrupted before its checkpoint.
-	if set.K > 0 && (before.K == 0 || unknown || e.syncSure.Load() != int64(srv.pid)) {
-		if err := e.checkpoint(ctx); err != nil { // over a new session: see reload
+	if set.K > 0 && (before.K == 0 || unknown || e.syncConfirmed.Load() != int64(srv.pid)) {
+		if err := e.local.checkpoint(ctx); err != nil { // over a new session: see reload
 			return uncertain(err)
 		}
 	}
 	e.applied(srv)
-	e.welcome(srv)
-	e.syncSure.Store(int64(srv.pid))
+	e.ensureRole(srv)
+	e.syncConfirmed.Store(int64(srv.pid))
 	if set.K == 0 {
-		e.syncSure.Store(0)
+		e.syncConfirmed.Store(0)
 	}
 	return nil
 }
@@ -95,13 +96,13 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 // applySync writes a value and waits until every WAL sender that could release a commit shows the
 // resulting priority.
 func (e *Engine) applySync(ctx context.Context, srv server, names string, priority func(name string) int) error {
-	if err := e.putDuty(duty{Sync: names}); err != nil {
+	if err := e.applyRole(pgconf.RoleSettings{Sync: names}); err != nil {
 		return err
 	}
 	if err := e.reload(ctx, srv, "synchronous_standby_names", names); err != nil {
 		return err
 	}
-	return e.with(ctx, func(conn *pgx.Conn) error {
+	return e.local.withSession(ctx, func(conn *pgx.Conn) error {
 		return poll(ctx, "the senders to read the synchronous set", func() (bool, error) {
 			// A sender without a flush position cannot release commits.
 			rows, err := conn.Query(ctx, "SELECT lower(s.application_name), w.sync_priority FROM pg_stat_get_activity(NULL) s JOIN pg_stat_get_wal_senders() w ON w.pid = s.pid WHERE w.flush_lsn IS NOT NULL")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
@@ -44,9 +45,9 @@ type syncGap struct {
 	suspects map[int]time.Time // when each foreign sender was first seen
 }
 
-// lasting returns the senders that were also suspect a while ago. A member's own sender
+// persistent returns the senders that were also suspect a while ago. A member's own sender
 // lacks its slot for a moment when it ends.
-func (g *syncGap) lasting(now time.Time, senders []receiver) []receiver {
+func (g *syncGap) persistent(now time.Time, senders []receiver) []receiver {
 	const brief = 500 * time.Millisecond
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -72,27 +73,27 @@ func sortSenders(all []receiver, set ha.SyncSet, slots map[string]int, role uint
 		switch listed := set.Has(r.Member); {
 		case takesSlot, hasSlot && holder != r.connection, otherClient && (hasSlot || listed):
 			foreign = append(foreign, r)
-		case r.Member.Validate() == nil && (!listed || placeIn(set, r.name) >= 0):
+		case r.Member.Validate() == nil && (!listed || pgconf.IndexIn(set, r.name) >= 0):
 			members = append(members, r)
 		}
 	}
 	return members, foreign
 }
 
-// judgeSync checks that a primary acknowledges only what its synchronous set has flushed.
+// checkSync checks that a primary acknowledges only what its synchronous set has flushed.
 // It returns the senders that count as members.
-func (e *Engine) judgeSync(srv server, a *answer, all []receiver, o *ha.Observation) []receiver {
+func (e *Engine) checkSync(srv server, a *observationRow, all []receiver, o *ha.Observation) []receiver {
 	names := e.inForce.Load()
 	if o.NeedsSetUp = names == nil || names.server != srv.pid; o.NeedsSetUp || names != a.inForce {
 		return validMembers(all) // not this engine's server, or the set is being changed
 	}
-	login, cause := e.loginFactsOf(srv), ""
-	weak := login.pinned && weakLevel(login.commit)
+	login, cause := e.loginInfoOf(srv), ""
+	weak := login.pinned && pgconf.WeakLevel(login.commit)
 	members, foreign := sortSenders(all, o.Sync, a.slots, login.role)
 	var others []string
-	for _, r := range e.gap.lasting(a.asked, foreign) {
+	for _, r := range e.gap.persistent(a.asked, foreign) {
 		who := fmt.Sprintf("replication client %q (process %d, from %s)", r.name, r.connection, cmp.Or(r.address, "a Unix socket"))
-		if placeIn(o.Sync, r.name) >= 0 {
+		if pgconf.IndexIn(o.Sync, r.name) >= 0 {
 			cause = who + " counts as a synchronous standby but is not that member"
 		} else {
 			others = append(others, who)
@@ -105,7 +106,7 @@ func (e *Engine) judgeSync(srv server, a *answer, all []receiver, o *ha.Observat
 	case names.value == "":
 		cause = ""
 	case a.sync != names.value:
-		cause = fmt.Sprintf("%s was changed to %q", syncNames, a.sync)
+		cause = fmt.Sprintf("%s was changed to %q", pgconf.SyncNames, a.sync)
 	case login.overrides != "":
 		cause = "synchronous_commit does not wait for standbys for " + login.overrides
 	case weak:
@@ -130,8 +131,8 @@ func receiversOf(senders []receiver) (list []ha.Receiver) {
 
 // warnOfSettings reports settings that contradict synchronous replication. A standby knows
 // that it is in use only in quorum mode.
-func (e *Engine) warnOfSettings(a *answer, o *ha.Observation) {
-	if o.Sync.K == 0 && a.patience == "" {
+func (e *Engine) warnOfSettings(a *observationRow, o *ha.Observation) {
+	if o.Sync.K == 0 && a.wantedTimeout == "" {
 		return
 	}
 	var found []string
@@ -141,7 +142,7 @@ func (e *Engine) warnOfSettings(a *answer, o *ha.Observation) {
 	if want, slow := a.slowReceiver(); slow {
 		found = append(found, fmt.Sprintf("wal_receiver_timeout is %v instead of %v: a primary that falls silent is noticed late or not at all", a.receiverTimeout, want))
 	}
-	if level := e.parameters()[syncCommit]; weakLevel(level) && !a.standby {
+	if level := e.conf.Parameters()[pgconf.SyncCommit]; pgconf.WeakLevel(level) && !a.standby {
 		found = append(found, "parameter synchronous_commit = "+level+" is overridden with on, because replication is synchronous")
 	}
 	o.Warnings = o.Warnings.With(ha.AlarmUnsafeSetting, strings.Join(found, "; "))
@@ -149,14 +150,14 @@ func (e *Engine) warnOfSettings(a *answer, o *ha.Observation) {
 
 // slowReceiver reports whether the user has overridden the receiver's timeout that quorum
 // mode wants with a longer one, or with none.
-func (a *answer) slowReceiver() (want time.Duration, slow bool) {
-	want, err := time.ParseDuration(a.patience)
+func (a *observationRow) slowReceiver() (want time.Duration, slow bool) {
+	want, err := time.ParseDuration(a.wantedTimeout)
 	return want, err == nil && (a.receiverTimeout == 0 || a.receiverTimeout > want)
 }
 
-// unasked is the part of a silence that says nothing against the upstream: a slow receiver
+// unprobed is the part of a silence that says nothing against the upstream: a slow receiver
 // asks an idle one for a sign of life only after half of its timeout.
-func (a *answer) unasked(silent time.Duration) time.Duration {
+func (a *observationRow) unprobed(silent time.Duration) time.Duration {
 	want, slow := a.slowReceiver()
 	switch {
 	case !slow:

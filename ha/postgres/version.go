@@ -5,8 +5,9 @@ package postgres
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
 // capabilities holds the differences between PostgreSQL versions that affect this engine.
@@ -21,9 +22,9 @@ type capabilities struct {
 	rewindEnsures bool
 	// rewindStandby: pg_rewind may read from a standby.
 	rewindStandby bool
-	// syncWhole: before crash recovery the server can sync a whole file system
+	// syncfs: before crash recovery the server can sync a whole file system
 	// at once (recovery_init_sync_method=syncfs, where the system has it).
-	syncWhole bool
+	syncfs bool
 	// archiveLibrary: a library may archive the WAL in place of a command.
 	archiveLibrary bool
 	// collations: each database records the version of its collation library.
@@ -42,30 +43,30 @@ var releases = [...]struct { // read-only, oldest first
 }{
 	{12, capabilities{}},
 	{13, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true}},
-	{14, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true, rewindStandby: true, syncWhole: true}},
-	{15, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true, rewindStandby: true, syncWhole: true, archiveLibrary: true, collations: true}},
-	{17, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true, rewindStandby: true, syncWhole: true, archiveLibrary: true, collations: true, slotSync: true}},
+	{14, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true, rewindStandby: true, syncfs: true}},
+	{15, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true, rewindStandby: true, syncfs: true, archiveLibrary: true, collations: true}},
+	{17, capabilities{conninfoReload: true, keepSize: true, rewindEnsures: true, rewindStandby: true, syncfs: true, archiveLibrary: true, collations: true, slotSync: true}},
 }
 
-// soundMinors holds, for each major version, the first minor version in which commits wait for
+// fixedMinors holds, for each major version, the first minor version in which commits wait for
 // synchronous standbys immediately after startup (release notes of 15.13). Version 12 was never
 // fixed.
-var soundMinors = map[int]int{13: 21, 14: 18, 15: 13, 16: 9, 17: 5} // read-only
+var fixedMinors = map[int]int{13: 21, 14: 18, 15: 13, 16: 9, 17: 5} // read-only
 
-// unsound describes the known defect of a server version such as "15.12 (Debian ...)". It returns
-// "" if the version is unaffected or unknown.
-func unsound(version string) string {
-	major, err := leadingInt(version)
+// knownDefect describes the known defect of a server version such as "15.12 (Debian ...)". It
+// returns "" if the version is unaffected or unknown.
+func knownDefect(version string) string {
+	major, err := pgdata.LeadingInt(version)
 	if err != nil || major > 17 {
 		return ""
 	}
 	_, rest, _ := strings.Cut(version, ".")
-	minor, err := leadingInt(rest)
-	least, mended := soundMinors[major]
+	minor, err := pgdata.LeadingInt(rest)
+	least, repaired := fixedMinors[major]
 	switch {
 	case major < 13:
 		return fmt.Sprintf("PostgreSQL %d may acknowledge commits right after a start without a standby", major)
-	case err != nil || !mended || minor >= least:
+	case err != nil || !repaired || minor >= least:
 		return ""
 	}
 	return fmt.Sprintf("PostgreSQL %d.%d may acknowledge commits right after a start without a standby: install %d.%d or later", major, minor, major, least)
@@ -93,18 +94,5 @@ func parseVersion(out string) (int, error) {
 	if !ok {
 		return 0, fmt.Errorf("version %q: not a PostgreSQL server", strings.TrimSpace(out))
 	}
-	return leadingInt(rest)
-}
-
-// leadingInt reads the decimal number that s begins with.
-func leadingInt(s string) (int, error) {
-	n := 0
-	for n < len(s) && '0' <= s[n] && s[n] <= '9' {
-		n++
-	}
-	v, err := strconv.Atoi(s[:n])
-	if err != nil {
-		return 0, fmt.Errorf("version %q: want a number", strings.TrimSpace(s))
-	}
-	return v, nil
+	return pgdata.LeadingInt(rest)
 }

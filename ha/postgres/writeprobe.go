@@ -49,12 +49,12 @@ type WriteProbeConfig struct {
 // that takes. Engine.Close closes the connection.
 func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 	w := &engine.WriteProbe[*pgx.Conn]{
-		Slow: cmp.Or(cfg.Slow, DefaultSlowWrite), Life: e.background, Workers: &e.workers,
+		Slow: cmp.Or(cfg.Slow, DefaultSlowWrite), Life: e.tasks.ctx, Workers: &e.tasks.workers,
 		Runs: func() (bool, error) {
-			srv, err := e.find()
+			srv, err := e.procs.find()
 			return srv.pid != 0, err
 		},
-		Connect: e.connectProbe, Wire: (*pgx.Conn).PgConn, Write: tryWrite,
+		Connect: e.local.connectProbe, Wire: (*pgx.Conn).PgConn, Write: tryWrite,
 	}
 	return ha.Probe{Name: cmp.Or(cfg.Name, "write"), Limit: 5 * time.Second, Check: w.Check, Writes: true}
 }
@@ -62,11 +62,11 @@ func (e *Engine) WriteProbe(cfg WriteProbeConfig) ha.Probe {
 // tryWrite performs the probe's writes on its session and returns a description of them.
 func tryWrite(ctx context.Context, conn *pgx.Conn) (detail string, err error) {
 	defer func() {
-		if conn.Config().Database != usualDatabase {
-			hangUp(conn) // sessions must not stay open in template1
+		if conn.Config().Database != defaultDatabase {
+			closeSession(conn) // sessions must not stay open in template1
 		}
 	}()
-	standby, err := recoveryOf(ctx, conn)
+	standby, err := inRecovery(ctx, conn)
 	if err != nil {
 		return "", err
 	}
@@ -83,18 +83,18 @@ func tryWrite(ctx context.Context, conn *pgx.Conn) (detail string, err error) {
 
 // connectProbe opens the probe's session as an ordinary connection, so that the probe detects when
 // connections are exhausted.
-func (e *Engine) connectProbe(ctx context.Context) (*pgx.Conn, error) {
+func (s *localServer) connectProbe(ctx context.Context) (*pgx.Conn, error) {
 	try := func(database string) (*pgx.Conn, error) {
-		cfg, err := e.localConfig(door{database: database}, proberName)
+		cfg, err := s.config(route{database: database}, proberName)
 		if err != nil {
 			return nil, err
 		}
 		maps.Copy(cfg.RuntimeParams, map[string]string{"work_mem": "64kB", "temp_tablespaces": "", "temp_file_limit": "-1"})
 		return connectOnce(ctx, cfg)
 	}
-	conn, err := try(usualDatabase)
+	conn, err := try(defaultDatabase)
 	if hasCode(err, codeNoDatabase, codeNotInState) {
-		return try(lastDatabase)
+		return try(fallbackDatabase)
 	}
 	return conn, err
 }

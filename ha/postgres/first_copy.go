@@ -1,0 +1,41 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+)
+
+// runFirstCopy runs Config.FirstCopy on the empty data directory. It reports whether the directory
+// now holds a copy of the upstream's database.
+func (e *Engine) runFirstCopy(ctx context.Context, up ha.Upstream, systemID string) bool {
+	err := e.dir.MarkIncomplete(pgdata.CopyMark + up.Address)
+	if err == nil {
+		err = e.dir.MakeDir(e.cfg.DataDir)
+	}
+	if err == nil {
+		err = e.dir.MakePrivate(e.cfg.DataDir)
+	}
+	if err == nil {
+		e.log.Info("running the copy program to create the data directory")
+		err = e.cfg.FirstCopy(ctx, up)
+	}
+	if err == nil {
+		var c pgdata.Control
+		if c, err = e.control.Read(ctx); err == nil && c.SystemID != systemID {
+			err = fmt.Errorf("it has left database %s, and the upstream has %s", c.SystemID, systemID)
+		}
+	}
+	if err == nil {
+		return true
+	}
+	e.log.Warn("the copy program failed; falling back to pg_basebackup", zap.Error(err))
+	return false // copyInPlace clears the directory
+}

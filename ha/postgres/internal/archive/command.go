@@ -1,0 +1,131 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package archive
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/command"
+)
+
+// Settings holds a server's WAL archiving settings.
+type Settings struct {
+	On      bool
+	Command string
+	Library string // archive_library (PostgreSQL 15), which only a server can load
+	Restore string // restore_command
+}
+
+// expand substitutes the placeholders in a command as the server does (BuildArchiveCommand and
+// BuildRestoreCommand in src/common/archive.c and xlogarchive.c).
+func expand(template, name, path string) string {
+	return strings.NewReplacer("%%", "%", "%f", name, "%p", path, "%r", strings.Repeat("0", 24)).Replace(template)
+}
+
+// shell runs an archive or restore command as the server does.
+func (ar *Archive) shell(ctx context.Context, template, name, path string) error {
+	out, err := command.Cmd{
+		Path: "/bin/sh", Args: []string{"-c", expand(template, name, path)}, Dir: ar.dir.DataDir, Env: ar.env, User: ar.dir.User,
+	}.Run(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, pgdata.FailureLines(string(out.Stderr)+string(out.Stdout)))
+	}
+	return nil
+}
+
+// contains reports whether the archive contains a file, by restoring it. A segment must have
+// identical content; for a history file or partial segment, the name is enough.
+func (ar *Archive) contains(ctx context.Context, a Settings, name, path string) bool {
+	if a.Restore == "" {
+		return false
+	}
+	got := ar.dir.RunPath("restored")
+	defer os.Remove(got)
+	if err := os.Remove(got); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	if ar.shell(ctx, a.Restore, name, got) != nil {
+		return false
+	}
+	if pgdata.HistoryFile.MatchString(name) || strings.HasSuffix(name, partialSuffix) {
+		return true
+	}
+	if !filepath.IsAbs(path) { // the server passes relative paths to its command
+		path = ar.dir.Path(path)
+	}
+	same, err := sameFiles(got, path)
+	return err == nil && same
+}
+
+func sameFiles(a, b string) (bool, error) {
+	f, err := os.Open(a)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	g, err := os.Open(b)
+	if err != nil {
+		return false, err
+	}
+	defer g.Close()
+	const chunk = 1 << 20
+	x, y := make([]byte, chunk), make([]byte, chunk)
+	for {
+		n, err := io.ReadFull(f, x)
+		m, gerr := io.ReadFull(g, y)
+		if !bytes.Equal(x[:n], y[:m]) {
+			return false, nil
+		}
+		if err != nil || gerr != nil {
+			return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF), nil
+		}
+	}
+}
+
+// store archives one file. It is not an error if the archive rejects a file that it already has.
+func (ar *Archive) store(ctx context.Context, a Settings, name, path string) error {
+	const limit = 15 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := ar.shell(ctx, a.Command, name, path)
+	if err != nil && ctx.Err() == nil && ar.contains(ctx, a, name, path) {
+		return nil
+	}
+	return err
+}
+
+// storeWithRetries retries as many times as the server's archiver does, but not past end.
+func (ar *Archive) storeWithRetries(ctx context.Context, a Settings, name, path string, end time.Time) error {
+	const tries, between = 3, time.Second
+	ctx, cancel := context.WithDeadline(ctx, end)
+	defer cancel()
+	for n := 1; ; n++ {
+		err := ar.store(ctx, a, name, path)
+		if err == nil || n == tries || errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
+		select {
+		case <-time.After(between):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+// Restores reports whether a restore command can fetch the named file.
+func (ar *Archive) Restores(ctx context.Context, template, name string) bool {
+	got := ar.dir.RunPath("restored")
+	defer os.Remove(got)
+	return ar.shell(ctx, template, name, got) == nil
+}

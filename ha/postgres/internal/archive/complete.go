@@ -1,0 +1,216 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package archive
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// Complete ensures, in the background, that a restore can reach this primary's timeline. A
+// restore needs a history file for every timeline ID up to this one, and all WAL up to the switch
+// point. The failed primary may not have archived all of these.
+func (ar *Archive) Complete() {
+	if !ar.completing.CompareAndSwap(false, true) {
+		return // the running goroutine rechecks in every round
+	}
+	ar.run(func(ctx context.Context) {
+		defer ar.completing.Store(false)
+		const delay, limit, rounds = 500 * time.Millisecond, 5 * time.Minute, 12
+		wait := delay // clients are reconnecting now
+		for range rounds {
+			select {
+			case <-time.After(wait):
+			case <-ctx.Done():
+				return
+			}
+			if left, err := ar.dir.LastRole(); err != nil || left != ha.RolePrimary {
+				return
+			}
+			done, err := ar.fill(ctx)
+			if done {
+				return
+			}
+			if err != nil && ctx.Err() == nil {
+				ar.log.Warn("cannot complete the archive after the promotion; a restore may stop at the last change of primary", zap.Error(err))
+			}
+			wait = min(2*wait, limit)
+		}
+	})
+}
+
+// fill archives the missing files, newest first. If a placeholder were archived before the
+// timelines that follow it, a restore would choose it as its target.
+func (ar *Archive) fill(ctx context.Context) (done bool, err error) {
+	all, empty, err := ar.dir.Histories()
+	if err != nil {
+		return false, err
+	}
+	all = slices.DeleteFunc(all, func(tli uint32) bool { return tli < 2 })
+	for len(all) > 0 && empty[all[len(all)-1]] {
+		all = all[:len(all)-1]
+	}
+	if len(all) == 0 {
+		return true, nil
+	}
+	a, err := ar.archiver.Settings(ctx)
+	if err != nil || !a.On {
+		return err == nil, err
+	}
+	if names := ar.backlog(); a.Library != "" && len(names) > 0 {
+		if err := ar.requeue(ctx, names); err != nil {
+			return false, err
+		}
+	}
+	own := all[len(all)-1]
+	if waits, err := engine.Exists(ar.dir.StatusFile(pgdata.HistoryName(own), ".ready")); err != nil || waits {
+		return false, err // let the server's archiver finish first
+	}
+	if err := ar.fillSegments(ctx, a, own); err != nil {
+		return false, err
+	}
+	var failures []error
+	for _, tli := range slices.Backward(all[:len(all)-1]) {
+		failures = append(failures, ar.fillHistory(ctx, a, pgdata.HistoryName(tli)))
+	}
+	waits, err := ar.skipRefusedPartial(ctx)
+	err = errors.Join(append(failures, err)...)
+	return err == nil && !waits, err
+}
+
+// partialSuffix marks the last segment of the timeline that a promotion has left. No restore
+// reads that file: the first segment of the new timeline has the same WAL.
+const partialSuffix = ".partial"
+
+// skipRefusedPartial gives up on a partial segment that the archive refuses, which would block
+// all later WAL. Two promotions in one segment, of members or restored copies, create different
+// files with the same name. It reports whether one is still waiting for the archiver.
+func (ar *Archive) skipRefusedPartial(ctx context.Context) (waits bool, err error) {
+	names, err := ar.dir.Unarchived()
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, partialSuffix) })
+	if err != nil || len(names) == 0 {
+		return false, err
+	}
+	refused, err := ar.archiver.LastFailed(ctx)
+	if err != nil || !slices.Contains(names, refused) {
+		return true, err
+	}
+	ar.log.Warn("skipping a partial WAL segment that the archive refuses; restores do not need it", zap.String("file", refused))
+	if err := os.Rename(ar.dir.StatusFile(refused, ".ready"), ar.dir.StatusFile(refused, ".done")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return true, err
+	}
+	return len(names) > 1, ar.archiver.Wake(ctx)
+}
+
+// fillHistory archives one history file. A file received from the former primary is marked as
+// archived here but may be missing from the archive: the primary may have failed first, and older
+// versions of this engine never archived placeholders. An archive that has the file either returns
+// it or rejects the duplicate.
+func (ar *Archive) fillHistory(ctx context.Context, a Settings, name string) error {
+	path := filepath.Join("pg_wal", name)
+	known, err := engine.Exists(ar.dir.StatusFile(name, ".done"))
+	if err != nil {
+		return err
+	}
+	if ar.contains(ctx, a, name, path) {
+		if known {
+			return nil
+		}
+		return ar.dir.WriteStatus(name, ".done")
+	}
+	if err := ar.dir.RenewPlaceholder(path); err != nil {
+		return err
+	}
+	if a.Library != "" {
+		if known && a.Restore == "" {
+			return nil // a library that rejects duplicates would stall the archiver
+		}
+		return ar.storeByServer(ctx, name)
+	}
+	switch err := ar.store(ctx, a, name, path); {
+	case err != nil && known && a.Restore == "":
+		return nil // the archive works, because it has the newest history file
+	case err != nil:
+		return err
+	}
+	ar.log.Info("archived a timeline history file", zap.String("file", name))
+	return ar.dir.WriteStatus(name, ".done")
+}
+
+// fillSegments archives the last segments before the start of the timeline. It stops at the first
+// one that the archive already has, because segments are archived in order.
+func (ar *Archive) fillSegments(ctx context.Context, a Settings, own uint32) error {
+	if a.Restore == "" || a.Library != "" {
+		return nil
+	}
+	text, err := os.ReadFile(ar.dir.Path(filepath.Join("pg_wal", pgdata.HistoryName(own))))
+	if err != nil {
+		return err
+	}
+	branches, err := pgdata.ParseHistory(string(text))
+	if err != nil || len(branches) == 0 {
+		return err
+	}
+	c, err := ar.control.Sizes(ctx)
+	if err != nil {
+		return err
+	}
+	parent := branches[len(branches)-1]
+	var missing []string
+	for end := uint64(parent.End) / c.SegSize * c.SegSize; end >= c.SegSize; end -= c.SegSize {
+		name := c.WALName(parent.TLI, ha.LSN(end-c.SegSize))
+		path := filepath.Join("pg_wal", name)
+		if there, err := engine.Exists(ar.dir.Path(path)); err != nil || !there {
+			if err != nil {
+				return err
+			}
+			break
+		}
+		if ar.contains(ctx, a, name, path) {
+			break
+		}
+		missing = append(missing, name)
+	}
+	for _, name := range slices.Backward(missing) {
+		if err := ar.store(ctx, a, name, filepath.Join("pg_wal", name)); err != nil {
+			return err
+		}
+		ar.log.Info("archived a WAL segment that the former primary had not archived", zap.String("file", name))
+	}
+	return nil
+}
+
+// storeByServer archives a file through the server's archiver, the only process that can load an
+// archive library. If the library rejects the file, the request is withdrawn; otherwise the
+// archiver would retry it forever and archive nothing else.
+func (ar *Archive) storeByServer(ctx context.Context, name string) error {
+	const limit, every = 10 * time.Second, 50 * time.Millisecond
+	if err := errors.Join(ar.dir.WriteStatus(name, ".ready"), ar.archiver.Wake(ctx)); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := engine.Poll(ctx, every, "the archiver to take "+name, func() (bool, error) {
+		waits, err := engine.Exists(ar.dir.StatusFile(name, ".ready"))
+		return !waits, err
+	})
+	if err != nil {
+		if rerr := os.Remove(ar.dir.StatusFile(name, ".ready")); rerr != nil && !errors.Is(rerr, fs.ErrNotExist) {
+			return errors.Join(err, rerr)
+		}
+	}
+	return err
+}

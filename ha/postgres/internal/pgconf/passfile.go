@@ -1,0 +1,101 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgconf
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+)
+
+// PassFile is the libpq password file with the password of the replication role.
+type PassFile struct {
+	dir        *pgdata.Dir
+	path, user string
+	configured func() string // a function, so that printing a PassFile does not reveal the password
+}
+
+// NewPassFile returns the password file at path. If password is empty, the file is its source.
+func NewPassFile(dir *pgdata.Dir, path, user, password string) *PassFile {
+	return &PassFile{dir: dir, path: path, user: user, configured: func() string { return password }}
+}
+
+// Password returns the password of the replication role and ensures that it is in the password
+// file. If create is set and there is no password, it generates one.
+func (p *PassFile) Password(create bool) (string, error) {
+	file, user := p.path, p.user
+	text, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("password file: %w", err)
+	}
+	known, found := PassFileEntry(string(text), user)
+	want := p.configured()
+	switch {
+	case want == "" && found:
+		return known, p.dir.CheckPassFile(file)
+	case want == "" && !create:
+		return "", fmt.Errorf("password file %s: no password for role %s: give Replication.Password, or copy the file of the member that was initialised", file, user)
+	case want == "":
+		want = rand.Text()
+	case found && known == want:
+		return want, p.dir.CheckPassFile(file)
+	}
+	if err := p.dir.MakeRunDir(); err != nil {
+		return "", err
+	}
+	line := "*:*:*:" + EscapePass(user) + ":" + EscapePass(want) + "\n"
+	if err := p.dir.WritePath(file, WithPassLine(string(text), user, line)); err != nil {
+		return "", fmt.Errorf("password file: %w", err)
+	}
+	return want, nil
+}
+
+// EscapePass escapes a field of a password file.
+func EscapePass(s string) string { return strings.NewReplacer(`\`, `\\`, `:`, `\:`).Replace(s) }
+
+// passFields splits a line of a password file at its colons.
+func passFields(line string) []string {
+	fields := []string{""}
+	for i := 0; i < len(line); i++ {
+		last := &fields[len(fields)-1]
+		switch {
+		case line[i] == '\\' && i+1 < len(line):
+			i++
+			*last += line[i : i+1]
+		case line[i] == ':':
+			fields = append(fields, "")
+		default:
+			*last += line[i : i+1]
+		}
+	}
+	return fields
+}
+
+// PassFileEntry returns the password of user for all hosts, ports and
+// databases in a password file.
+func PassFileEntry(text, user string) (string, bool) {
+	for line := range strings.Lines(text) {
+		f := passFields(strings.TrimRight(line, "\r\n"))
+		if len(f) == 5 && f[0] == "*" && f[1] == "*" && f[2] == "*" && f[3] == user {
+			return f[4], true
+		}
+	}
+	return "", false
+}
+
+// WithPassLine replaces the entry that PassFileEntry finds with line.
+func WithPassLine(text, user, line string) string {
+	var b strings.Builder
+	for l := range strings.Lines(text) {
+		if _, ours := PassFileEntry(l, user); !ours {
+			b.WriteString(strings.TrimRight(l, "\r\n") + "\n")
+		}
+	}
+	return b.String() + line
+}

@@ -1,0 +1,87 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgconf
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// The archive has other writers: a restored backup that still has the cluster's
+// archive_command adds a timeline of its own. A standby follows the highest timeline whose
+// history file it can find, and only a restart can change recovery_target_timeline. So a
+// member's server gets no history file from the archive. It gets them from its upstream
+// and from the engine itself, and restores only the segments of those timelines.
+
+// memberMarker says that the data belongs to a member. It is in pg_wal, which base backups
+// leave out, so a restored backup that inherits restore_command does get history files.
+const memberMarker = "pg_wal/gausskit.member"
+
+// historyFilter is put in front of restore_command. The server fetches history files to
+// RECOVERYHISTORY; the engine's own requests pass.
+const historyFilter = `case "%p" in *RECOVERYHISTORY) test -e ` + memberMarker + ` && test ! -e ` + pgdata.RecoverySignal + ` && exit 1;; esac; `
+
+// RestoreSetting is the setting with the command that fetches WAL from the archive.
+const RestoreSetting = "restore_command"
+
+// Filtered returns a restore command that fetches no history files for a member.
+func Filtered(command string) string {
+	if command == "" || strings.HasPrefix(command, historyFilter) {
+		return command
+	}
+	return historyFilter + command
+}
+
+// withFilter returns the text of a configuration file with its restore_command filtered.
+func withFilter(text string) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		name, value, err := parseLine(line)
+		if err != nil || name != RestoreSetting || Filtered(value) == value {
+			continue
+		}
+		if quoted, err := Quote(Filtered(value)); err == nil {
+			lines[i] = RestoreSetting + " = " + quoted
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// Restores reports whether the server also fetches WAL from an archive.
+func (cf *Files) Restores() bool { return cf.Setting("restore_command") != "" }
+
+// RestoreCommand returns the restore_command in force, and whether it comes from
+// postgresql.auto.conf, which overrides the managed file.
+func (cf *Files) RestoreCommand() (command string, auto bool) {
+	text, _ := os.ReadFile(cf.dir.Path(AutoFile)) // the server reports a file that it cannot read
+	for line := range strings.Lines(string(text)) {
+		if name, value, err := parseLine(strings.TrimSuffix(line, "\n")); err == nil && name == RestoreSetting {
+			command, auto = value, true
+		}
+	}
+	if !auto {
+		command = cf.Setting(RestoreSetting)
+	}
+	return command, auto
+}
+
+// MarkMember turns the filter on, unless the data is a backup that is being restored
+// from the archive alone.
+func (cf *Files) MarkMember(follows bool) error {
+	if marked, err := engine.Exists(cf.dir.Path(memberMarker)); marked || err != nil || !cf.Restores() {
+		return err
+	}
+	if signal, err := cf.dir.RestoreSignal(); err != nil || (signal != "" && !follows) {
+		return err
+	}
+	if err := cf.dir.Write(memberMarker, ""); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil // the server reports that pg_wal is missing
+}

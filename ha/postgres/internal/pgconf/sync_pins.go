@@ -1,0 +1,84 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgconf
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// The settings that make commits wait are kept both in gausskit.conf and in
+// postgresql.auto.conf, which the server reads last and needs no include line for. So no
+// single overwritten file switches synchronous replication off. Only an explicit value in
+// postgresql.auto.conf can, until the primary's files are repaired.
+
+// The settings that make commits wait.
+const (
+	SyncNames  = "synchronous_standby_names"
+	SyncCommit = "synchronous_commit"
+	// pinnedOn is how the engine spells "on" in postgresql.auto.conf, to tell its own
+	// line from the user's.
+	pinnedOn = "true"
+)
+
+// WaitingLevels are the values of synchronous_commit with which a commit waits until the
+// synchronous standbys have flushed it.
+func WaitingLevels() []string { return []string{"on", pinnedOn, "yes", "1", "remote_apply"} }
+
+// WeakLevel reports whether a value of synchronous_commit is set and none of those.
+func WeakLevel(value string) bool {
+	return value != "" && !slices.Contains(WaitingLevels(), strings.ToLower(value))
+}
+
+// withPins returns the text of postgresql.auto.conf for a value of
+// synchronous_standby_names. level is synchronous_commit in the other files; remote_apply
+// from there is not overridden.
+func withPins(text, names, level string) string {
+	found := map[string]string{}
+	for line := range strings.Lines(text) {
+		if name, value, err := parseLine(strings.TrimRight(line, "\n")); err == nil {
+			found[name] = value
+		}
+	}
+	own, synchronous := found[SyncCommit], names != "" && names != GuardNames
+	if own == pinnedOn {
+		own = ""
+	}
+	want := map[string]string{SyncNames: names, SyncCommit: own}
+	if synchronous && (WeakLevel(own) || (own == "" && !strings.EqualFold(level, "remote_apply"))) {
+		want[SyncCommit] = pinnedOn
+	}
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		if value, set := found[name]; value == want[name] && set == (value != "") {
+			continue
+		}
+		text, _ = WithoutSettings(text, func(n string) bool { return n == name })
+		if line, err := Format(map[string]string{name: want[name]}); err == nil && want[name] != "" {
+			text = strings.TrimLeft(strings.TrimRight(text, "\n")+"\n", "\n") + line
+		}
+	}
+	return text
+}
+
+// PinSync writes those settings to postgresql.auto.conf.
+func (cf *Files) PinSync(names string) error {
+	old, err := cf.dir.ReadFile(cf.dir.Path(AutoFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("configuration: %w", err)
+	}
+	if text := withPins(string(old), names, cf.settingIn(SyncCommit, MainFile)); text != string(old) {
+		return cf.dir.Write(AutoFile, text)
+	}
+	return nil
+}
+
+// CommitLevel returns the value of synchronous_commit in the user's files and the parameters.
+func (cf *Files) CommitLevel() string {
+	return cmp.Or(cf.AutoSetting(SyncCommit), cf.settingIn(SyncCommit, MainFile))
+}

@@ -1,0 +1,141 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgconf
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// This file parses and formats configuration text, following the server's scanners for settings
+// (src/backend/utils/misc/guc-file.l) and for pg_hba.conf. It does no I/O.
+
+// Quote encloses a value in single quotes. It doubles quotes, and also backslashes, because
+// the scanner interprets C escapes.
+func Quote(v string) (string, error) {
+	if strings.ContainsAny(v, "\x00\n\r") {
+		return "", fmt.Errorf("value %q: a line end or zero byte cannot be written", v)
+	}
+	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(v) + "'", nil
+}
+
+// Format writes settings as lines, sorted by name.
+func Format(settings map[string]string) (string, error) {
+	var b strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		v, err := Quote(settings[name])
+		if err != nil {
+			return "", fmt.Errorf("setting %s: %w", name, err)
+		}
+		fmt.Fprintf(&b, "%s = %s\n", name, v)
+	}
+	return b.String(), nil
+}
+
+// Parse parses a configuration file. As in the server, later lines override earlier ones.
+// Directives such as include are returned as ordinary settings. Names are folded to lower case.
+func Parse(text string) (map[string]string, error) {
+	settings := map[string]string{}
+	for i, line := range strings.Split(text, "\n") {
+		name, value, err := parseLine(line)
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", i+1, err)
+		}
+		if name != "" {
+			settings[name] = value
+		}
+	}
+	return settings, nil
+}
+
+// parseLine parses the name and value on one line. The name is empty for a blank line or a
+// comment.
+func parseLine(line string) (name, value string, err error) {
+	line = strings.TrimLeft(strings.TrimRight(line, "\r"), " \t\f\v")
+	if line == "" || line[0] == '#' {
+		return "", "", nil
+	}
+	end := 0
+	for end < len(line) && isNameByte(line[end], end == 0) {
+		end++
+	}
+	if end == 0 {
+		return "", "", fmt.Errorf("want the name of a setting, not %q", line)
+	}
+	name = strings.ToLower(line[:end])
+	rest := strings.TrimLeft(line[end:], " \t\f\v")
+	rest = strings.TrimLeft(strings.TrimPrefix(rest, "="), " \t\f\v")
+	switch {
+	case rest == "" || rest[0] == '#':
+		return "", "", fmt.Errorf("setting %s has no value", name)
+	case rest[0] == '\'':
+		value, rest, err = unquoteValue(rest)
+		if err != nil {
+			return "", "", fmt.Errorf("setting %s: %w", name, err)
+		}
+	default:
+		end := strings.IndexAny(rest, " \t\f\v#")
+		if end < 0 {
+			end = len(rest)
+		}
+		value, rest = rest[:end], rest[end:]
+	}
+	if rest = strings.TrimLeft(rest, " \t\f\v"); rest != "" && rest[0] != '#' {
+		return "", "", fmt.Errorf("setting %s: %q after the value", name, rest)
+	}
+	return name, value, nil
+}
+
+func isNameByte(c byte, first bool) bool {
+	switch {
+	case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', c == '_', c >= 0x80:
+		return true
+	case '0' <= c && c <= '9', c == '$', c == '.':
+		return !first
+	}
+	return false
+}
+
+// unquoteValue reads a quoted value at the start of s and returns the rest.
+func unquoteValue(s string) (value, rest string, err error) {
+	var b strings.Builder
+	for i := 1; i < len(s); i++ {
+		switch c := s[i]; {
+		case c == '\'' && i+1 < len(s) && s[i+1] == '\'':
+			b.WriteByte('\'')
+			i++
+		case c == '\'':
+			return b.String(), s[i+1:], nil
+		case c == '\\' && i+1 < len(s):
+			i++
+			n := writeEscape(&b, s[i:])
+			i += n - 1
+		default:
+			b.WriteByte(c)
+		}
+	}
+	return "", "", fmt.Errorf("no closing quote")
+}
+
+// writeEscape decodes the escape sequence after a backslash, like DeescapeQuotedString in
+// guc-file.l, and returns the number of bytes consumed.
+func writeEscape(b *strings.Builder, s string) int {
+	if i := strings.IndexByte("bfnrt", s[0]); i >= 0 {
+		b.WriteByte("\b\f\n\r\t"[i])
+		return 1
+	}
+	n, v := 0, 0
+	for n < 3 && n < len(s) && '0' <= s[n] && s[n] <= '7' {
+		v = v<<3 + int(s[n]-'0')
+		n++
+	}
+	if n == 0 {
+		b.WriteByte(s[0])
+		return 1
+	}
+	b.WriteByte(byte(v))
+	return n
+}

@@ -1,0 +1,137 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgdata
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// ControlFile caches the content of the control file until the file changes.
+type ControlFile struct {
+	dir  *Dir
+	load func(context.Context) (Control, error)
+	mu   struct {
+		sync.Mutex
+		control Control
+		stamp   fs.FileInfo
+		read    time.Time
+	}
+}
+
+// NewControlFile returns the control file of dir. load runs pg_controldata and parses its output.
+func NewControlFile(dir *Dir, load func(context.Context) (Control, error)) *ControlFile {
+	return &ControlFile{dir: dir, load: load}
+}
+
+// Read loads the control data unless the control file is unchanged since the last call. A
+// recently written file is read again, because its timestamp may be too coarse to reveal a second
+// write. After a shutdown no second write can occur.
+func (cf *ControlFile) Read(ctx context.Context) (Control, error) {
+	info, err := os.Stat(cf.dir.Path("global/pg_control"))
+	if err != nil {
+		return Control{}, err
+	}
+	const settled = 100 * time.Millisecond
+	c := &cf.mu
+	c.Lock()
+	if old := c.stamp; old != nil && os.SameFile(old, info) && old.ModTime().Equal(info.ModTime()) &&
+		(c.control.State == StateShutDown || c.read.Sub(info.ModTime()) > settled) {
+		defer c.Unlock()
+		return c.control, nil
+	}
+	c.Unlock()
+	read := time.Now()
+	parsed, err := cf.load(ctx)
+	if err != nil {
+		return Control{}, err
+	}
+	c.Lock()
+	defer c.Unlock()
+	c.control, c.stamp, c.read = parsed, info, read
+	return parsed, nil
+}
+
+// Sizes returns control data that may be stale except for its sizes. The server updates the
+// file in place, and the sizes never change during its lifetime. This keeps an election from
+// waiting for pg_controldata.
+func (cf *ControlFile) Sizes(ctx context.Context) (Control, error) {
+	info, err := os.Stat(cf.dir.Path("global/pg_control"))
+	if err != nil {
+		return Control{}, err
+	}
+	c := &cf.mu
+	c.Lock()
+	known, was := c.control, c.stamp
+	c.Unlock()
+	if was != nil && os.SameFile(was, info) {
+		return known, nil
+	}
+	return cf.Read(ctx)
+}
+
+// TimelineAt determines the timeline of a standby's WAL at lsn from its segment names.
+func (cf *ControlFile) TimelineAt(ctx context.Context, lsn ha.LSN) (uint32, error) {
+	c, err := cf.Sizes(ctx)
+	if err != nil {
+		return 0, err
+	}
+	entries, err := os.ReadDir(cf.dir.Path("pg_wal"))
+	if err != nil {
+		return 0, err
+	}
+	names := make([]string, len(entries))
+	for i, entry := range entries {
+		names[i] = entry.Name()
+	}
+	return c.NewestTimeline(names, lsn), nil
+}
+
+// Recovering reports whether the control file shows recovery in progress. A restored backup updates
+// its control file only after the first WAL arrives, so its backup_label counts too.
+func (cf *ControlFile) Recovering(ctx context.Context) (bool, error) {
+	if seed, err := engine.Exists(cf.dir.Path(BackupLabel)); seed || err != nil {
+		return seed, err
+	}
+	c, err := cf.Read(ctx)
+	if err != nil {
+		return false, err
+	}
+	return c.State == stateArchRecovery || c.State == StateCrashRecovery, nil
+}
+
+// HasShutDown reports whether the server has written its shutdown checkpoint and is only waiting
+// for other processes.
+func (cf *ControlFile) HasShutDown(ctx context.Context) bool {
+	c, err := cf.Read(ctx)
+	return err == nil && (c.State == StateShutDown || c.State == stateShutInRecovery)
+}
+
+// CleanEnd returns the end of the WAL of a cleanly stopped server, which is the end of its shutdown
+// checkpoint record.
+func (d *Dir) CleanEnd(c Control) (ha.LSN, error) {
+	f, err := os.Open(d.Path("pg_wal/" + c.WALName(c.Timeline, c.Checkpoint)))
+	if err != nil {
+		return 0, fmt.Errorf("last checkpoint record: %w", err)
+	}
+	var length [4]byte // xl_tot_len, in the byte order of this machine
+	_, err = f.ReadAt(length[:], int64(uint64(c.Checkpoint)%c.SegSize))
+	if err := errors.Join(err, f.Close()); err != nil {
+		return 0, fmt.Errorf("last checkpoint record: %w", err)
+	}
+	n := binary.NativeEndian.Uint32(length[:])
+	if n < 24 || n > 1024 { // 24 is the size of XLogRecord; CheckPoint is under 100 bytes
+		return 0, fmt.Errorf("last checkpoint record at %v: length %d", c.Checkpoint, n)
+	}
+	return c.RecordEnd(c.Checkpoint, n), nil
+}

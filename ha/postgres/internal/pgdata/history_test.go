@@ -1,0 +1,28 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgdata
+
+import "testing"
+
+func TestReusedTimelineNumber(t *testing.T) {
+	upstream := UpstreamWAL{Position: Position{5, 900}, History: []Branch{{1, 100}, {2, 200}, {3, 300}}}
+	for name, c := range map[string]struct {
+		timeline uint32
+		history  []Branch
+		want     bool
+	}{
+		"ancestor":                   {3, []Branch{{1, 100}, {2, 200}}, false},
+		"current timeline":           {5, upstream.History, false},
+		"first timeline":             {1, nil, false},
+		"unknown to the upstream":    {4, []Branch{{1, 100}, {2, 150}}, false},
+		"ancestor, other start":      {3, []Branch{{1, 100}, {2, 150}}, true},
+		"ancestor, other parent":     {3, []Branch{{1, 200}}, true},
+		"current timeline, reused":   {5, []Branch{{1, 100}, {2, 200}, {3, 250}}, true},
+		"history file with no lines": {3, nil, false},
+	} {
+		if got := upstream.reuses(c.timeline, c.history); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}

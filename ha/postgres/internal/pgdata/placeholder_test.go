@@ -1,0 +1,43 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgdata_test
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+)
+
+// TestHistoryOfAnAncestor: a newer timeline's history begins with that of each of its
+// ancestors; of others it says nothing.
+func TestHistoryOfAnAncestor(t *testing.T) {
+	const first, second = "1\t0/3000000\tno recovery target specified\n", "\n4\t0/5000000\tbefore 'x'\n"
+	for tli, want := range map[uint32]string{4: first + "\n", 2: pgdata.Placeholder, 3: pgdata.Placeholder, 5: pgdata.Placeholder} {
+		if got := pgdata.HistoryOf(first+second, tli); got != want {
+			t.Errorf("timeline %d: %q, want %q", tli, got, want)
+		}
+	}
+	for text, want := range map[string]bool{
+		pgdata.Placeholder: true, "# anything\n\n": true, "": true, // of any version, or torn off
+		first: false, "what is this\n": false, "1\t0/1\tleft out\n": true,
+	} {
+		if got := pgdata.IsPlaceholder(text); got != want {
+			t.Errorf("%q is a placeholder: %v", text, got)
+		}
+	}
+}
+
+// TestPlaceholdersAreReadByOthers: programs such as Barman read each history file of an
+// archive, and want lines of three fields with tabs between them.
+func TestPlaceholdersAreReadByOthers(t *testing.T) {
+	line := regexp.MustCompile(`^[1-9][0-9]*\t[0-9A-F]+/[0-9A-F]+\t[^\t\n]+\n$`)
+	if !line.MatchString(pgdata.Placeholder) {
+		t.Errorf("%q", pgdata.Placeholder)
+	}
+	// 0/0 would be no end at all to the server (readTimeLineHistory in timeline.c).
+	if branches, err := pgdata.ParseHistory(pgdata.Placeholder); err != nil || len(branches) != 1 || branches[0].TLI != 1 || branches[0].End != 1 {
+		t.Errorf("%+v, %v", branches, err)
+	}
+}

@@ -1,0 +1,131 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgdata
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/gausskit/gausskit/internal/atomicfile"
+)
+
+// MustCopyInPlace reports whether the data directory cannot be swapped for another, because it is a
+// mount point or parts of it are stored elsewhere. It also reports true if there is no data to
+// preserve. walDir is the WAL directory if that is outside the data directory.
+func (d *Dir) MustCopyInPlace(data bool) (inPlace bool, walDir string, err error) {
+	if err := d.MakeRunDir(); err != nil {
+		return false, "", err
+	}
+	walDir, err = os.Readlink(d.Path("pg_wal"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EINVAL) {
+		return false, "", err
+	}
+	spaces, err := d.Tablespaces()
+	if err != nil {
+		return false, "", err
+	}
+	mounted, err := d.mounted()
+	if info, lerr := os.Lstat(d.DataDir); lerr == nil && info.Mode()&fs.ModeSymlink != 0 {
+		mounted = true // keep the location that the symbolic link selects
+	}
+	return !data || mounted || walDir != "" || len(spaces) > 0, walDir, err
+}
+
+// mounted reports whether the data directory is on a different file system from its parent or the
+// run directory, in which case a rename cannot replace it.
+func (d *Dir) mounted() (bool, error) {
+	var devices []uint64
+	for _, dir := range []string{filepath.Dir(d.DataDir), d.RunDir, d.DataDir} {
+		info, err := os.Stat(dir)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return false, err
+		}
+		if st, ok := info.Sys().(*syscall.Stat_t); ok {
+			devices = append(devices, uint64(st.Dev))
+		}
+	}
+	for _, device := range devices {
+		if device != devices[0] {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// ClearForCopy marks the data as incomplete and removes it, including its WAL directory and
+// tablespaces, before a copy from the given address.
+func (d *Dir) ClearForCopy(source, walDir string, spaces []string, major int) error {
+	if err := d.MarkIncomplete(CopyMark + source); err != nil {
+		return err
+	}
+	if err := d.ClearTablespaces(spaces, major); err != nil {
+		return err
+	}
+	if walDir != "" {
+		if err := Clear(walDir); err != nil {
+			return err
+		}
+	}
+	if err := d.MakeDir(d.DataDir); err != nil {
+		return err
+	}
+	if err := Clear(d.DataDir); err != nil {
+		return err
+	}
+	return d.MakePrivate(d.DataDir)
+}
+
+// Directories in the run directory for a copy in progress and for the data that it replaces.
+const stagingDir, replacedDir = "copy", "old"
+
+// PrepareStaging removes the remains of an earlier copy and returns an empty directory for the
+// next one.
+func (d *Dir) PrepareStaging(spaces []string, major int) (string, error) {
+	for _, name := range []string{stagingDir, replacedDir} {
+		if err := os.RemoveAll(d.RunPath(name)); err != nil {
+			return "", err
+		}
+	}
+	if err := d.ClearTablespaces(spaces, major); err != nil {
+		return "", err
+	}
+	return d.RunPath(stagingDir), d.MakeDir(d.RunPath(stagingDir))
+}
+
+// SwapInStaging marks the data as incomplete and replaces it with the finished copy from the given
+// address.
+func (d *Dir) SwapInStaging(source string) error {
+	if err := d.MarkIncomplete("swap for a copy of " + source); err != nil {
+		return err
+	}
+	if err := os.Rename(d.DataDir, d.RunPath(replacedDir)); err != nil {
+		return err
+	}
+	if err := os.Rename(d.RunPath(stagingDir), d.DataDir); err != nil {
+		return err
+	}
+	for _, dir := range []string{filepath.Dir(d.DataDir), d.RunDir} {
+		if err := atomicfile.SyncDir(dir); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(d.RunPath(replacedDir))
+}
+
+// AllowGroup gives the server's group access to a copy's directory if the group can read its
+// contents. pg_basebackup copies the upstream's permissions for everything except the directory
+// itself.
+func AllowGroup(dir string) error {
+	info, err := os.Stat(filepath.Join(dir, "base"))
+	if err != nil || info.Mode().Perm()&0o050 != 0o050 {
+		return err
+	}
+	return os.Chmod(dir, 0o750)
+}

@@ -1,0 +1,169 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgdata
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/atomicfile"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// pg_basebackup writes tablespaces to the same paths as on the upstream, and requires those
+// directories to be empty or absent. The remains of an interrupted copy must be removed before the
+// next attempt. To avoid mistaking another server's tablespace for such remains, the engine records
+// the directories while they are still empty.
+
+// tablespaceList is the file in the run directory that lists the tablespace directories of a
+// running or interrupted copy.
+const tablespaceList = "tablespaces"
+
+// Tablespaces returns the directories that the data directory's tablespaces
+// point to.
+func (d *Dir) Tablespaces() ([]string, error) {
+	entries, err := os.ReadDir(d.Path("pg_tblspc"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var dirs []string
+	for _, entry := range entries {
+		if dir, err := os.Readlink(d.Path("pg_tblspc/" + entry.Name())); err == nil {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs, nil
+}
+
+// ReserveTablespaces returns the directories to empty before a copy: the tablespaces of the old
+// data and the wanted ones of the upstream. It returns an error if one of them contains unrelated
+// files. It modifies only tablespaceList.
+func (d *Dir) ReserveTablespaces(wanted []string) ([]string, error) {
+	own, err := d.Tablespaces()
+	if err != nil {
+		return nil, err
+	}
+	noted, err := d.reservedTablespaces()
+	if err != nil {
+		return nil, err
+	}
+	// A copy started by an earlier release of this package left only its marker, without
+	// tablespaceList.
+	mark, err := os.ReadFile(d.RunPath(IncompleteMarker))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	cut := strings.HasPrefix(string(mark), CopyMark)
+	for _, dir := range wanted {
+		if slices.Contains(own, dir) || slices.Contains(noted, dir) {
+			continue
+		}
+		empty, err := d.isEmptyTablespace(dir)
+		switch user := tablespaceUser(dir); {
+		case err != nil:
+			return nil, err
+		case user != "":
+			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, which is in use here by the server in %s", ErrForeignData, dir, user)
+		case !empty && !cut:
+			return nil, fmt.Errorf("%w: the upstream has a tablespace in %s, and that directory is not empty here: empty it if nobody needs what it holds", ErrForeignData, dir)
+		}
+		noted = append(noted, dir)
+	}
+	if len(noted) > 0 {
+		if err := d.MakeRunDir(); err != nil {
+			return nil, err
+		}
+		if err := d.WritePath(d.RunPath(tablespaceList), strings.Join(noted, "\n")+"\n"); err != nil {
+			return nil, err
+		}
+	}
+	for _, dir := range noted {
+		if !slices.Contains(own, dir) {
+			own = append(own, dir)
+		}
+	}
+	return own, nil
+}
+
+// reservedTablespaces reads tablespaceList.
+func (d *Dir) reservedTablespaces() ([]string, error) {
+	text, err := os.ReadFile(d.RunPath(tablespaceList))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(s string) bool { return !filepath.IsAbs(s) }), err
+}
+
+// ReleaseTablespaces removes tablespaceList once the links in the data directory hold the same
+// information.
+func (d *Dir) ReleaseTablespaces() error { return atomicfile.Remove(d.RunPath(tablespaceList)) }
+
+// isEmptyTablespace reports whether a tablespace could be created in dir.
+func (d *Dir) isEmptyTablespace(dir string) (bool, error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return true, nil
+	}
+	for _, entry := range entries {
+		if entry.Name() != lostFound {
+			return false, nil
+		}
+	}
+	return err == nil && MayClear(dir), err
+}
+
+// ClearTablespaces removes one major version's files from the directories.
+func (d *Dir) ClearTablespaces(dirs []string, major int) error {
+	for _, dir := range dirs {
+		ours, err := filepath.Glob(filepath.Join(dir, fmt.Sprintf("PG_%d_*", major)))
+		if err != nil {
+			return err
+		}
+		for _, dir := range ours {
+			if err := os.RemoveAll(dir); err != nil {
+				return err
+			}
+		}
+		if err := engine.ClearMount(dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tablespaceUser returns the data directory of a server that is running on this machine with a
+// tablespace in dir, or an empty string if it finds none.
+func tablespaceUser(dir string) string {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return ""
+	}
+	links, err := filepath.Glob("/proc/[0-9]*/cwd/pg_tblspc/[0-9]*")
+	if err != nil {
+		return ""
+	}
+	for _, link := range links {
+		target, err := os.Readlink(link)
+		if err != nil {
+			continue
+		}
+		process := filepath.Dir(filepath.Dir(filepath.Dir(link))) // the process may see different paths
+		if other, err := os.Stat(filepath.Join(process, "root", target)); err == nil && os.SameFile(info, other) {
+			data, err := os.Readlink(filepath.Join(process, "cwd"))
+			if err != nil {
+				data = process
+			}
+			return data
+		}
+	}
+	return ""
+}

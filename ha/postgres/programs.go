@@ -1,0 +1,171 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/command"
+)
+
+// programs runs the PostgreSQL programs that match the data, as the server's user.
+type programs struct {
+	cfg       *Config
+	dir       *pgdata.Dir
+	log       *zap.Logger
+	installed atomic.Pointer[installation]
+}
+
+// installation holds the binaries that an engine runs and the capabilities of their version.
+type installation struct {
+	Binaries
+	capabilities
+}
+
+func (p *programs) bin() Binaries { return p.installed.Load().Binaries }
+
+func (p *programs) caps() capabilities { return p.installed.Load().capabilities }
+
+// install switches the engine to the given binaries.
+func (p *programs) install(b Binaries) error {
+	caps, err := capabilitiesOf(b.Major)
+	if err == nil {
+		p.installed.Store(&installation{b, caps})
+	}
+	return err
+}
+
+// find selects the binaries, matching the major version of the data if there is any.
+func (p *programs) find(ctx context.Context) error {
+	major, err := pgdata.MajorOf(p.cfg.DataDir)
+	if err != nil {
+		major = 0 // the data is absent or unreadable, which is reported elsewhere
+	}
+	var found Binaries
+	if p.cfg.BinDir == "" {
+		found, err = findBinaries(ctx, major)
+	} else if found, err = binariesIn(ctx, p.cfg.BinDir); !filepath.IsAbs(p.cfg.BinDir) {
+		return nil // Validate reports this
+	}
+	if err != nil {
+		return err
+	}
+	return p.install(found)
+}
+
+// matchData switches to binaries of the data's major version, if they are installed and
+// Config.BinDir is not set.
+func (p *programs) matchData(ctx context.Context, major int) error {
+	if major == p.bin().Major {
+		return nil
+	}
+	if p.cfg.BinDir == "" {
+		b, err := findBinaries(ctx, major)
+		if err != nil {
+			return err
+		}
+		if b.Major == major {
+			p.log.Info("using the binaries that match the data directory's major version", zap.String("programs", b.Dir), zap.Int("release", major))
+			return p.install(b)
+		}
+	}
+	return p.versionError("the data", major)
+}
+
+func (p *programs) versionError(what string, major int) error {
+	return fmt.Errorf("%w: %s is of release %d, the programs in %s are of %d", ErrVersion, what, major, p.bin().Dir, p.bin().Major)
+}
+
+// matchUpstream calls fit before copying an upstream of the given major version. Zero means unknown.
+func (p *programs) matchUpstream(ctx context.Context, major int) error {
+	if major == 0 {
+		return nil
+	}
+	err := p.matchData(ctx, major)
+	if errors.Is(err, ErrVersion) {
+		return fmt.Errorf("%w: %w", ha.ErrCannotCopy, p.versionError("the upstream", major))
+	}
+	return err
+}
+
+// dataMajor returns the major version of the data, and therefore of any server running on it. If
+// that is unreadable, it returns the version of the binaries.
+func (p *programs) dataMajor() int {
+	if major, err := pgdata.MajorOf(p.cfg.DataDir); err == nil {
+		return major
+	}
+	return p.bin().Major
+}
+
+// environment returns the environment for the server and its tools. It selects English messages,
+// which the engine parses, and omits the caller's PG* variables.
+func environment(more ...string) []string {
+	return slices.Concat([]string{"LC_ALL=C", "PATH=/usr/local/bin:/usr/bin:/bin"}, more)
+}
+
+// run runs a PostgreSQL program as the server's user. On failure it returns a *CommandError with
+// the relevant lines of the output.
+func (p *programs) run(ctx context.Context, name string, stdin []byte, args ...string) (string, error) {
+	out, err := p.output(ctx, name, stdin, args...)
+	return string(out.Stdout), err
+}
+
+// output is like tool but returns both standard output and standard error.
+func (p *programs) output(ctx context.Context, name string, stdin []byte, args ...string) (command.Output, error) {
+	out, err := command.Cmd{
+		Path: filepath.Join(p.bin().Dir, name), Args: args, Env: environment(), Stdin: stdin, User: p.dir.User,
+	}.Run(ctx)
+	if err == nil {
+		return out, nil
+	}
+	if ctx.Err() != nil {
+		return command.Output{}, uncertain(err)
+	}
+	line := pgdata.FailureLines(string(out.Stderr) + string(out.Stdout))
+	if exit := (*command.ExitError)(nil); errors.As(err, &exit) {
+		if exit.Signal != "" && line == "" {
+			line = "ended by signal " + exit.Signal
+		}
+		return command.Output{}, &CommandError{Command: name, ExitCode: exit.Code, Line: line}
+	}
+	return command.Output{}, fmt.Errorf("%s: %w", name, err)
+}
+
+// controlData runs pg_controldata and parses its output.
+func (p *programs) controlData(ctx context.Context) (pgdata.Control, error) {
+	c, err := p.runControlData(ctx)
+	if errors.Is(err, pgdata.ErrDamaged) { // or a running server is partway through writing it
+		c, err = p.runControlData(ctx)
+	}
+	if err != nil {
+		return pgdata.Control{}, p.explainControlError(err)
+	}
+	return c, nil
+}
+
+func (p *programs) runControlData(ctx context.Context) (pgdata.Control, error) {
+	out, err := p.output(ctx, "pg_controldata", nil, "-D", p.cfg.DataDir)
+	if err != nil {
+		return pgdata.Control{}, err
+	}
+	return pgdata.ParseControl(string(out.Stderr) + string(out.Stdout)) // the stream for warnings depends on the version
+}
+
+// explainControlError returns the real cause when pg_controldata fails on data of another major
+// version, whose control file it reports as damaged.
+func (p *programs) explainControlError(err error) error {
+	if major := p.dataMajor(); major != p.bin().Major {
+		return p.versionError("the data", major)
+	}
+	return err
+}

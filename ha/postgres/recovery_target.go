@@ -1,0 +1,37 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+)
+
+// otherTimeline is the setting that can direct recovery to an older timeline; NewestTimeline is its
+// default.
+const otherTimeline, newestTimeline = "recovery_target_timeline", "latest"
+
+// targetReached rejects data that is being restored to a past point in time, such as just before a
+// table was dropped, or along an abandoned timeline. As a member, it would replay the newest
+// timeline to the end of the archive.
+func (e *Engine) targetReached(ctx context.Context) error {
+	signal, err := e.dir.RestoreSignal()
+	if err != nil || signal == "" {
+		return err
+	}
+	for _, name := range append(pgconf.TargetNames[:], otherTimeline) {
+		value, err := e.programs.run(ctx, "postgres", nil, "-C", name, "-D", e.cfg.DataDir)
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		if value = strings.TrimSpace(value); value != "" && (name != otherTimeline || value != newestTimeline) {
+			return fmt.Errorf("%w: %s has %s = '%s' and %s: start the server by hand with archiving off (pg_ctl start -o '-c archive_mode=off'), or it adds its timeline to the archive of the cluster that was backed up; wait until its recovery has ended (it does with recovery_target_action = promote), stop it, and try again",
+				ErrUnfinishedRestore, e.cfg.DataDir, name, value, signal)
+		}
+	}
+	return nil
+}

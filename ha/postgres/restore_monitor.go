@@ -1,0 +1,71 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/postmaster"
+)
+
+// With restore_command set, recovery does not end until it has asked the archive for more WAL and
+// for the history files of newer timelines, one call at a time. The server waits indefinitely for
+// each call, and exits if the command is killed. A hung archive, which often fails together with
+// the primary, would therefore block all writes.
+
+// errRestoreHangs means that the archive is not responding to a standby that is being promoted.
+var errRestoreHangs = errors.New("restore_command does not return")
+
+// restoreMonitor monitors the restore command that the startup process runs.
+type restoreMonitor struct {
+	startup int    // process ID of the startup process; 0 if unknown
+	command string // process ids of its children
+	since   time.Time
+}
+
+// hangs reports whether the same command has been running for too long. A healthy archive reports a
+// missing file or delivers a segment well within the limit. The limit is not shorter because a
+// restart is costly too: it replays all WAL since the last checkpoint.
+func (r *restoreMonitor) hangs() bool {
+	const long = 10 * time.Second
+	pid := strconv.Itoa(r.startup)
+	children, err := os.ReadFile("/proc/" + pid + "/task/" + pid + "/children")
+	now := strings.TrimSpace(string(children))
+	if r.startup == 0 || err != nil || now == "" {
+		r.command = ""
+		return false
+	}
+	if now != r.command {
+		r.command, r.since = now, time.Now()
+	}
+	return time.Since(r.since) > long
+}
+
+// restartWithoutArchive restarts a standby without restore_command, so that it replays only its
+// local WAL. The standby may already have been told to promote, and must not be killed once it can
+// acknowledge commits. It cannot become primary while it waits for the archive, so the startup
+// process is suspended first to keep it in that state.
+func (e *Engine) restartWithoutArchive(ctx context.Context, restore *restoreMonitor) error {
+	if err := postmaster.Signal(restore.startup, syscall.SIGSTOP); err != nil {
+		return err
+	}
+	if !restore.hangs() { // the command has just returned
+		return postmaster.Signal(restore.startup, syscall.SIGCONT)
+	}
+	e.log.Warn("restore_command is blocking the promotion; restarting the standby without it")
+	if err := e.stop(ctx, ha.StopKill); err != nil {
+		return err
+	}
+	return e.retryWithLimits(ctx, func() error {
+		return e.launch(ctx, pgconf.RoleSettings{Sync: pgconf.GuardNames}, ha.StartStandby, "-c", "restore_command=")
+	})
+}

@@ -1,0 +1,143 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+)
+
+// configuredLimitsQuery queries the values of pgdata.LimitSettings in the configuration files. A
+// value in a format that only the server can parse causes an error.
+const configuredLimitsQuery = `
+WITH f AS MATERIALIZED (SELECT lower(name) AS name, setting, seqno FROM pg_file_settings)
+SELECT string_agg(coalesce((SELECT setting FROM f WHERE f.name = s.name ORDER BY seqno DESC LIMIT 1), s.boot_val), ' ' ORDER BY array_position($1, s.name))
+FROM pg_settings s WHERE s.name = ANY ($1)`
+
+// reportLimits reports the server's current capacity and its capacity after a restart. A standby
+// never starts below the values that its WAL requires (see limitArgs), so a reduction below that
+// minimum does not count as pending yet.
+func (e *Engine) reportLimits(ctx context.Context, srv server, a observationRow, o *ha.Observation) {
+	has, err := pgdata.ParseLimits(a.limits)
+	if err != nil {
+		return
+	}
+	o.Capacity = has.Capacity()
+	if !a.limitsChanged {
+		return
+	}
+	names := make([]string, len(pgdata.LimitSettings))
+	for i, r := range pgdata.LimitSettings {
+		names[i] = r.Name
+	}
+	var text string
+	err = e.local.onSession(ctx, srv, func(conn *pgx.Conn) error { return conn.QueryRow(ctx, configuredLimitsQuery, names).Scan(&text) })
+	var next pgdata.Limits
+	if err == nil {
+		next, err = pgdata.ParseLimits(text)
+	}
+	if err != nil {
+		o.PendingRestart = true // a value changed, but the new one is unknown
+		return
+	}
+	if next == has {
+		return
+	}
+	o.Configured = next.Capacity()
+	var log pgdata.Limits // zero for a primary, which has no minimum
+	if a.standby {
+		c, err := e.control.Read(ctx)
+		if err != nil { // the file was being written; the next observation retries
+			o.KeepsRoom = true
+			return
+		}
+		log = c.Limits
+	}
+	for i := range next {
+		o.KeepsRoom = o.KeepsRoom || next[i] < log[i]
+		o.PendingRestart = o.PendingRestart || max(next[i], log[i]) != has[i]
+	}
+}
+
+// pausedReplayGrace is how long a standby with manually paused replay stays out of the election
+// after losing its upstream. A promotion resumes replay and may have a large backlog to apply.
+// After this time, presumably no other candidate exists.
+const pausedReplayGrace = 15 * time.Second
+
+// checkReplay reports why a standby cannot be promoted now. A standby whose settings are too low
+// needs a restart, which raises them.
+func (e *Engine) checkReplay(ctx context.Context, a observationRow, o *ha.Observation) {
+	alone := e.local.detachedFor(a)
+	switch {
+	case a.paused:
+		const why = "replay is paused by hand"
+		if alone < pausedReplayGrace {
+			o.Unfit = why
+		} else if o.Problem == "" {
+			o.Problem = why + ", and resumed by a promotion"
+		}
+		has, err := pgdata.ParseLimits(a.limits)
+		c, cerr := e.control.Read(ctx)
+		if err != nil || cerr != nil {
+			return
+		}
+		if why := has.Shortfall(c.Limits); why != "" {
+			o.Unfit, o.NeedsRestart = why, true
+		}
+	case a.delay != "0":
+		o.Unfit = "recovery_min_apply_delay is " + a.delay
+	}
+}
+
+// limitArgs returns the server options that let a standby replay its WAL regardless of its
+// configuration files.
+func (e *Engine) limitArgs(ctx context.Context, mode ha.StartMode) []string {
+	if mode != ha.StartStandby {
+		return nil
+	}
+	c, err := e.control.Read(ctx)
+	if err != nil {
+		return nil // the server will report the problem
+	}
+	var options []string
+	for i, r := range pgdata.LimitSettings {
+		out, err := e.programs.run(ctx, "postgres", nil, "-D", e.cfg.DataDir, "-C", r.Name)
+		if err != nil {
+			return options
+		}
+		if has, err := strconv.Atoi(strings.TrimSpace(out)); err == nil && has < c.Limits[i] {
+			e.log.Warn("raising a setting to the primary's value, which recovery requires",
+				zap.String("setting", r.Name), zap.Int("from", has), zap.Int("to", c.Limits[i]))
+			options = append(options, "-c", fmt.Sprintf("%s=%d", r.Name, c.Limits[i]))
+		}
+	}
+	return options
+}
+
+// retryWithLimits calls start again if the standby exited because its WAL requires higher settings.
+// The control file holds the required values by then.
+func (e *Engine) retryWithLimits(ctx context.Context, start func() error) error {
+	for before := (pgdata.Limits{}); ; {
+		err := start()
+		if failure := (*CommandError)(nil); !errors.As(err, &failure) || !strings.Contains(failure.Line, "insufficient parameter settings") &&
+			!strings.Contains(failure.Line, "hot standby is not possible because max_") { // before PostgreSQL 14
+			return err
+		}
+		c, cerr := e.control.Read(ctx)
+		if cerr != nil || c.Limits == before {
+			return err
+		}
+		before = c.Limits
+	}
+}

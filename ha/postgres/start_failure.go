@@ -1,0 +1,70 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// A full copy discards the data directory and may take hours, so it is used only for unrecoverable
+// data. An invalid setting, a missing library, an unreadable certificate or a full disk would
+// affect the copy too.
+
+// errNotDataRelated means that the server fails to start for a reason other than its data.
+var errNotDataRelated = errors.New("that is not the fault of the data, which stays as it is")
+
+// readControlFile matches the message that the startup process logs after reading the control file,
+// in any state, and before reading anything else (StartupXLOG in xlog.c).
+var readControlFile = regexp.MustCompile(`database system (was|shutdown was) |PANIC:  `) // read-only
+
+// internalPath matches paths in the data directory that administrators do not edit.
+var internalPath = regexp.MustCompile(`"(\./)?(base|global|pg_(commit_ts|dynshmem|logical|multixact|notify|replslot|serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact))["/]`) // read-only
+
+// machineFaults lists operating system errors that a copy cannot fix, and the server's hint for a
+// missing tablespace directory.
+var machineFaults = [...]string{ // read-only
+	"No space left on device", "Disk quota exceeded", "Read-only file system", "Cannot allocate memory",
+	"Too many open files", "Resource temporarily unavailable", "Permission denied", "Operation not permitted",
+	"Create this directory for the tablespace",
+}
+
+// blamesData reports whether the log of a server that exited indicates damaged data.
+func blamesData(log string) bool {
+	if !readControlFile.MatchString(log) && !internalPath.MatchString(log) {
+		return false
+	}
+	for line := range strings.Lines(log) {
+		if !strings.Contains(line, "FATAL:") && !strings.Contains(line, "PANIC:") && !strings.Contains(line, "HINT:") {
+			continue
+		}
+		for _, fault := range machineFaults {
+			if strings.Contains(line, fault) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// copyMayHelp reports whether a failed start may be caused by the data, rather than by a problem
+// that would also affect a copy.
+func copyMayHelp(err error) bool {
+	for _, other := range []error{errNotDataRelated, ErrPortInUse, ErrPermission, ErrVersion} {
+		if errors.Is(err, other) {
+			return false
+		}
+	}
+	return true
+}
+
+// explainExit adds the reason that the server logged for its exit to an error.
+func (e *Engine) explainExit(err error, begin int64) error {
+	if !errors.Is(err, errExited) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", errExited, e.startFailure(nil, begin))
+}

@@ -1,0 +1,69 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// Only a lack of response counts against a server. A server that returns an error is running, and a
+// client-side failure says nothing about the server.
+
+// unresponsive reports whether err indicates a server that is unresponsive, starting or shutting
+// down.
+func unresponsive(err error) bool {
+	if notAcceptingConnections(err) || hasCode(err, codeAdminShutdown, codeCrashShutdown) {
+		return true
+	}
+	var answer *pgconn.PgError
+	if errors.As(err, &answer) {
+		return false
+	}
+	return transient(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) ||
+		errors.Is(err, os.ErrDeadlineExceeded) || pgconn.Timeout(err)
+}
+
+// lastObservation is the last complete observation of a server.
+type lastObservation struct {
+	pid   int
+	o     ha.Observation
+	asked time.Duration // by the clock of Engine.replies
+}
+
+// reuseLastObservation fills in o for a running server that could not be queried, using its last
+// observation and its files. It applies only to primaries, because a standby's position must never
+// be guessed.
+func (e *Engine) reuseLastObservation(srv server, o *ha.Observation) {
+	if o.Data != ha.DataPresent || o.Role != ha.RolePrimary {
+		return
+	}
+	o.Answers, o.Writable, o.Repeated = true, true, true
+	e.keepFiles(srv, "", false) // pg_hba.conf may be the reason
+	e.checkAdmission(srv, o)
+	if d, err := e.conf.ReadRole(); err == nil {
+		if set, err := pgconf.ParseSync(d.Sync); err == nil {
+			o.Sync = set
+		}
+	}
+	if last := e.local.seen.Load(); last != nil && last.pid == srv.pid && last.o.Role == ha.RolePrimary {
+		o.LSN, o.Timeline = max(o.LSN, last.o.LSN), max(o.Timeline, last.o.Timeline)
+		o.Sync, o.Hears, o.PendingRestart = last.o.Sync, last.o.Hears, last.o.PendingRestart
+		o.Unconfirmed = last.o.Unconfirmed
+		for _, code := range []ha.AlarmCode{ha.AlarmUnconfirmedCommits, ha.AlarmUnsafeSetting} {
+			if warning, ok := last.o.Warnings.Get(code); ok {
+				o.Warnings = o.Warnings.Put(warning)
+			}
+		}
+		o.Receivers = engine.Aged(last.o.Receivers, e.replies.clock.Since()-last.asked)
+	}
+}
