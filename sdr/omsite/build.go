@@ -28,11 +28,11 @@ echo $! >"$job.pid"`
 	endJob = `tail -n 1 -- "$1.log" 2>/dev/null || true; rm -f -- "$1.exit" "$1.pid"`
 )
 
-// errGone means that a job ended without recording its exit status.
-var errGone = errors.New("the build process was killed")
+// errJobKilled means that a job ended without recording its exit status.
+var errJobKilled = errors.New("the build process was killed")
 
 // build runs a command that copies a database, or waits for one that is already running.
-func (s *Site) build(ctx context.Context, n *Node, say func(plan.Advance), args ...string) error {
+func (s *Site) build(ctx context.Context, n *Node, report func(plan.Advance), args ...string) error {
 	job := path.Join(s.files(n), "build")
 	ask := func(script string, args ...string) (string, error) {
 		r, err := s.shell(ctx, n, nil, script, append([]string{job}, args...)...)
@@ -52,7 +52,7 @@ func (s *Site) build(ctx context.Context, n *Node, say func(plan.Advance), args 
 			break
 		}
 		if err == nil {
-			s.tell(ctx, n, say)
+			s.reportProgress(ctx, n, report)
 		}
 		pause := time.NewTimer(s.poll())
 		select {
@@ -67,7 +67,7 @@ func (s *Site) build(ctx context.Context, n *Node, say func(plan.Advance), args 
 	case err != nil:
 		return err
 	case state == "":
-		return fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), errGone)
+		return fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), errJobKilled)
 	case state != "0":
 		code, _ := strconv.Atoi(state) // 0 if it is not a number; the output line decides
 		return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(args[0]), Exit: code, Line: last})
@@ -75,10 +75,10 @@ func (s *Site) build(ctx context.Context, n *Node, say func(plan.Advance), args 
 	return nil
 }
 
-// tell reports the progress of a build from "gs_ctl querybuild". It ignores "completed", which
-// gs_ctl also prints for a build that has not started.
-func (s *Site) tell(ctx context.Context, n *Node, say func(plan.Advance)) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+// reportProgress reports the progress of a build from "gs_ctl querybuild". It ignores "completed",
+// which gs_ctl also prints for a build that has not started.
+func (s *Site) reportProgress(ctx context.Context, n *Node, report func(plan.Advance)) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	r, err := s.run(ctx, n, nil, "gs_ctl", "querybuild", "-D", n.Dir)
 	if err != nil {
@@ -86,7 +86,7 @@ func (s *Site) tell(ctx context.Context, n *Node, say func(plan.Advance)) {
 	}
 	if a, ok := advance(string(r.Stdout)); ok {
 		a.Text = n.Name + ": " + a.Text
-		say(a)
+		report(a)
 	}
 }
 

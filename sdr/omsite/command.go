@@ -18,8 +18,8 @@ import (
 
 // Timeouts for short commands. A command that exceeds them is assumed to be stuck on a hung server.
 const (
-	askTime  = 15 * time.Second
-	toolTime = 2 * time.Minute
+	queryTimeout = 15 * time.Second
+	toolTimeout  = 2 * time.Minute
 )
 
 // run runs a program on a node. A non-zero exit status is not an error.
@@ -27,24 +27,24 @@ func (s *Site) run(ctx context.Context, n *Node, stdin []byte, args ...string) (
 	if err := s.reach(ctx, n); err != nil {
 		return plan.Result{}, fmt.Errorf("%s: %w", n.Name, err)
 	}
-	leave, err := s.takeTurn(ctx)
+	leave, err := s.acquire(ctx)
 	if err != nil {
 		return plan.Result{}, err
 	}
 	defer leave()
 	r, err := s.c.Exec.Run(ctx, n.Host, plan.Command{Args: args, Env: s.env(n), Stdin: stdin})
 	if err != nil {
-		s.machines.of[n].doubt()
+		s.machines.of[n].invalidate()
 		return r, fmt.Errorf("%s: %s: %w", n.Name, path.Base(args[0]), err)
 	}
 	return r, nil
 }
 
-// takeTurn waits until Exec may run one more program.
-func (s *Site) takeTurn(ctx context.Context) (leave func(), err error) {
+// acquire waits until Exec may run one more program.
+func (s *Site) acquire(ctx context.Context) (leave func(), err error) {
 	select {
-	case s.turn <- struct{}{}:
-		return func() { <-s.turn }, nil
+	case s.slots <- struct{}{}:
+		return func() { <-s.slots }, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -59,7 +59,7 @@ func (s *Site) runWithin(ctx context.Context, timeout time.Duration, n *Node, ar
 
 // must is like run, but a non-zero exit status is an error.
 func (s *Site) must(ctx context.Context, n *Node, stdin []byte, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, toolTime)
+	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
 	r, err := s.run(ctx, n, stdin, args...)
 	if err == nil && r.Exit != 0 {
@@ -71,7 +71,7 @@ func (s *Site) must(ctx context.Context, n *Node, stdin []byte, args ...string) 
 // runAny runs a program on the first node that can be reached. Each node has the whole timeout.
 func (s *Site) runAny(ctx context.Context, timeout time.Duration, args ...string) (*Node, plan.Result, error) {
 	var errs []error
-	for _, n := range s.survey(ctx) {
+	for _, n := range s.probeAll(ctx) {
 		r, err := s.runWithin(ctx, timeout, n, args...)
 		if err == nil {
 			return n, r, nil
@@ -84,15 +84,6 @@ func (s *Site) runAny(ctx context.Context, timeout time.Duration, args ...string
 	return nil, plan.Result{}, errors.Join(errs...)
 }
 
-// mustAny is like runAny, but a non-zero exit status is an error.
-func (s *Site) mustAny(ctx context.Context, args ...string) (string, error) {
-	n, r, err := s.runAny(ctx, toolTime, args...)
-	if err == nil && r.Exit != 0 {
-		err = exitError(n, args[0], r)
-	}
-	return string(r.Stdout), err
-}
-
 func exitError(n *Node, program string, r plan.Result) error {
 	return fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: path.Base(program), Exit: r.Exit, Line: lastLine(string(r.Stderr), string(r.Stdout))})
 }
@@ -103,18 +94,18 @@ func lastLine(texts ...string) string {
 	for _, t := range texts {
 		for _, line := range slices.Backward(strings.Split(t, "\n")) {
 			line = strings.TrimSpace(line)
-			if line == "" || slices.ContainsFunc(phrases(), func(p string) bool { return strings.HasPrefix(line, p) }) || strings.HasSuffix(line, "/"+confFile+"]") {
+			if line == "" || slices.ContainsFunc(boilerplate(), func(p string) bool { return strings.HasPrefix(line, p) }) || strings.HasSuffix(line, "/"+confFile+"]") {
 				continue
 			}
-			const most = 300
-			return line[:min(len(line), most)]
+			const limit = 300
+			return line[:min(len(line), limit)]
 		}
 	}
 	return ""
 }
 
-// phrases returns the prefixes of lines that do not explain a failure.
-func phrases() []string {
+// boilerplate returns the prefixes of lines that do not explain a failure.
+func boilerplate() []string {
 	return []string{"The gs_guc run with the following arguments", `Try "gs_`, "Failure to perform gs_guc", "Failed instance information", "Total instances:"}
 }
 
@@ -127,7 +118,7 @@ func (s *Site) sqlArgs(n *Node) []string {
 // sql runs statements on a server and returns the rows that start with mark, without the mark. gsql
 // also prints other lines, and continues after an error.
 func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	r, err := s.run(ctx, n, []byte(statements+"\n"), s.sqlArgs(n)...)
 	if err != nil {
@@ -138,8 +129,8 @@ func (s *Site) sql(ctx context.Context, n *Node, statements string) (rows [][]st
 			rows = append(rows, strings.Split(text, "|"))
 		}
 	}
-	if trouble := sqlError(string(r.Stderr)); trouble != "" {
-		return rows, fmt.Errorf("%s: gsql: %s", n.Name, trouble)
+	if message := sqlError(string(r.Stderr)); message != "" {
+		return rows, fmt.Errorf("%s: gsql: %s", n.Name, message)
 	}
 	if r.Exit != 0 {
 		return rows, fmt.Errorf("%s: %w", n.Name, &plan.ExitError{Program: "gsql", Exit: r.Exit, Line: lastLine(string(r.Stderr))})
@@ -163,8 +154,8 @@ func sqlError(text string) string {
 	return ""
 }
 
-// one runs a query that returns a single value.
-func (s *Site) one(ctx context.Context, n *Node, query string) (string, error) {
+// queryValue runs a query that returns a single value.
+func (s *Site) queryValue(ctx context.Context, n *Node, query string) (string, error) {
 	rows, err := s.sql(ctx, n, query)
 	if err != nil {
 		return "", err
@@ -178,7 +169,7 @@ func (s *Site) one(ctx context.Context, n *Node, query string) (string, error) {
 // isDown reports whether no server is running in the node's directory. After an error the state is
 // unknown.
 func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
-	r, err := s.runWithin(ctx, askTime, n, "gs_ctl", "status", "-D", n.Dir)
+	r, err := s.runWithin(ctx, queryTimeout, n, "gs_ctl", "status", "-D", n.Dir)
 	if err != nil {
 		return false, err
 	}
@@ -194,7 +185,7 @@ func (s *Site) isDown(ctx context.Context, n *Node) (bool, error) {
 
 // until polls a condition until it holds. why describes what is still missing.
 func (s *Site) until(ctx context.Context, holds func(context.Context) (why string, err error)) error {
-	ctx, cancel := context.WithTimeout(ctx, s.patience())
+	ctx, cancel := context.WithTimeout(ctx, s.timeout())
 	defer cancel()
 	var missing error
 	for {
@@ -213,4 +204,13 @@ func (s *Site) until(ctx context.Context, holds func(context.Context) (why strin
 			return fmt.Errorf("%w: %w", context.Cause(ctx), missing)
 		}
 	}
+}
+
+// mustAny is like runAny, but a non-zero exit status is an error.
+func (s *Site) mustAny(ctx context.Context, args ...string) (string, error) {
+	n, r, err := s.runAny(ctx, toolTimeout, args...)
+	if err == nil && r.Exit != 0 {
+		err = exitError(n, args[0], r)
+	}
+	return string(r.Stdout), err
 }

@@ -71,8 +71,8 @@ type Node struct {
 
 // Site is an openGauss cluster. It is safe for concurrent use.
 type Site struct {
-	c    Config
-	turn chan struct{} // semaphore that limits concurrent programs
+	c     Config
+	slots chan struct{} // semaphore that limits concurrent programs
 
 	machines *machines
 	view     view
@@ -96,7 +96,7 @@ func New(c Config) (*Site, error) {
 	if len(c.Nodes) == 0 {
 		bad("Nodes: at least one is required")
 	}
-	s := &Site{c: c, turn: make(chan struct{}, max(1, c.Parallel))}
+	s := &Site{c: c, slots: make(chan struct{}, max(1, c.Parallel))}
 	s.machines = newMachines(s.nodes())
 	const last = 65530 // the servers also use the next five ports
 	if c.Port < 1 || c.Port > last {
@@ -148,13 +148,13 @@ func FindStorage(ctx context.Context, c Config) (gssdr.Storage, error) {
 		return "", err
 	}
 	var errs []error
-	for _, n := range s.survey(ctx) {
+	for _, n := range s.probeAll(ctx) {
 		text, err := s.configuration(ctx, n)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		if is := written(text, "ss_disaster_mode"); is != nil && (gssdr.Storage(*is) == gssdr.Dorado || gssdr.Storage(*is) == gssdr.Stream) {
+		if is := settingIn(text, "ss_disaster_mode"); is != nil && (gssdr.Storage(*is) == gssdr.Dorado || gssdr.Storage(*is) == gssdr.Stream) {
 			return gssdr.Storage(*is), nil
 		}
 		return "", nil
@@ -193,8 +193,8 @@ func (s *Site) value(n *Node, name string) string {
 // Name implements [sdr.Site].
 func (s *Site) Name() string { return s.c.Name }
 
-func (s *Site) patience() time.Duration { return cmp.Or(s.c.Patience, DefaultPatience) }
-func (s *Site) poll() time.Duration     { return cmp.Or(s.c.Poll, time.Second) }
+func (s *Site) timeout() time.Duration { return cmp.Or(s.c.Patience, DefaultPatience) }
+func (s *Site) poll() time.Duration    { return cmp.Or(s.c.Poll, time.Second) }
 
 // each calls f for each node, with as much concurrency as Exec allows.
 func (s *Site) each(f func(i int, n *Node)) {

@@ -281,7 +281,7 @@ func TestFilesAreInPlaceBeforeTheStart(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
 		const forCM = "/app/bin/" + maintenanceFile
 		w.before = func(h *fakeHost, args []string) (plan.Result, bool) {
-			if mode := written(h.files["/data/"+confFile], "stream_cluster_run_mode"); slices.Contains(args, modePending) && *mode != string(runPrimary) {
+			if mode := settingIn(h.files["/data/"+confFile], "stream_cluster_run_mode"); slices.Contains(args, modePending) && *mode != string(runPrimary) {
 				t.Errorf("%s is started for its promotion as %s", h.node.Name, *mode)
 			}
 			_, has := h.files[forCM]

@@ -32,7 +32,7 @@ cp -p -- "$1" "$1.new"; dd of="$1.new" conv=fsync status=none; mv -f -- "$1.new"
 var errChanged = errors.New("the file was modified concurrently")
 
 func (s *Site) shell(ctx context.Context, n *Node, stdin []byte, script string, args ...string) (plan.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, toolTime)
+	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
 	r, err := s.run(ctx, n, stdin, append([]string{"sh", "-euc", script, "sh"}, args...)...)
 	if err == nil && r.Exit != 0 && r.Exit != notThere {

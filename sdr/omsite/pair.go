@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
-	"github.com/gausskit/gausskit/plan"
 	"github.com/gausskit/gausskit/replconn"
 	"github.com/gausskit/gausskit/sdr"
 	"github.com/gausskit/gausskit/sdr/gssdr"
@@ -87,7 +86,7 @@ func (s *Site) missingChannels(ctx context.Context, n *Node) (map[string]*string
 		return nil, err
 	}
 	old := channelsIn(text)
-	new, err := p.Connect(s.tool(), n.dataAddress(), old)
+	new, err := p.Connect(s.procedures().tool(), n.dataAddress(), old)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", n.Name, err)
 	}
@@ -101,32 +100,6 @@ func (s *Site) missingChannels(ctx context.Context, n *Node) (map[string]*string
 		}
 	}
 	return changes, nil
-}
-
-// channels returns the step that adds channels to the other site's servers and marks the local
-// ones.
-func (s *Site) channels(other sdr.Site) plan.Step {
-	return plan.Step{Name: "channels", Why: "a main standby finds the other site by them, and the others their own cluster",
-		Do: s.forEach(func(n *Node) string {
-			return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c \"replconninfo...='localhost=" + n.Address + " ... remotehost=<each server of " + other.Name() + "> ... iscascade=false iscrossregion=true'\""
-		}, func(ctx context.Context, n *Node) error {
-			changes, err := s.missingChannels(ctx, n)
-			if err != nil {
-				return err
-			}
-			return s.set(ctx, n, beforeRelation, changes)
-		}),
-		After: []plan.Check{check("each has channels to all of both sites", func(ctx context.Context) (string, error) {
-			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
-				changes, err := s.missingChannels(ctx, n)
-				if err == nil && len(changes) > 0 {
-					return "replication channels are missing", nil
-				}
-				return "", err
-			})
-		})},
-		Undo: []plan.Op{do("gs_guc set: put back the settings as they were", func(ctx context.Context) error { return s.putBack(ctx, beforeRelation) })},
-	}
 }
 
 // rules changes pg_hba.conf of a node for the relation.
@@ -159,31 +132,6 @@ func (s *Site) rules(ctx context.Context, n *Node, change func(p gssdr.Relation,
 	return s.reload(ctx, n)
 }
 
-// decides returns the authentication method that applies to all connections from other clusters.
-func (s *Site) decides(ctx context.Context, n *Node) (string, error) {
-	text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
-	rule, _ := gssdr.Decides(conf.ParseHBA(hbaFile, string(text)))
-	return rule.Method, err
-}
-
-func admit(p gssdr.Relation, h *conf.HBA, user, osUser string) error {
-	ours := p.RewindRules(osUser)
-	other := func(x conf.HBARule) bool {
-		return !slices.ContainsFunc(ours, func(o conf.HBARule) bool { return o.String() == x.String() })
-	}
-	for _, rule := range ours {
-		if err := h.SetBefore(rule, other); err != nil {
-			return err
-		}
-	}
-	return p.Admit(h, user)
-}
-
-func withdraw(p gssdr.Relation, h *conf.HBA, user, osUser string) error {
-	p.Withdraw(h, user)
-	return endRewind(p, h, user, osUser)
-}
-
 // endRewind removes the rules that only builds need.
 func endRewind(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 	for _, rule := range p.RewindRules(osUser) {
@@ -192,8 +140,8 @@ func endRewind(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 	return nil
 }
 
-// forBuilds names the nodes that still have the rules for builds.
-func (s *Site) forBuilds(ctx context.Context, r record) (string, error) {
+// remainingBuildRules names the nodes that still have the rules for builds.
+func (s *Site) remainingBuildRules(ctx context.Context, r record) (string, error) {
 	if len(r.Peers) == 0 {
 		return "", nil
 	}
@@ -209,60 +157,6 @@ func (s *Site) forBuilds(ctx context.Context, r record) (string, error) {
 		}
 		return "", nil
 	})
-}
-
-func bar(p gssdr.Relation, h *conf.HBA, user, osUser string) error { return p.Bar(h, user, osUser) }
-
-// admitted returns the step that admits the other site's servers with a password.
-func (s *Site) admitted(other sdr.Site) plan.Step {
-	return plan.Step{Name: "rules", Why: "the first line for replication counts for everybody from the other site",
-		Do: s.forEach(func(n *Node) string {
-			return "put first in " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of " + other.Name() + "> sha256; and, until the end of the task: host all <system's user> <the same> trust"
-		}, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, admit) }),
-		After: []plan.Check{check("the first line for replication asks for a password, and is for "+other.Name(), s.isAdmitted)},
-		Undo: s.forEach(func(n *Node) string { return "take those lines out of " + path.Join(n.Dir, hbaFile) },
-			func(ctx context.Context, n *Node) error { return s.rules(ctx, n, withdraw) }),
-	}
-}
-
-// isAdmitted names the nodes on which a rule is missing or is not first.
-func (s *Site) isAdmitted(ctx context.Context) (string, error) {
-	p, r, err := s.pair(ctx)
-	if err != nil {
-		return "", err
-	}
-	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
-		name, err := s.must(ctx, n, nil, "id", "-un")
-		if err != nil {
-			return "", err
-		}
-		text, _, err := s.read(ctx, n, path.Join(n.Dir, hbaFile))
-		if err != nil {
-			return "", err
-		}
-		h := conf.ParseHBA(hbaFile, string(text))
-		if err := admit(p, h, r.User, strings.TrimSpace(name)); err != nil || h.String() != string(text) {
-			return "the rule is missing or is not first", err
-		}
-		return "", nil
-	})
-}
-
-// barred returns the step that locks the other site's servers out.
-func (s *Site) barred() plan.Step {
-	return plan.Step{Name: "rules", Why: "only a rule keeps a main standby out; the first one for replication counts for all",
-		Do: s.forEach(func(n *Node) string {
-			return "put first in " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of the other site> reject"
-		}, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, bar) }),
-		After: []plan.Check{check("the first line for replication rejects", func(ctx context.Context) (string, error) {
-			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
-				if method, err := s.decides(ctx, n); err != nil || method != "reject" {
-					return "its method is " + method, err
-				}
-				return "", nil
-			})
-		})},
-	}
 }
 
 func sameRelation(r record, partner string, role sdr.Role, peers []netip.Addr, port uint16) bool {

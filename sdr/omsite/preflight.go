@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/gausskit/gausskit/sdr"
 )
@@ -75,7 +74,7 @@ func (s *Site) readyToFence(ctx context.Context) error {
 // the failover, because the question did not warn that its server may continue to accept writes.
 func (s *Site) lostSinceReady(ctx context.Context) error {
 	var errs []error
-	for _, n := range s.survey(ctx) {
+	for _, n := range s.probeAll(ctx) {
 		if s.isUnreachable(ctx, n) && s.machines.of[n].announced.Swap(false) {
 			errs = append(errs, fmt.Errorf("%s became unreachable after the failover was confirmed: make sure that its server accepts no writes before you resume", n.Name))
 		}
@@ -90,10 +89,8 @@ func (s *Site) readyToSeize(ctx context.Context) error {
 	if err := s.hasTools(ctx); err != nil {
 		return err
 	}
-	// On shared storage the task starts the servers itself.
-	answers := func(v server) bool { return v.err == nil && !v.down }
-	if s.c.Storage == "" && !slices.ContainsFunc(s.servers(ctx), answers) {
-		return errors.New("none of its servers responds: start one as a standby first")
+	if err := s.procedures().mayTakeOver(ctx); err != nil {
+		return err
 	}
 	if left := len(s.present(ctx)); s.c.HasCM && 2*left <= len(s.c.Nodes) {
 		up, err := s.isManaged(ctx) // two nodes can have a tie-breaker

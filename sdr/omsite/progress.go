@@ -27,14 +27,14 @@ func (s *Site) Progress() plan.Store { return &progress{s: s} }
 
 // Lock timing.
 const (
-	renewEvery = 5 * time.Second
-	staleAfter = 30 // seconds, for this package's locks
-	settled    = 60 // seconds, for the tool's locks; until then its process may not be visible
+	renewEvery     = 5 * time.Second
+	staleAfter     = 30 // seconds, for this package's locks
+	toolStaleAfter = 60 // seconds, for the tool's locks; until then its process may not be visible
 )
 
 // lockPrefix returns the lock prefix of openGauss's tool, which refuses to start if any node has
 // such a file.
-func (s *Site) lockPrefix() string { return s.tool().Names().LockPrefix }
+func (s *Site) lockPrefix() string { return s.procedures().tool().Names().LockPrefix }
 
 type progress struct {
 	s *Site
@@ -58,11 +58,11 @@ func self() holder {
 	if err != nil {
 		return holder{PID: os.Getpid()}
 	}
-	return holder{strings.TrimSpace(string(boot)), os.Getpid(), began(os.Getpid())}
+	return holder{strings.TrimSpace(string(boot)), os.Getpid(), startTime(os.Getpid())}
 }
 
-// began returns the start time of a local process, or "" if it does not exist.
-func began(pid int) string {
+// startTime returns the start time of a local process, or "" if it does not exist.
+func startTime(pid int) string {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
 		return ""
@@ -75,9 +75,9 @@ func began(pid int) string {
 	return ""
 }
 
-// isGone reports whether the holder was a local process that has exited.
-func (h holder) isGone(me holder) bool {
-	return h.Machine != "" && h.Machine == me.Machine && began(h.PID) != h.Began
+// hasExited reports whether the holder was a local process that has exited.
+func (h holder) hasExited(me holder) bool {
+	return h.Machine != "" && h.Machine == me.Machine && startTime(h.PID) != h.Began
 }
 
 // listLocks prints age, name and content of each lock in $1 whose name begins with $2, and
@@ -103,7 +103,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	}
 	release := func(ctx context.Context) (left bool, err error) {
 		var errs []error
-		for _, n := range p.s.survey(ctx) {
+		for _, n := range p.s.probeAll(ctx) {
 			err := p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
 			if err != nil { // retry, because a leftover lock is respected as long as this process runs
 				err = p.s.remove(ctx, n, path.Join(p.s.runDir(n), name))
@@ -119,18 +119,18 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 		return left, errors.Join(errs...)
 	}
 	for _, m := range p.s.machines.of { // a Site may have been idle for months
-		m.doubt()
+		m.invalidate()
 	}
 	seen, errs, locks := 0, []error(nil), map[string]string{}
-	for _, n := range p.s.survey(ctx) { // create the lock before listing others, so that two competing runs see each other
+	for _, n := range p.s.probeAll(ctx) { // create the lock before listing others, so that two competing runs see each other
 		if err := p.s.write(ctx, n, path.Join(p.s.runDir(n), name), content); err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		locks[n.Name] = path.Join(p.s.runDir(n), name)
 	}
-	for _, n := range p.s.survey(ctx) {
-		r, err := p.s.shell(ctx, n, nil, listLocks, p.s.runDir(n), p.s.lockPrefix(), strings.TrimPrefix(p.s.tool().String(), "gs_"))
+	for _, n := range p.s.probeAll(ctx) {
+		r, err := p.s.shell(ctx, n, nil, listLocks, p.s.runDir(n), p.s.lockPrefix(), strings.TrimPrefix(p.s.procedures().tool().String(), "gs_"))
 		if err != nil {
 			errs = append(errs, err)
 			continue
@@ -207,33 +207,33 @@ func (p *progress) renew(ctx context.Context, locks map[string]string) {
 		case <-ctx.Done():
 			return
 		}
-		for _, n := range p.s.survey(ctx) {
+		for _, n := range p.s.probeAll(ctx) {
 			_, _ = p.s.shell(ctx, n, nil, touchFile, locks[n.Name]) // Save detects a lost lock
 		}
 	}
 }
 
-// found is a lock file found on a node.
-type found struct {
+// lockFile is a lock file found on a node.
+type lockFile struct {
 	age     int // seconds
 	name    string
 	holder  holder
 	running bool // the tool is running on the lock's node
 }
 
-func parseLocks(text string) []found {
-	var all []found
+func parseLocks(text string) []lockFile {
+	var all []lockFile
 	running := false
 	for line := range strings.Lines(text) {
-		words := strings.SplitN(strings.TrimSpace(line), " ", 3)
-		age, err := strconv.Atoi(words[0])
-		if err != nil || len(words) < 2 {
-			running = running || words[0] == "running"
+		describe := strings.SplitN(strings.TrimSpace(line), " ", 3)
+		age, err := strconv.Atoi(describe[0])
+		if err != nil || len(describe) < 2 {
+			running = running || describe[0] == "running"
 			continue
 		}
-		f := found{age: age, name: words[1]}
-		if len(words) > 2 {
-			_ = json.Unmarshal([]byte(words[2]), &f.holder) // on failure, the lock is not from this package
+		f := lockFile{age: age, name: describe[1]}
+		if len(describe) > 2 {
+			_ = json.Unmarshal([]byte(describe[2]), &f.holder) // on failure, the lock is not from this package
 		}
 		all = append(all, f)
 	}
@@ -244,17 +244,17 @@ func parseLocks(text string) []found {
 }
 
 // isStale reports whether the lock's owner exited without removing it.
-func (f found) isStale(me holder) bool {
+func (f lockFile) isStale(me holder) bool {
 	if f.holder.PID == 0 {
-		return !f.running && f.age > settled
+		return !f.running && f.age > toolStaleAfter
 	}
-	return f.holder.isGone(me) || f.age > staleAfter
+	return f.holder.hasExited(me) || f.age > staleAfter
 }
 
 // Load implements [plan.Store].
 func (p *progress) Load(ctx context.Context) (newest plan.Progress, err error) {
 	seen, errs := 0, []error(nil)
-	for _, n := range p.s.survey(ctx) {
+	for _, n := range p.s.probeAll(ctx) {
 		text, ok, err := p.s.read(ctx, n, path.Join(p.s.files(n), progressFile))
 		var one plan.Progress
 		if err == nil && ok {
@@ -288,7 +288,7 @@ func (p *progress) Save(ctx context.Context, new plan.Progress) error {
 		return fmt.Errorf("%w: %s is not locked", plan.ErrBusy, p.s.c.Name)
 	}
 	done, errs := 0, []error(nil)
-	for _, n := range p.s.survey(ctx) {
+	for _, n := range p.s.probeAll(ctx) {
 		r, err := p.s.shell(ctx, n, append(text, '\n'), writeFile, path.Join(p.s.files(n), progressFile), locks[n.Name])
 		switch {
 		case err != nil:

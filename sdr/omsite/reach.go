@@ -70,8 +70,8 @@ func (m *machine) get() probe {
 	return m.last
 }
 
-// doubt makes the next program probe a machine that counts as reachable.
-func (m *machine) doubt() {
+// invalidate makes the next program probe a machine that counts as reachable.
+func (m *machine) invalidate() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.last.err == nil {
@@ -108,7 +108,7 @@ func (s *Site) reach(ctx context.Context, n *Node) error {
 	if p := m.get(); !p.ended.IsZero() && (p.err == nil || time.Since(p.ended) < reuse*p.took) {
 		return p.err
 	}
-	leave, err := s.takeTurn(ctx)
+	leave, err := s.acquire(ctx)
 	if err != nil {
 		return err
 	}
@@ -139,16 +139,16 @@ func (s *Site) skips(ctx context.Context, n *Node) bool {
 	return s.view.partial && s.isUnreachable(ctx, n)
 }
 
-// survey returns all nodes for a loop over them. It probes them at the same time first, so that
+// probeAll returns all nodes for a loop over them. It probes them at the same time first, so that
 // their timeouts do not add up.
-func (s *Site) survey(ctx context.Context) []*Node {
+func (s *Site) probeAll(ctx context.Context) []*Node {
 	s.each(func(_ int, n *Node) { _ = s.reach(ctx, n) }) // the loop gets the error
 	return s.nodes()
 }
 
 // present returns the nodes that the view does not skip.
 func (s *Site) present(ctx context.Context) (nodes []*Node) {
-	for _, n := range s.survey(ctx) {
+	for _, n := range s.probeAll(ctx) {
 		if !s.skips(ctx, n) {
 			nodes = append(nodes, n)
 		}
@@ -156,5 +156,5 @@ func (s *Site) present(ctx context.Context) (nodes []*Node) {
 	return nodes
 }
 
-// lacksANode reports whether the view skips any node.
-func (s *Site) lacksANode(ctx context.Context) bool { return len(s.present(ctx)) < len(s.c.Nodes) }
+// skipsAnyNode reports whether the view skips any node.
+func (s *Site) skipsAnyNode(ctx context.Context) bool { return len(s.present(ctx)) < len(s.c.Nodes) }

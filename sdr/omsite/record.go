@@ -58,15 +58,15 @@ type oldLogin struct {
 	Value *string `json:"value"`
 }
 
-// errFew means that fewer than half of the nodes respond.
-var errFew = errors.New("fewer than half of the nodes respond")
+// errTooFewNodes means that fewer than half of the nodes respond.
+var errTooFewNodes = errors.New("fewer than half of the nodes respond")
 
 // enough returns an error unless at least half of the nodes responded.
 func (s *Site) enough(answered int, errs []error) error {
 	if answered > 0 && 2*answered >= len(s.c.Nodes) {
 		return nil
 	}
-	return errors.Join(append([]error{errFew}, errs...)...)
+	return errors.Join(append([]error{errTooFewNodes}, errs...)...)
 }
 
 // load reads the newest record.
@@ -98,8 +98,8 @@ func (s *Site) load(ctx context.Context) (newest record, err error) {
 	return s.adopt(ctx)
 }
 
-// note changes the record.
-func (s *Site) note(ctx context.Context, change func(*record) error) error {
+// updateRecord changes the record.
+func (s *Site) updateRecord(ctx context.Context, change func(*record) error) error {
 	r, err := s.load(ctx)
 	if err != nil {
 		return fmt.Errorf("%s: read the relation record: %w", s.c.Name, err)
@@ -108,7 +108,7 @@ func (s *Site) note(ctx context.Context, change func(*record) error) error {
 	if err := change(&r); err != nil {
 		return err
 	}
-	if err := s.tellTool(ctx, old, r); err != nil { // first, because a recorded change is not repeated
+	if err := s.writeToolFiles(ctx, old, r); err != nil { // first, because a recorded change is not repeated
 		return err
 	}
 	r.Saved++
@@ -126,8 +126,8 @@ func (s *Site) note(ctx context.Context, change func(*record) error) error {
 	return nil
 }
 
-// keepOld records a parameter's original value, unless one is already recorded.
-func keepOld(all *map[string]map[string]*string, node, name string, old *string) {
+// keepOriginal records a parameter's original value, unless one is already recorded.
+func keepOriginal(all *map[string]map[string]*string, node, name string, old *string) {
 	if *all == nil {
 		*all = map[string]map[string]*string{}
 	}

@@ -30,8 +30,8 @@ func (s *Site) configuration(ctx context.Context, n *Node) (string, error) {
 	return string(text), err
 }
 
-// written returns a parameter's value in a configuration, or nil if it is not set.
-func written(text, name string) *string {
+// settingIn returns a parameter's value in a configuration, or nil if it is not set.
+func settingIn(text, name string) *string {
 	if set, ok := conf.Parse(confFile, text).Get(name); ok {
 		return &set.Value
 	}
@@ -50,7 +50,7 @@ func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string
 	args := []string{"gs_guc", "set", "-Z", "datanode", "-D", n.Dir}
 	old := map[string]*string{}
 	for _, name := range slices.Sorted(maps.Keys(changes)) {
-		was, want := written(text, name), changes[name]
+		was, want := settingIn(text, name), changes[name]
 		if same(was, want) {
 			continue
 		}
@@ -65,9 +65,9 @@ func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string
 		return s.reload(ctx, n)
 	}
 	if where != nil {
-		err := s.note(ctx, func(r *record) error {
+		err := s.updateRecord(ctx, func(r *record) error {
 			for name, value := range old {
-				keepOld(where(r), n.Name, name, value)
+				keepOriginal(where(r), n.Name, name, value)
 			}
 			return nil
 		})
@@ -85,7 +85,7 @@ func (s *Site) set(ctx context.Context, n *Node, where func(*record) *map[string
 func (s *Site) guc(ctx context.Context, n *Node, args ...string) error {
 	var failed error
 	err := s.until(ctx, func(ctx context.Context) (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, toolTime)
+		ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 		defer cancel()
 		var r plan.Result
 		if r, failed = s.run(ctx, n, nil, args...); failed != nil || r.Exit == 0 {
@@ -102,19 +102,18 @@ func (s *Site) guc(ctx context.Context, n *Node, args ...string) error {
 
 // Selectors for the two sets of original values.
 func beforeRelation(r *record) *map[string]map[string]*string { return &r.Settings }
-func beforeTask(r *record) *map[string]map[string]*string     { return &r.Moment }
 
-// putBack restores the recorded values of the parameters, and then forgets them.
-func (s *Site) putBack(ctx context.Context, where func(*record) *map[string]map[string]*string) error {
+// restoreSettings restores the recorded values of the parameters, and then forgets them.
+func (s *Site) restoreSettings(ctx context.Context, where func(*record) *map[string]map[string]*string) error {
 	r, err := s.load(ctx)
 	if err != nil {
 		return err
 	}
-	err = s.inTurn(ctx, func(ctx context.Context, n *Node) error { return s.set(ctx, n, nil, (*where(&r))[n.Name]) })
+	err = s.sequentially(ctx, func(ctx context.Context, n *Node) error { return s.set(ctx, n, nil, (*where(&r))[n.Name]) })
 	if err != nil {
 		return err
 	}
-	return s.note(ctx, func(r *record) error { *where(r) = nil; return nil })
+	return s.updateRecord(ctx, func(r *record) error { *where(r) = nil; return nil })
 }
 
 // reload makes the server reload its configuration, if it is running.
@@ -125,48 +124,4 @@ func (s *Site) reload(ctx context.Context, n *Node) error {
 	}
 	_, err = s.must(ctx, n, nil, "gs_ctl", "reload", "-D", n.Dir)
 	return err
-}
-
-// hasSettings names a parameter that does not have the wanted value.
-func (s *Site) hasSettings(ctx context.Context, n *Node, want map[string]*string) (string, error) {
-	text, err := s.configuration(ctx, n)
-	if err != nil {
-		return "", err
-	}
-	for _, name := range slices.Sorted(maps.Keys(want)) {
-		if !same(written(text, name), want[name]) {
-			return name + " is not set", nil
-		}
-	}
-	return "", nil
-}
-
-// runModeSetting returns the setting that assigns a server to the primary or standby cluster. It is
-// read only at startup.
-func runModeSetting(m runMode) map[string]*string {
-	text := string(m)
-	return map[string]*string{"stream_cluster_run_mode": &text}
-}
-
-// writeRunMode writes the run mode setting on all nodes.
-func (s *Site) writeRunMode(ctx context.Context, m runMode) error {
-	return s.inTurn(ctx, func(ctx context.Context, n *Node) error { return s.set(ctx, n, beforeRelation, runModeSetting(m)) })
-}
-
-// mode returns the step that writes the run mode.
-func (s *Site) mode(standby bool) plan.Step {
-	m, other := runPrimary, runStandby
-	if standby {
-		m, other = other, m
-	}
-	ops := func(m runMode) []plan.Op {
-		return s.forEach(func(n *Node) string {
-			return plan.Quote("gs_guc", "set", "-Z", "datanode", "-D", n.Dir, "-c", "stream_cluster_run_mode='"+string(m)+"'")
-		}, func(ctx context.Context, n *Node) error { return s.set(ctx, n, beforeRelation, runModeSetting(m)) })
-	}
-	return plan.Step{Name: "run mode " + string(m), Do: ops(m), Undo: ops(other),
-		After: []plan.Check{check("all have stream_cluster_run_mode="+string(m), func(ctx context.Context) (string, error) {
-			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) { return s.hasSettings(ctx, n, runModeSetting(m)) })
-		})},
-	}
 }

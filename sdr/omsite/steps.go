@@ -4,7 +4,6 @@
 package omsite
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +29,7 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 		step.After = slices.Clone(step.After)
 		for j, c := range step.After {
 			step.Do = append(step.Do, do("wait until "+c.What, func(ctx context.Context) error { return s.until(ctx, c.Look.(plan.Holds).Ask) }))
-			step.After[j].Within = s.patience() / blip
+			step.After[j].Within = s.timeout() / graceDivisor
 		}
 		steps[i] = step
 	}
@@ -51,11 +50,11 @@ func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
 	}
 	for i, step := range steps {
 		for j, op := range step.Do {
-			step.Do[j] = plan.Call{What: op.String(), Do: func(ctx context.Context, say func(plan.Advance)) error {
+			step.Do[j] = plan.Call{What: op.String(), Do: func(ctx context.Context, report func(plan.Advance)) error {
 				if isFailover(ctx) {
-					return partial[i].Do[j].(plan.Call).Do(ctx, say)
+					return partial[i].Do[j].(plan.Call).Do(ctx, report)
 				}
-				return op.(plan.Call).Do(ctx, say)
+				return op.(plan.Call).Do(ctx, report)
 			}}
 		}
 		for j, c := range step.After {
@@ -70,38 +69,9 @@ func (s *Site) orPartial(steps []plan.Step, other sdr.Site) []plan.Step {
 	return steps
 }
 
-// blip sets the share of the timeout (1/100) for which a postcondition may fail briefly, as when
-// replication reconnects.
-const blip = 100
-
-func (s *Site) part(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
-	if s.c.Storage != "" {
-		return s.dualPart(p, other)
-	}
-	switch p {
-	case sdr.PartOffer:
-		return s.offer(other)
-	case sdr.PartJoin:
-		return s.join(other)
-	case sdr.PartYield:
-		return s.yield(other), nil
-	case sdr.PartTake:
-		return s.take(other), nil
-	case sdr.PartFollow:
-		return s.follow(other), nil
-	case sdr.PartFence:
-		return s.fence(), nil
-	case sdr.PartSeize:
-		return s.seize(other), nil
-	case sdr.PartSettle:
-		return s.settle(), nil
-	case sdr.PartDissolve:
-		return s.dissolve(), nil
-	case sdr.PartLeave:
-		return s.leave(), nil
-	}
-	return nil, fmt.Errorf("omsite: unknown part %q", p)
-}
+// graceDivisor sets the share of the timeout (1/100) for which a postcondition may fail briefly, as
+// when replication reconnects.
+const graceDivisor = 100
 
 // do returns an operation of a step. what is the equivalent manual command.
 func do(what string, f func(context.Context) error) plan.Op {
@@ -125,7 +95,7 @@ func unmet(why string, err error) error {
 // condition returns a precondition that may take a while to pass.
 func (s *Site) condition(what string, why func(context.Context) (string, error)) plan.Check {
 	c := check(what, why)
-	c.Within = s.patience()
+	c.Within = s.timeout()
 	return c
 }
 
@@ -140,9 +110,9 @@ func (s *Site) on(ctx context.Context, n *Node, f func(context.Context, *Node) e
 	return nil
 }
 
-// inTurn runs f on the nodes sequentially, and stops at the first failure.
-func (s *Site) inTurn(ctx context.Context, f func(context.Context, *Node) error) error {
-	for _, n := range s.survey(ctx) {
+// sequentially runs f on the nodes sequentially, and stops at the first failure.
+func (s *Site) sequentially(ctx context.Context, f func(context.Context, *Node) error) error {
+	for _, n := range s.probeAll(ctx) {
 		if err := s.on(ctx, n, f); err != nil {
 			return err
 		}
@@ -157,17 +127,17 @@ func (s *Site) onEach(ctx context.Context, f func(context.Context, *Node) error)
 	return errors.Join(errs...)
 }
 
-// onSeen is onEach without the unreachable nodes, under any view.
-func (s *Site) onSeen(ctx context.Context, f func(context.Context, *Node) error) error {
+// onReachable is onEach without the unreachable nodes, under any view.
+func (s *Site) onReachable(ctx context.Context, f func(context.Context, *Node) error) error {
 	return s.with(view{partial: true, eager: s.view.eager}).onEach(ctx, f)
 }
 
 // forEach returns the operations that run f on the nodes. words describes the command for each
 // node.
-func (s *Site) forEach(words func(*Node) string, f func(context.Context, *Node) error) []plan.Op {
+func (s *Site) forEach(describe func(*Node) string, f func(context.Context, *Node) error) []plan.Op {
 	var ops []plan.Op
 	for _, n := range s.nodes() {
-		ops = append(ops, do(n.Name+": "+words(n), func(ctx context.Context) error { return s.on(ctx, n, f) }))
+		ops = append(ops, do(n.Name+": "+describe(n), func(ctx context.Context) error { return s.on(ctx, n, f) }))
 	}
 	return ops
 }
@@ -188,10 +158,10 @@ func (s *Site) every(ctx context.Context, why func(context.Context, *Node) (stri
 	return strings.Join(slices.DeleteFunc(missing, func(text string) bool { return text == "" }), "; "), nil
 }
 
-// noted returns a step that changes the record and can undo the change.
-func (s *Site) noted(name, why string, is func(record) bool, change, back func(*record) error) plan.Step {
+// recordStep returns a step that changes the record and can undo the change.
+func (s *Site) recordStep(name, why string, is func(record) bool, change, back func(*record) error) plan.Step {
 	return plan.Step{Name: name, Why: why,
-		Do: []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error { return s.note(ctx, change) })},
+		Do: []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error { return s.updateRecord(ctx, change) })},
 		After: []plan.Check{check("it is on record", func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err == nil && !is(r) {
@@ -199,14 +169,14 @@ func (s *Site) noted(name, why string, is func(record) bool, change, back func(*
 			}
 			return "", err
 		})},
-		Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was", func(ctx context.Context) error { return s.note(ctx, back) })},
+		Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was", func(ctx context.Context) error { return s.updateRecord(ctx, back) })},
 	}
 }
 
 // Refuse implements [sdr.Site].
 func (s *Site) Refuse(ctx context.Context, yielded sdr.State) error {
-	if turned, err := s.isTurned(ctx); err != nil || turned {
-		return cmp.Or(err, s.errTurned())
+	if err := s.procedures().mayRefuse(ctx); err != nil {
+		return err
 	}
 	for _, v := range s.servers(ctx) {
 		switch {
@@ -216,7 +186,7 @@ func (s *Site) Refuse(ctx context.Context, yielded sdr.State) error {
 			return fmt.Errorf("%w: %v", sdr.ErrTaken, v)
 		}
 	}
-	return s.note(ctx, func(r *record) error {
+	return s.updateRecord(ctx, func(r *record) error {
 		r.Refused, r.Role, r.Seized = max(r.Refused, yielded.End), sdr.RoleStandby, false
 		return nil
 	})

@@ -4,6 +4,7 @@
 package omsite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,46 +19,36 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// This file handles two clusters that each use shared storage, as with gs_ddr. A cluster's servers
-// are started together in a run mode, and elect the primary or main standby among themselves. The
-// WAL reaches the other cluster either through the storage array, whose console only operators can
-// use, or over a replication connection.
+// sharedStorage implements [procedures] for two clusters that each use shared storage, as with
+// gs_ddr. A cluster's servers are started together in a run mode, and elect the primary or main
+// standby among themselves. The WAL reaches the other cluster either through the storage array,
+// whose console only operators can use, or over a replication connection.
+type sharedStorage struct{ *Site }
 
-func (s *Site) dualPart(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
-	switch p {
-	case sdr.PartOffer:
-		return s.dualOffer(other), nil
-	case sdr.PartJoin:
-		return s.dualJoin(other), nil
-	case sdr.PartYield:
-		return s.dualYield(other), nil
-	case sdr.PartTake:
-		return s.dualTake(other), nil
-	case sdr.PartFollow:
-		return s.dualFollow(other), nil
-	case sdr.PartFence:
-		return s.dualFence(), nil
-	case sdr.PartSeize:
-		return s.dualSeize(other), nil
-	case sdr.PartSettle:
-		return s.dualSettle(), nil
-	case sdr.PartDissolve:
-		return s.dualDissolve(), nil
-	case sdr.PartLeave:
-		return s.dualLeave(), nil
+func (sharedStorage) tool() gssdr.Tool { return gssdr.DDR }
+
+func (sharedStorage) validate(sdr.Part) error { return nil }
+
+// mayTakeOver returns nil, because a failover starts the servers itself.
+func (sharedStorage) mayTakeOver(context.Context) error { return nil }
+
+// mayRefuse returns an error once the array's replication pair has been changed.
+func (s sharedStorage) mayRefuse(ctx context.Context) error {
+	if changed, err := s.pairChanged(ctx); err != nil || changed {
+		return cmp.Or(err, s.errPairChanged())
 	}
-	return nil, fmt.Errorf("omsite: unknown part %q", p)
+	return nil
 }
 
 // The roles of the servers of a cluster on shared storage.
 var (
-	dualPrimary = roles{modePrimary, modeStandby} // read-only
-	dualStandby = roles{modeMain, modeStandby}    // read-only
+	storagePrimary = roles{modePrimary, modeStandby} // read-only
+	storageStandby = roles{modeMain, modeStandby}    // read-only
 )
 
 // settingsFor returns the parameters that a server needs in addition to its channels. The name
 // distinguishes the slots of main standbys from other slots.
-func (s *Site) settingsFor(n *Node, role sdr.Role) map[string]*string {
+func (s sharedStorage) settingsFor(n *Node, role sdr.Role) map[string]*string {
 	kind, storage, off := slotPrimary, string(s.c.Storage), "off"
 	if role == sdr.RoleStandby {
 		kind = slotStandby
@@ -81,7 +72,7 @@ const (
 )
 
 // missingSettings returns the parameters and channels that a server lacks.
-func (s *Site) missingSettings(ctx context.Context, n *Node, role sdr.Role) (map[string]*string, error) {
+func (s sharedStorage) missingSettings(ctx context.Context, n *Node, role sdr.Role) (map[string]*string, error) {
 	missing, err := s.missingChannels(ctx, n)
 	if err != nil {
 		return nil, err
@@ -92,7 +83,7 @@ func (s *Site) missingSettings(ctx context.Context, n *Node, role sdr.Role) (map
 	}
 	for name, want := range s.settingsFor(n, role) {
 		// After a switchover, a site keeps its servers' names.
-		if was := written(text, name); !same(was, want) && (name != "application_name" || was == nil || !isMainSlot(*was)) {
+		if was := settingIn(text, name); !same(was, want) && (name != "application_name" || was == nil || !isMainSlot(*was)) {
 			missing[name] = want
 		}
 	}
@@ -104,7 +95,7 @@ func isMainSlot(name string) bool {
 }
 
 // settings returns the step that writes the missing settings.
-func (s *Site) settings(name string, other sdr.Site, role sdr.Role) plan.Step {
+func (s sharedStorage) settings(name string, other sdr.Site, role sdr.Role) plan.Step {
 	why, async := "the servers find those of "+other.Name()+" by them", ""
 	if s.c.Storage == gssdr.Stream {
 		why, async = why+", and commits do not wait for the other site", " -c "+syncNames+"=''"
@@ -129,14 +120,14 @@ func (s *Site) settings(name string, other sdr.Site, role sdr.Role) plan.Step {
 				return "", err
 			})
 		})},
-		Undo: []plan.Op{do("gs_guc set: put back the settings as they were", func(ctx context.Context) error { return s.putBack(ctx, beforeRelation) })},
+		Undo: []plan.Op{do("gs_guc set: put back the settings as they were", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) })},
 	}
 }
 
 // admitMain admits a main standby of the other site. A server trusts the peers in its own channels,
 // but drops every connection from an address that pg_hba.conf does not mention. For clients other
 // than main standbys, the rule requires a password.
-func (s *Site) admitMain(other sdr.Site) plan.Step {
+func (s sharedStorage) admitMain(other sdr.Site) plan.Step {
 	return plan.Step{Name: "admission", Why: "a server hangs up on addresses of which " + hbaFile + " says nothing",
 		Do: s.forEach(func(n *Node) string {
 			return "put into " + path.Join(n.Dir, hbaFile) + ": host replication <system's user> <each server of " + other.Name() + "> sha256"
@@ -156,12 +147,12 @@ func (s *Site) admitMain(other sdr.Site) plan.Step {
 				return "", err
 			})
 		})},
-		Undo: s.forEach(func(n *Node) string { return "take those lines out of " + path.Join(n.Dir, hbaFile) }, s.dismissMain),
+		Undo: s.forEach(func(n *Node) string { return "take those lines out of " + path.Join(n.Dir, hbaFile) }, s.withdrawMain),
 	}
 }
 
-// dismissMain reverts admitMain, if the other site is recorded.
-func (s *Site) dismissMain(ctx context.Context, n *Node) error {
+// withdrawMain reverts admitMain, if the other site is recorded.
+func (s sharedStorage) withdrawMain(ctx context.Context, n *Node) error {
 	if r, err := s.load(ctx); err != nil || len(r.Peers) == 0 {
 		return err
 	}
@@ -171,8 +162,8 @@ func (s *Site) dismissMain(ctx context.Context, n *Node) error {
 	})
 }
 
-// admitsMain returns a reason if dismissMain has not been done yet.
-func (s *Site) admitsMain(ctx context.Context, n *Node) (string, error) {
+// admitsMain returns a reason if withdrawMain has not been done yet.
+func (s sharedStorage) admitsMain(ctx context.Context, n *Node) (string, error) {
 	if r, err := s.load(ctx); err != nil || len(r.Peers) == 0 {
 		return "", err
 	}
@@ -197,7 +188,7 @@ func (s *Site) admitsMain(ctx context.Context, n *Node) (string, error) {
 }
 
 // openForBuild allows gs_ctl on the other site to read this site during the copy.
-func (s *Site) openForBuild(other sdr.Site) plan.Step {
+func (s sharedStorage) openForBuild(other sdr.Site) plan.Step {
 	open := func(p gssdr.Relation, h *conf.HBA, _, osUser string) error {
 		ours := p.RewindRules(osUser)
 		for _, rule := range ours {
@@ -241,17 +232,17 @@ func linesFor(text string, peers []netip.Addr, database, method string) (n int) 
 	return n
 }
 
-// array asks the operator for an action in the storage array's console. With streamed WAL there is
-// nothing to ask. Once the replication pair has been changed, the task can no longer be undone;
-// isTurned enforces that.
-func (s *Site) array(question string, turned bool) []plan.Step {
+// askAboutArray asks the operator for an action in the storage array's console. With streamed WAL
+// there is nothing to ask. Once the replication pair has been changed, the task can no longer be
+// undone; pairChanged enforces that.
+func (s sharedStorage) askAboutArray(question string, changed bool) []plan.Step {
 	if s.c.Storage != gssdr.Dorado {
 		return nil
 	}
 	step := plan.Step{Name: arrayStep, Why: "only the array's console does and shows it", Do: []plan.Op{plan.Ask{Question: question}}}
-	if turned {
+	if changed {
 		step.Undo = []plan.Op{do("see that the log's replication pair has not been changed", func(context.Context) error {
-			return fmt.Errorf("%w: %w", plan.ErrNoWayBack, s.errTurned())
+			return fmt.Errorf("%w: %w", plan.ErrNoWayBack, s.errPairChanged())
 		})}
 	}
 	return []plan.Step{step}
@@ -259,13 +250,13 @@ func (s *Site) array(question string, turned bool) []plan.Step {
 
 const arrayStep = "storage"
 
-func (s *Site) errTurned() error {
+func (s sharedStorage) errPairChanged() error {
 	return fmt.Errorf("%w: the log's replication pair has been changed, so only %s can write the log", sdr.ErrTaken, s.c.Name)
 }
 
-// isTurned reports whether the operator confirmed changing the replication pair in the current
+// pairChanged reports whether the operator confirmed changing the replication pair in the current
 // task.
-func (s *Site) isTurned(ctx context.Context) (bool, error) {
+func (s sharedStorage) pairChanged(ctx context.Context) (bool, error) {
 	if s.c.Storage != gssdr.Dorado {
 		return false, nil
 	}
@@ -273,64 +264,64 @@ func (s *Site) isTurned(ctx context.Context) (bool, error) {
 	return !p.Ended && p.Steps[s.c.Name+": "+arrayStep].State != "", err
 }
 
-// dualOffer prepares this cluster to be copied and followed by another.
-func (s *Site) dualOffer(other sdr.Site) []plan.Step {
+// offer prepares this cluster to be copied and followed by another.
+func (s sharedStorage) offer(other sdr.Site) []plan.Step {
 	return []plan.Step{
-		s.relation(other, sdr.RolePrimary),
+		s.recordRelation(other, sdr.RolePrimary),
 		s.settings("settings", other, sdr.RolePrimary),
 		{Name: "run mode", Why: "it takes a start of all servers: writes stand still meanwhile",
-			Do: []plan.Op{do(s.dualCommands(runPrimary)+"; unless they run like that", func(ctx context.Context) error {
+			Do: []plan.Op{do(s.restartCommands(runPrimary)+"; unless they run like that", func(ctx context.Context) error {
 				if why, err := s.runsWith(ctx, string(s.c.Storage)); err == nil && why == "" && s.c.HasCM {
 					if why, err = s.isMode(ctx, runPrimary); err == nil && why == "" {
 						return s.setMode(ctx, runPrimary)
 					}
 				}
-				return s.becomes(ctx, runPrimary)
+				return s.restartAs(ctx, runPrimary)
 			})},
 			After: []plan.Check{
 				s.hasMode(runPrimary),
 				check("all servers run with ss_disaster_mode="+string(s.c.Storage), func(ctx context.Context) (string, error) { return s.runsWith(ctx, string(s.c.Storage)) }),
-				check("one is the primary, and the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) }),
+				check("one is the primary, and the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) }),
 			},
-			Undo: []plan.Op{do("gs_guc set: put back the settings as they were; "+s.dualCommands(runAlone), func(ctx context.Context) error { return s.aloneAgain(ctx) })},
+			Undo: []plan.Op{do("gs_guc set: put back the settings as they were; "+s.restartCommands(runAlone), func(ctx context.Context) error { return s.restoreStandalone(ctx) })},
 		},
 		s.admitMain(other),
 		s.openForBuild(other),
 	}
 }
 
-// becomes restarts all servers in another run mode.
-func (s *Site) becomes(ctx context.Context, m runMode) error {
-	if err := s.quit(ctx, stopInOrder); err != nil {
+// restartAs restarts all servers in another run mode.
+func (s sharedStorage) restartAs(ctx context.Context, m runMode) error {
+	if err := s.stop(ctx, stopFast); err != nil {
 		return err
 	}
 	if err := s.setMode(ctx, m); err != nil {
 		return err
 	}
-	return s.rises(ctx, m)
+	return s.start(ctx, m)
 }
 
-// aloneAgain restores the cluster to its state before the relation.
-func (s *Site) aloneAgain(ctx context.Context) error {
-	if err := s.quit(ctx, stopInOrder); err != nil {
+// restoreStandalone restores the cluster to its state before the relation.
+func (s sharedStorage) restoreStandalone(ctx context.Context) error {
+	if err := s.stop(ctx, stopFast); err != nil {
 		return err
 	}
-	if err := s.putBack(ctx, beforeRelation); err != nil {
+	if err := s.restoreSettings(ctx, beforeRelation); err != nil {
 		return err
 	}
 	if err := s.setMode(ctx, runAlone); err != nil {
 		return err
 	}
-	if err := s.rises(ctx, runAlone); err != nil {
+	if err := s.start(ctx, runAlone); err != nil {
 		return err
 	}
-	return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) })
+	return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) })
 }
 
 // runsWith names the running servers whose ss_disaster_mode differs from the configured one.
-func (s *Site) runsWith(ctx context.Context, storage string) (string, error) {
+func (s sharedStorage) runsWith(ctx context.Context, storage string) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
-		has, err := s.one(ctx, n, "select 'gk', setting from pg_settings where name = 'ss_disaster_mode';")
+		has, err := s.queryValue(ctx, n, "select 'gk', setting from pg_settings where name = 'ss_disaster_mode';")
 		if err == nil && has != storage {
 			return "the server is running with " + has, nil
 		}
@@ -338,11 +329,11 @@ func (s *Site) runsWith(ctx context.Context, storage string) (string, error) {
 	})
 }
 
-// dualJoin makes this cluster a copy of the other. It must be a complete cluster already, and its
+// join makes this cluster a copy of the other. It must be a complete cluster already, and its
 // data is replaced.
-func (s *Site) dualJoin(other sdr.Site) []plan.Step {
+func (s sharedStorage) join(other sdr.Site) []plan.Step {
 	steps := []plan.Step{
-		s.relation(other, sdr.RoleStandby),
+		s.recordRelation(other, sdr.RoleStandby),
 		s.settings("settings", other, sdr.RoleStandby),
 		s.admitMain(other), // needed after a later switchover
 		{Name: "stop", Why: "from here on this site accepts no writes",
@@ -350,7 +341,7 @@ func (s *Site) dualJoin(other sdr.Site) []plan.Step {
 				if why, err := s.allDownOrMain(ctx); err == nil && why == "" {
 					return nil
 				}
-				return s.quit(ctx, stopInOrder)
+				return s.stop(ctx, stopFast)
 			})},
 			After: []plan.Check{check("no server runs", s.allDownOrMain)},
 			Undo: []plan.Op{do("start all as before, unless their data are those of "+other.Name(), func(ctx context.Context) error {
@@ -361,7 +352,7 @@ func (s *Site) dualJoin(other sdr.Site) []plan.Step {
 				if err != nil {
 					return err
 				}
-				return s.aloneAgain(ctx)
+				return s.restoreStandalone(ctx)
 			})},
 		},
 		{Name: "copy", Why: "the data of all servers are replaced; nothing takes that back",
@@ -379,12 +370,12 @@ func (s *Site) dualJoin(other sdr.Site) []plan.Step {
 		{Name: "run mode", Do: []plan.Op{do(s.modeCommands(runStandby), func(ctx context.Context) error { return s.setMode(ctx, runStandby) })},
 			After: []plan.Check{s.hasMode(runStandby)}},
 	}
-	steps = append(steps, s.array(fmt.Sprintf("In the storage array's console: is the secondary resource, the log of %s, protected (read-only), and is the synchronous replication pair in state Normal?", s.c.Name), false)...)
-	return append(steps, s.dualFollows(other))
+	steps = append(steps, s.askAboutArray(fmt.Sprintf("In the storage array's console: is the secondary resource, the log of %s, protected (read-only), and is the synchronous replication pair in state Normal?", s.c.Name), false)...)
+	return append(steps, s.startAsStandby(other))
 }
 
 // allDownOrMain is like allDown, but also passes if the servers already follow the other site.
-func (s *Site) allDownOrMain(ctx context.Context) (string, error) {
+func (s sharedStorage) allDownOrMain(ctx context.Context) (string, error) {
 	why, err := s.allDown(ctx)
 	if err != nil || why == "" {
 		return why, err
@@ -396,28 +387,28 @@ func (s *Site) allDownOrMain(ctx context.Context) (string, error) {
 }
 
 // copyAll replaces the data on the shared storage, through one server.
-func (s *Site) copyAll(ctx context.Context, say func(plan.Advance)) error {
+func (s sharedStorage) copyAll(ctx context.Context, report func(plan.Advance)) error {
 	n, err := s.first(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.note(ctx, func(r *record) error { r.Copied = true; return nil }); err != nil {
+	if err := s.updateRecord(ctx, func(r *record) error { r.Copied = true; return nil }); err != nil {
 		return err
 	}
 	if err := s.maintainStorage(ctx, n); err != nil {
 		return err
 	}
-	if err := s.build(ctx, n, say, "gs_ctl", "build", "-D", n.Dir, "-b", "cross_cluster_full", "-q"); err != nil {
+	if err := s.build(ctx, n, report, "gs_ctl", "build", "-D", n.Dir, "-b", "cross_cluster_full", "-q"); err != nil {
 		return err
 	}
 	if err := s.endMaintenance(ctx, n); err != nil {
 		return err
 	}
-	return s.note(ctx, func(r *record) error { r.Whole = true; return nil })
+	return s.updateRecord(ctx, func(r *record) error { r.Whole = true; return nil })
 }
 
-// dualFollows returns the step that starts the servers as the standby of the other site.
-func (s *Site) dualFollows(other sdr.Site) plan.Step {
+// startAsStandby returns the step that starts the servers as the standby of the other site.
+func (s sharedStorage) startAsStandby(other sdr.Site) plan.Step {
 	return plan.Step{Name: "standbys",
 		Before: []plan.Check{s.condition(other.Name()+" accepts writes", func(ctx context.Context) (string, error) {
 			st, err := other.Look(ctx)
@@ -427,21 +418,21 @@ func (s *Site) dualFollows(other sdr.Site) plan.Step {
 			return "", err
 		})},
 		Do: []plan.Op{do(s.startCommands(runStandby)+"; once more if the main standby streams and lets nobody log in", func(ctx context.Context) error {
-			if err := s.rises(ctx, runStandby); err != nil {
+			if err := s.start(ctx, runStandby); err != nil {
 				return err
 			}
-			return s.wake(ctx, runStandby)
+			return s.awaitLogins(ctx, runStandby)
 		})},
 		After: []plan.Check{
 			check("one server is Main Standby and connected to the primary of "+other.Name(), s.mainStreams),
-			check("the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, dualStandby) }),
+			check("the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storageStandby) }),
 		},
-		Undo: []plan.Op{do(s.stopCommands(), func(ctx context.Context) error { return s.quit(ctx, stopAtOnce) })},
+		Undo: []plan.Op{do(s.stopCommands(), func(ctx context.Context) error { return s.stop(ctx, stopImmediate) })},
 	}
 }
 
-// dualSettle reverts the temporary changes of a task.
-func (s *Site) dualSettle() []plan.Step {
+// settle reverts the temporary changes of a task.
+func (s sharedStorage) settle() []plan.Step {
 	return []plan.Step{{Name: "settle", Why: "what was changed for the time of the task",
 		Do: []plan.Op{do("take the lines for builds out of "+hbaFile, func(ctx context.Context) error {
 			r, err := s.load(ctx)
@@ -451,14 +442,14 @@ func (s *Site) dualSettle() []plan.Step {
 			if len(r.Peers) > 0 {
 				err = s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, endRewind) })
 			}
-			return errors.Join(err, s.endTool(ctx))
+			return errors.Join(err, s.removeToolSteps(ctx))
 		})},
 		After: []plan.Check{check("none is left", func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err != nil {
 				return "", err
 			}
-			return s.forBuilds(ctx, r)
+			return s.remainingBuildRules(ctx, r)
 		})},
 	}}
 }

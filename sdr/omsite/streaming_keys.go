@@ -23,7 +23,7 @@ const bothKeys = gssdr.KeyCipherName + " and " + gssdr.KeyRandName
 var errNoKeys = errors.New("no node has " + bothKeys)
 
 // keys reads the key files from the first node that has them.
-func (s *Site) keys(ctx context.Context) (gssdr.Keys, error) {
+func (s streaming) keys(ctx context.Context) (gssdr.Keys, error) {
 	for _, n := range s.nodes() {
 		if k, ok, err := s.keysIn(ctx, n, s.bin(n)); err != nil || ok {
 			return k, err
@@ -32,7 +32,7 @@ func (s *Site) keys(ctx context.Context) (gssdr.Keys, error) {
 	return gssdr.Keys{}, errNoKeys
 }
 
-func (s *Site) keysIn(ctx context.Context, n *Node, dir string) (k gssdr.Keys, ok bool, err error) {
+func (s streaming) keysIn(ctx context.Context, n *Node, dir string) (k gssdr.Keys, ok bool, err error) {
 	var files [2][]byte
 	for i, name := range []string{gssdr.KeyCipherName, gssdr.KeyRandName} {
 		if files[i], ok, err = s.read(ctx, n, path.Join(dir, name)); err != nil || !ok {
@@ -45,18 +45,18 @@ func (s *Site) keysIn(ctx context.Context, n *Node, dir string) (k gssdr.Keys, o
 	return k, true, nil
 }
 
-func (s *Site) putKeys(ctx context.Context, n *Node, dir string, k gssdr.Keys) error {
+func (s streaming) putKeys(ctx context.Context, n *Node, dir string, k gssdr.Keys) error {
 	cipher, rand := k.Files()
 	return errors.Join(s.write(ctx, n, path.Join(dir, gssdr.KeyCipherName), cipher), s.write(ctx, n, path.Join(dir, gssdr.KeyRandName), rand))
 }
 
 // shareKeys puts the same keys on all nodes.
-func (s *Site) shareKeys(ctx context.Context, k gssdr.Keys) error {
+func (s streaming) shareKeys(ctx context.Context, k gssdr.Keys) error {
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.putKeys(ctx, n, s.bin(n), k) })
 }
 
 // sameKeys names the nodes whose keys are missing or differ from those of the site of.
-func (s *Site) sameKeys(ctx context.Context, of *Site) (string, error) {
+func (s streaming) sameKeys(ctx context.Context, of streaming) (string, error) {
 	want, err := of.keys(ctx)
 	if errors.Is(err, errNoKeys) {
 		return err.Error(), nil
@@ -79,8 +79,8 @@ func sameFiles(a, b gssdr.Keys) bool {
 	return string(ac) == string(bc) && string(ar) == string(br)
 }
 
-// makeKeys returns the step that generates the keys of a relation, unless they exist.
-func (s *Site) makeKeys() plan.Step {
+// createKeys returns the step that generates the keys of a relation, unless they exist.
+func (s streaming) createKeys() plan.Step {
 	return plan.Step{Name: "keys", Why: "the login of main standbys is encrypted with them",
 		Do: []plan.Op{do("write "+bothKeys+" to $GAUSSHOME/bin on all nodes: those of the first that has them, else new ones", func(ctx context.Context) error {
 			k, err := s.keys(ctx)
@@ -97,9 +97,10 @@ func (s *Site) makeKeys() plan.Step {
 }
 
 // fetchKeys returns the step that copies the other site's keys.
-func (s *Site) fetchKeys(other sdr.Site) plan.Step {
+func (s streaming) fetchKeys(other sdr.Site) plan.Step {
 	step := plan.Step{Name: "keys", Why: "the login of main standbys is encrypted with them"}
-	if o, near := other.(*Site); near {
+	if site, ok := other.(*Site); ok {
+		o := streaming{site}
 		step.Do = []plan.Op{do("write "+bothKeys+" of "+other.Name()+" to $GAUSSHOME/bin on all nodes", func(ctx context.Context) error {
 			k, err := o.keys(ctx)
 			if err != nil {
@@ -123,7 +124,7 @@ const passPassword = `IFS= read -r password; exec "$@" -P "$password"`
 
 // copySecureFiles fetches the keys from a server of the other site. The password is passed to a
 // shell on standard input, and appears only in the arguments of gs_ctl.
-func (s *Site) copySecureFiles(ctx context.Context) error {
+func (s streaming) copySecureFiles(ctx context.Context) error {
 	pair, _, err := s.pair(ctx)
 	if err != nil {
 		return err
@@ -151,12 +152,4 @@ func (s *Site) copySecureFiles(ctx context.Context) error {
 		return err
 	}
 	return errors.Join(s.shareKeys(ctx, k), s.remove(ctx, n, dir))
-}
-
-func (s *Site) loginFor(ctx context.Context) (gssdr.Login, error) {
-	l, err := s.c.Login(ctx)
-	if err != nil {
-		return l, fmt.Errorf("%w: Login of %s: %w", plan.ErrSecret, s.c.Name, err)
-	}
-	return l, nil
 }

@@ -15,17 +15,17 @@ import (
 // This file queries, starts and stops the dssservers of a cluster on shared storage, and handles
 // their maintenance mode.
 
-func (s *Site) socket(n *Node) string { return "UDS:" + dss.SocketPath(s.value(n, "DSS_HOME")) }
+func (s sharedStorage) socket(n *Node) string { return "UDS:" + dss.SocketPath(s.value(n, "DSS_HOME")) }
 
-// silent is the exit status of dsscmd when no dssserver responds.
-const silent = 255
+// exitNoServer is the exit status of dsscmd when no dssserver responds.
+const exitNoServer = 255
 
-// storage returns the status of a node's dssserver, or nil if none responds.
-func (s *Site) storage(ctx context.Context, n *Node) (*dss.Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+// storageStatus returns the status of a node's dssserver, or nil if none responds.
+func (s sharedStorage) storageStatus(ctx context.Context, n *Node) (*dss.Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	r, err := s.run(ctx, n, nil, "dsscmd", "getstatus", "-U", s.socket(n))
-	if err != nil || r.Exit == silent {
+	if err != nil || r.Exit == exitNoServer {
 		return nil, err
 	}
 	st, err := dss.ParseStatus(string(r.Stdout))
@@ -36,21 +36,21 @@ func (s *Site) storage(ctx context.Context, n *Node) (*dss.Status, error) {
 }
 
 // startStorage starts a node's dssserver, unless it is already serving the cluster.
-func (s *Site) startStorage(ctx context.Context, n *Node) error {
+func (s sharedStorage) startStorage(ctx context.Context, n *Node) error {
 	if err := s.endMaintenance(ctx, n); err != nil {
 		return err
 	}
-	up, err := s.storage(ctx, n)
+	up, err := s.storageStatus(ctx, n)
 	if err != nil {
 		return err
 	}
 	if up == nil {
-		if err := s.free(ctx, n, "dssserver", "dssserver", "-D", s.value(n, "DSS_HOME")); err != nil {
+		if err := s.runDetached(ctx, n, "dssserver", "dssserver", "-D", s.value(n, "DSS_HOME")); err != nil {
 			return err
 		}
 	}
 	return s.until(ctx, func(ctx context.Context) (string, error) {
-		st, err := s.storage(ctx, n)
+		st, err := s.storageStatus(ctx, n)
 		if err != nil || st != nil && st.IsReady() {
 			return "", err
 		}
@@ -59,9 +59,9 @@ func (s *Site) startStorage(ctx context.Context, n *Node) error {
 }
 
 // maintainStorage runs a single dssserver in maintenance mode. All databases must be stopped.
-func (s *Site) maintainStorage(ctx context.Context, n *Node) error {
+func (s sharedStorage) maintainStorage(ctx context.Context, n *Node) error {
 	for _, other := range s.nodes() {
-		up, err := s.storage(ctx, other)
+		up, err := s.storageStatus(ctx, other)
 		if err != nil {
 			return err
 		}
@@ -71,17 +71,17 @@ func (s *Site) maintainStorage(ctx context.Context, n *Node) error {
 			}
 		}
 	}
-	up, err := s.storage(ctx, n)
+	up, err := s.storageStatus(ctx, n)
 	if err != nil {
 		return err
 	}
 	if up == nil {
-		if err := s.free(ctx, n, "dssserver", "env", "DSS_MAINTAIN=TRUE", "dssserver", "-D", s.value(n, "DSS_HOME")); err != nil {
+		if err := s.runDetached(ctx, n, "dssserver", "env", "DSS_MAINTAIN=TRUE", "dssserver", "-D", s.value(n, "DSS_HOME")); err != nil {
 			return err
 		}
 	}
 	return s.until(ctx, func(ctx context.Context) (string, error) {
-		st, err := s.storage(ctx, n)
+		st, err := s.storageStatus(ctx, n)
 		if err != nil || st != nil && st.IsMaster() && st.Maintenance {
 			return "", err
 		}
@@ -90,20 +90,20 @@ func (s *Site) maintainStorage(ctx context.Context, n *Node) error {
 }
 
 // endMaintenance stops a dssserver that is in maintenance mode, in which it cannot serve a cluster.
-func (s *Site) endMaintenance(ctx context.Context, n *Node) error {
-	up, err := s.storage(ctx, n)
+func (s sharedStorage) endMaintenance(ctx context.Context, n *Node) error {
+	up, err := s.storageStatus(ctx, n)
 	if err != nil || up == nil || !up.Maintenance {
 		return err
 	}
 	return s.stopStorage(ctx, n)
 }
 
-func (s *Site) stopStorage(ctx context.Context, n *Node) error {
+func (s sharedStorage) stopStorage(ctx context.Context, n *Node) error {
 	if _, err := s.run(ctx, n, nil, "dsscmd", "stopdss", "-U", s.socket(n)); err != nil { // dsscmd can exit with 1 even when it succeeds
 		return err
 	}
 	return s.until(ctx, func(ctx context.Context) (string, error) {
-		up, err := s.storage(ctx, n)
+		up, err := s.storageStatus(ctx, n)
 		if up != nil || err != nil {
 			return n.Name + ": dssserver is still responding", err
 		}
@@ -120,5 +120,5 @@ func (s *Site) stopStorage(ctx context.Context, n *Node) error {
 const findStorage = `pid=$(tr -cd 0-9 <"$1/process/dss.process" 2>/dev/null) || true
 [ -z "$pid" ] || ps -p "$pid" -o pid=,comm= | grep dssserver || true`
 
-// errDisorder means that the end of the WAL is unknown.
-var errDisorder = errors.New("the databases were not shut down cleanly")
+// errUncleanShutdown means that the end of the WAL is unknown.
+var errUncleanShutdown = errors.New("the databases were not shut down cleanly")

@@ -20,15 +20,6 @@ import (
 
 // This file starts and stops the servers of a cluster on shared storage, through CM or directly.
 
-// runMode is a cluster's role in the pair, spelled as in the command that starts its databases.
-type runMode string
-
-const (
-	runAlone   runMode = "cluster_normal"
-	runPrimary runMode = "cluster_primary"
-	runStandby runMode = "cluster_standby"
-)
-
 // double returns the value for CM's parameter ss_double_cluster_mode.
 func (m runMode) double() string {
 	return map[runMode]string{runAlone: "0", runPrimary: "1", runStandby: "2"}[m]
@@ -42,24 +33,16 @@ func (m runMode) storage() string {
 	return string(runPrimary)
 }
 
-const (
-	doubleMode  = "ss_double_cluster_mode"
-	clusterMode = "CLUSTER_RUN_MODE"
-	// How servers are stopped.
-	stopInOrder = "fast"
-	stopAtOnce  = "immediate"
-)
-
 // Descriptions of the functions below, for the printed plan.
 
-func (s *Site) stopCommands() string {
+func (s sharedStorage) stopCommands() string {
 	if s.c.HasCM {
 		return "cm_ctl stop -m f"
 	}
 	return "gs_ctl stop -m fast on all"
 }
 
-func (s *Site) modeCommands(m runMode) string {
+func (s sharedStorage) modeCommands(m runMode) string {
 	var all []string
 	if s.c.HasCM {
 		all = append(all, "cm_ctl set --param --agent, and --server, -k "+doubleMode+"="+m.double())
@@ -70,24 +53,24 @@ func (s *Site) modeCommands(m runMode) string {
 	return strings.Join(append(all, "note "+string(m)), "; ")
 }
 
-func (s *Site) startCommands(m runMode) string {
+func (s sharedStorage) startCommands(m runMode) string {
 	if s.c.HasCM {
 		return "cm_ctl start"
 	}
 	return "dssserver and gaussdb -z " + string(m) + " on all"
 }
 
-func (s *Site) dualCommands(m runMode) string {
+func (s sharedStorage) restartCommands(m runMode) string {
 	return s.stopCommands() + "; " + s.modeCommands(m) + "; " + s.startCommands(m)
 }
 
-// quit stops all databases, the primary last. Otherwise another server would start to take over,
+// stop stops all databases, the primary last. Otherwise another server would start to take over,
 // and the WAL would not end with a checkpoint.
-func (s *Site) quit(ctx context.Context, how string) error {
-	if err := s.noteFirst(ctx); err != nil {
+func (s sharedStorage) stop(ctx context.Context, how string) error {
+	if err := s.recordLeader(ctx); err != nil {
 		return err
 	}
-	if err := s.quitCM(ctx, how); err != nil {
+	if err := s.stopIfManaged(ctx, how); err != nil {
 		return err
 	}
 	last, err := s.first(ctx)
@@ -95,35 +78,35 @@ func (s *Site) quit(ctx context.Context, how string) error {
 		return err
 	}
 	before := ""
-	if how == stopInOrder && len(s.c.Nodes) > 1 {
-		before, _ = s.one(ctx, last, lastReform) // empty if the server does not respond
+	if how == stopFast && len(s.c.Nodes) > 1 {
+		before, _ = s.queryValue(ctx, last, lastReform) // empty if the server does not respond
 	}
 	err = s.onEach(ctx, func(ctx context.Context, n *Node) error {
 		if n == last {
 			return nil
 		}
-		return s.quitServer(ctx, n, how)
+		return s.stopServer(ctx, n, how)
 	})
 	if err != nil {
 		return err
 	}
 	if before != "" {
-		s.reformed(ctx, last, before)
+		s.awaitReform(ctx, last, before)
 	}
-	return s.quitServer(ctx, last, how)
+	return s.stopServer(ctx, last, how)
 }
 
 // lastReform queries when the servers last agreed on their membership.
 const lastReform = "select 'gk', max(reform_end_time) from query_node_reform_info() where is_reform_success;"
 
-// reformed waits until a server knows that it is alone, because a server stopped during a reform
+// awaitReform waits until a server knows that it is alone, because a server stopped during a reform
 // exits uncleanly. If the reform does not happen, the server is stopped anyway after a while.
-func (s *Site) reformed(ctx context.Context, n *Node, before string) {
-	const looks = 20
+func (s sharedStorage) awaitReform(ctx context.Context, n *Node, before string) {
+	const polls = 20
 	tick := time.NewTicker(s.poll())
 	defer tick.Stop()
-	for range looks {
-		if now, err := s.one(ctx, n, lastReform); err == nil && now != "" && now != before {
+	for range polls {
+		if now, err := s.queryValue(ctx, n, lastReform); err == nil && now != "" && now != before {
 			return
 		}
 		select {
@@ -134,25 +117,25 @@ func (s *Site) reformed(ctx context.Context, n *Node, before string) {
 	}
 }
 
-// quitAs stops all servers immediately and sets their next run mode.
-func (s *Site) quitAs(ctx context.Context, m runMode) error {
-	if err := s.quitCM(ctx, stopAtOnce); err != nil {
+// stopAs stops all servers immediately and sets their next run mode.
+func (s sharedStorage) stopAs(ctx context.Context, m runMode) error {
+	if err := s.stopIfManaged(ctx, stopImmediate); err != nil {
 		return err
 	}
-	if err := s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.quitServer(ctx, n, stopAtOnce) }); err != nil {
+	if err := s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.stopServer(ctx, n, stopImmediate) }); err != nil {
 		return err
 	}
 	return s.setMode(ctx, m)
 }
 
-func (s *Site) quitServer(ctx context.Context, n *Node, how string) error {
+func (s sharedStorage) stopServer(ctx context.Context, n *Node, how string) error {
 	down, err := s.isDown(ctx, n)
 	if err != nil || down {
 		return err
 	}
-	limit := toolTime
-	if how == stopInOrder { // before exiting, a primary may preallocate WAL files: 10 GB by default
-		limit = max(limit, s.patience())
+	limit := toolTimeout
+	if how == stopFast { // before exiting, a primary may preallocate WAL files: 10 GB by default
+		limit = max(limit, s.timeout())
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -166,7 +149,7 @@ func (s *Site) quitServer(ctx context.Context, n *Node, how string) error {
 	return exitError(n, "gs_ctl", r)
 }
 
-func (s *Site) quitCM(ctx context.Context, how string) error {
+func (s sharedStorage) stopIfManaged(ctx context.Context, how string) error {
 	if !s.c.HasCM {
 		return nil
 	}
@@ -179,7 +162,7 @@ func (s *Site) quitCM(ctx context.Context, how string) error {
 
 // setMode sets the cluster's run mode for its next start. A running CM and running dssservers are
 // updated immediately.
-func (s *Site) setMode(ctx context.Context, m runMode) error {
+func (s sharedStorage) setMode(ctx context.Context, m runMode) error {
 	if s.c.HasCM {
 		up, err := s.isManaged(ctx)
 		if err != nil {
@@ -202,13 +185,13 @@ func (s *Site) setMode(ctx context.Context, m runMode) error {
 			return err
 		}
 	}
-	return s.note(ctx, func(r *record) error { r.Mode = string(m); return nil })
+	return s.updateRecord(ctx, func(r *record) error { r.Mode = string(m); return nil })
 }
 
 // setStorageMode tells a node's dssserver whether the WAL belongs to another cluster, in which case
 // dssserver neither locks nor writes it.
-func (s *Site) setStorageMode(ctx context.Context, n *Node, m runMode) error {
-	up, err := s.storage(ctx, n)
+func (s sharedStorage) setStorageMode(ctx context.Context, n *Node, m runMode) error {
+	up, err := s.storageStatus(ctx, n)
 	if err != nil {
 		return err
 	}
@@ -229,7 +212,7 @@ func (s *Site) setStorageMode(ctx context.Context, n *Node, m runMode) error {
 }
 
 // hasMode verifies setMode.
-func (s *Site) hasMode(m runMode) plan.Check {
+func (s sharedStorage) hasMode(m runMode) plan.Check {
 	return check("the servers are started as "+string(m), func(ctx context.Context) (string, error) {
 		if r, err := s.load(ctx); err != nil || r.Mode != string(m) {
 			return "the run mode is not recorded", err
@@ -240,7 +223,7 @@ func (s *Site) hasMode(m runMode) plan.Check {
 
 // isMode names the files that have a different run mode. The result that CM's tools report for a
 // change is unreliable, because it covers only the last node.
-func (s *Site) isMode(ctx context.Context, m runMode) (string, error) {
+func (s sharedStorage) isMode(ctx context.Context, m runMode) (string, error) {
 	if s.c.HasCM {
 		for _, kind := range []string{"--agent", "--server"} {
 			text, err := s.cm(ctx, "list", "--param", kind)
@@ -279,25 +262,15 @@ func (s *Site) isMode(ctx context.Context, m runMode) (string, error) {
 	return <-other, err
 }
 
-// listed returns the values of a parameter in the output of "cm_ctl list --param", one per node.
-func listed(text, name string) (values []string) {
-	for line := range strings.Lines(text) {
-		if key, value, ok := strings.Cut(line, "="); ok && strings.TrimSpace(key) == name {
-			values = append(values, strings.TrimSpace(value))
-		}
-	}
-	return values
-}
-
-// rises starts all servers that are not running.
-func (s *Site) rises(ctx context.Context, m runMode) error {
+// start starts all servers that are not running.
+func (s sharedStorage) start(ctx context.Context, m runMode) error {
 	if s.c.HasCM {
-		if err := s.inTurn(ctx, s.endMaintenance); err != nil { // CM starts its own dssserver, and would mistake a running one for it
+		if err := s.sequentially(ctx, s.endMaintenance); err != nil { // CM starts its own dssserver, and would mistake a running one for it
 			return err
 		}
 		return s.startCM(ctx)
 	}
-	if err := s.inTurn(ctx, s.startStorage); err != nil {
+	if err := s.sequentially(ctx, s.startStorage); err != nil {
 		return err
 	}
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
@@ -305,15 +278,15 @@ func (s *Site) rises(ctx context.Context, m runMode) error {
 		if err != nil || !down {
 			return err
 		}
-		return s.free(ctx, n, "gaussdb", "gaussdb", "-D", n.Dir, "-z", string(m))
+		return s.runDetached(ctx, n, "gaussdb", "gaussdb", "-D", n.Dir, "-z", string(m))
 	})
 }
 
-// startFree starts a detached program. $1 is its log file.
-const startFree = `log=$1; shift; mkdir -p -- "$(dirname -- "$log")"; setsid "$@" >>"$log" 2>&1 </dev/null &`
+// startDetached starts a detached program. $1 is its log file.
+const startDetached = `log=$1; shift; mkdir -p -- "$(dirname -- "$log")"; setsid "$@" >>"$log" 2>&1 </dev/null &`
 
-func (s *Site) free(ctx context.Context, n *Node, log string, args ...string) error {
-	_, err := s.shell(ctx, n, nil, startFree, append([]string{path.Join(s.files(n), log+".log")}, args...)...)
+func (s sharedStorage) runDetached(ctx context.Context, n *Node, log string, args ...string) error {
+	_, err := s.shell(ctx, n, nil, startDetached, append([]string{path.Join(s.files(n), log+".log")}, args...)...)
 	return err
 }
 
@@ -322,28 +295,28 @@ func (s *Site) free(ctx context.Context, n *Node, log string, args ...string) er
 // start to take over.
 const stopTries = 3
 
-// orderlyEnd is logEnd for a primary cluster. It starts and stops the cluster again as long as the
+// cleanWALEnd is walEnd for a primary cluster. It starts and stops the cluster again as long as the
 // shutdown was not clean.
-func (s *Site) orderlyEnd(ctx context.Context) (end wal.LSN, err error) {
+func (s sharedStorage) cleanWALEnd(ctx context.Context) (end wal.LSN, err error) {
 	for try := 1; ; try++ {
-		if end, err = s.logEnd(ctx); !errors.Is(err, errDisorder) || try == stopTries {
+		if end, err = s.walEnd(ctx); !errors.Is(err, errUncleanShutdown) || try == stopTries {
 			return end, err
 		}
-		if err := s.becomes(ctx, runPrimary); err != nil {
+		if err := s.restartAs(ctx, runPrimary); err != nil {
 			return 0, err
 		}
-		if err := s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) }); err != nil {
+		if err := s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) }); err != nil {
 			return 0, err
 		}
-		if err := s.quit(ctx, stopInOrder); err != nil {
+		if err := s.stop(ctx, stopFast); err != nil {
 			return 0, err
 		}
 	}
 }
 
-// logEnd returns the start of the last WAL record, which is the shutdown checkpoint. Every
+// walEnd returns the start of the last WAL record, which is the shutdown checkpoint. Every
 // acknowledged commit precedes it.
-func (s *Site) logEnd(ctx context.Context) (wal.LSN, error) {
+func (s sharedStorage) walEnd(ctx context.Context) (wal.LSN, error) {
 	n, err := s.first(ctx)
 	if err != nil {
 		return 0, err
@@ -352,21 +325,21 @@ func (s *Site) logEnd(ctx context.Context) (wal.LSN, error) {
 	if err != nil {
 		return 0, err
 	}
-	group := written(text, "ss_dss_data_vg_name")
+	group := settingIn(text, "ss_dss_data_vg_name")
 	if group == nil {
 		return 0, fmt.Errorf("%s: %s does not set ss_dss_data_vg_name", n.Name, confFile)
 	}
 	if err := s.maintainStorage(ctx, n); err != nil {
 		return 0, err
 	}
-	said, err := s.must(ctx, n, nil, "env", "LC_ALL=C", "pg_controldata", "--enable-dss", "--socketpath="+s.socket(n), *group)
+	output, err := s.must(ctx, n, nil, "env", "LC_ALL=C", "pg_controldata", "--enable-dss", "--socketpath="+s.socket(n), *group)
 	if err != nil {
 		return 0, err
 	}
 	if err := s.endMaintenance(ctx, n); err != nil {
 		return 0, err
 	}
-	end, err := checkpointIn(said)
+	end, err := checkpointIn(output)
 	if err != nil {
 		return 0, fmt.Errorf("%s: pg_controldata: %w", n.Name, err)
 	}
@@ -397,7 +370,7 @@ func checkpointIn(text string) (end wal.LSN, err error) {
 		return 0, errors.New("the output has no latest checkpoint location")
 	}
 	if last != "shut down" {
-		return 0, fmt.Errorf("%w (%s)", errDisorder, last)
+		return 0, fmt.Errorf("%w (%s)", errUncleanShutdown, last)
 	}
 	return end, nil
 }

@@ -118,7 +118,7 @@ func (w *fake) replicateDual() {
 				default:
 					main.upstream, main.wal = up, slices.Clone(up.wal)
 					w.share(main)
-					if name := *written(main.files["/data/"+confFile], "application_name"); !slices.Contains(up.slots, name) {
+					if name := *settingIn(main.files["/data/"+confFile], "application_name"); !slices.Contains(up.slots, name) {
 						up.slots = append(up.slots, name)
 						w.share(up)
 					}
@@ -209,7 +209,7 @@ func (h *fakeHost) doDual(w *fake, c plan.Command) (plan.Result, bool) {
 		if c.Args[2] == findStorage {
 			return plan.Result{}, true
 		}
-		if c.Args[2] == startFree {
+		if c.Args[2] == startDetached {
 			h.startFree(w, c.Args[5:])
 			return plan.Result{}, true
 		}
@@ -232,7 +232,7 @@ func (h *fakeHost) startFree(w *fake, args []string) {
 
 func (h *fakeHost) dsscmd(w *fake, args []string) plan.Result {
 	if !h.dss.serves {
-		return plan.Result{Exit: silent}
+		return plan.Result{Exit: exitNoServer}
 	}
 	switch args[0] {
 	case "getstatus":
@@ -269,7 +269,7 @@ func (h *fakeHost) dualCtl(w *fake, args []string) plan.Result {
 	switch args[0] {
 	case "stop":
 		h.mayStop(w)
-		h.quit(w, slices.Contains(args, stopInOrder))
+		h.quit(w, slices.Contains(args, stopFast))
 	case "failover":
 		if h.role == roleMain {
 			h.role = rolePrimary
@@ -365,7 +365,7 @@ func (h *fakeHost) dualSQL(w *fake, text string) (r plan.Result) {
 				state = "Need repair"
 			}
 			role := h.role
-			if text := h.files["/data/"+confFile]; role == rolePrimary && written(text, "ss_disaster_mode") != nil && !strings.Contains(text, "remotehost=") {
+			if text := h.files["/data/"+confFile]; role == rolePrimary && settingIn(text, "ss_disaster_mode") != nil && !strings.Contains(text, "remotehost=") {
 				role = roleUnknown
 			}
 			row("role", role, state, h.detail)
@@ -391,7 +391,7 @@ func (h *fakeHost) dualSQL(w *fake, text string) (r plan.Result) {
 				}
 			}
 		case has("ss_disaster_mode"):
-			row(*written(h.files["/data/"+confFile], "ss_disaster_mode"))
+			row(*settingIn(h.files["/data/"+confFile], "ss_disaster_mode"))
 		case has("pg_get_replication_slots"):
 			for _, s := range h.slots {
 				row("slot", s)
@@ -505,7 +505,7 @@ func TestDualStopsInOrder(t *testing.T) {
 	w = begin.copy(t)
 	w.array.hasty = stopTries
 	r := w.runner(switchover)
-	if err := r.Run(t.Context()); !errors.Is(err, errDisorder) {
+	if err := r.Run(t.Context()); !errors.Is(err, errUncleanShutdown) {
 		t.Fatal(err)
 	}
 	if err := r.Undo(t.Context()); err != nil {

@@ -71,12 +71,12 @@ func (v server) String() string {
 	return text
 }
 
-// ask queries the server of a node.
-func (s *Site) ask(ctx context.Context, n *Node) server {
+// query queries the server of a node.
+func (s *Site) query(ctx context.Context, n *Node) server {
 	v := server{node: n}
 	rows, err := s.sql(ctx, n, status)
 	for _, row := range rows {
-		v.take(row)
+		v.addRow(row)
 	}
 	if v.role != "" {
 		return v
@@ -92,7 +92,7 @@ func (s *Site) ask(ctx context.Context, n *Node) server {
 	return v
 }
 
-func (v *server) take(row []string) {
+func (v *server) addRow(row []string) {
 	lsn := func(text string) wal.LSN {
 		l, err := wal.ParseLSN(text)
 		if err != nil {
@@ -123,7 +123,7 @@ func (v *server) take(row []string) {
 // servers queries all servers.
 func (s *Site) servers(ctx context.Context) []server {
 	all := make([]server, len(s.c.Nodes))
-	s.each(func(i int, n *Node) { all[i] = s.ask(ctx, n) })
+	s.each(func(i int, n *Node) { all[i] = s.query(ctx, n) })
 	return all
 }
 
@@ -151,13 +151,13 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 			st.Open = append(st.Open, v.String())
 		}
 	}
-	judge(&st, all, r)
+	deriveRole(&st, all, r)
 	return st, nil
 }
 
-// judge derives a site's role from its servers' states and the record. A server that could not be
-// observed is never assumed to be stopped.
-func judge(st *sdr.State, all []server, r record) {
+// deriveRole derives a site's role from its servers' states and the record. A server that could not
+// be observed is never assumed to be stopped.
+func deriveRole(st *sdr.State, all []server, r record) {
 	has := func(is func(server) bool) *server {
 		if i := slices.IndexFunc(all, is); i >= 0 {
 			return &all[i]

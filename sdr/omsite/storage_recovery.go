@@ -14,12 +14,12 @@ import (
 // the WAL that it then receives as part of crash recovery. It replays all of it and rejects logins
 // until the stream breaks. After a restart, the partly filled segment shows it where the WAL ends.
 
-// silence is the number of polls for which a main standby may stream without responding.
-const silence = 60
+// maxSilentPolls is the number of polls for which a main standby may stream without responding.
+const maxSilentPolls = 60
 
-// wake waits until a server responds. It restarts all servers if a main standby is streaming but
-// does not respond.
-func (s *Site) wake(ctx context.Context, m runMode) error {
+// awaitLogins waits until a server responds. It restarts all servers if a main standby is streaming
+// but does not respond.
+func (s sharedStorage) awaitLogins(ctx context.Context, m runMode) error {
 	var since time.Time
 	return s.until(ctx, func(ctx context.Context) (string, error) {
 		silent := ""
@@ -42,12 +42,12 @@ func (s *Site) wake(ctx context.Context, m runMode) error {
 			return "no server of " + s.c.Name + " responds", nil
 		case since.IsZero():
 			since = time.Now()
-		case time.Since(since) > silence*s.poll():
+		case time.Since(since) > maxSilentPolls*s.poll():
 			since = time.Time{}
-			if err := s.quit(ctx, stopAtOnce); err != nil {
+			if err := s.stop(ctx, stopImmediate); err != nil {
 				return "", err
 			}
-			if err := s.rises(ctx, m); err != nil {
+			if err := s.start(ctx, m); err != nil {
 				return "", err
 			}
 		}
@@ -57,7 +57,7 @@ func (s *Site) wake(ctx context.Context, m runMode) error {
 
 // streamsByFile reports whether a server's state file says that it is connected. The server reports
 // itself as a standby until its cluster has agreed on a leader.
-func (s *Site) streamsByFile(ctx context.Context, n *Node) (bool, error) {
+func (s sharedStorage) streamsByFile(ctx context.Context, n *Node) (bool, error) {
 	const (
 		roleAt, stateAt, least       = 0, 8, 12
 		standby, mainStandby, normal = 3, 8, 1

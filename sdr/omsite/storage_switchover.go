@@ -21,21 +21,21 @@ import (
 // the servers down cleanly, which writes a checkpoint as the last WAL record, and promotes only a
 // server that has replayed that checkpoint.
 
-// dualSenders finds the other site's main standby, which is the only receiver of a primary on
-// shared storage.
-const dualSenders = "select 'gk', peer_role, peer_state, sender_flush_location, receiver_flush_location, pid from pg_stat_get_wal_senders();"
+// storageSendersQuery finds the other site's main standby, which is the only receiver of a primary
+// on shared storage.
+const storageSendersQuery = "select 'gk', peer_role, peer_state, sender_flush_location, receiver_flush_location, pid from pg_stat_get_wal_senders();"
 
-// mostBehind is the maximum lag of a main standby when the primary is stopped. It catches up while
+// maxLag is the maximum lag of a main standby when the primary is stopped. It catches up while
 // the clients are disconnected.
-const mostBehind = wal.Bytes(16 << 20)
+const maxLag = wal.Bytes(16 << 20)
 
-// isDualFollowed returns a reason unless a main standby has nearly all of this site's WAL.
-func (s *Site) isDualFollowed(ctx context.Context) (string, error) {
+// isFollowed returns a reason unless a main standby has nearly all of this site's WAL.
+func (s sharedStorage) isFollowed(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return "", err
 	}
-	rows, err := s.sql(ctx, n, dualSenders)
+	rows, err := s.sql(ctx, n, storageSendersQuery)
 	why := "no main standby is receiving WAL"
 	for _, row := range rows {
 		if len(row) < 4 || row[0] != s.peerRole() {
@@ -51,7 +51,7 @@ func (s *Site) isDualFollowed(ctx context.Context) (string, error) {
 			return "", err
 		case row[1] != stateNormal:
 			why = "its state is " + row[1]
-		case has.Behind(sent) > mostBehind:
+		case has.Behind(sent) > maxLag:
 			why = fmt.Sprintf("it is %s behind", has.Behind(sent))
 		default:
 			return "", nil
@@ -61,29 +61,29 @@ func (s *Site) isDualFollowed(ctx context.Context) (string, error) {
 }
 
 // peerRole returns the role that a primary reports for the other site's main standby.
-func (s *Site) peerRole() string {
+func (s sharedStorage) peerRole() string {
 	if s.c.Storage == gssdr.Dorado {
 		return "StandbyCluster_Standby"
 	}
 	return roleStandby
 }
 
-// dualYield stops writes on the primary site and records where its WAL ends.
-func (s *Site) dualYield(other sdr.Site) []plan.Step {
+// yield stops writes on the primary site and records where its WAL ends.
+func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 	return []plan.Step{
-		{Name: "ready", Before: []plan.Check{s.isOurs(), s.condition("the main standby of "+other.Name()+" receives", s.isDualFollowed)}},
+		{Name: "ready", Before: []plan.Check{s.cmIsConfigured(), s.condition("the main standby of "+other.Name()+" receives", s.isFollowed)}},
 		{Name: "stop", Why: "in order: the last record is a checkpoint, and from here on the other site may take over",
 			Do: []plan.Op{
-				do(s.stopCommands(), func(ctx context.Context) error { return s.quit(ctx, stopInOrder) }),
+				do(s.stopCommands(), func(ctx context.Context) error { return s.stop(ctx, stopFast) }),
 				do("pg_controldata: where the log ends, else start and stop all once more; "+s.modeCommands(runStandby)+"; write "+relationFile+" on all nodes", func(ctx context.Context) error {
-					end, err := s.orderlyEnd(ctx)
+					end, err := s.cleanWALEnd(ctx)
 					if err != nil {
 						return err
 					}
 					if err := s.setMode(ctx, runStandby); err != nil {
 						return err
 					}
-					return s.note(ctx, func(r *record) error { r.Role, r.End = sdr.RoleYielded, end; return nil })
+					return s.updateRecord(ctx, func(r *record) error { r.Role, r.End = sdr.RoleYielded, end; return nil })
 				}),
 			},
 			After: []plan.Check{
@@ -97,42 +97,42 @@ func (s *Site) dualYield(other sdr.Site) []plan.Step {
 				s.hasMode(runStandby),
 				check("no server runs", s.allDown),
 			},
-			Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was; "+s.dualCommands(runPrimary), func(ctx context.Context) error {
-				if err := s.note(ctx, func(r *record) error { r.Role, r.End = sdr.RolePrimary, 0; return nil }); err != nil {
+			Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was; "+s.restartCommands(runPrimary), func(ctx context.Context) error {
+				if err := s.updateRecord(ctx, func(r *record) error { r.Role, r.End = sdr.RolePrimary, 0; return nil }); err != nil {
 					return err
 				}
-				if err := s.becomes(ctx, runPrimary); err != nil {
+				if err := s.restartAs(ctx, runPrimary); err != nil {
 					return err
 				}
-				return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) })
+				return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) })
 			})},
 		},
 	}
 }
 
-// dualTake makes this site the primary, with all WAL of the site that stepped down.
-func (s *Site) dualTake(other sdr.Site) []plan.Step {
-	accept := s.noted("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+// take makes this site the primary, with all WAL of the site that stepped down.
+func (s sharedStorage) take(other sdr.Site) []plan.Step {
+	accept := s.recordStep("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
 	accept.Do = []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error {
 		main, why, err := s.hasApplied(ctx, other)
 		if err := unmet(why, err); err != nil {
 			return err
 		}
-		return s.note(ctx, func(r *record) error { r.Role, r.Seized, r.Main = sdr.RolePrimary, false, main; return nil })
+		return s.updateRecord(ctx, func(r *record) error { r.Role, r.Seized, r.Main = sdr.RolePrimary, false, main; return nil })
 	})}
-	steps := append(s.array(fmt.Sprintf("In the storage array's console, exchange primary and secondary of the log's replication pair. Is the log of %s the primary resource now, and that of %s the secondary one and read-only?",
+	steps := append(s.askAboutArray(fmt.Sprintf("In the storage array's console, exchange primary and secondary of the log's replication pair. Is the log of %s the primary resource now, and that of %s the secondary one and read-only?",
 		s.c.Name, other.Name()), true), accept)
 	steps[0].Before = []plan.Check{s.condition("the main standby has applied all that "+other.Name()+" has yielded", func(ctx context.Context) (string, error) {
 		_, why, err := s.hasApplied(ctx, other)
 		return why, err
 	})}
-	return append(steps, s.dualPromote(other)...)
+	return append(steps, s.promote(other)...)
 }
 
 // hasApplied returns a reason if this site lacks WAL of the site that stepped down, or must not
 // take over. main is the server that has the WAL.
-func (s *Site) hasApplied(ctx context.Context, other sdr.Site) (main, why string, err error) {
+func (s sharedStorage) hasApplied(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
 		return "", why, err
@@ -150,8 +150,8 @@ func (s *Site) hasApplied(ctx context.Context, other sdr.Site) (main, why string
 	return "", why, nil
 }
 
-// dualPromote promotes the main standby while all servers keep running.
-func (s *Site) dualPromote(other sdr.Site) []plan.Step {
+// promote promotes the main standby while all servers keep running.
+func (s sharedStorage) promote(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		{Name: "run mode", Do: []plan.Op{do(s.modeCommands(runPrimary), func(ctx context.Context) error { return s.setMode(ctx, runPrimary) })},
 			After: []plan.Check{s.hasMode(runPrimary)},
@@ -177,8 +177,8 @@ func (s *Site) dualPromote(other sdr.Site) []plan.Step {
 				return nil
 			})},
 		},
-		{Name: "standbys", Do: []plan.Op{do(s.startCommands(runPrimary), func(ctx context.Context) error { return s.rises(ctx, runPrimary) })},
-			After: []plan.Check{check("the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) })}},
+		{Name: "standbys", Do: []plan.Op{do(s.startCommands(runPrimary), func(ctx context.Context) error { return s.start(ctx, runPrimary) })},
+			After: []plan.Check{check("the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) })}},
 		s.admitMain(other), // a start does this too, but not in every earlier release
 	}
 }
@@ -186,7 +186,7 @@ func (s *Site) dualPromote(other sdr.Site) []plan.Step {
 // promoteMain promotes the main standby once its replay has stopped advancing. The main standby can
 // change between attempts. The output of gs_ctl is unreliable, so the command is repeated until a
 // server is the primary.
-func (s *Site) promoteMain(ctx context.Context) error {
+func (s sharedStorage) promoteMain(ctx context.Context) error {
 	var last wal.LSN
 	return s.until(ctx, func(ctx context.Context) (string, error) {
 		all := s.servers(ctx)
@@ -208,43 +208,43 @@ func (s *Site) promoteMain(ctx context.Context) error {
 	})
 }
 
-// dualFollow makes the site that stepped down the standby of the other.
-func (s *Site) dualFollow(other sdr.Site) []plan.Step {
+// follow makes the site that stepped down the standby of the other.
+func (s sharedStorage) follow(other sdr.Site) []plan.Step {
 	return []plan.Step{
-		s.noted("follow", "", func(r record) bool { return r.Role == sdr.RoleStandby }, func(r *record) error { r.Role = sdr.RoleStandby; return nil },
+		s.recordStep("follow", "", func(r record) bool { return r.Role == sdr.RoleStandby }, func(r *record) error { r.Role = sdr.RoleStandby; return nil },
 			func(r *record) error { r.Role = sdr.RoleYielded; return nil }),
-		s.dualFollows(other),
+		s.startAsStandby(other),
 	}
 }
 
-// dualFence stops the responding nodes of the old primary site from accepting writes.
-func (s *Site) dualFence() []plan.Step {
+// fence stops the responding nodes of the old primary site from accepting writes.
+func (s sharedStorage) fence() []plan.Step {
 	return []plan.Step{
-		s.noted("fence", "so that nobody takes it for the primary when it comes back", func(r record) bool { return r.Role == sdr.RoleOld },
+		s.recordStep("fence", "so that nobody takes it for the primary when it comes back", func(r record) bool { return r.Role == sdr.RoleOld },
 			func(r *record) error { r.Role = sdr.RoleOld; return nil },
 			func(r *record) error { r.Role = sdr.RolePrimary; return nil }),
 		{Name: "stop",
 			Do: []plan.Op{do(s.stopCommands()+"; "+s.modeCommands(runStandby), func(ctx context.Context) error {
-				return errors.Join(s.noteFirst(ctx), s.quitAs(ctx, runStandby), s.lostSinceReady(ctx))
+				return errors.Join(s.recordLeader(ctx), s.stopAs(ctx, runStandby), s.lostSinceReady(ctx))
 			})},
 			After: []plan.Check{s.hasMode(runStandby), check("none that answers runs", s.allDown)},
-			Undo: []plan.Op{do(s.dualCommands(runPrimary), func(ctx context.Context) error {
-				if err := s.becomes(ctx, runPrimary); err != nil {
+			Undo: []plan.Op{do(s.restartCommands(runPrimary), func(ctx context.Context) error {
+				if err := s.restartAs(ctx, runPrimary); err != nil {
 					return err
 				}
-				return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, dualPrimary) })
+				return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) })
 			})},
 		},
 	}
 }
 
-// dualSeize promotes the main standby without the other site's cooperation.
-func (s *Site) dualSeize(other sdr.Site) []plan.Step {
-	grab := s.noted("seize", "from here on "+other.Name()+" is the old primary", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
+// seize promotes the main standby without the other site's cooperation.
+func (s sharedStorage) seize(other sdr.Site) []plan.Step {
+	step := s.recordStep("seize", "from here on "+other.Name()+" is the old primary", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
 		func(r *record) error { r.Role, r.Seized = sdr.RolePrimary, true; return nil },
 		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
 	steps := []plan.Step{{Name: "main standby", Why: "it has the most of the log",
-		Do: []plan.Op{do(s.startCommands(runStandby)+", unless they run", func(ctx context.Context) error { return s.rises(ctx, runStandby) })},
+		Do: []plan.Op{do(s.startCommands(runStandby)+", unless they run", func(ctx context.Context) error { return s.start(ctx, runStandby) })},
 		After: []plan.Check{check("one server is Main Standby", func(ctx context.Context) (string, error) {
 			for _, v := range s.servers(ctx) {
 				if v.role == roleMain || v.isWritable() {
@@ -253,31 +253,31 @@ func (s *Site) dualSeize(other sdr.Site) []plan.Step {
 			}
 			return "no server is Main Standby", nil
 		})}}}
-	steps = append(steps, s.array(fmt.Sprintf("In the storage array's console, split the log's replication pair and end the protection of the secondary resource. Can %s write its log now?", s.c.Name), true)...)
-	return append(append(steps, grab), s.dualPromote(other)...)
+	steps = append(steps, s.askAboutArray(fmt.Sprintf("In the storage array's console, split the log's replication pair and end the protection of the secondary resource. Can %s write its log now?", s.c.Name), true)...)
+	return append(append(steps, step), s.promote(other)...)
 }
 
-// dualDissolve stops admitting the other site and forgets it. A server trusts only the main
+// dissolve stops admitting the other site and forgets it. A server trusts only the main
 // standbys in its own channels. The run mode and ss_disaster_mode are left unchanged, because
 // changing them requires a restart of all servers and they have no effect without channels.
-func (s *Site) dualDissolve() []plan.Step {
+func (s sharedStorage) dissolve() []plan.Step {
 	return []plan.Step{
 		{Name: "channels", Why: "a server trusts whom they name",
 			Do: s.forEach(func(n *Node) string {
 				return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c cross_cluster_replconninfo1 ... -c cross_cluster_replconninfo8; take the lines for the other site out of " + hbaFile
 			}, func(ctx context.Context, n *Node) error {
-				gone, err := s.channelsAcross(ctx, n)
+				gone, err := s.crossSiteChannels(ctx, n)
 				if err != nil {
 					return err
 				}
 				if err := s.set(ctx, n, nil, gone); err != nil {
 					return err
 				}
-				return s.dismissMain(ctx, n)
+				return s.withdrawMain(ctx, n)
 			}),
 			After: []plan.Check{check("none has a channel to the other site", func(ctx context.Context) (string, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
-					left, err := s.channelsAcross(ctx, n)
+					left, err := s.crossSiteChannels(ctx, n)
 					if err != nil || len(left) > 0 {
 						return "a channel to the other site remains", err
 					}
@@ -286,9 +286,9 @@ func (s *Site) dualDissolve() []plan.Step {
 			})},
 		},
 		{Name: "end the stream",
-			Do: []plan.Op{do("gsql: pg_terminate_backend and pg_drop_replication_slot for each main standby", s.endDualStream)},
+			Do: []plan.Op{do("gsql: pg_terminate_backend and pg_drop_replication_slot for each main standby", s.endStream)},
 			After: []plan.Check{check("no main standby receives, and no slot is left", func(ctx context.Context) (string, error) {
-				senders, slots, err := s.ofMains(ctx)
+				senders, slots, err := s.mainSendersAndSlots(ctx)
 				return strings.Join(append(senders, slots...), ", "), err
 			})},
 		},
@@ -297,16 +297,16 @@ func (s *Site) dualDissolve() []plan.Step {
 	}
 }
 
-// dualLeave stops following. The servers keep running as a main standby without a primary, and its
+// leave stops following. The servers keep running as a main standby without a primary, and its
 // standbys.
-func (s *Site) dualLeave() []plan.Step {
+func (s sharedStorage) leave() []plan.Step {
 	steps := s.leaveManaged()
-	steps[0].Do = append(s.forEach(func(n *Node) string { return "take the lines for the other site out of " + path.Join(n.Dir, hbaFile) }, s.dismissMain), steps[0].Do...)
+	steps[0].Do = append(s.forEach(func(n *Node) string { return "take the lines for the other site out of " + path.Join(n.Dir, hbaFile) }, s.withdrawMain), steps[0].Do...)
 	return steps
 }
 
-// channelsAcross returns the settings that refer to the other site's servers, for removal.
-func (s *Site) channelsAcross(ctx context.Context, n *Node) (map[string]*string, error) {
+// crossSiteChannels returns the settings that refer to the other site's servers, for removal.
+func (s sharedStorage) crossSiteChannels(ctx context.Context, n *Node) (map[string]*string, error) {
 	text, err := s.configuration(ctx, n)
 	if err != nil {
 		return nil, err
@@ -320,13 +320,13 @@ func (s *Site) channelsAcross(ctx context.Context, n *Node) (map[string]*string,
 	return gone, nil
 }
 
-// ofMains returns the WAL senders and slots of main standbys.
-func (s *Site) ofMains(ctx context.Context) (senders, slots []string, err error) {
+// mainSendersAndSlots returns the WAL senders and slots of main standbys.
+func (s sharedStorage) mainSendersAndSlots(ctx context.Context) (senders, slots []string, err error) {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	rows, err := s.sql(ctx, n, "select 'gk', 'slot', slot_name from pg_get_replication_slots();\n"+dualSenders)
+	rows, err := s.sql(ctx, n, "select 'gk', 'slot', slot_name from pg_get_replication_slots();\n"+storageSendersQuery)
 	for _, row := range rows {
 		switch {
 		case row[0] == "slot" && isMainSlot(row[1]):
@@ -338,9 +338,9 @@ func (s *Site) ofMains(ctx context.Context) (senders, slots []string, err error)
 	return senders, slots, err
 }
 
-func (s *Site) endDualStream(ctx context.Context) error {
+func (s sharedStorage) endStream(ctx context.Context) error {
 	return s.until(ctx, func(ctx context.Context) (string, error) {
-		senders, slots, err := s.ofMains(ctx)
+		senders, slots, err := s.mainSendersAndSlots(ctx)
 		if err != nil {
 			return "", err
 		}

@@ -16,24 +16,24 @@ import (
 
 // yield stops writes on the primary site, so that its WAL contains no commit that the other site
 // lacks.
-func (s *Site) yield(other sdr.Site) []plan.Step {
+func (s streaming) yield(other sdr.Site) []plan.Step {
 	return []plan.Step{
-		{Name: "ready", Before: []plan.Check{s.isOurs(), s.condition("the main standby of "+other.Name()+" streams", s.isFollowed)}},
+		{Name: "ready", Before: []plan.Check{s.cmIsConfigured(), s.condition("the main standby of "+other.Name()+" streams", s.isFollowed)}},
 		{Name: "read-only", Why: "servers that are started with this file refuse what does not say that it writes",
 			Do: []plan.Op{
 				do("write "+maintenanceFile+" in all data directories", func(ctx context.Context) error {
-					return errors.Join(s.noteFirst(ctx), s.maintain(ctx, true))
+					return errors.Join(s.recordLeader(ctx), s.setMaintenance(ctx, true))
 				}),
 				do("gs_ctl stop -m immediate on all, then "+asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) }),
 			},
 			After: []plan.Check{check("the primary refuses to write", s.isReadOnly)},
 			Undo: []plan.Op{
-				do("remove "+maintenanceFile+" in all data directories", func(ctx context.Context) error { return s.maintain(ctx, false) }),
+				do("remove "+maintenanceFile+" in all data directories", func(ctx context.Context) error { return s.setMaintenance(ctx, false) }),
 				do("gs_ctl stop -m immediate on all, then "+asPrimary.String(), func(ctx context.Context) error {
 					if err := s.restartAs(ctx, asPrimary); err != nil {
 						return err
 					}
-					if err := s.note(ctx, func(r *record) error { r.Barred = false; return nil }); err != nil {
+					if err := s.updateRecord(ctx, func(r *record) error { r.Barred = false; return nil }); err != nil {
 						return err
 					}
 					return s.until(ctx, func(ctx context.Context) (string, error) { return s.areAll(ctx, asPrimary) })
@@ -44,14 +44,14 @@ func (s *Site) yield(other sdr.Site) []plan.Step {
 			Do: []plan.Op{
 				do("gsql: select gs_streaming_dr_in_switchover(), once for each start of the server", s.putBarrier),
 			},
-			After: []plan.Check{check("gs_streaming_dr_service_truncation_check() has been asked and the main standby of "+other.Name()+" has all WAL", s.hasParted)},
+			After: []plan.Check{check("gs_streaming_dr_service_truncation_check() has been asked and the main standby of "+other.Name()+" has all WAL", s.barrierReplicated)},
 		},
 		{Name: "stop", Why: "from here on the other site may take over",
 			Do: append(s.stopAll(asStandby), do("gs_ctl query -L on all: the barrier is the last record; write "+relationFile+" on all nodes", func(ctx context.Context) error {
 				if err := unmet(s.endsAtBarrier(ctx)); err != nil {
 					return err
 				}
-				return s.note(ctx, func(r *record) error { r.Role = sdr.RoleYielded; return nil })
+				return s.updateRecord(ctx, func(r *record) error { r.Role = sdr.RoleYielded; return nil })
 			})),
 			After: []plan.Check{
 				check("it is on record", func(ctx context.Context) (string, error) {
@@ -64,27 +64,19 @@ func (s *Site) yield(other sdr.Site) []plan.Step {
 				check("no server runs", s.allDown),
 			},
 			Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was", func(ctx context.Context) error {
-				return s.note(ctx, func(r *record) error { r.Role, r.End = sdr.RolePrimary, 0; return nil })
+				return s.updateRecord(ctx, func(r *record) error { r.Role, r.End = sdr.RolePrimary, 0; return nil })
 			})},
 		},
 	}
 }
 
-// restartAs stops all servers immediately and starts them again.
-func (s *Site) restartAs(ctx context.Context, as roles) error {
-	if err := s.halt(ctx, as); err != nil {
-		return err
-	}
-	return s.startAs(ctx, as)
-}
-
 // isFollowed returns a reason unless a main standby is streaming from the primary.
-func (s *Site) isFollowed(ctx context.Context) (string, error) {
+func (s streaming) isFollowed(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return "", err
 	}
-	rows, err := s.sql(ctx, n, senders)
+	rows, err := s.sql(ctx, n, sendersQuery)
 	for _, row := range rows {
 		if strings.Contains(row[0], "[hadr_") {
 			return "", nil
@@ -93,12 +85,12 @@ func (s *Site) isFollowed(ctx context.Context) (string, error) {
 	return "no main standby is streaming", err
 }
 
-// senders includes the application name, which is the only way to recognize the main standby.
-const senders = "select 'gk', application_name, receiver_flush_location, receiver_replay_location, pid from pg_stat_replication;"
+// sendersQuery includes the application name, which is the only way to recognize the main standby.
+const sendersQuery = "select 'gk', application_name, receiver_flush_location, receiver_replay_location, pid from pg_stat_replication;"
 
 // isReadOnly returns a reason if clients can write by default. It tests with a statement that
 // changes nothing.
-func (s *Site) isReadOnly(ctx context.Context) (string, error) {
+func (s streaming) isReadOnly(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return "", err
@@ -113,7 +105,7 @@ func (s *Site) isReadOnly(ctx context.Context) (string, error) {
 // putBarrier writes the barrier to the WAL and records its end. The SQL function hangs if it is
 // called twice in one server process, so a server on which it may have been called is restarted
 // first.
-func (s *Site) putBarrier(ctx context.Context) error {
+func (s streaming) putBarrier(ctx context.Context) error {
 	r, err := s.load(ctx)
 	if err != nil {
 		return err
@@ -123,7 +115,7 @@ func (s *Site) putBarrier(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := s.note(ctx, func(r *record) error { r.Barred, r.End = true, 0; return nil }); err != nil {
+	if err := s.updateRecord(ctx, func(r *record) error { r.Barred, r.End = true, 0; return nil }); err != nil {
 		return err
 	}
 	var n *Node
@@ -134,14 +126,14 @@ func (s *Site) putBarrier(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	said, err := s.one(ctx, n, "select 'gk', * from gs_streaming_dr_in_switchover();")
-	if err == nil && said != "t" {
-		err = fmt.Errorf("%s: gs_streaming_dr_in_switchover: %q: the server was not started with %s", n.Name, said, maintenanceFile)
+	output, err := s.queryValue(ctx, n, "select 'gk', * from gs_streaming_dr_in_switchover();")
+	if err == nil && output != "t" {
+		err = fmt.Errorf("%s: gs_streaming_dr_in_switchover: %q: the server was not started with %s", n.Name, output, maintenanceFile)
 	}
 	if err != nil {
 		return err
 	}
-	text, err := s.one(ctx, n, "select 'gk', pg_current_xlog_location();")
+	text, err := s.queryValue(ctx, n, "select 'gk', pg_current_xlog_location();")
 	if err != nil {
 		return err
 	}
@@ -149,13 +141,14 @@ func (s *Site) putBarrier(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v := s.ask(ctx, n)
-	return s.note(ctx, func(r *record) error { r.End, r.Term = end, max(r.Term, v.term); return nil })
+	v := s.query(ctx, n)
+	return s.updateRecord(ctx, func(r *record) error { r.End, r.Term = end, max(r.Term, v.term); return nil })
 }
 
-// hasParted returns a reason unless the main standby is known to have all WAL up to the barrier. It
-// also triggers the servers' own handshake on that, which a gs_sdr on the other site waits for.
-func (s *Site) hasParted(ctx context.Context) (string, error) {
+// barrierReplicated returns a reason unless the main standby is known to have all WAL up to the
+// barrier. It also triggers the servers' own handshake on that, which a gs_sdr on the other site
+// waits for.
+func (s streaming) barrierReplicated(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err != nil {
 		return "", err
@@ -167,7 +160,7 @@ func (s *Site) hasParted(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	rows, err := s.sql(ctx, n, "select 'gk', 'parted', * from gs_streaming_dr_service_truncation_check();\n"+senders)
+	rows, err := s.sql(ctx, n, "select 'gk', 'parted', * from gs_streaming_dr_service_truncation_check();\n"+sendersQuery)
 	if err != nil {
 		return "", err
 	}
@@ -186,7 +179,7 @@ func (s *Site) hasParted(ctx context.Context) (string, error) {
 
 // endsAtBarrier names the stopped servers that have WAL after the barrier, which can happen because
 // clients may write again after a restart. gs_ctl reports the start of the last record.
-func (s *Site) endsAtBarrier(ctx context.Context) (string, error) {
+func (s streaming) endsAtBarrier(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err != nil {
 		return "", err
@@ -210,46 +203,26 @@ func (s *Site) endsAtBarrier(ctx context.Context) (string, error) {
 }
 
 // take makes this site the primary, with all WAL of the site that stepped down.
-func (s *Site) take(other sdr.Site) []plan.Step {
-	accept := s.noted("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+func (s streaming) take(other sdr.Site) []plan.Step {
+	accept := s.recordStep("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
 	accept.Before = []plan.Check{s.condition("the main standby has all that "+other.Name()+" has yielded", func(ctx context.Context) (string, error) {
-		_, why, err := s.hasAll(ctx, other)
+		_, why, err := s.hasAllWAL(ctx, other)
 		return why, err
 	})}
 	accept.Do = []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error {
-		main, why, err := s.hasAll(ctx, other)
+		main, why, err := s.hasAllWAL(ctx, other)
 		if err := unmet(why, err); err != nil {
 			return err
 		}
-		return s.note(ctx, func(r *record) error { r.Role, r.Seized, r.Main = sdr.RolePrimary, false, main; return nil })
+		return s.updateRecord(ctx, func(r *record) error { r.Role, r.Seized, r.Main = sdr.RolePrimary, false, main; return nil })
 	})}
 	return append([]plan.Step{accept}, s.promote()...)
 }
 
-// yieldedEnd returns the WAL end of the site that stepped down, or the reason why this site must
-// not take over.
-func (s *Site) yieldedEnd(ctx context.Context, other sdr.Site) (end wal.LSN, why string, err error) {
-	st, err := other.Look(ctx)
-	if err != nil {
-		return 0, "", err
-	}
-	if st.Writable || st.Role != sdr.RoleYielded || st.End == 0 {
-		return 0, fmt.Sprintf("%s has not stepped down: its role is %s", other.Name(), st.Role), nil
-	}
-	r, err := s.load(ctx)
-	if err != nil {
-		return 0, "", err
-	}
-	if r.Refused == st.End {
-		return 0, fmt.Sprintf("%s has rejected the switchover at %s", s.c.Name, st.End), nil
-	}
-	return st.End, "", nil
-}
-
-// hasAll returns a reason if this site lacks WAL of the site that stepped down, or must not take
+// hasAllWAL returns a reason if this site lacks WAL of the site that stepped down, or must not take
 // over. main is the server that has the WAL.
-func (s *Site) hasAll(ctx context.Context, other sdr.Site) (main, why string, err error) {
+func (s streaming) hasAllWAL(ctx context.Context, other sdr.Site) (main, why string, err error) {
 	end, why, err := s.yieldedEnd(ctx, other)
 	if err != nil || why != "" {
 		return "", why, err
@@ -271,7 +244,7 @@ const termStep = 100
 
 // promote makes the leading server the primary. A main standby rejects gs_ctl failover, so it is
 // restarted without a role and then assigned one.
-func (s *Site) promote() []plan.Step {
+func (s streaming) promote() []plan.Step {
 	back := do("gs_ctl stop -m immediate on all, then "+asStandby.String(), func(ctx context.Context) error {
 		for _, v := range s.servers(ctx) {
 			switch {
@@ -311,7 +284,7 @@ func (s *Site) promote() []plan.Step {
 					return err
 				}
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error {
-					v := s.ask(ctx, n)
+					v := s.query(ctx, n)
 					if v.err != nil || v.isWritable() || v.role == roleStandby {
 						return v.err // an unresponsive server may be the primary
 					}
@@ -320,11 +293,11 @@ func (s *Site) promote() []plan.Step {
 			})},
 			After: []plan.Check{check("they follow it", func(ctx context.Context) (string, error) { return s.areAll(ctx, asPrimary) })},
 		},
-		s.mode(false),
+		s.runModeStep(false),
 	}
 }
 
-func (s *Site) promoteFirst(ctx context.Context) error {
+func (s streaming) promoteFirst(ctx context.Context) error {
 	n, err := s.first(ctx)
 	if err != nil {
 		return err
@@ -342,7 +315,7 @@ func (s *Site) promoteFirst(ctx context.Context) error {
 	if err := s.writeRunMode(ctx, runPrimary); err != nil {
 		return err
 	}
-	if err := s.note(ctx, func(r *record) error {
+	if err := s.updateRecord(ctx, func(r *record) error {
 		r.Term = max(r.Term, term+termStep)
 		term = r.Term
 		return nil
@@ -354,7 +327,7 @@ func (s *Site) promoteFirst(ctx context.Context) error {
 			return err
 		}
 	}
-	if v := s.ask(ctx, n); v.role != rolePending {
+	if v := s.query(ctx, n); v.role != rolePending {
 		if err := s.restart(ctx, n, modePending); err != nil {
 			return err
 		}
@@ -364,35 +337,35 @@ func (s *Site) promoteFirst(ctx context.Context) error {
 
 // notifyPrimary promotes a pending server. It becomes the primary only at the end of its WAL, so
 // its role decides, not the exit status of gs_ctl.
-func (s *Site) notifyPrimary(ctx context.Context, n *Node, term uint64) error {
-	said, v := "", server{role: rolePending}
+func (s streaming) notifyPrimary(ctx context.Context, n *Node, term uint64) error {
+	output, v := "", server{role: rolePending}
 	err := s.until(ctx, func(ctx context.Context) (string, error) {
 		if v.role == rolePending {
-			r, err := s.ctlPatiently(ctx, n, "notify", "-D", n.Dir, "-M", modePrimary, "-T", fmt.Sprint(term))
+			r, err := s.ctlWithTimeout(ctx, n, "notify", "-D", n.Dir, "-M", modePrimary, "-T", fmt.Sprint(term))
 			if err != nil {
 				return "", err
 			}
-			said = lastLine(string(r.Stderr), string(r.Stdout))
+			output = lastLine(string(r.Stderr), string(r.Stdout))
 		}
-		v = s.ask(ctx, n)
+		v = s.query(ctx, n)
 		if v.down || v.isWritable() {
 			return "", nil
 		}
-		return fmt.Sprintf("%v; gs_ctl notify: %s", v, said), nil
+		return fmt.Sprintf("%v; gs_ctl notify: %s", v, output), nil
 	})
 	if v.down {
-		return fmt.Errorf("%s: the server exited during its promotion; gs_ctl notify: %s", n.Name, said)
+		return fmt.Errorf("%s: the server exited during its promotion; gs_ctl notify: %s", n.Name, output)
 	}
 	return err
 }
 
 // follow makes the site that stepped down the standby of the other.
-func (s *Site) follow(other sdr.Site) []plan.Step {
+func (s streaming) follow(other sdr.Site) []plan.Step {
 	is := func(r record) bool { return r.Role == sdr.RoleStandby }
 	return []plan.Step{
-		s.noted("follow", "", is, func(r *record) error { r.Role, r.Barred = sdr.RoleStandby, false; return nil },
+		s.recordStep("follow", "", is, func(r *record) error { r.Role, r.Barred = sdr.RoleStandby, false; return nil },
 			func(r *record) error { r.Role = sdr.RoleYielded; return nil }),
-		s.mode(true),
+		s.runModeStep(true),
 		{Name: "standbys",
 			Before: []plan.Check{s.condition(other.Name()+" accepts writes", func(ctx context.Context) (string, error) {
 				st, err := other.Look(ctx)
@@ -402,7 +375,7 @@ func (s *Site) follow(other sdr.Site) []plan.Step {
 				return "", err
 			})},
 			Do: []plan.Op{
-				do("remove "+maintenanceFile+" in all data directories", func(ctx context.Context) error { return s.maintain(ctx, false) }),
+				do("remove "+maintenanceFile+" in all data directories", func(ctx context.Context) error { return s.setMaintenance(ctx, false) }),
 				do(asStandby.String(), func(ctx context.Context) error { return s.startAs(ctx, asStandby) }),
 			},
 			After: []plan.Check{

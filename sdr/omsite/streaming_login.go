@@ -16,8 +16,9 @@ import (
 
 const loginQuery = "select 'gk', value from gs_global_config where name='" + gssdr.UserInfo + "';"
 
-// stored returns the encrypted login for main standbys from the database, or nil if there is none.
-func (s *Site) stored(ctx context.Context, n *Node) (*string, error) {
+// storedLogin returns the encrypted login for main standbys from the database, or nil if there is
+// none.
+func (s streaming) storedLogin(ctx context.Context, n *Node) (*string, error) {
 	rows, err := s.sql(ctx, n, loginQuery)
 	if err != nil || len(rows) == 0 {
 		return nil, err
@@ -26,16 +27,16 @@ func (s *Site) stored(ctx context.Context, n *Node) (*string, error) {
 }
 
 // login returns the step that stores the login for main standbys in the database.
-func (s *Site) login() plan.Step {
+func (s streaming) login() plan.Step {
 	return plan.Step{Name: "login", Why: "main standbys of the other site log in with it",
 		Before: []plan.Check{check("the user has the attribute REPLICATION", s.mayReplicate)},
-		Do:     []plan.Op{do("gsql: ALTER GLOBAL CONFIGURATION with(hadr_user_info='<user and password, encrypted>')", s.leaveLogin)},
+		Do:     []plan.Op{do("gsql: ALTER GLOBAL CONFIGURATION with(hadr_user_info='<user and password, encrypted>')", s.storeLogin)},
 		After:  []plan.Check{check("the database has the login", s.hasLogin)},
-		Undo:   []plan.Op{do("gsql: put back hadr_user_info as it was", s.forgetLogin)},
+		Undo:   []plan.Op{do("gsql: put back hadr_user_info as it was", s.restoreLogin)},
 	}
 }
 
-func (s *Site) mayReplicate(ctx context.Context) (string, error) {
+func (s streaming) mayReplicate(ctx context.Context) (string, error) {
 	l, err := s.loginFor(ctx)
 	if err != nil {
 		return "", err
@@ -53,12 +54,12 @@ func (s *Site) mayReplicate(ctx context.Context) (string, error) {
 	return fmt.Sprintf("on %s: CREATE USER %s WITH REPLICATION PASSWORD ..., or ALTER USER %s WITH REPLICATION", n.Name, l.Name, l.Name), err
 }
 
-func (s *Site) hasLogin(ctx context.Context) (string, error) {
+func (s streaming) hasLogin(ctx context.Context) (string, error) {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return "", err
 	}
-	value, err := s.stored(ctx, n)
+	value, err := s.storedLogin(ctx, n)
 	if err != nil || value == nil {
 		return "no login is stored", err
 	}
@@ -76,12 +77,12 @@ func (s *Site) hasLogin(ctx context.Context) (string, error) {
 	return "", nil
 }
 
-func (s *Site) leaveLogin(ctx context.Context) error {
+func (s streaming) storeLogin(ctx context.Context) error {
 	n, err := s.primary(ctx)
 	if err != nil {
 		return err
 	}
-	old, err := s.stored(ctx, n)
+	old, err := s.storedLogin(ctx, n)
 	if err != nil {
 		return err
 	}
@@ -97,7 +98,7 @@ func (s *Site) leaveLogin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.note(ctx, func(r *record) error {
+	if err := s.updateRecord(ctx, func(r *record) error {
 		if r.Login == nil {
 			r.Login = &oldLogin{old}
 		}
@@ -105,11 +106,11 @@ func (s *Site) leaveLogin(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	return s.configure(ctx, n, &value)
+	return s.setLogin(ctx, n, &value)
 }
 
-// configure sets or removes the login for main standbys in the database.
-func (s *Site) configure(ctx context.Context, n *Node, value *string) error {
+// setLogin sets or removes the login for main standbys in the database.
+func (s streaming) setLogin(ctx context.Context, n *Node, value *string) error {
 	text := "DROP GLOBAL CONFIGURATION " + gssdr.UserInfo + ";"
 	if value != nil {
 		text = "ALTER GLOBAL CONFIGURATION with(" + gssdr.UserInfo + "='" + *value + "');"
@@ -118,8 +119,8 @@ func (s *Site) configure(ctx context.Context, n *Node, value *string) error {
 	return err
 }
 
-// forgetLogin restores the database's previous login.
-func (s *Site) forgetLogin(ctx context.Context) error {
+// restoreLogin restores the database's previous login.
+func (s streaming) restoreLogin(ctx context.Context) error {
 	r, err := s.load(ctx)
 	if err != nil {
 		return err
@@ -128,7 +129,7 @@ func (s *Site) forgetLogin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	has, err := s.stored(ctx, n)
+	has, err := s.storedLogin(ctx, n)
 	if err != nil {
 		return err
 	}
@@ -137,27 +138,27 @@ func (s *Site) forgetLogin(ctx context.Context) error {
 		old = r.Login.Value
 	}
 	if !same(has, old) {
-		if err := s.configure(ctx, n, old); err != nil {
+		if err := s.setLogin(ctx, n, old); err != nil {
 			return err
 		}
 	}
-	return s.note(ctx, func(r *record) error { r.Login = nil; return nil })
+	return s.updateRecord(ctx, func(r *record) error { r.Login = nil; return nil })
 }
 
 // reachesItself names the servers that could not be a main standby. A main standby reads the login
 // from its own database over a connection to local_bind_address; if that fails, it stays in
 // "Connecting..." forever.
-func (s *Site) reachesItself(ctx context.Context) (string, error) {
+func (s streaming) reachesItself(ctx context.Context) (string, error) {
 	return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 		text, err := s.configuration(ctx, n)
 		if err != nil {
 			return "", err
 		}
 		bound, listens := "0.0.0.0", "localhost" // the server's defaults
-		if v := written(text, "local_bind_address"); v != nil {
+		if v := settingIn(text, "local_bind_address"); v != nil {
 			bound = *v
 		}
-		if v := written(text, "listen_addresses"); v != nil {
+		if v := settingIn(text, "listen_addresses"); v != nil {
 			listens = *v
 		}
 		if covers(listens, bound) {
@@ -187,19 +188,4 @@ func covers(listens, address string) bool {
 		}
 	}
 	return false
-}
-
-// primary returns the node whose server accepts writes.
-func (s *Site) primary(ctx context.Context) (*Node, error) {
-	all := s.servers(ctx)
-	for _, v := range all {
-		if v.isWritable() {
-			return v.node, nil
-		}
-	}
-	var text []string
-	for _, v := range all {
-		text = append(text, v.String())
-	}
-	return nil, fmt.Errorf("%s has no primary: %s", s.c.Name, strings.Join(text, "; "))
 }

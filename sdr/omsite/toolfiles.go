@@ -18,18 +18,12 @@ import (
 // relies on them when it has no record of its own. gs_sdr assumes that a relation exists as long as
 // its directory does.
 
-// tool returns the openGauss tool for this kind of cluster.
-func (s *Site) tool() gssdr.Tool {
-	if s.c.Storage != "" {
-		return gssdr.DDR
-	}
-	return gssdr.SDR
+func (s *Site) toolDir(n *Node) string {
+	return path.Join(s.runDir(n), s.procedures().tool().Names().Dir)
 }
 
-func (s *Site) cabin(n *Node) string { return path.Join(s.runDir(n), s.tool().Names().Dir) }
-
-// word returns the status that gs_sdr would record for a site.
-func word(r record) gssdr.Status {
+// toolStatus returns the status that gs_sdr would record for a site.
+func toolStatus(r record) gssdr.Status {
 	switch r.Role {
 	case sdr.RolePrimary:
 		return gssdr.StatusArchive
@@ -41,35 +35,35 @@ func word(r record) gssdr.Status {
 	return gssdr.StatusNormal
 }
 
-// tellTool writes the tool's files if their content has changed, or if they were written for a
+// writeToolFiles writes the tool's files if their content has changed, or if they were written for a
 // change that was never recorded.
-func (s *Site) tellTool(ctx context.Context, old, new record) error {
+func (s *Site) writeToolFiles(ctx context.Context, old, new record) error {
 	same := old.Partner == new.Partner && old.Role == new.Role && old.PeerPort == new.PeerPort && slices.Equal(old.Peers, new.Peers)
-	if !s.c.HasCM || same && s.isTold(ctx, new) {
+	if !s.c.HasCM || same && s.toolFilesMatch(ctx, new) {
 		return nil
 	}
-	names := s.tool().Names()
-	return s.onSeen(ctx, func(ctx context.Context, n *Node) error {
+	names := s.procedures().tool().Names()
+	return s.onReachable(ctx, func(ctx context.Context, n *Node) error {
 		if new.Partner == "" {
-			return s.remove(ctx, n, s.cabin(n))
+			return s.remove(ctx, n, s.toolDir(n))
 		}
-		if err := s.write(ctx, n, path.Join(s.cabin(n), names.Record), []byte(s.pairOf(new).Record())); err != nil {
+		if err := s.write(ctx, n, path.Join(s.toolDir(n), names.Record), []byte(s.pairOf(new).Record())); err != nil {
 			return err
 		}
-		return s.write(ctx, n, path.Join(s.cabin(n), names.Status), []byte(word(new)))
+		return s.write(ctx, n, path.Join(s.toolDir(n), names.Status), []byte(toolStatus(new)))
 	})
 }
 
-// isTold reports whether the status file of each responding node matches the record. That file is
-// written last.
-func (s *Site) isTold(ctx context.Context, r record) bool {
+// toolFilesMatch reports whether the status file of each responding node matches the record. That
+// file is written last.
+func (s *Site) toolFilesMatch(ctx context.Context, r record) bool {
 	if r.Partner == "" {
 		return true
 	}
 	other := make([]bool, len(s.c.Nodes))
 	s.each(func(i int, n *Node) {
-		text, _, err := s.read(ctx, n, path.Join(s.cabin(n), s.tool().Names().Status))
-		other[i] = err == nil && string(text) != string(word(r))
+		text, _, err := s.read(ctx, n, path.Join(s.toolDir(n), s.procedures().tool().Names().Status))
+		other[i] = err == nil && string(text) != string(toolStatus(r))
 	})
 	return !slices.Contains(other, true)
 }
@@ -80,9 +74,9 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 	if !s.c.HasCM || s.c.Partner == "" {
 		return r, nil
 	}
-	names := s.tool().Names()
+	names := s.procedures().tool().Names()
 	for _, n := range s.nodes() {
-		text, ok, err := s.read(ctx, n, path.Join(s.cabin(n), names.Record))
+		text, ok, err := s.read(ctx, n, path.Join(s.toolDir(n), names.Record))
 		if err != nil || !ok {
 			continue // another node may have the file
 		}
@@ -90,11 +84,11 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 		if err != nil {
 			return r, fmt.Errorf("%s: %w", n.Name, err)
 		}
-		status, _, err := s.read(ctx, n, path.Join(s.cabin(n), names.Status))
+		status, _, err := s.read(ctx, n, path.Join(s.toolDir(n), names.Status))
 		if err != nil {
 			return r, err
 		}
-		said, err := gssdr.ParseStatus(string(status))
+		output, err := gssdr.ParseStatus(string(status))
 		if err != nil {
 			return r, fmt.Errorf("%s: %w", n.Name, err)
 		}
@@ -102,7 +96,7 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 		for _, peer := range p.Remote.Nodes {
 			r.Peers = append(r.Peers, peer.DataIP)
 		}
-		switch said {
+		switch output {
 		case gssdr.StatusArchive, gssdr.StatusArchiveFail, gssdr.StatusFullBackup, gssdr.StatusBackupFail:
 			r.Role = sdr.RolePrimary
 		case gssdr.StatusRecovery, gssdr.StatusRecoveryFail, gssdr.StatusRestore, gssdr.StatusRestoreFail:
@@ -113,16 +107,16 @@ func (s *Site) adopt(ctx context.Context) (r record, err error) {
 	return r, nil
 }
 
-// endTool removes the files of an unfinished task of the tool, which would otherwise reject all
-// other tasks.
-func (s *Site) endTool(ctx context.Context) error {
+// removeToolSteps removes the files of an unfinished task of the tool, which would otherwise reject
+// all other tasks.
+func (s *Site) removeToolSteps(ctx context.Context) error {
 	if !s.c.HasCM {
 		return nil
 	}
 	return s.onEach(ctx, func(ctx context.Context, n *Node) error {
 		var files []string
 		for _, task := range gssdr.Tasks() {
-			files = append(files, path.Join(s.cabin(n), s.tool().StepFile(task)))
+			files = append(files, path.Join(s.toolDir(n), s.procedures().tool().StepFile(task)))
 		}
 		return s.remove(ctx, n, files...)
 	})
