@@ -160,6 +160,13 @@ type Switcher interface {
 	Switchover(ctx context.Context, primary, target Member) error
 }
 
+// Reconnector is an operator whose replicas can take long to notice a silent upstream.
+type Reconnector interface {
+	// Reconnect makes a streaming replica open a new connection to its upstream, and gives it a moment
+	// to succeed. The next probe shows the result. The replica keeps what it has received.
+	Reconnect(ctx context.Context, m Member) error
+}
+
 // ErrNeedsRebuild means that a member cannot follow a parent without a full copy.
 var ErrNeedsRebuild = errors.New("topology: the member needs a rebuild")
 

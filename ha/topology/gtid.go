@@ -15,13 +15,15 @@ import (
 // GTIDSet is an immutable set of MySQL or MariaDB transactions. The zero value is the empty set.
 //
 // MariaDB reports only the last GTID of each domain and server (gtid_binlog_state). Such a GTID
-// stands for all transactions of that domain and server up to its sequence number.
+// stands for all transactions of that domain and server up to its sequence number. A server that
+// was restored from a backup does not know which servers wrote its older transactions. A floor,
+// written "0-*-43", stands for those; see [GTIDSet.Floor].
 type GTIDSet struct {
 	ranges []gtidRange // sorted, disjoint and not adjacent
 }
 
 type gtidRange struct {
-	source      string // "uuid", "uuid:tag", or MariaDB's "domain-server"
+	source      string // "uuid", "uuid:tag", or MariaDB's "domain-server" or "domain-*"
 	first, last uint64
 }
 
@@ -29,6 +31,9 @@ type gtidRange struct {
 const uuidLength = 36
 
 func (r gtidRange) mariaDB() bool { return len(r.source) < uuidLength }
+
+// anyServer replaces the server ID in a floor.
+const anyServer = "*"
 
 var (
 	gtidUUID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
@@ -61,18 +66,23 @@ func parseMariaDBGTID(text string) ([]gtidRange, bool) {
 	if len(fields) != 3 {
 		return nil, false
 	}
-	var numbers [3]uint64
-	for i, bits := range [3]int{32, 32, 64} {
-		n, err := strconv.ParseUint(fields[i], 10, bits)
+	domain, errDomain := strconv.ParseUint(fields[0], 10, 32)
+	sequence, errSequence := strconv.ParseUint(fields[2], 10, 64)
+	if errDomain != nil || errSequence != nil {
+		return nil, false
+	}
+	server := fields[1]
+	if server != anyServer {
+		id, err := strconv.ParseUint(server, 10, 32)
 		if err != nil {
 			return nil, false
 		}
-		numbers[i] = n
+		server = strconv.FormatUint(id, 10)
 	}
-	if numbers[2] == 0 {
+	if sequence == 0 {
 		return nil, true
 	}
-	return []gtidRange{{fmt.Sprintf("%d-%d", numbers[0], numbers[1]), 1, numbers[2]}}, true
+	return []gtidRange{{fmt.Sprintf("%d-%s", domain, server), 1, sequence}}, true
 }
 
 func parseMySQLGTIDs(text string) ([]gtidRange, bool) {
@@ -127,12 +137,19 @@ func (s GTIDSet) Union(other GTIDSet) GTIDSet {
 // Contains reports whether s has every transaction of other.
 func (s GTIDSet) Contains(other GTIDSet) bool { return other.Subtract(s).Empty() }
 
-// Subtract returns the transactions of s that are not in other.
+// Subtract returns the transactions of s that are not in other. For MariaDB it returns the GTIDs of s
+// that other has not reached.
 func (s GTIDSet) Subtract(other GTIDSet) GTIDSet {
 	var rest []gtidRange
 	cuts := other.ranges
 next:
 	for _, r := range s.ranges {
+		if r.mariaDB() {
+			if !other.covers(r) {
+				rest = append(rest, r)
+			}
+			continue
+		}
 		for ; len(cuts) > 0; cuts = cuts[1:] {
 			cut := cuts[0]
 			if cut.source > r.source || (cut.source == r.source && cut.first > r.last) {
@@ -152,6 +169,46 @@ next:
 		rest = append(rest, r)
 	}
 	return GTIDSet{rest}
+}
+
+// covers reports whether s has reached a MariaDB GTID. A floor counts only for servers that s does
+// not know.
+func (s GTIDSet) covers(r gtidRange) bool {
+	domain, server, _ := strings.Cut(r.source, "-")
+	if server == anyServer {
+		return s.sequence(domain) >= r.last
+	}
+	for _, source := range [2]string{r.source, domain + "-" + anyServer} {
+		i, found := slices.BinarySearchFunc(s.ranges, source, func(r gtidRange, source string) int { return strings.Compare(r.source, source) })
+		if found {
+			return s.ranges[i].last >= r.last
+		}
+	}
+	return false
+}
+
+// Floor returns, for each MariaDB domain in s, all transactions up to the highest sequence number,
+// whichever server wrote them.
+func (s GTIDSet) Floor() GTIDSet {
+	var floors []gtidRange
+	for _, r := range s.ranges {
+		if domain, _, _ := strings.Cut(r.source, "-"); r.mariaDB() {
+			floors = append(floors, gtidRange{domain + "-" + anyServer, 1, r.last})
+		}
+	}
+	return normalize(floors)
+}
+
+// WrittenBy reports whether all transactions of s originated on one server, which is given by its
+// server_uuid or, for MariaDB, its server_id.
+func (s GTIDSet) WrittenBy(server string) bool {
+	return !slices.ContainsFunc(s.ranges, func(r gtidRange) bool {
+		origin, _, _ := strings.Cut(r.source, ":")
+		if r.mariaDB() {
+			_, origin, _ = strings.Cut(r.source, "-")
+		}
+		return origin != server
+	})
 }
 
 // Lacks returns the number of transactions of other that are not in s. For MariaDB, whose servers
@@ -176,7 +233,7 @@ func (s GTIDSet) Lacks(other GTIDSet) uint64 {
 // sequence returns the highest sequence number of a MariaDB domain.
 func (s GTIDSet) sequence(domain string) (highest uint64) {
 	for _, r := range s.ranges {
-		if r.mariaDB() && strings.HasPrefix(r.source, domain+"-") {
+		if d, _, _ := strings.Cut(r.source, "-"); r.mariaDB() && d == domain {
 			highest = max(highest, r.last)
 		}
 	}

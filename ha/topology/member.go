@@ -191,6 +191,8 @@ type Sync struct {
 	Setting   string `json:"setting,omitempty"`
 	Connected int    `json:"connected"` // connected replicas that may acknowledge
 	Waiting   int    `json:"waiting"`   // commits that are waiting for an acknowledgement
+	// LongestWait is the age of the oldest waiting commit; 0 if the server does not report it.
+	LongestWait time.Duration `json:"longest_wait_ns,omitempty"`
 	// FellBack reports that commits currently return without the required acknowledgements.
 	FellBack bool `json:"fell_back,omitempty"`
 	// Unacknowledged counts the commits that returned without them since the server started.
@@ -246,6 +248,10 @@ type Binlog struct {
 	Filtered    bool   `json:"filtered,omitempty"`  // replication filters are set
 	File        string `json:"file,omitempty"`
 	Offset      uint64 `json:"offset,omitempty"`
+	// Channels is the number of sources. If there are several, Member.Upstream is the first.
+	Channels int `json:"channels,omitempty"`
+	// RetryWindow is how long a receiver tries to reconnect before it gives up; 0 if unknown.
+	RetryWindow time.Duration `json:"retry_window_ns,omitempty"`
 	// WritableAtStart reports that the server would accept writes after a restart.
 	WritableAtStart bool `json:"writable_at_start,omitempty"`
 }
