@@ -132,6 +132,8 @@ type ClusterStatus struct {
 	// Partner is the cluster that could replace this one. It is nil if none is recorded, and in a
 	// standby cluster.
 	Partner *PartnerReport `json:"partner,omitempty"`
+	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
+	Revoked []string `json:"revoked,omitempty"`
 	// Warnings come from the reader of the records and not from a member, for example
 	// that the store is full. They are listed among the alarms.
 	Warnings Warnings `json:"warnings,omitzero"`
@@ -218,7 +220,7 @@ func StatusOf(name string, c *Cluster) ClusterStatus {
 	if c.ScheduledRev != 0 {
 		s.Scheduled = &c.Scheduled
 	}
-	s.Failovers, s.NeedsApproval = c.Failovers, awaitsApproval(c)
+	s.Failovers, s.NeedsApproval, s.Revoked = c.Failovers, awaitsApproval(c), c.Revoked
 	s.Shadow, s.Group, s.Source, s.Partner = shadowReport(c), groupReport(c), sourceReport(c), partnerReport(c)
 	last, view := lastKnown(c), observedByStatus(c)
 	for i := range c.Members {

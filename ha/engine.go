@@ -290,6 +290,9 @@ type Observation struct {
 	// LogicalSlots are the names of the logical replication slots that subscribers can use
 	// when this server is the primary, sorted and separated by spaces.
 	LogicalSlots string `json:"logicalSlots,omitempty"`
+	// Admits lists the hosts that are configured to replicate from this server, separated by
+	// spaces. It is empty if the engine keeps no such list.
+	Admits string `json:"admits,omitempty"`
 	// ForeignTimeline is the highest timeline in the WAL archive that a server outside the
 	// cluster has begun, if it is not below this server's; otherwise 0.
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`

@@ -361,6 +361,8 @@ func (d sourceArbiter) problem() string {
 	s := &d.m.Source
 	switch {
 	case s.LookedAt == 0, d.c.Following.held():
+	case d.keepsWrites() && d.stalled():
+		return "cannot follow " + d.c.Following.Cluster + ", which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"
 	case s.Alien:
 		return "the servers of " + d.c.Following.Cluster + " have another database"
 	case s.Far.Address == "":

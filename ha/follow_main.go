@@ -94,7 +94,7 @@ func (d sourceArbiter) feedMain() {
 		up = d.sourceServer(best.Address)
 	}
 	switch {
-	case o.Data == DataNone, o.Data == DataBroken, d.unusedDatabase(), s.StillAt != 0 && d.reached(s.StillAt.Add(d.set.RejoinAfter)):
+	case o.Data == DataNone, o.Data == DataBroken, d.unusedDatabase(), d.stalled() && !d.keepsWrites():
 		if best.Address != "" {
 			d.order(Action{Kind: ActRejoin, Upstream: d.sourceServer(best.Address), Term: m.Term, Limit: longLimit})
 		}
@@ -111,6 +111,17 @@ func (d sourceArbiter) feedMain() {
 		// cluster no longer follows.
 		d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
 	}
+}
+
+// stalled reports whether the server has failed to follow the source's primary for RejoinAfter.
+func (d sourceArbiter) stalled() bool {
+	s := &d.m.Source
+	return s.StillAt != 0 && d.reached(s.StillAt.Add(d.set.RejoinAfter))
+}
+
+// keepsWrites reports whether this member's data may be rewound only after an operator's request.
+func (d sourceArbiter) keepsWrites() bool {
+	return d.c.Following.KeepsWrites(d.in.View.Obs.Timeline)
 }
 
 // attachTo returns the server of the other cluster to follow. Its address is empty if there is
@@ -442,7 +453,7 @@ func (d grantArbiter) becomeStandbyCluster(r Reign) {
 	r.To = d.in.Self.Name // it has all WAL
 	txn := d.returnTxn(r, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev}, dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev})
 	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(Following{
-		Source: *q.Source, End: r.End, Timeline: d.in.View.Obs.Timeline, By: q.By, Why: q.Why, Wall: d.in.View.Wall,
+		Source: *q.Source, End: r.End, Timeline: d.in.View.Obs.Timeline, KeepWrites: q.KeepWrites, By: q.By, Why: q.Why, Wall: d.in.View.Wall,
 	})})
 	d.c.end(k, &txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, Answer{ID: q.ID, Code: AnswerDone, Term: r.Term, Primary: r.Holder, End: r.End})
 	if id := d.c.Identity; q.Replace && d.m.Source.Told.SystemID != "" && d.m.Source.Told.SystemID != id.SystemID {

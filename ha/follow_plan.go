@@ -181,6 +181,7 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 			put(k.reign(), r)
 		}
 		next.Source, next.Rival, next.By, next.Why, next.Wall = *src, Peer{}, by.Actor, o.Reason, by.Wall
+		next.KeepWrites = next.KeepWrites && !o.Force
 		put(k.following(), next)
 		return
 	}
@@ -190,6 +191,7 @@ func (p *Plan) sourceTxn(k Keys, c *Cluster, by Issue, txn *dcs.Txn) {
 	}
 	put(k.request(), Request{
 		ID: by.ID, Kind: kind, Replace: o.Replace, Force: o.Force || o.Hold, Term: c.Reign.Term, By: by.Actor, Why: o.Reason, Wall: by.Wall, Source: src, UpTo: o.UpTo,
+		KeepWrites: o.KeepWrites,
 	})
 }
 

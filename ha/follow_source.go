@@ -63,6 +63,8 @@ type Following struct {
 	// Refused is the end of the source's WAL at which this cluster has rejected a switchover; see
 	// [Admin.RefuseHandOver].
 	Refused LSN `json:"refused,omitempty"`
+	// KeepWrites is [FollowSpec].KeepWrites.
+	KeepWrites bool `json:"keepWrites,omitempty"`
 
 	// Rival is set in a superseded cluster. It is the other cluster's server that its members saw
 	// accepting writes after being promoted to replace this cluster. Addresses is then empty, so
@@ -96,6 +98,10 @@ func (f *Following) needs(timeline uint32) LSN {
 	}
 	return f.End
 }
+
+// KeepsWrites reports whether data on a timeline may have writes that the source lacks, and must not
+// be replaced; see [FollowSpec].KeepWrites.
+func (f *Following) KeepsWrites(timeline uint32) bool { return f.KeepWrites && f.needs(timeline) != 0 }
 
 // forked reports whether the other cluster's WAL, which ended at upTo, cannot be a continuation of
 // this cluster's own WAL, which is still here. The other cluster's writes are then missing here,
@@ -233,12 +239,16 @@ type FollowSpec struct {
 	// Replace allows the source to have a different database. It replaces this cluster's, whose
 	// data is lost on all members. Without Replace such a request is rejected.
 	Replace bool
-	Reason  string
+	// KeepWrites protects the writes that this cluster has acknowledged, in case the source is
+	// promoted without them. The main standby is then not rewound or copied, and reports that it
+	// cannot follow, until a later request with Force.
+	KeepWrites bool
+	Reason     string
 }
 
 // Order returns the request that FollowCluster submits, for use with [Admin.Plan].
 func (s FollowSpec) Order() Order {
-	return Order{Kind: OrderFollowCluster, Source: &s.Source, Force: s.Force, Hold: s.Hold, Replace: s.Replace, Reason: s.Reason}
+	return Order{Kind: OrderFollowCluster, Source: &s.Source, Force: s.Force, Hold: s.Hold, Replace: s.Replace, KeepWrites: s.KeepWrites, Reason: s.Reason}
 }
 
 // FollowCluster makes a running cluster a standby cluster of another, or changes a standby

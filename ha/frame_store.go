@@ -147,7 +147,7 @@ func (d *decider) status() MemberStatus {
 	st.Streaming, st.Upstream, st.SystemID = o.Streaming, o.Upstream, o.SystemID
 	st.PendingRestart, st.Reinit, st.Restarting = o.PendingRestart, d.withdraws(), d.restarting()
 	st.Capacity, st.Configured = o.Capacity, o.Configured
-	st.LogicalSlots, st.ForeignTimeline = o.LogicalSlots, o.ForeignTimeline
+	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
 	st.WaitFor = d.worthWaiting()
 	st.Dry = d.set.Arbitration == ArbitrationGrant && d.notStreaming()
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit

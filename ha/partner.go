@@ -72,6 +72,24 @@ func (a *Admin) SetPartner(ctx context.Context, spec PartnerSpec) error {
 	return err
 }
 
+// RevokeAccess records that the servers at addresses, which belong to a former partner, must no
+// longer replicate from this cluster. Within seconds, each member's [SlotKeeper] removes what it
+// has set up for them. Recording a partner or a source restores their access.
+func (a *Admin) RevokeAccess(ctx context.Context, addresses []string) error {
+	if _, err := a.store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: a.keys.revoked(), Value: encode(addresses)}}}); err != nil {
+		return fmt.Errorf("ha: revoke access: %w", err)
+	}
+	return nil
+}
+
+// restoreAccess returns the write that ends [Admin.RevokeAccess], if the request begins a relation.
+func (p *Plan) restoreAccess(k Keys, c *Cluster) []dcs.Op {
+	if o := &p.Order; c.RevokedRev == 0 || o.Source == nil || len(o.Source.Addresses) == 0 {
+		return nil
+	}
+	return []dcs.Op{{Key: k.revoked(), Delete: true}}
+}
+
 // planPartner plans setting or removing the partner.
 func (p *Plan) planPartner(c *Cluster) {
 	src := p.Order.Source

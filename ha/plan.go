@@ -89,8 +89,9 @@ type Order struct {
 	Source        *Source `json:"source,omitempty"`
 	SourceStopped bool    `json:"sourceStopped,omitempty"`
 	UpTo          LSN     `json:"upTo,omitempty"`
-	Hold          bool    `json:"hold,omitempty"`    // follow: no source for now; see [FollowSpec]
-	Replace       bool    `json:"replace,omitempty"` // follow: accept a source with a different database; see [FollowSpec]
+	Hold          bool    `json:"hold,omitempty"`       // follow: no source for now; see [FollowSpec]
+	Replace       bool    `json:"replace,omitempty"`    // follow: accept a source with a different database; see [FollowSpec]
+	KeepWrites    bool    `json:"keepWrites,omitempty"` // follow: do not discard acknowledged writes; see [FollowSpec]
 	// Confirm must repeat the cluster's name in a request to forget it.
 	Confirm string `json:"confirm,omitempty"`
 }
@@ -437,13 +438,12 @@ func (p *Plan) Txn(k Keys, c *Cluster, by Issue) dcs.Txn {
 		cond, note := p.changeOp(k, c, by)
 		return dcs.Txn{If: append(guard, cond), Then: []dcs.Op{op, note}}
 	case OrderFollowCluster, OrderPromoteCluster:
-		txn := dcs.Txn{If: guard}
+		txn := dcs.Txn{If: guard, Then: p.restoreAccess(k, c)}
 		p.sourceTxn(k, c, by, &txn)
 		return txn
 	case OrderPartner:
-		var cond dcs.Cond
-		cond, op = p.partnerOp(k, c, by)
-		guard = append(guard, cond)
+		cond, op := p.partnerOp(k, c, by)
+		return dcs.Txn{If: append(guard, cond), Then: append(p.restoreAccess(k, c), op)}
 	case OrderReinit, OrderRestart:
 		var cond dcs.Cond
 		cond, op = p.memberOp(k, c, by)

@@ -45,6 +45,8 @@ func (p *Plan) checkFields() {
 		not = "Source"
 	case o.Hold && o.Kind != OrderFollowCluster:
 		not = "Hold"
+	case o.KeepWrites && o.Kind != OrderFollowCluster:
+		not = "KeepWrites"
 	case (o.SourceStopped || o.UpTo != 0) && o.Kind != OrderPromoteCluster:
 		not = "SourceStopped or UpTo"
 	case (o.Primary || o.Limit != 0) && o.Kind != OrderReinit && o.Kind != OrderRestart:

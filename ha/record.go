@@ -258,7 +258,8 @@ type MemberStatus struct {
 	// if they differ. Zero means unknown.
 	Capacity   Capacity `json:"capacity,omitzero"`
 	Configured Capacity `json:"configured,omitzero"`
-	// LogicalSlots and ForeignTimeline are those of the member's [Observation].
+	// LogicalSlots, Admits and ForeignTimeline are those of the member's [Observation].
+	Admits          string `json:"admits,omitempty"`
 	LogicalSlots    string `json:"logicalSlots,omitempty"`
 	ForeignTimeline uint32 `json:"foreignTimeline,omitempty"`
 	// Reinit is true if the member's data is about to be discarded, so other members must not rely
@@ -394,6 +395,9 @@ type Cluster struct {
 
 	Recovery    Recovery     `json:"recovery,omitzero"`
 	RecoveryRev dcs.Revision `json:"recoveryRev,omitempty"`
+	// Revoked lists the servers of a former partner; see [Admin.RevokeAccess].
+	Revoked    []string     `json:"revoked,omitempty"`
+	RevokedRev dcs.Revision `json:"revokedRev,omitempty"`
 	// Forgotten has the database's system identifier for each time that [Admin.Forget] has
 	// deleted a cluster of this name. Records that members saved before that are void.
 	Forgotten    []string     `json:"forgotten,omitempty"`

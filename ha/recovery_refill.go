@@ -53,7 +53,7 @@ func (d *decider) joined() bool {
 func (c *Cluster) mark() int64 {
 	revs := [...]dcs.Revision{
 		c.IdentityRev, c.SettingsRev, c.ReignRev, c.RulesRev, c.PauseRev, c.FollowingRev, c.PartnerRev,
-		c.MinorityRev, c.RegroupRev, c.DSSRev, c.DMSRev, c.FailoversRev,
+		c.MinorityRev, c.RegroupRev, c.DSSRev, c.DMSRev, c.FailoversRev, c.RevokedRev,
 	}
 	var mark int64
 	for _, rev := range revs {
@@ -279,6 +279,7 @@ func (d *decider) refill() {
 	restore(k.failovers(), c.FailoversRev, s.FailoversRev != 0, s.Failovers)
 	restore(k.following(), c.FollowingRev, s.FollowingRev != 0, s.Following)
 	restore(k.partner(), c.PartnerRev, s.PartnerRev != 0, s.Partner)
+	restore(k.revoked(), c.RevokedRev, s.RevokedRev != 0, s.Revoked)
 	restore(k.takeOver(), c.TakeOverRev, s.TakeOverRev != 0, s.TakeOver)
 	restore(k.minority(), c.MinorityRev, s.MinorityRev != 0, s.Minority)
 	restore(k.regroup(), c.RegroupRev, s.RegroupRev != 0, s.Regroup)

@@ -70,7 +70,9 @@ type Request struct {
 	// Replace, for RequestFollow, allows the source to have a different database, which then
 	// replaces this cluster's.
 	Replace bool `json:"replace,omitempty"`
-	UpTo    LSN  `json:"upTo,omitempty"`
+	// KeepWrites is [FollowSpec].KeepWrites.
+	KeepWrites bool `json:"keepWrites,omitempty"`
+	UpTo       LSN  `json:"upTo,omitempty"`
 	// Agreed is set, for both of these kinds on shared storage, once the leader has validated the
 	// request. All members then stop their servers and keep them stopped until the request has been
 	// executed.

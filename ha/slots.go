@@ -16,7 +16,7 @@ import (
 type SlotKeeper interface {
 	// KeepSlots brings the server's slots in line with spec: it drops the idle slots that
 	// were created for members of this cluster and are no longer needed. It leaves the
-	// slots of other programs and other clusters alone.
+	// slots of other programs alone, and those of another cluster while it needs them.
 	//
 	// A manager calls it every few seconds, concurrently with the other methods, and only
 	// while it can read the cluster's members from the store. The server's role may have
@@ -36,6 +36,11 @@ type SlotSpec struct {
 	Successors []MemberID
 	// Start is where the current primary's timeline begins.
 	Start LSN
+	// Partner is the name of the recorded partner or source, if there is one.
+	Partner string
+	// Revoked are the addresses of a former partner's servers; see [Admin.RevokeAccess]. The
+	// engine removes what it has set up for them.
+	Revoked []string
 }
 
 // slotSpec works out which slots a member's server needs. It returns false while the
@@ -55,7 +60,7 @@ func slotSpec(c *Cluster, self MemberID, state State) (SlotSpec, bool) {
 	if !settled {
 		return SlotSpec{}, false
 	}
-	spec := SlotSpec{Primary: state == StatePrimary, Start: c.Reign.Start}
+	spec := SlotSpec{Primary: state == StatePrimary, Start: c.Reign.Start, Partner: c.other().Cluster, Revoked: c.Revoked}
 	for i := range c.Members {
 		m := &c.Members[i]
 		spec.Members = append(spec.Members, m.Name)

@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,6 +49,40 @@ func withPreflight(c plan.Check, a Site, pa Part, b Site, pb Part) plan.Check {
 	return c
 }
 
+// canOffer checks that a site accepts writes, that the other site may replicate from it, and that
+// both pass their preflight checks.
+func canOffer(primary, standby Site) plan.Check {
+	c := withPreflight(isPrimary(primary), primary, PartOffer, standby, PartJoin)
+	look := c.Look.(plan.Holds)
+	c.Look = plan.Holds{What: look.What, Ask: func(ctx context.Context) (string, error) {
+		if why, err := look.Ask(ctx); why != "" || err != nil {
+			return why, err
+		}
+		from, to := seen(ctx, primary), seen(ctx, standby)
+		return from.rejects(&to.State), nil
+	}}
+	return c
+}
+
+// rejects names a reachable server of this site that would not let a server of the other site
+// replicate from it, or returns "".
+func (s *State) rejects(other *State) string {
+	for _, m := range s.Members {
+		admitted := strings.Fields(m.Admits)
+		for _, o := range other.Members {
+			host, _, err := net.SplitHostPort(o.Address)
+			if err != nil || !m.Seen || !o.Seen {
+				continue
+			}
+			if len(admitted) > 0 && !slices.Contains(admitted, host) {
+				return fmt.Sprintf("%s of %s does not admit %s of %s: add %s to replication.otherCluster in the member files of %[2]s, and restart their managers",
+					m.Name, s.Cluster, o.Name, other.Cluster, o.Address)
+			}
+		}
+	}
+	return ""
+}
+
 func isPrimary(s Site) plan.Check {
 	return holds(s, s.Name()+" accepts writes", func(st State) string {
 		switch {
@@ -80,6 +116,8 @@ func canSwitch(from, to Site) plan.Check {
 			return fmt.Sprintf("%s is %s", to.Name(), b.relation()), nil
 		case b.Unfit != "" && a.Writable: // writes would stop, and no server could take over
 			return fmt.Sprintf("%s cannot take over: %s", to.Name(), b.Unfit), nil
+		case a.Writable && b.rejects(&a) != "": // the old primary site could not follow the new one
+			return b.rejects(&a), nil
 		case a.Writable:
 			return "", errors.Join(ready(ctx, from, PartYield), ready(ctx, to, PartTake))
 		}

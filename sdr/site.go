@@ -132,4 +132,7 @@ type Member struct {
 	State   string `json:"state,omitempty"`   // likewise
 	Seen    bool   `json:"seen"`
 	Main    bool   `json:"main,omitempty"` // the one that streams from the other site
+	// Admits lists the hosts that may replicate from the server, separated by spaces. It is empty
+	// if that is unknown, or if the task itself admits the other site.
+	Admits string `json:"admits,omitempty"`
 }

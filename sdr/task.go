@@ -29,7 +29,7 @@ func (t Task) Runner() *plan.Runner {
 // standby site's data is replaced, which the operator must confirm.
 func Start(primary, standby Site) (Task, error) {
 	b := newBuilder("start disaster recovery from "+primary.Name()+" to "+standby.Name(), primary, standby)
-	b.check("ready", withPreflight(isPrimary(primary), primary, PartOffer, standby, PartJoin))
+	b.check("ready", canOffer(primary, standby))
 	b.consent(fmt.Sprintf("All data of %s are replaced by those of %s, and it accepts no writes. Go on?", standby.Name(), primary.Name()), replaced(standby, primary))
 	b.part(primary, standby, PartOffer)
 	b.part(standby, primary, PartJoin)
@@ -97,7 +97,7 @@ func Failover(to, from Site) (Task, error) {
 // it, only the differences are copied.
 func Return(primary, old Site) (Task, error) {
 	b := newBuilder("return of "+old.Name()+" as standby of "+primary.Name(), primary, old)
-	b.check("ready", withPreflight(isPrimary(primary), primary, PartOffer, old, PartJoin))
+	b.check("ready", canOffer(primary, old))
 	b.consent(fmt.Sprintf("What %s has and %s lacks is thrown away. Go on?", old.Name(), primary.Name()), replaced(old, primary))
 	b.part(primary, old, PartOffer)
 	b.part(old, primary, PartJoin)

@@ -293,3 +293,37 @@ func TestRefusedRisk(t *testing.T) {
 		}
 	}
 }
+
+// admitting is a site whose only server admits the given hosts.
+type admitting struct {
+	sdr.Site
+	host, admits string
+}
+
+func (a admitting) Look(ctx context.Context) (sdr.State, error) {
+	st, err := a.Site.Look(ctx)
+	st.Members = []sdr.Member{{Name: "m1", Address: a.host + ":5432", Seen: true, Admits: a.admits}}
+	return st, err
+}
+
+// TestSiteThatIsNotAdmitted: the task is refused before it asks or changes anything.
+func TestSiteThatIsNotAdmitted(t *testing.T) {
+	for name, tt := range map[string]struct {
+		world        *world
+		task         func(a, b sdr.Site) (sdr.Task, error)
+		north, south string
+		want         string
+	}{
+		"start":      {newWorld(t), sdr.Start, "10.1.0.1", "10.1.0.1 10.2.0.1", "add 10.2.0.1:5432 to replication.otherCluster in the member files of north"},
+		"switchover": {related(t), sdr.Switchover, "10.1.0.1 10.2.0.1", "10.2.0.1", "add 10.1.0.1:5432 to replication.otherCluster in the member files of south"},
+	} {
+		p := &process{world: tt.world}
+		task, err := tt.task(admitting{site{p, "north"}, "10.1.0.1", tt.north}, admitting{site{p, "south"}, "10.2.0.1", tt.south})
+		if err == nil {
+			err = task.Runner().Run(t.Context())
+		}
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

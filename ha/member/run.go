@@ -50,7 +50,13 @@ type closer interface{ Close() error }
 // Start starts a member, and returns before the member has a role. It succeeds even if etcd is
 // unavailable. ctx applies only to the start. It fails for an invalid configuration, with an error
 // that matches [ErrConfig], or for a problem on the host, such as a missing directory.
-func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
+//
+// If a server is running that no manager has run before, Start leaves it alone and waits until it
+// can query both that server and etcd. For a standby it also waits for the primary's manager.
+func Start(ctx context.Context, cfg Config) (*Member, error) { return start(ctx, ctx, cfg) }
+
+// start is Start. The wait for an adoption ends when patience is done.
+func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -88,6 +94,9 @@ func Start(ctx context.Context, cfg Config) (_ *Member, err error) {
 	}
 	m.dog = dog
 	if m.storeNode, err = cfg.launchStore(ctx, m.log.Logger); err != nil {
+		return nil, err
+	}
+	if err := m.awaitAdoption(patience, store); err != nil {
 		return nil, err
 	}
 	found, oerr := m.engine.Observe(ctx)

@@ -54,7 +54,12 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 	if cfg.Witness {
 		return runWitness(ctx, cfg, path, signals)
 	}
-	m, err := Start(ctx, cfg)
+	patience, release := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt, syscall.SIGUSR1)
+	m, err := start(ctx, patience, cfg)
+	release()
+	if errors.Is(err, errNotAdopted) {
+		return nil // the log has the reason
+	}
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ package opengauss
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 
@@ -21,28 +22,27 @@ import (
 //     to one user, one database and single addresses.
 //   - A password rule for Config.User, so that the engines can query each other.
 //
-// Clients are admitted by Config.Access.
+// It removes such pairs of rules for hosts that are no longer admitted. Clients are admitted by
+// Config.Access.
 func (e *Engine) admit(ctx context.Context) error {
 	before, err := e.accessBefore()
 	if err != nil {
 		return err
 	}
-	err = conf.EditHBA(ctx, e.path(hbaFile), func(h *conf.HBA) error {
-		if err := e.admitClients(h, before); err != nil {
+	var hosts []netip.Addr
+	for _, p := range slices.Concat(e.cfg.Peers, e.admittedServers(), []Peer{e.cfg.self()}) {
+		host, err := netip.ParseAddr(p.Host)
+		if err != nil {
 			return err
 		}
-		for _, p := range slices.Concat(e.cfg.Peers, e.otherCluster(), []Peer{e.cfg.self()}) {
-			addr, err := netip.ParseAddr(p.Host)
-			if err != nil {
-				return err
-			}
-			rules := []conf.HBARule{{Users: conf.Words(e.userName), Method: "trust"}}
-			if e.user() != e.userName {
-				rules = append(rules, conf.HBARule{Users: conf.Words(e.user()), Method: "sha256"})
-			}
-			for _, r := range rules {
-				r.Type, r.Databases = "host", conf.Words("postgres")
-				r.Address = conf.HBAToken{Text: netip.PrefixFrom(addr.WithZone(""), addr.BitLen()).String()}
+		hosts = append(hosts, host.WithZone(""))
+	}
+	err = conf.EditHBA(ctx, e.path(hbaFile), func(h *conf.HBA) error {
+		if err := errors.Join(e.dismiss(ctx, h, hosts), e.admitClients(h, before)); err != nil {
+			return err
+		}
+		for _, host := range hosts {
+			for _, r := range e.rulesFor(host) {
 				if err := h.Set(r); err != nil {
 					return err
 				}
@@ -54,4 +54,39 @@ func (e *Engine) admit(ctx context.Context) error {
 		return err
 	}
 	return e.recordAccess()
+}
+
+// rulesFor returns the rules that admit a member's host.
+func (e *Engine) rulesFor(host netip.Addr) []conf.HBARule {
+	rule := func(user, method string) conf.HBARule {
+		address := conf.HBAToken{Text: netip.PrefixFrom(host, host.BitLen()).String()}
+		return conf.HBARule{Type: "host", Databases: conf.Words("postgres"), Users: conf.Words(user), Address: address, Method: method}
+	}
+	if e.user() == e.userName {
+		return []conf.HBARule{rule(e.userName, "trust")}
+	}
+	return []conf.HBARule{rule(e.userName, "trust"), rule(e.user(), "sha256")}
+}
+
+// dismiss removes the rules and channels that an engine wrote for hosts other than keep. It
+// recognizes the rules as a pair, so it also finds those of earlier releases and those that came
+// with a copy.
+func (e *Engine) dismiss(ctx context.Context, h *conf.HBA, keep []netip.Addr) error {
+	rules := h.Rules()
+	has := func(want conf.HBARule) bool {
+		return slices.ContainsFunc(rules, func(r conf.HBARule) bool { return r.String() == want.String() })
+	}
+	var dismissed []string
+	for _, r := range rules {
+		network, err := netip.ParsePrefix(r.Address.Text)
+		if err != nil || slices.Contains(keep, network.Addr()) {
+			continue
+		}
+		if pair := e.rulesFor(network.Addr()); len(pair) == 2 && has(pair[0]) && has(pair[1]) {
+			h.Remove(pair[0])
+			h.Remove(pair[1])
+			dismissed = append(dismissed, network.Addr().String())
+		}
+	}
+	return e.closeCrossChannels(ctx, dismissed) // before the rules that identify them are gone
 }

@@ -82,8 +82,7 @@ type logins struct {
 
 // ownLogins returns the ways to log in to this member's server. The first is the Unix socket as the
 // operating system user, who is the initial user of a database created by Init. If the initial user
-// is different, the engine logs in as Config.User over the socket, or over TCP if another program
-// started the server with a different socket.
+// is different, the engine logs in as Config.User over the socket, or else over TCP.
 func (e *Engine) ownLogins() (*logins, error) {
 	l := &logins{}
 	add := func(host, user string) error {
@@ -94,9 +93,7 @@ func (e *Engine) ownLogins() (*logins, error) {
 	if err := add(e.cfg.RunDir, e.userName); err != nil {
 		return nil, err
 	}
-	if uid := e.owner.UID; e.owner.Set {
-		l.ways[0].DialFunc = func(ctx context.Context, _, path string) (net.Conn, error) { return dialAs(ctx, uid, path) }
-	}
+	l.ways[0].DialFunc = e.dialSocket
 	if e.cfg.Password == "" {
 		return l, nil
 	}
@@ -104,6 +101,7 @@ func (e *Engine) ownLogins() (*logins, error) {
 		if err := add(e.cfg.RunDir, e.user()); err != nil {
 			return nil, err
 		}
+		l.ways[1].DialFunc = e.dialSocket
 	}
 	return l, add(e.cfg.Host, e.user())
 }

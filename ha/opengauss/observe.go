@@ -27,7 +27,7 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 	defer cancel()
 	var o ha.Observation
 	state, derr := e.dataState()
-	o.Data = state
+	o.Data, o.Admits = state, e.admits()
 	srv, err := e.find()
 	if err != nil {
 		return ha.Observation{}, e.failed("observe", err)
@@ -67,7 +67,7 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 			seen.Problem = "the server is running but rejects the manager's login: " + err.Error()
 			return seen, nil
 		}
-		problems = append(problems, "the server does not respond: "+err.Error())
+		problems = append(problems, e.loginProblem(srv, err))
 	}
 	if err := e.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())

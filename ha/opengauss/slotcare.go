@@ -23,16 +23,24 @@ var _ ha.SlotKeeper = (*Engine)(nil)
 
 // slotOwnersFile, in the run directory, lists every name that a member of the cluster has had. A
 // standby's slot is named after the standby, so only this list distinguishes a removed member's
-// slot from another program's.
+// slot from another program's. It also lists the other clusters; see slotCluster.
 const slotOwnersFile = "slot-owners"
 
 // KeepSlots implements [ha.SlotKeeper]: it drops the idle physical slots of present and
-// former members that do not stream from this server.
+// former members that do not stream from this server, and removes what another cluster no longer
+// needs.
 func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	const timeout = 2 * time.Second // a promotion may be waiting for the session
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	owners, err := e.slotOwners(spec.Members)
+	var members []string
+	for _, m := range spec.Members {
+		members = append(members, string(m))
+	}
+	owners, err := e.slotOwners(members)
+	if err == nil {
+		err = e.revoke(ctx, spec.Revoked)
+	}
 	if err != nil {
 		return fmt.Errorf("opengauss: maintain slots: %w", err)
 	}
@@ -40,10 +48,14 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	if err != nil {
 		return nil // Observe reports a server that does not answer
 	}
+	cross, err := e.unusedCrossSlots(ctx, slots, spec)
+	if err != nil {
+		return fmt.Errorf("opengauss: maintain slots: %w", err)
+	}
 	slots = slices.DeleteFunc(slots, func(s Slot) bool {
 		return s.Active || s.Kind != "physical" || !slices.Contains(owners, s.Name) || slices.Contains(spec.Keep, ha.MemberID(s.Name))
 	})
-	if len(slots) == 0 {
+	if slots = append(slots, cross...); len(slots) == 0 {
 		return nil
 	}
 	if s, err := e.client.State(ctx); err != nil || (s.Role == ha.RolePrimary) != spec.Primary {
@@ -53,13 +65,13 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 		if err := e.client.DropSlot(ctx, s.Name); err != nil {
 			return err
 		}
-		e.log.Info("dropped a replication slot that no member needs", zap.String("slot", s.Name))
+		e.log.Info("dropped a replication slot that is no longer needed", zap.String("slot", s.Name))
 	}
 	return nil
 }
 
-// slotOwners adds members to slotOwnersFile and returns all names in it.
-func (e *Engine) slotOwners(members []ha.MemberID) ([]string, error) {
+// slotOwners adds names to slotOwnersFile and returns all names in it.
+func (e *Engine) slotOwners(names []string) ([]string, error) {
 	path := e.runPath(slotOwnersFile)
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -67,9 +79,9 @@ func (e *Engine) slotOwners(members []ha.MemberID) ([]string, error) {
 	}
 	owners := strings.Fields(string(text))
 	known := len(owners)
-	for _, m := range members {
-		if !slices.Contains(owners, string(m)) {
-			owners = append(owners, string(m))
+	for _, name := range names {
+		if !slices.Contains(owners, name) {
+			owners = append(owners, name)
 		}
 	}
 	if len(owners) == known {

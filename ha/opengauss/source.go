@@ -14,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/replconn"
 )
 
 // Without shared storage, a standby cluster is built from ordinary openGauss roles. The main
@@ -44,14 +45,16 @@ func knownAs(m ha.MemberID, up ha.Upstream) string {
 	}
 	// The server puts the first seven characters, unquoted, into the names of temporary schemas,
 	// and keeps its name when it is promoted (namespace.cpp: InitTempTableNamespace).
-	const prefix = "standby."
-	if name := slotName(up.As, longestSlot); !strings.ContainsAny(name[:min(len(name), len(prefix)-1)], ".-") {
+	if name := slotName(up.As, longestSlot); !strings.ContainsAny(name[:min(len(name), len(standbyPrefix)-1)], ".-") {
 		return name
 	}
-	return prefix + slotName(up.As, longestSlot-len(prefix))
+	return standbyPrefix + slotName(up.As, longestSlot-len(standbyPrefix))
 }
 
-const longestSlot = 61
+const (
+	standbyPrefix = "standby."
+	longestSlot   = 61
+)
 
 func slotName(as string, most int) string {
 	return strings.ReplaceAll(postmaster.StandbyName(as, most), "/", ".")
@@ -81,13 +84,13 @@ func (e *Engine) otherCluster() []Peer {
 
 // crossChannels returns the values of cross_cluster_replconninfo1 to 8. gs_ctl uses any of these
 // channels as a build source, so a build from another cluster gets only its upstream, and any other
-// build gets none. Otherwise the configured members are used. If none are configured and none was
-// ever followed, the channels belong to another tool and are left alone.
+// build gets none. Otherwise the admitted servers are used. If none are configured and none is
+// followed, the channels may belong to another tool; see closeCrossChannels.
 func (e *Engine) crossChannels(d duty) (map[string]string, error) {
-	peers := e.otherCluster()
-	if !e.knows(crossPrefix+"1") || len(peers) == 0 && !isAbroad(d.upstream) {
+	if !e.knows(crossPrefix+"1") || (len(e.cfg.OtherCluster) == 0 && !isAbroad(d.upstream)) {
 		return nil, nil
 	}
+	peers := e.admittedServers()
 	if d.only {
 		peers = nil
 	}
@@ -98,7 +101,15 @@ func (e *Engine) crossChannels(d duty) (map[string]string, error) {
 		}
 		peers = []Peer{up}
 	}
-	return e.channelsTo(peers, crossPrefix)
+	channels, err := e.channelsTo(peers, crossPrefix)
+	// A primary retains WAL unless it has a sender for each channel that is not marked as a cascade
+	// (walsender.cpp: WalSndAllInProgress), and only one server of the other cluster streams.
+	for name, value := range channels {
+		if value != "" && name != crossPrefix+"1" {
+			channels[name] = value + " " + replconn.KeyIsCascade + "=true"
+		}
+	}
+	return channels, err
 }
 
 // FindSource implements ha.SourceFinder. It queries all servers concurrently, as Config.User with

@@ -68,6 +68,7 @@ func (e *Engine) setSync(ctx context.Context, set ha.SyncSet) error {
 		if err := e.admit(ctx); err != nil {
 			return err
 		}
+		e.ensureUser(ctx)
 	}
 	loose := set.K > 0 && (before.K == 0 || unknown)
 	if loose {

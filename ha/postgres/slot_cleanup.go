@@ -82,6 +82,9 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 		return e.failed("keep slots", err)
 	}
 	unused := v.unusedSlots(spec.Keep)
+	if len(spec.Revoked) > 0 {
+		unused = append(unused, v.names(func(s slot) bool { return !s.Active && partnerSlot.MatchString(s.Name) })...)
+	}
 	care := &e.slots.state
 	care.Lock()
 	drop := slices.DeleteFunc(slices.Clone(unused), func(name string) bool { return !slices.Contains(care.unused, name) })
@@ -97,6 +100,9 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 // memberSlot matches the names that slotName returns. The slot of a partner cluster's
 // server does not match, see nameAt.
 var memberSlot = regexp.MustCompile(`^` + slotPrefix + `(([a-z0-9]|__|_d)+|[a-z0-9_]{36}_h[0-9a-f]{16})$`) // read-only
+
+// partnerSlot matches the names that nameAt returns for a server of another cluster.
+var partnerSlot = regexp.MustCompile(`^` + slotPrefix + `_c[0-9a-f]{16}$`) // read-only
 
 // settled is false for a standby without a stream: it may be about to be promoted, and
 // then needs the slots that it has.

@@ -166,3 +166,60 @@ func TestSourceThatDoesNotAnswer(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// TestYieldedSiteKeepsItsWrites: north has stopped for a switchover, but south is promoted without
+// north's last row and without a fence. North keeps the row until the operator confirms the return.
+func TestYieldedSiteKeepsItsWrites(t *testing.T) {
+	longtest.Skip(t, "it waits for sessions to expire")
+	t.Parallel()
+	l, primary := related(t)
+	const row = "only in north"
+	stop := func(c *cluster) {
+		for _, name := range c.names {
+			l.abandon(c, name)
+			l.servers.Server(name).Kill()
+		}
+	}
+	start := func(c *cluster) {
+		for _, name := range c.names {
+			l.again(c, name)
+		}
+	}
+	for _, name := range l.south.names { // its servers answer, but receive nothing
+		l.abandon(l.south, name)
+		if err := l.servers.Server(name).Detach(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := l.servers.Server(primary).Write(t.Context(), row); err != nil {
+		t.Fatal(err)
+	}
+	yield, err := l.north.Steps(sdr.PartYield, l.south)
+	if err == nil {
+		err = yield[0].Do[0].(plan.Call).Do(t.Context(), func(plan.Advance) {})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop(l.north)
+	start(l.south)
+	l.await(l.south, func(st ha.ClusterStatus) bool {
+		return st.Source.Has != 0 && !slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return !m.Alive || m.Status.Unfit != "" })
+	})
+	l.run(sdr.Failover(l.south, sdr.Lost("north")))
+
+	start(l.north)
+	kept := func(name ha.MemberID) bool { return slices.Contains(l.servers.Server(name).Rows(), row) }
+	l.await(l.north, func(st ha.ClusterStatus) bool {
+		return !kept(primary) || strings.Contains(strings.Join(st.Alarms(), "\n"), "sdr start -m disaster_standby")
+	})
+	if !kept(primary) {
+		t.Fatal("north discarded the row without a question")
+	}
+	if asked := l.run(sdr.Return(l.south, l.north)); len(asked) != 1 {
+		t.Errorf("the return asked %q", asked)
+	}
+	if l.wants("south", "north"); slices.ContainsFunc(l.north.names, kept) {
+		t.Error("north still has the row after the return")
+	}
+}

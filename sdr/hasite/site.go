@@ -83,7 +83,7 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 	for _, m := range st.Members {
 		out.Members = append(out.Members, sdr.Member{
 			Name: string(m.Name), Address: m.Status.Address, Role: m.Role.String(), State: m.Status.State.String(),
-			Seen: m.Alive, Main: st.Source != nil && m.Name == st.Source.Main,
+			Admits: m.Status.Admits, Seen: m.Alive, Main: st.Source != nil && m.Name == st.Source.Main,
 		})
 		out.Writable = out.Writable || m.Alive && m.Status.Writable
 		if m.Name == st.Primary {
@@ -104,7 +104,7 @@ func stateOf(st *ha.ClusterStatus, now time.Time) sdr.State {
 			out.Role, out.Partner = sdr.RoleOld, f.Cluster
 			out.End, out.Timeline = max(out.End, f.End), max(out.Timeline, f.Timeline)
 		case len(f.Addresses) == 0: // the cluster was detached from its source
-		case f.End != 0 && f.Has <= f.End+wal.LSN(logPage) && first.Status.Timeline <= f.Timeline && !f.Status.Writable:
+		case f.KeepsWrites(first.Status.Timeline), f.End != 0 && f.Has <= f.End+wal.LSN(logPage) && first.Status.Timeline <= f.Timeline && !f.Status.Writable:
 			// The cluster has not received WAL from another primary yet.
 			out.Role, out.Partner, out.End, out.Timeline = sdr.RoleYielded, f.Cluster, f.End, f.Timeline
 		default:

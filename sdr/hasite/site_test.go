@@ -247,6 +247,20 @@ func TestLife(t *testing.T) {
 	if n, s := st.Sites[0], st.Sites[1]; n.Role != sdr.RoleAlone || n.Writable || s.Role != sdr.RoleAlone || !s.Writable {
 		t.Errorf("after the stop: %+v", st)
 	}
+	revoked := func(c *cluster) []string {
+		st, err := c.admin.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return st.Revoked
+	}
+	if n, s := revoked(l.north), revoked(l.south); !slices.Equal(n, l.addresses(l.south).Addresses) || !slices.Equal(s, l.addresses(l.north).Addresses) {
+		t.Errorf("after the stop, north has revoked %v and south %v", n, s)
+	}
+	l.run(sdr.Start(l.south, l.north))
+	if n, s := revoked(l.north), revoked(l.south); len(n)+len(s) > 0 {
+		t.Errorf("after another start, north has revoked %v and south %v", n, s)
+	}
 }
 
 // TestStartReplacesData: a cluster that works for itself becomes the copy of another one,

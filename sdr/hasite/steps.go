@@ -56,15 +56,15 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	case sdr.PartSeize:
 		return step("take over", "promote "+s.cluster+" with what it has", w.seize, w.opened()), nil
 	case sdr.PartFollow:
-		return step("follow", "wait until "+s.cluster+" streams from "+there, w.awaitWhole, w.follows()), nil
+		return step("follow", "wait until "+s.cluster+" streams from "+there, w.follow, w.follows()), nil
 	case sdr.PartDissolve:
-		return step("forget the partner", "let "+s.cluster+" have no partner on record", w.dissolve,
-			w.proof("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }), undo("put "+there+" on record again", w.offer)), nil
+		return step("forget the partner", "let "+s.cluster+" have no partner on record", w.revoking(w.dissolve),
+			w.proof("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }, w.revoked), undo("put "+there+" on record again", w.offer)), nil
 	case sdr.PartLeave:
-		return step("leave", "let "+s.cluster+" follow nobody, without writes", w.leave,
+		return step("leave", "let "+s.cluster+" follow nobody, without writes", w.revoking(w.leave),
 			w.proof("it follows nobody", func(st sdr.State) bool {
 				return (st.Role == sdr.RoleAlone || st.Role == sdr.RoleOld) && !st.Writable
-			}),
+			}, w.revoked),
 			undo("let "+s.cluster+" follow "+there+" again", w.join)), nil
 	}
 	return nil, nil // the task made no temporary changes
@@ -136,13 +136,20 @@ func (w work) follows() plan.Check {
 // whole counts the running members that stream the other cluster's WAL. why describes what is
 // missing, or is empty.
 func whole(st *ha.ClusterStatus, source string) (have, of int, why string) {
+	var timeline uint32 // of the main standby
+	for _, m := range st.Members {
+		if m.Name == st.Primary {
+			timeline = m.Status.Timeline
+		}
+	}
 	for _, m := range st.Members {
 		if !m.Alive {
 			continue
 		}
 		// A member that has not yet learned that its data must be replaced is still streaming the
-		// old database.
-		if of++; m.Status.Streaming && m.Status.State != ha.StateRebuilding && m.Status.SystemID == st.SystemID {
+		// old database, or the old timeline.
+		current := m.Status.SystemID == st.SystemID && m.Status.Timeline >= timeline
+		if of++; m.Status.Streaming && m.Status.State != ha.StateRebuilding && current {
 			have++
 		}
 	}
@@ -260,13 +267,29 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 		return err
 	}
 	err = w.order(ctx, func(st *ha.ClusterStatus) bool {
-		return st.Source != nil && st.Source.Cluster == src.Cluster && same(st.Source.Addresses, src.Addresses)
+		f := st.Source
+		return f != nil && !f.KeepWrites && f.Cluster == src.Cluster && same(f.Addresses, src.Addresses)
 	}, func() error {
 		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, Force: true, Replace: true, Reason: reason})
 		return err
 	})
 	if err != nil {
 		return err
+	}
+	return w.awaitWhole(ctx, say)
+}
+
+// follow completes a switchover at the old primary site. Once the other site has taken over with
+// all WAL, a rewind or copy here can lose nothing, so it is allowed.
+func (w work) follow(ctx context.Context, say func(plan.Advance)) error {
+	if there, err := w.other.Look(ctx); err == nil && there.Writable && !there.Seized {
+		st, err := w.status(ctx)
+		if err == nil && st.Source != nil && st.Source.KeepWrites {
+			_, err = w.admin.FollowCluster(ctx, ha.FollowSpec{Source: st.Source.Source, Force: true, Reason: reason})
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return w.awaitWhole(ctx, say)
 }
@@ -303,7 +326,7 @@ func (w work) yield(ctx context.Context, _ func(plan.Advance)) error {
 	}
 	w.led(ctx)
 	return w.order(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && st.Source.Cluster == src.Cluster }, func() error {
-		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, Reason: reason})
+		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, KeepWrites: true, Reason: reason})
 		return err
 	})
 }

@@ -1,0 +1,78 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// A node stops a writable server if it cannot query that server or the store, because another
+// member may be promoted in the meantime. That cannot happen to a server that no manager has ever
+// run. So the node starts only once it can adopt such a server, and until then nothing touches it.
+
+// adoptable is implemented by both engines.
+type adoptable interface{ IsUnmanaged() bool }
+
+// errNotAdopted means that the member was stopped while it waited to adopt its server.
+var errNotAdopted = errors.New("the running server was not adopted")
+
+// awaitAdoption returns when the node can start without harming a running server that another tool
+// or an administrator has set up. It logs each new reason to wait.
+func (m *Member) awaitAdoption(ctx context.Context, store dcs.Store) error {
+	const interval = 500 * time.Millisecond
+	logged := ""
+	for {
+		why := m.againstAdoption(ctx, store)
+		if why == "" {
+			return nil
+		}
+		if why != logged && ctx.Err() == nil {
+			m.log.Warn("cannot adopt the running server yet; leaving it as it is", zap.String("reason", why))
+			logged = why
+		}
+		select {
+		case <-time.After(interval):
+		case <-ctx.Done():
+			return fmt.Errorf("%w: %s: %w", errNotAdopted, logged, context.Cause(ctx))
+		}
+	}
+}
+
+// againstAdoption returns the reason to wait, or "".
+func (m *Member) againstAdoption(ctx context.Context, store dcs.Store) string {
+	if e, ok := m.engine.(adoptable); !ok || !e.IsUnmanaged() {
+		return ""
+	}
+	o, err := m.engine.Observe(ctx)
+	switch {
+	case err != nil:
+		return err.Error()
+	case !o.Running:
+		return ""
+	case !o.Answers || o.Repeated:
+		return o.Problem
+	}
+	const timeout = 5 * time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	c := m.Config()
+	st, err := ha.NewAdmin(store, c.Cluster, string(c.Name)).Status(ctx)
+	if err != nil {
+		return "the store is unreachable: " + err.Error()
+	}
+	// The first member of a new cluster is promoted, which would give the database two primaries.
+	wouldLead := st.Term == 0 && c.StandbyOf == nil && c.Settings.Arbitration == ha.ArbitrationGrant
+	if wouldLead && o.Streaming && !o.Untaken {
+		return "the server is a standby of a primary that has no manager yet; start the primary's manager"
+	}
+	return ""
+}

@@ -1,0 +1,68 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/dcs/memory"
+)
+
+// foundServer is an engine that can only be observed.
+type foundServer struct {
+	Engine
+	managed bool
+	seen    ha.Observation
+}
+
+func (s foundServer) IsUnmanaged() bool { return !s.managed }
+
+func (s foundServer) Observe(context.Context) (ha.Observation, error) { return s.seen, nil }
+
+type unreachableStore struct{ dcs.Store }
+
+func (unreachableStore) Load(context.Context, string) (dcs.Snapshot, error) {
+	return dcs.Snapshot{}, &dcs.UnavailableError{Op: "load"}
+}
+
+func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
+	primary := ha.Observation{Running: true, Answers: true, Writable: true}
+	standby := ha.Observation{Running: true, Answers: true, Streaming: true}
+	for name, tt := range map[string]struct {
+		server    foundServer
+		store     dcs.Store
+		standbyOf *ha.Source
+		want      string
+	}{
+		"a primary":                  {server: foundServer{seen: primary}, store: memory.New()},
+		"a stopped server":           {store: unreachableStore{}},
+		"a managed primary":          {server: foundServer{seen: primary, managed: true}, store: unreachableStore{}},
+		"a standby of another site":  {server: foundServer{seen: standby}, store: memory.New(), standbyOf: &ha.Source{}},
+		"no store":                   {server: foundServer{seen: primary}, store: unreachableStore{}, want: "the store is unreachable"},
+		"no login":                   {server: foundServer{seen: ha.Observation{Running: true, Problem: "rejected"}}, store: memory.New(), want: "rejected"},
+		"a standby before a primary": {server: foundServer{seen: standby}, store: memory.New(), want: "start the primary's manager"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := &Member{engine: tt.server}
+			m.cfg.Store(&Config{Cluster: "orders", Name: "m1", StandbyOf: tt.standbyOf})
+			got := m.againstAdoption(t.Context(), tt.store)
+			if !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
+				t.Errorf("the reason to wait is %q, want %q", got, tt.want)
+			}
+			if tt.want == "" {
+				return
+			}
+			stopped, stop := context.WithCancel(t.Context())
+			stop()
+			if err := m.awaitAdoption(stopped, tt.store); !errors.Is(err, errNotAdopted) {
+				t.Errorf("after a signal: %v", err)
+			}
+		})
+	}
+}

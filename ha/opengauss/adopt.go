@@ -1,0 +1,86 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// IsUnmanaged reports whether the data directory's configuration shows that no engine has ever run
+// its server. It returns false if that cannot be determined.
+func (e *Engine) IsUnmanaged() bool {
+	c, err := conf.Load(e.path(confFile))
+	if err != nil {
+		return false
+	}
+	// An engine puts the socket into its run directory, which may have been another one.
+	socketDir := c.Effective()["unix_socket_directory"]
+	claimed, err := engine.Exists(filepath.Join(socketDir, claimName))
+	return err == nil && !claimed && socketDir != e.cfg.RunDir
+}
+
+// dialSocket connects to the server's Unix socket as the operating system user. A server that
+// another program started has its socket in the directory that postmaster.pid names.
+func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn, error) {
+	if file, err := readPIDFile(e.cfg.DataDir); err == nil && file.SocketDir != "" && file.Port == e.cfg.Port {
+		dir := file.SocketDir
+		if !filepath.IsAbs(dir) {
+			dir = e.path(dir)
+		}
+		path = filepath.Join(dir, filepath.Base(path))
+	}
+	if e.owner.Set {
+		return dialAs(ctx, e.owner.UID, path)
+	}
+	var d net.Dialer
+	return d.DialContext(ctx, network, path)
+}
+
+// loginProblem explains why a running server could not be queried.
+func (e *Engine) loginProblem(srv server, err error) string {
+	switch port := srv.file.Port; {
+	case port != 0 && port != e.cfg.Port:
+		return fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, e.cfg.Port)
+	case refusesUser(err):
+		return fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", e.userName, err)
+	}
+	return "the server does not respond: " + err.Error()
+}
+
+// ensureUser creates the engines' user on an adopted primary that lacks it. A failure is only
+// logged, because members replicate without that user.
+func (e *Engine) ensureUser(ctx context.Context) {
+	name := e.user()
+	if name == e.userName {
+		return
+	}
+	found, err := e.client.rows(ctx, "SELECT rolname FROM pg_roles WHERE rolname = '"+name+"'")
+	if err != nil || len(found) != 1 || len(found[0]) > 0 {
+		return // Observe reports a server that does not answer
+	}
+	conn, err := e.own.connect(ctx, connectOnce)
+	if err == nil {
+		defer conn.Close(context.WithoutCancel(ctx))
+		// The commit must not wait for standbys, which may need this user to connect.
+		_, err = ask(ctx, conn, "SET synchronous_commit = local; SET standard_conforming_strings = on")
+	}
+	if err == nil {
+		_, err = ask(ctx, conn, fmt.Sprintf("CREATE USER %s SYSADMIN PASSWORD '%s'", name, strings.ReplaceAll(string(e.cfg.Password), "'", "''")))
+	}
+	if err != nil {
+		e.log.Warn("cannot create the replication user; create it as a SYSADMIN with the replication password",
+			zap.String("user", name), zap.String("error", withoutPasswords(err.Error())))
+		return
+	}
+	e.log.Info("created the replication user", zap.String("user", name))
+}

@@ -1,0 +1,190 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"syscall"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/internal/postmaster"
+	"github.com/gausskit/gausskit/replconn"
+)
+
+// A server has three things for another cluster: channels, pg_hba.conf rules and the slot of that
+// cluster's main standby. This file removes them when they are no longer needed.
+
+// revokedMarker, in the run directory, lists the servers of Config.OtherCluster whose access was
+// revoked, so that a start does not depend on the store.
+const revokedMarker = "revoked"
+
+// admittedServers returns the servers of the other cluster whose access is not revoked.
+func (e *Engine) admittedServers() []Peer {
+	text, _ := e.isMarked(revokedMarker)
+	revoked := strings.Fields(text)
+	return slices.DeleteFunc(e.otherCluster(), func(p Peer) bool { return slices.Contains(revoked, p.address()) })
+}
+
+// hasOwnCrossChannels reports whether the user writes the channels to another cluster.
+func (e *Engine) hasOwnCrossChannels() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(e.parameters())), func(name string) bool { return strings.HasPrefix(name, crossPrefix) })
+}
+
+// admits returns ha.Observation.Admits. Revoked servers are included, because a new relation
+// restores their access.
+func (e *Engine) admits() string {
+	if e.hasOwnCrossChannels() {
+		return ""
+	}
+	var hosts []string
+	for _, p := range slices.Concat(e.cfg.Peers, e.otherCluster(), []Peer{e.cfg.self()}) {
+		hosts = append(hosts, p.Host)
+	}
+	slices.Sort(hosts)
+	return strings.Join(slices.Compact(hosts), " ")
+}
+
+// revoke applies ha.SlotSpec.Revoked to the running server. After an error the next call tries
+// again.
+func (e *Engine) revoke(ctx context.Context, addresses []string) error {
+	revoked := slices.DeleteFunc(slices.Clone(e.cfg.OtherCluster), func(a string) bool { return !slices.Contains(addresses, a) })
+	next := strings.Join(revoked, " ")
+	before, _ := e.isMarked(revokedMarker)
+	if next == before {
+		return nil
+	}
+	ctx, leave, err := e.ops.Enter(ctx)
+	if err != nil {
+		return nil // a long operation is in progress
+	}
+	defer leave()
+	if err := e.mark(revokedMarker, next); err != nil {
+		return err
+	}
+	if err := e.writeCrossAccess(ctx); err != nil {
+		return errors.Join(err, e.mark(revokedMarker, before))
+	}
+	if next == "" {
+		e.log.Info("restored the access of the other cluster")
+	} else {
+		e.log.Info("revoked the access of the other cluster; gausskit sdr start or gausskit partner restores it", zap.Strings("servers", revoked))
+	}
+	return nil
+}
+
+// writeCrossAccess writes the channels and rules for the other cluster, and reloads the server.
+func (e *Engine) writeCrossAccess(ctx context.Context) error {
+	channels, err := e.crossChannels(duty{})
+	if err != nil {
+		return err
+	}
+	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+		for _, name := range slices.Sorted(maps.Keys(channels)) {
+			if old, _ := f.Get(name); old.Value == channels[name] {
+				continue
+			}
+			if err := f.Set(name, channels[name]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		err = e.admit(ctx)
+	}
+	if pid := e.pid(); err == nil && pid != 0 {
+		return postmaster.Signal(pid, syscall.SIGHUP)
+	}
+	return err
+}
+
+// closeCrossChannels empties the channels to hosts that are no longer admitted. Channels to other
+// hosts may belong to another tool.
+func (e *Engine) closeCrossChannels(ctx context.Context, hosts []string) error {
+	if len(hosts) == 0 || e.hasOwnCrossChannels() {
+		return nil
+	}
+	stale := func(c replconn.Channel) bool { return slices.Contains(hosts, c.Remote.Host.String()) }
+	return conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+		var names []string
+		for s := range f.Settings() {
+			if !strings.HasPrefix(s.Name, crossPrefix) {
+				continue
+			}
+			if v, err := replconn.Parse(s.Value); err == nil && slices.ContainsFunc(v.Channels, stale) {
+				names = append(names, s.Name)
+			}
+		}
+		for _, name := range names {
+			if err := f.Set(name, ""); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// slotCluster returns the cluster in the name of a main standby's slot, followed by a dot, which no
+// member name has. It returns "" for a slot with another kind of name; see knownAs.
+func slotCluster(slot string) string {
+	parts := strings.Split(slot, ".")
+	if len(parts) > 2 && parts[0]+"." == standbyPrefix {
+		parts = parts[1:]
+	}
+	if len(parts) < 2 {
+		return ""
+	}
+	return parts[0] + "."
+}
+
+// unusedCrossSlots returns the idle slots of another cluster's main standbys that keep WAL for
+// nothing: on a standby, after the other cluster's access has ended, or after another member has
+// become its main standby.
+func (e *Engine) unusedCrossSlots(ctx context.Context, slots []Slot, spec ha.SlotSpec) ([]Slot, error) {
+	var clusters []string
+	if spec.Partner != "" {
+		clusters = append(clusters, spec.Partner+".")
+	}
+	slots = slices.DeleteFunc(slices.Clone(slots), func(s Slot) bool { return s.Kind != "physical" || slotCluster(s.Name) == "" })
+	owners, err := e.slotOwners(clusters)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(slots, func(s Slot) bool { return s.Active && !slices.Contains(owners, slotCluster(s.Name)) }) {
+		if owners, err = e.slotOwners(e.streamingClusters(ctx)); err != nil {
+			return nil, err
+		}
+	}
+	admitted := len(e.admittedServers()) > 0 || e.hasOwnCrossChannels()
+	var unused []Slot
+	for _, s := range slots {
+		cluster := slotCluster(s.Name)
+		replaced := slices.ContainsFunc(slots, func(o Slot) bool { return o.Active && slotCluster(o.Name) == cluster })
+		needed := spec.Primary && admitted && !replaced
+		if !s.Active && !needed && slices.Contains(owners, cluster) {
+			unused = append(unused, s)
+		}
+	}
+	return unused, nil
+}
+
+// streamingClusters returns slotCluster for each server of Config.OtherCluster that streams from
+// this one. A standby cluster need not be recorded as the partner.
+func (e *Engine) streamingClusters(ctx context.Context) (clusters []string) {
+	senders, _ := e.client.Senders(ctx) // Observe reports a server that does not answer
+	for _, s := range senders {
+		listed := slices.ContainsFunc(e.otherCluster(), func(p Peer) bool { return p.Host == s.Channel.Remote.Host })
+		if cluster := slotCluster(s.Name); listed && cluster != "" {
+			clusters = append(clusters, cluster)
+		}
+	}
+	return clusters
+}

@@ -1,0 +1,119 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+)
+
+// TestAdoptsAServerWithAnotherSocket: the server has its socket elsewhere, and lacks the engines'
+// user.
+func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
+	m, ctx := newMachines(t, func(c *opengauss.Config) { c.Password = "" })[0], t.Context()
+	if err := errors.Join(m.engine.Init(ctx), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
+		t.Fatal(err)
+	}
+	if m.engine.IsUnmanaged() {
+		t.Error("the engine's own server counts as unmanaged")
+	}
+	m.cfg.RunDir, m.cfg.Password = m.cfg.DataDir+".new", "Gauss_123"
+	e := m.newEngine()
+	if o, err := e.Observe(ctx); err != nil || !o.Writable || !e.IsUnmanaged() {
+		t.Fatalf("unmanaged: %v, %+v, %v", e.IsUnmanaged(), o, err)
+	}
+	if err := e.Promote(ctx, ha.PromoteSpec{Term: 1}); err != nil || e.IsUnmanaged() {
+		t.Fatalf("unmanaged: %v, %v", e.IsUnmanaged(), err)
+	}
+	await(t, "a login as the engines' user", func() bool {
+		found, err := e.FindSource(ctx, []string{m.Upstream().Address})
+		return err == nil && len(found) == 1
+	})
+	m.cfg.Port++
+	if o, err := m.newEngine().Observe(ctx); err != nil || o.Answers || !strings.Contains(o.Problem, "runs on port") {
+		t.Errorf("with the wrong port: %+v, %v", o, err)
+	}
+}
+
+// TestOtherClusterLeavesNothingBehind: slots, channels and rules go when the access is revoked, and
+// when the other cluster is removed from the configuration.
+func TestOtherClusterLeavesNothingBehind(t *testing.T) {
+	c, ctx := newMachines(t, nil), t.Context()
+	source, south := c[0], c[1:]
+	servers := []string{south[0].Upstream().Address, south[1].Upstream().Address}
+	source.cfg.Peers, source.cfg.OtherCluster = []opengauss.Peer{{Member: "spare", Host: "127.0.0.14", Port: 5432}}, servers
+	source.engine = source.newEngine()
+	if err := errors.Join(source.engine.Init(ctx), source.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
+		t.Fatal(err)
+	}
+	spec := ha.SlotSpec{Primary: true, Members: []ha.MemberID{source.cfg.Member}}
+	_, client := source.native()
+	hasSlots := func(want ...string) {
+		t.Helper()
+		await(t, "the slots "+strings.Join(want, " "), func() bool {
+			err := source.engine.KeepSlots(ctx, spec)
+			slots, serr := client.Slots(ctx)
+			return err == nil && serr == nil && slices.EqualFunc(slots, want, func(s opengauss.Slot, name string) bool { return s.Name == name })
+		})
+	}
+	admits := func(want bool) {
+		t.Helper()
+		for _, name := range []string{"postgresql.conf", "pg_hba.conf"} {
+			text, err := os.ReadFile(filepath.Join(source.cfg.DataDir, name))
+			if err != nil || strings.Contains(string(text), south[1].cfg.Host) != want || !strings.Contains(string(text), "127.0.0.14") {
+				t.Errorf("%s should admit the other cluster: %v; %v:\n%s", name, want, err, text)
+			}
+		}
+	}
+	for i, name := range []string{"a", "b"} { // each is the main standby for a while
+		m := south[i]
+		m.cfg.Peers, m.cfg.OtherCluster = m.cfg.Peers[1:], []string{source.Upstream().Address}
+		m.engine = m.newEngine()
+		if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: ha.Upstream{Address: source.Upstream().Address, As: "south/" + name}}); err != nil {
+			t.Fatal(err)
+		}
+		m.streams(t)
+		hasSlots("standby.south." + name)
+		if err := m.engine.Stop(ctx, ha.StopFast); err != nil {
+			t.Fatal(err)
+		}
+		hasSlots("standby.south." + name)
+	}
+	f, err := conf.Open(filepath.Join(source.cfg.DataDir, "postgresql.conf"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, _ := f.Get("cross_cluster_replconninfo1")
+	second, _ := f.Get("cross_cluster_replconninfo2")
+	if strings.Count(first.Value+second.Value, "iscascade=true") != 1 {
+		t.Errorf("the primary must expect one sender for the other cluster: %q, %q", first.Value, second.Value)
+	}
+
+	spec.Revoked = servers
+	hasSlots()
+	admits(false)
+	source.engine = source.newEngine()
+	if err := source.engine.SetSync(ctx, ha.SyncSet{}); err != nil {
+		t.Fatal(err)
+	}
+	admits(false)
+
+	spec.Revoked = nil
+	hasSlots()
+	admits(true)
+
+	source.cfg.OtherCluster = nil
+	if err := source.newEngine().SetSync(ctx, ha.SyncSet{}); err != nil {
+		t.Fatal(err)
+	}
+	admits(false)
+}

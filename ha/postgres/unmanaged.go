@@ -1,0 +1,23 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"os"
+
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
+	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
+	"github.com/gausskit/gausskit/internal/engine"
+)
+
+// IsUnmanaged reports whether the data directory's configuration shows that no engine has ever run
+// its server. It returns false if that cannot be determined.
+func (e *Engine) IsUnmanaged() bool {
+	main, err := os.ReadFile(e.dir.Path("postgresql.conf"))
+	if err != nil || pgconf.WithInclude(string(main)) == string(main) {
+		return false
+	}
+	managed, err := engine.Exists(e.dir.Path(pgdata.ManagedFile))
+	return err == nil && !managed
+}

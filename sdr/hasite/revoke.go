@@ -1,0 +1,52 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package hasite
+
+import (
+	"context"
+	"slices"
+
+	"github.com/gausskit/gausskit/plan"
+	"github.com/gausskit/gausskit/sdr"
+)
+
+// revoking returns an action that revokes the other site's access and then runs next, which
+// removes the recorded addresses.
+func (w work) revoking(next func(context.Context, func(plan.Advance)) error) func(context.Context, func(plan.Advance)) error {
+	return func(ctx context.Context, say func(plan.Advance)) error {
+		st, err := w.Look(ctx)
+		if err != nil {
+			return err
+		}
+		if addresses := w.otherServers(ctx, st); len(addresses) > 0 {
+			if err := w.admin.RevokeAccess(ctx, addresses); err != nil {
+				return err
+			}
+		}
+		return next(ctx, say)
+	}
+}
+
+// revoked verifies revoking. It returns what is missing.
+func (w work) revoked(ctx context.Context, st sdr.State) string {
+	status, err := w.status(ctx)
+	switch {
+	case err != nil:
+		return err.Error()
+	case len(status.Revoked) == 0 && len(w.otherServers(ctx, st)) > 0:
+		return w.other.Name() + " still has access"
+	}
+	return ""
+}
+
+// otherServers returns the addresses of the other site's servers, as recorded here and, if that
+// site is reachable, as it reports them.
+func (w work) otherServers(ctx context.Context, here sdr.State) []string {
+	addresses := slices.Clone(here.Known)
+	if there, err := w.other.Look(ctx); err == nil {
+		addresses = append(addresses, there.Addresses()...)
+	}
+	slices.Sort(addresses)
+	return slices.Compact(addresses)
+}
