@@ -39,6 +39,7 @@
 //
 //   - [github.com/gausskit/gausskit/ha/topology] discovers a cluster from one address and
 //     analyzes its problems.
+//   - [github.com/gausskit/gausskit/ha/topology/mysql] is its driver for MySQL and MariaDB.
 //
 // Disaster recovery:
 //

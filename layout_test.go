@@ -79,6 +79,7 @@ func arrows() []layout.Arrow {
 		{Package: "ha/member", May: []string{"ha", "ha/dcs", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/postgres", "ha/opengauss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,
 			"github.com/coreos/go-systemd/v22/daemon"}},
 		{Package: "ha/topology", May: []string{"ha/wal", "plan", internal}},
+		{Package: "ha/topology/mysql", May: []string{"ha/topology", "plan", internal, "github.com/go-sql-driver/mysql"}},
 		{Package: "ha/hatest", May: []string{"ha", "ha/dcs", "ha/dcs/memory", internal, zap}},
 	}
 }
@@ -289,6 +290,7 @@ func TestLinkedModules(t *testing.T) {
 			"github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "github.com/munnerz/goautoneg", "github.com/prometheus/client_golang", "github.com/prometheus/client_model",
 			"github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
 
+		"ha/topology/mysql":     {"filippo.io/edwards25519", "github.com/go-sql-driver/mysql"},
 		"replconn":              nil,
 		"ha":                    {multierr, zap},
 		"ha/httpapi":            {multierr, zap},

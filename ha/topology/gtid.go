@@ -36,8 +36,8 @@ func (r gtidRange) mariaDB() bool { return len(r.source) < uuidLength }
 const anyServer = "*"
 
 var (
-	gtidUUID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
-	gtidTag  = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,31}$`)
+	gtidUUID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`) // read-only
+	gtidTag  = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,31}$`)                     // read-only
 )
 
 // ParseGTIDSet parses MySQL's form "uuid:1-20:25:tag:1,uuid2:1" or MariaDB's form "0-1-43,0-4-21".

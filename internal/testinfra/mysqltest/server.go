@@ -69,7 +69,7 @@ func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 	t.Cleanup(func() {
 		s.Kill()
 		if t.Failed() {
-			t.Logf("log of server %d (%s):\n%s", id, s.Address, s.logTail())
+			t.Logf("errors of server %d (%s):\n%s", id, s.Address, s.lastErrors())
 		}
 	})
 	return s
@@ -87,10 +87,10 @@ func Open(t testing.TB, address, user string) *sql.DB {
 	return db
 }
 
-func (s *Server) logTail() string {
+func (s *Server) lastErrors() string {
 	text, _ := os.ReadFile(filepath.Join(s.dir, "log")) // missing before the first start
-	lines := strings.Split(string(text), "\n")
-	return strings.Join(lines[max(0, len(lines)-15):], "\n")
+	lines := slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return !strings.Contains(line, "[ERROR]") })
+	return strings.Join(lines[max(0, len(lines)-5):], "\n")
 }
 
 // Start starts the server with additional options and waits until it accepts connections.

@@ -1,0 +1,151 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package mysql is the topology driver for MySQL 5.7 and later, and for MariaDB.
+//
+// It reads asynchronous and semi-synchronous replication, and recognizes Group Replication and
+// Galera. It changes only servers that use GTIDs, have at most one source and belong to no group.
+// All operations use SQL, except for starting a server. docs/mysql.md lists the required privileges
+// and settings.
+package mysql
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// Config configures a [Driver]. The zero value takes the login from the option files.
+type Config struct {
+	// Credentials is the driver's login. Empty fields come from the option files, then from
+	// MYSQL_PWD and the name of the operating system user.
+	Credentials topology.Credentials
+	// Replication is the login that a former primary uses for its new source. Existing replicas keep
+	// their own. The default is the driver's login.
+	Replication topology.Credentials
+	// OptionFiles replaces the default files: /etc/my.cnf, /etc/mysql/my.cnf and ~/.my.cnf. They are
+	// read for each new connection, and also provide the TLS options.
+	OptionFiles []string
+	// Hosts runs StartCommand. Its BinDir is not used.
+	Hosts topology.Hosts
+	// StartCommand starts the server on its host, for example {"sudo", "systemctl", "start", "mysql"}.
+	// Without it, Start is unsupported.
+	StartCommand []string
+}
+
+// Driver implements [topology.Lifecycle] and [topology.Reconnector].
+type Driver struct {
+	config Config
+
+	mu      sync.Mutex
+	servers map[string]*server // by address; nil after Close
+	swept   time.Time
+}
+
+var (
+	_ topology.Lifecycle   = (*Driver)(nil)
+	_ topology.Reconnector = (*Driver)(nil)
+)
+
+// server is what the driver keeps about an address between calls.
+type server struct {
+	idle  []*session
+	used  time.Time
+	facts slowFacts
+}
+
+const (
+	maxIdleSessions = 2
+	// idleTimeout is how long the sessions of an address that is no longer probed stay open.
+	idleTimeout = 5 * time.Minute
+)
+
+// New returns a driver. It does not connect.
+func New(config Config) *Driver {
+	return &Driver{config: config, servers: map[string]*server{}}
+}
+
+// Kinds returns MySQL and MariaDB.
+func (d *Driver) Kinds() []topology.Kind { return []topology.Kind{topology.MySQL, topology.MariaDB} }
+
+// Close closes the idle sessions. Calls in progress close their own.
+func (d *Driver) Close() error {
+	d.mu.Lock()
+	servers := d.servers
+	d.servers = nil
+	d.mu.Unlock()
+	for _, s := range servers {
+		closeAll(s.idle)
+	}
+	return nil
+}
+
+func closeAll(sessions []*session) {
+	for _, s := range sessions {
+		s.close()
+	}
+}
+
+// withServer calls f under the driver's lock, unless the driver is closed.
+func (d *Driver) withServer(address string, f func(*server)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.servers == nil {
+		return
+	}
+	if d.servers[address] == nil {
+		d.servers[address] = &server{}
+	}
+	d.servers[address].used = time.Now()
+	f(d.servers[address])
+}
+
+// use calls f with a session. If an idle session turns out to be dead, it calls f again with a new
+// one, so f must be idempotent.
+func (d *Driver) use(ctx context.Context, address string, f func(*session) error) error {
+	for {
+		var s *session
+		d.withServer(address, func(srv *server) {
+			if n := len(srv.idle); n > 0 {
+				s, srv.idle = srv.idle[n-1], slices.Delete(srv.idle, n-1, n)
+			}
+		})
+		reused := s != nil
+		if !reused {
+			var err error
+			if s, err = d.connect(ctx, address); err != nil {
+				return err
+			}
+		}
+		err := f(s)
+		broken := s.broken
+		d.release(s)
+		if !reused || !broken || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// release keeps a session for later calls or closes it.
+func (d *Driver) release(s *session) {
+	unused := []*session{s}
+	d.withServer(s.address, func(srv *server) {
+		if !s.broken && len(srv.idle) < maxIdleSessions {
+			srv.idle, unused = append(srv.idle, s), nil
+		}
+		if time.Since(d.swept) < idleTimeout {
+			return
+		}
+		d.swept = time.Now()
+		for address, other := range d.servers {
+			if time.Since(other.used) > idleTimeout {
+				unused = append(unused, other.idle...)
+				delete(d.servers, address)
+			}
+		}
+	})
+	closeAll(unused)
+}

@@ -1,0 +1,169 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package mysql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// Supports reports whether an operation is available for m. Rebuild needs the clone plugin of MySQL
+// 8.0.17 or later, and Start needs Config.StartCommand.
+func (d *Driver) Supports(op topology.Operation, m topology.Member) bool {
+	if m.Group != nil || (m.Binlog != nil && m.Binlog.Channels > 1) {
+		return false
+	}
+	hasGTIDs := m.Kind == topology.MariaDB || m.Binlog == nil || m.Binlog.GTIDMode == "ON"
+	switch op {
+	case topology.OpFence, topology.OpSetReadOnly, topology.OpStop:
+		return true
+	case topology.OpDetach, topology.OpWaitApplied, topology.OpPromote, topology.OpFollow, topology.OpRejoin:
+		return hasGTIDs
+	case topology.OpRebuild:
+		return hasGTIDs && m.Kind == topology.MySQL && parseRelease(m.Version).mysqlSince(80017)
+	case topology.OpStart:
+		return d.config.Hosts.Executor != nil && len(d.config.StartCommand) > 0
+	}
+	return false
+}
+
+// operation is a session with the state that it last read. Operations decide on that state, never on
+// the snapshot, so that they can be repeated.
+type operation struct {
+	*session
+	state
+	driver *Driver
+}
+
+// state embeds the reading one level deeper, so that the session's release is the one in effect.
+type state struct {
+	*reading
+	received, applied, purged topology.Position
+}
+
+// operate calls f for a server that uses GTIDs. The verb names the operation in errors.
+func (d *Driver) operate(ctx context.Context, verb string, m topology.Member, f func(*operation) error) error {
+	return describe(verb, m, d.inspect(ctx, m, f))
+}
+
+func describe(verb string, m topology.Member, err error) error {
+	if err != nil {
+		return fmt.Errorf("cannot %s %s: %w", verb, m.Address, err)
+	}
+	return nil
+}
+
+func (d *Driver) inspect(ctx context.Context, m topology.Member, f func(*operation) error) error {
+	return d.inspectAny(ctx, m, func(o *operation) error {
+		if o.applied.IsZero() {
+			return fmt.Errorf("%w: gtid_mode is %s on %s", errors.ErrUnsupported, o.variables["gtid_mode"], m.Address)
+		}
+		return f(o)
+	})
+}
+
+// inspectAny reads a server and calls f, unless the driver must not change that server.
+func (d *Driver) inspectAny(ctx context.Context, m topology.Member, f func(*operation) error) error {
+	return d.use(ctx, m.Address, func(s *session) error {
+		r, err := readReplication(ctx, s)
+		if err != nil {
+			return err
+		}
+		switch {
+		case r.channelsDenied:
+			return fmt.Errorf("a privilege is missing on %s: GRANT %s TO %s", m.Address, r.missing[0], s.account)
+		case len(r.channels) > 1:
+			return fmt.Errorf("%w: %s has %d sources", errors.ErrUnsupported, m.Address, len(r.channels))
+		case r.variables["group_replication_group_name"] != "" || m.Group != nil:
+			return fmt.Errorf("%w: %s belongs to a group that elects its own primary", errors.ErrUnsupported, m.Address)
+		case m.ID != "" && m.ID != r.id():
+			return fmt.Errorf("another server answers at %s: %s instead of %s", m.Address, r.id(), m.ID)
+		}
+		if r.mariaDB {
+			d.withServer(m.Address, func(srv *server) {
+				if srv.facts.started.Equal(s.started) {
+					r.facts = srv.facts
+				}
+			})
+		}
+		o := &operation{session: s, state: state{reading: r}, driver: d}
+		if o.received, o.applied, o.purged, err = r.positions(); err != nil {
+			return err
+		}
+		return f(o)
+	})
+}
+
+// refresh reads the channel and the positions again.
+func (o *operation) refresh(ctx context.Context) (err error) {
+	if err := o.readPositions(ctx, o.session); err != nil {
+		return err
+	}
+	o.received, o.applied, o.purged, err = o.positions()
+	return err
+}
+
+// await refreshes the state until done returns true or an error.
+func (o *operation) await(ctx context.Context, done func() (bool, error)) error {
+	return poll(ctx, func() (bool, error) {
+		if err := o.refresh(ctx); err != nil {
+			return false, err
+		}
+		return done()
+	})
+}
+
+// poll calls done until it returns true or an error. Short waits are noticed quickly, and long ones
+// do not load the server.
+func poll(ctx context.Context, done func() (bool, error)) error {
+	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 200*time.Millisecond) {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(pause):
+		}
+	}
+}
+
+// onChannel runs a replication statement, written as for [release.sql], on the server's channel.
+func (o *operation) onChannel(ctx context.Context, format string, args ...any) error {
+	statement := o.sql(format, args...)
+	c := o.channel()
+	switch {
+	case c["channel_name"] != "":
+		statement += " FOR CHANNEL " + quote(c["channel_name"])
+	case c["connection_name"] != "": // the name follows the second word
+		words := strings.SplitN(statement+" ", " ", 3)
+		statement = words[0] + " " + words[1] + " " + quote(c["connection_name"]) + " " + words[2]
+	}
+	return o.exec(ctx, statement)
+}
+
+// set changes a semi-sync variable, given by its canonical name.
+func (o *operation) set(ctx context.Context, name, value string) error {
+	current, exists := o.variables[name]
+	switch {
+	case current == value, !exists && value == "OFF":
+		return nil
+	case !exists:
+		return fmt.Errorf("%s does not exist; load the semi-sync plugins for both roles on every member", name)
+	}
+	literal := value
+	if strings.Trim(value, "0123456789") != "" {
+		literal = quote(value)
+	}
+	if err := o.exec(ctx, "SET GLOBAL "+o.variables[spelling+name]+" = "+literal); err != nil {
+		return err
+	}
+	o.variables[name] = value
+	return nil
+}

@@ -1,0 +1,219 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package mysql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// Promote applies the relay log, removes the channel, and sets up semi-synchronous replication as the
+// former primary had it. The server stays read-only. On a primary it only does the latter.
+func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Promotion) error {
+	return d.operate(ctx, "promote", m, func(o *operation) error {
+		if _, loaded := o.variables[sourceEnabled]; p.Sync.Required > 0 && !loaded {
+			return o.set(ctx, sourceEnabled, "ON") // fails, before anything has changed
+		}
+		if o.channel() == nil {
+			return o.requireAcknowledgements(ctx, p)
+		}
+		if err := o.stopReceiver(ctx); err != nil {
+			return err
+		}
+		if err := o.drain(ctx); err != nil {
+			return err
+		}
+		if err := o.onChannel(ctx, "STOP REPLICA"); err != nil {
+			return err
+		}
+		if err := o.requireAcknowledgements(ctx, p); err != nil {
+			return err
+		}
+		if err := o.persistReadOnly(ctx); err != nil {
+			return err
+		}
+		if err := o.onChannel(ctx, "RESET REPLICA ALL"); err != nil {
+			return err
+		}
+		if err := o.refresh(ctx); err != nil {
+			return err
+		}
+		if o.channel() != nil {
+			return errors.New("it still has a source")
+		}
+		return nil
+	})
+}
+
+func (o *operation) requireAcknowledgements(ctx context.Context, p topology.Promotion) error {
+	if p.Sync.Required == 0 {
+		return nil
+	}
+	for _, name := range semiSyncSettings {
+		if value, ok := p.Former.Settings[name]; ok {
+			if err := o.set(ctx, name, value); err != nil {
+				return err
+			}
+		}
+	}
+	if !o.mariaDB { // MariaDB always waits for one replica
+		if err := o.set(ctx, ackCount, strconv.Itoa(p.Sync.Required)); err != nil {
+			return err
+		}
+	}
+	return o.set(ctx, sourceEnabled, "ON")
+}
+
+// readOnly returns the variable that rejects the most writes.
+func (r release) readOnly() string { return r.pick("super_read_only", "read_only") }
+
+// persistReadOnly makes the server start read-only. Otherwise it would come back from a crash
+// writable and asynchronous, possibly beside its successor.
+func (o *operation) persistReadOnly(ctx context.Context) error {
+	if !o.mysqlSince(80000) {
+		return nil
+	}
+	return o.exec(ctx, "SET PERSIST super_read_only = ON")
+}
+
+// SetReadOnly rejects or allows writes. Rejecting them waits for running commits, and fails if those
+// get no acknowledgement. On MariaDB, accounts with READ_ONLY ADMIN can still write.
+func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bool) error {
+	verb := "allow writes on"
+	if readOnly {
+		verb = "reject writes on"
+	}
+	return describe(verb, m, d.inspectAny(ctx, m, func(o *operation) error {
+		switch {
+		case readOnly:
+			err := o.exec(ctx, "SET GLOBAL "+o.readOnly()+" = ON")
+			if code(err) == codeLockWaitTimeout {
+				return fmt.Errorf("a long write or a commit without acknowledgement is in the way: %w", err)
+			}
+			return err
+		case o.channel() != nil:
+			return fmt.Errorf("it is a replica of %s", sourceAddress(o.channel()))
+		case o.variables.on("offline_mode"):
+			return errors.New("offline_mode is on")
+		}
+		return o.exec(ctx, "SET GLOBAL read_only = OFF")
+	}))
+}
+
+// Fence makes the server read-only and disconnects its clients. A commit that waits for an
+// acknowledgement ends with a lost connection, and its transaction stays on the server. Replicas stay
+// connected. On MariaDB, accounts with READ_ONLY ADMIN can reconnect and write.
+func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
+	return describe("fence", m, d.inspectAny(ctx, m, func(o *operation) error { return o.fence(ctx) }))
+}
+
+// fence works around two behaviours. SET read_only hangs behind a waiting commit, and every way to end
+// that wait reports success to a client that is still connected. So the SET runs on a second session,
+// where its pending lock keeps new writers out; then the clients are disconnected; and only then are
+// the waits released.
+func (o *operation) fence(ctx context.Context) error {
+	if err := checkProcess(ctx, o.session); err != nil {
+		return fmt.Errorf("cannot list the clients: %w", err)
+	}
+	locker, err := o.driver.connect(ctx, o.address)
+	if err != nil {
+		return err
+	}
+	defer locker.close()
+	lockCtx, cancel := context.WithCancel(ctx)
+	var lockErr error
+	finished := make(chan struct{})
+	go func() {
+		defer close(finished)
+		// The lock must stay pending while the waits are released, however long that takes.
+		lockErr = locker.exec(lockCtx, "SET SESSION lock_wait_timeout = 600", "SET GLOBAL "+o.readOnly()+" = ON")
+	}()
+	defer func() {
+		cancel()
+		<-finished
+	}()
+	semiSync := o.variables.on(sourceEnabled)
+	err = poll(ctx, func() (bool, error) {
+		select {
+		case <-finished:
+			return true, lockErr
+		default:
+			return false, o.clearWay(ctx, locker.thread)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if semiSync {
+		if err := o.set(ctx, sourceEnabled, "ON"); err != nil {
+			return err
+		}
+	}
+	threads, err := o.clients(ctx)
+	if err != nil {
+		return err
+	}
+	if err := o.disconnect(ctx, threads, locker.thread); err != nil {
+		return err
+	}
+	if err := o.persistReadOnly(ctx); err != nil {
+		return err
+	}
+	return o.refresh(ctx)
+}
+
+// clearWay ends what blocks the locker, once its lock is pending.
+func (o *operation) clearWay(ctx context.Context, locker string) error {
+	threads, err := o.clients(ctx)
+	if err != nil {
+		return err
+	}
+	pending := slices.ContainsFunc(threads, func(t row) bool {
+		return t["id"] == locker && strings.HasPrefix(t["state"], "Waiting for") && strings.HasSuffix(t["state"], " lock")
+	})
+	if !pending {
+		return nil
+	}
+	// The list is not atomic, so it may lack a writer that got in just before the lock.
+	if threads, err = o.clients(ctx); err != nil {
+		return err
+	}
+	if err := o.disconnect(ctx, threads, locker); err != nil {
+		return err
+	}
+	if o.mariaDB || !slices.ContainsFunc(threads, waitsForAck) { // on MariaDB, KILL ends the wait
+		return nil
+	}
+	return o.set(ctx, sourceEnabled, "OFF")
+}
+
+func waitsForAck(thread row) bool { return strings.HasPrefix(thread["state"], waitingForAck) }
+
+// clients lists the other sessions, except for replicas and the server's own threads.
+func (o *operation) clients(ctx context.Context) ([]row, error) {
+	return o.query(ctx, "SELECT id, state FROM information_schema.processlist WHERE id <> CONNECTION_ID() "+
+		"AND user NOT IN ('system user', 'event_scheduler') AND command <> 'Daemon' AND command NOT LIKE 'Binlog Dump%'")
+}
+
+// disconnect kills sessions. One commit waits on behalf of its whole group, and on MariaDB killing it
+// releases the group, so it comes last.
+func (o *operation) disconnect(ctx context.Context, threads []row, except string) error {
+	for _, waiting := range []bool{false, true} {
+		for _, t := range threads {
+			if t["id"] == except || waitsForAck(t) != waiting {
+				continue
+			}
+			if err := o.exec(ctx, fmt.Sprint("KILL CONNECTION ", t.number("id"))); err != nil && code(err) != codeNoSuchThread {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,168 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package mysql
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// reading is the raw result of a probe.
+type reading struct {
+	release
+	variables, status row
+	gtids             row
+	channels          []row // SHOW REPLICA STATUS
+	channelsDenied    bool
+	replicas          []row // SHOW REPLICAS
+	threads           []row // binary log senders and waiting commits
+	group             []row // replication_group_members
+	log               row   // file and position
+	facts             slowFacts
+	missing           []string // privileges
+}
+
+// The variables that a probe reads besides settings. Names that a release lacks are ignored.
+const variableNames = "server_id server_uuid hostname port datadir read_only super_read_only offline_mode log_bin " +
+	"log_slave_updates log_replica_updates gtid_mode wsrep_on wsrep_cluster_name wsrep_cluster_address group_replication_group_name"
+
+// The variables that should be equal on all members, besides semiSyncSettings.
+const settingNames = "binlog_format binlog_row_image sync_binlog innodb_flush_log_at_trx_commit lower_case_table_names " +
+	"character_set_server collation_server sql_mode max_allowed_packet gtid_strict_mode"
+
+const statusNames = "wsrep_cluster_size wsrep_cluster_status wsrep_local_state_comment wsrep_incoming_addresses " +
+	"binlog_snapshot_file binlog_snapshot_position"
+
+// show returns the statement that reads the named variables and those of semi-synchronous replication.
+func show(what, names string) string {
+	return "SHOW GLOBAL " + what + " WHERE variable_name LIKE 'rpl_semi_sync%' OR variable_name IN ('" + strings.ReplaceAll(names, " ", "','") + "')"
+}
+
+const waitingForAck = "Waiting for semi-sync ACK"
+
+// Probe reads the server at address.
+func (d *Driver) Probe(ctx context.Context, address string) (topology.Member, error) {
+	var m topology.Member
+	err := d.use(ctx, address, func(s *session) error {
+		before := s.answers
+		r, err := d.read(ctx, s)
+		if err == nil {
+			m, err = r.member(s.account)
+			m.Address, m.Started = address, s.started
+		}
+		switch {
+		case err == nil:
+			return nil
+		case !s.broken:
+			return &topology.ProbeError{Failure: topology.Unavailable, Err: err}
+		case s.answers > before && ctx.Err() != nil:
+			return &topology.ProbeError{Failure: topology.Unavailable, Err: fmt.Errorf("the server answers too slowly: %w", err)}
+		}
+		return classify(err)
+	})
+	if err != nil {
+		return topology.Member{}, err
+	}
+	return m, nil
+}
+
+// optional notes a missing privilege, and returns all other errors.
+func (r *reading) optional(privilege string, err error) error {
+	if !isDenied(err) {
+		return err
+	}
+	if !slices.Contains(r.missing, privilege) {
+		r.missing = append(r.missing, privilege)
+	}
+	return nil
+}
+
+// readReplication reads what operations need: the variables, the channels and the positions.
+func readReplication(ctx context.Context, s *session) (r *reading, err error) {
+	r = &reading{release: s.release}
+	if r.variables, err = s.pairs(ctx, show("VARIABLES", variableNames+" "+settingNames)); err != nil {
+		return nil, err
+	}
+	return r, r.readPositions(ctx, s)
+}
+
+func (r *reading) readPositions(ctx context.Context, s *session) error {
+	channels, err := s.query(ctx, r.pick(r.sql("SHOW REPLICA STATUS"), "SHOW ALL SLAVES STATUS"))
+	r.channelsDenied = isDenied(err)
+	if err := r.optional(r.pick("REPLICATION CLIENT ON *.*", "SLAVE MONITOR ON *.*"), err); err != nil {
+		return err
+	}
+	r.channels = slices.DeleteFunc(channels, func(c row) bool {
+		return c["source_host"] == "" || strings.HasPrefix(c["channel_name"], "group_replication_")
+	})
+	// SHOW VARIABLES would cut long sets. A commit that waits for its acknowledgement is owned and
+	// not yet executed, although replicas may have it.
+	r.gtids, err = s.row(ctx, r.pick(
+		"SELECT @@global.gtid_owned AS owned, @@global.gtid_executed AS executed, @@global.gtid_purged AS purged",
+		"SELECT @@global.gtid_binlog_state AS executed, @@global.gtid_slave_pos AS replicated"))
+	return err
+}
+
+func (d *Driver) read(ctx context.Context, s *session) (*reading, error) {
+	r, err := readReplication(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if r.status, err = s.pairs(ctx, show("STATUS", statusNames)); err != nil {
+		return nil, err
+	}
+	r.threads, err = s.query(ctx, "SELECT host, command, time FROM information_schema.processlist "+
+		"WHERE command LIKE 'Binlog Dump%' OR state LIKE '"+waitingForAck+"%'")
+	if err != nil {
+		return nil, err
+	}
+	r.replicas, err = s.query(ctx, r.sql("SHOW REPLICAS"))
+	if err := r.optional(r.pick("REPLICATION SLAVE ON *.*", "REPLICATION MASTER ADMIN ON *.*"), err); err != nil {
+		return nil, err
+	}
+	if r.mariaDB {
+		// SHOW MASTER STATUS would hang while commits wait for an acknowledgement.
+		r.log = row{"file": r.status["binlog_snapshot_file"], "position": r.status["binlog_snapshot_position"]}
+	} else if err := r.readMySQL(ctx, s); err != nil {
+		return nil, err
+	}
+	r.facts, err = d.slowFacts(ctx, s, r)
+	return r, err
+}
+
+func (r *reading) readMySQL(ctx context.Context, s *session) (err error) {
+	statement := "SHOW MASTER STATUS"
+	if r.mysqlSince(80200) {
+		statement = "SHOW BINARY LOG STATUS"
+	}
+	r.log, err = s.row(ctx, statement)
+	if err := r.optional("REPLICATION CLIENT ON *.*", err); err != nil {
+		return err
+	}
+	if r.variables["group_replication_group_name"] != "" {
+		r.group, err = s.query(ctx, "SELECT * FROM performance_schema.replication_group_members")
+		if err := r.optional(selectPrivilege, err); err != nil {
+			return err
+		}
+	}
+	return r.readHeartbeats(ctx, s)
+}
+
+const selectPrivilege = "SELECT ON performance_schema.*"
+
+// readHeartbeats adds to the first channel the two columns that MariaDB has by itself.
+func (r *reading) readHeartbeats(ctx context.Context, s *session) error {
+	if r.mariaDB || len(r.channels) == 0 {
+		return nil
+	}
+	c := r.channels[0]
+	beats, err := s.row(ctx, "SELECT heartbeat_interval, count_received_heartbeats FROM performance_schema.replication_connection_configuration "+
+		"JOIN performance_schema.replication_connection_status USING (channel_name) WHERE channel_name = "+quote(c["channel_name"]))
+	c["replica_heartbeat_period"], c["replica_received_heartbeats"] = beats["heartbeat_interval"], beats["count_received_heartbeats"]
+	return r.optional(selectPrivilege, err)
+}
