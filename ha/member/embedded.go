@@ -25,10 +25,8 @@ import (
 // hasNoStore reports whether the configuration does not mention a store. The member then
 // runs a store of its own on loopback. An empty store section is a mistake instead.
 func (c *Config) hasNoStore() bool {
-	if c.origin != nil {
-		if _, mentioned := c.origin.at["store"]; mentioned {
-			return false
-		}
+	if c.origin.has("store") {
+		return false
 	}
 	s := &c.Store
 	return s.Endpoints == nil && s.Embedded == nil && s.Prefix+s.User == "" && s.TLS == (TLS{})

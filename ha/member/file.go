@@ -5,81 +5,19 @@ package member
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"sync/atomic"
-	"syscall"
-	"time"
+
+	"github.com/gausskit/gausskit/internal/configfile"
 )
 
-const (
-	// maxPEM is far above the size of a system's CA bundle.
-	maxPEM = 16 << 20
-	// readTimeout bounds the reading of one file.
-	readTimeout = 5 * time.Second
-)
+// maxPEM is far above the size of a system's CA bundle.
+const maxPEM = 16 << 20
 
-var (
-	errTooLarge    = errors.New("file is too large")
-	errReadTimeout = errors.New("timed out: a pipe without a writer, or a hung file system")
-)
-
-// readFile reads a file that the configuration names. Whatever the path leads to, it
-// returns within readTimeout and reads at most limit bytes. Pipes work, because shells and
-// secret managers provide files that way.
-func readFile(path string, limit int64) ([]byte, error) {
-	type result struct {
-		text []byte
-		err  error
-	}
-	done := make(chan result, 1)
-	deadline := time.Now().Add(readTimeout)
-	go func() { // it ends by the deadline, unless the kernel blocks it
-		text, err := readUntil(path, limit, deadline)
-		done <- result{text, err}
-	}()
-	select {
-	case r := <-done:
-		return r.text, r.err
-	case <-time.After(time.Until(deadline)):
-		return nil, &fs.PathError{Op: "read", Path: path, Err: errReadTimeout}
-	}
-}
-
-func readUntil(path string, limit int64, deadline time.Time) ([]byte, error) {
-	fail := func(err error) ([]byte, error) { return nil, &fs.PathError{Op: "read", Path: path, Err: err} }
-	if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeDevice != 0 {
-		return fail(errors.New("is a device")) // opening one can have effects: it arms a watchdog
-	}
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
-	_ = f.SetReadDeadline(deadline) // regular files have no deadlines
-	for {
-		text, err := io.ReadAll(io.LimitReader(f, limit+1))
-		switch {
-		case errors.Is(err, os.ErrDeadlineExceeded):
-			return fail(errReadTimeout)
-		case int64(len(text)) > limit:
-			return fail(fmt.Errorf("%w: the limit is %d bytes", errTooLarge, limit))
-		case err != nil || len(text) > 0 || info.Mode()&fs.ModeNamedPipe == 0:
-			return text, err
-		case time.Now().After(deadline):
-			return fail(errReadTimeout)
-		}
-		const awaitWriter = 20 * time.Millisecond
-		<-time.After(awaitWriter)
-	}
-}
+// readFile reads a file that the configuration names, with a timeout and a size limit.
+func readFile(path string, limit int64) ([]byte, error) { return configfile.ReadFile(path, limit) }
 
 // readKeyPair reads a certificate and its private key.
 func readKeyPair(certPath, keyPath string) (*tls.Certificate, error) {

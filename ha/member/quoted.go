@@ -6,8 +6,6 @@ package member
 import (
 	"regexp"
 	"strings"
-
-	"go.yaml.in/yaml/v4"
 )
 
 var (
@@ -26,19 +24,4 @@ func keepsSpaces(key, trimmed string) bool {
 		return argumentKey.MatchString(key)
 	}
 	return name == "log_line_prefix" || !plainValue.MatchString(trimmed)
-}
-
-// text returns the value of a scalar without the spaces that do not belong to it.
-func (r *reader) text(n *yaml.Node, key string) string {
-	trimmed := strings.TrimSpace(n.Value)
-	if quoted := n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0; !quoted || trimmed == n.Value {
-		return trimmed
-	}
-	if kept := strings.Trim(n.Value, "\r\n"); keepsSpaces(key, trimmed) { // a line break is not valid in a parameter
-		return kept
-	}
-	if o := r.origin; len(o.warnings) < maxProblems {
-		o.warnings = append(o.warnings, o.report(position{n.Line, n.Column}, key, "the spaces at the ends of the quoted value are ignored"))
-	}
-	return trimmed
 }

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/internal/configfile"
 )
 
 // Reloaded is the result of a reload.
@@ -141,8 +142,8 @@ func differences(a, b *Config) []string {
 		const deepest = 2
 		if x.Kind() == reflect.Struct && depth < deepest {
 			for i := range x.NumField() {
-				if name := fieldName(x.Type().Field(i)); name != "" {
-					walk(x.Field(i), y.Field(i), below(key, name), depth+1)
+				if name := configfile.FieldName(x.Type().Field(i)); name != "" {
+					walk(x.Field(i), y.Field(i), configfile.Below(key, name), depth+1)
 				}
 			}
 			return

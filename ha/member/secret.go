@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"os"
 	"strings"
+
+	"github.com/gausskit/gausskit/internal/configfile"
 )
 
 // Secret refers to a secret in a file or an environment variable, written as {file:
@@ -41,7 +43,7 @@ func (s Secret) Read() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		plain, err := decodeText(text)
+		plain, err := configfile.Decode(text)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", s.File, err)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 	"github.com/gausskit/gausskit/ha/opengauss"
 	"github.com/gausskit/gausskit/ha/postgres"
+	"github.com/gausskit/gausskit/internal/configfile"
 )
 
 // Validate checks everything that does not depend on the host. It returns one [Problem] per
@@ -35,7 +36,7 @@ func (c *Config) Warnings() []*Problem {
 		list = append(list, c.durabilityWarnings()...)
 	}
 	if c.origin != nil {
-		list = append(list, c.origin.warnings...)
+		list = append(list, exported(c.origin.Warnings)...)
 	}
 	for key, s := range c.secrets() {
 		if s.clear != "" && c.origin != nil {
@@ -70,7 +71,7 @@ func (c *Config) secrets() map[string]Secret {
 	return all
 }
 
-const missing = "missing"
+const missing = configfile.Missing
 
 // checker collects problems.
 type checker struct {
@@ -118,7 +119,7 @@ func (k *checker) databaseMember() {
 
 // inOrder sorts problems by their position in the file.
 func inOrder(a, b *Problem) int {
-	return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Key, b.Key))
+	return configfile.InOrder((*configfile.Problem)(a), (*configfile.Problem)(b))
 }
 
 func (k *checker) store(s *Store, key string) {
@@ -351,7 +352,7 @@ func (k *checker) take(err error, keys map[string]string) {
 				names = nil
 			}
 			for _, n := range names {
-				key = below(key, settingKey(n))
+				key = configfile.Below(key, settingKey(n))
 			}
 			key += m[3]
 		}
@@ -374,7 +375,7 @@ func (k *checker) nearer(key, text string) string {
 		}
 		word := regexp.MustCompile(`[\w.]+`).FindString(text)
 		if _, ok := all[word]; ok {
-			return below(key, word)
+			return configfile.Below(key, word)
 		}
 	case "server.access", "setup.initOptions", "replication.networks":
 		all := map[string][]string{"server.access": k.c.Server.Access, "setup.initOptions": k.c.Setup.InitOptions, "replication.networks": k.c.Replication.Networks}[key]

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package configfile
 
 import (
 	"encoding"
@@ -17,7 +17,6 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/internal/spell"
 )
 
@@ -25,7 +24,9 @@ import (
 // stops at the first unknown key, reads `on` as a boolean where a string is expected, and suggests
 // no corrections.
 type reader struct {
-	origin *origin
+	format *Format
+	origin *Document
+	root   reflect.Type
 	found  []*Problem
 	meant  []string // keys for which a misspelling was found
 	left   int      // remaining node budget; one alias can expand to many nodes
@@ -33,11 +34,9 @@ type reader struct {
 
 // Limits on the work that a file can cause, however its aliases and merge keys expand.
 const (
-	maxNodes     = 50_000
 	bytesPerNode = 64  // a long text counts as several nodes
 	maxMerges    = 32  // nesting depth of merge keys
-	maxSmall     = 100 // nodes of a secret or of failBack
-	maxProblems  = 100
+	maxSmall     = 100 // nodes of a value with its own JSON form
 )
 
 // visit resolves an alias and counts the node. It returns nil when the limit is exceeded,
@@ -62,17 +61,16 @@ func (r *reader) isSmall(n *yaml.Node, left *int) bool {
 }
 
 func (r *reader) bad(n *yaml.Node, key, format string, args ...any) {
-	if len(r.found) <= maxProblems {
+	if len(r.found) <= MaxProblems {
 		r.found = append(r.found, r.origin.report(position{n.Line, n.Column}, key, fmt.Sprintf(format, args...)))
 	}
 }
 
-func (r *reader) read(root *yaml.Node, c *Config) {
+func (r *reader) read(root *yaml.Node, v reflect.Value) {
 	if root.Kind == yaml.DocumentNode && len(root.Content) == 1 {
 		root = root.Content[0]
 	}
-	r.value(root, "", reflect.ValueOf(c).Elem())
-	c.Cluster = strings.ToLower(c.Cluster) // names are lower case
+	r.value(root, "", v)
 }
 
 // value reads a node into v. On an error it records a problem and leaves v unchanged.
@@ -88,7 +86,7 @@ func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 		fresh := reflect.New(v.Type().Elem())
 		r.value(n, key, fresh.Elem())
 		v.Set(fresh)
-	case v.Type() == reflect.TypeFor[Secret]() || v.Type() == reflect.TypeFor[ha.FailBack]():
+	case slices.Contains(r.format.JSON, v.Type()):
 		r.json(n, key, v)
 	case isScalar(v):
 		r.scalar(n, key, v)
@@ -127,8 +125,8 @@ func (r *reader) json(n *yaml.Node, key string, v reflect.Value) {
 	}
 }
 
-// fieldName returns the configuration key of a field.
-func fieldName(f reflect.StructField) string {
+// FieldName returns the configuration key of a field.
+func FieldName(f reflect.StructField) string {
 	name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 	if name == "" {
 		name, _, _ = strings.Cut(f.Tag.Get("json"), ",")
@@ -209,7 +207,8 @@ func kindOf(n *yaml.Node) string {
 	return fmt.Sprintf("%.40q", n.Value)
 }
 
-func below(key, name string) string {
+// Below returns the key of an entry in a section.
+func Below(key, name string) string {
 	if key == "" {
 		return name
 	}
@@ -220,7 +219,7 @@ func (r *reader) fields(n *yaml.Node, key string, v reflect.Value) {
 	names := map[string]int{}
 	var known []string
 	for i := range v.NumField() {
-		if name := fieldName(v.Type().Field(i)); name != "" {
+		if name := FieldName(v.Type().Field(i)); name != "" {
 			names[loose(name)] = i
 			known = append(known, name)
 		}
@@ -232,7 +231,7 @@ func (r *reader) fields(n *yaml.Node, key string, v reflect.Value) {
 			r.unknown(name, key, known)
 			return
 		}
-		full := below(key, fieldName(v.Type().Field(i)))
+		full := Below(key, FieldName(v.Type().Field(i)))
 		if line, twice := seen[i]; twice {
 			r.bad(name, full, "duplicate key, first used in line %d", line)
 			return
@@ -244,7 +243,7 @@ func (r *reader) fields(n *yaml.Node, key string, v reflect.Value) {
 }
 
 func (r *reader) unknown(name *yaml.Node, key string, known []string) {
-	if len(r.found) > maxProblems {
+	if len(r.found) > MaxProblems {
 		return
 	}
 	lower := make([]string, len(known))
@@ -254,18 +253,18 @@ func (r *reader) unknown(name *yaml.Node, key string, known []string) {
 	text := "no such key"
 	if near := spell.Nearest(loose(name.Value), lower); near != "" {
 		near = known[slices.Index(lower, near)]
-		r.meant = append(r.meant, below(key, near))
+		r.meant = append(r.meant, Below(key, near))
 		text += fmt.Sprintf("; did you mean %s?", near)
-	} else if place := placeOf(name.Value); place != "" {
+	} else if place := r.placeOf(name.Value); place != "" {
 		text += " here; did you mean " + place + "?"
 	} else {
 		text += "; valid keys: " + strings.Join(known, ", ")
 	}
-	r.bad(name, below(key, name.Value), "%s", text)
+	r.bad(name, Below(key, name.Value), "%s", text)
 }
 
 // placeOf returns the correct location of a key that was put in the wrong section.
-func placeOf(name string) string {
+func (r *reader) placeOf(name string) string {
 	var found []string
 	var walk func(t reflect.Type, key string)
 	walk = func(t reflect.Type, key string) {
@@ -276,17 +275,17 @@ func placeOf(name string) string {
 			return
 		}
 		for i := range t.NumField() {
-			f := fieldName(t.Field(i))
+			f := FieldName(t.Field(i))
 			if f == "" {
 				continue
 			}
 			if loose(f) == loose(name) {
-				found = append(found, below(key, f))
+				found = append(found, Below(key, f))
 			}
-			walk(t.Field(i).Type, below(key, f))
+			walk(t.Field(i).Type, Below(key, f))
 		}
 	}
-	walk(reflect.TypeFor[Config](), "")
+	walk(r.root, "")
 	if len(found) != 1 {
 		return ""
 	}
@@ -298,10 +297,10 @@ func (r *reader) entries(n *yaml.Node, key string, v reflect.Value) {
 	seen := map[string]int{}
 	r.pairs(n, key, func(name, value *yaml.Node) {
 		word := strings.TrimSpace(name.Value)
-		if key != "http.tags" { // server and libpq parameter names are case-insensitive
+		if r.format.KeepsCase == nil || !r.format.KeepsCase(key) {
 			word = strings.ToLower(word)
 		}
-		full := below(key, word)
+		full := Below(key, word)
 		if line, twice := seen[strings.ToLower(word)]; twice {
 			r.bad(name, full, "duplicate key, first used in line %d", line)
 			return
@@ -340,20 +339,23 @@ func (r *reader) scalar(n *yaml.Node, key string, v reflect.Value) {
 		r.bad(n, key, "want %s, not %s", wanted(v), kindOf(n))
 		return
 	}
-	if err := setScalar(v, r.text(n, key)); err != nil {
+	text := r.text(n, key)
+	if slices.Contains(r.format.LowerCase, v.Type()) {
+		v.SetString(strings.ToLower(text))
+		return
+	}
+	if slices.Contains(r.format.Durations, v.Type()) {
+		v = v.Addr().Convert(reflect.TypeFor[*time.Duration]()).Elem()
+	}
+	if err := setScalar(v, text); err != nil {
 		r.bad(n, key, "%v", err)
 	}
 }
 
 func setScalar(v reflect.Value, text string) error {
 	switch at := v.Addr().Interface().(type) {
-	case *ha.Duration:
-		return setDuration((*time.Duration)(at), text)
 	case *time.Duration:
 		return setDuration(at, text)
-	case *ha.MemberID:
-		*at = ha.MemberID(strings.ToLower(text)) // names are lower case
-		return nil
 	case encoding.TextUnmarshaler:
 		if err := at.UnmarshalText([]byte(text)); err != nil {
 			if at.UnmarshalText([]byte(strings.ToLower(text))) == nil {
@@ -412,4 +414,19 @@ func wanted(v reflect.Value) string {
 		return "a whole number"
 	}
 	return "a single value"
+}
+
+// text returns the value of a scalar without the spaces that do not belong to it.
+func (r *reader) text(n *yaml.Node, key string) string {
+	trimmed := strings.TrimSpace(n.Value)
+	if quoted := n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0; !quoted || trimmed == n.Value {
+		return trimmed
+	}
+	if kept := strings.Trim(n.Value, "\r\n"); r.format.KeepsSpaces != nil && r.format.KeepsSpaces(key, trimmed) { // a line break is not valid in a parameter
+		return kept
+	}
+	if o := r.origin; len(o.Warnings) < MaxProblems {
+		o.Warnings = append(o.Warnings, o.report(position{n.Line, n.Column}, key, "the spaces at the ends of the quoted value are ignored"))
+	}
+	return trimmed
 }

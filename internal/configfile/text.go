@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-package member
+package configfile
 
 import (
 	"errors"
@@ -17,8 +17,8 @@ import (
 // This file normalizes YAML as people save it: in Windows encodings, with non-breaking spaces from
 // web pages, and indented with tabs, which YAML forbids.
 
-// decodeText decodes UTF-8 or UTF-16, and removes a byte order mark.
-func decodeText(raw []byte) (string, error) {
+// Decode decodes UTF-8 or UTF-16, and removes a byte order mark.
+func Decode(raw []byte) (string, error) {
 	text, err := plaintext.Decode(raw)
 	if err != nil {
 		return "", err
