@@ -28,6 +28,9 @@
 // [Edit]), to undo it first, or to ask the operator. Therefore After must not pass until the step
 // has done its work, and Before must still pass when the step is repeated.
 //
+// Progress is saved with [Plan.Fingerprint], which covers the printed plan. To reword a description
+// without invalidating saved progress, add a [Rewording] to the step.
+//
 // # Secrets
 //
 // A plan contains only the names of secrets. [Runner.Secret] supplies the value, which is passed to

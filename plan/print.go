@@ -12,27 +12,38 @@ import (
 
 // String prints the plan in a stable, human-readable form: every step with all its checks and
 // operations, including file contents.
-func (p Plan) String() string {
+func (p Plan) String() string { return p.print(false) }
+
+// print returns the plan's text, in the released wording or in the current one.
+func (p Plan) print(released bool) string {
+	choose := func(reworded []Rewording) wording {
+		if released {
+			return reworded
+		}
+		return nil
+	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "plan: %s\n", p.Name)
+	w := choose(p.Reworded)
+	fmt.Fprintf(&b, "plan: %s\n", w.of(p.Name))
 	for _, n := range p.Notes {
-		fmt.Fprintf(&b, "note: %s\n", n)
+		fmt.Fprintf(&b, "note: %s\n", w.of(n))
 	}
 	shown := map[string]int{} // environment to the first step that prints it
 	for i, s := range p.Steps {
+		w := choose(s.Reworded)
 		fmt.Fprintf(&b, "\n%d. %s", i+1, s.Name)
 		if s.Host != "" {
 			fmt.Fprintf(&b, " (on %s)", s.Host)
 		}
 		b.WriteString("\n")
 		if s.Why != "" {
-			fmt.Fprintf(&b, "   why:    %s\n", s.Why)
+			fmt.Fprintf(&b, "   why:    %s\n", w.of(s.Why))
 		}
 		printEnv(&b, s.Env, i+1, shown)
-		printChecks(&b, "before", s.Before)
-		printOps(&b, "do", s.Do)
-		printChecks(&b, "after", s.After)
-		printOps(&b, "undo", s.Undo)
+		printChecks(&b, w, "before", s.Before)
+		printOps(&b, w, "do", s.Do)
+		printChecks(&b, w, "after", s.After)
+		printOps(&b, w, "undo", s.Undo)
 		if s.Together {
 			b.WriteString("   with:   the step before\n")
 		}
@@ -57,9 +68,9 @@ func printEnv(b *strings.Builder, env []string, step int, shown map[string]int) 
 	}
 }
 
-func printChecks(b *strings.Builder, label string, list []Check) {
+func printChecks(b *strings.Builder, w wording, label string, list []Check) {
 	for _, c := range list {
-		fmt.Fprintf(b, "   %-7s %s [%s]", label+":", c.What, c.Look)
+		fmt.Fprintf(b, "   %-7s %s [%s]", label+":", w.of(c.What), w.describe(c.Look))
 		if c.Within > 0 {
 			fmt.Fprintf(b, " within %s", c.Within)
 		}
@@ -67,9 +78,9 @@ func printChecks(b *strings.Builder, label string, list []Check) {
 	}
 }
 
-func printOps(b *strings.Builder, label string, list []Op) {
+func printOps(b *strings.Builder, w wording, label string, list []Op) {
 	for _, op := range list {
-		fmt.Fprintf(b, "   %-7s %s\n", label+":", strings.ReplaceAll(op.String(), "\n", `\n`))
+		fmt.Fprintf(b, "   %-7s %s\n", label+":", strings.ReplaceAll(w.describe(op), "\n", `\n`))
 		switch op := op.(type) {
 		case File:
 			indent(b, op.Text)
@@ -86,8 +97,9 @@ func indent(b *strings.Builder, text string) {
 }
 
 // Fingerprint identifies a plan: two plans with the same fingerprint do the same work. It is saved
-// with the progress so that a different plan cannot resume it.
+// with the progress so that a different plan cannot resume it. It covers the whole printed
+// plan, so a description that is reworded after a release needs a [Rewording].
 func (p Plan) Fingerprint() string {
-	sum := sha256.Sum256([]byte(p.String()))
+	sum := sha256.Sum256([]byte(p.print(true)))
 	return hex.EncodeToString(sum[:8])
 }

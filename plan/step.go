@@ -20,6 +20,8 @@ type Plan struct {
 	Name  string   // one line that describes the result
 	Notes []string // what the operator should know beforehand, one line each
 	Steps []Step
+	// Reworded lists changes to the wording of Name and Notes that keep the fingerprint.
+	Reworded []Rewording
 }
 
 // Step is the unit of work of a plan. It either completes or is run again.
@@ -39,6 +41,8 @@ type Step struct {
 	// Awaits means that Do itself waits for any work that an interrupted run started. A run that
 	// finds the step begun evaluates After once and then repeats Do, instead of waiting for After.
 	Awaits bool
+	// Reworded lists changes to the wording of the step's descriptions that keep the fingerprint.
+	Reworded []Rewording
 }
 
 // Again specifies how to resume a step that was started and whose outcome is unknown.
@@ -209,6 +213,11 @@ func (p Plan) Check() error {
 			bad("Notes: %q: each note must be a single line", n)
 		}
 	}
+	for _, r := range p.Reworded {
+		if err := r.check(); err != nil {
+			bad("Reworded: %w", err)
+		}
+	}
 	seen := map[string]bool{}
 	for i, s := range p.Steps {
 		switch {
@@ -277,6 +286,9 @@ func (s Step) check() []error {
 				add(where, c.Look.check())
 			}
 		}
+	}
+	for _, r := range s.Reworded {
+		add("Reworded", r.check())
 	}
 	checks("Before", s.Before)
 	ops("Do", s.Do)

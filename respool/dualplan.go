@@ -49,14 +49,14 @@ func (d Dual) Plan() (plan.Plan, error) {
 		m.servers()
 		m.databases()
 	}
-	name := "make the dual cluster " + d.Primary.Name + " and " + d.Standby.Name + ", mode " + string(d.Mode) + ", release " + d.Primary.Release.String()
+	name := "create the dual cluster " + d.Primary.Name + " and " + d.Standby.Name + ", mode " + string(d.Mode) + ", release " + d.Primary.Release.String()
 	if d.managed() {
-		s.add(0, plan.Step{Name: "primary cluster", Why: "the build copies its data", Do: []plan.Op{
+		s.add(0, plan.Step{Name: "primary cluster", Why: "the build copies the primary cluster's data", Do: []plan.Op{
 			plan.Ask{Question: "Start the managers of " + d.Primary.Name + " now. Does it accept writes?"},
 		}})
 		s.build()
 		s.notef("After the build, start the managers of %s with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-		return plan.Plan{Name: name, Notes: unique(slices.Concat(p.told, s.told, d.warnings())), Steps: slices.Concat(p.steps, s.steps)}, nil
+		return plan.Plan{Name: name, Notes: unique(slices.Concat(p.told, s.told, d.warnings())), Steps: slices.Concat(p.steps, s.steps), Reworded: reworded()}, nil
 	}
 	p.start()
 	p.verify()
@@ -68,7 +68,7 @@ func (d Dual) Plan() (plan.Plan, error) {
 	notes := slices.Concat(p.told, s.told, d.warnings())
 	// The steps that verify the connection come last.
 	steps := slices.Concat(p.steps[:len(p.steps)-1], s.steps[:len(s.steps)-1], p.steps[len(p.steps)-1:], s.steps[len(s.steps)-1:])
-	return plan.Plan{Name: name, Notes: unique(notes), Steps: steps}, nil
+	return plan.Plan{Name: name, Notes: unique(notes), Steps: steps, Reworded: reworded()}, nil
 }
 
 // CopyPlan returns the steps that overwrite the standby cluster's data with a new copy from the
@@ -85,27 +85,27 @@ func (d Dual) CopyPlan() (plan.Plan, error) {
 	_, standby := d.Sides()
 	s := maker{c: standby}
 	built := standby.Members[0].builtMark()
-	s.add(0, plan.Step{Name: "both clusters", Why: "all data of " + d.Standby.Name + " are replaced", Do: []plan.Op{
-		plan.Ask{Question: "Are the managers of " + d.Standby.Name + " stopped with their servers, and does " + d.Primary.Name + " accept writes?"},
+	s.add(0, plan.Step{Name: "both clusters", Why: "all data of " + d.Standby.Name + " will be replaced", Do: []plan.Op{
+		plan.Ask{Question: "Are the managers and servers of " + d.Standby.Name + " stopped, and does " + d.Primary.Name + " accept writes?"},
 		plan.Run{Args: []string{"rm", "-f", built}},
-	}, After: []plan.Check{{What: "an earlier copy counts no more", Look: plan.Missing{Path: built}}}})
+	}, After: []plan.Check{{What: "the marker of an earlier copy is removed", Look: plan.Missing{Path: built}}}})
 	s.build()
-	s.notef("After it, forget the records of %s, and start its managers with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-	return plan.Plan{Name: "copy " + d.Primary.Name + " to " + d.Standby.Name, Notes: s.told, Steps: s.steps}, nil
+	s.notef("Afterwards, delete the stored records of %s, and start its managers with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
+	return plan.Plan{Name: "copy " + d.Primary.Name + " to " + d.Standby.Name, Notes: s.told, Steps: s.steps, Reworded: reworded()}, nil
 }
 
 func (d Dual) warnings() []string {
 	list := []string{
-		"Each cluster's pg_hba.conf trusts the other's hosts for user " + d.Primary.Install.User + ": whoever is on them logs in as that user without a password.",
-		"What the second cluster has is replaced by a copy of the first one's data.",
+		"Each cluster's pg_hba.conf trusts the other's hosts for user " + d.Primary.Install.User + ", so anyone on those hosts can log in as that user without a password.",
+		"The data of the second cluster is replaced with a copy of the first cluster's data.",
 	}
 	if !d.managed() {
 		list = append(list, "With CM, set ss_double_cluster_mode to 1 on the primary cluster's agents and servers and to 2 on the standby cluster's, so that CM starts them in these modes.")
 	}
 	if d.Mode == Dorado && hasLogGroup(d.Standby.Release) && d.Standby.storage() == StorageDisk {
-		list = append(list, "With volumes in plain files, dssserver of the standby cluster does not start: it ends when it unlocks the log, which it has not locked.")
+		list = append(list, "With volumes in plain files, dssserver of the standby cluster does not start: it exits when it tries to unlock the WAL volume, which it has not locked.")
 	}
-	return append(list, "Nothing here looks at the storage array: before the standby cluster is ever promoted, the primary one must be down and its log read-only.")
+	return append(list, "This plan does not check the storage array. Before the standby cluster is promoted, the primary cluster must be down and its WAL volume must be read-only.")
 }
 
 // part identifies one of the two clusters.
@@ -139,9 +139,9 @@ func (m *maker) build() {
 			break // no dssserver is running
 		}
 		m.add(i, plan.Step{
-			Name: "stop of dssserver of " + o.Name, Why: "the build needs the volumes alone",
+			Name: "stop of dssserver of " + o.Name, Why: "the build needs exclusive access to the volumes",
 			Do:    []plan.Op{m.stopServer(i)},
-			After: []plan.Check{{What: "it does not answer", Look: m.c.asked(i, serverGone), Within: waitServer}},
+			After: []plan.Check{{What: "the dssserver has stopped responding", Look: m.c.asked(i, serverGone), Within: waitServer}},
 		})
 	}
 	m.maintain(0, "maintenance of the volumes")
@@ -152,9 +152,9 @@ func (m *maker) build() {
 	built := member.builtMark()
 	m.add(0, plan.Step{
 		Name: "build of " + member.Name, Why: "a full copy from the primary cluster",
-		Before: []plan.Check{{What: "dssserver maintains the volumes", Look: m.c.asked(0, serverMaintain)}},
+		Before: []plan.Check{{What: "dssserver is in maintenance mode", Look: m.c.asked(0, serverMaintain)}},
 		Do:     []plan.Op{plan.Run{Args: args, Timeout: 14 * 24 * time.Hour}, plan.File{Path: built, Perm: 0o600, Text: "cross_cluster_full\n", Replace: true}},
-		After:  []plan.Check{exists("the build has ended well", built)},
+		After:  []plan.Check{exists("the build has completed successfully", built)},
 		Undo:   []plan.Op{plan.Run{Args: []string{"rm", "-f", built}}},
 	})
 	m.endMaintenance(0, "end of maintenance")
@@ -166,7 +166,7 @@ func (m *maker) follow() {
 	if settings := c.side.inst(c); len(settings) > 0 {
 		for i, member := range c.Members {
 			file := dss.InstPath(member.DSSHome)
-			m.add(i, plan.Step{Name: "part of " + member.Name, Why: "DSS does not lock or write the volume group of the log from now on", Do: []plan.Op{plan.Edit{
+			m.add(i, plan.Step{Name: "part of " + member.Name, Why: "DSS does not lock or write the WAL volume group from now on", Do: []plan.Op{plan.Edit{
 				Path: file, What: "set CLUSTER_RUN_MODE=" + runStandby,
 				Change: func(text string) (string, error) {
 					inst := dss.ParseInst(file, text)
@@ -178,8 +178,8 @@ func (m *maker) follow() {
 		}
 	}
 	if c.side.dual.Mode == Dorado {
-		m.add(0, plan.Step{Name: "storage", Why: "only the array's console shows it", Do: []plan.Op{
-			plan.Ask{Question: "Is the secondary resource protected (read-only), and does the synchronous replication pair of the log show Normal?"},
+		m.add(0, plan.Step{Name: "storage", Why: "this can be verified only in the storage array's console", Do: []plan.Op{
+			plan.Ask{Question: "Is the secondary resource protected (read-only), and does the synchronous replication pair of the WAL volume show Normal?"},
 		}})
 	}
 	for i, member := range c.Members {
@@ -199,7 +199,7 @@ func (m *maker) joined(p part) {
 		}
 	}
 	m.add(0, plan.Step{Name: "check of the connection", After: []plan.Check{{
-		What: "it is connected to the other cluster", Within: waitReform,
+		What: "the server is connected to the other cluster", Within: waitReform,
 		Look: squeezed(words, "gs_ctl", "query", "-D", m.c.Members[0].DataDir),
 	}}})
 }

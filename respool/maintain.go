@@ -31,6 +31,6 @@ func (m *maker) maintain(i int, name string) {
 func (m *maker) endMaintenance(i int, name string) {
 	m.add(i, plan.Step{
 		Name: name, Do: []plan.Op{m.stopServer(i)},
-		After: []plan.Check{{What: "dssserver does not answer", Look: m.c.asked(i, serverGone), Within: waitServer}},
+		After: []plan.Check{{What: "dssserver does not respond", Look: m.c.asked(i, serverGone), Within: waitServer}},
 	})
 }

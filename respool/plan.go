@@ -49,7 +49,7 @@ func (c Cluster) Plan() (plan.Plan, error) {
 		m.start()
 		m.verify()
 	}
-	return plan.Plan{Name: "make the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.told, Steps: m.steps}, nil
+	return plan.Plan{Name: "create the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.told, Steps: m.steps, Reworded: reworded()}, nil
 }
 
 // maker builds the steps for one cluster. The names, reasons and notes of the steps are part of the
@@ -70,16 +70,16 @@ func (m *maker) notes() {
 	m.notef("openGauss %s is installed in %s on every host, and everything runs as its user, %s.", c.Release, c.Install.Home, c.Install.OS)
 	switch c.Manager.Kind {
 	case ManagerCM:
-		m.notef("CM, or who answers in its place, must answer before the first dssserver starts, and must not start servers itself.")
+		m.notef("CM or its substitute must be responding before the first dssserver starts, and must not start servers itself.")
 	case ManagerNodes:
-		m.notef("Each instance is made by a dssserver that maintains the volumes alone, and all are left stopped: the nodes start them, with CM's agent socket served on every host.")
+		m.notef("Each instance is created through a single dssserver in maintenance mode and is left stopped. The managers start the instances, and serve CM's agent socket on every host.")
 	case ManagerSimulation:
 		m.notef("DSS must be built with DSSTEST and DMS with DMSTest. This is for tests: nothing is fenced.")
 	case ManagerNone:
 		m.notef("DSS must be built with DSSTEST and DMS with DMSTest. This is for tests: instance 0 is always primary, and nothing is fenced.")
 	}
 	if c.storage() == StorageDisk {
-		m.notef("Volumes are locked by files of one host and cannot be fenced.")
+		m.notef("The volumes are locked with files on a single host and cannot be fenced.")
 	}
 	if c.TLS == nil {
 		m.notef("The interconnect is not encrypted.")
@@ -91,6 +91,7 @@ func (m *maker) add(member int, s plan.Step) {
 	s.Name = m.prefix + s.Name
 	s.Host = m.c.Members[member].Host
 	s.Env = m.c.Env(member)
+	s.Reworded = reworded()
 	m.steps = append(m.steps, s)
 }
 
@@ -132,7 +133,7 @@ func (m *maker) files() {
 		s := plan.Step{Name: "directories of " + member.Name}
 		for _, d := range slices.Compact(dirs) {
 			s.Do = append(s.Do, plan.Dir{Path: d, Perm: 0o700})
-			s.After = append(s.After, exists(d+" is there", d))
+			s.After = append(s.After, exists(d+" exists", d))
 		}
 		m.add(i, s)
 	}
@@ -142,14 +143,14 @@ func (m *maker) files() {
 		}
 		m.add(0, plan.Step{
 			Name: "volume of " + g.Name, Why: "a sparse plain file",
-			Before: []plan.Check{{What: "there is no such file", Look: plan.Missing{Path: g.Volume}}},
+			Before: []plan.Check{{What: "the file does not exist yet", Look: plan.Missing{Path: g.Volume}}},
 			// The file is renamed only once it has its full size, so a partial volume never has the
 			// final name.
 			Do: []plan.Op{
 				plan.Run{Args: []string{"truncate", "-s", strconv.FormatInt(g.Size, 10), g.Volume + ".new"}},
 				plan.Run{Args: []string{"mv", "-n", g.Volume + ".new", g.Volume}},
 			},
-			After: []plan.Check{exists("the volume is there", g.Volume)},
+			After: []plan.Check{exists("the volume exists", g.Volume)},
 			Undo:  []plan.Op{plan.Run{Args: []string{"rm", "-f", g.Volume, g.Volume + ".new"}}},
 		})
 	}
@@ -159,15 +160,15 @@ func (m *maker) files() {
 			plan.File{Path: dss.VGsPath(member.DSSHome), Perm: 0o600, Text: c.VGs()},
 			plan.File{Path: member.envPath(), Perm: 0o600, Text: c.EnvFile(i)},
 		}
-		m.add(i, plan.Step{Name: "configuration of " + member.Name, Why: "dssserver's files, and the environment for people", Do: files,
+		m.add(i, plan.Step{Name: "configuration of " + member.Name, Why: "the configuration files of dssserver, and an environment file for operators", Do: files,
 			Undo: []plan.Op{plan.Run{Args: []string{"rm", "-f", dss.InstPath(member.DSSHome), dss.VGsPath(member.DSSHome), member.envPath()}}}})
 	}
 	if c.Manager.Kind == ManagerSimulation {
 		for _, i := range c.firsts() {
 			m.add(i, plan.Step{
-				Name: "simulated CM for " + c.Members[i].Name, Why: "instance 0 is primary, all are online",
+				Name: "simulated CM for " + c.Members[i].Name, Why: "instance 0 is the primary, and all instances are online",
 				Do:    []plan.Op{plan.File{Path: c.Manager.File, Perm: 0o600, Text: c.Simulation()}},
-				After: []plan.Check{exists("the file is there", c.Manager.File)}, // switchovers rewrite it
+				After: []plan.Check{exists("the file exists", c.Manager.File)}, // switchovers rewrite it
 				Undo:  []plan.Op{plan.Run{Args: []string{"rm", "-f", c.Manager.File}}},
 			})
 		}
@@ -188,13 +189,13 @@ func (m *maker) groups() {
 		made := path.Join(c.Members[0].DSSHome, "cfg", "made."+g.Name)
 		m.add(0, plan.Step{
 			Name: "volume group " + g.Name,
-			Before: []plan.Check{{What: "the volume has no header of DSS", Look: plan.Prints{Args: header, Exit: []int{plan.AnyExit}, Lacks: []string{headerMark}}},
-				exists("the volume is there", g.Volume)},
+			Before: []plan.Check{{What: "the volume has no DSS header", Look: plan.Prints{Args: header, Exit: []int{plan.AnyExit}, Lacks: []string{headerMark}}},
+				exists("the volume exists", g.Volume)},
 			Do: []plan.Op{
 				plan.Run{Args: []string{"dsscmd", "cv", "-g", g.Name, "-v", g.Volume, "-s", strconv.FormatInt(g.unit()>>10, 10)}},
 				plan.File{Path: made, Perm: 0o600, Text: g.Volume + "\n", Replace: true},
 			},
-			After: []plan.Check{exists("dsscmd cv has ended well", made), {What: "the volume has the group's header", Look: plan.Prints{Args: header, Has: []string{"vg_name = " + g.Name}}}},
+			After: []plan.Check{exists("dsscmd cv has completed successfully", made), {What: "the volume has the group's header", Look: plan.Prints{Args: header, Has: []string{"vg_name = " + g.Name}}}},
 			Undo: []plan.Op{plan.Run{Args: []string{"rm", "-f", made}},
 				plan.Run{Args: []string{"dd", "if=/dev/zero", "of=" + g.Volume, "bs=1M", "count=4", "conv=notrunc,fsync"}}},
 			Again: plan.AgainUndo,
@@ -205,9 +206,9 @@ func (m *maker) groups() {
 	}
 	for i, member := range c.Members {
 		m.add(i, plan.Step{
-			Name: "registration of " + member.Name, Why: "SCSI reservations: who is not registered cannot write",
+			Name: "registration of " + member.Name, Why: "with SCSI reservations, only a registered host can write",
 			Do:    []plan.Op{plan.Run{Args: c.own(i, "reghl")}},
-			After: []plan.Check{{What: "it is registered at all volumes", Look: plan.Prints{Args: []string{"dsscmd", "inq_reg", "-i", strconv.Itoa(i)}, Exit: []int{2}}}},
+			After: []plan.Check{{What: "the host is registered with all volumes", Look: plan.Prints{Args: []string{"dsscmd", "inq_reg", "-i", strconv.Itoa(i)}, Exit: []int{2}}}},
 			Undo:  []plan.Op{plan.Run{Args: c.own(i, "unreghl")}},
 		})
 	}
@@ -219,7 +220,7 @@ func (m *maker) server(i int, name string, open plan.Prints) {
 		Name:   name,
 		Before: m.agent(),
 		Do:     []plan.Op{plan.Start{Args: []string{"dssserver", "-D", home}, Log: path.Join(home, "log", "start.log")}},
-		After:  []plan.Check{{What: "it is open", Look: open, Within: waitServer}},
+		After:  []plan.Check{{What: "the dssserver is open", Look: open, Within: waitServer}},
 		Undo:   []plan.Op{m.stopServer(i)},
 	})
 }
@@ -230,7 +231,7 @@ func (m *maker) agent() []plan.Check {
 	if m.c.Manager.Kind != ManagerCM || m.c.Manager.Socket == "" {
 		return nil
 	}
-	return []plan.Check{exists("CM's agent, or who stands in for it, has its socket", m.c.Manager.Socket)}
+	return []plan.Check{exists("CM's agent or its substitute has created its socket", m.c.Manager.Socket)}
 }
 
 func (m *maker) stopServer(i int) plan.Run {
@@ -266,10 +267,10 @@ func (m *maker) database(i int) {
 	c, member := m.c, m.c.Members[i]
 	const shown = "base" // exists in the data group once a database has been created
 	ls := []string{"dsscmd", "ls", "-p", "+" + c.Data, "-U", member.ConnPath()}
-	before := plan.Check{What: "the group of data has no database", Look: plan.Prints{Args: ls, Lacks: []string{" " + shown + " "}}}
+	before := plan.Check{What: "the data volume group contains no database", Look: plan.Prints{Args: ls, Lacks: []string{" " + shown + " "}}}
 	undo := []plan.Op{plan.Run{Args: []string{"rm", "-rf", member.made(), member.DataDir}}}
 	if i > 0 {
-		before = plan.Check{What: "instance 0 is made", Look: plan.Prints{Args: ls, Has: []string{" " + shown + " "}}}
+		before = plan.Check{What: "instance 0 has been created", Look: plan.Prints{Args: ls, Has: []string{" " + shown + " "}}}
 	} else {
 		undo = append(undo, m.clear(member)...)
 	}
@@ -281,7 +282,7 @@ func (m *maker) database(i int) {
 			plan.Run{Args: c.InitArgs(i), Secret: Password, SecretOption: "--pwfile=", Timeout: time.Hour},
 			plan.File{Path: member.made(), Perm: 0o600, Text: member.DataDir + "\n", Replace: true},
 		},
-		After: []plan.Check{exists("gs_initdb has ended well", member.made())},
+		After: []plan.Check{exists("gs_initdb has completed successfully", member.made())},
 		Undo:  undo,
 		Again: plan.AgainUndo,
 	})
@@ -351,12 +352,12 @@ func (m *maker) startDatabase(i int, role string) {
 	before := []plan.Check{{What: "its dssserver is open", Look: c.asked(i, serverOpen), Within: waitServer}}
 	before = append(before, m.agent()...)
 	if c.side != nil && c.side.dual.Shared != nil {
-		before = append(before, exists("the shared log is there", c.side.dual.Shared.Path))
+		before = append(before, exists("the shared WAL file exists", c.side.dual.Shared.Path))
 	}
 	m.add(i, plan.Step{
 		Name: "start of " + member.Name, Before: before,
 		Do:    []plan.Op{plan.Start{Args: args, Log: path.Join(member.DSSHome, "log", "gaussdb.log")}},
-		After: []plan.Check{{What: "it is " + role + " and normal", Look: m.query(i, role), Within: waitReform}},
+		After: []plan.Check{{What: "the server is " + role + " and in state Normal", Look: m.query(i, role), Within: waitReform}},
 		Undo:  []plan.Op{m.stopDatabase(i)},
 	})
 }
@@ -380,7 +381,7 @@ func (m *maker) stopDatabase(i int) plan.Run {
 func (m *maker) verify() {
 	c := m.c
 	s := plan.Step{Name: "check of the cluster", After: []plan.Check{
-		{What: "every volume group is there", Look: plan.Prints{Args: []string{"dsscmd", "lsvg", "-U", c.Members[0].ConnPath()}, Has: groupWords(c)}},
+		{What: "every volume group exists", Look: plan.Prints{Args: []string{"dsscmd", "lsvg", "-U", c.Members[0].ConnPath()}, Has: groupWords(c)}},
 	}}
 	if c.Release.Can(release.ReformPage) {
 		words := []string{fmt.Sprintf("Stable instances list: %d", uint64(1)<<len(c.Members)-1), "Primary instance ID: 0"}

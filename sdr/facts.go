@@ -4,6 +4,7 @@
 package sdr
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 
 // holds returns a check on the state that a site reports.
 func holds(s Site, what string, why func(State) string) plan.Check {
-	return plan.Check{What: what, Look: plan.Holds{What: "where " + s.Name() + " stands", Ask: func(ctx context.Context) (string, error) {
+	return plan.Check{What: what, Look: plan.Holds{What: "state of the site " + s.Name(), Ask: func(ctx context.Context) (string, error) {
 		st, err := s.Look(ctx)
 		if err != nil {
 			return "", err
@@ -87,7 +88,7 @@ func isPrimary(s Site) plan.Check {
 	return holds(s, s.Name()+" accepts writes", func(st State) string {
 		switch {
 		case st.Role == RoleStandby, st.Role == RoleOld:
-			return fmt.Sprintf("%s is %s of %s", s.Name(), st.Role, st.Partner)
+			return s.Name() + " is " + st.relation()
 		case st.Role != RoleYielded && !st.Writable: // a site that has already stepped down continues from there
 			return "none of its servers accepts writes"
 		}
@@ -99,7 +100,7 @@ func isPrimary(s Site) plan.Check {
 // It also passes if the sites have already switched roles; each step then finds that it is done.
 func canSwitch(from, to Site) plan.Check {
 	what := fmt.Sprintf("%s accepts writes, and %s follows it", from.Name(), to.Name())
-	return plan.Check{What: what, Look: plan.Holds{What: "where both stand", Ask: func(ctx context.Context) (string, error) {
+	return plan.Check{What: what, Look: plan.Holds{What: "state of both sites", Ask: func(ctx context.Context) (string, error) {
 		a, err := from.Look(ctx)
 		if err != nil {
 			return "", err
@@ -127,7 +128,7 @@ func canSwitch(from, to Site) plan.Check {
 
 // isSeen checks that a site to be fenced is reachable, and advises the operator if it is not.
 func isSeen(s Site) plan.Check {
-	return plan.Check{What: s.Name() + " can be fenced", Look: plan.Holds{What: "where " + s.Name() + " stands", Ask: func(ctx context.Context) (string, error) {
+	return plan.Check{What: s.Name() + " can be fenced", Look: plan.Holds{What: "state of the site " + s.Name(), Ask: func(ctx context.Context) (string, error) {
 		_, err := s.Look(ctx)
 		if errors.Is(err, ErrUnseen) {
 			return fmt.Sprintf("%v; if the site is lost, request a failover without it", err), nil
@@ -138,7 +139,7 @@ func isSeen(s Site) plan.Check {
 
 // hasYielded prevents a takeover from a site that may still accept writes.
 func hasYielded(s Site) plan.Check {
-	return holds(s, s.Name()+" has ceased to accept writes", func(st State) string {
+	return holds(s, s.Name()+" has stopped accepting writes", func(st State) string {
 		if st.Writable || st.Role != RoleYielded && st.Role != RoleStandby {
 			return s.Name() + " is " + st.relation()
 		}
@@ -148,14 +149,19 @@ func hasYielded(s Site) plan.Check {
 
 // relation describes the site's role for messages.
 func (s State) relation() string {
-	text := string(s.Role)
-	switch {
-	case s.Role == RoleUnknown:
+	partner := cmp.Or(s.Partner, "another site")
+	var text string
+	switch s.Role {
+	case RoleUnknown:
 		text = "in an unknown state"
-	case s.Role == RoleOld && s.Partner != "":
-		text += " by " + s.Partner
-	case s.Partner != "":
-		text += " to " + s.Partner
+	case RoleAlone:
+		text = "not in a disaster recovery relation"
+	case RoleYielded:
+		text = "a former primary site that has stepped down for " + partner
+	case RoleOld:
+		text = "a former primary site that was replaced by " + partner
+	default:
+		text = fmt.Sprintf("the %s site of %s", s.Role, partner)
 	}
 	if s.Writable {
 		text += " and accepts writes"
@@ -166,7 +172,7 @@ func (s State) relation() string {
 // refusal makes the standby site reject the pending switchover, so that the old primary site can
 // safely accept writes again.
 func refusal(from, to Site) plan.Op {
-	return plan.Call{What: fmt.Sprintf("%s gives its word not to take over from %s", to.Name(), from.Name()), Do: func(ctx context.Context, _ func(plan.Advance)) error {
+	return plan.Call{What: fmt.Sprintf("%s permanently rejects the pending takeover from %s", to.Name(), from.Name()), Do: func(ctx context.Context, _ func(plan.Advance)) error {
 		st, err := from.Look(ctx)
 		if err != nil && !errors.Is(err, ErrUnseen) {
 			return err
@@ -191,7 +197,7 @@ func replaced(s, primary Site) func(context.Context) (string, error) {
 		case st.Role == RoleStandby && st.Partner == primary.Name():
 			return "", plan.ErrNeedless
 		}
-		return fmt.Sprintf("%s is %s, with %d servers and WAL up to %s", s.Name(), st.relation(), len(st.Members), st.End), nil
+		return fmt.Sprintf("%s is %s; it has %d servers and WAL up to %s", s.Name(), st.relation(), len(st.Members), st.End), nil
 	}
 }
 

@@ -30,7 +30,7 @@ func (t Task) Runner() *plan.Runner {
 func Start(primary, standby Site) (Task, error) {
 	b := newBuilder("start disaster recovery from "+primary.Name()+" to "+standby.Name(), primary, standby)
 	b.check("ready", canOffer(primary, standby))
-	b.consent(fmt.Sprintf("All data of %s are replaced by those of %s, and it accepts no writes. Go on?", standby.Name(), primary.Name()), replaced(standby, primary))
+	b.consent(fmt.Sprintf("All data of %s will be replaced with a copy of %s, and it will become read-only. Continue?", standby.Name(), primary.Name()), replaced(standby, primary))
 	b.part(primary, standby, PartOffer)
 	b.part(standby, primary, PartJoin)
 	b.settle(primary, standby)
@@ -67,14 +67,14 @@ func Switchover(from, to Site) (Task, error) {
 // [Return] brings the old site back. A task in progress is abandoned.
 func Failover(to, from Site) (Task, error) {
 	b := newBuilder("failover from "+from.Name()+" to "+to.Name(), to, from)
-	lost, risk := isLost(from), fmt.Sprintf("What %s has not received of %s is lost", to.Name(), from.Name())
+	lost, risk := isLost(from), fmt.Sprintf("Transactions that %s has not received from %s will be lost", to.Name(), from.Name())
 	if lost {
 		b.plan.Name += ", which is not fenced"
-		risk += fmt.Sprintf(", and if %s accepts writes, there are two databases", from.Name())
+		risk += fmt.Sprintf(", and if %s still accepts writes, the two databases will diverge", from.Name())
 	} else {
 		b.check("ready", withPreflight(isSeen(from), to, PartSeize, from, PartFence))
 	}
-	b.consent(risk+". Go on?", missing(to, from))
+	b.consent(risk+". Continue?", missing(to, from))
 	refuse := refusal(from, to)
 	for _, p := range []struct {
 		site, other Site
@@ -98,7 +98,7 @@ func Failover(to, from Site) (Task, error) {
 func Return(primary, old Site) (Task, error) {
 	b := newBuilder("return of "+old.Name()+" as standby of "+primary.Name(), primary, old)
 	b.check("ready", canOffer(primary, old))
-	b.consent(fmt.Sprintf("What %s has and %s lacks is thrown away. Go on?", old.Name(), primary.Name()), replaced(old, primary))
+	b.consent(fmt.Sprintf("Transactions that exist on %s but not on %s will be discarded. Continue?", old.Name(), primary.Name()), replaced(old, primary))
 	b.part(primary, old, PartOffer)
 	b.part(old, primary, PartJoin)
 	b.settle(primary, old)
@@ -173,6 +173,7 @@ func (b *builder) part(s, other Site, p Part) []plan.Step {
 	begin := len(b.plan.Steps)
 	for _, step := range steps {
 		step.Name = s.Name() + ": " + step.Name
+		step.Reworded = slices.Concat(step.Reworded, reworded()) // for the checks and operations that tasks add
 		step.Before, step.Undo = slices.Clone(step.Before), slices.Clone(step.Undo)
 		b.plan.Steps = append(b.plan.Steps, step)
 	}
@@ -187,10 +188,10 @@ func (b *builder) settle(sites ...Site) {
 
 // check adds a step that only has preconditions.
 func (b *builder) check(name string, checks ...plan.Check) {
-	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: name, Before: checks})
+	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: name, Before: checks, Reworded: reworded()})
 }
 
 // consent adds a confirmation step that shows the facts current at that moment.
 func (b *builder) consent(question string, facts func(context.Context) (string, error)) {
-	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: "consent", Do: []plan.Op{plan.Consent{Question: question, Facts: facts}}})
+	b.plan.Steps = append(b.plan.Steps, plan.Step{Name: "consent", Do: []plan.Op{plan.Consent{Question: question, Facts: facts}}, Reworded: reworded()})
 }

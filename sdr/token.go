@@ -167,7 +167,7 @@ func (t Token) Steps(p Part, other Site) ([]plan.Step, error) {
 			if err != nil {
 				return "", err
 			}
-			return fmt.Sprintf("Give the program that runs for %s this token: %s", t.Name(), Token{State: st, By: t.By}), nil
+			return fmt.Sprintf("Give the program that operates %s this token: %s", t.Name(), Token{State: st, By: t.By}), nil
 		}}}}}
 	}
 	switch p {
@@ -176,9 +176,9 @@ func (t Token) Steps(p Part, other Site) ([]plan.Step, error) {
 	case PartTake, PartSeize:
 		return ask(fmt.Sprintf("Has %s taken over?", t.Name())), nil
 	case PartJoin:
-		return ask(fmt.Sprintf("Has %s begun to follow %s?", t.Name(), other.Name())), nil
+		return ask(fmt.Sprintf("Has %s started to follow %s?", t.Name(), other.Name())), nil
 	case PartFence:
-		return ask(fmt.Sprintf("Is every server of %s kept from accepting writes?", t.Name())), nil
+		return ask(fmt.Sprintf("Are all servers of %s prevented from accepting writes?", t.Name())), nil
 	}
 	return nil, nil
 }
@@ -191,7 +191,7 @@ func (t Token) Refuse(_ context.Context, yielded State) error {
 	case t.State.Refused == yielded.End && yielded.End != 0:
 		return nil
 	}
-	return fmt.Errorf("%w: tell the program that runs for %s to reject the switchover at %s, then continue with the token that it prints", ErrUnseen, t.Name(), yielded.End)
+	return fmt.Errorf("%w: make the program that operates %s reject the switchover at %s, then continue with the token that it prints", ErrUnseen, t.Name(), yielded.End)
 }
 
 // Progress implements [Site]. A token cannot store progress.

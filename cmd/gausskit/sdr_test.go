@@ -152,7 +152,7 @@ func TestSDR(t *testing.T) {
 		t.Fatalf("stop: %v", a)
 	}
 	l.until("'hadr_cluster_stat': 'normal', ", "query"+toSouth)
-	if a := l.sdr("yes\nyes\n", "start -m primary"+toSouth); a.code != exitDone || !strings.Contains(a.errOut, "All data of south are replaced by those of north") {
+	if a := l.sdr("yes\nyes\n", "start -m primary"+toSouth); a.code != exitDone || !strings.Contains(a.errOut, "All data of south will be replaced with a copy of north") {
 		t.Fatalf("start: %v", a)
 	}
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -164,7 +164,7 @@ func TestSDRWithoutTheOtherSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 	l.env["GAUSSKIT_ETCD"], l.env["GAUSSKIT_CLUSTER"] = southStore, "south"
-	if a := l.sdr("n\n", "failover --lost"); a.code != exitRefused || !strings.Contains(a.errOut, "if north accepts writes, there are two databases. Go on?") {
+	if a := l.sdr("n\n", "failover --lost"); a.code != exitRefused || !strings.Contains(a.errOut, "if north still accepts writes, the two databases will diverge. Continue?") {
 		t.Errorf("the risk: %v", a)
 	}
 	for i := range 3 {

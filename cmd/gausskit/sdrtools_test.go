@@ -142,7 +142,7 @@ result:
 		t.Errorf("nobody knows which type: %v", a)
 	}
 	a = l.tools(exec, append([]string{"switchover", "-m", "disaster_standby", "--yes", "--disaster_type", "dorado"}, both...)...)
-	if !strings.Contains(a.errOut, "exchange primary and secondary of the log's replication pair") || !strings.Contains(a.errOut, "gs_ctl failover") {
+	if !strings.Contains(a.errOut, "swap the primary and secondary resources of the WAL replication pair") || !strings.Contains(a.errOut, "gs_ctl failover") {
 		t.Errorf("the plan: %v", a)
 	}
 	other, _ := clusterFiles(t)

@@ -284,7 +284,7 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	if lost := w.lost(a.ctx, t, a.members[a.status().Source.Main]); len(lost) > 0 {
 		t.Errorf("north has lost %d rows", len(lost))
 	}
-	if asked := perform(t)(sdr.Return(south, north)); !strings.Contains(asked, "thrown away") {
+	if asked := perform(t)(sdr.Return(south, north)); !strings.Contains(asked, "will be discarded") {
 		t.Errorf("the return asked %q", asked)
 	}
 	b.reaches(a)
@@ -308,7 +308,7 @@ func TestStartReplacesADatabase(t *testing.T) {
 		t.Fatalf("both have database %s", x)
 	}
 	north, south := hasite.New(a.store, "north", "test"), hasite.New(b.store, "south", "test")
-	if asked := perform(t)(sdr.Start(north, south)); !strings.Contains(asked, "All data of south are replaced") {
+	if asked := perform(t)(sdr.Start(north, south)); !strings.Contains(asked, "All data of south will be replaced") {
 		t.Errorf("asked %q", asked)
 	}
 	a.reaches(b)

@@ -110,7 +110,7 @@ func TestLossOfADeadSite(t *testing.T) {
 		l.again(l.north, name)
 	}
 	l.await(l.north, func(st ha.ClusterStatus) bool { return st.Source.Main != "" && st.Source.Has != 0 })
-	if asked := l.run(sdr.Return(l.south, l.north)); len(asked) != 1 || !strings.Contains(asked[0], "thrown away") {
+	if asked := l.run(sdr.Return(l.south, l.north)); len(asked) != 1 || !strings.Contains(asked[0], "will be discarded") {
 		t.Errorf("the return asked %q", asked)
 	}
 }

@@ -278,7 +278,7 @@ func TestStartReplacesData(t *testing.T) {
 		}
 	}
 	asked := l.run(sdr.Start(l.north, l.south))
-	if len(asked) != 1 || !strings.Contains(asked[0], "All data of south are replaced by those of north") || !strings.Contains(asked[0], "accepts writes") {
+	if len(asked) != 1 || !strings.Contains(asked[0], "All data of south will be replaced with a copy of north") || !strings.Contains(asked[0], "accepts writes") {
 		t.Errorf("asked %q", asked)
 	}
 	l.wants("north", "south")

@@ -32,40 +32,40 @@ type work struct {
 func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	w, there := work{s, other, new(atomic.Bool)}, other.Name()
 	step := func(name, does string, do func(context.Context, func(plan.Advance)) error, proof plan.Check, undo ...plan.Op) []plan.Step {
-		return []plan.Step{{Name: name, Do: []plan.Op{plan.Call{What: does, Do: do}}, After: []plan.Check{proof}, Undo: undo, Awaits: true}}
+		return []plan.Step{{Name: name, Do: []plan.Op{plan.Call{What: does, Do: do}}, After: []plan.Check{proof}, Undo: undo, Awaits: true, Reworded: reworded()}}
 	}
 	undo := func(what string, do func(context.Context, func(plan.Advance)) error) plan.Op {
 		return plan.Call{What: what, Do: do}
 	}
 	switch p {
 	case sdr.PartOffer:
-		return step("know the partner", "put "+there+" on record as the partner of "+s.cluster, w.offer,
+		return step("know the partner", "record "+there+" as the partner of "+s.cluster, w.offer,
 			w.proof(there+" is the partner", func(st sdr.State) bool { return st.Role == sdr.RolePrimary && st.Partner == there }, w.knows),
 			undo("forget the partner", w.dissolve)), nil
 	case sdr.PartJoin:
-		return step("join", "let "+s.cluster+" follow "+there+"; members without its data copy it", w.join, w.follows(),
-			undo("let "+s.cluster+" follow nobody, without writes", w.leave)), nil
+		return step("join", "make "+s.cluster+" a standby of "+there+"; members with different data make a full copy", w.join, w.follows(),
+			undo("stop replication to "+s.cluster+" and keep it read-only", w.leave)), nil
 	case sdr.PartYield:
-		return step("yield", "stop writes: "+s.cluster+" follows "+there+" from where its WAL ends", w.yield, w.closed(),
-			undo("let "+s.cluster+" accept writes again", w.back)), nil
+		return step("yield", "stop writes on "+s.cluster+" and make it follow "+there+" from the end of its own WAL", w.yield, w.closed(),
+			undo("resume writes on "+s.cluster, w.back)), nil
 	case sdr.PartFence:
-		return step("fence", "let no server of "+s.cluster+" accept writes", w.fence, w.fenced(),
-			undo("let "+s.cluster+" accept writes again", w.back)), nil
+		return step("fence", "stop writes on all servers of "+s.cluster, w.fence, w.fenced(),
+			undo("resume writes on "+s.cluster, w.back)), nil
 	case sdr.PartTake:
 		return step("take over", "promote "+s.cluster+" as soon as it has all WAL of "+there, w.take, w.opened()), nil
 	case sdr.PartSeize:
-		return step("take over", "promote "+s.cluster+" with what it has", w.seize, w.opened()), nil
+		return step("take over", "promote "+s.cluster+" with the WAL that it has received", w.seize, w.opened()), nil
 	case sdr.PartFollow:
 		return step("follow", "wait until "+s.cluster+" streams from "+there, w.follow, w.follows()), nil
 	case sdr.PartDissolve:
-		return step("forget the partner", "let "+s.cluster+" have no partner on record", w.revoking(w.dissolve),
-			w.proof("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }, w.revoked), undo("put "+there+" on record again", w.offer)), nil
+		return step("forget the partner", "remove the partner record of "+s.cluster, w.revoking(w.dissolve),
+			w.proof("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }, w.revoked), undo("record "+there+" as the partner again", w.offer)), nil
 	case sdr.PartLeave:
-		return step("leave", "let "+s.cluster+" follow nobody, without writes", w.revoking(w.leave),
-			w.proof("it follows nobody", func(st sdr.State) bool {
+		return step("leave", "stop replication to "+s.cluster+" and keep it read-only", w.revoking(w.leave),
+			w.proof("the site has no replication source", func(st sdr.State) bool {
 				return (st.Role == sdr.RoleAlone || st.Role == sdr.RoleOld) && !st.Writable
 			}, w.revoked),
-			undo("let "+s.cluster+" follow "+there+" again", w.join)), nil
+			undo("make "+s.cluster+" follow "+there+" again", w.join)), nil
 	}
 	return nil, nil // the task made no temporary changes
 }
@@ -121,7 +121,7 @@ func (w work) opened() plan.Check {
 }
 
 func (w work) follows() plan.Check {
-	return plan.Check{What: "all its running servers stream", Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
+	return plan.Check{What: "all running servers are streaming", Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
 		st, err := w.status(ctx)
 		if err != nil {
 			return "", err

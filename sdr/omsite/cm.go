@@ -91,7 +91,7 @@ const findCM = `command -v cm_ctl >/dev/null || exit 9; exec cm_ctl query`
 // cmIsConfigured is a precondition for stopping and starting servers. If CM runs the cluster
 // unexpectedly, it restarts the servers that gs_ctl stops.
 func (s *Site) cmIsConfigured() plan.Check {
-	return s.condition("the configuration says whether CM runs "+s.c.Name, func(ctx context.Context) (string, error) {
+	return s.condition("the configuration correctly states whether CM manages "+s.c.Name, func(ctx context.Context) (string, error) {
 		r, err := s.shell(ctx, s.nodes()[0], nil, findCM)
 		found := r.Exit != notThere && strings.Contains(string(r.Stdout), "cluster_state")
 		if err == nil && found && !s.c.HasCM {

@@ -153,11 +153,11 @@ func (w *fake) begins(h *fakeHost) {
 
 // confirm is an operator who does at the array's console what a question asks for.
 func (w *fake) confirm(_ context.Context, question string) (bool, error) {
-	_, rest, _ := strings.Cut(question, "log of ")
-	site := strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == ',' })
+	_, rest, _ := strings.Cut(question, "WAL volume of ")
+	site := strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == ',' || r == ')' })
 	switch {
 	case w.array == nil || !strings.Contains(question, "storage array's console"):
-	case strings.Contains(question, "exchange primary and secondary"):
+	case strings.Contains(question, "swap the primary and secondary"):
 		for _, h := range w.hosts {
 			if h.site != site[0] && h.runs {
 				w.t.Errorf("the log of %s becomes read-only, and %s runs", h.site, h.node.Name)

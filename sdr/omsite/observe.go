@@ -176,7 +176,7 @@ func deriveRole(st *sdr.State, all []server, r record) {
 		}
 		if r.Role == sdr.RoleYielded || r.Role == sdr.RoleStandby || r.Role == sdr.RoleOld {
 			st.Role = r.Role
-			contradicts("%s accepts writes, but %s is %s", primary.node.Name, st.Cluster, r.Role)
+			contradicts("%s accepts writes, but the recorded role of %s is %s", primary.node.Name, st.Cluster, r.Role)
 		}
 	case main != nil:
 		st.Role, st.End, st.Applied, st.Lag = sdr.RoleStandby, main.flush, main.replay, main.flush.Behind(main.upper)

@@ -26,14 +26,14 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 		return peersOf(st)
 	}
 	return plan.Step{Name: "relation",
-		Before: []plan.Check{s.cmIsConfigured(), {What: s.c.Name + " belongs to no third site", Look: plan.Holds{What: relationFile, Ask: func(ctx context.Context) (string, error) {
+		Before: []plan.Check{s.cmIsConfigured(), {What: s.c.Name + " has no relation with a third site", Look: plan.Holds{What: relationFile, Ask: func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err == nil && r.Partner != "" && r.Partner != other.Name() {
-				return fmt.Sprintf("the site is %s to %s: stop that relation first", r.Role, r.Partner), nil
+				return fmt.Sprintf("the site has a relation with %s (role: %s): stop that relation first", r.Partner, r.Role), nil
 			}
 			return "", err
 		}}}},
-		Do: []plan.Op{do("write "+relationFile+" on all nodes: the servers of "+other.Name(), func(ctx context.Context) error {
+		Do: []plan.Op{do("write "+relationFile+" on all nodes, with the addresses of "+other.Name(), func(ctx context.Context) error {
 			all, port, err := find(ctx)
 			if err != nil {
 				return err
@@ -56,7 +56,7 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 				return nil
 			})
 		})},
-		After: []plan.Check{check("it is on record", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("the change is recorded", func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err != nil {
 				return "", err
@@ -68,7 +68,7 @@ func (s *Site) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 			}
 			return "", err
 		})},
-		Undo: []plan.Op{do("write "+relationFile+" on all nodes: no relation", s.forget)},
+		Undo: []plan.Op{do("remove the relation from "+relationFile+" on all nodes", s.forget)},
 	}
 }
 
@@ -89,7 +89,7 @@ func (s *Site) forget(ctx context.Context) error {
 func (s *Site) isForgotten(ctx context.Context) (string, error) {
 	r, err := s.load(ctx)
 	if err == nil && r.Partner != "" {
-		return "the site is still " + string(r.Role) + " to " + r.Partner, nil
+		return fmt.Sprintf("the site still has a relation with %s (role: %s)", r.Partner, r.Role), nil
 	}
 	return "", err
 }
@@ -98,8 +98,8 @@ func (s *Site) isForgotten(ctx context.Context) (string, error) {
 // configured as an ordinary one, so it remains configured as the standby of a site that no longer
 // admits it.
 func (s *Site) leaveManaged() []plan.Step {
-	return []plan.Step{{Name: "leave", Do: []plan.Op{do("write "+relationFile+" on all nodes: no relation", s.forget)}, After: []plan.Check{
-		check("no relation is on record", s.isForgotten),
+	return []plan.Step{{Name: "leave", Do: []plan.Op{do("remove the relation from "+relationFile+" on all nodes", s.forget)}, After: []plan.Check{
+		check("no relation is recorded", s.isForgotten),
 		check("no server accepts writes", func(ctx context.Context) (string, error) {
 			for _, v := range s.servers(ctx) {
 				if v.err != nil || v.isWritable() {

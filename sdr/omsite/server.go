@@ -28,7 +28,7 @@ func roleOf(mode string) string {
 }
 
 func (r roles) String() string {
-	return fmt.Sprintf("gs_ctl start -M %s on the first, gs_ctl start -M %s on the others", r.one, r.others)
+	return fmt.Sprintf("gs_ctl start -M %s on the leading node, gs_ctl start -M %s on the others", r.one, r.others)
 }
 
 // first returns the node that leads the cluster, or led it last.

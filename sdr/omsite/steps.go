@@ -21,6 +21,7 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 		steps = s.orPartial(steps, other)
 	}
 	for i, step := range steps {
+		steps[i].Reworded = reworded()
 		if len(step.Do) == 0 {
 			continue
 		}
@@ -31,7 +32,7 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 			step.Do = append(step.Do, do("wait until "+c.What, func(ctx context.Context) error { return s.until(ctx, c.Look.(plan.Holds).Ask) }))
 			step.After[j].Within = s.timeout() / graceDivisor
 		}
-		steps[i] = step
+		steps[i].Do, steps[i].After = step.Do, step.After
 	}
 	return steps, err
 }
@@ -162,14 +163,14 @@ func (s *Site) every(ctx context.Context, why func(context.Context, *Node) (stri
 func (s *Site) recordStep(name, why string, is func(record) bool, change, back func(*record) error) plan.Step {
 	return plan.Step{Name: name, Why: why,
 		Do: []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error { return s.updateRecord(ctx, change) })},
-		After: []plan.Check{check("it is on record", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("the change is recorded", func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err == nil && !is(r) {
 				return "the change is not recorded", nil
 			}
 			return "", err
 		})},
-		Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was", func(ctx context.Context) error { return s.updateRecord(ctx, back) })},
+		Undo: []plan.Op{do("restore the previous "+relationFile+" on all nodes", func(ctx context.Context) error { return s.updateRecord(ctx, back) })},
 	}
 }
 

@@ -213,7 +213,7 @@ func (s sharedStorage) setStorageMode(ctx context.Context, n *Node, m runMode) e
 
 // hasMode verifies setMode.
 func (s sharedStorage) hasMode(m runMode) plan.Check {
-	return check("the servers are started as "+string(m), func(ctx context.Context) (string, error) {
+	return check("the run mode for the next start is "+string(m), func(ctx context.Context) (string, error) {
 		if r, err := s.load(ctx); err != nil || r.Mode != string(m) {
 			return "the run mode is not recorded", err
 		}

@@ -96,7 +96,7 @@ func isMainSlot(name string) bool {
 
 // settings returns the step that writes the missing settings.
 func (s sharedStorage) settings(name string, other sdr.Site, role sdr.Role) plan.Step {
-	why, async := "the servers find those of "+other.Name()+" by them", ""
+	why, async := "the servers connect to "+other.Name()+" with these settings", ""
 	if s.c.Storage == gssdr.Stream {
 		why, async = why+", and commits do not wait for the other site", " -c "+syncNames+"=''"
 	}
@@ -111,7 +111,7 @@ func (s sharedStorage) settings(name string, other sdr.Site, role sdr.Role) plan
 			}
 			return s.set(ctx, n, beforeRelation, missing)
 		}),
-		After: []plan.Check{check("each has them", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("each server has the settings", func(ctx context.Context) (string, error) {
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				missing, err := s.missingSettings(ctx, n, role)
 				if err == nil && len(missing) > 0 {
@@ -120,7 +120,7 @@ func (s sharedStorage) settings(name string, other sdr.Site, role sdr.Role) plan
 				return "", err
 			})
 		})},
-		Undo: []plan.Op{do("gs_guc set: put back the settings as they were", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) })},
+		Undo: []plan.Op{do("gs_guc set: restore the previous settings", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) })},
 	}
 }
 
@@ -128,13 +128,13 @@ func (s sharedStorage) settings(name string, other sdr.Site, role sdr.Role) plan
 // but drops every connection from an address that pg_hba.conf does not mention. For clients other
 // than main standbys, the rule requires a password.
 func (s sharedStorage) admitMain(other sdr.Site) plan.Step {
-	return plan.Step{Name: "admission", Why: "a server hangs up on addresses of which " + hbaFile + " says nothing",
+	return plan.Step{Name: "admission", Why: "a server closes connections from addresses that " + hbaFile + " does not list",
 		Do: s.forEach(func(n *Node) string {
-			return "put into " + path.Join(n.Dir, hbaFile) + ": host replication <system's user> <each server of " + other.Name() + "> sha256"
+			return "add to " + path.Join(n.Dir, hbaFile) + ": host replication <operating system user> <each server of " + other.Name() + "> sha256"
 		}, func(ctx context.Context, n *Node) error {
 			return s.rules(ctx, n, func(p gssdr.Relation, h *conf.HBA, _, osUser string) error { return p.Admit(h, osUser) })
 		}),
-		After: []plan.Check{check("each server has the lines", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("each server has the rules", func(ctx context.Context) (string, error) {
 			_, r, err := s.pair(ctx)
 			if err != nil {
 				return "", err
@@ -147,7 +147,7 @@ func (s sharedStorage) admitMain(other sdr.Site) plan.Step {
 				return "", err
 			})
 		})},
-		Undo: s.forEach(func(n *Node) string { return "take those lines out of " + path.Join(n.Dir, hbaFile) }, s.withdrawMain),
+		Undo: s.forEach(func(n *Node) string { return "remove those rules from " + path.Join(n.Dir, hbaFile) }, s.withdrawMain),
 	}
 }
 
@@ -200,11 +200,11 @@ func (s sharedStorage) openForBuild(other sdr.Site) plan.Step {
 		}
 		return nil
 	}
-	return plan.Step{Name: "rules", Why: "for the copy only: whoever is on the other site's machines gets in as the system's user until the end of the task",
+	return plan.Step{Name: "rules", Why: "needed for the copy only: until the task ends, any user on the other site's machines can log in as the operating system user without a password",
 		Do: s.forEach(func(n *Node) string {
-			return "put first in " + path.Join(n.Dir, hbaFile) + ": host all <system's user> <each server of " + other.Name() + "> trust"
+			return "insert at the top of " + path.Join(n.Dir, hbaFile) + ": host all <operating system user> <each server of " + other.Name() + "> trust"
 		}, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, open) }),
-		After: []plan.Check{check("each server has the lines", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("each server has the rules", func(ctx context.Context) (string, error) {
 			_, r, err := s.pair(ctx)
 			if err != nil {
 				return "", err
@@ -217,7 +217,7 @@ func (s sharedStorage) openForBuild(other sdr.Site) plan.Step {
 				return "", err
 			})
 		})},
-		Undo: s.forEach(func(n *Node) string { return "take those lines out of " + path.Join(n.Dir, hbaFile) },
+		Undo: s.forEach(func(n *Node) string { return "remove those rules from " + path.Join(n.Dir, hbaFile) },
 			func(ctx context.Context, n *Node) error { return s.rules(ctx, n, endRewind) }),
 	}
 }
@@ -239,9 +239,9 @@ func (s sharedStorage) askAboutArray(question string, changed bool) []plan.Step 
 	if s.c.Storage != gssdr.Dorado {
 		return nil
 	}
-	step := plan.Step{Name: arrayStep, Why: "only the array's console does and shows it", Do: []plan.Op{plan.Ask{Question: question}}}
+	step := plan.Step{Name: arrayStep, Why: "this can be done and verified only in the storage array's console", Do: []plan.Op{plan.Ask{Question: question}}}
 	if changed {
-		step.Undo = []plan.Op{do("see that the log's replication pair has not been changed", func(context.Context) error {
+		step.Undo = []plan.Op{do("verify that the replication pair of the WAL volume has not been changed", func(context.Context) error {
 			return fmt.Errorf("%w: %w", plan.ErrNoWayBack, s.errPairChanged())
 		})}
 	}
@@ -269,8 +269,8 @@ func (s sharedStorage) offer(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		s.recordRelation(other, sdr.RolePrimary),
 		s.settings("settings", other, sdr.RolePrimary),
-		{Name: "run mode", Why: "it takes a start of all servers: writes stand still meanwhile",
-			Do: []plan.Op{do(s.restartCommands(runPrimary)+"; unless they run like that", func(ctx context.Context) error {
+		{Name: "run mode", Why: "requires a restart of all servers, during which writes are blocked",
+			Do: []plan.Op{do(s.restartCommands(runPrimary)+"; skipped if the servers already run in that mode", func(ctx context.Context) error {
 				if why, err := s.runsWith(ctx, string(s.c.Storage)); err == nil && why == "" && s.c.HasCM {
 					if why, err = s.isMode(ctx, runPrimary); err == nil && why == "" {
 						return s.setMode(ctx, runPrimary)
@@ -281,9 +281,9 @@ func (s sharedStorage) offer(other sdr.Site) []plan.Step {
 			After: []plan.Check{
 				s.hasMode(runPrimary),
 				check("all servers run with ss_disaster_mode="+string(s.c.Storage), func(ctx context.Context) (string, error) { return s.runsWith(ctx, string(s.c.Storage)) }),
-				check("one is the primary, and the others are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) }),
+				check("one server is the primary, and the other servers are its standbys", func(ctx context.Context) (string, error) { return s.areAll(ctx, storagePrimary) }),
 			},
-			Undo: []plan.Op{do("gs_guc set: put back the settings as they were; "+s.restartCommands(runAlone), func(ctx context.Context) error { return s.restoreStandalone(ctx) })},
+			Undo: []plan.Op{do("gs_guc set: restore the previous settings; "+s.restartCommands(runAlone), func(ctx context.Context) error { return s.restoreStandalone(ctx) })},
 		},
 		s.admitMain(other),
 		s.openForBuild(other),
@@ -336,15 +336,15 @@ func (s sharedStorage) join(other sdr.Site) []plan.Step {
 		s.recordRelation(other, sdr.RoleStandby),
 		s.settings("settings", other, sdr.RoleStandby),
 		s.admitMain(other), // needed after a later switchover
-		{Name: "stop", Why: "from here on this site accepts no writes",
+		{Name: "stop", Why: "from this point, this site accepts no writes",
 			Do: []plan.Op{do(s.stopCommands(), func(ctx context.Context) error {
 				if why, err := s.allDownOrMain(ctx); err == nil && why == "" {
 					return nil
 				}
 				return s.stop(ctx, stopFast)
 			})},
-			After: []plan.Check{check("no server runs", s.allDownOrMain)},
-			Undo: []plan.Op{do("start all as before, unless their data are those of "+other.Name(), func(ctx context.Context) error {
+			After: []plan.Check{check("no server is running", s.allDownOrMain)},
+			Undo: []plan.Op{do("start all servers as before, unless their data was replaced with that of "+other.Name(), func(ctx context.Context) error {
 				r, err := s.load(ctx)
 				if err == nil && r.Copied {
 					err = fmt.Errorf("%w: the servers of %s stay stopped", errCopied, s.c.Name)
@@ -355,10 +355,10 @@ func (s sharedStorage) join(other sdr.Site) []plan.Step {
 				return s.restoreStandalone(ctx)
 			})},
 		},
-		{Name: "copy", Why: "the data of all servers are replaced; nothing takes that back",
-			Do: []plan.Op{plan.Call{What: "on the first: env DSS_MAINTAIN=TRUE dssserver, gs_ctl build -b cross_cluster_full -q -D <its directory>, dsscmd stopdss",
+		{Name: "copy", Why: "replaces the data of all servers, which cannot be undone",
+			Do: []plan.Op{plan.Call{What: "on the leading node: env DSS_MAINTAIN=TRUE dssserver, gs_ctl build -b cross_cluster_full -q -D <its directory>, dsscmd stopdss",
 				Do: s.copyAll}},
-			After: []plan.Check{check("a whole copy is on record, or the main standby is connected already", func(ctx context.Context) (string, error) {
+			After: []plan.Check{check("a complete copy is recorded, or the main standby is already connected", func(ctx context.Context) (string, error) {
 				r, err := s.load(ctx)
 				if err != nil || r.Whole {
 					return "", err
@@ -370,7 +370,7 @@ func (s sharedStorage) join(other sdr.Site) []plan.Step {
 		{Name: "run mode", Do: []plan.Op{do(s.modeCommands(runStandby), func(ctx context.Context) error { return s.setMode(ctx, runStandby) })},
 			After: []plan.Check{s.hasMode(runStandby)}},
 	}
-	steps = append(steps, s.askAboutArray(fmt.Sprintf("In the storage array's console: is the secondary resource, the log of %s, protected (read-only), and is the synchronous replication pair in state Normal?", s.c.Name), false)...)
+	steps = append(steps, s.askAboutArray(fmt.Sprintf("In the storage array's console: is the secondary resource (the WAL volume of %s) protected (read-only), and is the synchronous replication pair in state Normal?", s.c.Name), false)...)
 	return append(steps, s.startAsStandby(other))
 }
 
@@ -417,7 +417,7 @@ func (s sharedStorage) startAsStandby(other sdr.Site) plan.Step {
 			}
 			return "", err
 		})},
-		Do: []plan.Op{do(s.startCommands(runStandby)+"; once more if the main standby streams and lets nobody log in", func(ctx context.Context) error {
+		Do: []plan.Op{do(s.startCommands(runStandby)+"; restart them if the main standby is streaming but rejects logins", func(ctx context.Context) error {
 			if err := s.start(ctx, runStandby); err != nil {
 				return err
 			}
@@ -433,8 +433,8 @@ func (s sharedStorage) startAsStandby(other sdr.Site) plan.Step {
 
 // settle reverts the temporary changes of a task.
 func (s sharedStorage) settle() []plan.Step {
-	return []plan.Step{{Name: "settle", Why: "what was changed for the time of the task",
-		Do: []plan.Op{do("take the lines for builds out of "+hbaFile, func(ctx context.Context) error {
+	return []plan.Step{{Name: "settle", Why: "reverts the temporary changes of the task",
+		Do: []plan.Op{do("remove the rules for builds from "+hbaFile, func(ctx context.Context) error {
 			r, err := s.load(ctx)
 			if err != nil {
 				return err
@@ -444,7 +444,7 @@ func (s sharedStorage) settle() []plan.Step {
 			}
 			return errors.Join(err, s.removeToolSteps(ctx))
 		})},
-		After: []plan.Check{check("none is left", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("no rule for builds remains", func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err != nil {
 				return "", err

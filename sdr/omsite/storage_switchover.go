@@ -71,11 +71,11 @@ func (s sharedStorage) peerRole() string {
 // yield stops writes on the primary site and records where its WAL ends.
 func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 	return []plan.Step{
-		{Name: "ready", Before: []plan.Check{s.cmIsConfigured(), s.condition("the main standby of "+other.Name()+" receives", s.isFollowed)}},
-		{Name: "stop", Why: "in order: the last record is a checkpoint, and from here on the other site may take over",
+		{Name: "ready", Before: []plan.Check{s.cmIsConfigured(), s.condition("the main standby of "+other.Name()+" is receiving WAL", s.isFollowed)}},
+		{Name: "stop", Why: "a clean shutdown ends the WAL with a checkpoint; the other site may then take over",
 			Do: []plan.Op{
 				do(s.stopCommands(), func(ctx context.Context) error { return s.stop(ctx, stopFast) }),
-				do("pg_controldata: where the log ends, else start and stop all once more; "+s.modeCommands(runStandby)+"; write "+relationFile+" on all nodes", func(ctx context.Context) error {
+				do("pg_controldata: read the end of the WAL, after starting and stopping all servers again if the shutdown was not clean; "+s.modeCommands(runStandby)+"; write "+relationFile+" on all nodes", func(ctx context.Context) error {
 					end, err := s.cleanWALEnd(ctx)
 					if err != nil {
 						return err
@@ -87,7 +87,7 @@ func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 				}),
 			},
 			After: []plan.Check{
-				check("it is on record", func(ctx context.Context) (string, error) {
+				check("the change is recorded", func(ctx context.Context) (string, error) {
 					r, err := s.load(ctx)
 					if err == nil && r.Role != sdr.RoleYielded {
 						return "the end of the WAL is not recorded", nil
@@ -95,9 +95,9 @@ func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 					return "", err
 				}),
 				s.hasMode(runStandby),
-				check("no server runs", s.allDown),
+				check("no server is running", s.allDown),
 			},
-			Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was; "+s.restartCommands(runPrimary), func(ctx context.Context) error {
+			Undo: []plan.Op{do("restore the previous "+relationFile+" on all nodes; "+s.restartCommands(runPrimary), func(ctx context.Context) error {
 				if err := s.updateRecord(ctx, func(r *record) error { r.Role, r.End = sdr.RolePrimary, 0; return nil }); err != nil {
 					return err
 				}
@@ -112,7 +112,7 @@ func (s sharedStorage) yield(other sdr.Site) []plan.Step {
 
 // take makes this site the primary, with all WAL of the site that stepped down.
 func (s sharedStorage) take(other sdr.Site) []plan.Step {
-	accept := s.recordStep("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
 	accept.Do = []plan.Op{do("write "+relationFile+" on all nodes", func(ctx context.Context) error {
 		main, why, err := s.hasApplied(ctx, other)
@@ -121,9 +121,9 @@ func (s sharedStorage) take(other sdr.Site) []plan.Step {
 		}
 		return s.updateRecord(ctx, func(r *record) error { r.Role, r.Seized, r.Main = sdr.RolePrimary, false, main; return nil })
 	})}
-	steps := append(s.askAboutArray(fmt.Sprintf("In the storage array's console, exchange primary and secondary of the log's replication pair. Is the log of %s the primary resource now, and that of %s the secondary one and read-only?",
+	steps := append(s.askAboutArray(fmt.Sprintf("In the storage array's console, swap the primary and secondary resources of the WAL replication pair. Is the WAL volume of %s now the primary resource, and that of %s the read-only secondary resource?",
 		s.c.Name, other.Name()), true), accept)
-	steps[0].Before = []plan.Check{s.condition("the main standby has applied all that "+other.Name()+" has yielded", func(ctx context.Context) (string, error) {
+	steps[0].Before = []plan.Check{s.condition("the main standby has replayed all WAL of the former primary site "+other.Name(), func(ctx context.Context) (string, error) {
 		_, why, err := s.hasApplied(ctx, other)
 		return why, err
 	})}
@@ -158,14 +158,14 @@ func (s sharedStorage) promote(other sdr.Site) []plan.Step {
 			Undo:  []plan.Op{do(s.modeCommands(runStandby), func(ctx context.Context) error { return s.setMode(ctx, runStandby) })},
 		},
 		{Name: "promote",
-			Do: []plan.Op{do("on the main standby, when it applies nothing any more: gs_ctl failover -D <its directory>", s.promoteMain)},
+			Do: []plan.Op{do("on the main standby, once WAL replay has stopped advancing: gs_ctl failover -D <its directory>", s.promoteMain)},
 			After: []plan.Check{check("one server is Primary", func(ctx context.Context) (string, error) {
 				if names := writable(s.servers(ctx)); len(names) != 1 {
 					return fmt.Sprintf("%d servers accept writes", len(names)), nil
 				}
 				return "", nil
 			})},
-			Undo: []plan.Op{do("see that no server accepts writes", func(ctx context.Context) error {
+			Undo: []plan.Op{do("verify that no server accepts writes", func(ctx context.Context) error {
 				for _, v := range s.servers(ctx) {
 					switch {
 					case v.err != nil: // it may be the primary
@@ -220,14 +220,14 @@ func (s sharedStorage) follow(other sdr.Site) []plan.Step {
 // fence stops the responding nodes of the old primary site from accepting writes.
 func (s sharedStorage) fence() []plan.Step {
 	return []plan.Step{
-		s.recordStep("fence", "so that nobody takes it for the primary when it comes back", func(r record) bool { return r.Role == sdr.RoleOld },
+		s.recordStep("fence", "prevents this site from being mistaken for the primary when it returns", func(r record) bool { return r.Role == sdr.RoleOld },
 			func(r *record) error { r.Role = sdr.RoleOld; return nil },
 			func(r *record) error { r.Role = sdr.RolePrimary; return nil }),
 		{Name: "stop",
 			Do: []plan.Op{do(s.stopCommands()+"; "+s.modeCommands(runStandby), func(ctx context.Context) error {
 				return errors.Join(s.recordLeader(ctx), s.stopAs(ctx, runStandby), s.lostSinceReady(ctx))
 			})},
-			After: []plan.Check{s.hasMode(runStandby), check("none that answers runs", s.allDown)},
+			After: []plan.Check{s.hasMode(runStandby), check("no reachable server is running", s.allDown)},
 			Undo: []plan.Op{do(s.restartCommands(runPrimary), func(ctx context.Context) error {
 				if err := s.restartAs(ctx, runPrimary); err != nil {
 					return err
@@ -240,11 +240,11 @@ func (s sharedStorage) fence() []plan.Step {
 
 // seize promotes the main standby without the other site's cooperation.
 func (s sharedStorage) seize(other sdr.Site) []plan.Step {
-	step := s.recordStep("seize", "from here on "+other.Name()+" is the old primary", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
+	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized },
 		func(r *record) error { r.Role, r.Seized = sdr.RolePrimary, true; return nil },
 		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
-	steps := []plan.Step{{Name: "main standby", Why: "it has the most of the log",
-		Do: []plan.Op{do(s.startCommands(runStandby)+", unless they run", func(ctx context.Context) error { return s.start(ctx, runStandby) })},
+	steps := []plan.Step{{Name: "main standby", Why: "the main standby has the most WAL",
+		Do: []plan.Op{do(s.startCommands(runStandby)+", unless the servers are running", func(ctx context.Context) error { return s.start(ctx, runStandby) })},
 		After: []plan.Check{check("one server is Main Standby", func(ctx context.Context) (string, error) {
 			for _, v := range s.servers(ctx) {
 				if v.role == roleMain || v.isWritable() {
@@ -253,7 +253,7 @@ func (s sharedStorage) seize(other sdr.Site) []plan.Step {
 			}
 			return "no server is Main Standby", nil
 		})}}}
-	steps = append(steps, s.askAboutArray(fmt.Sprintf("In the storage array's console, split the log's replication pair and end the protection of the secondary resource. Can %s write its log now?", s.c.Name), true)...)
+	steps = append(steps, s.askAboutArray(fmt.Sprintf("In the storage array's console, split the WAL replication pair and remove the write protection of the secondary resource. Can %s write to its WAL volume now?", s.c.Name), true)...)
 	return append(append(steps, step), s.promote(other)...)
 }
 
@@ -262,9 +262,9 @@ func (s sharedStorage) seize(other sdr.Site) []plan.Step {
 // changing them requires a restart of all servers and they have no effect without channels.
 func (s sharedStorage) dissolve() []plan.Step {
 	return []plan.Step{
-		{Name: "channels", Why: "a server trusts whom they name",
+		{Name: "channels", Why: "a server trusts every peer that its channels name",
 			Do: s.forEach(func(n *Node) string {
-				return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c cross_cluster_replconninfo1 ... -c cross_cluster_replconninfo8; take the lines for the other site out of " + hbaFile
+				return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c cross_cluster_replconninfo1 ... -c cross_cluster_replconninfo8; remove the rules for the other site from " + hbaFile
 			}, func(ctx context.Context, n *Node) error {
 				gone, err := s.crossSiteChannels(ctx, n)
 				if err != nil {
@@ -275,7 +275,7 @@ func (s sharedStorage) dissolve() []plan.Step {
 				}
 				return s.withdrawMain(ctx, n)
 			}),
-			After: []plan.Check{check("none has a channel to the other site", func(ctx context.Context) (string, error) {
+			After: []plan.Check{check("no server has a channel to the other site", func(ctx context.Context) (string, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 					left, err := s.crossSiteChannels(ctx, n)
 					if err != nil || len(left) > 0 {
@@ -287,13 +287,13 @@ func (s sharedStorage) dissolve() []plan.Step {
 		},
 		{Name: "end the stream",
 			Do: []plan.Op{do("gsql: pg_terminate_backend and pg_drop_replication_slot for each main standby", s.endStream)},
-			After: []plan.Check{check("no main standby receives, and no slot is left", func(ctx context.Context) (string, error) {
+			After: []plan.Check{check("no main standby is receiving WAL, and no slot remains", func(ctx context.Context) (string, error) {
 				senders, slots, err := s.mainSendersAndSlots(ctx)
 				return strings.Join(append(senders, slots...), ", "), err
 			})},
 		},
-		{Name: "forget", Do: []plan.Op{do("write "+relationFile+" on all nodes: no relation", s.forget)},
-			After: []plan.Check{check("no relation is on record", s.isForgotten)}},
+		{Name: "forget", Do: []plan.Op{do("remove the relation from "+relationFile+" on all nodes", s.forget)},
+			After: []plan.Check{check("no relation is recorded", s.isForgotten)}},
 	}
 }
 
@@ -301,7 +301,7 @@ func (s sharedStorage) dissolve() []plan.Step {
 // standbys.
 func (s sharedStorage) leave() []plan.Step {
 	steps := s.leaveManaged()
-	steps[0].Do = append(s.forEach(func(n *Node) string { return "take the lines for the other site out of " + path.Join(n.Dir, hbaFile) }, s.withdrawMain), steps[0].Do...)
+	steps[0].Do = append(s.forEach(func(n *Node) string { return "remove the rules for the other site from " + path.Join(n.Dir, hbaFile) }, s.withdrawMain), steps[0].Do...)
 	return steps
 }
 

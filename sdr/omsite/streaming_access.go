@@ -18,7 +18,7 @@ import (
 // channels returns the step that adds channels to the other site's servers and marks the local
 // ones.
 func (s streaming) channels(other sdr.Site) plan.Step {
-	return plan.Step{Name: "channels", Why: "a main standby finds the other site by them, and the others their own cluster",
+	return plan.Step{Name: "channels", Why: "a main standby needs channels to the other site, and the other servers need channels to their own cluster",
 		Do: s.forEach(func(n *Node) string {
 			return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c \"replconninfo...='localhost=" + n.Address + " ... remotehost=<each server of " + other.Name() + "> ... iscascade=false iscrossregion=true'\""
 		}, func(ctx context.Context, n *Node) error {
@@ -28,7 +28,7 @@ func (s streaming) channels(other sdr.Site) plan.Step {
 			}
 			return s.set(ctx, n, beforeRelation, changes)
 		}),
-		After: []plan.Check{check("each has channels to all of both sites", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("each server has channels to all servers of both sites", func(ctx context.Context) (string, error) {
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				changes, err := s.missingChannels(ctx, n)
 				if err == nil && len(changes) > 0 {
@@ -37,7 +37,7 @@ func (s streaming) channels(other sdr.Site) plan.Step {
 				return "", err
 			})
 		})},
-		Undo: []plan.Op{do("gs_guc set: put back the settings as they were", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) })},
+		Undo: []plan.Op{do("gs_guc set: restore the previous settings", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) })},
 	}
 }
 
@@ -71,12 +71,12 @@ func reject(p gssdr.Relation, h *conf.HBA, user, osUser string) error { return p
 
 // admitStep returns the step that admits the other site's servers with a password.
 func (s streaming) admitStep(other sdr.Site) plan.Step {
-	return plan.Step{Name: "rules", Why: "the first line for replication counts for everybody from the other site",
+	return plan.Step{Name: "rules", Why: "the first replication rule applies to all connections from the other site",
 		Do: s.forEach(func(n *Node) string {
-			return "put first in " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of " + other.Name() + "> sha256; and, until the end of the task: host all <system's user> <the same> trust"
+			return "insert at the top of " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of " + other.Name() + "> sha256; and, until the end of the task: host all <operating system user> <the same> trust"
 		}, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, admit) }),
-		After: []plan.Check{check("the first line for replication asks for a password, and is for "+other.Name(), s.isAdmitted)},
-		Undo: s.forEach(func(n *Node) string { return "take those lines out of " + path.Join(n.Dir, hbaFile) },
+		After: []plan.Check{check("the first replication rule requires a password and applies to "+other.Name(), s.isAdmitted)},
+		Undo: s.forEach(func(n *Node) string { return "remove those rules from " + path.Join(n.Dir, hbaFile) },
 			func(ctx context.Context, n *Node) error { return s.rules(ctx, n, withdraw) }),
 	}
 }
@@ -106,11 +106,11 @@ func (s streaming) isAdmitted(ctx context.Context) (string, error) {
 
 // rejectStep returns the step that locks the other site's servers out.
 func (s streaming) rejectStep() plan.Step {
-	return plan.Step{Name: "rules", Why: "only a rule keeps a main standby out; the first one for replication counts for all",
+	return plan.Step{Name: "rules", Why: "only a pg_hba.conf rule locks out a main standby, and the first replication rule applies to all of them",
 		Do: s.forEach(func(n *Node) string {
-			return "put first in " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of the other site> reject"
+			return "insert at the top of " + path.Join(n.Dir, hbaFile) + ": host replication <user> <each server of the other site> reject"
 		}, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, reject) }),
-		After: []plan.Check{check("the first line for replication rejects", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("the first replication rule rejects connections", func(ctx context.Context) (string, error) {
 			return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 				if method, err := s.effectiveMethod(ctx, n); err != nil || method != "reject" {
 					return "its method is " + method, err

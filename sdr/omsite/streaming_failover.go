@@ -15,10 +15,10 @@ import (
 // depend on a login, because a server that rejects gsql still commits for its existing clients.
 func (s streaming) fence() []plan.Step {
 	return []plan.Step{
-		s.recordStep("fence", "so that nobody takes it for the primary when it comes back", func(r record) bool { return r.Role == sdr.RoleOld },
+		s.recordStep("fence", "prevents this site from being mistaken for the primary when it returns", func(r record) bool { return r.Role == sdr.RoleOld },
 			func(r *record) error { r.Role = sdr.RoleOld; return nil },
 			func(r *record) error { r.Role = sdr.RolePrimary; return nil }),
-		{Name: "stop", Do: []plan.Op{do("gs_ctl stop -m immediate on all nodes that answer", func(ctx context.Context) error {
+		{Name: "stop", Do: []plan.Op{do("gs_ctl stop -m immediate on all reachable nodes", func(ctx context.Context) error {
 			if err := s.recordLeader(ctx); err != nil {
 				return err
 			}
@@ -26,13 +26,13 @@ func (s streaming) fence() []plan.Step {
 				return err
 			}
 			return s.lostSinceReady(ctx)
-		})}, After: append(s.startsAsOnReachable(asStandby), check("none that answers accepts writes", s.allDown)), Undo: []plan.Op{do(asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) })}},
+		})}, After: append(s.startsAsOnReachable(asStandby), check("no reachable server accepts writes", s.allDown)), Undo: []plan.Op{do(asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) })}},
 	}
 }
 
 // seize promotes the server with the most WAL, without the other site's cooperation.
 func (s streaming) seize(other sdr.Site) []plan.Step {
-	step := s.recordStep("seize", "from here on "+other.Name()+" is the old primary", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized }, nil,
+	step := s.recordStep("seize", "from this point, "+other.Name()+" is the former primary site", func(r record) bool { return r.Role == sdr.RolePrimary && r.Seized }, nil,
 		func(r *record) error { r.Role, r.Seized = sdr.RoleStandby, false; return nil })
 	step.Do = []plan.Op{do("choose the server with the highest term and the most WAL, and write "+relationFile+" on all nodes", func(ctx context.Context) error {
 		var best *server

@@ -27,14 +27,14 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 		s.admitStep(other),
 		s.channels(other),
 		s.runModeStep(true),
-		{Name: "stop", Why: "from here on this site accepts no writes",
+		{Name: "stop", Why: "from this point, this site accepts no writes",
 			Do:    s.stopAll(asStandby),
-			After: append(s.startsAs(asStandby), check("no server runs", s.allDownOrStandby)),
-			Undo:  []plan.Op{do(asPrimary.String()+", unless their data are those of "+other.Name(), s.startWithOwnData)},
+			After: append(s.startsAs(asStandby), check("no server is running", s.allDownOrStandby)),
+			Undo:  []plan.Op{do(asPrimary.String()+", unless their data was replaced with that of "+other.Name(), s.startWithOwnData)},
 		},
-		{Name: "main standby", Why: "its data are replaced; nothing takes that back",
+		{Name: "main standby", Why: "replaces the data of this server, which cannot be undone",
 			Do: []plan.Op{
-				plan.Call{What: "on the first: gs_ctl build -M hadr_main_standby -r " + receiveTimeout + " -q -D <its directory>", Do: func(ctx context.Context, report func(plan.Advance)) error {
+				plan.Call{What: "on the leading node: gs_ctl build -M hadr_main_standby -r " + receiveTimeout + " -q -D <its directory>", Do: func(ctx context.Context, report func(plan.Advance)) error {
 					n, err := s.first(ctx)
 					if err != nil {
 						return err
@@ -44,7 +44,7 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 					}
 					return s.replace(ctx, n, report, "gs_ctl", "build", "-D", n.Dir, "-M", modeMain, "-r", receiveTimeout, "-q")
 				}},
-				do("on the first: gs_ctl start -M hadr_main_standby", func(ctx context.Context) error {
+				do("on the leading node: gs_ctl start -M hadr_main_standby", func(ctx context.Context) error {
 					n, err := s.first(ctx)
 					if err != nil {
 						return err
@@ -57,7 +57,7 @@ func (s streaming) join(other sdr.Site) []plan.Step {
 	}
 	for _, n := range s.nodes() {
 		steps = append(steps, plan.Step{Name: "cascade standby " + n.Name,
-			Do: []plan.Op{plan.Call{What: n.Name + ", unless it is the main standby: gs_ctl build -M cascade_standby -r " + receiveTimeout + " -D " + plan.Quote(n.Dir) + " -b incremental, else -b standby_full",
+			Do: []plan.Op{plan.Call{What: n.Name + ", unless it is the main standby: gs_ctl build -M cascade_standby -r " + receiveTimeout + " -D " + plan.Quote(n.Dir) + " -b incremental, or -b standby_full if that fails",
 				Do: func(ctx context.Context, report func(plan.Advance)) error {
 					first, err := s.first(ctx)
 					if err != nil || n == first {
@@ -151,16 +151,18 @@ func (s streaming) restoreRules(ctx context.Context, n *Node) error {
 // restoreRulesStep returns the step that verifies that pg_hba.conf is restored, and restores it if
 // an earlier process was interrupted.
 func (s streaming) restoreRulesStep() plan.Step {
-	return plan.Step{Name: "own rules", Why: "a copy brings the other site's " + hbaFile,
-		Do: s.forEach(func(n *Node) string { return "put back " + path.Join(n.Dir, hbaFile) + " as it was before the copy" }, s.restoreRules),
+	return plan.Step{Name: "own rules", Why: "a build overwrites the local file with the other site's " + hbaFile,
+		Do: s.forEach(func(n *Node) string {
+			return "restore the file " + path.Join(n.Dir, hbaFile) + " that was saved before the copy"
+		}, s.restoreRules),
 		After: []plan.Check{
-			check("none is left to be put back", func(ctx context.Context) (string, error) {
+			check("no saved file remains to be restored", func(ctx context.Context) (string, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 					_, ok, err := s.read(ctx, n, s.savedRules(n))
 					return map[bool]string{true: s.savedRules(n) + " still exists"}[ok], err
 				})
 			}),
-			check("the first line for replication asks for a password, and is for the other site", s.isAdmitted),
+			check("the first replication rule requires a password and applies to the other site", s.isAdmitted),
 		},
 	}
 }

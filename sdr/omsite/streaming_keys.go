@@ -81,8 +81,8 @@ func sameFiles(a, b gssdr.Keys) bool {
 
 // createKeys returns the step that generates the keys of a relation, unless they exist.
 func (s streaming) createKeys() plan.Step {
-	return plan.Step{Name: "keys", Why: "the login of main standbys is encrypted with them",
-		Do: []plan.Op{do("write "+bothKeys+" to $GAUSSHOME/bin on all nodes: those of the first that has them, else new ones", func(ctx context.Context) error {
+	return plan.Step{Name: "keys", Why: "the keys encrypt the credentials of main standbys",
+		Do: []plan.Op{do("write "+bothKeys+" to $GAUSSHOME/bin on all nodes, using the keys of the first node that has any, or new keys", func(ctx context.Context) error {
 			k, err := s.keys(ctx)
 			if errors.Is(err, errNoKeys) {
 				k, err = gssdr.NewKeys(rand.Reader)
@@ -98,7 +98,7 @@ func (s streaming) createKeys() plan.Step {
 
 // fetchKeys returns the step that copies the other site's keys.
 func (s streaming) fetchKeys(other sdr.Site) plan.Step {
-	step := plan.Step{Name: "keys", Why: "the login of main standbys is encrypted with them"}
+	step := plan.Step{Name: "keys", Why: "the keys encrypt the credentials of main standbys"}
 	if site, ok := other.(*Site); ok {
 		o := streaming{site}
 		step.Do = []plan.Op{do("write "+bothKeys+" of "+other.Name()+" to $GAUSSHOME/bin on all nodes", func(ctx context.Context) error {
@@ -112,7 +112,7 @@ func (s streaming) fetchKeys(other sdr.Site) plan.Step {
 		return step
 	}
 	first := s.nodes()[0]
-	step.Why += "; gs_ctl takes the password as an argument, and wipes it there at once"
+	step.Why += "; gs_ctl receives the password as an argument and erases it immediately"
 	step.Do = []plan.Op{do(first.Name+": gs_ctl build -b copy_secure_files -M standby -D "+plan.Quote(first.Dir)+
 		" -U <user> -P <password> -C 'localhost=... remotehost=<a server of "+other.Name()+"> ...', and write the keys to $GAUSSHOME/bin on all nodes", s.copySecureFiles)}
 	return step // existing keys prove nothing, so there is no postcondition

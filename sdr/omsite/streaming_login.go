@@ -28,11 +28,11 @@ func (s streaming) storedLogin(ctx context.Context, n *Node) (*string, error) {
 
 // login returns the step that stores the login for main standbys in the database.
 func (s streaming) login() plan.Step {
-	return plan.Step{Name: "login", Why: "main standbys of the other site log in with it",
-		Before: []plan.Check{check("the user has the attribute REPLICATION", s.mayReplicate)},
+	return plan.Step{Name: "login", Why: "main standbys of the other site log in with these credentials",
+		Before: []plan.Check{check("the user has the REPLICATION attribute", s.mayReplicate)},
 		Do:     []plan.Op{do("gsql: ALTER GLOBAL CONFIGURATION with(hadr_user_info='<user and password, encrypted>')", s.storeLogin)},
-		After:  []plan.Check{check("the database has the login", s.hasLogin)},
-		Undo:   []plan.Op{do("gsql: put back hadr_user_info as it was", s.restoreLogin)},
+		After:  []plan.Check{check("the credentials are stored in the database", s.hasLogin)},
+		Undo:   []plan.Op{do("gsql: restore the previous hadr_user_info", s.restoreLogin)},
 	}
 }
 

@@ -43,7 +43,7 @@ func (s streaming) validate(p sdr.Part) error {
 // recordRelation adds the precondition that each server could be a main standby.
 func (s streaming) recordRelation(other sdr.Site, role sdr.Role) plan.Step {
 	step := s.Site.recordRelation(other, role)
-	step.Before = append(step.Before, check("each server of "+s.c.Name+" reaches itself at its local_bind_address, as a main standby must", s.reachesItself))
+	step.Before = append(step.Before, check("each server of "+s.c.Name+" can connect to its own local_bind_address, which a main standby requires", s.reachesItself))
 	return step
 }
 
@@ -62,7 +62,7 @@ func (s streaming) offer(other sdr.Site) []plan.Step {
 		s.admitStep(other),
 		s.channels(other),
 		s.runModeStep(false),
-		{Name: "keep WAL", Why: "as much as is written while the other site is copied",
+		{Name: "keep WAL", Why: "retains the WAL that is written while the other site copies the data",
 			Do: s.forEach(func(n *Node) string {
 				return "gs_guc set -Z datanode -D " + plan.Quote(n.Dir) + " -c wal_keep_segments=" + kept
 			},
@@ -70,13 +70,13 @@ func (s streaming) offer(other sdr.Site) []plan.Step {
 			After: []plan.Check{check("wal_keep_segments is "+kept, func(ctx context.Context) (string, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) { return s.hasSettings(ctx, n, keep) })
 			})},
-			Undo: []plan.Op{do("put back wal_keep_segments as it was", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeTask) })},
+			Undo: []plan.Op{do("restore the previous wal_keep_segments", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeTask) })},
 		},
-		{Name: "offer the keys", Why: "for a site that only its own program reaches; until the end of the task",
+		{Name: "offer the keys", Why: "lets a site that is operated by a separate program fetch the keys, until the task ends",
 			Do: s.forEach(func(n *Node) string {
 				return "copy " + path.Join(s.bin(n), "hadr.key.*") + " to " + path.Join(n.Dir, secureDir)
 			}, s.offerKeys),
-			After: []plan.Check{check("all servers offer them", func(ctx context.Context) (string, error) {
+			After: []plan.Check{check("all servers offer the keys", func(ctx context.Context) (string, error) {
 				return s.every(ctx, func(ctx context.Context, n *Node) (string, error) {
 					_, ok, err := s.keysIn(ctx, n, path.Join(n.Dir, secureDir))
 					if err == nil && !ok {
@@ -106,13 +106,13 @@ func (s streaming) removeOfferedKeys(ctx context.Context) error {
 
 // settle reverts the temporary changes of a task.
 func (s streaming) settle() []plan.Step {
-	return []plan.Step{{Name: "settle", Why: "what was changed for the time of the task",
+	return []plan.Step{{Name: "settle", Why: "reverts the temporary changes of the task",
 		Do: []plan.Op{
 			do("remove "+secureDir+" and "+maintenanceFile+" in all data directories", func(ctx context.Context) error {
 				return errors.Join(s.removeOfferedKeys(ctx), s.setMaintenance(ctx, false), s.removeToolSteps(ctx))
 			}),
-			do("put back wal_keep_segments as it was", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeTask) }),
-			do("take the lines for builds out of "+hbaFile, func(ctx context.Context) error {
+			do("restore the previous wal_keep_segments", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeTask) }),
+			do("remove the rules for builds from "+hbaFile, func(ctx context.Context) error {
 				r, err := s.load(ctx)
 				if err != nil || len(r.Peers) == 0 {
 					return err
@@ -120,7 +120,7 @@ func (s streaming) settle() []plan.Step {
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, endRewind) })
 			}),
 		},
-		After: []plan.Check{check("nothing is left", func(ctx context.Context) (string, error) {
+		After: []plan.Check{check("no temporary change remains", func(ctx context.Context) (string, error) {
 			r, err := s.load(ctx)
 			if err != nil {
 				return "", err

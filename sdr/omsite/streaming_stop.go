@@ -17,16 +17,16 @@ func (s streaming) dissolve() []plan.Step {
 		s.rejectStep(),
 		{Name: "end the stream",
 			Do: []plan.Op{do("gsql: pg_terminate_backend and pg_drop_replication_slot for each main standby", s.endStream)},
-			After: []plan.Check{check("no main standby streams, and no slot is left", func(ctx context.Context) (string, error) {
+			After: []plan.Check{check("no main standby is streaming, and no slot remains", func(ctx context.Context) (string, error) {
 				left, err := s.mainSlots(ctx)
 				return strings.Join(left, ", "), err
 			})},
 		},
 		{Name: "forget", Do: []plan.Op{
-			do("gsql: put back hadr_user_info as it was", s.restoreLogin),
-			do("gs_guc set: put back all settings as they were before the relation", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
-			do("write "+relationFile+" on all nodes: no relation", s.forget),
-		}, After: []plan.Check{check("no relation is on record", s.isForgotten)}},
+			do("gsql: restore the previous hadr_user_info", s.restoreLogin),
+			do("gs_guc set: restore all settings to their values before the relation", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
+			do("remove the relation from "+relationFile+" on all nodes", s.forget),
+		}, After: []plan.Check{check("no relation is recorded", s.isForgotten)}},
 	}
 }
 
@@ -87,20 +87,20 @@ func (s streaming) leave() []plan.Step {
 	return []plan.Step{
 		{Name: "leave", Do: []plan.Op{
 			do("gs_ctl stop -m immediate on all", func(ctx context.Context) error { return s.onEach(ctx, s.stopNow) }),
-			do("take the lines for the other site out of "+hbaFile, func(ctx context.Context) error {
+			do("remove the rules for the other site from "+hbaFile, func(ctx context.Context) error {
 				r, err := s.load(ctx)
 				if err != nil || len(r.Peers) == 0 {
 					return err
 				}
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.rules(ctx, n, withdraw) })
 			}),
-			do("gs_guc set: put back all settings as they were before the relation", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
+			do("gs_guc set: restore all settings to their values before the relation", func(ctx context.Context) error { return s.restoreSettings(ctx, beforeRelation) }),
 			do("gs_ctl start -M standby on all", func(ctx context.Context) error {
 				return s.onEach(ctx, func(ctx context.Context, n *Node) error { return s.start(ctx, n, modeStandby) })
 			}),
-			do("write "+relationFile+" on all nodes: no relation", s.forget),
+			do("remove the relation from "+relationFile+" on all nodes", s.forget),
 		}, After: []plan.Check{
-			check("no relation is on record", s.isForgotten),
+			check("no relation is recorded", s.isForgotten),
 			check("each server is Standby", func(ctx context.Context) (string, error) {
 				for _, v := range s.servers(ctx) {
 					if v.err != nil || v.role != roleStandby {

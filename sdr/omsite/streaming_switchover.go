@@ -19,14 +19,14 @@ import (
 func (s streaming) yield(other sdr.Site) []plan.Step {
 	return []plan.Step{
 		{Name: "ready", Before: []plan.Check{s.cmIsConfigured(), s.condition("the main standby of "+other.Name()+" streams", s.isFollowed)}},
-		{Name: "read-only", Why: "servers that are started with this file refuse what does not say that it writes",
+		{Name: "read-only", Why: "a server started with this file rejects writes, unless a transaction explicitly requests them",
 			Do: []plan.Op{
 				do("write "+maintenanceFile+" in all data directories", func(ctx context.Context) error {
 					return errors.Join(s.recordLeader(ctx), s.setMaintenance(ctx, true))
 				}),
 				do("gs_ctl stop -m immediate on all, then "+asPrimary.String(), func(ctx context.Context) error { return s.restartAs(ctx, asPrimary) }),
 			},
-			After: []plan.Check{check("the primary refuses to write", s.isReadOnly)},
+			After: []plan.Check{check("the primary rejects writes", s.isReadOnly)},
 			Undo: []plan.Op{
 				do("remove "+maintenanceFile+" in all data directories", func(ctx context.Context) error { return s.setMaintenance(ctx, false) }),
 				do("gs_ctl stop -m immediate on all, then "+asPrimary.String(), func(ctx context.Context) error {
@@ -40,13 +40,13 @@ func (s streaming) yield(other sdr.Site) []plan.Step {
 				}),
 			},
 		},
-		{Name: "barrier", Why: "behind it nothing is written while the server lives",
+		{Name: "barrier", Why: "the server writes no WAL after the barrier until it is restarted",
 			Do: []plan.Op{
 				do("gsql: select gs_streaming_dr_in_switchover(), once for each start of the server", s.putBarrier),
 			},
-			After: []plan.Check{check("gs_streaming_dr_service_truncation_check() has been asked and the main standby of "+other.Name()+" has all WAL", s.barrierReplicated)},
+			After: []plan.Check{check("gs_streaming_dr_service_truncation_check() has been called and the main standby of "+other.Name()+" has all WAL", s.barrierReplicated)},
 		},
-		{Name: "stop", Why: "from here on the other site may take over",
+		{Name: "stop", Why: "from this point, the other site may take over",
 			Do: append(s.stopAll(asStandby), do("gs_ctl query -L on all: the barrier is the last record; write "+relationFile+" on all nodes", func(ctx context.Context) error {
 				if err := unmet(s.endsAtBarrier(ctx)); err != nil {
 					return err
@@ -54,16 +54,16 @@ func (s streaming) yield(other sdr.Site) []plan.Step {
 				return s.updateRecord(ctx, func(r *record) error { r.Role = sdr.RoleYielded; return nil })
 			})),
 			After: []plan.Check{
-				check("it is on record", func(ctx context.Context) (string, error) {
+				check("the change is recorded", func(ctx context.Context) (string, error) {
 					r, err := s.load(ctx)
 					if err == nil && r.Role != sdr.RoleYielded {
 						return "the end of the WAL is not recorded", nil
 					}
 					return "", err
 				}),
-				check("no server runs", s.allDown),
+				check("no server is running", s.allDown),
 			},
-			Undo: []plan.Op{do("write "+relationFile+" on all nodes as it was", func(ctx context.Context) error {
+			Undo: []plan.Op{do("restore the previous "+relationFile+" on all nodes", func(ctx context.Context) error {
 				return s.updateRecord(ctx, func(r *record) error { r.Role, r.End = sdr.RolePrimary, 0; return nil })
 			})},
 		},
@@ -204,9 +204,9 @@ func (s streaming) endsAtBarrier(ctx context.Context) (string, error) {
 
 // take makes this site the primary, with all WAL of the site that stepped down.
 func (s streaming) take(other sdr.Site) []plan.Step {
-	accept := s.recordStep("take", "from here on the other site cannot take back", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
+	accept := s.recordStep("take", "from this point, the other site cannot undo the switchover", func(r record) bool { return r.Role == sdr.RolePrimary && !r.Seized }, nil,
 		func(r *record) error { r.Role = sdr.RoleStandby; return nil })
-	accept.Before = []plan.Check{s.condition("the main standby has all that "+other.Name()+" has yielded", func(ctx context.Context) (string, error) {
+	accept.Before = []plan.Check{s.condition("the main standby has all WAL of the former primary site "+other.Name(), func(ctx context.Context) (string, error) {
 		_, why, err := s.hasAllWAL(ctx, other)
 		return why, err
 	})}
@@ -261,7 +261,7 @@ func (s streaming) promote() []plan.Step {
 	})
 	return []plan.Step{
 		{Name: "promote",
-			Do: []plan.Op{do("on the first: gs_ctl stop -m immediate, gs_ctl start -M pending, gs_ctl notify -M primary -T <the highest term of all servers + 100>", s.promoteFirst)},
+			Do: []plan.Op{do("on the leading node: gs_ctl stop -m immediate, gs_ctl start -M pending, gs_ctl notify -M primary -T <the highest term of all servers + 100>", s.promoteFirst)},
 			After: []plan.Check{check("one server is Primary and accepts writes", func(ctx context.Context) (string, error) {
 				if names := writable(s.servers(ctx)); len(names) != 1 {
 					return fmt.Sprintf("%d servers accept writes", len(names)), nil
@@ -291,7 +291,7 @@ func (s streaming) promote() []plan.Step {
 					return s.restart(ctx, n, s.followerMode(ctx, asPrimary, n, first))
 				})
 			})},
-			After: []plan.Check{check("they follow it", func(ctx context.Context) (string, error) { return s.areAll(ctx, asPrimary) })},
+			After: []plan.Check{check("the other servers follow the primary", func(ctx context.Context) (string, error) { return s.areAll(ctx, asPrimary) })},
 		},
 		s.runModeStep(false),
 	}

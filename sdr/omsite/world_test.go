@@ -138,7 +138,7 @@ func (w *world) apart() {
 	asked := false
 	task, err := sdr.Start(w.north, token(w.south))
 	w.ask(func(question string) {
-		if strings.Contains(question, "begun to follow") {
+		if strings.Contains(question, "started to follow") {
 			asked = true
 			w.run(sdr.Start(token(w.north), w.south))
 		}

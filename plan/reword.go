@@ -1,0 +1,73 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package plan
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Rewording records that a description was reworded after a release. People see Text, but
+// [Plan.Fingerprint] uses Released, so programs with either wording can resume each other's
+// progress.
+//
+// Both fields hold a phrase that may occur anywhere in a description. In a phrase, %s stands for
+// text that both wordings share, such as the name of a cluster, and both need the same number of
+// them. Rewordings apply in order, each to its first occurrence.
+//
+// The descriptions are the name and notes of a plan, and a step's Why, its questions and the What
+// of its checks, [Call] operations and [Holds] conditions. Step names, commands and files are not
+// descriptions.
+type Rewording struct{ Text, Released string }
+
+const placeholder = "%s"
+
+func (r Rewording) check() error {
+	if strings.ReplaceAll(r.Text, placeholder, "") == "" || strings.Count(r.Text, placeholder) != strings.Count(r.Released, placeholder) {
+		return fmt.Errorf("%q: Text must contain a phrase, and as many placeholders as Released", r.Text)
+	}
+	return nil
+}
+
+// revert returns a description in its released wording.
+func (r Rewording) revert(description string) string {
+	if r.check() != nil {
+		return description
+	}
+	released := strings.Split(r.Released, placeholder)
+	var b strings.Builder
+	rest := description
+	for i, part := range strings.Split(r.Text, placeholder) {
+		shared, after, found := strings.Cut(rest, part)
+		if !found {
+			return description
+		}
+		if part == "" && i > 0 { // a placeholder at the end takes all that remains
+			shared, after = rest, ""
+		}
+		b.WriteString(shared + released[i])
+		rest = after
+	}
+	return b.String() + rest
+}
+
+// wording selects the wording of descriptions: the current one if it is empty, otherwise the
+// released one.
+type wording []Rewording
+
+func (w wording) of(description string) string {
+	for _, r := range w {
+		description = r.revert(description)
+	}
+	return description
+}
+
+// describe returns the text of an operation or a condition.
+func (w wording) describe(x fmt.Stringer) string {
+	switch x.(type) {
+	case Call, Holds, Ask, Consent:
+		return w.of(x.String())
+	}
+	return fmt.Sprint(x)
+}
