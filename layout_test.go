@@ -184,6 +184,24 @@ func TestHabits(t *testing.T) {
 	})
 }
 
+// TestConditionsAreReadable checks the number of operands, and the parentheses, of every condition.
+func TestConditionsAreReadable(t *testing.T) {
+	files, _ := tree(t)
+	long, mixed := map[string][]layout.Finding{}, map[string][]layout.Finding{}
+	for _, f := range files {
+		long[f.Dir()] = append(long[f.Dir()], layout.LongConditions(f)...)
+		mixed[f.Dir()] = append(mixed[f.Dir()], layout.MixedConditions(f)...)
+	}
+	t.Run("operands", func(t *testing.T) { report(t, layout.Except(long, knownLongConditions())) })
+	t.Run("parentheses", func(t *testing.T) { report(t, layout.Except(mixed, knownMixedConditions())) })
+}
+
+// TestMachineFieldsHaveOwners checks that at most two files assign each field of ha.Machine.
+func TestMachineFieldsHaveOwners(t *testing.T) {
+	files, _ := tree(t)
+	report(t, layout.Except(layout.FieldWriters(module, "ha", "Machine", files), knownExtraWriters()))
+}
+
 func TestPackageComments(t *testing.T) {
 	files, _ := tree(t)
 	report(t, layout.PackageComments(files))

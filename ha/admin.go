@@ -347,7 +347,8 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	if p.Order.Kind != OrderConfig && c.IdentityRev == 0 && c.SettingsRev == 0 && c.ReignRev == 0 && len(c.Members) == 0 {
+	empty := c.IdentityRev == 0 && c.SettingsRev == 0 && c.ReignRev == 0 && len(c.Members) == 0
+	if empty && p.Order.Kind != OrderConfig {
 		return Answer{}, &RefusedError{Order: p.Order.Kind, Why: fmt.Sprintf("the store has no cluster %q", a.cluster)}
 	}
 	if stateHash(c) != p.State {

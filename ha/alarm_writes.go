@@ -317,7 +317,8 @@ func (s *ClusterStatus) primaryAlarms(l *alarmList, m *MemberReport) {
 // starting reports whether a new cluster is on its way to its first primary, and no member
 // reports anything that would stop it.
 func (s *ClusterStatus) starting() bool {
-	if s.Term > 1 || s.Reign.Promoted || s.Reign.Released || s.Writable || s.Pause != nil {
+	pastFirstPromotion := s.Term > 1 || s.Reign.Promoted || s.Reign.Released || s.Writable
+	if pastFirstPromotion || s.Pause != nil {
 		return false
 	}
 	return !slices.ContainsFunc(s.Members, func(m MemberReport) bool {

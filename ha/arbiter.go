@@ -18,6 +18,8 @@ type arbiter interface {
 	duty()
 	// absorb records the outcome of an engine action.
 	absorb(o *Outcome)
+	// status adds what this mode publishes to the member's status.
+	status(st *MemberStatus)
 }
 
 var _ = [...]arbiter{grantArbiter{}, sourceArbiter{}, groupArbiter{}, storageArbiter{}, shadowArbiter{}}
@@ -115,5 +117,20 @@ func (d *decider) absorbOwn(o *Outcome) {
 		d.group().absorb(o)
 	case ArbitrationStorage:
 		d.storage().absorb(o)
+	}
+}
+
+func (d *decider) statusOwn(st *MemberStatus) {
+	switch {
+	case d.set.Arbitration == ArbitrationDCF:
+		d.group().status(st)
+	case d.set.Arbitration == ArbitrationStorage:
+		d.storage().status(st)
+	case d.m.State == StateShadow:
+		d.shadow().status(st)
+	case d.follows(), d.m.State == StateMainStandby: // the state outlasts the record when the cluster is promoted
+		d.source().status(st)
+	default:
+		grantArbiter{d}.status(st)
 	}
 }

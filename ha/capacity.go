@@ -151,7 +151,7 @@ func (d *decider) arriving() bool {
 	if d.m.State != StateStandby || !o.Configured.known() {
 		return false
 	}
-	return !o.PendingRestart || o.KeepsRoom && lead != nil && o.Configured.lacks(lead.Status.Capacity) == ""
+	return !o.PendingRestart || (o.KeepsRoom && lead != nil && o.Configured.lacks(lead.Status.Capacity) == "")
 }
 
 // toldRestart reports whether the published status shows the effect of the last restart, so that a

@@ -22,7 +22,7 @@ func (c *Cluster) countsOn(name MemberID) bool {
 		return true
 	}
 	for i := range c.Rules {
-		if r := &c.Rules[i]; r.Primary == name || r.K > 0 && slices.Contains(r.Members, name) {
+		if r := &c.Rules[i]; r.Primary == name || (r.K > 0 && slices.Contains(r.Members, name)) {
 			return true
 		}
 	}
@@ -41,7 +41,7 @@ func staysOut(c *Cluster, name MemberID, t *Tags) bool {
 	switch {
 	case !t.Cascade || c.countsOn(name):
 		return false
-	case c.RequestRev != 0 && q.To == name && q.Kind == RequestFailover && (q.Force || t.Promotable):
+	case c.requested(RequestFailover) && q.To == name && (q.Force || t.Promotable):
 		return false
 	case !t.Promotable:
 		return true
@@ -222,7 +222,8 @@ func ChooseParent(in *ParentInput) ParentChoice {
 	if best.Name != in.Current && (why == ParentPreferred || out.Fault == ParentIsPrimary) {
 		out.Better = best.Name
 	}
-	keep := in.Current != "" && (out.Fault == ParentFit || in.Patient && (out.Fault.passes() || out.Fault == ParentDead && in.Streams))
+	transient := out.Fault.passes() || (out.Fault == ParentDead && in.Streams)
+	keep := in.Current != "" && (out.Fault == ParentFit || (in.Patient && transient))
 	if out.Fault == ParentIsPrimary && why != ParentPrimary {
 		keep = !in.Settled // the parent was promoted; switch once a standby has proved stable
 	}
@@ -329,7 +330,7 @@ func (in *ParentInput) fault(m *Member, name MemberID) ParentFault {
 		return ParentFollows
 	case m.Down():
 		return ParentDowntime
-	case s.Reinit || s.Data != DataPresent || s.State == StateRebuilding || s.State == StateFenced || s.State == StateStopping || s.State == StateStopped:
+	case s.Reinit || s.Data != DataPresent || oneOf(s.State, StateRebuilding, StateFenced, StateStopping, StateStopped):
 		return ParentLeaving
 	case !m.Alive():
 		return ParentDead
@@ -397,7 +398,8 @@ func (t *Tags) validate(name MemberID) []error {
 // is a cascade standby, which is a standby whose upstream is also a standby.
 func roleOf(c *Cluster, role Role, upstream MemberID) Role {
 	lead := c.lead()
-	if role != RoleStandby || upstream == "" || lead != nil && lead.Name == upstream || lead == nil && c.Reign.Holder == upstream {
+	fromPrimary := (lead != nil && lead.Name == upstream) || (lead == nil && c.Reign.Holder == upstream)
+	if role != RoleStandby || upstream == "" || fromPrimary {
 		return role
 	}
 	if up := c.Member(upstream); up == nil || !up.Known || up.Status.Role != RoleStandby {
@@ -442,7 +444,7 @@ func (s *ClusterStatus) Tree() string {
 	for pass := range 3 { // the primary, then the other roots, then members in cycles
 		for i := range s.Members {
 			m := &s.Members[i]
-			if m.Name == s.Primary || pass > 0 && !known[m.Status.Upstream] || pass > 1 {
+			if m.Name == s.Primary || (pass > 0 && !known[m.Status.Upstream]) || pass > 1 {
 				draw(m, 0)
 			}
 		}

@@ -56,7 +56,8 @@ func (d grantArbiter) parent() Upstream {
 	}
 	choice := ChooseParent(&in)
 	d.noteUnfed()
-	if choice.Fault != ParentFit || choice.Better != "" || !in.Streams || m.FaultSince != 0 || m.Better != "" {
+	timersRun := m.FaultSince != 0 || m.Better != ""
+	if choice.Fault != ParentFit || choice.Better != "" || !in.Streams || timersRun {
 		d.weighParent(&in, &choice)
 		choice = ChooseParent(&in)
 	}
@@ -113,8 +114,11 @@ func (d grantArbiter) toPrimary(in *ParentInput) bool {
 // rejected on every connection counts as receiving none.
 func (d grantArbiter) noteUnfed() {
 	m, o, lead := &d.m.Cascade, &d.in.View.Obs, d.c.lead()
+	receives := o.Streaming && !d.streamsNothing()
+	canReceive := o.responds() && !o.Recovering && lead != nil && d.c.Reign.Promoted
+	hasNoParent := m.Why == ParentNobody && m.Shunned == ""
 	switch {
-	case o.Streaming && !d.streamsNothing() || !o.Running || !o.Answers || o.Recovering || lead == nil || !d.c.Reign.Promoted || m.Why == ParentNobody && m.Shunned == "":
+	case receives || !canReceive || hasNoParent:
 		m.Unfed = 0
 	case m.Unfed == 0:
 		m.Unfed = d.in.View.ObsBegan
@@ -146,7 +150,7 @@ func (d grantArbiter) noteParent(in *ParentInput, choice *ParentChoice) {
 
 // onlyCascade is the message for operators when the cluster has no primary and the only remaining
 // member is a non-promotable cascade standby.
-const onlyCascade = "no election: the only member left is a cascade standby that may not be promoted; a forced failover to it promotes it all the same"
+const onlyCascade = noElection + "the only member left is a cascade standby that may not be promoted; a forced failover to it promotes it all the same"
 
 // onlyCascadeLeft returns onlyCascade if it applies to the member, and "" otherwise.
 func onlyCascadeLeft(c *Cluster, name MemberID, t *Tags) string {
@@ -154,7 +158,7 @@ func onlyCascadeLeft(c *Cluster, name MemberID, t *Tags) string {
 		return ""
 	}
 	for i := range c.Members {
-		if m := &c.Members[i]; m.Name != name && (m.stands(c) || m.Alive() && m.Status.Tags.Promotable) {
+		if m := &c.Members[i]; m.Name != name && (m.stands(c) || (m.Alive() && m.Status.Tags.Promotable)) {
 			return ""
 		}
 	}

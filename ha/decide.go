@@ -27,7 +27,7 @@ func Decide(in *Input) Decision {
 	}
 	d.set = d.c.settingsOr(in.Self.Defaults)
 	if in.Poked {
-		d.m.ObserveAt, d.m.ObsAfter = d.now, d.now
+		d.discardObservation()
 	}
 	for i := range in.Outcomes {
 		d.absorb(&in.Outcomes[i])
@@ -143,7 +143,7 @@ func (d *decider) order(a Action) {
 		d.m.SyncDoubt = true // until it is done
 	}
 	if a.Kind == ActFollow {
-		d.m.Back = 0
+		d.noteFollowBegun()
 	}
 	d.m.Touched = d.m.Touched || a.Kind == ActPromote || a.Kind == ActStart
 	d.m.Flights[a.Kind.Lane()] = Flight{ID: a.ID, Kind: a.Kind, Begun: d.now, Limit: a.Limit}
@@ -168,13 +168,18 @@ func (d *decider) grantMine() bool {
 // leader returns the holder of the grant, if that is another member. A holder in quorum mode
 // remains the leader after its lease has expired, and so does one that has this member's pledge.
 func (d *decider) leader() *Member {
-	if r := &d.c.Reign; d.c.GrantRev == 0 && (needsPromises(d.c) || d.now < d.m.Pledge.Until && d.pledged()) && r.Holder != d.in.Self.Name {
+	if r := &d.c.Reign; d.c.GrantRev == 0 && d.holderOutlastsLease() && r.Holder != d.in.Self.Name {
 		return d.c.Member(r.Holder)
 	}
 	if d.c.GrantRev == 0 || d.c.Grant.Holder == d.in.Self.Name {
 		return nil
 	}
 	return d.c.Member(d.c.Grant.Holder)
+}
+
+// holderOutlastsLease reports whether the last holder may still be primary without its lease.
+func (d *decider) holderOutlastsLease() bool {
+	return needsPromises(d.c) || (d.now < d.m.Pledge.Until && d.pledged())
 }
 
 // fresh reports whether the observation began after this node's last action on the server had
@@ -206,7 +211,8 @@ func (d *decider) enter(s State, why Trigger) {
 	switch s {
 	case StateStarting:
 		m.FirstSeen, m.BlindSince, m.Loaded = 0, 0, false
-		m.Taking, m.Adopted, m.NoteWhy, m.ObserveAt = 0, 0, "", d.now
+		m.Taking, m.Adopted, m.NoteWhy = 0, 0, ""
+		d.observeNow()
 	case StateShadow:
 		m.Taking = 0 // any pending acquisition depended on a request that is now void
 	case StateStandby:
@@ -217,31 +223,26 @@ func (d *decider) enter(s State, why Trigger) {
 		if me := d.c.Member(d.in.Self.Name); m.Doubt == 0 && me != nil && (me.Status.Suspect == d.c.Reign.Term || me.Status.Final == d.c.Reign.Term+1) {
 			m.Doubt = d.c.Reign.Term // an earlier run of this node had detached
 		}
-		m.NeedsRejoin, m.DrySince, m.Heard, m.Quorum, m.Cascade.Unfed = false, d.now, d.now, false, 0
+		m.NeedsRejoin, m.Quorum, m.Cascade.Unfed = false, false, 0
+		d.restartUpstreamTimers()
 	case StateRebuilding:
 		m.Rejoined = false
 	case StateStopping:
 		m.Revoked = false
-		m.stopAnew()
+		m.resetStop()
 	}
 	d.begin(s, why)
 	m.State, m.Since = s, d.now
 }
 
-// stopAnew resets the stop state, so that the next stop begins with the gentlest mode.
-func (m *Machine) stopAnew() { m.Stopped, m.StopMode, m.StopAt = false, StopFast, 0 }
-
 // session maintains the lease and the session record in every state except the last.
 func (d *decider) session() {
 	m := &d.m
-	if m.State == StateStopped || m.State == StateStopping && m.Revoked || m.State == StateShadow && d.in.View.Closing {
+	sessionEnded := m.State == StateStopped || (m.State == StateStopping && m.Revoked)
+	if sessionEnded || (m.State == StateShadow && d.in.View.Closing) {
 		return
 	}
 	if d.idle(LaneRenew) {
-		// Replace the lease if the TTL setting has changed, but not while holding the grant, which
-		// is bound to the lease.
-		outdated := m.State == StateStandby && m.Lease != 0 && m.LeaseTTL != d.set.TTL && m.GrantRev == 0 &&
-			!d.grantMine() && d.idle(LaneStore) && m.SessionRev != 0
 		switch {
 		case m.Lease == 0 && m.State == StateDemoting && !m.Stopped:
 			// The server may still be writable under a grant that was bound to the lost lease.
@@ -249,7 +250,7 @@ func (d *decider) session() {
 			// (R1, W1).
 		case m.Lease == 0 && d.in.View.Closing && (m.State == StateStandby || m.State == StateStopping):
 			// A new lease would be useless.
-		case m.Lease == 0 && d.now >= m.RenewAt, outdated:
+		case m.Lease == 0 && d.now >= m.RenewAt, d.leaseOutdated():
 			m.AskedTTL, m.AskedMargin = d.set.TTL, d.set.Margin
 			if m.State == StatePrimary && m.Pledge.Unleased {
 				// Keep the old values, on which the pledges, the deadline and the watchdog depend
@@ -270,6 +271,16 @@ func (d *decider) session() {
 	}
 	d.expire()
 	d.syncRecords()
+}
+
+// leaseOutdated reports whether the lease should be replaced now because the TTL setting has
+// changed. A holder keeps its lease, because the grant is bound to it.
+func (d *decider) leaseOutdated() bool {
+	m := &d.m
+	if m.State != StateStandby || m.Lease == 0 || m.LeaseTTL == d.set.TTL {
+		return false
+	}
+	return m.GrantRev == 0 && !d.grantMine() && d.idle(LaneStore) && m.SessionRev != 0
 }
 
 // renewLimit returns the timeout of a renewal. It ensures that a hung renewal cannot use up the

@@ -57,7 +57,7 @@ func (h *Hold) UnmarshalText(text []byte) error { return unmarshalName(h, holdTe
 func (h Hold) problem() string {
 	switch h {
 	case HoldOldPrimary, HoldSeen, HoldNoCandidate, HoldApproval, HoldOutdated:
-		return "no election: " + h.String()
+		return noElection + h.String()
 	}
 	return ""
 }
@@ -207,7 +207,7 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	case m.position().compare(confirmedEnd(e.c.Rules)) < 0:
 		return ReasonBehindSeen
 	case behind == 0 && r.Released && r.Exact && r.Promoted: // it has all WAL, whatever its earlier lag
-	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime):
+	case asynchronous(e.c.Rules) && (behind > e.set.MaxLag || (e.set.MaxLagTime > 0 && s.LagTime > e.set.MaxLagTime)):
 		return ReasonLag
 	case r.To == m.Name && r.Exact && s.LSN < r.End && e.free < e.reserveFor():
 		return ReasonLag // a handover must be lossless; the rest of the WAL is still to come
@@ -227,7 +227,8 @@ func strayed(c *Cluster, m *Member) bool {
 	if r.Void != 0 && at == r.Void {
 		return true // it has followed a short promotion
 	}
-	return r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline) || c.partners(at) || c.forked(m)
+	offAdoptedTimeline := r.Adopted && at != c.adopted() && (r.Promoted || at <= c.Identity.Timeline)
+	return offAdoptedTimeline || c.partners(at) || c.forked(m)
 }
 
 // partners reports whether a timeline belongs to the partner, after the partner's promotion.
@@ -260,7 +261,8 @@ func shared(r *Reign, m *Member) LSN {
 // leftBehind reports whether a member is on an older timeline than the last primary. A term whose
 // holder was not promoted records that primary's timeline.
 func (r *Reign) leftBehind(m *Member) bool {
-	return (r.Promoted || r.Parent != 0 && !r.Main && !r.Adopted) && m.Status.Timeline < r.Timeline
+	recordsPrimary := r.Promoted || (r.Parent != 0 && !r.Main && !r.Adopted)
+	return recordsPrimary && m.Status.Timeline < r.Timeline
 }
 
 // reserveFor returns how long a released grant is reserved for its designated successor.
@@ -273,7 +275,8 @@ func (e elector) hold(out *Election, able []Candidate, me MemberID) {
 	// no member can be better, and there is no need to wait for the others. The end of a holder
 	// that was never promoted is not exact if the previous primary may have written more.
 	heir := e.to == "" && slices.ContainsFunc(able, func(c Candidate) bool { return c.Member == r.To })
-	exact := r.Released && r.Exact && (r.Promoted || r.Main || r.Loss.Kind == LossSafe)
+	hadAllWAL := r.Promoted || r.Main || r.Loss.Kind == LossSafe
+	exact := r.Released && r.Exact && hadAllWAL
 	switch {
 	case !needsPromises(e.c) && !oldPrimaryStopped(e.c):
 		out.Hold = HoldOldPrimary
@@ -332,8 +335,8 @@ func oldPrimaryStopped(c *Cluster) bool {
 		return true
 	}
 	// The manager has restarted. Trust the new run's status once it has published one.
-	return old.Session.Instance != r.Instance && old.Status.Instance == old.Session.Instance &&
-		!old.Status.Writable && old.Status.State != StateStarting && old.Status.State != StateDemoting
+	restarted := old.Session.Instance != r.Instance && old.Status.Instance == old.Session.Instance
+	return restarted && !old.Status.Writable && old.Status.State != StateStarting && old.Status.State != StateDemoting
 }
 
 // unsettled reports whether a running member with data may still report its final position.
@@ -343,11 +346,11 @@ func (e elector) unsettled() bool {
 		if needsPromises(e.c) && !m.suspects(e.c) {
 			continue // it still receives from the old holder, or is the old holder
 		}
-		if m.Down() && !m.Status.Running || m.staysOut(e.c) || m.abstains(e.c) {
+		if (m.Down() && !m.Status.Running) || m.staysOut(e.c) || m.abstains(e.c) {
 			continue // its server is left stopped, or it has no vote
 		}
-		if m.Alive() && !e.final(m) && m.Status.Data != DataNone && m.Status.Data != DataBroken &&
-			m.Status.State != StateFenced && m.Status.State != StateStopping {
+		hasData := m.Status.Data != DataNone && m.Status.Data != DataBroken
+		if m.Alive() && !e.final(m) && hasData && !oneOf(m.Status.State, StateFenced, StateStopping) {
 			return true
 		}
 	}
@@ -368,7 +371,7 @@ func (e elector) lastHasAll() bool {
 	if last == nil || !e.final(last) {
 		return false
 	}
-	return r.Promoted || r.Loss.Kind == LossSafe && last.position() == e.top()
+	return r.Promoted || (r.Loss.Kind == LossSafe && last.position() == e.top())
 }
 
 // allSeen reports whether every member with data has reported its final position. The furthest one

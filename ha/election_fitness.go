@@ -58,10 +58,11 @@ func (f fitness) judge(c *Cluster, m *Member) Reason {
 		return ReasonNotThere
 	}
 	s, need := &m.Status, neededFor[f.purpose]
+	forcedByName := f.force && f.named
 	switch {
 	case need.tags && s.Tags.NeverPromote && !f.force && !f.last:
 		return ReasonNeverPromote
-	case need.tags && s.Tags.onlyByForce() && !(f.force && f.named) && !f.last:
+	case need.tags && s.Tags.onlyByForce() && !forcedByName && !f.last:
 		return ReasonCascade
 	case m.Down() && !f.force:
 		return ReasonDowntime
@@ -119,7 +120,7 @@ func (m *Member) abstains(c *Cluster) bool {
 // forcedOn reports whether a forced failover allows a member to be the next primary, fit or not.
 func (c *Cluster) forcedOn(name MemberID) bool {
 	q := &c.Request
-	return c.RequestRev != 0 && q.Kind == RequestFailover && q.Force && (q.To == "" || q.To == name)
+	return c.requested(RequestFailover) && q.Force && (q.To == "" || q.To == name)
 }
 
 // myself returns this member's record, updated with the node's current knowledge.
@@ -160,7 +161,7 @@ func (m *Member) why(r Reason) string {
 
 // unfit reports whether the primary has lost a prerequisite for staying primary.
 func (d grantArbiter) unfit() bool {
-	return d.unguarded() || d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor()
+	return d.unguarded() || (d.in.View.Health.Lost != "" && !d.c.Paused() && d.hasSuccessor())
 }
 
 // hasSuccessor reports whether another member could take over immediately: it is fit and has the
@@ -177,7 +178,8 @@ func (d grantArbiter) hasSuccessor() bool {
 	}
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
-		if m.Name != d.in.Self.Name && m.Status.State == StateStandby && d.couldFixPosition(m) && m.couldLead(d.c) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {
+		otherStandby := m.Name != d.in.Self.Name && m.Status.State == StateStandby
+		if otherStandby && d.couldFixPosition(m) && m.couldLead(d.c) && keepsUpWith(view, m.Name, d.set.MaxLag) == ReasonEligible {
 			return true
 		}
 	}

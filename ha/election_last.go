@@ -18,7 +18,8 @@ func (c *Cluster) ledUnrecorded(name MemberID) bool {
 	}
 	mayHaveLed := func(other MemberID) bool {
 		o := c.Member(other)
-		return other != name && (o == nil || !o.Alive() || o.Status.Data != DataPresent || o.Status.Timeline >= m.Status.Timeline)
+		provablyEarlier := o != nil && o.Alive() && o.Status.Data == DataPresent && o.Status.Timeline < m.Status.Timeline
+		return other != name && !provablyEarlier
 	}
 	own := slices.ContainsFunc(c.Rules, func(rule SyncRule) bool { return rule.Primary == name })
 	others := slices.ContainsFunc(c.Rules, func(rule SyncRule) bool { return rule.K > 0 && mayHaveLed(rule.Primary) })

@@ -118,7 +118,8 @@ func (f *FailBack) UnmarshalJSON(text []byte) error {
 	if t.Window != "" {
 		var h1, m1, h2, m2 int
 		n, err := fmt.Sscanf(t.Window, "%02d:%02d-%02d:%02d", &h1, &m1, &h2, &m2)
-		if err != nil || n != 4 || len(t.Window) != len("00:00-00:00") || h1 > 23 || h2 > 24 || m1 > 59 || m2 > 59 {
+		inRange := h1 <= 23 && h2 <= 24 && m1 <= 59 && m2 <= 59
+		if err != nil || n != 4 || len(t.Window) != len("00:00-00:00") || !inRange {
 			return fmt.Errorf("window %q: %w", t.Window, errWindow)
 		}
 		out.From = time.Duration(h1)*time.Hour + time.Duration(m1)*time.Minute
@@ -132,7 +133,9 @@ func (f *FailBack) UnmarshalJSON(text []byte) error {
 // the daily window.
 func (d grantArbiter) failBack() {
 	f, m := d.set.FailBack, &d.m
-	if f.Mode != FailBackPreferred || d.in.Self.Tags.Preferred || d.c.Paused() || d.c.RequestRev != 0 || m.ReignRev == 0 || d.lapsed() {
+	wanted := f.Mode == FailBackPreferred && !d.in.Self.Tags.Preferred
+	operatorActive := d.c.Paused() || d.c.RequestRev != 0
+	if !wanted || operatorActive || m.ReignRev == 0 || d.lapsed() {
 		m.FitSince, m.FitMember = 0, ""
 		return
 	}

@@ -190,11 +190,11 @@ func (d grantArbiter) fence(is fencing) {
 		old := d.c.Reign.ToFence[m.Fences]
 		d.order(Action{Kind: ActFence, Term: m.Term, To: old, Upstream: d.upstream(d.c.Member(old)), Limit: d.set.SwitchoverLimit})
 	case is == fencingTooWeak:
-		m.PromoFail = true
-		m.Problem = "fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceLevel().String() + " was reached"
+		why := "fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceLevel().String() + " was reached"
 		if m.FenceWhy != "" {
-			m.Problem += ": " + m.FenceWhy
+			why += ": " + m.FenceWhy
 		}
+		d.failPromotion(why)
 		d.again()
 	}
 }

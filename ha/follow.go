@@ -41,7 +41,8 @@ func (d sourceArbiter) trigger() Trigger {
 	case StateStandby:
 		return d.besideMain()
 	case StateRebuilding:
-		if d.m.Rejoined || d.in.View.Closing || d.foreign() || d.mayWrite() || !d.mainDue() {
+		leavesState := d.m.Rejoined || d.in.View.Closing || d.foreign() || d.mayWrite()
+		if leavesState || !d.mainDue() {
 			return d.inRebuilding()
 		}
 		return TriggerGrantFree
@@ -110,14 +111,19 @@ func (d grantArbiter) inMain() Trigger {
 // is rewound or replaced only while the main standby streams from the source's primary. Until then
 // it is unknown whose WAL is authoritative.
 func (d *decider) mayRejoinFrom(lead *Member) bool {
-	if !d.follows() || lead == nil || !lead.Alive() || lead.Status.State != StateMainStandby || lead.Status.Data != DataPresent || !lead.Status.Running {
+	if !d.follows() || lead == nil || !lead.runsAsMainStandby() {
 		return false
 	}
 	if id := &d.c.Identity; id.GivenUp != "" && lead.Status.SystemID == id.GivenUp {
 		return false // it has not replaced its data yet
 	}
 	whole := d.in.View.Obs.Data == DataPresent && !d.unusedDatabase()
-	return !whole || lead.Status.Streaming && lead.Status.Source.Writable
+	return !whole || (lead.Status.Streaming && lead.Status.Source.Writable)
+}
+
+// runsAsMainStandby reports whether the member is the main standby, and its manager and server are running.
+func (m *Member) runsAsMainStandby() bool {
+	return m.Alive() && m.Status.State == StateMainStandby && m.Status.Data == DataPresent && m.Status.Running
 }
 
 // mainUpstream returns a standby's upstream: the main standby, unless this member has WAL that the
@@ -162,7 +168,9 @@ func (d sourceArbiter) learn() {
 
 // mainFree reports whether there is no main standby, and this member could be it.
 func (d sourceArbiter) mainFree() bool {
-	return d.m.SessionRev != 0 && d.m.Loaded && d.in.Self.CanSeek && !d.in.View.Closing && d.in.View.ObsKnown && (!d.otherDatabase() || d.givenUp()) && (d.c.GrantRev == 0 || d.ownFormerGrant())
+	ready := d.m.SessionRev != 0 && d.m.Loaded && !d.in.View.Closing && d.in.View.ObsKnown
+	suitable := d.in.Self.CanSeek && (!d.otherDatabase() || d.givenUp())
+	return ready && suitable && (d.c.GrantRev == 0 || d.ownFormerGrant())
 }
 
 // mainDue reports whether it is this member's turn to become the main standby. The best candidate
@@ -176,7 +184,7 @@ func (d sourceArbiter) mainDue() bool {
 		return true
 	}
 	rank := slices.Index(mainOrder(d.c), me)
-	if rank < 0 || d.c.Paused() && r.Holder != me && !d.ordered() {
+	if rank < 0 || (d.c.Paused() && r.Holder != me && !d.ordered()) {
 		return false
 	}
 	return d.reached(s.FreeSince.Add(time.Duration(rank) * d.set.StoreLimit))
@@ -265,7 +273,8 @@ func (d *decider) followLinks(peers []Peer, systemID string) (known []Peer, next
 	known = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return linked(p) && (!p.Writable || alien(p) || own(p)) })
 	also := func(address string) {
 		named := slices.Contains(s.Asked, address) && !slices.Contains(s.Found, address)
-		if address != "" && !named && !slices.Contains(next, address) && len(next) < mostLinked && d.c.ownAddress(&Source{Addresses: []string{address}}) == "" {
+		isNew := address != "" && !named && !slices.Contains(next, address)
+		if isNew && len(next) < mostLinked && d.c.ownAddress(&Source{Addresses: []string{address}}) == "" {
 			next = append(next, address)
 		}
 	}
@@ -329,22 +338,23 @@ func choosePeer(peers []Peer, systemID string, o *Observation) (best, far Peer, 
 			alien = true
 			continue
 		}
-		if far.Address == "" || p.Timeline > far.Timeline || p.Timeline == far.Timeline && p.LSN > far.LSN {
+		if far.Address == "" || p.Timeline > far.Timeline || (p.Timeline == far.Timeline && p.LSN > far.LSN) {
 			far = p
 		}
 		if !p.Writable && (p.Timeline < o.Timeline || p.LSN <= o.LSN) {
 			continue
 		}
 		c := cmp.Or(-cmpBool(best.Writable, p.Writable), cmp.Compare(p.Timeline, best.Timeline))
-		if best.Address == "" || c > 0 || c == 0 && (p.Address == o.Address || best.Address != o.Address && p.LSN > best.LSN) {
+		winsTie := p.Address == o.Address || (best.Address != o.Address && p.LSN > best.LSN) // the current upstream, then the most WAL
+		if best.Address == "" || c > 0 || (c == 0 && winsTie) {
 			best = p
 		}
 	}
 	return best, far, alien && far.Address == ""
 }
 
-// status returns what a main standby publishes about the other cluster.
-func (d sourceArbiter) status() SourceStatus {
+// sourceStatus returns what a main standby publishes about the other cluster.
+func (d sourceArbiter) sourceStatus() SourceStatus {
 	s, o := &d.m.Source, &d.in.View.Obs
 	st := SourceStatus{Address: o.Address, Writable: s.Best.Writable && o.Address == s.Best.Address, Timeline: s.Told.Timeline, LSN: s.Told.LSN, Lost: s.LostWall}
 	if o.LSN >= s.Told.LSN || s.EvenAt == 0 {

@@ -20,8 +20,9 @@ func (d sourceArbiter) enter(s State, why Trigger) {
 	}
 	m := &d.m
 	m.Source = SourceMemory{AskAt: d.now}
-	m.NeedsRejoin, m.Rejoined, m.Stopped = false, false, false
-	m.forgetOrder()
+	m.NeedsRejoin, m.Rejoined = false, false
+	m.forgetStop()
+	m.forgetRequest()
 	if d.grantMine() && d.c.GrantRev > m.GrantRev {
 		m.GrantRev, m.Term = d.c.GrantRev, d.c.Grant.Term
 	}
@@ -63,7 +64,10 @@ func (d sourceArbiter) dutyMain() {
 // or respond. A member that has just taken over waits for a while first, because the other server
 // may be no better and the role would keep alternating.
 func (d sourceArbiter) mainLost() bool {
-	return d.fresh() && !d.handsOff() && d.lasts(d.m.Since, d.set.RejoinAfter) && (d.lasts(d.m.DownSince, d.restartLimit()) || d.lasts(d.m.SilentSince, d.set.HangLimit))
+	if !d.fresh() || d.handsOff() || !d.lasts(d.m.Since, d.set.RejoinAfter) {
+		return false
+	}
+	return d.lasts(d.m.DownSince, d.restartLimit()) || d.lasts(d.m.SilentSince, d.set.HangLimit)
 }
 
 // giveMain releases the grant. The server keeps running: it accepts no writes, so it need not be
@@ -168,16 +172,14 @@ func otherHistory(o *Observation, s *SourceMemory) bool {
 func (d sourceArbiter) considerMain(next MemberID) {
 	m, q := &d.m, &d.c.Request
 	if d.c.RequestRev == 0 {
-		m.HandID = ""
+		m.endRequest()
 		d.feedMain()
 		return
 	}
-	if m.HandID != q.ID {
-		m.HandID, m.HandSince, m.Source.AskAt, m.ObserveAt = q.ID, d.now, d.now, d.now
-	}
+	progress := d.trackRequest(taskCheckSource)
 	switch q.Kind {
 	case RequestPromote:
-		d.considerPromote(q, next)
+		d.considerPromote(q, progress, next)
 	case RequestSwitchover, RequestFailover:
 		if q.To != "" {
 			next = q.To
@@ -198,18 +200,13 @@ func (d sourceArbiter) considerMain(next MemberID) {
 
 // considerPromote validates a request to promote this cluster. It uses observations of the source
 // and of the local WAL that began after the request.
-func (d sourceArbiter) considerPromote(q *Request, next MemberID) {
-	m, o, s := &d.m, &d.in.View.Obs, &d.m.Source
-	late, looked := d.reached(m.HandSince.Add(d.set.SwitchoverLimit)), s.LookedAt >= m.HandSince
-	if q.Force && !looked { // a forced request waits briefly for the source, then proceeds without it
-		looked = d.reached(m.HandSince.Add(3 * d.set.StoreLimit))
-	}
+func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, next MemberID) {
+	o, s := &d.in.View.Obs, &d.m.Source
+	late, standbysDue := progress.expired(), progress.since.Add(4*d.set.ElectionWait)
 	why := ""
 	switch {
-	case !looked || !d.fresh() || d.in.View.ObsBegan < m.HandSince:
-		if late {
-			d.answer(AnswerRefused, fmt.Sprintf("its server, or all those of %s, do not answer", d.c.Following.Cluster))
-		}
+	case !progress.bothObserved():
+		progress.refuseIfExpired(notObserved(d.c.Following.Cluster))
 		d.feedMain()
 		return
 	case o.Data != DataPresent || !o.Running || !o.Answers || o.Recovering:
@@ -223,7 +220,7 @@ func (d sourceArbiter) considerPromote(q *Request, next MemberID) {
 		return
 	case q.Force:
 	case s.Best.Writable:
-		d.refuseForWrites(fmt.Sprintf("%s at %s accepts writes: stop that cluster, or let it follow this one", d.c.Following.Cluster, s.Best.Address))
+		d.refuseForWrites(sourceAcceptsWrites(d.c.Following.Cluster, s.Best.Address))
 		return
 	default:
 		why = d.lacks(q)
@@ -232,11 +229,11 @@ func (d sourceArbiter) considerPromote(q *Request, next MemberID) {
 	case why == "" && o.Untaken:
 		d.takeInNow()
 		return
-	case why == "" && (d.allHave(o.LSN) || d.now >= m.HandSince.Add(4*d.set.ElectionWait)):
+	case why == "" && (d.allHave(o.LSN) || d.now >= standbysDue):
 		d.promoteCluster(q)
 		return
 	case why == "":
-		d.at(m.HandSince.Add(4 * d.set.ElectionWait))
+		d.at(standbysDue)
 	case late:
 		d.answer(AnswerRefused, why)
 	}
@@ -388,8 +385,8 @@ func (d sourceArbiter) takeMain() {
 }
 
 // prepareFollow validates a request to follow another cluster, and prepares to stop the server.
-func (d grantArbiter) prepareFollow(q *Request) {
-	m, s := &d.m, &d.m.Source
+func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
+	s := &d.m.Source
 	if q.Kind != RequestFollow || q.Source == nil {
 		d.answer(AnswerRefused, "this is no standby cluster")
 		return
@@ -402,11 +399,11 @@ func (d grantArbiter) prepareFollow(q *Request) {
 		d.prepareHandOver(q)
 		return
 	}
-	if s.LookedAt < m.HandSince {
+	if !progress.sourceQueried() {
 		s.AskAt = min(s.AskAt, d.now)
 	}
 	d.seek(q.Source.Addresses)
-	if s.LookedAt < m.HandSince {
+	if !progress.sourceQueried() {
 		return
 	}
 	why, o := "", &d.in.View.Obs
@@ -427,22 +424,19 @@ func (d grantArbiter) prepareFollow(q *Request) {
 	case s.Far.LSN.Behind(o.LSN) > handLag:
 		why = fmt.Sprintf("%s is %s behind", q.Source.Cluster, s.Far.LSN.Behind(o.LSN))
 	}
-	late := m.HandSince.Add(d.set.SwitchoverLimit)
-	switch {
-	case why == "":
-		d.prepareHandOver(q)
-	case d.now >= late:
-		d.answer(AnswerRefused, why)
-	default:
-		d.at(late)
+	if why != "" {
+		progress.refuseIfExpired(why)
+		return
 	}
+	d.prepareHandOver(q)
 }
 
 // becomesStandbyCluster reports whether the server is being stopped so that this cluster can follow
 // another.
 func (d *decider) becomesStandbyCluster() bool {
 	q := &d.c.Request
-	return d.m.State == StateDemoting && d.c.RequestRev != 0 && q.Kind == RequestFollow && q.Source != nil && d.m.HandID == q.ID && d.m.HandReady
+	prepared := d.m.HandID == q.ID && d.m.HandReady
+	return d.m.State == StateDemoting && d.c.requested(RequestFollow) && q.Source != nil && prepared
 }
 
 // becomeStandbyCluster releases the grant and makes this cluster a standby cluster in one
@@ -479,7 +473,7 @@ func (d grantArbiter) createStandbyCluster() {
 	d.seek(src.Addresses)
 	if s.Far.Address == "" || !d.storeReady() {
 		if s.LookedAt != 0 {
-			d.m.Problem = "no server of " + src.Cluster + " answers, and this cluster is to follow it"
+			d.setProblem("no server of " + src.Cluster + " answers, and this cluster is to follow it")
 		}
 		return
 	}
@@ -496,11 +490,12 @@ func (d grantArbiter) createStandbyCluster() {
 		txn.Then = append(txn.Then, dcs.Op{Key: k.settings(), Value: encode(d.in.Self.Defaults)})
 	}
 	if d.set.Arbitration == ArbitrationStorage {
-		if d.m.Problem = d.storage().againstFounding(); d.m.Problem != "" {
+		if why := d.storage().againstFounding(); why != "" {
+			d.setProblem(why)
 			return
 		}
 		d.storage().found(&txn)
 	}
-	d.m.Problem = ""
+	d.clearProblem()
 	d.commit(ActIdentify, txn)
 }

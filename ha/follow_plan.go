@@ -129,7 +129,8 @@ func (p *Plan) planPromoteCluster(c *Cluster) {
 	timeline := c.Member(r.Main).Status.Timeline
 	need, gaveUp := max(o.UpTo, r.needs(timeline)), r.gaveUp(timeline)
 	missing := r.Has.Behind(max(need, r.Status.LSN))
-	if p.Loss = (Loss{Kind: LossUnknown, Bytes: missing}); o.UpTo != 0 && (missing == 0 || !o.Force) && !gaveUp && !r.forked(o.UpTo, timeline) {
+	reachesEnd := o.UpTo != 0 && (missing == 0 || !o.Force) // without force, the promotion waits for the WAL
+	if p.Loss = (Loss{Kind: LossUnknown, Bytes: missing}); reachesEnd && !gaveUp && !r.forked(o.UpTo, timeline) {
 		p.Loss = Loss{Kind: LossSafe}
 	}
 	if need > r.Has && !o.Force {

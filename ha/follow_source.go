@@ -37,8 +37,9 @@ func (s *Source) Validate() error {
 	for i, a := range s.Addresses {
 		host, port, err := net.SplitHostPort(a)
 		n, perr := strconv.Atoi(port)
+		validPort := perr == nil && n >= 1 && n <= 65535
 		switch {
-		case err != nil || host == "" || perr != nil || n < 1 || n > 65535:
+		case err != nil || host == "" || !validPort:
 			errs = append(errs, fmt.Errorf("source: Addresses: %q: want host:port", a))
 		case slices.Contains(s.Addresses[:i], a):
 			errs = append(errs, fmt.Errorf("source: Addresses: %q: named twice", a))

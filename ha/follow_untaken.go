@@ -17,7 +17,7 @@ package ha
 
 // takesOver reports whether the records allow a take-over and the engine supports it.
 func (d *decider) takesOver() bool {
-	return d.in.Self.CanTake && (d.follows() || d.c.PartnerRev != 0 && d.c.Reign.Promoted)
+	return d.in.Self.CanTake && (d.follows() || (d.c.PartnerRev != 0 && d.c.Reign.Promoted))
 }
 
 // problem returns a message if the engine cannot take the server over, and "" otherwise.
@@ -31,7 +31,8 @@ func (s *Self) problem(o *Observation) string {
 // takeIn takes over a running standby once its leader has been taken over. Until then it keeps the
 // other tool's upstream.
 func (d grantArbiter) takeIn(up Upstream, lead *Member) {
-	if o := &d.in.View.Obs; !up.TakeOver || up.Address == "" || !o.Answers || lead == nil || lead.Status.Untaken {
+	leaderTaken := lead != nil && !lead.Status.Untaken
+	if !up.TakeOver || up.Address == "" || !d.in.View.Obs.Answers || !leaderTaken {
 		return
 	}
 	d.orderTakeIn(up)

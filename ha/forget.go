@@ -234,7 +234,7 @@ func (a *Admin) sweep(ctx context.Context, read, gone dcs.Revision) error {
 			}
 		}
 		old := slices.DeleteFunc(slices.Clone(rest.Entries), func(e dcs.Entry) bool {
-			return e.Modified > gone || e.Lease != 0 || len(early) > 0 && e.Modified > read
+			return e.Modified > gone || e.Lease != 0 || (len(early) > 0 && e.Modified > read)
 		})
 		switch {
 		case len(old) == 0 && len(early) > 0:

@@ -22,7 +22,8 @@ func (m *Machine) armed() bool { return m.Guard == GuardArmed && !m.GuardDoubt }
 // this run has used the device or stopped the server. Otherwise an earlier run may have armed it,
 // and it is the only protection against a server that this run has not assessed (W1).
 func (m *Machine) MayDisarm() bool {
-	return m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0 || m.Stopped
+	usedDevice := m.Guard != GuardUnknown || m.GuardDoubt || m.ArmAt != 0 || m.Flights[LaneGuard].ID != 0
+	return usedDevice || m.Stopped
 }
 
 // guardSpan returns the device's timeout: about half of the time that a renewal gives, so that it
@@ -69,9 +70,13 @@ func (d grantArbiter) guarded() bool {
 // recorded too.
 func (d *decider) needsNoWatchdog() bool {
 	r, m := &d.c.Reign, &d.m
-	return !d.in.Self.NeedsWatchdog && m.Guard == GuardOff && !m.GuardDoubt &&
-		r.Quorum && !r.Released && r.Term == m.Term && r.Holder == d.in.Self.Name &&
-		(m.State == StatePromoting || m.State == StatePrimary && m.ReignRev == 0 && m.Promoted && (!d.fresh() || d.recorded()))
+	off := !d.in.Self.NeedsWatchdog && m.Guard == GuardOff && !m.GuardDoubt
+	ownQuorumTerm := r.Quorum && !r.Released && r.Term == m.Term && r.Holder == d.in.Self.Name
+	if !off || !ownQuorumTerm {
+		return false
+	}
+	justPromoted := m.State == StatePrimary && m.ReignRev == 0 && m.Promoted
+	return m.State == StatePromoting || (justPromoted && (!d.fresh() || d.recorded()))
 }
 
 // termNotSeen reports whether the cached records predate this node's term, so they do not show yet
@@ -196,7 +201,7 @@ func (d *decider) absorbGuard(o *Outcome) {
 		m.Guard = GuardUnknown
 		m.GuardWhy = "watchdog: " + o.Detail
 		if m.State == StatePromoting && d.in.Self.NeedsWatchdog {
-			m.PromoFail, m.Problem = true, m.GuardWhy
+			d.failPromotion(m.GuardWhy)
 		}
 	case ActFeed:
 		switch {

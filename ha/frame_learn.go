@@ -4,8 +4,7 @@
 package ha
 
 import (
-	"math"
-	"strings"
+	"cmp"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/dcs"
@@ -31,7 +30,7 @@ func (d *decider) absorb(o *Outcome) {
 		d.absorbStore(o)
 	case LaneEngine:
 		if o.Kind != ActKick || d.m.State == StateJoining { // a kick affects another host, not this server
-			d.m.ObsAfter, d.m.ObserveAt = d.now, d.now
+			d.discardObservation()
 		}
 		d.absorbEngine(o)
 	case LaneGuard:
@@ -48,17 +47,7 @@ func (d *decider) absorb(o *Outcome) {
 			d.absorbAsk(o)
 		}
 	case LaneStop:
-		d.m.ObsAfter = d.now
-		d.m.ObserveAt = d.now
-		if o.Result == ResultDone {
-			d.m.Stopped = true
-		} else {
-			if d.m.StopMode == StopKill || d.ending() { // all modes have been tried, or only one is allowed
-				d.m.StopAt = d.now.Add(d.set.Heartbeat / 10)
-			}
-			d.m.StopMode = min(d.m.StopMode+1, StopKill)
-			d.m.Problem = o.Kind.String() + ": " + o.Detail
-		}
+		d.absorbStop(o)
 	}
 }
 
@@ -154,10 +143,11 @@ func (d *decider) storeAgain(f Fault) Instant {
 
 func (d *decider) absorbEngine(o *Outcome) {
 	if o.Result == ResultDone {
-		d.m.Fails, d.m.Problem, d.m.EngineAt = 0, "", 0
-	} else if o.Kind != ActCheckpoint && o.Kind != ActHook && o.Kind != ActFence && o.Kind != ActKick && o.Kind != ActCheck {
+		d.m.Fails, d.m.EngineAt = 0, 0
+		d.clearProblem()
+	} else if !oneOf(o.Kind, ActCheckpoint, ActHook, ActFence, ActKick, ActCheck) {
 		d.m.Fails++
-		d.m.Problem = o.Kind.String() + ": " + o.Detail
+		d.reportFailure(o)
 		d.m.EngineAt = d.now.Add(backoff(d.m.Fails, d.set.Heartbeat))
 	}
 	if o.Result == ResultDone {
@@ -184,14 +174,14 @@ func (d *decider) absorbEngine(o *Outcome) {
 		d.m.Confirmed = false
 	case ActFollow:
 		d.m.NeedsRejoin = d.m.NeedsRejoin || o.Fault == FaultNeedsRejoin
-		d.m.DrySince = d.now
+		d.noteFollowEnded()
 	case ActRejoin:
 		d.m.Rejoined = o.Result == ResultDone
 		d.m.Job.absorbRejoin(o)
 		d.absorbHold(o)
 	case ActSetSync:
 		// The change may still take effect and let this server acknowledge writes alone.
-		d.m.Loose = d.m.Loose || d.m.AskedAsync && o.Result == ResultUncertain
+		d.m.Loose = d.m.Loose || (d.m.AskedAsync && o.Result == ResultUncertain)
 	case ActCheckpoint:
 		d.absorbCheckpoint(o)
 	case ActCheck:
@@ -211,12 +201,10 @@ func (d *decider) absorbHook(o *Outcome) {
 	case o.Result == ResultDone:
 		d.m.Hooked = HookSwitchover
 	case d.m.State == StatePromoting:
-		d.m.PromoFail, d.m.Problem = true, "hook: "+o.Detail
+		d.failPromotion("hook: " + o.Detail)
 		d.m.Veto, d.m.Vetoes = "its promotion was vetoed: "+o.Detail, d.m.Vetoes+1
 	default:
-		d.m.HandTo, d.m.Problem = "", "hook: "+o.Detail
-		d.m.Hooked = HookNone
-		d.m.HandSince = -1 // refused; the answer gives the reason
+		d.vetoRequest("hook: " + o.Detail)
 	}
 }
 
@@ -261,9 +249,8 @@ func (d *decider) learnRecords() {
 	switch {
 	case !d.vacant():
 		d.m.FreeSince, d.m.FreeTerm = 0, d.c.Reign.Term+1
-		// If the former primary wins, no action of the engine follows that would clear it.
-		if d.c.GrantRev != 0 && strings.HasPrefix(d.m.Problem, "no election: ") {
-			d.m.Problem = ""
+		if d.c.GrantRev != 0 {
+			d.clearElectionProblem()
 		}
 	case d.m.FreeSince == 0 || d.m.FreeTerm != d.c.Reign.Term+1 || d.m.FreeMark != order:
 		// Also restart the wait when a pause ends or a request or approval arrives, because the
@@ -271,10 +258,7 @@ func (d *decider) learnRecords() {
 		d.m.FreeSince, d.m.FreeTerm, d.m.FreeMark = d.now, d.c.Reign.Term+1, order
 	}
 	if d.m.Veto != "" && d.c.GrantRev != 0 && d.c.Reign.Promoted {
-		if d.m.Problem == d.m.Veto {
-			d.m.Problem = ""
-		}
-		d.m.Veto, d.m.Vetoes = "", 0 // a primary exists
+		d.clearVeto() // a primary exists
 	}
 	d.learnServer()
 	d.noteReturn()
@@ -327,32 +311,22 @@ func (d *decider) learnServer() {
 		return
 	}
 	o := &d.in.View.Obs
-	since := func(t *Instant, is bool) {
-		switch {
-		case !is:
-			*t = 0
-		case *t == 0:
-			*t = d.in.View.ObsBegan
-		}
-	}
-	since(&d.m.DownSince, (!o.Running || d.recovering()) && !d.c.Paused())
-	since(&d.m.SilentSince, (o.Closed || (o.Running && !o.Answers && !d.recovering())) && !d.c.Paused())
-	switch {
-	case d.m.State != StateStandby:
-		d.m.DryLSN, d.m.StillSince = 0, 0
-	case o.LSN != d.m.DryLSN || d.m.StillSince == 0:
-		d.m.DryLSN, d.m.StillSince = o.LSN, d.in.View.ObsBegan
-	}
-	since(&d.m.DrySince, !o.Streaming || d.streamsNothing() || o.NeedsRestart)
-	if o.Recovering && !o.NeedsRestart {
-		d.m.ReadAt = d.in.View.ObsBegan
-	}
-	if o.Streaming && !d.cascades() && (d.m.State == StateStandby || d.m.State == StateElecting) {
-		d.m.Sign = max(d.m.Sign, d.in.View.ObsBegan.Add(-o.Silent))
-	}
+	silent := o.Closed || (o.Running && !o.Answers && !d.recovering())
+	d.m.DownSince = d.observedSince(d.m.DownSince, (!o.Running || d.recovering()) && !d.c.Paused())
+	d.m.SilentSince = d.observedSince(d.m.SilentSince, silent && !d.c.Paused())
+	d.learnStream()
 	if o.Running {
 		d.m.Returns = false
 	}
+}
+
+// observedSince returns since when a condition has held, given the previous result and whether it
+// holds in the latest observation. It returns 0 if it does not hold.
+func (d *decider) observedSince(since Instant, holds bool) Instant {
+	if !holds {
+		return 0
+	}
+	return cmp.Or(since, d.in.View.ObsBegan)
 }
 
 // recovering reports whether the server rejects connections because it is in crash recovery. That
@@ -360,26 +334,6 @@ func (d *decider) learnServer() {
 func (d *decider) recovering() bool {
 	o := &d.in.View.Obs
 	return o.Running && !o.Answers && o.Recovering
-}
-
-// streamsNothing reports whether a standby that appears to be streaming receives nothing. Either it
-// has no more WAL than at the last observation although its upstream had more, or it was not
-// receiving before and still has no WAL of the latest timeline.
-//
-// This happens when the receiver keeps connecting and being rejected, because its WAL diverged at
-// an earlier fork or the upstream has removed the next segment. The receiver's state depends on the
-// moment of observation, and polling may be in step with its retries, so one cannot rely on
-// eventually observing the failure.
-func (d *decider) streamsNothing() bool {
-	o, r := &d.in.View.Obs, &d.c.Reign
-	if d.m.StillSince == 0 || d.in.View.ObsBegan <= d.m.StillSince || o.Timeline == 0 || !r.Promoted && !r.Main || d.leader() == nil {
-		return false
-	}
-	up, newest := d.c.Member(o.Upstream), r.Timeline
-	if r.Main { // the main standby follows the timelines of the other cluster's primaries
-		newest = max(newest, d.leader().Status.Timeline)
-	}
-	return d.m.DrySince != 0 && o.Timeline < newest || up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline
 }
 
 // Taking describes how a node acquired its latest grant, for the history.
@@ -411,83 +365,6 @@ func (d *decider) termEntry(r Reign) TermEntry {
 }
 
 // When and how often a node observes its server.
-
-// look schedules the next observation. One process may run thousands of idle nodes, whose main cost
-// is waking up, so an observation is moved slightly to coincide with a lease renewal.
-func (d *decider) look() {
-	if d.m.State == StateStopped || !d.idle(LaneObserve) {
-		return
-	}
-	every := d.lookEvery()
-	due := min(d.m.ObserveAt, d.in.View.ObsBegan.Add(every))
-	if d.in.View.ObsKnown && d.m.ObserveAt == 0 {
-		due = d.in.View.ObsBegan.Add(every)
-	}
-	renew, near := &d.m.Flights[LaneRenew], every/2+1
-	renewed := renew.ID != 0 && renew.Kind == ActRenew && renew.Begun == d.now && due.Sub(d.now) < near
-	if idles := every == d.set.Heartbeat; d.now < due && !(idles && renewed) {
-		if next := d.m.RenewAt; idles && renew.ID == 0 && d.m.Lease != 0 && due < next && next.Sub(due) < near {
-			due = next
-		}
-		d.at(due)
-		return
-	}
-	d.m.ObserveAt = math.MaxInt64
-	d.order(Action{Kind: ActObserve, Limit: d.set.StoreLimit})
-}
-
-// lookEvery returns the observation interval: one heartbeat, or less while a change must be
-// detected sooner.
-func (d *decider) lookEvery() time.Duration {
-	const soon, usual = 20 * time.Millisecond, 200 * time.Millisecond
-	m, r, every := &d.m, &d.c.Reign, d.observeInterval(d.set.Heartbeat)
-	if w, ok := d.watchful(); ok {
-		every = min(every, w)
-	}
-	if g := d.set.Durability.Degrade; g != 0 && m.State == StatePrimary {
-		every = min(every, max(g/10, usual)) // detect in time that too few standbys keep up
-	}
-	if m.State == StatePrimary && m.WritesFor != 0 && d.now >= d.ownStale() {
-		every = min(every, d.set.SuspectAfter/2) // only the standbys vouch for this primary
-	}
-	// Writes are blocked while the rest of the WAL is on its way to the target of a handover.
-	awaitsWAL := m.State == StateElecting && m.FreeSince != 0 && r.Released && r.To == d.in.Self.Name &&
-		d.in.View.Obs.LSN < r.End && d.now < m.FreeSince.Add(d.set.ElectionWait)
-	switch {
-	case awaitsWAL, m.State == StatePrimary && m.Adopted != 0:
-		return min(every, soon)
-	case !d.inTransition():
-		return every
-	}
-	// The processes of a killed server usually disappear within milliseconds, and only then can it
-	// be started. Poll quickly at first, then back off.
-	since := max(m.DownSince, m.SilentSince)
-	serves := d.set.Arbitration == ArbitrationGrant && (m.State == StatePrimary || m.State == StateStandby)
-	if since == 0 || !serves || !d.idle(LaneEngine) { // an engine action is followed by an observation anyway
-		return min(every, usual)
-	}
-	return min(every, max(d.now.Sub(since)/4, soon), usual)
-}
-
-// inTransition reports whether the server is changing state and should be observed more often.
-func (d *decider) inTransition() bool {
-	o := &d.in.View.Obs
-	switch d.m.State {
-	case StateStarting:
-		return d.m.BlindSince != 0
-	case StateElecting, StatePromoting:
-		return true
-	case StateStandby:
-		return d.leader() != nil && !o.Streaming || d.owesIndex()
-	case StateMinority, StateHeld, StateJoining:
-		return true
-	case StateMainStandby:
-		return !o.Streaming && d.source().attachTo().Address != "" || d.m.HandID != ""
-	case StatePrimary:
-		return !o.Running || !o.Answers || d.m.HandID != "" || d.m.SyncLSN != 0 || len(d.c.Rules) > 1
-	}
-	return false
-}
 
 // heartbeat returns the renewal interval: the configured one, but at most a third of the current
 // lease's TTL.

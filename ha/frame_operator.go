@@ -17,7 +17,7 @@ import (
 // decision for that moment.
 func (d *decider) passed(wall int64, late time.Duration) bool {
 	left := time.Duration(wall-d.in.View.Wall) + late
-	return left <= 0 || left <= MaxLimit && d.reached(d.now.Add(left))
+	return left <= 0 || (left <= MaxLimit && d.reached(d.now.Add(left)))
 }
 
 // expire ends a pause or a downtime whose time has passed. Any member may do so; they take turns,
@@ -127,7 +127,7 @@ func (d *decider) holdBack() {
 	}
 	d.election.Hold = HoldApproval
 	if d.m.Fails == 0 {
-		d.m.Problem = HoldApproval.problem()
+		d.setProblem(HoldApproval.problem())
 	}
 }
 

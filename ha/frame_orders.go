@@ -53,10 +53,11 @@ func (d *decider) considerJob() {
 	}
 	end := j.Since.Add(q.limit())
 	d.at(end)
+	restartNotBegun := j.Step == JobSeen && q.Kind == OrderRestart
 	switch {
 	case q.Instance != d.in.Self.Instance:
 		d.reply(me, AnswerFailed, "the member's manager was restarted meanwhile")
-	case d.now >= end && j.Step == JobSeen && q.Kind == OrderRestart && !q.Force && d.arriving():
+	case d.now >= end && restartNotBegun && !q.Force && d.arriving():
 		d.reply(me, AnswerRefused, fmt.Sprintf("for %v it has not replayed the WAL with the primary's lower settings, so a restart would change nothing", q.limit()))
 	case d.now >= end && j.Step == JobSeen:
 		d.reply(me, AnswerRefused, fmt.Sprintf("it could not begin within %v: the primary was changing, or the server was busy", q.limit()))
@@ -78,7 +79,8 @@ func (d *decider) considerJob() {
 // primaryIsSteady reports whether no change of primary, which would take precedence, is in
 // progress.
 func (d *decider) primaryIsSteady() bool {
-	lead := d.m.State == StatePrimary && d.m.ReignRev != 0 || d.leader() != nil && (d.c.Reign.Promoted || d.mayRejoinFrom(d.leader()))
+	leads := d.m.State == StatePrimary && d.m.ReignRev != 0
+	lead := leads || (d.leader() != nil && (d.c.Reign.Promoted || d.mayRejoinFrom(d.leader())))
 	return lead && d.c.RequestRev == 0 && d.m.FreeSince == 0 && !d.in.View.Closing
 }
 
@@ -98,13 +100,13 @@ func (d *decider) jobRestart(me *Member) {
 	case m.Job.Step == JobBegun:
 		m.Job.Step = JobDone
 	case m.Job.Step == JobDone:
-		if d.fresh() && o.Running && o.Answers && (m.State == StateStandby || o.Writable) && d.toldRestart() {
+		if d.serverResponds() && (m.State == StateStandby || o.Writable) && d.toldRestart() {
 			d.reply(me, AnswerDone, "")
 		}
 	case m.State == StatePrimary && !q.Primary:
 		d.reply(me, AnswerRefused, ReasonIsPrimary.String())
 	case !q.Force && d.fresh() && d.arriving():
-	case d.fresh() && o.Running && o.Answers && !q.Force && !o.PendingRestart:
+	case d.serverResponds() && !q.Force && !o.PendingRestart:
 		d.reply(me, AnswerRefused, "no changed setting waits for a restart")
 	case !d.engineReady() || !o.Running || !d.primaryIsSteady():
 	case d.needsCheckpoint(q):
@@ -115,7 +117,8 @@ func (d *decider) jobRestart(me *Member) {
 		d.reply(me, AnswerRefused, m.Job.Why)
 	default:
 		m.Job.Step, m.Job.As = JobBegun, m.State
-		m.Stopped, m.StopAt = false, 0
+		m.forgetStop()
+		m.StopAt = 0
 		d.stopForRestart(q)
 	}
 }
@@ -147,15 +150,20 @@ func (d *decider) jobReinit(me *Member) {
 // member's data, and that data has not been discarded yet. One of those members may be the one that
 // was lost.
 func (d *decider) outlived(me *Member) bool {
-	return d.m.Job.Step == JobBegun && d.m.Job.Term != d.c.Reign.Term && !me.Order.Force &&
-		d.set.Arbitration == ArbitrationGrant && d.in.View.Obs.Data == DataPresent
+	termEnded := d.m.Job.Step == JobBegun && d.m.Job.Term != d.c.Reign.Term
+	return termEnded && !me.Order.Force && d.set.Arbitration == ArbitrationGrant && d.in.View.Obs.Data == DataPresent
 }
 
 // withdraws reports whether this member's data is about to be discarded, so that no rule may rely
 // on it.
 func (d *decider) withdraws() bool {
 	me := d.c.Member(d.in.Self.Name)
-	return d.m.Job.Step == JobBegun && me != nil && me.OrderRev != 0 && me.Order.ID == d.m.Job.ID && me.Order.Kind == OrderReinit && !d.outlived(me)
+	return d.jobBegun(me) && me.Order.Kind == OrderReinit && !d.outlived(me)
+}
+
+// jobBegun reports whether this node has begun the request that is stored for its member. me may be nil.
+func (d *decider) jobBegun(me *Member) bool {
+	return d.m.Job.Step == JobBegun && me != nil && me.OrderRev != 0 && me.Order.ID == d.m.Job.ID
 }
 
 // reinitDue reports whether the data may be discarded now. Without force, the member's withdrawal
@@ -167,7 +175,7 @@ func (d *decider) reinitDue() bool {
 		return false
 	}
 	me := d.c.Member(d.in.Self.Name)
-	return me.Order.Force || me.Known && me.Status.Reinit && vouched(d.c, me.Name)
+	return me.Order.Force || (me.Known && me.Status.Reinit && vouched(d.c, me.Name))
 }
 
 // forcedReinit reports whether the operator has accepted the risk of losing other members before
@@ -195,7 +203,7 @@ func (d *decider) reply(me *Member, code AnswerCode, why string) {
 // ending reports whether the server is stopping for a requested restart that has not timed out.
 func (d *decider) ending() bool {
 	me := d.c.Member(d.in.Self.Name)
-	if !d.restarting() || d.m.Job.Step != JobBegun || d.m.Stopped || me == nil || me.OrderRev == 0 || me.Order.ID != d.m.Job.ID {
+	if !d.restarting() || d.m.Stopped || !d.jobBegun(me) {
 		return false
 	}
 	return d.now < d.m.Job.Since.Add(me.Order.limit())
@@ -213,7 +221,7 @@ func (d *decider) stopForRestart(q *MemberOrder) {
 		d.order(Action{Kind: ActStop, Stop: StopFast, Limit: end.Sub(d.now)})
 	}
 	if o := &d.in.View.Obs; d.in.View.ObsBegan >= m.Flights[LaneStop].Begun && o.Running && !o.Answers {
-		m.Problem = fmt.Sprintf("its server writes a checkpoint before the restart that %s has ordered", q.By)
+		d.setProblem(fmt.Sprintf("its server writes a checkpoint before the restart that %s has ordered", q.By))
 	}
 }
 
@@ -242,7 +250,7 @@ func (d *decider) needsCheckpoint(q *MemberOrder) bool {
 
 // absorbCheckpoint records the end of a checkpoint. A failed one is not retried.
 func (d *decider) absorbCheckpoint(o *Outcome) {
-	d.m.HandReady = true
+	d.m.markPrepared()
 	if g := &d.m.Group; g.ChangeWrote && o.Result != ResultDone {
 		g.ChangeUnwritten = cmp.Or(o.Detail, o.Result.String())
 	}

@@ -33,7 +33,8 @@ func (d *decider) considerReinit() {
 
 // forcesReinit reports whether a request may replace data that is not the cluster's.
 func (d *decider) forcesReinit(q *MemberOrder) bool {
-	return q.Kind == OrderReinit && q.Force && d.in.Self.CanSetAside && d.set.Arbitration == ArbitrationGrant && !d.in.View.Obs.Running
+	forced := q.Kind == OrderReinit && q.Force
+	return forced && d.in.Self.CanSetAside && d.set.Arbitration == ArbitrationGrant && !d.in.View.Obs.Running
 }
 
 // replacesForeign reports whether such a request is being carried out.

@@ -4,7 +4,6 @@
 package ha
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -17,7 +16,12 @@ import (
 // storeReady reports whether a transaction may start now. One based on records that lack this
 // node's last write would only cause a conflict.
 func (d *decider) storeReady() bool {
-	return d.idle(LaneStore) && !d.m.NeedLoad && d.in.View.Cluster != nil && d.m.Wrote == 0 && d.reached(d.m.StoreAt)
+	return d.idle(LaneStore) && !d.recordsStale() && d.reached(d.m.StoreAt)
+}
+
+// recordsStale reports whether the records are missing, or known to be out of date.
+func (d *decider) recordsStale() bool {
+	return d.m.NeedLoad || d.m.Wrote != 0 || d.in.View.Cluster == nil
 }
 
 // syncRecords opens the session, reloads the records when needed, and publishes the status.
@@ -31,7 +35,7 @@ func (d *decider) syncRecords() {
 		return
 	}
 	switch {
-	case m.NeedLoad || m.Wrote != 0 || d.in.View.Cluster == nil || m.SessionRev != 0 && !m.Loaded:
+	case d.recordsStale() || (m.SessionRev != 0 && !m.Loaded):
 		d.order(Action{Kind: ActLoad, Limit: d.set.StoreLimit})
 	case m.SessionRev == 0:
 		d.openSession()
@@ -51,12 +55,12 @@ func (d *decider) openSession() {
 	cond := dcs.Cond{Key: d.keys().session(s.Name)}
 	if me := d.c.Member(s.Name); me != nil && me.Alive() {
 		if me.Session.Instance != s.Instance && (s.Claim == "" || me.Session.Claim != s.Claim) {
-			d.m.Problem = "another manager runs under this member's name"
+			d.setProblem("another manager runs under this member's name")
 			return
 		}
 		cond.Modified = me.SessionRev
 	}
-	d.m.Problem = ""
+	d.clearProblem()
 	d.commit(ActOpenSession, dcs.Txn{If: []dcs.Cond{cond}, Then: []dcs.Op{{
 		Key: cond.Key, Value: encode(Session{Instance: s.Instance, Claim: s.Claim}), Lease: d.m.Lease,
 	}}})
@@ -119,90 +123,10 @@ func (d *decider) endOrder(order dcs.Cond, a Answer) {
 	}
 }
 
-// status builds the status that this node publishes for its member.
-func (d *decider) status() MemberStatus {
-	o, s := &d.in.View.Obs, d.in.Self
-	st := MemberStatus{
-		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.m.State, Problem: d.m.Problem,
-		Guarded: d.m.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writesFor(), SignLasts: d.tellsSigns(),
-		Warnings: d.m.Warnings.Active,
-	}
-	st.QualifiedNames = s.CanQualify && d.m.State != StateShadow
-	st.Saves, st.Forked = s.CanSave, d.c.onFork(d.saved())
-	if d.set.Arbitration == ArbitrationDCF {
-		st.Group = d.group().status()
-	}
-	if o.Storage != nil && d.in.View.ObsKnown {
-		st.Storage = *o.Storage
-	}
-	if d.set.Arbitration == ArbitrationStorage {
-		if st.CanFollow = s.CanFollow && st.Storage.Dual; d.storage().halted() {
-			st.Halted = d.c.Request.ID
-		}
-	}
-	if !d.in.View.ObsKnown {
-		return st
-	}
-	st.Role, st.Data, st.Running, st.Writable = o.Role, o.Data, o.Running, o.Writable
-	st.Streaming, st.Upstream, st.SystemID = o.Streaming, o.Upstream, o.SystemID
-	st.PendingRestart, st.Reinit, st.Restarting = o.PendingRestart, d.withdraws(), d.restarting()
-	st.Capacity, st.Configured = o.Capacity, o.Configured
-	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
-	st.WaitFor = d.worthWaiting()
-	st.Dry = d.set.Arbitration == ArbitrationGrant && d.notStreaming()
-	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
-	st.Untaken = o.Untaken
-	d.voteAsElected(&st)
-	if st.Short = d.short(); st.Short != 0 && confirming(d.c.Rules) && !st.ShortVotes {
-		st.Problem = cmp.Or(st.Problem, shortProblem(st.Short))
-	}
-	if st.Problem == "" {
-		st.Problem = cmp.Or(d.m.serverProblem(o), s.problem(o))
-	}
-	if st.Problem == "" && st.Unfit != "" {
-		st.Problem = cannotLead + st.Unfit
-	}
-	if d.m.State == StateShadow {
-		ours, _ := translated(o, d.c)
-		st.Upstream = ours.Upstream
-	}
-	if d.m.State == StateStandby && !s.Tags.Cascade {
-		st.Lags = d.lags()
-	}
-	if s.Tags.Cascade {
-		m := &d.m.Cascade
-		st.Parent, st.ParentWhy, st.ParentSince = m.Parent, m.Why, m.Wall
-		st.Problem = cmp.Or(st.Problem, onlyCascadeLeft(d.c, s.Name, &s.Tags))
-	}
-	if d.m.State == StatePrimary && o.Writable {
-		st.Narrow = d.set.Durability.Spread && syncMembersOf(d.c, d.in.Self.Name, d.copies()).away == ""
-		st.SyncK, st.Degraded, st.DegradedSince = o.Sync.K, d.m.Degraded, d.m.DegradedWall
-	}
-	if d.suspect() {
-		st.Suspect = d.c.Reign.Term
-	}
-	if d.m.State == StateMainStandby {
-		st.Source = d.source().status()
-		st.Problem = cmp.Or(st.Problem, d.source().problem())
-	}
-	if d.m.State == StatePrimary || d.m.State == StateLeading {
-		st.Source = d.partnerStatus()
-	}
-	st.Problem = cmp.Or(st.Problem, d.m.GuardWhy)
-	if d.m.State == StateElecting && !d.follows() && d.m.FreeSince != 0 && d.fresh() && d.in.View.ObsBegan >= d.m.FreeSince &&
-		!o.Writable && (o.Running && o.Answers && !o.Recovering || !o.Running && o.Clean) && d.turnedAway() && !d.myself().abstains(d.c) && d.knowsWhatItConfirmed() {
-		st.Final = d.m.FreeTerm
-		if d.set.MaxLagTime > 0 {
-			st.LagTime = d.m.lagTime()
-		}
-	}
-	return st
-}
-
 // notStreaming reports whether this member has long failed to receive WAL from an existing primary.
 // It is false while there is no primary.
 func (d *decider) notStreaming() bool {
-	if d.m.State != StateStandby && d.m.State != StateRebuilding || d.m.DrySince == 0 || d.leader() == nil || !d.c.Reign.Promoted {
+	if !oneOf(d.m.State, StateStandby, StateRebuilding) || d.m.DrySince == 0 || d.leader() == nil || !d.c.Reign.Promoted {
 		return false
 	}
 	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter))
@@ -220,14 +144,16 @@ func (d *decider) turnedAway() bool {
 	if !needsPromises(d.c) || d.c.Reign.Holder == d.in.Self.Name {
 		return true
 	}
-	return d.m.Detached && o.Running && o.Role == RoleStandby && o.Upstream == "" && !o.Streaming
+	hasNoUpstream := o.Upstream == "" && !o.Streaming
+	return d.m.Detached && o.Running && o.Role == RoleStandby && hasNoUpstream
 }
 
 // leftInACircle reports whether an earlier run of this node took the grant and exited before the
 // promotion, and the server is still streaming, possibly from a member that now follows it (C2).
 func (d *decider) leftInACircle() bool {
 	r, o := &d.c.Reign, &d.in.View.Obs
-	return r.Holder == d.in.Self.Name && r.Instance != d.in.Self.Instance && !r.Promoted && !r.Main && o.Streaming && o.Upstream != "" && d.m.Fails < 3
+	abandonedTerm := r.Holder == d.in.Self.Name && r.Instance != d.in.Self.Instance && !r.Promoted && !r.Main
+	return abandonedTerm && o.Streaming && o.Upstream != "" && d.m.Fails < 3
 }
 
 // feedsItself reports whether the records show a replication cycle through this server. The cycle
@@ -269,7 +195,7 @@ func (d *decider) publish() {
 	}
 	if moved == d.m.Published && d.m.State == StatePrimary && d.now.Sub(d.in.View.ObsBegan) > d.set.Heartbeat/4 && d.in.View.ObsBegan >= d.m.ObsAfter {
 		if d.idle(LaneObserve) {
-			d.m.ObserveAt = d.now // other members compute their lag from this position
+			d.observeNow() // other members compute their lag from this position
 		}
 		return
 	}

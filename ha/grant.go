@@ -43,7 +43,8 @@ func (d grantArbiter) enter(s State, why Trigger) {
 		m.Start, m.Cascade = d.in.View.Obs.LSN, CascadeMemory{}
 		m.Touched, m.Tries = m.State == StateStarting, 0 // the previous run may have started a promotion
 		m.Applied, m.AppliedAt = 0, 0
-		m.Problem, m.Quorum, m.Loose, m.Failure, m.ArmAt = "", false, false, FailureNone, 0
+		m.Quorum, m.Loose, m.Failure, m.ArmAt = false, false, FailureNone, 0
+		d.clearProblem()
 		m.Fences, m.FenceWhy = 0, ""
 		if m.State == StateStarting && m.Adopted != 0 { // an adopted primary is not promoted, so skip the hook
 			m.Hooked = HookPromote
@@ -56,18 +57,13 @@ func (d grantArbiter) enter(s State, why Trigger) {
 		if m.Took.Forced { // only now can the former primary detect its successor; see seekSuccessor
 			m.Hush = max(m.Hush, d.now.Add(m.HushFor))
 		}
-		m.forgetOrder()
+		m.forgetRequest()
 		m.DownSince, m.SilentSince, m.ToldDown, m.SyncLSN = 0, 0, false, 0
 		m.SyncDoubt = !m.Promoted // found writable: an earlier run may have been changing the set
 		m.SyncAt, m.LackSince, m.Degraded, m.DegradedK, m.DegradedWall = 0, 0, false, 0, 0
 	case StateDemoting:
 		d.enterDemoting(why)
 	}
-}
-
-// forgetOrder clears the preparation of a switchover or other cluster request.
-func (m *Machine) forgetOrder() {
-	m.HandID, m.HandTo, m.HandSince, m.HandReady, m.Hooked = "", "", 0, false, HookNone
 }
 
 func (d grantArbiter) duty() {
@@ -113,7 +109,8 @@ func (d *decider) unusedDatabase() bool {
 // follow a cluster with a different one.
 func (d *decider) givenUp() bool {
 	id, o := &d.c.Identity, &d.in.View.Obs
-	return id.GivenUp != "" && o.SystemID == id.GivenUp && id.SystemID != id.GivenUp && o.Data == DataPresent && !o.Writable
+	replaced := id.GivenUp != "" && id.SystemID != id.GivenUp
+	return replaced && o.SystemID == id.GivenUp && o.Data == DataPresent && !o.Writable
 }
 
 // otherDatabase reports whether the data is certainly not the cluster's database.
@@ -136,13 +133,14 @@ func (d grantArbiter) writable() bool { return d.fresh() && d.in.View.Obs.Writab
 // unresponsive server on a primary's data may only be frozen.
 func (d *decider) mayWrite() bool {
 	o := &d.in.View.Obs
-	return d.fresh() && (o.Writable || o.Running && !o.Answers && o.Role == RolePrimary)
+	frozenPrimary := o.Running && !o.Answers && o.Role == RolePrimary
+	return d.fresh() && (o.Writable || frozenPrimary)
 }
 
 // electionOpen reports whether an election is possible and allowed.
 func (d grantArbiter) electionOpen() bool {
-	return d.in.View.Cluster != nil && d.m.SessionRev != 0 && d.m.Loaded &&
-		d.c.Identity.SystemID != "" && d.m.FreeSince != 0 && !d.pausedOut()
+	hasRecords := d.in.View.Cluster != nil && d.m.SessionRev != 0 && d.m.Loaded
+	return hasRecords && d.c.Identity.SystemID != "" && d.m.FreeSince != 0 && !d.pausedOut()
 }
 
 // pausedOut reports whether a pause keeps this member out of an election. The last holder may take
@@ -155,7 +153,7 @@ func (d grantArbiter) pausedOut() bool {
 // ordered reports whether an operator requests another primary, or did when the grant was released.
 func (d *decider) ordered() bool {
 	r := &d.c.Reign
-	return d.c.RequestRev != 0 || r.Released && r.To != ""
+	return d.c.RequestRev != 0 || (r.Released && r.To != "")
 }
 
 // mayLead reports whether a pause allows this member to take the grant: as the target of a request
@@ -233,7 +231,8 @@ func (d grantArbiter) notStreamingSince() Instant {
 // branched off its own, so it has no WAL that the holder lacks.
 func (d grantArbiter) endedBeforeFork() bool {
 	o, r := &d.in.View.Obs, &d.c.Reign
-	return o.Clean && !d.m.NeedsRejoin && r.Promoted && o.Timeline == r.Parent && o.Timeline < r.Timeline && o.LSN <= r.Start
+	beforeFork := o.Timeline == r.Parent && o.Timeline < r.Timeline && o.LSN <= r.Start
+	return o.Clean && !d.m.NeedsRejoin && r.Promoted && beforeFork
 }
 
 func (d grantArbiter) inElecting() Trigger {
@@ -256,7 +255,7 @@ func (d grantArbiter) inElecting() Trigger {
 // overdue reports whether the lease may have expired (R1): the session is gone or its deadline has
 // passed. It is false while this node relies on its standbys.
 func (d *decider) overdue() bool {
-	return !d.reliesOnStandbys() && (d.reached(d.m.Deadline()) || d.m.Lease == 0 && !d.m.Pledge.Unleased)
+	return !d.reliesOnStandbys() && (d.reached(d.m.Deadline()) || (d.m.Lease == 0 && !d.m.Pledge.Unleased))
 }
 
 func (d grantArbiter) inPromoting() Trigger {
@@ -309,7 +308,7 @@ func (d grantArbiter) serverLost() bool {
 	if d.c.Paused() {
 		return false
 	}
-	if d.fresh() && o.Running && o.Answers && !o.Writable && d.m.Promoted && o.Role == RoleStandby {
+	if d.serverResponds() && !o.Writable && d.m.Promoted && o.Role == RoleStandby {
 		return true // it was turned into a standby externally
 	}
 	if d.m.NeedsRejoin {
@@ -342,13 +341,15 @@ func (d *decider) restartLimit() time.Duration {
 
 // readyToHand reports whether all preparation for the stop in a switchover is complete.
 func (d grantArbiter) readyToHand() bool {
-	if d.m.HandID == "" || d.m.HandID != d.c.Request.ID || d.m.HandSince < 0 || d.c.RequestRev == 0 {
+	if d.m.HandID == "" || d.m.HandID != d.c.Request.ID || d.m.requestIsVetoed() || d.c.RequestRev == 0 {
 		return false
 	}
 	if d.c.Request.Kind == RequestFailover {
 		return true
 	}
-	return d.m.HandReady && (d.m.HandTo != "" || d.c.Request.Kind == RequestFollow) && d.m.ReignRev != 0 && (!d.in.Self.HasHook || d.m.Hooked == HookSwitchover)
+	hasTarget := d.m.HandTo != "" || d.c.Request.Kind == RequestFollow
+	hookAgrees := !d.in.Self.HasHook || d.m.Hooked == HookSwitchover
+	return d.m.HandReady && hasTarget && d.m.ReignRev != 0 && hookAgrees
 }
 
 func (d grantArbiter) inDemoting() Trigger {
@@ -377,7 +378,8 @@ func (d grantArbiter) inRebuilding() Trigger {
 		return TriggerClosing
 	case d.m.Rejoined:
 		return TriggerRejoined
-	case d.fresh() && o.Data == DataPresent && !d.unusedDatabase() && d.electionOpen() && !d.grantMine():
+	case !d.fresh() || o.Data != DataPresent || d.unusedDatabase(): // it has no data to be elected with
+	case d.electionOpen() && !d.grantMine():
 		return TriggerGrantFree
 	}
 	return TriggerSteady

@@ -39,8 +39,9 @@ func (d grantArbiter) dutyStarting() {
 	}
 	id := &d.c.Identity
 	d.watchPartner()
+	writableWithoutGrant := o.Writable && d.c.GrantRev == 0 && id.SystemID != ""
 	switch {
-	case d.ownFormerGrant(), o.Writable && d.c.GrantRev == 0 && id.SystemID != "" && !d.pausedOut() && !d.knowsMore():
+	case d.ownFormerGrant(), writableWithoutGrant && !d.pausedOut() && !d.knowsMore():
 		d.acquire("manager restarted", 0)
 	case d.in.Self.Source != nil && id.SystemID == "":
 		d.createStandbyCluster()
@@ -103,20 +104,23 @@ func (d grantArbiter) dutyStandby() {
 	// The primary's server is back, but this standby has not reconnected. It would do so by itself
 	// after wal_retrieve_retry_interval, which is five seconds if it also has an archive to poll.
 	missed := d.m.Back > 0 && d.in.View.ObsBegan >= d.m.Back && !o.Streaming
+	misdirected := o.Upstream != up.Member || o.Address != up.Address || followsOtherwise(o, up)
+	detachedByHand := o.Upstream == "" && !d.m.Detached && d.m.Doubt != d.c.Reign.Term
+	stoppedAsPrimary := !o.Running && o.Role == RolePrimary
 	switch {
 	case o.Untaken:
 		d.takeIn(up, lead)
-	case d.handsOff() && (!o.Running || o.Upstream == "" && !d.m.Detached && d.m.Doubt != d.c.Reign.Term):
+	case d.handsOff() && (!o.Running || detachedByHand):
 		return // stopped or detached by hand, not by this node for an election that a pause interrupted
 	case !o.Running && d.c.TakeOverRev != 0 && d.c.Reign.Term == 0:
 		return // stopped by this node, which has requested the first term; the result determines its role
-	case !o.Running && o.Role == RolePrimary && lead != nil && !d.follows() && !d.endedBeforeFork():
+	case stoppedAsPrimary && lead != nil && !d.follows() && !d.endedBeforeFork():
 		return // if needed, it is rejoined once the holder is promoted
 	case !o.Running && o.Clean && d.choosing():
 		return
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
-	case o.Answers && up.Address != "" && (o.Upstream != up.Member || o.Address != up.Address || followsOtherwise(o, up) || missed):
+	case o.Answers && up.Address != "" && (misdirected || missed):
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
 	}
 }
@@ -129,7 +133,11 @@ func (d grantArbiter) choosing() bool {
 	told := d.c.Revision >= d.m.GaveRev
 	end := d.m.Since.Add(d.elector().reserveFor())
 	gave := d.m.GaveRev != 0 || d.flying(ActRelease) // the watch can show the release before its answer arrives
-	if !gave || d.now >= end || told && (r.Holder != d.in.Self.Name || !r.Released || !d.vacant() || !d.electionOpen()) {
+	if !gave || d.now >= end {
+		return false
+	}
+	releasedByMe := r.Holder == d.in.Self.Name && r.Released
+	if told && !(releasedByMe && d.vacant() && d.electionOpen()) {
 		return false
 	}
 	return !d.reached(end)
@@ -139,7 +147,8 @@ func (d grantArbiter) choosing() bool {
 // are a server that this node stopped itself for a request during the pause, and one that an
 // earlier run stopped at shutdown.
 func (d *decider) handsOff() bool {
-	return (d.c.Paused() && !d.m.Returns || d.inDowntime()) && d.m.EndLSN == 0 && d.m.Job.Step == JobSeen
+	suspended := (d.c.Paused() && !d.m.Returns) || d.inDowntime()
+	return suspended && d.m.EndLSN == 0 && d.m.Job.Step == JobSeen
 }
 
 // dutyPrimary keeps the server running, keeps the synchronous set and its record consistent, and
@@ -230,7 +239,8 @@ func (d grantArbiter) dutyRebuilding() {
 		}
 		return
 	}
-	if !promoted || d.handsOff() || d.m.SessionRev == 0 || !d.engineReady() || !d.mayAttach() {
+	allowed := promoted && !d.handsOff() && d.m.SessionRev != 0
+	if !allowed || !d.engineReady() || !d.mayAttach() {
 		return
 	}
 	if d.rejoinHeld() {

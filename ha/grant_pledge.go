@@ -192,7 +192,9 @@ func (d *decider) myReign() bool {
 // mayLiveOnPledges reports whether the records allow this primary to run without its lease.
 func (d *decider) mayLiveOnPledges() bool {
 	m := &d.m.Pledge
-	return d.m.State == StatePrimary && !d.m.Quorum && d.c.Reign.FailSafe != nil && d.myReign() && !(m.AskedNone && m.AskedOn == d.c.ReignRev)
+	ending := m.AskedNone && m.AskedOn == d.c.ReignRev // a write that ends fail-safe mode may still take effect
+	leasePrimary := d.m.State == StatePrimary && !d.m.Quorum
+	return leasePrimary && d.c.Reign.FailSafe != nil && d.myReign() && !ending
 }
 
 // needed calls each for every member whose pledge this primary needs, with its data directory:
@@ -257,7 +259,7 @@ func (d *decider) learnPledges() {
 		})
 		m.Ends = max(m.Ends, ends)
 	}
-	gone := d.m.Lease == 0 || d.c.Revision >= d.m.GrantRev && d.c.GrantRev == 0
+	gone := d.m.Lease == 0 || (d.c.Revision >= d.m.GrantRev && d.c.GrantRev == 0)
 	// If the lease was revoked early, the watchdog may have been fed beyond the pledges (W1).
 	fedBeyond := d.in.Self.HasWatchdog && m.Ends < d.m.leaseEnds()
 	if gone && !fedBeyond && d.now < m.Ends.Add(-d.m.LeaseMargin) {
@@ -321,7 +323,7 @@ func (d *decider) askPledges() {
 // has.
 func goesByPledges(now Instant, m *Machine, v *View) bool {
 	if m.State == StatePrimary {
-		return m.Pledge.Unleased || now >= m.leaseEnds().Add(-m.LeaseMargin) && now < m.Pledge.Ends
+		return m.Pledge.Unleased || (now >= m.leaseEnds().Add(-m.LeaseMargin) && now < m.Pledge.Ends)
 	}
 	return v.Cluster.Reign.FailSafe != nil && now < m.Pledge.Until && (v.Cluster.GrantRev == 0 || v.StoreProblem != "")
 }

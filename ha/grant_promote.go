@@ -16,20 +16,19 @@ func (d grantArbiter) dutyElecting() {
 	}
 	d.watchPartner()
 	if d.in.View.ObsBegan < d.m.FreeSince && d.m.ObserveAt > d.now {
-		d.m.ObserveAt = d.now
+		d.observeNow()
 	}
 	if d.hungStandby() || d.stalledStandby() {
 		d.stopStandby()
 		return
 	}
-	if o.Data == DataPresent && !o.Running && !d.inDowntime() && (!o.Clean || !d.turnedAway() || d.m.GaveRev != 0 && !d.choosing()) && d.engineReady() {
+	if d.mustStartForElection() && d.engineReady() {
 		// After an unclean stop, the end of the WAL is known only after recovery. The server can
 		// also serve reads while no member can be elected.
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
 		return
 	}
-	asks := d.lacksWhatItHad() && !d.m.Reached.Asked // some of the missing WAL may be local but not yet replayed
-	if o.Answers && !o.Writable && (!d.turnedAway() || asks) && d.engineReady() {
+	if o.Answers && !o.Writable && d.mustDetachForElection() && d.engineReady() {
 		d.m.Reached.Asked = d.m.Reached.Short
 		d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
 		return
@@ -40,7 +39,7 @@ func (d grantArbiter) dutyElecting() {
 		d.at(d.election.Until)
 	}
 	if d.m.Fails == 0 {
-		d.m.Problem = cmp.Or(d.m.Veto, d.holdProblem(d.election.Hold))
+		d.setProblem(cmp.Or(d.m.Veto, d.holdProblem(d.election.Hold)))
 	}
 	if d.now < d.m.TakeAt {
 		d.at(d.m.TakeAt)
@@ -49,15 +48,35 @@ func (d grantArbiter) dutyElecting() {
 	switch {
 	case d.election.Hold == HoldNoCandidate && d.c.RequestRev != 0 && d.c.Request.Kind == RequestFailover:
 		d.giveUpRequest(e)
-	case d.election.Hold != HoldNone || d.election.Chosen != d.in.Self.Name || d.m.Published.Final != d.m.FreeTerm || !d.mayLead() || d.vetoed():
+	case !d.wonElection() || !d.mayLead() || d.vetoed():
 		// Not yet, or not this member.
 	case d.fenceHope() < d.set.Fencing:
-		d.m.Problem = "no promotion: fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceHope().String() + " can be reached"
+		d.setProblem("no promotion: fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceHope().String() + " can be reached")
 	case !d.mayFailOver():
 		d.holdBack()
 	default:
 		d.acquire(d.cause(), d.election.Behind)
 	}
+}
+
+// mustStartForElection reports whether a stopped server must be started during an election.
+func (d grantArbiter) mustStartForElection() bool {
+	o := &d.in.View.Obs
+	if o.Data != DataPresent || o.Running || d.inDowntime() {
+		return false
+	}
+	return !o.Clean || !d.turnedAway() || (d.m.GaveRev != 0 && !d.choosing())
+}
+
+// mustDetachForElection reports whether the server must detach before its position is final.
+func (d grantArbiter) mustDetachForElection() bool {
+	asks := d.lacksWhatItHad() && !d.m.Reached.Asked // some of the missing WAL may be local but not yet replayed
+	return !d.turnedAway() || asks
+}
+
+// wonElection reports whether the election has chosen this member, and its own promise is stored.
+func (d grantArbiter) wonElection() bool {
+	return d.election.Hold == HoldNone && d.election.Chosen == d.in.Self.Name && d.m.Published.Final == d.m.FreeTerm
 }
 
 // giveUpRequest rejects a failover request that cannot be executed: its target is still not
@@ -123,7 +142,7 @@ func (d grantArbiter) heldUpInACircle() bool {
 // for the watchdog if one is needed, and promotes.
 func (d grantArbiter) dutyPromoting() {
 	m, o := &d.m, &d.in.View.Obs
-	if m.PromoFail && d.mustDetach() || d.heldUpInACircle() {
+	if (m.PromoFail && d.mustDetach()) || d.heldUpInACircle() {
 		if d.engineReady() {
 			d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
 		}
@@ -168,14 +187,14 @@ func (d grantArbiter) dutyPromoting() {
 	case !o.Running && (m.Resumed || d.begun()) && o.Role == RolePrimary:
 		d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: m.Term, Sync: sync, Limit: d.set.PromoteLimit})
 	case !o.Running && m.Tries >= promotionTries, o.Answers && d.begun():
-		m.PromoFail, m.Problem = true, "its server has ended in each promotion: look at its log"
+		d.failPromotion("its server has ended in each promotion: look at its log")
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
 	case o.Answers && o.Recovering && m.Reached != (Reached{}) && m.Touched:
-		m.ObserveAt = min(m.ObserveAt, d.now.Add(d.set.Heartbeat/10)) // it has restarted; its position is known once it has read its own WAL
+		d.observeBy(d.now.Add(d.set.Heartbeat / 10)) // it has restarted; its position is known once it has read its own WAL
 		d.at(m.ObserveAt)
 	case o.Answers && d.lacksWhatItHad():
-		m.PromoFail, m.Problem = true, shortProblem(m.Reached.LSN)
+		d.failPromotion(shortProblem(m.Reached.LSN))
 	case o.Answers:
 		m.Start = max(m.Start, o.LSN)
 		m.Tries++

@@ -36,7 +36,8 @@ func holderGivesUp(c *Cluster) bool {
 // detaching from it makes sense: enough members suspect it, and an operator has approved if
 // required. A holder that has given up has nothing to lose, so no approval is needed.
 func canOutvote(c *Cluster) bool {
-	return suspected(c) && (!c.Settings.Approve || c.Approved() || c.RequestRev != 0 || holderGivesUp(c))
+	approved := !c.Settings.Approve || c.Approved() || c.RequestRev != 0
+	return suspected(c) && (approved || holderGivesUp(c))
 }
 
 // suspected reports whether the members that suspect the holder of a quorum reign satisfy every
@@ -59,7 +60,7 @@ func suspected(c *Cluster) bool {
 		case doubts(m):
 			n++
 			judges++
-		case m.Alive() && m.Known && !m.Down() && !m.Status.Dry && m.Status.Running && m.Status.State != StateRebuilding && m.Status.Data == DataPresent && m.Status.State != StateFenced && m.Status.State != StateStopping:
+		case m.canJudgePrimary():
 			judges++
 		}
 	}
@@ -70,6 +71,14 @@ func suspected(c *Cluster) bool {
 		return false
 	}
 	return n >= min(2, judges) && rulesHold(c.Rules, c.Members, doubts)
+}
+
+// canJudgePrimary reports whether a member would notice that the primary is gone.
+func (m *Member) canJudgePrimary() bool {
+	s := &m.Status
+	managed := m.Alive() && m.Known && !m.Down()
+	streams := s.Running && s.Data == DataPresent && !s.Dry
+	return managed && streams && !oneOf(s.State, StateRebuilding, StateFenced, StateStopping)
 }
 
 // orderedAway reports whether a failover was requested that the holder cannot execute itself,
@@ -109,7 +118,8 @@ func (d *decider) suspect() bool {
 		if d.looksAgain() && d.m.Published.Suspect == r.Term {
 			return true // keep the suspicion until the next observation; withdrawing it briefly would abort an election
 		}
-		if !d.fresh() || o.Data != DataPresent || o.Writable || !o.Answers && (o.Running || !holderGivesUp(d.c)) {
+		silent := !o.Answers && (o.Running || !holderGivesUp(d.c))
+		if !d.fresh() || o.Data != DataPresent || o.Writable || silent {
 			return false // its observation says nothing about the holder
 		}
 	case StateRebuilding:
@@ -130,59 +140,6 @@ func (d *decider) suspect() bool {
 	return (d.alarmed() || d.reached(last.Add(limit))) && d.in.View.ObsBegan.Sub(last) >= limit
 }
 
-// notePromotion gives a standby time to connect after a long promotion. The holder's server may
-// have been down for most of it, and no WAL was expected yet, so that silence is no reason to
-// outvote it or to rejoin.
-func (d *decider) notePromotion() {
-	m, r := &d.m, &d.c.Reign
-	ended := r.Promoted && m.Awaited == r.Term
-	if m.Awaited = 0; !r.Promoted {
-		m.Awaited = r.Term
-	}
-	if !ended || m.State != StateStandby || d.set.Arbitration != ArbitrationGrant || m.DrySince == 0 {
-		return
-	}
-	m.DrySince = max(m.DrySince, d.now.Add(-d.set.RejoinAfter/2))
-	if heard := d.now.Add(-d.set.SuspectAfter / 2); m.Heard < heard && needsPromises(d.c) {
-		m.Heard, m.Back, m.ObserveAt = heard, d.now, d.now // as when a primary's server is back
-	}
-}
-
-// noteStarted gives a standby whose server was started just now the time to connect. The
-// silence while that server was down says nothing about the primary.
-func (d *decider) noteStarted(o *Outcome) {
-	if o.Kind == ActStart && o.Result == ResultDone && d.m.State == StateStandby && d.holderServes() {
-		d.m.Heard = d.now
-	}
-}
-
-// noteHeard records the last sign of life from the upstream.
-//
-// The end of a watched stream is signalled immediately, so the stream was alive until just now,
-// even without an observation in between. The receiver may also have ended by giving up on a silent
-// upstream. In that case the engine reports the length of the silence, or at least SuspectAfter has
-// passed.
-func (d *decider) noteHeard() {
-	o, m := &d.in.View.Obs, &d.m
-	if !needsPromises(d.c) || !d.fresh() {
-		return
-	}
-	if o.Streaming && o.Upstream == d.c.Reign.Holder {
-		if tooPatient(o, d.set.SuspectAfter) {
-			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is pinged too rarely for silence to count
-		}
-		m.Heard, m.Watched = max(m.Heard, d.in.View.ObsBegan.Add(-o.Silent)), o.Watched
-		return
-	}
-	if o.Recovering && m.State == StateStandby && d.holderServes() {
-		m.Heard = max(m.Heard, d.in.View.ObsBegan) // it connects only after it has read its own WAL
-	}
-	if m.Watched && (o.Silent > 0 || d.in.View.ObsBegan < m.Heard.Add(d.set.SuspectAfter)) {
-		m.Heard = max(m.Heard, d.in.View.ObsBegan.Add(-max(o.Silent, d.set.SuspectAfter/5)))
-	}
-	m.Watched = false
-}
-
 // alarmed reports whether the engine signals both the end of the stream and a silence long enough
 // to suspect the upstream. If so, no polling is needed.
 func (d *decider) alarmed() bool {
@@ -192,7 +149,8 @@ func (d *decider) alarmed() bool {
 
 // watchful returns how often a standby must check that its upstream is alive, if it must.
 func (d *decider) watchful() (time.Duration, bool) {
-	if d.m.State != StateStandby || !needsPromises(d.c) || !d.c.Reign.Promoted || d.c.Reign.Holder == d.in.Self.Name || d.cascades() {
+	followsQuorumPrimary := d.m.State == StateStandby && needsPromises(d.c) && d.c.Reign.Promoted && d.c.Reign.Holder != d.in.Self.Name
+	if !followsQuorumPrimary || d.cascades() {
 		return 0, false
 	}
 	if d.alarmed() {
@@ -238,7 +196,8 @@ func (d *decider) reliesOnStandbys() bool {
 // lapsed reports whether the grant of a holder that relies on its standbys or on pledges has
 // expired with its lease, and no other member has begun a reign.
 func (d *decider) lapsed() bool {
-	return (d.reliesOnStandbys() && d.c.Reign.Quorum || d.m.Pledge.Unleased) && d.c.GrantRev == 0 && d.myReign()
+	needsNoLease := (d.reliesOnStandbys() && d.c.Reign.Quorum) || d.m.Pledge.Unleased
+	return needsNoLease && d.c.GrantRev == 0 && d.myReign()
 }
 
 // resume takes a lapsed grant again, with the next term. The server is not affected.
@@ -256,7 +215,7 @@ func (d grantArbiter) quorumNext() bool {
 	if d.m.Quorum && d.lapsed() {
 		return true
 	}
-	return d.set.Durability.Quorum && (d.in.View.Obs.Role != RolePrimary || r.Quorum && r.Holder == d.in.Self.Name)
+	return d.set.Durability.Quorum && (d.in.View.Obs.Role != RolePrimary || (r.Quorum && r.Holder == d.in.Self.Name))
 }
 
 // recorded reports whether the active synchronous set requires confirmations and is recorded, and
@@ -276,7 +235,7 @@ func (d grantArbiter) byQuorum() bool { return d.set.Durability.Quorum && d.copi
 // reignKept reports whether keepReign has recorded enough of the reign for the primary's other
 // duties to proceed.
 func (d grantArbiter) reignKept() bool {
-	return !d.lapsed() && (d.m.ReignRev != 0 || d.m.Quorum && !d.byQuorum())
+	return !d.lapsed() && (d.m.ReignRev != 0 || (d.m.Quorum && !d.byQuorum()))
 }
 
 // keepReign keeps the reign's record consistent with the settings. The quorum flag is stored before
@@ -352,23 +311,25 @@ func (d *decider) holderServes() bool {
 		return false
 	}
 	s := &old.Status
-	return s.Instance == r.Instance && s.State == StatePrimary && s.Writable && s.Health.Lost == "" && s.Health.Unfit == ""
+	healthy := s.Health.Lost == "" && s.Health.Unfit == ""
+	return s.Instance == r.Instance && s.State == StatePrimary && s.Writable && healthy
 }
 
 // mayBeRefused reports whether it is worth checking if the holder's server rejects this member.
 func (d *decider) mayBeRefused() bool {
 	o := &d.in.View.Obs
-	return d.in.Self.CanAskRefusal && d.fresh() && o.Answers && !o.Streaming && o.Upstream == d.c.Reign.Holder &&
-		(d.m.Shared || d.now < d.m.Heard.Add(d.set.HangLimit)) && d.holderServes()
+	cannotConnect := d.fresh() && o.Answers && !o.Streaming && o.Upstream == d.c.Reign.Holder
+	stillOpen := d.m.Shared || d.now < d.m.Heard.Add(d.set.HangLimit)
+	return d.in.Self.CanAskRefusal && cannotConnect && stillOpen && d.holderServes()
 }
 
 // ask pings the holder's server after half of SuspectAfter has passed in silence. No pings are sent
 // while WAL arrives.
 func (d *decider) ask() {
-	if d.set.AskPrimary && !d.in.Self.CanAsk || !d.idle(LaneAsk) {
+	if (d.set.AskPrimary && !d.in.Self.CanAsk) || !d.idle(LaneAsk) {
 		return
 	}
-	if _, ok := d.watchful(); !ok || !d.set.AskPrimary && !d.mayBeRefused() {
+	if _, ok := d.watchful(); !ok || (!d.set.AskPrimary && !d.mayBeRefused()) {
 		return
 	}
 	holder := d.c.Member(d.c.Reign.Holder)
@@ -382,19 +343,4 @@ func (d *decider) ask() {
 	}
 	d.m.Asked, d.m.AskAt = d.c.Reign.Term, d.now.Add(max(d.set.SuspectAfter/5, 50*time.Millisecond))
 	d.order(Action{Kind: ActAsk, Term: d.c.Reign.Term, Upstream: d.upstream(holder), Limit: d.set.StoreLimit, Refusal: !d.set.AskPrimary})
-}
-
-// absorbAsk records a response from the server. It proves that the server was alive when the ping
-// was sent, not that it is now.
-func (d *decider) absorbAsk(o *Outcome) {
-	if o.Result != ResultDone {
-		return
-	}
-	if d.m.SeenTerm != d.m.Asked {
-		d.m.Seen, d.m.SeenTerm = 0, d.m.Asked
-	}
-	if o.Admitted && d.m.Shared {
-		d.m.Heard = max(d.m.Heard, o.Began) // the rejection has ended, and only now can the receiver connect
-	}
-	d.m.Seen, d.m.Shared = max(d.m.Seen, o.Began), o.Shared
 }

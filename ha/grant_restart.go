@@ -25,7 +25,7 @@ func (d *decider) mayStopStandby() bool {
 // but the last one.
 func (d *decider) stopStandby() {
 	if d.m.Stopped {
-		d.m.stopAnew()
+		d.m.resetStop()
 	}
 	if d.in.View.Obs.Closed {
 		d.m.StopMode = StopKill

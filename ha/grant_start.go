@@ -107,15 +107,18 @@ func (d grantArbiter) hasNoRight() bool {
 // acknowledge nothing once the standbys have detached.
 func (d grantArbiter) standbysDecide() bool {
 	o := &d.in.View.Obs
-	return d.in.Self.expectsQuorum(d.in.View.Cluster) && d.in.Self.Defaults.Arbitration == ArbitrationGrant && o.Answers && o.Writable && o.Sync.K > 0 && !d.in.View.Closing
+	quorumMode := d.in.Self.expectsQuorum(d.in.View.Cluster) && d.in.Self.Defaults.Arbitration == ArbitrationGrant
+	commitsWait := o.Answers && o.Writable && o.Sync.K > 0
+	return quorumMode && commitsWait && !d.in.View.Closing
 }
 
 // ownFormerGrant reports whether an earlier run of this node holds the grant for the same data
 // directory. That run is dead, because this one holds its claim.
 func (d grantArbiter) ownFormerGrant() bool {
 	g, s := &d.c.Grant, d.in.Self
-	return d.in.View.Obs.Data == DataPresent && d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance && s.Claim != "" && g.Claim == s.Claim &&
-		!d.knowsMore()
+	heldByEarlierRun := d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance
+	sameData := d.in.View.Obs.Data == DataPresent && s.Claim != "" && g.Claim == s.Claim
+	return heldByEarlierRun && sameData && !d.knowsMore()
 }
 
 // knowsMore reports whether the databases show a later primary than the records do, by a higher
@@ -128,5 +131,6 @@ func (d grantArbiter) knowsMore() bool {
 	if d.c.recovering() && !d.mayResume() {
 		return true
 	}
-	return d.c.unknownTimeline(o.SystemID, o.Timeline) || !o.Writable && (d.c.outdated() || d.c.Reign.Promoted && o.Role == RoleStandby)
+	turnedStandby := d.c.Reign.Promoted && o.Role == RoleStandby
+	return d.c.unknownTimeline(o.SystemID, o.Timeline) || (!o.Writable && (d.c.outdated() || turnedStandby))
 }

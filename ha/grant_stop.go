@@ -13,7 +13,7 @@ import (
 // enterDemoting chooses the stop mode and the successor.
 func (d grantArbiter) enterDemoting(why Trigger) {
 	m := &d.m
-	m.stopAnew()
+	m.resetStop()
 	m.GaveBack, m.EndLSN, m.EndExact, m.Failure = false, 0, false, d.failureOf(why)
 	m.Lost, m.Source.Superseded = why == TriggerServerLost, why == TriggerSuperseded
 	if m.FailWhy = ""; m.Lost && m.DownSince != 0 {
@@ -24,7 +24,7 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 			m.FailWhy = strings.TrimSuffix("the required watchdog is not armed: "+m.GuardWhy, ": ")
 		}
 	}
-	if m.Lost || why == TriggerUnfit || why == TriggerHandOver && d.c.Request.Kind == RequestFailover {
+	if m.Lost || why == TriggerUnfit || (why == TriggerHandOver && d.c.Request.Kind == RequestFailover) {
 		m.StopMode = StopImmediate
 	}
 	switch {
@@ -37,7 +37,7 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 		// member could ever take the grant.
 		d.loseSession()
 	case why == TriggerClosing && !d.c.Paused(): // a pause changes no roles: this member resumes as primary when its manager returns
-		m.HandTo = d.heir()
+		m.handTo(d.heir())
 	}
 }
 
@@ -47,7 +47,7 @@ func (d grantArbiter) dutyDemoting() {
 	m, o := &d.m, &d.in.View.Obs
 	if d.fresh() && m.Stopped {
 		if o.Running {
-			m.Stopped = false // it was restarted externally
+			m.forgetStop() // it was restarted externally
 		} else if m.EndLSN == 0 {
 			m.EndLSN, m.EndExact = o.LSN, o.Clean
 		}
@@ -81,12 +81,14 @@ func (d grantArbiter) dutyDemoting() {
 // upstream in time is stopped; see mustDetach.
 func (d grantArbiter) vetoedOnly() bool {
 	o := &d.in.View.Obs
-	return d.untouched() && d.fresh() && o.Data == DataPresent && !d.mayWrite() && o.Role == RoleStandby && (o.Upstream == "" || !o.Running)
+	idleStandby := o.Data == DataPresent && o.Role == RoleStandby && (o.Upstream == "" || !o.Running)
+	return d.untouched() && d.fresh() && !d.mayWrite() && idleStandby
 }
 
 func (d grantArbiter) untouched() bool {
 	m := &d.m
-	return m.State == StateDemoting && m.PromoFail && m.Veto != "" && !m.Touched && !d.in.View.Closing
+	vetoed := m.PromoFail && m.Veto != ""
+	return m.State == StateDemoting && vetoed && !m.Touched && !d.in.View.Closing
 }
 
 // mustDetach reports whether a member whose promotion was vetoed must still detach from its
@@ -95,7 +97,9 @@ func (d grantArbiter) untouched() bool {
 // earlier run, may still take effect.
 func (d grantArbiter) mustDetach() bool {
 	m, o := &d.m, &d.in.View.Obs
-	return m.Veto != "" && !m.Touched && m.Fails < 3 && o.Running && o.Role == RoleStandby && (!d.fresh() || o.Upstream != "" || !m.Detached)
+	vetoed := m.Veto != "" && !m.Touched && m.Fails < 3
+	mayBeAttached := !d.fresh() || o.Upstream != "" || !m.Detached
+	return vetoed && o.Running && o.Role == RoleStandby && mayBeAttached
 }
 
 // endsAlone reports whether a node that is shutting down has no grant left to release: the store
@@ -123,7 +127,9 @@ func (d *decider) stop(orderly bool) {
 	m := &d.m
 	f := &m.Flights[LaneStop]
 	limit := d.stopLimit()
-	if (orderly || d.becomesStandbyCluster() || m.Source.Superseded || d.in.View.Closing && m.Failure == FailureNone) && m.StopMode == StopFast {
+	shuttingDown := d.in.View.Closing && m.Failure == FailureNone
+	planned := orderly || d.becomesStandbyCluster() || m.Source.Superseded || shuttingDown
+	if planned && m.StopMode == StopFast {
 		limit = d.set.SwitchoverLimit
 	}
 	if d.set.Arbitration == ArbitrationStorage && d.c.turning() && m.StopMode == StopFast {
@@ -167,7 +173,8 @@ func (d *decider) dutyStopping() {
 	case m.Lease == 0, d.leaseOver():
 		m.Revoked = true
 		d.again()
-	case d.idle(LaneRenew) && d.idle(LaneStore) && d.now >= m.RenewAt || d.idle(LaneRenew) && m.Published.State == StateStopping:
+	case !d.idle(LaneRenew):
+	case (d.idle(LaneStore) && d.now >= m.RenewAt) || m.Published.State == StateStopping:
 		d.order(Action{Kind: ActRevoke, Lease: m.Lease, Limit: d.set.StoreLimit})
 	}
 }
@@ -192,20 +199,8 @@ func (d *decider) noteReturn() {
 	case o.Writable && enoughStream(o):
 		m.FellAt = 0
 	}
-	switch lead := d.leader(); {
-	case m.State != StateStandby || lead == nil || !d.c.Reign.Promoted || o.Upstream != lead.Name:
-		m.Back = 0
-	case !lead.Status.Running:
-		m.Back = leadDown
-	case m.Back == leadDown && lead.Status.Writable:
-		m.Back, m.ObserveAt = d.now, d.now // the next observation shows whether this member streams again
-	case m.Back > 0 && d.fresh() && d.in.View.ObsBegan >= m.Back && o.Streaming:
-		m.Back = 0
-	}
+	d.notePrimaryBack()
 }
-
-// leadDown is Machine.Back while the server of the primary is down.
-const leadDown Instant = -1
 
 // enoughStream reports whether enough standbys are streaming to confirm writes.
 func enoughStream(o *Observation) bool {

@@ -27,10 +27,11 @@ func (d grantArbiter) syncInForce() SyncSet {
 // acknowledged under it.
 func (d grantArbiter) keepSync() {
 	m, o, k := &d.m, &d.in.View.Obs, d.copies()
-	if !d.in.Self.CanSetSync || k == 0 && d.c.Reign.Quorum {
+	if !d.in.Self.CanSetSync || (k == 0 && d.c.Reign.Quorum) {
 		return
 	}
-	if d.m.SyncDoubt && k == 0 && o.Sync.K == 0 && len(d.c.Rules) == 0 && d.m.Adopted == 0 {
+	asynchronous := k == 0 && o.Sync.K == 0 && len(d.c.Rules) == 0
+	if d.m.SyncDoubt && asynchronous && d.m.Adopted == 0 {
 		d.m.SyncDoubt = false // no rule depends on the set
 	}
 	if !d.m.SyncDoubt && syncIs(o.Sync, d.c, d.in.Self.Name, k) && d.syncConfigured() {
@@ -117,10 +118,10 @@ func (d grantArbiter) rulesServeBetter() bool {
 		// Use the applied position, not the flushed one: a partial record does not count in an
 		// election.
 		there := slices.ContainsFunc(o.Receivers, func(r Receiver) bool { return r.Member == m.Name && r.Applied >= d.m.SyncLSN })
-		if m.Status.Reinit || there && m.couldLead(d.c) {
+		if m.Status.Reinit || (there && m.couldLead(d.c)) {
 			return false
 		}
-		others = others || !m.Status.Tags.NeverPromote && !m.Status.Tags.Cascade
+		others = others || (!m.Status.Tags.NeverPromote && !m.Status.Tags.Cascade)
 	}
 	return others
 }

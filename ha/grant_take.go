@@ -62,7 +62,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	if !d.storeReady() || !d.idle(LaneEngine) || d.m.SessionRev == 0 || d.now >= d.m.leaseEnds().Add(-d.m.LeaseMargin) {
 		return // without a valid lease it would have to release the grant immediately
 	}
-	if d.pledged() || !d.c.listed(d.in.Self.Name, d.in.Self.Claim) && (d.election == nil || !d.election.Forced) {
+	if d.pledged() || (!d.c.listed(d.in.Self.Name, d.in.Self.Claim) && (d.election == nil || !d.election.Forced)) {
 		return
 	}
 	if d.c.PartnerRev != 0 {
@@ -92,7 +92,8 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 	case r.Holder == s.Name:
 		next.Loss = r.Loss
 	}
-	next.Promoted = resumed && (next.Quorum && (d.lapsed() || d.writable()) || d.m.Pledge.Unleased)
+	runsInQuorumMode := next.Quorum && (d.lapsed() || d.writable())
+	next.Promoted = resumed && (runsInQuorumMode || d.m.Pledge.Unleased)
 	switch {
 	case d.c.RequestRev != 0:
 		next.Actor, next.Why = d.c.Request.By, d.c.Request.Why
@@ -174,7 +175,7 @@ func (d grantArbiter) release() {
 		return
 	}
 	if d.supersededHere() {
-		if q := &d.c.Request; d.c.RequestRev != 0 && q.Kind == RequestFollow && q.Force && q.Source != nil && r.Exact {
+		if q := &d.c.Request; d.c.requested(RequestFollow) && q.Force && q.Source != nil && r.Exact {
 			d.becomeStandbyCluster(r) // as requested
 			return
 		}

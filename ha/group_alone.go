@@ -66,7 +66,7 @@ func (d groupArbiter) dutyMinority() {
 // member knows, so a member that missed later elections may reuse a term.
 func (d groupArbiter) outdated(g *Group) bool {
 	r := &d.c.Reign
-	return r.Elected > g.Term || r.Elected == g.Term && r.Holder != d.in.Self.Name
+	return r.Elected > g.Term || (r.Elected == g.Term && r.Holder != d.in.Self.Name)
 }
 
 // leadAnew stops the server of a survivor that leads in such a term. That ends minority mode, which
@@ -77,7 +77,7 @@ func (d groupArbiter) leadAnew() {
 		return // it could not be started again
 	}
 	if d.m.Stopped {
-		d.m.stopAnew()
+		d.m.resetStop()
 	}
 	d.groupProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: its server is being restarted", d.in.View.Obs.Group.Term, d.c.Reign.Holder, d.c.Reign.Elected))
 	d.stop(false)
@@ -152,7 +152,7 @@ func (d groupArbiter) setMode(mode RunMode, votes int) {
 	if mode == RunMinority && g.Mode == mode {
 		// The node elects itself after a timeout. Setting the mode again before then would move
 		// that election to the next term, which other members may already have used.
-		if again := m.ModeAt.Add(d.set.PromoteLimit); m.ModeAt != 0 && d.now < again || g.Role == GroupLeader {
+		if again := m.ModeAt.Add(d.set.PromoteLimit); (m.ModeAt != 0 && d.now < again) || g.Role == GroupLeader {
 			d.at(again)
 			return
 		}
@@ -169,7 +169,8 @@ func (d groupArbiter) setMode(mode RunMode, votes int) {
 // followsLeader reports whether a rebuilt member is running and receives the leader's WAL.
 func (d groupArbiter) followsLeader(m *Member) bool {
 	st, g := &m.Status, d.in.View.Obs.Group
-	return m.Alive() && st.Instance == m.Session.Instance && st.Running && st.State == StateStandby && st.Group.Leader != 0 && st.Group.Leader == g.Leader
+	runsAsStandby := m.statusIsCurrent() && st.Running && st.State == StateStandby
+	return runsAsStandby && st.Group.Leader != 0 && st.Group.Leader == g.Leader
 }
 
 // caughtUp reports whether such a member has this member's WAL, except for what is in transit.
@@ -184,17 +185,27 @@ func (d groupArbiter) majorityHas(r *Minority, mark LSN) bool {
 	sum := g.weight(g.Node)
 	for _, name := range r.Rebuilt {
 		m := d.c.Member(name)
-		if m == nil || mark == 0 && !d.caughtUp(m) || mark != 0 && (!d.fits(m) || m.Status.LSN < mark) {
-			continue
+		if m != nil && d.hasWALUpTo(m, mark) {
+			sum += g.weight(m.Status.Group.Node)
 		}
-		sum += g.weight(m.Status.Group.Node)
 	}
 	return sum >= g.Quorum()
 }
 
+// hasWALUpTo reports whether a rebuilt member has the WAL up to mark or, if mark is 0, is caught up.
+func (d groupArbiter) hasWALUpTo(m *Member, mark LSN) bool {
+	if mark == 0 {
+		return d.caughtUp(m)
+	}
+	return d.fits(m) && m.Status.LSN >= mark
+}
+
 // fits reports whether a member that was rebuilt follows the leader, or leads.
 func (d groupArbiter) fits(m *Member) bool {
-	return d.followsLeader(m) || m.Alive() && m.Status.Running && m.Status.Writable && m.Status.Group.Node == d.in.View.Obs.Group.Leader
+	if d.followsLeader(m) {
+		return true
+	}
+	return m.Alive() && m.Status.Running && m.Status.Writable && m.Status.Group.Node == d.in.View.Obs.Group.Leader
 }
 
 // rebuildNext has members copied one at a time, until they form a majority with this one.
@@ -339,7 +350,7 @@ func (d groupArbiter) dutyHeld() {
 	o, r := &d.in.View.Obs, &d.c.Minority
 	d.considerJob()
 	if d.fresh() && d.m.Stopped && o.Running {
-		d.m.Stopped = false // it was started externally
+		d.m.forgetStop() // it was started externally
 	}
 	if !d.m.Stopped {
 		d.stop(false)
@@ -371,7 +382,8 @@ func (d groupArbiter) dutyHeld() {
 // canFound reports whether this member could create the first database and lead.
 func (d groupArbiter) canFound() bool {
 	o, s := &d.in.View.Obs, d.in.Self
-	return o.Data == DataNone && s.CanInit && !s.Tags.NeverPromote && o.Group != nil && o.Group.Role == GroupFollower
+	mayVote := o.Group != nil && o.Group.Role == GroupFollower
+	return o.Data == DataNone && s.CanInit && !s.Tags.NeverPromote && mayVote
 }
 
 // founding extends the transaction that records a newly created, unused database. It names this

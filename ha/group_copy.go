@@ -52,7 +52,7 @@ func (d groupArbiter) hearQuestion() {
 	m := &d.m.Group
 	if q := question(d.c); q != m.Saw {
 		m.Saw, m.SawAt = q, d.now
-		d.m.ObserveAt = min(d.m.ObserveAt, d.now)
+		d.observeBy(d.now)
 	}
 }
 
@@ -87,7 +87,8 @@ func (d groupArbiter) hungry() bool {
 		return m.Starved
 	}
 	g := o.Group
-	if !o.Answers || g == nil || !g.Majority || g.Leader == 0 || g.Leader == g.Node || d.m.DrySince == 0 || o.Recovering {
+	hasOtherLeader := g != nil && g.Majority && g.Leader != 0 && g.Leader != g.Node
+	if !o.Answers || o.Recovering || !hasOtherLeader || d.m.DrySince == 0 {
 		return false
 	}
 	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.handsOff() && d.primaryIsSteady()
@@ -103,14 +104,17 @@ func (d groupArbiter) counted() bool {
 // needsCopy reports whether a complete database must be replaced by a copy, because an operator has
 // requested it or the server receives no WAL.
 func (d groupArbiter) needsCopy() bool {
-	return (d.reinitDue() && !d.counted() || d.hungry()) && d.reached(d.m.Group.CopyAt)
+	return ((d.reinitDue() && !d.counted()) || d.hungry()) && d.reached(d.m.Group.CopyAt)
 }
 
 // replaceDue reports whether the copy may proceed because the first poll has succeeded or is not
 // needed.
 func (d groupArbiter) replaceDue() bool {
 	asked, unasked := d.m.Group.Ask, d.m.State == StateRebuilding || d.forcedReinit()
-	return (unasked || asked != "") && d.needsCopy() && (unasked || d.spareable(asked))
+	if unasked {
+		return d.needsCopy()
+	}
+	return asked != "" && d.needsCopy() && d.spareable(asked)
 }
 
 // askForCopy starts the poll, and withdraws it when the copy is no longer needed.
@@ -161,11 +165,11 @@ func (d groupArbiter) setAside() {
 	m := &d.m.Group
 	if m.Mark == "" {
 		m.Mark, m.MarkAt = fmt.Sprintf("%s%s %d", asideMark, d.in.Self.Instance, d.m.Seq), d.now
-		d.m.stopAnew()
+		d.m.resetStop()
 	}
 	switch {
 	case !d.m.Stopped || d.in.View.Obs.Running:
-		d.m.Stopped = false
+		d.m.forgetStop()
 		d.stop(false)
 	case !d.spareable(m.Mark):
 		d.groupProblem("its data is to be copied again, which waits until a majority without it follows the leader")
@@ -207,7 +211,10 @@ const termMark = "leads in an earlier term: "
 // record, so any answer is newer than the record.
 func (d groupArbiter) earlier() string {
 	r := &d.c.Reign
-	if d.m.State != StateStandby || !d.leads() || r.Elected < d.in.View.Obs.Group.Term || r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term {
+	if d.m.State != StateStandby || !d.leads() {
+		return ""
+	}
+	if term := d.in.View.Obs.Group.Term; r.Elected < term || (r.Holder == d.in.Self.Name && r.Elected == term) {
 		return ""
 	}
 	return fmt.Sprintf("%s%s, %d after %d at %d", termMark, d.in.Self.Instance, d.in.View.Obs.Group.Term, r.Elected, d.c.ReignRev)
@@ -249,6 +256,6 @@ func (d groupArbiter) restored() bool {
 // it is connected to the leader in the given term.
 func (m *Member) vouches(question string, leader int, term Term) bool {
 	st := &m.Status
-	return m.Alive() && st.Instance == m.Session.Instance && st.Running && st.Group.Saw == question &&
-		st.Group.Majority && st.Group.Leader == leader && st.Group.Term == term
+	answered := m.statusIsCurrent() && st.Running && st.Group.Saw == question
+	return answered && st.Group.Majority && st.Group.Leader == leader && st.Group.Term == term
 }

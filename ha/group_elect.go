@@ -108,7 +108,7 @@ func (d groupArbiter) inGroupStarting() Trigger {
 	o := &d.in.View.Obs
 	id := d.c.Identity.SystemID
 	switch {
-	case !d.in.View.ObsKnown || !d.fresh() || !d.m.Loaded || d.in.Self.Shadow || id == "":
+	case !d.fresh() || !d.m.Loaded || d.in.Self.Shadow || id == "":
 		return TriggerSteady
 	case d.held():
 		return TriggerHeld
@@ -149,7 +149,8 @@ func (d groupArbiter) inGroupRebuilding() Trigger {
 // leads reports whether the server was elected and can commit.
 func (d groupArbiter) leads() bool {
 	o := &d.in.View.Obs
-	return d.fresh() && o.Answers && o.Writable && o.Group != nil && o.Group.Role == GroupLeader
+	isLeader := o.Group != nil && o.Group.Role == GroupLeader
+	return d.fresh() && o.Answers && o.Writable && isLeader
 }
 
 // enthroned reports whether that election is recorded.
@@ -195,9 +196,9 @@ func (d groupArbiter) dutyGroupStarting() {
 	}
 	switch {
 	case d.in.Self.Shadow:
-		d.m.Problem = "shadow mode is not for clusters whose database elects its leader: remove Shadow from the configuration"
+		d.setProblem("shadow mode is not for clusters whose database elects its leader: remove Shadow from the configuration")
 	case !d.in.Self.CanElect:
-		d.m.Problem = "the cluster's settings have Arbitration dcf, which this member's engine does not support"
+		d.setProblem("the cluster's settings have Arbitration dcf, which this member's engine does not support")
 	case d.c.Identity.SystemID == "" && d.canFound():
 		d.createDatabase()
 	default:
@@ -249,7 +250,7 @@ func (d groupArbiter) groupProblem(why string) {
 	if why == "" && o.Group != nil && !o.Group.Majority && o.Group.Leader == 0 {
 		why = "the group has no leader"
 	}
-	d.m.Problem = why
+	d.setProblem(why)
 }
 
 // startNode starts the server as its node of the group, unless a record, a pause or a downtime
@@ -279,7 +280,7 @@ func (d groupArbiter) recordElected() {
 	case own && d.grantMine():
 		return
 	case !own && r.Elected >= g.Term && !d.restored():
-		d.m.Problem = fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: waits until a majority says that it follows", g.Term, r.Holder, r.Elected)
+		d.setProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: waits until a majority says that it follows", g.Term, r.Holder, r.Elected))
 		return
 	}
 	if !d.storeReady() || !d.leaseSure() {
@@ -393,7 +394,11 @@ func (d groupArbiter) dutyGroupRebuilding() {
 	if r := &d.c.Minority; d.c.MinorityRev != 0 && r.Step < MinorityDone {
 		lead = d.c.Member(r.Survivor)
 	}
-	if d.flying(ActRejoin) || lead == nil || !lead.Alive() || !lead.Status.Writable || d.handsOff() || !d.leaseSure() || !d.engineReady() || !d.mayAttach() {
+	leaderServes := lead != nil && lead.Alive() && lead.Status.Writable
+	if d.flying(ActRejoin) || !leaderServes || d.handsOff() {
+		return
+	}
+	if !d.leaseSure() || !d.engineReady() || !d.mayAttach() {
 		return
 	}
 	g := &d.m.Group
@@ -443,9 +448,9 @@ func (d groupArbiter) absorb(o *Outcome) {
 	}
 }
 
-// status returns this member's status in the group. While the server is stopped, fields that it
+// groupStatus returns this member's status in the group. While the server is stopped, fields that it
 // cannot report keep their previous values.
-func (d groupArbiter) status() GroupStatus {
+func (d groupArbiter) groupStatus() GroupStatus {
 	o, st := &d.in.View.Obs, d.m.Published.Group
 	if me := d.c.Member(d.in.Self.Name); st.Node == 0 && me != nil {
 		st = me.Status.Group
@@ -468,10 +473,10 @@ func (d groupArbiter) status() GroupStatus {
 			}
 		}
 	}
-	if d.m.State == StateHeld && d.m.Stopped && d.fresh() && !o.Running && d.held() {
+	if d.m.State == StateHeld && d.serverStopped() && d.held() {
 		st.Held, st.Exact = d.heldFor(), o.Clean
 	}
-	if d.m.State == StateRebuilding && d.m.Group.Mark != "" && d.m.Stopped && d.fresh() && !o.Running {
+	if d.m.State == StateRebuilding && d.m.Group.Mark != "" && d.serverStopped() {
 		st.Held = d.m.Group.Mark
 	} else if d.m.State == StateStandby && d.m.Group.Ask != "" && o.Running {
 		st.Held = d.m.Group.Ask

@@ -11,8 +11,9 @@ import "fmt"
 func (d databaseArbiter) enter(s State, _ Trigger) {
 	switch s {
 	case StateHeld, StateLeading, StateMinority:
-		d.m.stopAnew()
-		d.m.Problem, d.m.Group.ModeAt = "", 0
+		d.m.resetStop()
+		d.m.Group.ModeAt = 0
+		d.clearProblem()
 	}
 }
 
@@ -20,7 +21,8 @@ func (d databaseArbiter) enter(s State, _ Trigger) {
 // other member is creating one.
 func (d databaseArbiter) nameDatabase() {
 	o, id := &d.in.View.Obs, &d.c.Identity
-	if id.SystemID == "" && o.Data == DataPresent && o.SystemID != "" && (id.By == "" || id.By == d.in.Self.Name) {
+	mayName := id.SystemID == "" && (id.By == "" || id.By == d.in.Self.Name)
+	if mayName && o.Data == DataPresent && o.SystemID != "" {
 		d.identify(o.SystemID)
 	}
 }
@@ -31,39 +33,29 @@ func (d databaseArbiter) absorb(o *Outcome) {
 	}
 }
 
-// noteRequest records when the current request was first seen.
-func (d databaseArbiter) noteRequest() {
-	g, q := &d.m.Group, &d.c.Request
-	if g.AskedID != q.ID {
-		g.AskedID, g.AskedAt, g.Asked, g.NoWhy = q.ID, d.now, false, ""
-		d.m.Hooked, d.m.HandSince = HookNone, 0
-	}
-}
-
 // considerLead asks the group to elect this member when a switchover names it.
 func (d databaseArbiter) considerLead() {
 	g, q := &d.m.Group, &d.c.Request
 	if d.c.RequestRev == 0 || q.Kind != RequestSwitchover || q.To != d.in.Self.Name {
 		return
 	}
-	d.noteRequest()
-	late := g.AskedAt.Add(d.set.SwitchoverLimit)
-	d.at(late)
+	progress := d.trackRequest(taskBeElected)
+	late := progress.expired()
 	reason := d.leadReason()
 	switch {
 	case d.flying(ActPromote), d.flying(ActHook):
-	case d.m.HandSince < 0:
-		d.answer(AnswerRefused, d.m.Problem)
+	case d.m.requestIsVetoed():
+		progress.refuseVetoed()
 	case g.NoWhy != "":
 		d.answer(AnswerFailed, g.NoWhy)
-	case g.Asked && d.now >= late:
+	case g.Asked && late:
 		d.answer(AnswerFailed, "the group did not elect it in time")
 	case g.Asked:
 	case q.Term != d.c.Reign.Term:
 		d.answer(AnswerRefused, "the primary has changed since the order was given")
 	case reason == ReasonEligible:
 		d.askToLead()
-	case !reason.waits() || d.now >= late:
+	case !reason.waits() || late:
 		d.answer(AnswerRefused, refusal(q.To, reason))
 	}
 }
@@ -85,10 +77,10 @@ func (d databaseArbiter) askToLead() {
 func (d databaseArbiter) leadReason() Reason {
 	o := &d.in.View.Obs
 	m := d.myself()
-	if !m.Known || o.Group == nil && d.set.Arbitration == ArbitrationDCF {
+	if !m.Known || (o.Group == nil && d.set.Arbitration == ArbitrationDCF) {
 		return ReasonNotStreaming
 	}
-	m.Status.Group, m.Status.Role = d.group().status(), o.Role
+	m.Status.Group, m.Status.Role = d.group().groupStatus(), o.Role
 	return judgeLead(d.c, m, false)
 }
 
@@ -107,7 +99,7 @@ func judgeLead(c *Cluster, m *Member, force bool) Reason {
 		return r
 	case m.Alive() && c.MinorityRev != 0 && c.Minority.Step != MinorityDone:
 		return ReasonMinority
-	case m.Alive() && (keptOut(c, m.Name) || c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name):
+	case m.Alive() && (keptOut(c, m.Name) || (c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name)):
 		return ReasonLeaving
 	}
 	switch reason := (fitness{purpose: toLead, force: force}).judge(c, m); {
@@ -156,8 +148,7 @@ func (d databaseArbiter) watchRequest() {
 	if d.c.RequestRev == 0 {
 		return
 	}
-	d.noteRequest()
-	late := d.m.Group.AskedAt.Add(d.set.SwitchoverLimit + 2*d.set.StoreLimit)
+	late := d.trackRequest(taskBeElected).deadline().Add(2 * d.set.StoreLimit)
 	switch {
 	case q.Kind != RequestSwitchover:
 		d.answer(AnswerRefused, noFailover)

@@ -26,7 +26,8 @@ import (
 // which its data was copied, according to its own manager.
 func mayRun(c *Cluster, name MemberID, rebuilt string) bool {
 	r := &c.Minority
-	if c.MinorityRev == 0 || r.Survivor == name || slices.Contains(r.Rebuilt, name) || r.Founding && r.Step == MinorityHold {
+	founding := r.Founding && r.Step == MinorityHold
+	if c.MinorityRev == 0 || r.Survivor == name || slices.Contains(r.Rebuilt, name) || founding {
 		return true
 	}
 	return r.Step >= MinorityRebuild && r.Turn == name && rebuilt == r.ID
@@ -48,7 +49,8 @@ func (d groupArbiter) heldFor() string {
 // myTurn reports whether this member's data is to be copied now.
 func (d groupArbiter) myTurn() bool {
 	r := &d.c.Minority
-	return d.c.MinorityRev != 0 && r.Step >= MinorityRebuild && r.Turn == d.in.Self.Name && d.m.Group.Rebuilt != r.ID && !d.out()
+	named := d.c.MinorityRev != 0 && r.Step >= MinorityRebuild && r.Turn == d.in.Self.Name
+	return named && d.m.Group.Rebuilt != r.ID && !d.out()
 }
 
 // deciding reports whether this member runs alone, or is about to.
@@ -224,8 +226,8 @@ func furtherThan(c *Cluster, name MemberID, timeline uint32, index uint64) Membe
 	for i := range c.Members {
 		m := &c.Members[i]
 		st := &m.Status
-		if m.Name != name && m.Alive() && st.Data == DataPresent &&
-			(st.Timeline > timeline || st.Timeline == timeline && st.Group.Index > index) {
+		further := st.Timeline > timeline || (st.Timeline == timeline && st.Group.Index > index)
+		if m.Name != name && m.Alive() && st.Data == DataPresent && further {
 			return m.Name
 		}
 	}

@@ -26,7 +26,8 @@ const (
 // or is about to leave it.
 func keptOut(c *Cluster, name MemberID) bool {
 	r := &c.Regroup
-	return slices.Contains(r.Outside, name) || r.ID != "" && r.Agreed && r.Change.Kind == NodeLeaves && r.Change.Member == name
+	leaves := r.ID != "" && r.Agreed && r.Change.Kind == NodeLeaves && r.Change.Member == name
+	return leaves || slices.Contains(r.Outside, name)
 }
 
 // out reports whether this member is kept out. One that was elected in the meantime keeps running,
@@ -68,7 +69,7 @@ func (d groupArbiter) leadRegroup() {
 	m := d.noteRegroup()
 	late := m.ChangeSince.Add(regroupLimit)
 	d.at(late)
-	d.m.ObserveAt = min(d.m.ObserveAt, d.now.Add(d.set.Heartbeat/10)) // poll faster while a request is waiting
+	d.observeBy(d.now.Add(d.set.Heartbeat / 10)) // poll faster while a request is waiting
 	switch {
 	case r.Change.isDone(g) && !r.Asked:
 		d.endRegroup(AnswerRefused, fmt.Sprintf("the group has this change of node %d already", r.Change.Node))
@@ -101,7 +102,8 @@ func (d groupArbiter) leadRegroup() {
 // ownRegroup is the part of a member whose role is to change.
 func (d groupArbiter) ownRegroup() {
 	r, g := &d.c.Regroup, d.in.View.Obs.Group
-	if r.ID == "" || r.Change.Kind != NodeRole || r.Change.Member != d.in.Self.Name || d.c.alone() || !d.storeReady() || !g.Majority {
+	changesOwnRole := r.ID != "" && r.Change.Kind == NodeRole && r.Change.Member == d.in.Self.Name
+	if !changesOwnRole || d.c.alone() || !d.storeReady() || !g.Majority {
 		return
 	}
 	if d.noteRegroup(); !r.Change.isDone(g) {
@@ -238,7 +240,7 @@ func (d groupArbiter) noteReady() {
 	}
 	switch {
 	case m.ChangeFrom != 0 || !d.fresh() || d.in.View.ObsBegan < m.ChangeReady || d.lacksProof():
-	case m.ChangeWrote || !d.in.Self.CanCheckpoint || m.ChangeIdle != 0 && index > m.ChangeIdle:
+	case m.ChangeWrote || !d.in.Self.CanCheckpoint || (m.ChangeIdle != 0 && index > m.ChangeIdle):
 		m.ChangeFrom = index
 	case m.ChangeIdle == 0:
 		m.ChangeReady, m.ChangeIdle = d.now+1, index // the next observation shows whether clients are writing
@@ -260,7 +262,9 @@ const noProof = "no client writes and the leader's checkpoint has failed, so it 
 // has a position. The affected member reads from that answer how far the others must be.
 func (d groupArbiter) answersLater() bool {
 	m, r := &d.m.Group, &d.c.Regroup
-	return d.m.State == StateLeading && r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question() && (m.ChangeID != r.ID || m.ChangeFrom == 0)
+	pollsForRole := r.ID != "" && r.Change.Kind == NodeRole && !r.Asked && m.Saw == r.question()
+	hasPosition := m.ChangeID == r.ID && m.ChangeFrom != 0
+	return d.m.State == StateLeading && pollsForRole && !hasPosition
 }
 
 // owesIndex reports whether a member whose role is changing may be waiting for this one to report
@@ -279,7 +283,7 @@ func (d *decider) owesIndex() bool {
 // receiving WAL. If two votes remain and one is such a member's, nothing can be committed or copied
 // until an operator intervenes.
 func (d groupArbiter) bears(ch *GroupChange) bool {
-	return ch.Kind == NodeRole || d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch)
+	return ch.Kind == NodeRole || (d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch))
 }
 
 // stopped reports whether a leaving member has stopped its server, or has no manager that could.
@@ -289,7 +293,8 @@ func (r *Regroup) stopped(c *Cluster) bool {
 		return true
 	}
 	held := m.Status.Group.Held
-	return (held == r.ID || c.MinorityRev != 0 && held == c.Minority.ID) && !m.Status.Running && m.Status.Instance == m.Session.Instance
+	confirmed := held == r.ID || (c.MinorityRev != 0 && held == c.Minority.ID)
+	return confirmed && !m.Status.Running && m.Status.Instance == m.Session.Instance
 }
 
 // stay lets a member that is about to leave run again if the group has no leader, because its vote
@@ -298,8 +303,10 @@ func (r *Regroup) stopped(c *Cluster) bool {
 // again.
 func (d groupArbiter) stay() {
 	r := &d.c.Regroup
-	moves := r.Change.Kind == NodeLeaves || r.Change.Kind == NodeJoins && r.Asked
-	if d.c.GrantRev != 0 || r.ID == "" || !moves || r.Change.Member != d.in.Self.Name || d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name {
+	moves := r.Change.Kind == NodeLeaves || (r.Change.Kind == NodeJoins && r.Asked)
+	concerned := r.ID != "" && moves && r.Change.Member == d.in.Self.Name
+	otherSurvives := d.c.alone() && d.c.Minority.Survivor != d.in.Self.Name
+	if d.c.GrantRev != 0 || !concerned || otherSurvives {
 		d.m.Group.StayAt = 0
 		return
 	}
@@ -353,7 +360,7 @@ func (g *Group) has(index uint64, change *GroupChange) bool {
 		if change != nil && change.Kind == NodeLeaves && change.Node == n.Node {
 			continue // it is stopped first
 		}
-		if n.Node == g.Node && g.Index >= index || n.Node != g.Node && n.Index >= index {
+		if (n.Node == g.Node && g.Index >= index) || (n.Node != g.Node && n.Index >= index) {
 			sum += n.Weight
 		}
 	}

@@ -161,7 +161,8 @@ func (d *decider) leaving() Leaving {
 			return LeaveNow
 		}
 	case StatePrimary:
-		if m.ReignRev == 0 || d.c.RequestRev != 0 || !d.holding() || !d.fresh() || d.livesOnPledges() {
+		settled := m.ReignRev != 0 && d.c.RequestRev == 0 && d.holding()
+		if !settled || !d.fresh() || d.livesOnPledges() {
 			return LeaveNot
 		}
 		switch armed := d.in.Self.HasWatchdog && m.armed(); {

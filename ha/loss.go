@@ -176,7 +176,8 @@ func (in *LossInput) acknowledged() position {
 // a timeline is meaningless, unless nothing was ever written.
 func (in *LossInput) primaryEnd(m MemberID) position {
 	p := in.end(m)
-	exact := in.OldExact && m == in.Old.Member && (in.Old.Timeline != 0 || m == "" && in.Old.LSN == 0)
+	neverWritten := m == "" && in.Old.LSN == 0
+	exact := in.OldExact && m == in.Old.Member && (in.Old.Timeline != 0 || neverWritten)
 	switch {
 	case !exact:
 		return p

@@ -22,7 +22,7 @@ func nameOf[T ~uint8](v T, names []string) string {
 }
 
 func marshalName[T ~uint8](v T, names []string) ([]byte, error) {
-	if int(v) >= len(names) || names[v] == "" && v != 0 {
+	if int(v) >= len(names) || (names[v] == "" && v != 0) {
 		return nil, fmt.Errorf("ha: format %s: no such value", nameOf(v, names))
 	}
 	return []byte(names[v]), nil

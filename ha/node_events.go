@@ -84,7 +84,8 @@ type eventQueue struct {
 
 func newEventQueue(to Events) *eventQueue {
 	q := &eventQueue{to: to}
-	if to.StateChanged == nil && to.Decided == nil && to.DurabilityChanged == nil && to.ParentChanged == nil && to.Shadowed == nil {
+	wantsChanges := to.StateChanged != nil || to.DurabilityChanged != nil || to.ParentChanged != nil
+	if !wantsChanges && to.Decided == nil && to.Shadowed == nil {
 		return q
 	}
 	q.ch = make(chan func(), eventBacklog)
@@ -207,7 +208,7 @@ func withoutNumbers(text string) string {
 func (s *seldom) due(now Instant, text string) bool {
 	last, known := s.told[withoutNumbers(text)]
 	ago := now.Sub(last)
-	return !known || ago >= repeatAfter || s.well > last && ago >= againAfter
+	return !known || ago >= repeatAfter || (s.well > last && ago >= againAfter)
 }
 
 // note records that a message was logged, if it was due.
@@ -282,7 +283,7 @@ func (n *Node) tellProblem(now Instant, problem string) {
 	case is == hasEnded && j.problems.due(now, end):
 		n.logEvent(zapcore.InfoLevel, "problem resolved", "resolved: "+j.problem, zap.Duration("after", took.Round(time.Millisecond)))
 		j.problems.note(now, end)
-	case is == hasBegun || j.trouble.told && problem != "" && problem != j.problem:
+	case is == hasBegun || (j.trouble.told && problem != "" && problem != j.problem):
 		if j.problems.due(now, problem) {
 			n.logEvent(zapcore.WarnLevel, "problem", problem)
 		}

@@ -391,12 +391,13 @@ func (t *transitionText) rebuild() (zapcore.Level, string) {
 	const info, warn = zapcore.InfoLevel, zapcore.WarnLevel
 	o, m, r := &t.in.View.Obs, &t.d.Machine, &t.c.Reign
 	me := t.c.Member(t.in.Self.Name)
+	requested := me != nil && me.OrderRev != 0
 	switch {
 	case t.d.From == StateHeld:
 		return info, "the data will be copied from the member that runs without a majority"
 	case o.Data == DataNone:
 		return info, "the data directory is empty; the data will be copied from the primary"
-	case me != nil && me.OrderRev != 0 && (me.Status.Reinit || m.Publishing.Reinit || me.Order.Force):
+	case requested && (me.Status.Reinit || m.Publishing.Reinit || me.Order.Force):
 		return info, "reinit was requested; the data will be replaced by a copy from the primary"
 	case o.Data == DataBroken:
 		return warn, strings.TrimSuffix("the data directory is unusable and must be copied again: "+o.Problem, ": ")

@@ -123,7 +123,7 @@ var errNote = errors.New("no note can be left for the next manager")
 func (b *notebook) keep(ctx context.Context, note Note) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.keeper == nil || b.mu.sure && b.mu.note == note {
+	if b.keeper == nil || (b.mu.sure && b.mu.note == note) {
 		return nil
 	}
 	text := ""

@@ -35,7 +35,8 @@ func (d *decider) lately(t Instant) bool { return t != 0 && d.now.Sub(t) <= 2*d.
 // rival reports whether a server of the partner was promoted to replace this cluster.
 func (d *decider) rival() bool {
 	s := &d.m.Source
-	return d.watchesPartner() && s.Best.Writable && d.lately(s.LookedAt) && d.c.Revision >= d.m.GrantRev && s.Best.Timeline > d.c.ownTimelines()
+	promotedLater := s.Best.Writable && s.Best.Timeline > d.c.ownTimelines()
+	return d.watchesPartner() && promotedLater && d.lately(s.LookedAt) && d.c.Revision >= d.m.GrantRev
 }
 
 // yieldsToPartner reports whether this member must not take the grant because the partner was
@@ -50,7 +51,8 @@ func (d grantArbiter) yieldsToPartner() bool {
 // partner.
 func (d grantArbiter) looksFirst() bool {
 	heard := d.m.Sign != 0 && d.m.FreeSince != 0 && d.m.FreeSince.Sub(d.m.Sign) <= 2*d.set.TTL
-	return d.watchesPartner() && !d.writable() && d.m.State != StatePrimary && !heard && !d.lately(d.m.Source.LookedAt)
+	isPrimary := d.writable() || d.m.State == StatePrimary
+	return d.watchesPartner() && !isPrimary && !heard && !d.lately(d.m.Source.LookedAt)
 }
 
 // supersededHere reports whether the server is being stopped because the partner was promoted. If

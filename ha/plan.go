@@ -167,7 +167,8 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	}
 	p.planShadowed(c)
 	p.checkFields()
-	if (o.Kind <= OrderFailover || o.Kind == OrderFollowCluster || o.Kind == OrderPromoteCluster) && p.Refused == "" && c.RequestRev != 0 && o.At.IsZero() {
+	needsRequestKey := o.Kind <= OrderFailover || o.Kind == OrderFollowCluster || o.Kind == OrderPromoteCluster
+	if needsRequestKey && p.Refused == "" && c.RequestRev != 0 && o.At.IsZero() {
 		p.refuse("a %s ordered by %s is already under way", c.Request.Kind, c.Request.By)
 	}
 	return p

@@ -156,7 +156,8 @@ func (p *Plan) planMinority(c *Cluster, running bool) {
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
-		if st := &m.Status; m.Alive() && st.Group.Majority && st.Running && !(running && m.Name == r.Survivor) && !(running && slices.Contains(r.Rebuilt, m.Name)) {
+		inMinority := running && (m.Name == r.Survivor || slices.Contains(r.Rebuilt, m.Name))
+		if st := &m.Status; m.Alive() && st.Group.Majority && st.Running && !inMinority {
 			p.block(ObstacleLeader, m.Name, "%s is connected to a leader that a majority has elected, so no member has to decide alone", m.Name)
 			break
 		}

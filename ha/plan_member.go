@@ -112,7 +112,9 @@ func (m *Member) keeps(r *Reign) bool {
 		return m != nil
 	}
 	s := &m.Status
-	return m.Alive() && m.Known && s.Data == DataPresent && !s.Reinit && s.State != StateRebuilding && s.State != StateFenced && (s.Streaming || s.Timeline >= r.Timeline)
+	keepsData := s.Data == DataPresent && !s.Reinit && s.State != StateRebuilding && s.State != StateFenced
+	follows := s.Streaming || s.Timeline >= r.Timeline
+	return m.Alive() && m.Known && keepsData && follows
 }
 
 // counted reports whether any rule relies on a member's data.

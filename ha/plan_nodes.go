@@ -48,7 +48,8 @@ func tallyOf(c *Cluster, asked string) tally {
 // touches reports whether a member is connected to the leader.
 func (t *tally) touches(m *Member) bool {
 	st := &m.Status
-	return m.Alive() && st.Running && (t.asked == "" || st.Group.Saw == t.asked) && st.Group.Majority && t.lead != nil && st.Group.Leader == t.lead.Status.Group.Node
+	answered := m.Alive() && st.Running && (t.asked == "" || st.Group.Saw == t.asked)
+	return answered && st.Group.Majority && t.lead != nil && st.Group.Leader == t.lead.Status.Group.Node
 }
 
 // after returns the total and live votes after a change. A leaving member is stopped first, so its

@@ -219,7 +219,8 @@ func shadowReport(c *Cluster) *ShadowReport {
 
 // sameEvent reports whether two managers' entries describe the same change.
 func (e ShadowEntry) sameEvent(o ShadowEntry) bool {
-	return e.Kind != ShadowWould && e.Kind == o.Kind && e.By != o.By && e.To == o.To && e.Timeline == o.Timeline && within(e.Wall, o.Wall, sameEventWithin)
+	sameChange := e.Kind != ShadowWould && e.Kind == o.Kind && e.To == o.To && e.Timeline == o.Timeline
+	return sameChange && e.By != o.By && within(e.Wall, o.Wall, sameEventWithin)
 }
 
 // sameEventWithin is the maximum time between two managers' reports of one change, including clock

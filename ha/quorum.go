@@ -138,10 +138,16 @@ func (s syncMembers) has(m *Member) bool {
 		return false
 	}
 	t := &m.Status
-	if m.Name == s.me || !m.Known || t.Tags.NeverSync || t.Tags.Cascade || t.Reinit || t.State == StateFenced || m.Down() {
+	excludedByTag := t.Tags.NeverSync || t.Tags.Cascade
+	outOfService := t.Reinit || t.State == StateFenced || m.Down()
+	if m.Name == s.me || !m.Known || excludedByTag || outOfService {
 		return false
 	}
-	return s.all || m.Alive() && !t.Dry && (s.slow || !t.Lags && m.couldLead(s.c))
+	if s.all {
+		return true
+	}
+	streams := m.Alive() && !t.Dry
+	return streams && (s.slow || (!t.Lags && m.couldLead(s.c)))
 }
 
 // wantedSync returns the synchronous set that a primary should have.
@@ -235,7 +241,7 @@ func (m *Machine) copies(want int) int {
 // kept up for longer than the limit, and raises it as they return.
 func (d grantArbiter) degrade() {
 	m, want := &d.m, d.set.Durability
-	if want.Degrade == 0 || m.Degraded && m.DegradedK >= want.K {
+	if want.Degrade == 0 || (m.Degraded && m.DegradedK >= want.K) {
 		m.Degraded, m.DegradedK, m.DegradedWall = false, 0, 0
 	}
 	if want.Degrade == 0 || want.K == 0 {

@@ -134,7 +134,10 @@ func (c *Cluster) ledLast(name MemberID) bool {
 		return false
 	}
 	h := c.Member(r.Holder)
-	return r.Holder == name || h == nil || (r.Released || h.Alive()) && h.Status.Timeline <= r.Timeline
+	if r.Holder == name || h == nil {
+		return true
+	}
+	return (r.Released || h.Alive()) && h.Status.Timeline <= r.Timeline
 }
 
 // predecessor returns the last primary before this term: the previous holder, unless the record

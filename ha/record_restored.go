@@ -54,7 +54,8 @@ func (c *Cluster) outdated() bool {
 // records. A holder whose promotion is not recorded may have created several.
 func (c *Cluster) unknownTimeline(systemID string, timeline uint32) bool {
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
-	return c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0 && systemID == c.Identity.SystemID && timeline > newest
+	recordsAllTimelines := c.Identity.Timeline != 0 && c.Reign.Promoted && c.PartnerRev == 0 && c.FollowingRev == 0
+	return recordsAllTimelines && systemID == c.Identity.SystemID && timeline > newest
 }
 
 // renumbered returns an identity that gives the term a higher timeline than all known ones. Terms

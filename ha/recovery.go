@@ -204,7 +204,8 @@ func (d *decider) lastPrimaryRuns() bool {
 // outlastsRecovery reports whether a primary that cannot resume yet may keep running. In quorum
 // mode it can acknowledge nothing once it has a successor.
 func (d *decider) outlastsRecovery() bool {
-	return d.c.recovering() && d.lastPrimaryRuns() && d.c.Reign.Quorum && d.in.View.Obs.Sync.K > 0 && !d.c.allReported()
+	commitsWait := d.c.Reign.Quorum && d.in.View.Obs.Sync.K > 0
+	return d.c.recovering() && d.lastPrimaryRuns() && commitsWait && !d.c.allReported()
 }
 
 // keepsUpstream reports whether a recovery lets this standby receive WAL from the last primary.

@@ -27,7 +27,8 @@ type SaveMemory struct {
 // is [Decision].Save.
 func (d *decider) noteSave() {
 	c, me := d.c, d.c.Member(d.in.Self.Name)
-	if me == nil || c.Reign.Term == 0 || c.recovering() || !d.joined() || d.hasPromotedData() {
+	worthSaving := me != nil && c.Reign.Term != 0 && !c.recovering()
+	if !worthSaving || !d.joined() || d.hasPromotedData() {
 		return
 	}
 	was := d.m.Saved

@@ -126,7 +126,7 @@ type Answer struct {
 // forOtherWrites returns OtherWrites. It also recognizes answers from managers of the first
 // release, which report this only in the text.
 func (a *Answer) forOtherWrites() bool {
-	return a.OtherWrites || a.Code == AnswerRefused && strings.Contains(a.Why, " accepts writes")
+	return a.OtherWrites || (a.Code == AnswerRefused && strings.Contains(a.Why, " accepts writes"))
 }
 
 // keptAnswers is the number of answers that the store keeps. A requester watches the store, so it

@@ -46,7 +46,7 @@ func (d *decider) absorbHold(o *Outcome) {
 	h := &d.m.Hold
 	if h.Held = o.Fault == FaultDataAtRisk; h.Held {
 		h.RetryAt, h.Refusals = d.now.Add(d.set.RejoinAfter<<min(h.Refusals, 8)), h.Refusals+1
-		d.m.Problem = "" // the alarm says it
+		d.clearProblem() // the alarm says it
 		d.warn(AlarmRejoinHeld, o.Detail)
 	}
 }

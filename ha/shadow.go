@@ -172,14 +172,17 @@ type ShadowRecord struct {
 
 // same reports whether two records are equivalent.
 func (r *ShadowRecord) same(o *ShadowRecord) bool {
-	a, b := *r, *o
-	a.Entries, b.Entries, a.Sync.Members, b.Sync.Members = nil, nil, nil, nil
-	return a.Instance == b.Instance && a.As == b.As && a.Suspect == b.Suspect && a.Final == b.Final && a.Released == b.Released &&
-		a.End == b.End && a.Exact == b.Exact && a.Lost == b.Lost && a.Start == b.Start && r.Sync.Equal(o.Sync) && a.Alien == b.Alien &&
-		a.Strangers == b.Strangers && a.Saw == b.Saw && a.Writes == b.Writes && a.Alias == b.Alias && a.Would == b.Would && a.Since == b.Since &&
-		slices.EqualFunc(r.Entries, o.Entries, func(x, y ShadowEntry) bool {
-			return x.Kind == y.Kind && x.Wall == y.Wall && x.End == y.End && x.Would == y.Would && x.To == y.To
-		})
+	sameVote := r.Instance == o.Instance && r.As == o.As && r.Suspect == o.Suspect && r.Final == o.Final
+	sameRelease := r.Released == o.Released && r.End == o.End && r.Exact == o.Exact && r.Lost == o.Lost
+	sameStandbys := r.Sync.Equal(o.Sync) && r.Alien == o.Alien && r.Strangers == o.Strangers
+	sameServer := r.Start == o.Start && r.Alias == o.Alias && r.Saw == o.Saw && r.Writes == o.Writes
+	if !sameVote || !sameRelease || !sameStandbys || !sameServer {
+		return false
+	}
+	return r.Would == o.Would && r.Since == o.Since && slices.EqualFunc(r.Entries, o.Entries, func(x, y ShadowEntry) bool {
+		samePeriod := x.Wall == y.Wall && x.End == y.End
+		return samePeriod && x.Kind == y.Kind && x.Would == y.Would && x.To == y.To
+	})
 }
 
 // TakeOver is the request to take over a cluster in shadow mode, and afterwards the record of that

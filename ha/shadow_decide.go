@@ -55,7 +55,7 @@ func (d shadowArbiter) duty() {
 		case m.Lease == 0:
 			m.Revoked = true
 			d.again()
-		case d.idle(LaneRenew) && d.now >= m.RenewAt || d.idle(LaneRenew) && d.idle(LaneStore):
+		case (d.idle(LaneRenew) && d.now >= m.RenewAt) || (d.idle(LaneRenew) && d.idle(LaneStore)):
 			d.order(Action{Kind: ActRevoke, Lease: m.Lease, Limit: d.set.StoreLimit})
 		}
 		return
@@ -83,11 +83,11 @@ func (d shadowArbiter) witness(s *Shadow) {
 	switch {
 	case s.Record.Saw == s.Order:
 	case d.in.View.ObsBegan < s.OrderAt:
-		d.m.ObserveAt = min(d.m.ObserveAt, d.now)
+		d.observeBy(d.now)
 	default:
 		o := &d.in.View.Obs
 		// An unresponsive server on data that is not a standby's may only be frozen.
-		s.Record.Saw, s.Record.Writes = s.Order, o.Writable || o.Running && !o.Answers && o.Role != RoleStandby
+		s.Record.Saw, s.Record.Writes = s.Order, o.Writable || (o.Running && !o.Answers && o.Role != RoleStandby)
 	}
 }
 
@@ -193,7 +193,7 @@ func supposed(a *Action, o *Observation) bool {
 func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster, end *ending) {
 	switch {
 	case a.Kind == ActObserve:
-		d.m.ObserveAt = min(d.m.ObserveAt, d.now)
+		d.observeBy(d.now)
 	case a.Kind == ActPublish:
 		w.Published, w.PublishedAt = w.Publishing, d.now
 		if w.Published.Final == 0 {
@@ -202,7 +202,7 @@ func (d shadowArbiter) suppose(w *Machine, a *Action, o *Observation, c *Cluster
 	case a.Kind == ActDetach:
 		w.Detached = true
 	case a.Kind == ActStop && !o.Running:
-		w.Stopped = true
+		w.noteStopped()
 	case a.Kind == ActRelease:
 		w.GaveBack, w.GaveRev = true, c.GrantRev
 		*end = ending{c.Reign.Term, w.EndLSN, w.EndExact, w.Lost}
@@ -361,7 +361,8 @@ func (d shadowArbiter) dueElsewhere(next Term) Would {
 	for i := range d.c.Members {
 		m := &d.c.Members[i]
 		w := m.Shadow.Would
-		if m.Name != d.in.Self.Name && m.Alive() && m.ShadowRev != 0 && m.Shadow.Instance == m.Session.Instance && w.Kind == WouldPromote && w.Term == next {
+		recordIsCurrent := m.Alive() && m.ShadowRev != 0 && m.Shadow.Instance == m.Session.Instance
+		if m.Name != d.in.Self.Name && recordIsCurrent && w.Kind == WouldPromote && w.Term == next {
 			return w
 		}
 	}

@@ -20,7 +20,8 @@ func primaryOf(c *Cluster) *Member {
 	var best *Member
 	for i := range c.Members {
 		m := &c.Members[i]
-		if m.Known && m.Status.Role == RolePrimary && m.Status.Data == DataPresent && (best == nil || morePrimary(m, best) > 0) {
+		hasPrimaryData := m.Known && m.Status.Role == RolePrimary && m.Status.Data == DataPresent
+		if hasPrimaryData && (best == nil || morePrimary(m, best) > 0) {
 			best = m
 		}
 	}

@@ -36,7 +36,7 @@ func (d grantArbiter) dutyAdopt() {
 		return
 	}
 	if d.in.View.ObsBegan < d.m.Since {
-		d.m.ObserveAt = min(d.m.ObserveAt, d.now)
+		d.observeBy(d.now)
 		return
 	}
 	if why := d.notNow(); why != "" {

@@ -175,15 +175,16 @@ func (d storageArbiter) chosen() bool {
 func (d storageArbiter) rules() bool {
 	o := &d.in.View.Obs
 	if d.follows() {
-		return d.fresh() && o.Running && o.Answers && o.Role == RoleMainStandby && d.chosen()
+		return d.serverResponds() && o.Role == RoleMainStandby && d.chosen()
 	}
-	return d.fresh() && o.Running && o.Answers && o.Writable && d.chosen()
+	return d.serverResponds() && o.Writable && d.chosen()
 }
 
 // reigns reports whether the records show this member as that leader.
 func (d storageArbiter) reigns() bool {
 	r := &d.c.Reign
-	return d.grantMine() && r.Holder == d.in.Self.Name && (r.Promoted || r.Main) && !r.Released
+	active := (r.Promoted || r.Main) && !r.Released
+	return d.grantMine() && r.Holder == d.in.Self.Name && active
 }
 
 // outside reports whether the server is no longer attached to the storage, or must be restarted.
@@ -192,10 +193,11 @@ func (d storageArbiter) outside() bool {
 	if d.fresh() && (!o.Running || o.Storage.fenced()) {
 		return true
 	}
-	if d.astray() && !d.overturned() || d.halts() {
+	if (d.astray() && !d.overturned()) || d.halts() {
 		return true
 	}
-	if d.place() == nil && d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.flying(ActResources) {
+	listIsCurrent := d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.flying(ActResources)
+	if d.place() == nil && listIsCurrent {
 		return true // the other members have removed it
 	}
 	if d.c.Paused() {
@@ -228,13 +230,13 @@ func (d storageArbiter) dutyStorageStarting() {
 	}
 	switch {
 	case d.in.Self.Shadow:
-		d.m.Problem = "shadow mode is not for clusters on a shared storage: remove Shadow from the configuration"
+		d.setProblem("shadow mode is not for clusters on a shared storage: remove Shadow from the configuration")
 	case !d.in.Self.CanShare:
-		d.m.Problem = "the cluster's settings have Arbitration shared storage, which this member's engine does not support"
+		d.setProblem("the cluster's settings have Arbitration shared storage, which this member's engine does not support")
 	case o.Data != DataPresent:
-		d.m.Problem = "the data directory has no instance of the database: make it first"
+		d.setProblem("the data directory has no instance of the database: make it first")
 	case o.Storage == nil:
-		d.m.Problem = "its database is not on a shared storage"
+		d.setProblem("its database is not on a shared storage")
 	case d.c.Identity.SystemID == "" && d.in.Self.Source != nil && d.c.Reign.Term == 0:
 		grantArbiter{d.decider}.createStandbyCluster()
 	default:
@@ -315,8 +317,9 @@ func (d storageArbiter) enter(s State, why Trigger) {
 		return
 	}
 	m, st := &d.m, &d.m.Storage
-	m.stopAnew()
-	m.Problem, st.Mine, st.Begun, st.Chosen, st.Barren = "", 0, false, 0, st.Chosen != 0
+	m.resetStop()
+	st.Mine, st.Begun, st.Chosen, st.Barren = 0, false, 0, st.Chosen != 0
+	d.clearProblem()
 	if m.SilentSince != 0 || d.in.View.Obs.Storage.fenced() {
 		m.StopMode = StopImmediate // it could not write a checkpoint
 	}
@@ -334,8 +337,8 @@ func (d storageArbiter) enter(s State, why Trigger) {
 func (d storageArbiter) dutyJoining() {
 	m, s, o := &d.m, &d.m.Storage, &d.in.View.Obs
 	lost := d.inTheWay()
-	if m.Stopped && d.flying(ActStart) && (lost != nil || d.place() != nil && d.givesUp() || d.c.turning()) {
-		m.Stopped = false // abort a start that is hung or taking too long
+	if m.Stopped && d.flying(ActStart) && d.startIsFutile(lost) {
+		m.forgetStop() // abort a start that is hung or taking too long
 	}
 	if !m.Stopped {
 		s.Begun = false
@@ -346,7 +349,7 @@ func (d storageArbiter) dutyJoining() {
 		return
 	}
 	if o.Running {
-		m.Stopped = false // fenced, or started externally
+		m.forgetStop() // fenced, or started externally
 		d.again()
 		return
 	}
@@ -364,12 +367,12 @@ func (d storageArbiter) dutyJoining() {
 	}
 	switch {
 	case d.follows() && !d.in.Self.CanFollow:
-		m.Problem = "the cluster follows another one, and this member's engine cannot start its server as one of a standby cluster"
+		d.setProblem("the cluster follows another one, and this member's engine cannot start its server as one of a standby cluster")
 	case d.followsByOther():
-		m.Problem = "another tool has made the storage follow another cluster: promote it there, or forget this cluster and start its managers as a standby cluster"
+		d.setProblem("another tool has made the storage follow another cluster: promote it there, or forget this cluster and start its managers as a standby cluster")
 	case first && !d.lately(m.Source.LookedAt):
 	case first && m.Source.Best.Writable:
-		m.Problem = fmt.Sprintf("%s at %s accepts writes in the place of this cluster, so no server is started here", d.c.Partner.Cluster, m.Source.Best.Address)
+		d.setProblem(fmt.Sprintf("%s at %s accepts writes in the place of this cluster, so no server is started here", d.c.Partner.Cluster, m.Source.Best.Address))
 	case x != nil && d.givesUp():
 		d.signOff()
 	case d.handsOff(), !d.leaseSure(), !d.engineReady():
@@ -385,6 +388,12 @@ func (d storageArbiter) dutyJoining() {
 		s.At = d.now.Add(min(d.set.Heartbeat/10<<min(s.Starts, 10), d.set.RejoinAfter))
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Following: d.follows(), Limit: d.set.PromoteLimit})
 	}
+}
+
+// startIsFutile reports whether the start in progress cannot succeed or is no longer wanted. lost
+// is a lost member that blocks it, or nil.
+func (d storageArbiter) startIsFutile(lost *ResourceInstance) bool {
+	return lost != nil || (d.place() != nil && d.givesUp()) || d.c.turning()
 }
 
 // givesUp reports whether this member, whose server is stopped, gives up its place. It does so if
@@ -431,7 +440,7 @@ func (d storageArbiter) absorb(o *Outcome) {
 	switch o.Kind {
 	case ActStart:
 		if s.Begun = o.Result == ResultDone; !s.Begun {
-			d.m.Stopped = false // stop whatever it started before the next attempt
+			d.m.forgetStop() // stop whatever it started before the next attempt
 		}
 	case ActKick:
 		if o.Result == ResultDone {
@@ -442,6 +451,6 @@ func (d storageArbiter) absorb(o *Outcome) {
 		if d.m.State == StateJoining {
 			s.FenceAt = d.now.Add(d.set.PromoteLimit) // try starting the server in the meantime
 		}
-		d.m.Problem = "a lost member cannot be fenced at the storage, so no other member takes over: " + o.Detail
+		d.setProblem("a lost member cannot be fenced at the storage, so no other member takes over: " + o.Detail)
 	}
 }

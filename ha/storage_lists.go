@@ -96,12 +96,12 @@ func (d storageArbiter) foundLists() []dcs.Op {
 func (d storageArbiter) signIn(status ResourceStatus) {
 	at := d.in.View.Obs.Storage
 	if at == nil || at.Instance < 0 || at.Instance >= MaxInstances {
-		d.m.Problem = "its instance number at the shared storage is not known: check INST_ID in dss_inst.ini"
+		d.setProblem("its instance number at the shared storage is not known: check INST_ID in dss_inst.ini")
 		return
 	}
 	me, n := d.in.Self.Name, uint32(at.Instance)
 	if x := d.c.DMS.Instance(n + DMSOffset); x != nil && x.Name != me {
-		d.m.Problem = fmt.Sprintf("its instance number %d is that of %s: give each host its own INST_ID", n, x.Name)
+		d.setProblem(fmt.Sprintf("its instance number %d is that of %s: give each host its own INST_ID", n, x.Name))
 		return
 	}
 	l := d.lists()
@@ -112,7 +112,7 @@ func (d storageArbiter) signIn(status ResourceStatus) {
 		l.dss.Remove(n)
 	}
 	if err := l.put(me, n, status, status == ResourceOnline || d.chosen(), false); err != nil {
-		d.m.Problem = err.Error()
+		d.setProblem(err.Error())
 		return
 	}
 	l.dss.Renew(n)
@@ -184,7 +184,8 @@ func (d storageArbiter) keepList() {
 	}
 	for i := range d.c.DMS.Instances {
 		x := &d.c.DMS.Instances[i]
-		if x.Name != d.in.Self.Name && d.gone(x) && (lost == nil || x.Member && !lost.Member) {
+		preferred := lost == nil || (x.Member && !lost.Member)
+		if x.Name != d.in.Self.Name && d.gone(x) && preferred {
 			lost = x // prefer the members that block reforms
 		}
 	}
@@ -261,10 +262,11 @@ func (d storageArbiter) nextRuling(cause string) Reign {
 func (d storageArbiter) recordRuling() {
 	r, s, k := d.c.Reign, d.in.Self, d.keys()
 	own := r.Holder == s.Name && !r.Released
-	if own && d.reigns() && r.Instance == s.Instance || !d.storeReady() || !d.leaseSure() {
+	recorded := own && d.reigns() && r.Instance == s.Instance
+	if recorded || !d.storeReady() || !d.leaseSure() {
 		return
 	}
-	next, begins := r, !own || !r.Promoted && !r.Main
+	next, begins := r, !own || (!r.Promoted && !r.Main)
 	if !own {
 		next = d.nextRuling(causeHanded)
 		next.Fenced = FenceStopped // it ceased to be primary before it gave the lock away
@@ -360,7 +362,7 @@ func (d storageArbiter) learn() {
 	if x := d.c.DMS.Holder(LockReformer); x != nil && x.Name != d.in.Self.Name && !d.writableAt(x.Name) {
 		s.Stirred = d.now // a reform is running, or is due as soon as that server responds
 	}
-	s.Answered = s.Answered || d.fresh() && d.in.View.Obs.Answers
+	s.Answered = s.Answered || (d.fresh() && d.in.View.Obs.Answers)
 	if d.now.Sub(d.in.View.ObsBegan) > 3*(d.set.Heartbeat+d.set.StoreLimit) {
 		d.m.SilentSince = 0 // this manager was frozen itself, so its measurement is invalid
 	}
@@ -370,7 +372,7 @@ func (d storageArbiter) learn() {
 // of a standby cluster.
 func (d storageArbiter) writableAt(name MemberID) bool {
 	m := d.c.Member(name)
-	return m != nil && (m.Status.Writable || d.follows() && m.Status.Role == RoleMainStandby)
+	return m != nil && (m.Status.Writable || (d.follows() && m.Status.Role == RoleMainStandby))
 }
 
 // reformLimit returns the timeout of a reform. It doubles with each unsuccessful start, because

@@ -62,7 +62,10 @@ func (c *Cluster) promoting() bool {
 
 // halts reports whether this member's server must stop for the switch.
 func (d storageArbiter) halts() bool {
-	return d.c.turning() && (!d.chosen() || d.follows() || d.unhalted() == "" && d.alone())
+	if !d.c.turning() {
+		return false
+	}
+	return !d.chosen() || d.follows() || (d.unhalted() == "" && d.alone())
 }
 
 // alone reports whether the database was seen running without the other members.
@@ -73,7 +76,7 @@ func (d storageArbiter) alone() bool {
 
 // halted reports whether this member has no running or starting server, and no list entry.
 func (d storageArbiter) halted() bool {
-	return d.m.State == StateJoining && d.c.turning() && d.m.Stopped && d.fresh() && !d.in.View.Obs.Running && d.place() == nil
+	return d.m.State == StateJoining && d.c.turning() && d.serverStopped() && d.place() == nil
 }
 
 // unhalted returns another member that may have a running or starting server, or "". For a
@@ -101,7 +104,8 @@ func (d storageArbiter) unhalted() MemberID {
 // astray reports whether the server is running for the wrong kind of cluster.
 func (d storageArbiter) astray() bool {
 	o := &d.in.View.Obs
-	return d.fresh() && o.Running && o.Answers && (d.follows() && o.Writable || !d.follows() && o.Role == RoleMainStandby)
+	wrongRole := (d.follows() && o.Writable) || (!d.follows() && o.Role == RoleMainStandby)
+	return d.serverResponds() && wrongRole
 }
 
 // overturned reports whether a reform has made this member the main standby, although its server
@@ -109,7 +113,8 @@ func (d storageArbiter) astray() bool {
 // servers first, so the cause must be a late start by one of these managers.
 func (d storageArbiter) overturned() bool {
 	r := &d.c.Reign
-	return d.astray() && !d.follows() && d.grantMine() && d.leaseSure() && !r.Main && (d.m.Storage.Begun || r.Promoted)
+	startedAsPrimary := !d.follows() && !r.Main && (d.m.Storage.Begun || r.Promoted)
+	return d.astray() && startedAsPrimary && d.grantMine() && d.leaseSure()
 }
 
 // recordOverturn ends the term as a main standby's, so that all servers may be restarted.
@@ -154,23 +159,20 @@ func (d storageArbiter) othersRun() bool {
 // considerTurn executes the part of a request to start or stop following another cluster that the
 // leader performs while its server is running.
 func (d storageArbiter) considerTurn() {
-	m, q := &d.m, &d.c.Request
-	if m.HandID != q.ID {
-		m.HandID, m.HandSince, m.Source.AskAt, m.ObserveAt = q.ID, d.now, d.now, d.now
-	}
+	q, progress := &d.c.Request, d.trackRequest(taskCheckSource)
 	src := &d.c.Following.Source
 	if q.Kind == RequestFollow {
 		src = cmp.Or(q.Source, src)
 	}
 	d.seek(src.Addresses)
-	late := d.reached(m.HandSince.Add(d.set.SwitchoverLimit))
+	late := progress.expired()
 	switch {
 	case (q.Kind == RequestFollow) == d.follows():
 		d.answer(AnswerRefused, "there is nothing to change")
 	case q.Agreed:
-		d.endLateTurn(m.HandSince.Add(3 * d.set.SwitchoverLimit))
+		d.endLateTurn(progress.since.Add(3 * d.set.SwitchoverLimit))
 	default:
-		why, final := d.againstTurn(q, src)
+		why, final := d.againstTurn(q, progress, src)
 		switch {
 		case why == "":
 			d.agree(q)
@@ -181,21 +183,17 @@ func (d storageArbiter) considerTurn() {
 }
 
 // againstTurn returns why a request cannot proceed, and whether that is permanent.
-func (d storageArbiter) againstTurn(q *Request, src *Source) (why string, final bool) {
-	m, o, s := &d.m, &d.in.View.Obs, &d.m.Source
+func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *Source) (why string, final bool) {
+	o, s := &d.in.View.Obs, &d.m.Source
 	if len(src.Addresses) == 0 {
 		return "no source is named", true
 	}
 	if name := d.c.cannotFollow(); name != "" && q.Kind == RequestFollow {
 		return cannotHalt(name), true
 	}
-	looked := s.LookedAt >= m.HandSince
-	if q.Force && !looked { // a forced request waits briefly for the source, then proceeds without it
-		looked = d.reached(m.HandSince.Add(3 * d.set.StoreLimit))
-	}
 	switch {
-	case !looked || !d.fresh() || d.in.View.ObsBegan < m.HandSince:
-		return "its server, or all those of " + src.Cluster + ", do not answer", false
+	case !progress.bothObserved():
+		return notObserved(src.Cluster), false
 	case s.Alien:
 		return "the servers of " + src.Cluster + " have another database", true
 	case s.Best.Writable && q.Kind == RequestFollow:
@@ -203,7 +201,7 @@ func (d storageArbiter) againstTurn(q *Request, src *Source) (why string, final 
 	case q.Force:
 		return "", false
 	case s.Best.Writable:
-		return fmt.Sprintf("%s at %s accepts writes: stop that cluster, or let it follow this one", src.Cluster, s.Best.Address), true
+		return sourceAcceptsWrites(src.Cluster, s.Best.Address), true
 	case q.Kind == RequestPromote:
 		return d.source().lacks(q), false
 	case s.Far.Address == "":

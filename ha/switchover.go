@@ -13,7 +13,7 @@ import (
 func (d grantArbiter) considerRequest() {
 	m, q := &d.m, &d.c.Request
 	if d.c.RequestRev == 0 {
-		m.forgetOrder()
+		m.forgetRequest()
 		return
 	}
 	if q.Term < m.Term {
@@ -23,26 +23,22 @@ func (d grantArbiter) considerRequest() {
 		d.answer(AnswerRefused, "it was given in an earlier term")
 		return
 	}
-	if m.HandID != q.ID {
-		m.forgetOrder()
-		m.HandID, m.HandSince = q.ID, d.now
-	}
-	if m.HandSince < 0 {
-		d.answer(AnswerRefused, m.Problem)
+	progress := d.trackRequest(taskHandOver)
+	if m.requestIsVetoed() {
+		progress.refuseVetoed()
 		return
 	}
 	if q.Kind > RequestFailover {
-		d.prepareFollow(q)
+		d.prepareFollow(q, progress)
 		return
 	}
-	late := m.HandSince.Add(d.set.SwitchoverLimit)
 	target, reason := switchTarget(d.c, &d.in.View.Obs, *q, d.in.Policy)
 	switch {
 	case reason == ReasonEligible:
-		m.HandTo = target
+		m.handTo(target)
 		d.prepareHandOver(q)
-	case reason.waits() && d.now < late:
-		d.at(late)
+	case reason.waits():
+		progress.refuseIfExpired(refusal(target, reason))
 	default:
 		d.answer(AnswerRefused, refusal(target, reason))
 	}
@@ -63,13 +59,13 @@ func (d grantArbiter) prepareHandOver(q *Request) {
 		d.order(Action{Kind: ActCheckpoint, Limit: d.set.SwitchoverLimit})
 		return
 	}
-	m.HandReady = true
+	m.markPrepared()
 	d.again() // the next decision stops the server
 }
 
 // waits reports whether the reason may clear with time.
 func (r Reason) waits() bool {
-	return r == ReasonLag || r == ReasonNotStreaming || r == ReasonDead || r == ReasonNoData || r == ReasonLeaving || r == ReasonNotRunning || r == ReasonNotJoined
+	return oneOf(r, ReasonLag, ReasonNotStreaming, ReasonDead, ReasonNoData, ReasonLeaving, ReasonNotRunning, ReasonNotJoined)
 }
 
 // hope ranks reasons by how soon they may clear, to choose the one to report when no member is

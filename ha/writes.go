@@ -35,13 +35,14 @@ func WritesUntil(now Instant, self *Self, m *Machine, v *View) Instant {
 	}
 	set := c.settingsOr(self.Defaults)
 	until, found := Instant(0), false
+	foundWritable := m.State == StateStarting && !m.Loaded && v.Obs.Writable
 	switch {
 	case m.State == StateLeading, m.State == StateMinority:
 		return never // its group or its storage allows only one leader
-	case m.State == StateStarting && !m.Loaded && self.expectsQuorum(v.Cluster) && v.Obs.Writable && !m.othersWrite(now, self, c):
+	case foundWritable && self.expectsQuorum(v.Cluster) && !m.othersWrite(now, self, c):
 		// This is a new run of the node; see standbysDecide. The records show whether it must wait
 		// for an earlier primary, and they arrive in a moment unless the store is unreachable.
-		if c.Reign.Hush != 0 || v.Cluster == nil && now < Instant(set.StoreLimit) {
+		if c.Reign.Hush != 0 || (v.Cluster == nil && now < Instant(set.StoreLimit)) {
 			return 0
 		}
 		found = true
@@ -99,7 +100,8 @@ func (d *decider) noteVouched() {
 // writable. The next response is due by then.
 func presumedUntil(m *Machine, v *View, set *Settings) Instant {
 	o := &v.Obs
-	if m.State != StatePrimary || v.ObsKnown && (!o.Running || o.Answers || o.Recovering) {
+	stateKnown := v.ObsKnown && (!o.Running || o.Answers || o.Recovering)
+	if m.State != StatePrimary || stateKnown {
 		return 0
 	}
 	return lastsUntil(m.AnsweredAt, set.Heartbeat+signLasts(set))
@@ -138,7 +140,7 @@ func (m *Machine) othersWrite(now Instant, self *Self, c *Cluster) bool {
 	for i := range c.Members {
 		x := &c.Members[i]
 		s := &x.Status
-		if x.Name == self.Name || !x.Alive() || !s.Writable || s.State != StatePrimary && s.State != StateDemoting {
+		if x.Name == self.Name || !x.Alive() || !s.Writable || !oneOf(s.State, StatePrimary, StateDemoting) {
 			continue
 		}
 		bounded := s.WritesFor != 0 && s.Instance == x.Session.Instance && m.State == StatePrimary
@@ -166,7 +168,9 @@ func (d *decider) hushFor(next *Reign) time.Duration {
 			lasts = max(lasts, x.Status.SignLasts)
 		}
 	}
-	if needsPromises(d.c) && old != nil && old.Status.WritesFor != 0 && old.Status.Instance == r.Instance && !(d.election != nil && d.election.Forced) {
+	forced := d.election != nil && d.election.Forced
+	statesLimit := old != nil && old.Status.WritesFor != 0 && old.Status.Instance == r.Instance
+	if needsPromises(d.c) && statesLimit && !forced {
 		return drifted(max(old.Status.WritesFor, lasts))
 	}
 	return 2 * max(signLasts(&d.set), lasts) // a manager of the first release, or an engine that cannot measure a standby's silence

@@ -44,7 +44,8 @@ func (m *Machine) unsucceededUntil(self *Self, lasts time.Duration) Instant {
 // seekSuccessor starts the next check.
 func (d grantArbiter) seekSuccessor() {
 	m, o := &d.m, &d.in.View.Obs
-	if !m.Quorum || !d.in.Self.CanSeek || m.succeeded() || d.now < m.Deadline() || !d.idle(LaneAsk) {
+	mayBeReplaced := m.Quorum && d.now >= m.Deadline()
+	if !mayBeReplaced || !d.in.Self.CanSeek || m.succeeded() || !d.idle(LaneAsk) {
 		return
 	}
 	var away []string

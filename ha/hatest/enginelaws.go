@@ -51,7 +51,7 @@ func startAndStopAreIdempotent(l *lab) {
 		l.must("stop "+how.String(), e.Stop(l.ctx, how))
 		l.stopped(m)
 		l.must("stop again", e.Stop(l.ctx, how))
-		if o := l.observe(m); o.Clean != (how == ha.StopFast) || o.Role != ha.RolePrimary || o.Clean && o.LSN <= before.LSN {
+		if o := l.observe(m); o.Clean != (how == ha.StopFast) || o.Role != ha.RolePrimary || (o.Clean && o.LSN <= before.LSN) {
 			l.Errorf("after stop %v: %+v", how, o)
 		}
 		l.must("start after stop "+how.String(), e.Start(l.ctx, spec))

@@ -219,7 +219,7 @@ func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if m.Quorum && !in.Machine.Quorum && !(reigned && in.Machine.AskedQuo) {
 		return fmt.Errorf("Q2: relies on quorum that is not on record")
 	}
-	overdue := in.Now >= m.Deadline() || m.Lease == 0 && !m.Pledge.Unleased
+	overdue := in.Now >= m.Deadline() || (m.Lease == 0 && !m.Pledge.Unleased)
 	if d.From == ha.StatePrimary && d.To == ha.StatePrimary && overdue && !m.Quorum && d.Wake > in.Now+1 {
 		return fmt.Errorf("Q2: stays primary after its deadline %v in lease mode", m.Deadline())
 	}
@@ -294,7 +294,7 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 			continue
 		}
 		rev, ok := cond(a, "/members/"+string(m.Name))
-		promised[m.Name] = m.Name == in.Self.Name || ok && rev == m.StatusRev
+		promised[m.Name] = m.Name == in.Self.Name || (ok && rev == m.StatusRev)
 	}
 	if (c.Reign.Promoted || c.Reign.Loss.Kind == ha.LossSafe) && promised[c.Reign.Holder] {
 		return nil // docs/safety.md#no-acknowledged-write-is-lost: no set but its own can be in force, also when it was cut short as it became primary

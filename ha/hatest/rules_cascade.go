@@ -50,7 +50,7 @@ func checkConfirmers(a *ha.Action, c *ha.Cluster) error {
 // primary, and only on records that show its own tag; others follow the holder.
 func checkParent(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	up := c.Member(a.Upstream.Member)
-	if up == nil || a.Kind == ha.ActStart && a.Mode == ha.StartPrimary {
+	if up == nil || (a.Kind == ha.ActStart && a.Mode == ha.StartPrimary) {
 		return nil
 	}
 	holder := c.Grant.Holder
@@ -116,7 +116,7 @@ func ruled(c *ha.Cluster, name ha.MemberID) bool {
 // of the newest term, or its predecessor while no promotion is on record.
 func led(c *ha.Cluster, name ha.MemberID) bool {
 	r := &c.Reign
-	return r.Holder == name || !r.Promoted && cmp.Or(r.Predecessor, r.Former) == name
+	return r.Holder == name || (!r.Promoted && cmp.Or(r.Predecessor, r.Former) == name)
 }
 
 // orders reports whether a failover by force names the member.

@@ -34,7 +34,7 @@ func checkDoubt(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	least := set.SuspectAfter
 	switch s := &holder.Status; { // its node knows, and may start it again
 	case !holder.Alive() || s.Instance != r.Instance || s.State != ha.StatePrimary:
-	case s.Restarting || !s.Running && s.WaitFor == 0:
+	case s.Restarting || (!s.Running && s.WaitFor == 0):
 		most += max(set.RestartLimit, ha.DefaultRestartLimit)
 	case s.WaitFor > 0:
 		least += min(s.WaitFor, max(set.RestartLimit, 0))

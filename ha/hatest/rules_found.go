@@ -29,7 +29,7 @@ func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 
 // checkOnlyCopy: the founder decides alone on the only copy of the database.
 func checkOnlyCopy(in *ha.Input, c *ha.Cluster, founder ha.MemberID) error {
-	if g := in.View.Obs.Group; g == nil || g.Majority && g.Leader != 0 {
+	if g := in.View.Obs.Group; g == nil || (g.Majority && g.Leader != 0) {
 		return fmt.Errorf("G6: %s founds a group that has a leader", founder)
 	}
 	return checkSole(c, founder, c.Identity.SystemID)

@@ -77,7 +77,7 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 		return fmt.Errorf("reign: %s does not lead in term %d of the group: %+v", next.Holder, next.Elected, o.Group)
 	}
 	again := next.Elected == c.Reign.Elected && next.Holder == c.Reign.Holder && next.Term == c.Reign.Term
-	if !again && next.Term != c.Reign.Term+1 || !again && next.Elected <= c.Reign.Elected && !followed(in, c) {
+	if (!again && next.Term != c.Reign.Term+1) || (!again && next.Elected <= c.Reign.Elected && !followed(in, c)) {
 		return fmt.Errorf("reign: term %d of the group follows term %d", next.Elected, c.Reign.Elected)
 	}
 	if rev, ok := cond(a, "/state/reign"); !ok || rev != c.ReignRev {
@@ -159,7 +159,7 @@ func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 		if m == nil || !m.Alive() || !m.Status.Running {
 			continue
 		}
-		if mark != 0 && m.Status.LSN < mark || mark == 0 && m.Status.LSN.Behind(o.LSN) > ha.MiB {
+		if (mark != 0 && m.Status.LSN < mark) || (mark == 0 && m.Status.LSN.Behind(o.LSN) > ha.MiB) {
 			continue
 		}
 		if m.Status.Group.Leader == o.Group.Leader {
@@ -176,7 +176,7 @@ func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 // copied under it, not only followed with.
 func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r, me := &c.Minority, in.Self.Name
-	if c.MinorityRev == 0 || r.Survivor == me || slices.Contains(r.Rebuilt, me) || r.Founding && r.Step == ha.MinorityHold {
+	if c.MinorityRev == 0 || r.Survivor == me || slices.Contains(r.Rebuilt, me) || (r.Founding && r.Step == ha.MinorityHold) {
 		return nil
 	}
 	switch {
@@ -214,7 +214,7 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	case next.Step == ha.MinorityAlone && r.Step == ha.MinorityHold:
 		return checkAlone(in, a, c)
 	case r.Founding && next.Turn != r.Turn && next.Turn != "" && !slices.Contains(r.Had, next.Turn):
-		if m := c.Member(next.Turn); !slices.Contains(next.Had, next.Turn) || m.Status.Data == ha.DataPresent && m.Status.SystemID == c.Identity.SystemID {
+		if m := c.Member(next.Turn); !slices.Contains(next.Had, next.Turn) || (m.Status.Data == ha.DataPresent && m.Status.SystemID == c.Identity.SystemID) {
 			return fmt.Errorf("G6: data of %s is replaced that was there before the group was founded", next.Turn)
 		}
 	case next.Step == ha.MinorityDone && r.Step != ha.MinorityDone:
@@ -243,7 +243,7 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		if rev, ok := cond(a, "/sessions/"+string(m.Name)); !ok || rev != m.SessionRev {
 			return fmt.Errorf("G2: it does not stand on the session of %s", m.Name)
 		}
-		more := m.Status.Timeline > o.Timeline || m.Status.Timeline == o.Timeline && m.Status.Group.Index > o.Group.Index
+		more := m.Status.Timeline > o.Timeline || (m.Status.Timeline == o.Timeline && m.Status.Group.Index > o.Group.Index)
 		if m.Alive() && m.Status.Data == ha.DataPresent && more && !r.Force {
 			return fmt.Errorf("G2: %s has more log than the survivor %s", m.Name, r.Survivor)
 		}
@@ -263,7 +263,7 @@ func checkRoom(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
-		if m.Name == next.Survivor || !slices.Contains(next.Rebuilt, m.Name) && next.Turn != m.Name {
+		if m.Name == next.Survivor || (!slices.Contains(next.Rebuilt, m.Name) && next.Turn != m.Name) {
 			continue
 		}
 		sum += m.Status.Group.Weight

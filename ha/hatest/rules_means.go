@@ -32,8 +32,8 @@ func checkGuard(in *ha.Input, d *ha.Decision) error {
 	}
 	for i := range d.Actions {
 		a := &d.Actions[i]
-		toWrite := a.Kind == ha.ActPromote || a.Kind == ha.ActStart && a.Mode == ha.StartPrimary
-		mayWrite := d.To == ha.StatePromoting || d.To == ha.StatePrimary || d.To == ha.StateDemoting && !m.Stopped
+		toWrite := a.Kind == ha.ActPromote || (a.Kind == ha.ActStart && a.Mode == ha.StartPrimary)
+		mayWrite := d.To == ha.StatePromoting || d.To == ha.StatePrimary || (d.To == ha.StateDemoting && !m.Stopped)
 		leased := mayWrite && (!m.Quorum || d.To != ha.StatePrimary)
 		switch {
 		case toWrite && required && !armed:
@@ -48,7 +48,7 @@ func checkGuard(in *ha.Input, d *ha.Decision) error {
 			return fmt.Errorf("W1: fed by %v for %v, and it must fire by %v", in.Now.Add(a.Limit), m.GuardSpan, m.FireBy())
 		case a.Kind == ha.ActLease && d.To == ha.StateDemoting && !m.Stopped:
 			return fmt.Errorf("W1: opens a session that the grant does not hang on, and the server may be writable")
-		case a.Kind == ha.ActDisarm && (leased || mayWrite && required):
+		case a.Kind == ha.ActDisarm && (leased || (mayWrite && required)):
 			return fmt.Errorf("W2: disarmed while %v", d.To)
 		}
 	}

@@ -56,7 +56,7 @@ func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	case d.From != ha.StateStandby || d.To != ha.StateElecting || !r.Quorum || r.Released || r.Holder == in.Self.Name:
 		return nil
 	}
-	if old := c.Member(r.Holder); old != nil && old.Alive() && old.Status.Suspect == r.Term || c.RequestRev != 0 && c.Request.Force {
+	if old := c.Member(r.Holder); (old != nil && old.Alive() && old.Status.Suspect == r.Term) || (c.RequestRev != 0 && c.Request.Force) {
 		return nil
 	}
 	doubt, calm := 0, 0

@@ -42,7 +42,7 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	op, ok := put(a, "/state/group")
 	next := decode[ha.Regroup](op)
 	begins, again := !c.Regroup.Agreed && next.Agreed, c.Regroup.Again && !next.Again
-	if !ok || next.ID == "" || !begins && !again {
+	if !ok || next.ID == "" || (!begins && !again) {
 		return nil
 	}
 	asked := next.ID
@@ -81,7 +81,7 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	o, me := &in.View.Obs, c.Member(in.Self.Name)
 	forced := me != nil && me.OrderRev != 0 && me.Order.Kind == ha.OrderReinit && me.Order.Force
-	if a.Kind != ha.ActRejoin || !a.Copy || o.Data != ha.DataPresent || o.Unserved || c.MinorityRev != 0 && (c.Minority.Step < ha.MinorityDone || c.Minority.Turn == in.Self.Name) || forced || me == nil {
+	if a.Kind != ha.ActRejoin || !a.Copy || o.Data != ha.DataPresent || o.Unserved || (c.MinorityRev != 0 && (c.Minority.Step < ha.MinorityDone || c.Minority.Turn == in.Self.Name)) || forced || me == nil {
 		return nil
 	}
 	mark := me.Status.Group.Held

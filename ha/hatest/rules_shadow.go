@@ -18,8 +18,8 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 	}
 	ordered := c.TakeOverRev != 0 && c.Reign.Term == 0
 	begins := ordered && c.TakeOver.Primary == in.Self.Name
-	looks := d.To == ha.StateShadow || d.From == ha.StateShadow && d.To != ha.StateStarting ||
-		in.Self.Shadow && !told && d.From == ha.StateStarting && (c.TakeOverRev == 0 || ordered && !begins)
+	looks := d.To == ha.StateShadow || (d.From == ha.StateShadow && d.To != ha.StateStarting) ||
+		(in.Self.Shadow && !told && d.From == ha.StateStarting && (c.TakeOverRev == 0 || (ordered && !begins)))
 	for i := range d.Actions {
 		a := &d.Actions[i]
 		switch {
@@ -53,7 +53,7 @@ func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if k := in.View.Obs.Sync.K; k > 0 {
 		op, _ := put(a, "/state/sync")
 		rules := decode[[]ha.SyncRule](op)
-		if len(rules) != 1 || rules[0].Primary != in.Self.Name || rules[0].K != k && rules[0].K != 0 {
+		if len(rules) != 1 || rules[0].Primary != in.Self.Name || (rules[0].K != k && rules[0].K != 0) {
 			return fmt.Errorf("S3: begins over the set %v, and puts on record: %v", in.View.Obs.Sync, rules)
 		}
 	}
@@ -69,7 +69,7 @@ func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 			return fmt.Errorf("S3: begins, and does not stand on what %s says", m.Name)
 		}
 		rev, ok := cond(a, "/shadows/"+string(m.Name))
-		if !ok || rev != m.ShadowRev || m.SessionRev != 0 && (m.Shadow.Saw != c.TakeOver.ID || m.Shadow.Writes) {
+		if !ok || rev != m.ShadowRev || (m.SessionRev != 0 && (m.Shadow.Saw != c.TakeOver.ID || m.Shadow.Writes)) {
 			return fmt.Errorf("S3: begins before %s has looked at its server since the order: %+v", m.Name, m.Shadow)
 		}
 		if m.SessionRev != 0 && m.Status.Instance == m.Session.Instance && m.Status.Writable {

@@ -23,7 +23,7 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		if a.Upstream.TakeOver && !in.Self.CanTake {
 			return fmt.Errorf("F9: the engine of %s is told to take over a server, and has not said that it can (%v)", in.Self.Name, a.Kind)
 		}
-		if in.View.Obs.Untaken && (a.Kind == ha.ActPromote || a.Kind == ha.ActStart && a.Mode == ha.StartPrimary) {
+		if in.View.Obs.Untaken && (a.Kind == ha.ActPromote || (a.Kind == ha.ActStart && a.Mode == ha.StartPrimary)) {
 			return fmt.Errorf("F9: the server of %s is another tool's, and is to be primary", in.Self.Name)
 		}
 		if err := checkFollowing(in, d, a, c); err != nil {

@@ -58,11 +58,11 @@ func checkKick(a *ha.Action, c *ha.Cluster) error {
 func checkPlace(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	x := c.DMS.Of(in.Self.Name)
 	switch {
-	case x == nil || x.Fencing || x.Since != in.Machine.Storage.Mine && !signedIn(in):
+	case x == nil || x.Fencing || (x.Since != in.Machine.Storage.Mine && !signedIn(in)):
 		return fmt.Errorf("M5: %s is started, and has no place of its own on the list: %+v", in.Self.Name, x)
 	case d.Machine.Storage.Mine != 0:
 		return fmt.Errorf("M5: %s is started in a place that will do for the next start, too", in.Self.Name)
-	case !looked(in, d) || in.View.Obs.Running || !in.Machine.Stopped && !stopped(in):
+	case !looked(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)):
 		return fmt.Errorf("M5: %s is started, and was not seen to be stopped", in.Self.Name)
 	case d.Machine.Lease == 0 || in.Now >= d.Machine.Deadline():
 		return fmt.Errorf("M5: %s is started, and may count as gone", in.Self.Name)
@@ -117,7 +117,7 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 // news of it since.
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
-		if !looked(in, d) || in.View.Obs.Running || !in.Machine.Stopped && !stopped(in) {
+		if !looked(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
 			return fmt.Errorf("M1: %s leaves the list, and was not seen to be stopped", x.Name)
 		}
 		return nil
@@ -137,7 +137,7 @@ func checkVersion(old, next *ha.Resource) error {
 	for i := 0; same && i < len(old.Instances); i++ {
 		same = old.Instances[i] == next.Instances[i]
 	}
-	if same && next.Version != old.Version || !same && next.Version <= old.Version {
+	if (same && next.Version != old.Version) || (!same && next.Version <= old.Version) {
 		return fmt.Errorf("M3: version %d of the list becomes %d", old.Version, next.Version)
 	}
 	return nil
@@ -178,7 +178,7 @@ func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		if m.Name == in.Self.Name || c.FollowingRev != 0 {
 			continue // nothing that is started late is one of a primary cluster
 		}
-		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev || m.Known && m.Status.Halted != c.Request.ID {
+		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev || (m.Known && m.Status.Halted != c.Request.ID) {
 			return fmt.Errorf("F8: the cluster follows another, and %s has not said that its servers are stopped", m.Name)
 		}
 	}

@@ -124,7 +124,7 @@ func (s *Servers) changedLocked() {
 // receiveLocked gives a standby the WAL of its upstream.
 func (s *Servers) receiveLocked(v *Server) bool {
 	up := s.streamLocked(v)
-	if up == nil || len(v.log) == len(up.log) && v.timeline == up.timeline {
+	if up == nil || (len(v.log) == len(up.log) && v.timeline == up.timeline) {
 		return false
 	}
 	v.log = append(v.log, up.log[len(v.log):]...)

@@ -43,7 +43,7 @@ func (g *generator) brokenHand(seed uint64) {
 // to follow from it has been done.
 func (g *generator) shownSync(seed uint64) {
 	d := aside(seed, 0x51)
-	if !d.oneIn(4) || g.o.NoWatchdog && g.o.Settings.Durability.Quorum {
+	if !d.oneIn(4) || (g.o.NoWatchdog && g.o.Settings.Durability.Quorum) {
 		return
 	}
 	at := d.between(7*time.Second, 10*time.Second) // when most of the theme is over

@@ -27,7 +27,7 @@ func WithCascades(o Options, theme Theme) Options {
 	}
 	n := 1
 	switch {
-	case o.Members < 3 || o.Members == 3 && o.Settings.Durability.K > 1:
+	case o.Members < 3 || (o.Members == 3 && o.Settings.Durability.K > 1):
 		if theme != ThemeCascade {
 			return o
 		}

@@ -175,7 +175,7 @@ func (db *database) promote(spec ha.PromoteSpec, timeline uint32) error {
 // of this WAL: only then can this server follow it.
 func (db *database) beginsOf(up *database) bool {
 	n := db.flushed
-	return n == 0 || n <= up.flushed && up.log[n-1] == db.log[n-1]
+	return n == 0 || (n <= up.flushed && up.log[n-1] == db.log[n-1])
 }
 
 // receive takes WAL from upstream and flushes it. A standby's WAL has no part

@@ -120,7 +120,7 @@ func (m *member) drive(a *ha.Action) {
 		if a.Kind == ha.ActPromote {
 			m.applied = 0
 		}
-		if m.barrier != barrier || !m.up || a.Kind == ha.ActFollow && m.turned != turned || a.Kind == ha.ActRunMode && m.modes != modes {
+		if m.barrier != barrier || !m.up || (a.Kind == ha.ActFollow && m.turned != turned) || (a.Kind == ha.ActRunMode && m.modes != modes) {
 			m.report(a, 0, run, errInterrupted)
 			return
 		}
@@ -294,8 +294,8 @@ func (m *member) performRole(a *ha.Action) error {
 // this server's log and never will.
 func (m *member) diverged(up *member) bool {
 	n := min(m.db.flushed, up.db.flushed)
-	return n > 0 && m.db.log[n-1] != up.db.log[n-1] ||
-		m.db.flushed > up.db.flushed && m.db.timelineAt(m.db.flushed) != up.db.timelineAt(up.db.flushed)
+	return (n > 0 && m.db.log[n-1] != up.db.log[n-1]) ||
+		(m.db.flushed > up.db.flushed && m.db.timelineAt(m.db.flushed) != up.db.timelineAt(up.db.flushed))
 }
 
 // driveStop stops the server. An orderly stop ends only when every standby
@@ -311,11 +311,11 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 	}
 	var try func()
 	try = func() {
-		given := !m.closing() && (!(m.run == run && m.flying(a)) || m.flights[ha.LaneStop].cancelled && m.flights[ha.LaneStop].id == a.ID)
-		if !m.up || given && (m.db.served != served || c.chance(m.i, drawFate, 2)) {
+		given := !m.closing() && (!(m.run == run && m.flying(a)) || (m.flights[ha.LaneStop].cancelled && m.flights[ha.LaneStop].id == a.ID))
+		if !m.up || (given && (m.db.served != served || c.chance(m.i, drawFate, 2))) {
 			return
 		}
-		if a.Stop != ha.StopKill && m.db.running && m.db.hung || a.Stop == ha.StopFast && !m.drained() {
+		if (a.Stop != ha.StopKill && m.db.running && m.db.hung) || (a.Stop == ha.StopFast && !m.drained()) {
 			if !given {
 				c.after(int64(100*time.Millisecond), try)
 			}

@@ -106,7 +106,7 @@ func (g *guard) renewed(m *member) {
 		return
 	}
 	adopts := k.State == ha.StateStarting && k.Adopted != 0 && k.Taking != 0 // a device is armed before the first term is asked for
-	if !adopts && (k.GrantRev == 0 || k.State != ha.StatePrimary && k.State != ha.StatePromoting) || g.run == m.run && g.sent == k.FireBy() {
+	if (!adopts && (k.GrantRev == 0 || (k.State != ha.StatePrimary && k.State != ha.StatePromoting))) || (g.run == m.run && g.sent == k.FireBy()) {
 		return
 	}
 	*g = guard{deadline: m.clock.real(k.FireBy().Add(k.LeaseMargin/4 - m.c.set.Margin/4)), sent: k.FireBy(), run: m.run}

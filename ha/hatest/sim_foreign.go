@@ -143,7 +143,7 @@ func (f *foreign) attend() {
 			if !f.splits {
 				f.stop(m)
 			}
-		case !m.db.running || !m.stream.connected && !m.db.beginsOf(p.db):
+		case !m.db.running || (!m.stream.connected && !m.db.beginsOf(p.db)):
 			f.stop(m)
 			if !m.db.beginsOf(p.db) {
 				alias := m.db.alias

@@ -146,7 +146,7 @@ func (m *member) campaign(forced bool) bool {
 	if !forced {
 		n := m.weight()
 		for _, o := range c.members {
-			led := o.group.role == ha.GroupLeader || o.group.leader != 0 && c.now-o.group.heard < groupElect*7/10
+			led := o.group.role == ha.GroupLeader || (o.group.leader != 0 && c.now-o.group.heard < groupElect*7/10)
 			if reached(o) && !led && !m.behindOf(o) {
 				n++
 			}
@@ -161,7 +161,7 @@ func (m *member) campaign(forced bool) bool {
 	g.voted, g.leader, g.role = m.i+1, 0, ha.GroupCandidate
 	n := m.weight()
 	for _, o := range c.members {
-		if !reached(o) || n >= m.needed() && (forced || g.minority) {
+		if !reached(o) || (n >= m.needed() && (forced || g.minority)) {
 			continue
 		}
 		if o.group.term > g.term {

@@ -167,7 +167,7 @@ func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 	}
 	ch := &r.Regroup.Change
 	stopped := !o.db.running || x == nil || !x.Alive() // nobody waits for the server of one that has no node
-	leaves := r.Regroup.Agreed && ch.Member == o.name && (ch.Kind == ha.NodeLeaves && stopped || ch.Kind == ha.NodeRole && ch.Role == ha.GroupPassive)
+	leaves := r.Regroup.Agreed && ch.Member == o.name && ((ch.Kind == ha.NodeLeaves && stopped) || (ch.Kind == ha.NodeRole && ch.Role == ha.GroupPassive))
 	return o.db.data == ha.DataPresent && !o.copying && !copied && !leaves
 }
 

@@ -266,14 +266,14 @@ func (j *judge) two(a, b *member) {
 
 func (j *judge) mayDouble(m *member) bool {
 	e := &j.excused[m.i]
-	return e.double && j.c.now < e.until || j.unguarded(m)
+	return (e.double && j.c.now < e.until) || j.unguarded(m)
 }
 
 // unguarded reports whether nobody is there to stop the server, or the manager
 // has come back so recently that it may not have done it: the hole that a
 // watchdog closes.
 func (j *judge) unguarded(m *member) bool {
-	if !j.c.opt.NoWatchdog && !m.self.HasWatchdog || !m.guard.suspect {
+	if (!j.c.opt.NoWatchdog && !m.self.HasWatchdog) || !m.guard.suspect {
 		return false
 	}
 	set := j.c.set

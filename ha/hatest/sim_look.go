@@ -76,7 +76,7 @@ func (m *member) observation() ha.Observation {
 			o.Silent = time.Duration(m.c.now - m.parted)
 		}
 		// Its receiver connects, and is turned away a moment later.
-		o.Streaming = o.Streaming || m.c.now < m.flicker && m.stream.trying
+		o.Streaming = o.Streaming || (m.c.now < m.flicker && m.stream.trying)
 	}
 	if m.c.opt.Storage {
 		m.observeStorage(&o)

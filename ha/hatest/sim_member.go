@@ -112,7 +112,7 @@ type flight struct {
 // its engine ends it when it hangs. A rejoin has none: see drive.
 func (m *member) ends(a *ha.Action) *ha.Action {
 	limit := m.c.opt.Settings.WithDefaults().PromoteLimit
-	if a.Kind != ha.ActInit && a.Kind != ha.ActPromote || a.Limit <= limit {
+	if (a.Kind != ha.ActInit && a.Kind != ha.ActPromote) || a.Limit <= limit {
 		return a
 	}
 	b := *a

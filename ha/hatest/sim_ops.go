@@ -182,7 +182,7 @@ func opsOf(r *ha.Cluster) opsCircumstances {
 	old, set := &r.Reign, r.Settings.WithDefaults()
 	out := opsCircumstances{holder: old.Holder, approve: set.Approve, limit: set.FailoverLimit, window: set.FailoverWindow}
 	failed := !old.Released || old.Failed || old.Failure != ha.FailureNone
-	ordered := r.RequestRev != 0 || old.Released && old.To != ""
+	ordered := r.RequestRev != 0 || (old.Released && old.To != "")
 	out.automatic = old.Term != 0 && failed && !ordered && !(r.ApprovalRev != 0 && r.Approval.Term == old.Term+1)
 	for i := range r.Members {
 		if r.Members[i].DowntimeRev != 0 {

@@ -24,7 +24,7 @@ func (m *member) judgeReform(r *ha.Cluster) {
 	set := uint64(0)
 	for i := range r.DMS.Instances {
 		x := &r.DMS.Instances[i]
-		if !x.Member || v.stable == 0 && x.ID != m.dmsID() {
+		if !x.Member || (v.stable == 0 && x.ID != m.dmsID()) {
 			continue
 		}
 		if x.Status != ha.ResourceOnline {
@@ -32,7 +32,7 @@ func (m *member) judgeReform(r *ha.Cluster) {
 		}
 		set |= 1 << (x.ID - ha.DMSOffset)
 	}
-	if m.sharer.reforming || set&(1<<m.i) == 0 || set == v.stable && v.primary == m.i+1 && m.db.role == v.leads() && !m.stuck() {
+	if m.sharer.reforming || set&(1<<m.i) == 0 || (set == v.stable && v.primary == m.i+1 && m.db.role == v.leads() && !m.stuck()) {
 		return
 	}
 	var runs [maxMembers]int
@@ -128,7 +128,7 @@ func (m *member) reformFailed(set uint64, runs *[maxMembers]int) {
 
 // together reports whether the servers of two members can work together.
 func (m *member) together(o *member) bool {
-	return o == m || o.serves() && !o.sharer.asleep && m.c.reaches(m.i, o.i) && m.c.reaches(o.i, m.i)
+	return o == m || (o.serves() && !o.sharer.asleep && m.c.reaches(m.i, o.i) && m.c.reaches(o.i, m.i))
 }
 
 // stuck reports whether sessions wait for a reform: somebody is lost who took part
@@ -151,7 +151,7 @@ func (m *member) masterGone() bool {
 		return false
 	}
 	o := m.c.members[x.ID]
-	runs := o.up && !o.sharer.asleep && (o.db.running && !o.db.hung || o.opening == o.barrier+1)
+	runs := o.up && !o.sharer.asleep && ((o.db.running && !o.db.hung) || o.opening == o.barrier+1)
 	return !runs || !m.c.reaches(m.i, o.i) || !m.c.reaches(o.i, m.i)
 }
 

@@ -39,7 +39,7 @@ func (c *Cluster) settled() bool {
 		if m.machine.State == ha.StateFenced && m.aside != nil {
 			continue // somebody has put another database in its place
 		}
-		if m != p && (!m.alive || m.machine.State != ha.StateStandby || !m.fed(p) && !m.idle(p)) {
+		if m != p && (!m.alive || m.machine.State != ha.StateStandby || (!m.fed(p) && !m.idle(p))) {
 			return false
 		}
 	}

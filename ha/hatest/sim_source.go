@@ -148,7 +148,7 @@ func (o *other) fetch(lead *member) {
 		if !m.up || !m.db.running || m.db.hung || m.copying || m.db.systemID != lead.db.systemID || !o.c.reaches(m.i, lead.i) {
 			continue
 		}
-		if m.writable() && o.c.judge.holder == string(m.name) || lead.db.beginsOf(m.db) && m.db.flushed > lead.db.flushed && o.c.Primary() == "" {
+		if (m.writable() && o.c.judge.holder == string(m.name)) || (lead.db.beginsOf(m.db) && m.db.flushed > lead.db.flushed && o.c.Primary() == "") {
 			o.copy(lead, m)
 		}
 	}
@@ -217,9 +217,9 @@ func (o *other) stop() {
 func (o *other) hasLogTo(end ha.LSN) bool {
 	log := o.servers[o.lead].db.log
 	last := slices.IndexFunc(log, func(r record) bool { return r.end == end })
-	return end == 0 || last >= 0 && slices.ContainsFunc(o.c.members, func(m *member) bool {
+	return end == 0 || (last >= 0 && slices.ContainsFunc(o.c.members, func(m *member) bool {
 		return len(m.db.log) > last && m.db.log[last] == log[last]
-	})
+	}))
 }
 
 // givenUp reports whether an operator has said, or is saying, that no server of

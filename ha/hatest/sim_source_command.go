@@ -52,7 +52,7 @@ func doSource(c *Cluster, args []string) error {
 		}
 		o.promote(1-o.lead, 1)
 	case "start":
-		o.follows = o.follows || !lead.up && o.givenUp()
+		o.follows = o.follows || (!lead.up && o.givenUp())
 		for _, s := range o.servers {
 			if !s.up {
 				s.up = true
@@ -127,7 +127,7 @@ func doPromoteCluster(c *Cluster, args []string) error {
 	if o.stopped {
 		order.UpTo = o.last.end
 	}
-	o.split = o.split || args[0] != "" && o.primary() != nil
+	o.split = o.split || (args[0] != "" && o.primary() != nil)
 	c.Order(order)
 	return nil
 }

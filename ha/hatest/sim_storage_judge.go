@@ -64,10 +64,10 @@ func (j *judge) ruled(m *member) {
 // or for not being primary, before a promotion would have to be over.
 func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 	o, s := &in.View.Obs, &m.sharer
-	if d.Trigger != ha.TriggerOutside || d.From == ha.StateStarting || d.From == ha.StateJoining || !m.serves() || s.joined && j.c.now >= s.answers || !o.Running || o.Storage.Fenced {
+	if d.Trigger != ha.TriggerOutside || d.From == ha.StateStarting || d.From == ha.StateJoining || !m.serves() || (s.joined && j.c.now >= s.answers) || !o.Running || o.Storage.Fenced {
 		return
 	}
-	if c := in.View.Cluster; c == nil || c.DMS.Of(m.name) == nil || c.RequestRev != 0 && c.Request.Agreed {
+	if c := in.View.Cluster; c == nil || c.DMS.Of(m.name) == nil || (c.RequestRev != 0 && c.Request.Agreed) {
 		return // all stop by order
 	}
 	began := s.since
@@ -145,7 +145,7 @@ func (c *Cluster) storageSettled() bool {
 		return false
 	}
 	for _, m := range c.members {
-		if !c.volume.knows[m.i] || m != p && (!m.alive || m.machine.State != ha.StateStandby || !m.serves() || m.writable()) || !m.sharer.joined || m.stuck() {
+		if !c.volume.knows[m.i] || (m != p && (!m.alive || m.machine.State != ha.StateStandby || !m.serves() || m.writable())) || !m.sharer.joined || m.stuck() {
 			return false
 		}
 	}

@@ -225,7 +225,7 @@ func (c *Cluster) rewatch() {
 
 // see takes newer records and reports whether they are newer.
 func (m *member) see(news *ha.Cluster) bool {
-	if old := m.view.Cluster; old != nil && old.Revision >= news.Revision || m.wentBack {
+	if old := m.view.Cluster; (old != nil && old.Revision >= news.Revision) || m.wentBack {
 		return false
 	}
 	if m.wentBack = news.WentBack(m.view.Cluster); m.wentBack {

@@ -79,11 +79,11 @@ func (t *twin) copy(last bool) {
 		}
 	}
 	switch {
-	case t.cut || t.near && t.far || !t.array && (t.down || leads == nil):
+	case t.cut || (t.near && t.far) || (!t.array && (t.down || leads == nil)):
 	case t.writes && begins(v.log, t.log) && (leads == nil || leads.db.role != ha.RolePrimary):
 		v.log = slices.Clone(t.log)
 		v.rows = len(v.log)
-	case !t.writes && begins(t.log, v.log) && (t.array || last || leads.db.role == ha.RolePrimary && !t.lags):
+	case !t.writes && begins(t.log, v.log) && (t.array || last || (leads.db.role == ha.RolePrimary && !t.lags)):
 		t.log = slices.Clone(v.log)
 	}
 }
@@ -130,7 +130,7 @@ func (t *twin) do(what string) error {
 			t.c.tell("the other site is stopped in order at %s", t.end())
 		}
 	case "promote": // by its operator, who knows where the members' log ended
-		if r.FollowingRev == 0 || promoting || t.writes || t.down || t.end() < r.Following.End || !begins(t.log, t.c.volume.log) && !begins(t.c.volume.log, t.log) {
+		if r.FollowingRev == 0 || promoting || t.writes || t.down || t.end() < r.Following.End || (!begins(t.log, t.c.volume.log) && !begins(t.c.volume.log, t.log)) {
 			return nil
 		}
 		t.turn(false, true)
@@ -183,7 +183,7 @@ func (t *twin) promoteUs(how string) {
 	if t.c.Order(o); t.c.Records().RequestRev == 0 {
 		return
 	}
-	t.split = t.split || how != "" && t.writes
+	t.split = t.split || (how != "" && t.writes)
 	t.turn(true, t.writes)
 }
 
@@ -200,7 +200,7 @@ func (t *twin) comeHome(bound time.Duration) {
 		return
 	}
 	ahead := !begins(t.log, c.volume.log)
-	if left := !c.follows() && !t.writes; t.split || ahead && (left || !begins(c.volume.log, t.log)) {
+	if left := !c.follows() && !t.writes; t.split || (ahead && (left || !begins(c.volume.log, t.log))) {
 		t.writes, t.log, t.split = false, slices.Clone(c.volume.log), false // its storage is copied anew
 	}
 	if !c.follows() && mix(c.opt.Seed)%3 == 0 {

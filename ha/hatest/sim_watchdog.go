@@ -107,7 +107,7 @@ func (m *member) leaveDevice() {
 // watched checks what a watchdog is for (W1, W2).
 func (j *judge) watched() {
 	for _, m := range j.c.members {
-		if !m.writable() || m.device.fires == 0 && !j.c.opt.DeviceRequired {
+		if !m.writable() || (m.device.fires == 0 && !j.c.opt.DeviceRequired) {
 			continue
 		}
 		k := &m.machine

@@ -52,7 +52,7 @@ func detachedStaysDeaf(l *lab) {
 		l.eventually("an answer", func() bool { return l.observe(standby).Answers })
 		before := l.observe(standby)
 		l.notAcknowledged(primary, c.when)
-		if o := l.observe(standby); o.Upstream != "" || o.Streaming || !before.Recovering && o.LSN != before.LSN {
+		if o := l.observe(standby); o.Upstream != "" || o.Streaming || (!before.Recovering && o.LSN != before.LSN) {
 			l.Errorf("%s: %+v, before it was %+v", c.when, o, before)
 		}
 		// It may have knocked, to find out that it must not.

@@ -28,11 +28,11 @@ func Comments(f *File) []Finding {
 			return
 		}
 		for _, n := range names {
-			if n.Name == word || f.IsTest() && strings.HasPrefix(n.Name, word) {
+			if n.Name == word || (f.IsTest() && strings.HasPrefix(n.Name, word)) {
 				return
 			}
 		}
-		if others[word] || isCode(word) || verb && unicode.IsLower(rune(word[0])) {
+		if others[word] || isCode(word) || (verb && unicode.IsLower(rune(word[0]))) {
 			found = append(found, Finding{f.pos(names[0].Pos()), "comments", "the comment above " + names[0].Name + " begins with " + word,
 				"begin with the name that it has now, or put it where it belongs"})
 		}

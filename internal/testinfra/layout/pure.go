@@ -166,7 +166,7 @@ func onlyOnce(f *File) bool {
 	name, only := f.localName("sync"), true
 	ast.Inspect(f.AST, func(n ast.Node) bool {
 		if e, ok := n.(*ast.SelectorExpr); ok {
-			if used, ok := isSelector(e, name); ok && !strings.HasPrefix(used, "Once") || used == "Once" {
+			if used, ok := isSelector(e, name); (ok && !strings.HasPrefix(used, "Once")) || used == "Once" {
 				only = false
 			}
 		}

@@ -78,7 +78,7 @@ func References(files []*File, texts []Text) []Finding {
 	for _, f := range files {
 		for _, g := range f.AST.Comments {
 			for _, m := range page.FindAllStringSubmatch(g.Text(), -1) {
-				if !exists[m[1]] || m[2] != "" && !headings[m[1]][m[2]] {
+				if !exists[m[1]] || (m[2] != "" && !headings[m[1]][m[2]]) {
 					found = append(found, Finding{f.pos(g.Pos()), "references", m[0] + " does not exist", "name what is there"})
 				}
 			}

@@ -82,7 +82,7 @@ func allBlank(names []*ast.Ident) bool {
 // isMarked reports whether a comment above, behind or at the start of the
 // variable says read-only.
 func isMarked(f *File, gen *ast.GenDecl, spec *ast.ValueSpec) bool {
-	if hasMark("read-only", true, spec.Doc, spec.Comment) || len(gen.Specs) == 1 && hasMark("read-only", true, gen.Doc) {
+	if hasMark("read-only", true, spec.Doc, spec.Comment) || (len(gen.Specs) == 1 && hasMark("read-only", true, gen.Doc)) {
 		return true
 	}
 	line := f.Fset.Position(spec.Pos()).Line

@@ -84,7 +84,8 @@ func Load(root string) ([]*File, []Text, error) {
 		}
 		rel = filepath.ToSlash(rel)
 		if d.IsDir() {
-			if rel != "." && rel != ".ci" && strings.HasPrefix(d.Name(), ".") || rel == "bin" || d.Name() == "vendor" {
+			hidden := rel != "." && rel != ".ci" && strings.HasPrefix(d.Name(), ".")
+			if hidden || rel == "bin" || d.Name() == "vendor" {
 				return filepath.SkipDir
 			}
 			return nil

@@ -87,9 +87,9 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "position fixed before the former primary was stopped", Theme: hand, Breaks: []string{"Q1", "Q3", "Q5", "durability", "switchover"},
-			Edits: []Edit{{"ha/frame_store.go",
-				" && d.fresh() && d.in.View.ObsBegan >= d.m.FreeSince &&\n",
-				" &&\n"}},
+			Edits: []Edit{{"ha/frame_status.go",
+				"observedSinceVacancy := d.fresh() && d.in.View.ObsBegan >= d.m.FreeSince",
+				"observedSinceVacancy := true"}},
 		},
 		{
 			Name: "former synchronous set forgotten too early", Theme: sync, Breaks: []string{"durability"},
@@ -135,26 +135,26 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "stop not escalated", Theme: lease, Breaks: []string{"R1", "recovery"},
-			Edits: []Edit{{"ha/frame_learn.go",
-				"			d.m.StopMode = min(d.m.StopMode+1, StopKill)\n",
+			Edits: []Edit{{"ha/frame_stop.go",
+				"\td.m.StopMode = min(d.m.StopMode+1, StopKill)\n",
 				""}, {"ha/grant_stop.go",
 				"		m.StopMode = min(m.StopMode+1, StopKill) // the previous stop never returned\n",
 				""}},
 		},
 		{
 			Name: "failed stop believed", Theme: lease, Breaks: []string{"R1", "W2"},
-			Edits: []Edit{{"ha/frame_learn.go",
-				"		if o.Result == ResultDone {\n			d.m.Stopped = true\n",
-				"		if true {\n			d.m.Stopped = true\n"}, {"ha/grant_stop.go",
-				"			m.Stopped = false // it was restarted externally\n",
+			Edits: []Edit{{"ha/frame_stop.go",
+				"\tif o.Result == ResultDone {\n\t\td.m.noteStopped()\n",
+				"\tif true {\n\t\td.m.noteStopped()\n"}, {"ha/grant_stop.go",
+				"\t\t\tm.forgetStop() // it was restarted externally\n",
 				""}},
 		},
 		{
 			Name: "position of a torn log believed", First: 277, Theme: sync, Mode: "lease", Breaks: []string{"recovery", "durability", "verdict", "asynchronous loss"},
-			Edits: []Edit{{"ha/frame_store.go",
-				"(o.Running && o.Answers && !o.Recovering || !o.Running && o.Clean)",
-				"(o.Running && o.Answers && !o.Recovering || !o.Running)"}, {"ha/grant_promote.go",
-				"	if o.Data == DataPresent && !o.Running && !d.inDowntime() && (!o.Clean || !d.turnedAway() || d.m.GaveRev != 0 && !d.choosing()) && d.engineReady() {",
+			Edits: []Edit{{"ha/frame_status.go",
+				"(o.responds() && !o.Recovering) || (!o.Running && o.Clean)",
+				"(o.responds() && !o.Recovering) || !o.Running"}, {"ha/grant_promote.go",
+				"\tif d.mustStartForElection() && d.engineReady() {",
 				"	if o.Data == DataNone {"}},
 		},
 		{
@@ -184,7 +184,7 @@ func roleBugs() []Mutation { // long: a table
 		{
 			Name: "deadline ignored", Theme: lease, Breaks: []string{"Q2", "R1"},
 			Edits: []Edit{{"ha/grant.go",
-				"(d.reached(d.m.Deadline()) || d.m.Lease == 0 && !d.m.Pledge.Unleased)",
+				"(d.reached(d.m.Deadline()) || (d.m.Lease == 0 && !d.m.Pledge.Unleased))",
 				"d.m.Lease == 0"}},
 		},
 		{
@@ -216,7 +216,7 @@ func roleBugs() []Mutation { // long: a table
 		{
 			Name: "promise without having turned away", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
 			Edits: []Edit{{"ha/frame_store.go",
-				`	return d.m.Detached && o.Running && o.Role == RoleStandby && o.Upstream == "" && !o.Streaming`,
+				"\thasNoUpstream := o.Upstream == \"\" && !o.Streaming\n\treturn d.m.Detached && o.Running && o.Role == RoleStandby && hasNoUpstream",
 				`	return o.Running`}},
 		},
 		{
@@ -255,7 +255,7 @@ func roleBugs() []Mutation { // long: a table
 		{
 			Name: "quorum reign over a server with an unknown set", First: 147, Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q6", "durability"},
 			Edits: []Edit{{"ha/grant_quorum.go",
-				"(d.in.View.Obs.Role != RolePrimary || r.Quorum && r.Holder == d.in.Self.Name)", "r != nil"}},
+				"(d.in.View.Obs.Role != RolePrimary || (r.Quorum && r.Holder == d.in.Self.Name))", "r != nil"}},
 		},
 		{
 			Name: "lease ignored before quorum is on record", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q2"},
@@ -267,11 +267,11 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "asynchronous replication while the record says quorum", First: 350, Theme: every, Mode: "quorum", Breaks: []string{"Q1", "Q6", "durability"},
-			Edits: []Edit{{"ha/grant_sync.go", "|| k == 0 && d.c.Reign.Quorum {", "{"}},
+			Edits: []Edit{{"ha/grant_sync.go", "|| (k == 0 && d.c.Reign.Quorum) {", "{"}},
 		},
 		{
 			Name: "position published before the own log is read", First: 458, Theme: sync, Mode: "lease", Breaks: []string{"durability", "asynchronous loss", "verdict"},
-			Edits: []Edit{{"ha/frame_store.go", "o.Running && o.Answers && !o.Recovering ||", "o.Running && o.Answers ||"}},
+			Edits: []Edit{{"ha/frame_status.go", "(o.responds() && !o.Recovering) ||", "o.responds() ||"}},
 		},
 		{
 			Name: "free grant taken for the end of a quorum reign", Theme: cut, Mode: "quorum", Breaks: []string{"N3", "Q1", "Q3", "Q5", "durability", "busy"},
@@ -281,7 +281,7 @@ func roleBugs() []Mutation { // long: a table
 		},
 		{
 			Name: "promise on an old look at the server", Theme: cut, Mode: "quorum", Breaks: []string{"Q1", "Q3", "durability"},
-			Edits: []Edit{{"ha/frame_store.go", "d.m.FreeSince != 0 && d.fresh() && d.in.View.ObsBegan >= d.m.FreeSince &&", "d.m.FreeSince != 0 &&"}},
+			Edits: []Edit{{"ha/frame_status.go", "observedSinceVacancy := d.fresh() && d.in.View.ObsBegan >= d.m.FreeSince", "observedSinceVacancy := true"}},
 		},
 		{
 			Name: "synchronous set not on record before the promotion", Theme: sync, Mode: "quorum", Breaks: []string{"Q7"},

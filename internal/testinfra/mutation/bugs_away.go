@@ -30,7 +30,7 @@ func awayBugs() []Mutation {
 		},
 		{
 			Name: "silence during a promotion counts against the new primary", First: 8300081141, Theme: int(hatest.ThemeOf(8300081141)), Breaks: []string{"C6"},
-			Edits: []Edit{{"ha/grant_quorum.go", "	ended := r.Promoted && m.Awaited == r.Term", "	ended := r.Promoted && m.Awaited > r.Term"}},
+			Edits: []Edit{{"ha/upstream.go", "	ended := r.Promoted && m.Awaited == r.Term", "	ended := r.Promoted && m.Awaited > r.Term"}},
 		},
 		{
 			Name: "holder that was never promoted goes on streaming in a circle", First: 8200030174, Theme: int(hatest.ThemeOf(8200030174)), Breaks: []string{"C2"},
@@ -96,7 +96,7 @@ func earlierBugs() []Mutation {
 		},
 		{
 			Name: "vetoed member leaves an order to follow under way", First: 8800024281, Theme: int(hatest.ThemeOf(8800024281)), Breaks: []string{"C2"},
-			Edits: []Edit{{"ha/grant_stop.go", " || !m.Detached)", ")"}},
+			Edits: []Edit{{"ha/grant_stop.go", " || o.Upstream != \"\" || !m.Detached\n", " || o.Upstream != \"\"\n"}},
 		},
 	}
 }

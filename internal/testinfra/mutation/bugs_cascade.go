@@ -31,7 +31,7 @@ func cascadeBugs() []Mutation {
 		},
 		{
 			Name: "cascade standby counted as confirming", Theme: cascade, Breaks: []string{"C1"},
-			Edits: []Edit{{"ha/quorum.go", "t.Tags.Cascade || ", ""}},
+			Edits: []Edit{{"ha/quorum.go", "t.Tags.NeverSync || t.Tags.Cascade", "t.Tags.NeverSync"}},
 		},
 		{
 			Name: "cascade standby has a voice", Theme: cascade, Breaks: []string{"C3"},
@@ -69,11 +69,11 @@ func cascadeBugs() []Mutation {
 		},
 		{
 			Name: "receiver that is turned away feeds a cascade standby", Theme: tail, Breaks: []string{"C6", "recovery"},
-			Edits: []Edit{{"ha/cascade_parent.go", "case o.Streaming && !d.streamsNothing() ||", "case o.Streaming ||"}},
+			Edits: []Edit{{"ha/cascade_parent.go", "receives := o.Streaming && !d.streamsNothing()", "receives := o.Streaming"}},
 		},
 		{
 			Name: "receiver that is turned away feeds a standby", Theme: tail, Breaks: []string{"C6", "recovery", "Q8"},
-			Edits: []Edit{{"ha/frame_learn.go", "!o.Streaming || d.streamsNothing() || o.NeedsRestart", "!o.Streaming || o.NeedsRestart"}},
+			Edits: []Edit{{"ha/upstream.go", "!o.Streaming || d.streamsNothing() || o.NeedsRestart", "!o.Streaming || o.NeedsRestart"}},
 		},
 		{
 			Name: "starved cascade standby waits for ever", First: 113, Theme: tail, Breaks: []string{"C6", "recovery"},

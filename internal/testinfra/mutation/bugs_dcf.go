@@ -51,7 +51,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "normal mode before a majority is healthy", Theme: theme, Breaks: []string{"G4"}, First: 880,
-			Edits: []Edit{{alone, "if m == nil || mark == 0 && !d.caughtUp(m) || mark != 0 &&", "if m == nil || mark != 0 &&"}},
+			Edits: []Edit{{alone, "\tif mark == 0 {\n\t\treturn d.caughtUp(m)", "\tif mark == 0 {\n\t\treturn true"}},
 		},
 		{
 			Name: "majority decides before it has all log", Theme: theme, Breaks: []string{"G4"},
@@ -103,7 +103,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "members of a group that is founded run before they are copied", Theme: theme, Breaks: []string{"G3", "G4"},
-			Edits: []Edit{{order, "r.Founding && r.Step == MinorityHold {\n		return true", "r.Founding {\n		return true"}},
+			Edits: []Edit{{order, "founding := r.Founding && r.Step == MinorityHold", "founding := r.Founding"}},
 		},
 		{
 			Name: "group changed before that is on record", Theme: theme, Breaks: []string{"G7"},
@@ -127,11 +127,11 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "server outside the group runs", Theme: theme, Breaks: []string{"G7"},
-			Edits: []Edit{{nodes, "return slices.Contains(r.Outside, name) || r.ID", "return r.ID"}},
+			Edits: []Edit{{nodes, "return leaves || slices.Contains(r.Outside, name)", "return leaves"}},
 		},
 		{
 			Name: "node leaves while another ceases to take log", Play: "G7-member-stays-when-another-takes-no-log", Breaks: []string{"recovery"},
-			Edits: []Edit{{nodes, "return ch.Kind == NodeRole || d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch)", "return true"}},
+			Edits: []Edit{{nodes, "return ch.Kind == NodeRole || (d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch))", "return true"}},
 		},
 		{
 			Name: "one that cannot be spared asks for a copy for ever", Play: "G8-each-has-its-turn-to-ask-for-a-copy", Breaks: []string{"recovery"},
@@ -155,7 +155,7 @@ func dcfBugs() []Mutation {
 		},
 		{
 			Name: "log that the first majority needs is replaced", Theme: theme, Breaks: []string{"G4"}, First: 4_022_550,
-			Edits: []Edit{{aside, "d.reinitDue() && !d.counted() || ", "d.reinitDue() || "}},
+			Edits: []Edit{{aside, "(d.reinitDue() && !d.counted()) || ", "d.reinitDue() || "}},
 		},
 		{
 			Name: "survivor kept down because it was to leave", Theme: theme, Breaks: []string{"recovery"}, First: 5_018_250,

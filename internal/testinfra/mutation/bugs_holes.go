@@ -77,8 +77,8 @@ func holeBugs() []Mutation {
 		{
 			Name: "who says of itself that it is primary is followed", Theme: cut, Breaks: []string{"Q1", "Q4", "C2", "durability", "recovery"},
 			Edits: []Edit{{"ha/decide.go",
-				"	if r := &d.c.Reign; d.c.GrantRev == 0 && (needsPromises(d.c) || d.now < d.m.Pledge.Until && d.pledged()) && r.Holder != d.in.Self.Name {",
-				"	for i := range d.c.Members {\n		if m := &d.c.Members[i]; m.Name != d.in.Self.Name && m.Status.State == StatePrimary && m.Status.Writable {\n			return m\n		}\n	}\n	if r := &d.c.Reign; d.c.GrantRev == 0 && (needsPromises(d.c) || d.now < d.m.Pledge.Until && d.pledged()) && r.Holder != d.in.Self.Name {"}},
+				"\tif r := &d.c.Reign; d.c.GrantRev == 0 && d.holderOutlastsLease() &&",
+				"\tfor i := range d.c.Members {\n\t\tif m := &d.c.Members[i]; m.Name != d.in.Self.Name && m.Status.State == StatePrimary && m.Status.Writable {\n\t\t\treturn m\n\t\t}\n\t}\n\tif r := &d.c.Reign; d.c.GrantRev == 0 && d.holderOutlastsLease() &&"}},
 		},
 	}
 }

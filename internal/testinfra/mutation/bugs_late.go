@@ -36,7 +36,7 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "promotion that is not on record taken for none", Play: "C4-promotion-that-is-not-on-record-may-have-happened", Breaks: []string{"C4"},
-			Edits: []Edit{{"ha/record.go", "	return r.Holder == name || h == nil ||", "	return r.Holder != \"\" || h == nil ||"}, {"ha/record.go", "	if c.lastPrimary() != name {", "	if r.lastPrimary() != name {"}},
+			Edits: []Edit{{"ha/record.go", "\tif r.Holder == name || h == nil {", "\tif r.Holder != \"\" || h == nil {"}, {"ha/record.go", "	if c.lastPrimary() != name {", "	if r.lastPrimary() != name {"}},
 		},
 		{
 			Name: "second promotion in one term", First: 8100005191, Theme: int(hatest.ThemeOf(8100005191)), Breaks: []string{"F6"},
@@ -56,7 +56,7 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "watchdog disarmed by a manager that has not judged its server", Play: "W2-manager-that-has-only-looked-leaves-the-watchdog-armed", Breaks: []string{"W2", "R1"},
-			Edits: []Edit{{"ha/frame_guard.go", "	return m.Guard != GuardUnknown || m.GuardDoubt ||", "	return m.Guard <= GuardArmed || m.GuardDoubt ||"}},
+			Edits: []Edit{{"ha/frame_guard.go", "usedDevice := m.Guard != GuardUnknown ||", "usedDevice := m.Guard <= GuardArmed ||"}},
 		},
 		{
 			Name: "primary by force never comes back", Play: "primary-by-force-comes-back", Breaks: []string{"recovery"},
@@ -64,11 +64,11 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "last primary not enough for an election", Play: "Q5-last-primary-is-enough-for-an-election", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/election.go", "	return r.Promoted || r.Loss.Kind ==", "	return !r.Promoted && r.Loss.Kind =="}},
+			Edits: []Edit{{"ha/election.go", "\treturn r.Promoted || (r.Loss.Kind ==", "\treturn (!r.Promoted && r.Loss.Kind =="}},
 		},
 		{
 			Name: "holder cut short before its record not enough for an election", Play: "Q5-promotion-cut-short-before-its-record", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/election.go", "	return r.Promoted || r.Loss.Kind == LossSafe && last.position() == e.top()", "	return r.Promoted"}},
+			Edits: []Edit{{"ha/election.go", "\treturn r.Promoted || (r.Loss.Kind == LossSafe && last.position() == e.top())", "	return r.Promoted"}},
 		},
 		{
 			Name: "server that came back with less log counted on", Play: "Q5-server-that-lost-log-is-not-counted-on", Breaks: []string{"durability"},
@@ -85,8 +85,8 @@ func lateBugs() []Mutation {
 		{
 			Name: "standby that was never seen dry taken for one that streams", Play: "standby-that-seems-to-stream-at-each-look-is-rejoined", Breaks: []string{"recovery"},
 			Edits: []Edit{
-				{"ha/frame_learn.go", "	up, newest := d.c.Member(o.Upstream), r.Timeline\n", "	newest := r.Timeline\n"},
-				{"ha/frame_learn.go", "o.Timeline < newest || up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline", "o.Timeline < newest"},
+				{"ha/upstream.go", "	up, newest := d.c.Member(o.Upstream), r.Timeline\n", "	newest := r.Timeline\n"},
+				{"ha/upstream.go", "return stuckOnOldTimeline || (up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline)", "return stuckOnOldTimeline"},
 			},
 		},
 	}

@@ -87,7 +87,7 @@ func meansBugs() []Mutation {
 		},
 		{
 			Name: "member that takes no log counts on", Theme: synced, Breaks: []string{"Q8"},
-			Edits: []Edit{{"ha/quorum.go", "m.Alive() && !t.Dry && (", "m.Alive() && ("}},
+			Edits: []Edit{{"ha/quorum.go", "streams := m.Alive() && !t.Dry", "streams := m.Alive()"}},
 		},
 		{
 			Name: "member that lags counts on", Theme: synced, Breaks: []string{"Q8"},
@@ -110,7 +110,7 @@ func refusalBugs() []Mutation {
 	return []Mutation{
 		{
 			Name: "primary with a full disk keeps the grant", Play: "P2-primary-with-a-full-disk-hands-over", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/election_fitness.go", "return d.unguarded() || d.in.View.Health.Lost != \"\" &&", "return d.unguarded() || d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable &&"}},
+			Edits: []Edit{{"ha/election_fitness.go", "return d.unguarded() || (d.in.View.Health.Lost != \"\" &&", "return d.unguarded() || (d.in.View.Health.Lost != \"\" && !d.in.View.Obs.Writable &&"}},
 		},
 		{
 			Name: "server that cannot be looked at taken for stopped", Theme: every, Mode: "lease", Breaks: []string{"R1"},
@@ -121,7 +121,7 @@ func refusalBugs() []Mutation {
 		},
 		{
 			Name: "refusal of the manager's session taken for silence", Theme: every, Breaks: []string{"N8"},
-			Edits: []Edit{{"ha/frame_learn.go", "(o.Closed || (o.Running && !o.Answers &&", "(o.Closed || (o.Running && (!o.Answers || o.Problem != \"\") &&"}},
+			Edits: []Edit{{"ha/frame_learn.go", "o.Closed || (o.Running && !o.Answers &&", "o.Closed || (o.Running && (!o.Answers || o.Problem != \"\") &&"}},
 		},
 		{
 			Name: "standby that reads its WAL is started again", Play: "standby-that-reads-its-log-is-left-alone", Breaks: []string{"recovery"},
@@ -133,7 +133,7 @@ func refusalBugs() []Mutation {
 		},
 		{
 			Name: "grant of a backup is taken back", Play: "store-is-restored-while-its-primary-is-down", Breaks: []string{"durability"},
-			Edits: []Edit{{"ha/grant_start.go", " || !o.Writable && (d.c.outdated() || d.c.Reign.Promoted && o.Role == RoleStandby)", ""}},
+			Edits: []Edit{{"ha/grant_start.go", " || (!o.Writable && (d.c.outdated() || turnedStandby))", " || (false && turnedStandby)"}},
 		},
 		{
 			Name: "server stopped that would not start again", Play: "server-that-would-not-start-again-is-not-stopped", Breaks: []string{"recovery"},
@@ -145,7 +145,7 @@ func refusalBugs() []Mutation {
 		},
 		{
 			Name: "refusal of a server that cannot write believed", Theme: every, Mode: "quorum", Breaks: []string{"V2"},
-			Edits: []Edit{{"ha/grant_quorum.go", "s.Writable && s.Health.Lost == \"\" && s.Health.Unfit == \"\"", "s.Writable"}},
+			Edits: []Edit{{"ha/grant_quorum.go", "healthy := s.Health.Lost == \"\" && s.Health.Unfit == \"\"", "healthy := true"}},
 		},
 	}
 }

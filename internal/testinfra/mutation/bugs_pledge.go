@@ -28,7 +28,7 @@ func pledgeBugs() []Mutation {
 		{
 			Name: "grant taken by a member that the last primary has not named", Theme: theme, Breaks: []string{"E3"},
 			Edits: []Edit{
-				{"ha/grant_take.go", "d.pledged() || !d.c.listed(d.in.Self.Name, d.in.Self.Claim) && (d.election == nil || !d.election.Forced)", "d.pledged()"},
+				{"ha/grant_take.go", "d.pledged() || (!d.c.listed(d.in.Self.Name, d.in.Self.Claim) && (d.election == nil || !d.election.Forced))", "d.pledged()"},
 				{"ha/election_fitness.go", "	case !c.listed(m.Name, m.Session.Claim) && !f.force:\n		return ReasonUnlisted\n", ""},
 			},
 		},
@@ -47,7 +47,7 @@ func pledgeBugs() []Mutation {
 		},
 		{
 			Name: "change of the successors without an answer taken for not made", Theme: theme, Breaks: []string{"E1", "R1"},
-			Edits: []Edit{{"ha/grant_pledge.go", "!(m.AskedNone && m.AskedOn == d.c.ReignRev)", "!(m.AskedNone && d.m.Term == 0)"}},
+			Edits: []Edit{{"ha/grant_pledge.go", "ending := m.AskedNone && m.AskedOn == d.c.ReignRev", "ending := m.AskedNone && d.m.Term == 0"}},
 		},
 	}
 }

@@ -47,7 +47,7 @@ func shadowBugs() []Mutation {
 		},
 		{
 			Name: "left-over of a split elected after the take-over", First: 20504, Theme: theme, Breaks: []string{"durability", "verdict"},
-			Edits: []Edit{{"ha/election.go", "return r.Adopted && at != c.adopted()", "return false && r.Adopted && at != c.adopted()"}},
+			Edits: []Edit{{"ha/election.go", "offAdoptedTimeline := r.Adopted &&", "offAdoptedTimeline := false && r.Adopted &&"}},
 		},
 		{
 			Name: "log of an unrecorded promotion taken for a split's", First: 417, Theme: theme, Breaks: []string{"durability"},

@@ -20,7 +20,7 @@ func sourceBugs() []Mutation {
 		},
 		{
 			Name: "cluster promoted while the source accepts writes", Play: "F2-wrong-word-about-the-source-is-noticed", Breaks: []string{"F2"},
-			Edits: []Edit{{main, "	case s.Best.Writable:\n		d.refuseForWrites(fmt.Sprintf(\"%s at %s accepts writes: stop", "	case s.Best.Writable && s.Best.Address == \"\":\n		d.refuseForWrites(fmt.Sprintf(\"%s at %s accepts writes: stop"}},
+			Edits: []Edit{{main, "\tcase s.Best.Writable:\n\t\td.refuseForWrites(sourceAcceptsWrites(", "\tcase s.Best.Writable && s.Best.Address == \"\":\n\t\td.refuseForWrites(sourceAcceptsWrites("}},
 		},
 		{
 			Name: "cluster follows another before its log is closed", First: 1100, Theme: theme, Breaks: []string{"F2"},
@@ -58,7 +58,7 @@ func sourceBugs() []Mutation {
 		},
 		{
 			Name: "members rewound while nobody knows whose log is the truth", First: 1163, Theme: theme, Breaks: []string{"F5"},
-			Edits: []Edit{{core, "	return !whole || lead.Status.Streaming && lead.Status.Source.Writable\n", "	return !whole || lead.Status.Streaming\n"}},
+			Edits: []Edit{{core, "\treturn !whole || (lead.Status.Streaming && lead.Status.Source.Writable)\n", "	return !whole || lead.Status.Streaming\n"}},
 		},
 		{
 			Name: "main standby rewound while nobody knows whose log is the truth", Theme: theme, Breaks: []string{"F5"},

@@ -53,7 +53,7 @@ func storageBugs() []Mutation {
 		},
 		{
 			Name: "primary of the database reigns without its lock", First: 3300, Theme: theme, Breaks: []string{"M4"},
-			Edits: []Edit{{own, "o.Running && o.Answers && o.Writable && d.chosen()", "o.Running && o.Answers && o.Writable"}},
+			Edits: []Edit{{own, "d.serverResponds() && o.Writable && d.chosen()", "d.serverResponds() && o.Writable"}},
 		},
 		{
 			Name: "lock is taken during a pause", Theme: theme, Breaks: []string{"M4"},

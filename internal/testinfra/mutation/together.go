@@ -170,7 +170,7 @@ func (p parsed) head(d ast.Decl) string {
 // forwards reports whether a function can hand all that it is given to another
 // one: it has a body, no type parameters, and names for everything.
 func forwards(f *ast.FuncDecl) bool {
-	if f.Body == nil || f.Type.TypeParams != nil || f.Recv != nil && !named(f.Recv) {
+	if f.Body == nil || f.Type.TypeParams != nil || (f.Recv != nil && !named(f.Recv)) {
 		return false
 	}
 	return named(f.Type.Params)

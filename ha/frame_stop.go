@@ -1,0 +1,32 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+// What a node knows about stopping its server. Decisions change Machine.Stopped only here.
+
+// noteStopped records that the engine has stopped the server.
+func (m *Machine) noteStopped() { m.Stopped = true }
+
+// forgetStop records that the server may be running again, so an earlier stop no longer counts.
+func (m *Machine) forgetStop() { m.Stopped = false }
+
+// resetStop prepares a new stop, which begins immediately and with the gentlest mode.
+func (m *Machine) resetStop() {
+	m.forgetStop()
+	m.StopMode, m.StopAt = StopFast, 0
+}
+
+// absorbStop records the outcome of a stop. After a failure, the next attempt is more forceful.
+func (d *decider) absorbStop(o *Outcome) {
+	d.discardObservation()
+	if o.Result == ResultDone {
+		d.m.noteStopped()
+		return
+	}
+	if d.m.StopMode == StopKill || d.ending() { // all modes have been tried, or only one is allowed
+		d.m.StopAt = d.now.Add(d.set.Heartbeat / 10)
+	}
+	d.m.StopMode = min(d.m.StopMode+1, StopKill)
+	d.reportFailure(o)
+}

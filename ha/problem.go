@@ -1,0 +1,44 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import "strings"
+
+// This file is the only writer of Machine.Problem, the text that tells operators why a member makes
+// no progress. The latest problem replaces the previous one. It is cleared by a successful engine
+// action, or by the step that reported it.
+
+// noElection begins the problem of a member whose election cannot proceed.
+const noElection = "no election: "
+
+// setProblem replaces the problem. An empty text clears it.
+func (d *decider) setProblem(text string) { d.m.Problem = text }
+
+func (d *decider) clearProblem() { d.setProblem("") }
+
+// reportFailure makes a failed action the problem.
+func (d *decider) reportFailure(o *Outcome) { d.setProblem(o.Kind.String() + ": " + o.Detail) }
+
+// failPromotion abandons the promotion in progress, and reports why.
+func (d *decider) failPromotion(why string) {
+	d.m.PromoFail = true
+	d.setProblem(why)
+}
+
+// clearElectionProblem clears the problem if it is about an election. If the former primary wins,
+// no engine action follows that would clear it.
+func (d *decider) clearElectionProblem() {
+	if strings.HasPrefix(d.m.Problem, noElection) {
+		d.clearProblem()
+	}
+}
+
+// clearVeto forgets that the hook vetoed this member's promotion, and clears the problem if it is
+// that veto.
+func (d *decider) clearVeto() {
+	if d.m.Problem == d.m.Veto {
+		d.clearProblem()
+	}
+	d.m.Veto, d.m.Vetoes = "", 0
+}

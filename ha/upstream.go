@@ -1,0 +1,150 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+// What a standby knows about its upstream. This file is the only writer of these timers of Machine:
+//
+//   - Heard and Seen are the last signs of life from the stream and from a ping. In quorum mode they
+//     determine when this member suspects the primary.
+//   - Sign is the last sign of life in any mode.
+//   - DrySince, StillSince and ReadAt tell whether WAL arrives. They determine when the member rejoins.
+//   - Back is when the primary's server came back, which makes the standby reconnect immediately.
+
+// restartUpstreamTimers gives a new standby the full time to connect.
+func (d *decider) restartUpstreamTimers() { d.m.DrySince, d.m.Heard = d.now, d.now }
+
+// noteFollowBegun records that the server is told to reconnect, as Machine.Back required.
+func (d *decider) noteFollowBegun() { d.m.Back = 0 }
+
+// noteFollowEnded gives the server the full time to receive WAL from its new upstream.
+func (d *decider) noteFollowEnded() { d.m.DrySince = d.now }
+
+// learnStream tracks whether WAL arrives. It requires a fresh observation.
+func (d *decider) learnStream() {
+	o := &d.in.View.Obs
+	switch {
+	case d.m.State != StateStandby:
+		d.m.DryLSN, d.m.StillSince = 0, 0
+	case o.LSN != d.m.DryLSN || d.m.StillSince == 0:
+		d.m.DryLSN, d.m.StillSince = o.LSN, d.in.View.ObsBegan
+	}
+	d.m.DrySince = d.observedSince(d.m.DrySince, !o.Streaming || d.streamsNothing() || o.NeedsRestart)
+	if o.Recovering && !o.NeedsRestart {
+		d.m.ReadAt = d.in.View.ObsBegan
+	}
+	if o.Streaming && !d.cascades() && (d.m.State == StateStandby || d.m.State == StateElecting) {
+		d.m.Sign = max(d.m.Sign, d.in.View.ObsBegan.Add(-o.Silent))
+	}
+}
+
+// notePrimaryBack tracks a restart of the primary's server, until this member streams from it again.
+func (d *decider) notePrimaryBack() {
+	m, o := &d.m, &d.in.View.Obs
+	switch lead := d.leader(); {
+	case m.State != StateStandby || lead == nil || !d.c.Reign.Promoted || o.Upstream != lead.Name:
+		m.Back = 0
+	case !lead.Status.Running:
+		m.Back = leadDown
+	case m.Back == leadDown && lead.Status.Writable:
+		m.Back = d.now
+		d.observeNow() // to see whether this member streams again
+	case m.Back > 0 && d.fresh() && d.in.View.ObsBegan >= m.Back && o.Streaming:
+		m.Back = 0
+	}
+}
+
+// streamsNothing reports whether a standby that appears to be streaming receives nothing. Either it
+// has no more WAL than at the last observation although its upstream had more, or it was not
+// receiving before and still has no WAL of the latest timeline.
+//
+// This happens when the receiver keeps connecting and being rejected, because its WAL diverged at
+// an earlier fork or the upstream has removed the next segment. The receiver's state depends on the
+// moment of observation, and polling may be in step with its retries, so one cannot rely on
+// eventually observing the failure.
+func (d *decider) streamsNothing() bool {
+	o, r := &d.in.View.Obs, &d.c.Reign
+	observedTwice := d.m.StillSince != 0 && d.in.View.ObsBegan > d.m.StillSince
+	termHasUpstream := r.Promoted || r.Main
+	if !observedTwice || o.Timeline == 0 || !termHasUpstream || d.leader() == nil {
+		return false
+	}
+	up, newest := d.c.Member(o.Upstream), r.Timeline
+	if r.Main { // the main standby follows the timelines of the other cluster's primaries
+		newest = max(newest, d.leader().Status.Timeline)
+	}
+	stuckOnOldTimeline := d.m.DrySince != 0 && o.Timeline < newest
+	return stuckOnOldTimeline || (up != nil && up.Status.LSN > o.LSN && up.Status.Timeline >= o.Timeline)
+}
+
+// notePromotion gives a standby time to connect after a long promotion. The holder's server may
+// have been down for most of it, and no WAL was expected yet, so that silence is no reason to
+// outvote it or to rejoin.
+func (d *decider) notePromotion() {
+	m, r := &d.m, &d.c.Reign
+	ended := r.Promoted && m.Awaited == r.Term
+	if m.Awaited = 0; !r.Promoted {
+		m.Awaited = r.Term
+	}
+	if !ended || m.State != StateStandby || d.set.Arbitration != ArbitrationGrant || m.DrySince == 0 {
+		return
+	}
+	m.DrySince = max(m.DrySince, d.now.Add(-d.set.RejoinAfter/2))
+	if heard := d.now.Add(-d.set.SuspectAfter / 2); m.Heard < heard && needsPromises(d.c) {
+		m.Heard, m.Back = heard, d.now // as when a primary's server is back
+		d.observeNow()
+	}
+}
+
+// noteStarted gives a standby whose server was started just now the time to connect. The
+// silence while that server was down says nothing about the primary.
+func (d *decider) noteStarted(o *Outcome) {
+	if o.Kind == ActStart && o.Result == ResultDone && d.m.State == StateStandby && d.holderServes() {
+		d.m.Heard = d.now
+	}
+}
+
+// noteHeard records the last sign of life from the upstream.
+//
+// The end of a watched stream is signalled immediately, so the stream was alive until just now,
+// even without an observation in between. The receiver may also have ended by giving up on a silent
+// upstream. In that case the engine reports the length of the silence, or at least SuspectAfter has
+// passed.
+func (d *decider) noteHeard() {
+	o, m := &d.in.View.Obs, &d.m
+	if !needsPromises(d.c) || !d.fresh() {
+		return
+	}
+	if o.Streaming && o.Upstream == d.c.Reign.Holder {
+		if tooPatient(o, d.set.SuspectAfter) {
+			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is pinged too rarely for silence to count
+		}
+		m.Heard, m.Watched = max(m.Heard, d.in.View.ObsBegan.Add(-o.Silent)), o.Watched
+		return
+	}
+	if o.Recovering && m.State == StateStandby && d.holderServes() {
+		m.Heard = max(m.Heard, d.in.View.ObsBegan) // it connects only after it has read its own WAL
+	}
+	if m.Watched && (o.Silent > 0 || d.in.View.ObsBegan < m.Heard.Add(d.set.SuspectAfter)) {
+		m.Heard = max(m.Heard, d.in.View.ObsBegan.Add(-max(o.Silent, d.set.SuspectAfter/5)))
+	}
+	m.Watched = false
+}
+
+// absorbAsk records a response from the server. It proves that the server was alive when the ping
+// was sent, not that it is now.
+func (d *decider) absorbAsk(o *Outcome) {
+	if o.Result != ResultDone {
+		return
+	}
+	if d.m.SeenTerm != d.m.Asked {
+		d.m.Seen, d.m.SeenTerm = 0, d.m.Asked
+	}
+	if o.Admitted && d.m.Shared {
+		d.m.Heard = max(d.m.Heard, o.Began) // the rejection has ended, and only now can the receiver connect
+	}
+	d.m.Seen, d.m.Shared = max(d.m.Seen, o.Began), o.Shared
+}
+
+// leadDown is Machine.Back while the server of the primary is down.
+const leadDown Instant = -1

@@ -1,0 +1,122 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Code that is older than the readability rules in layout_test.go. These lists may only shrink:
+// lower a number when you fix a finding, and never add an entry or raise a number.
+
+package gausskit_test
+
+// knownLongConditions is the number of conditions with more than four operands, by package.
+func knownLongConditions() map[string]int {
+	return map[string]int{
+		"cmd/gausskit":                         4,
+		"dcf":                                  3,
+		"dcf/dcflog":                           1,
+		"dss":                                  4,
+		"dss/volume":                           2,
+		"examples/failbench":                   1,
+		"ha/dcs/etcd":                          1,
+		"ha/hatest":                            94,
+		"ha/member":                            1,
+		"ha/opengauss":                         11,
+		"ha/opengauss/conf":                    3,
+		"ha/opengauss/gausspgx":                3,
+		"ha/postgres":                          5,
+		"ha/postgres/internal/pgconf":          2,
+		"ha/postgres/internal/pgdata":          1,
+		"ha/topology":                          1,
+		"internal/dsscall":                     1,
+		"internal/guc":                         1,
+		"internal/testinfra/cmd/haexplore":     1,
+		"internal/testinfra/cmd/hasim":         1,
+		"internal/testinfra/cmd/testall":       1,
+		"internal/testinfra/gaussdbsim/server": 8,
+		"internal/testinfra/gaussdbsim/sql":    8,
+		"internal/testinfra/gaussdbsim/tools":  1,
+		"internal/walfile":                     1,
+		"plan":                                 2,
+		"replconn":                             3,
+		"respool":                              5,
+		"sdr/gssdr":                            2,
+		"sdr/omsite":                           1,
+	}
+}
+
+// knownMixedConditions is the number of conditions that mix && and || without parentheses, by package.
+func knownMixedConditions() map[string]int {
+	return map[string]int{
+		"cmd/gausskit":                         2,
+		"dcf":                                  5,
+		"dcf/dcflog":                           2,
+		"dms":                                  5,
+		"dss":                                  9,
+		"dss/volume":                           4,
+		"examples/dssls":                       1,
+		"examples/failbench":                   1,
+		"ha/dcs/etcd":                          2,
+		"ha/dcs/memory":                        1,
+		"ha/guard":                             2,
+		"ha/member":                            3,
+		"ha/opengauss":                         16,
+		"ha/opengauss/conf":                    8,
+		"ha/opengauss/gausspgx":                4,
+		"ha/postgres":                          12,
+		"ha/postgres/internal/pgconf":          2,
+		"ha/postgres/internal/pgdata":          3,
+		"internal/atomicfile":                  1,
+		"internal/configfile":                  2,
+		"internal/dsscall":                     1,
+		"internal/engine":                      2,
+		"internal/httpkit":                     1,
+		"internal/postmaster":                  2,
+		"internal/testinfra/cmd/haexplore":     2,
+		"internal/testinfra/dssstub":           1,
+		"internal/testinfra/etcdtest/testbed":  1,
+		"internal/testinfra/gaussdbsim/server": 23,
+		"internal/testinfra/gaussdbsim/sql":    12,
+		"internal/testinfra/gaussdbsim/tools":  3,
+		"plan":                                 3,
+		"replconn":                             4,
+		"respool":                              6,
+		"sdr":                                  4,
+		"sdr/gssdr":                            2,
+		"sdr/hasite":                           2,
+		"sdr/omsite":                           9,
+	}
+}
+
+// knownExtraWriters is the number of files beyond two that assign a field of ha.Machine.
+func knownExtraWriters() map[string]int {
+	return map[string]int{
+		"Adopted":     1,
+		"ArmAt":       1,
+		"Confirmed":   2,
+		"Detached":    2,
+		"EngineAt":    3,
+		"Fails":       1,
+		"FenceWhy":    1,
+		"Fences":      1,
+		"GaveBack":    1,
+		"GaveRev":     1,
+		"GrantRev":    2,
+		"Hooked":      1,
+		"Loaded":      1,
+		"NeedsRejoin": 1,
+		"Promised":    1,
+		"PromoFail":   2,
+		"Published":   1,
+		"Quorum":      3,
+		"ReignRev":    2,
+		"Rejoined":    1,
+		"RenewAt":     1,
+		"Revoked":     2,
+		"SilentSince": 1,
+		"StopMode":    3,
+		"StoreAt":     1,
+		"SyncDoubt":   3,
+		"SyncLSN":     2,
+		"Taking":      1,
+		"Term":        3,
+		"Wrote":       1,
+	}
+}
