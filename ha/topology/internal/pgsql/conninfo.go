@@ -1,0 +1,94 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgsql
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Conninfo holds the keywords of a libpq connection string.
+type Conninfo map[string]string
+
+var (
+	keywordValue  = regexp.MustCompile(`(?s)^\s*([a-zA-Z_0-9]+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s\\']|\\.)(?:[^\s\\]|\\.)*)?(?:\s|$))`)
+	escaped       = regexp.MustCompile(`(?s)\\(.)`)
+	connectionURI = regexp.MustCompile(`(?s)^postgres(?:ql)?://(?:([^:@/]*)(?::([^@/]*))?@)?([^/?]*)(?:/([^?]*))?(?:\?(.*))?$`)
+	hostAndPort   = regexp.MustCompile(`(?s)^(?:\[(.*)\]|([^:]*))(?::(.*))?$`)
+	keyword       = regexp.MustCompile(`^[a-zA-Z_0-9]+$`)
+
+	errConninfo = errors.New("invalid connection string") // its text may contain a password
+)
+
+// ParseConninfo parses the keyword form or the URI form. A later keyword overrides an earlier one.
+func ParseConninfo(text string) (Conninfo, error) {
+	if match := connectionURI.FindStringSubmatch(text); match != nil {
+		return parseURI(match)
+	}
+	c := Conninfo{}
+	for strings.TrimSpace(text) != "" {
+		match := keywordValue.FindStringSubmatch(text)
+		if match == nil {
+			return nil, errConninfo
+		}
+		c[match[1]], text = escaped.ReplaceAllString(match[2]+match[3], "$1"), text[len(match[0]):]
+	}
+	return c, nil
+}
+
+func parseURI(match []string) (Conninfo, error) {
+	var hosts, ports []string
+	for server := range strings.SplitSeq(match[3], ",") {
+		parts := hostAndPort.FindStringSubmatch(server)
+		hosts, ports = append(hosts, parts[1]+parts[2]), append(ports, parts[3])
+	}
+	c := Conninfo{"user": match[1], "password": match[2], "host": strings.Join(hosts, ","), "port": strings.Join(ports, ","), "dbname": match[4]}
+	for pair := range strings.SplitSeq(match[5], "&") {
+		if key, value, _ := strings.Cut(pair, "="); keyword.MatchString(key) {
+			c[key] = value
+		}
+	}
+	for key, value := range c {
+		var err error
+		if c[key], err = url.PathUnescape(value); err != nil {
+			return nil, errConninfo
+		}
+	}
+	maps.DeleteFunc(c, func(_, value string) bool { return value == "" })
+	return c, nil
+}
+
+// String returns the keyword form.
+func (c Conninfo) String() string {
+	escape := strings.NewReplacer(`\`, `\\`, `'`, `\'`)
+	var pairs []string
+	for _, key := range slices.Sorted(maps.Keys(c)) {
+		pairs = append(pairs, key+"='"+escape.Replace(c[key])+"'")
+	}
+	return strings.Join(pairs, " ")
+}
+
+// Addresses returns host:port for each server that the string lists.
+func (c Conninfo) Addresses() []string {
+	ports := strings.Split(c["port"], ",")
+	var addresses []string
+	for i, host := range strings.Split(cmp.Or(c["hostaddr"], c["host"]), ",") {
+		addresses = append(addresses, Address(host, ports[min(i, len(ports)-1)]))
+	}
+	return addresses
+}
+
+// Address joins libpq's host and port. A Unix socket is on the server's own host.
+func Address(host, port string) string {
+	if host == "" || host[0] == '/' || host[0] == '@' {
+		host = "localhost"
+	}
+	return net.JoinHostPort(host, cmp.Or(port, "5432"))
+}

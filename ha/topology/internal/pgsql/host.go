@@ -1,0 +1,59 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgsql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/plan"
+)
+
+// HasHost reports whether programs can run on a member's data directory.
+func HasHost(hosts topology.Hosts, m topology.Member) bool {
+	return hosts.Executor != nil && path.IsAbs(m.DataDir) && path.Clean(m.DataDir) != "/"
+}
+
+// ScriptError is a script that ended with a non-zero status.
+type ScriptError struct {
+	Exit   int
+	Output string // its last lines
+}
+
+// Error returns the output and the status.
+func (e *ScriptError) Error() string { return fmt.Sprintf("%s (exit status %d)", e.Output, e.Exit) }
+
+// Script runs a shell script on a member's host and returns its output. The script stops at the first
+// failure. It has the data directory in $data, the programs on PATH, and args as its arguments.
+func Script(ctx context.Context, hosts topology.Hosts, m topology.Member, script string, stdin []byte, args ...string) (string, error) {
+	if !HasHost(hosts, m) {
+		return "", fmt.Errorf("%w: it needs access to the host and a known data directory", errors.ErrUnsupported)
+	}
+	host, _, err := net.SplitHostPort(m.Address)
+	if err != nil {
+		return "", err
+	}
+	const prelude = `exec 2>&1; set -e; umask 077; cd /; PATH=${1:+$1:}$PATH; data=$2; shift 2; export PATH` + "\n"
+	command := append([]string{"sh", "-c", prelude + script, "sh", hosts.BinDir, path.Clean(m.DataDir)}, args...)
+	result, err := hosts.Executor.Run(ctx, host, plan.Command{Args: command, Env: hosts.Env, Stdin: stdin})
+	output := strings.TrimSpace(string(result.Stdout) + string(result.Stderr))
+	if err == nil && result.Exit != 0 {
+		lines := strings.Split(output, "\n")
+		err = &ScriptError{result.Exit, strings.Join(lines[max(len(lines)-4, 0):], "; ")}
+	}
+	return output, err
+}
+
+// Failed adds the operation and the member to an error.
+func Failed(err error, operation string, m topology.Member) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("cannot %s %s: %w", operation, m.Address, err)
+}

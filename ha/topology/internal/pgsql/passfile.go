@@ -1,0 +1,74 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgsql
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/gausskit/gausskit/internal/plaintext"
+)
+
+func passwordFile() string {
+	if path := os.Getenv("PGPASSFILE"); path != "" {
+		return path
+	}
+	home, _ := os.UserHomeDir() // without one, the relative path is used
+	return filepath.Join(home, ".pgpass")
+}
+
+// filePassword reads libpq's password file. Unlike pgx, it reports a file that it cannot read, and
+// accepts the encodings of Windows editors.
+func filePassword(host, port, database, user string) (string, error) {
+	raw, err := os.ReadFile(passwordFile())
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	var text string
+	if err == nil {
+		text, err = plaintext.Decode(raw)
+	}
+	if err != nil {
+		return "", fmt.Errorf("cannot read the password file: %w", err)
+	}
+	return findPassword(text, [4]string{host, port, database, user}), nil
+}
+
+func findPassword(text string, key [4]string) string {
+lines:
+	for _, line := range strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
+		fields := passwordFields(strings.TrimLeft(line, " \t"))
+		if len(fields) < 5 || strings.HasPrefix(fields[0], "#") {
+			continue
+		}
+		fields[0] = strings.ToLower(fields[0])
+		for i, want := range key {
+			if fields[i] != "*" && fields[i] != want {
+				continue lines
+			}
+		}
+		return fields[4]
+	}
+	return ""
+}
+
+func passwordFields(line string) []string {
+	var fields []string
+	var field []byte
+	for i := 0; i < len(line); i++ {
+		switch {
+		case line[i] == ':':
+			fields, field = append(fields, string(field)), nil
+			continue
+		case line[i] == '\\' && i+1 < len(line):
+			i++
+		}
+		field = append(field, line[i])
+	}
+	return append(fields, string(field))
+}

@@ -1,0 +1,274 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package pgsql has what the drivers for PostgreSQL and openGauss share: connections, logins,
+// synchronous_standby_names and programs on the database hosts.
+package pgsql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// ApplicationName identifies the drivers' sessions on a server.
+const ApplicationName = "gausskit:monitor"
+
+// maxAge bounds the life of a connection. An open session proves nothing about new ones, and it
+// delays a smart shutdown.
+const maxAge = 5 * time.Minute
+
+// Pool keeps one idle connection for each address.
+type Pool struct {
+	Credentials topology.Credentials
+	// Configure adapts the configuration of a new connection; it may be nil.
+	Configure func(*pgconn.Config) error
+	// Classify returns the failure for an error of Configure's login methods, or ""; it may be nil.
+	Classify func(error) topology.Failure
+	// Backoff doubles the pause after each rejected password, for servers that lock accounts.
+	Backoff bool
+
+	mu       sync.Mutex
+	idle     map[string]*Conn
+	rejected map[string]rejection
+	swept    time.Time
+	closed   bool
+}
+
+type rejection struct {
+	password string
+	err      error
+	at       time.Time
+	pause    time.Duration
+}
+
+// Read calls read with a pooled connection. If that connection has been closed by the server, it
+// tries again with a new one. Errors are classified for [topology.FailureOf].
+func (p *Pool) Read(ctx context.Context, address string, read func(*Conn) error) error {
+	if conn := p.take(address); conn != nil {
+		if err := p.use(address, conn, read); err == nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	conn, err := p.Connect(ctx, address)
+	if err != nil {
+		return err
+	}
+	return p.use(address, conn, read)
+}
+
+func (p *Pool) use(address string, conn *Conn, read func(*Conn) error) error {
+	err := read(conn)
+	if err != nil || !p.put(address, conn) {
+		conn.Close()
+	}
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return &topology.ProbeError{Failure: topology.Unavailable, Err: errors.New(pg.Message)}
+	}
+	return err
+}
+
+func (p *Pool) take(address string) *Conn {
+	p.mu.Lock()
+	var expired []*Conn
+	if time.Since(p.swept) > maxAge/10 {
+		p.swept = time.Now()
+		for key, conn := range p.idle {
+			if time.Since(conn.opened) > maxAge {
+				expired = append(expired, conn)
+				delete(p.idle, key)
+			}
+		}
+	}
+	conn := p.idle[address]
+	delete(p.idle, address)
+	p.mu.Unlock()
+	for _, conn := range expired {
+		conn.Close()
+	}
+	return conn
+}
+
+func (p *Pool) put(address string, conn *Conn) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed || p.idle[address] != nil {
+		return false
+	}
+	if p.idle == nil {
+		p.idle = map[string]*Conn{}
+	}
+	p.idle[address] = conn
+	return true
+}
+
+// Close closes the idle connections. Those in use are closed when they are returned.
+func (p *Pool) Close() error {
+	p.mu.Lock()
+	idle := p.idle
+	p.idle, p.closed = nil, true
+	p.mu.Unlock()
+	for _, conn := range idle {
+		conn.Close()
+	}
+	return nil
+}
+
+// Config returns the configuration for an address, with the user and the password filled in.
+// Everything else, such as TLS, comes from libpq's environment variables.
+func (p *Pool) Config(address string) (*pgconn.Config, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	params := Conninfo{"host": host, "port": port, "application_name": ApplicationName, "target_session_attrs": "any"}
+	if p.Credentials.User != "" {
+		params["user"] = p.Credentials.User
+	}
+	if os.Getenv("PGDATABASE") == "" {
+		params["dbname"] = "postgres"
+	}
+	cfg, err := pgconn.ParseConfig(params.String())
+	if err != nil {
+		return nil, fmt.Errorf("invalid PG* environment variables: %w", errors.Unwrap(err))
+	}
+	switch {
+	case p.Credentials.Password != "":
+		cfg.Password = p.Credentials.Password
+	case os.Getenv("PGPASSWORD") == "" && os.Getenv("PGSERVICE") == "":
+		cfg.Password, err = filePassword(host, port, cfg.Database, cfg.User)
+	}
+	// A schema of another user must not be able to shadow the functions that an administrator calls.
+	cfg.RuntimeParams["search_path"] = "pg_catalog"
+	return cfg, err
+}
+
+// Connect opens a connection that the caller closes.
+func (p *Pool) Connect(ctx context.Context, address string) (*Conn, error) {
+	cfg, err := p.Config(address)
+	if err == nil && p.Configure != nil {
+		err = p.Configure(cfg)
+	}
+	if err != nil {
+		return nil, &topology.ProbeError{Failure: topology.Denied, Err: err}
+	}
+	p.mu.Lock()
+	last := p.rejected[address]
+	p.mu.Unlock()
+	if last.password != cfg.Password {
+		last = rejection{}
+	}
+	if time.Since(last.at) < last.pause {
+		return nil, last.err
+	}
+
+	var seen attempt
+	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
+	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return seen.dial(ctx, address) }
+	pg, err := pgconn.ConnectConfig(ctx, cfg)
+	if err != nil {
+		err = p.explain(ctx, err, cfg, &seen)
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err == nil {
+		delete(p.rejected, address)
+		return &Conn{pg: pg, opened: time.Now()}, nil
+	}
+	if p.Backoff && topology.FailureOf(err) == topology.Denied {
+		if p.rejected == nil {
+			p.rejected = map[string]rejection{}
+		}
+		p.rejected[address] = rejection{cfg.Password, err, time.Now(), max(2*last.pause, 5*time.Second)}
+	}
+	return nil, err
+}
+
+// explain shortens and classifies an error of pgx, which lists every attempt with and without TLS.
+func (p *Pool) explain(ctx context.Context, err error, cfg *pgconn.Config, seen *attempt) error {
+	pg, answered := errors.AsType[*pgconn.PgError](err)
+	failure, cause := topology.Unavailable, lastCause(err)
+	if answered {
+		cause = errors.New(pg.Message)
+	}
+	switch {
+	case seen.foreign.Load():
+		failure, cause = topology.Foreign, errors.New("the service does not speak PostgreSQL's protocol")
+	case p.Classify != nil && p.Classify(err) != "":
+		failure, cause = p.Classify(err), lastCause(err)
+	case answered && (strings.HasPrefix(pg.Code, "28") || pg.Code == "3D000" || pg.Code == "42501"):
+		failure = topology.Denied
+	case answered:
+	case seen.dialError != nil:
+		return seen.dialError
+	case ctx.Err() != nil || !seen.answered.Load():
+		failure = topology.Unreachable
+	}
+	if failure == topology.Denied && cfg.Password == "" {
+		cause = fmt.Errorf("%w; no password for user %s was found in PGPASSWORD, or for %s:%d in %s", cause, cfg.User, cfg.Host, cfg.Port, passwordFile())
+	}
+	return &topology.ProbeError{Failure: failure, Err: cause}
+}
+
+func lastCause(err error) error {
+	for inner := err; inner != nil; inner = errors.Unwrap(inner) {
+		if joined, ok := inner.(interface{ Unwrap() []error }); ok {
+			all := joined.Unwrap()
+			if last := errors.Unwrap(all[len(all)-1]); last != nil {
+				return last
+			}
+			break
+		}
+	}
+	return err
+}
+
+// attempt records what the network did during one login.
+type attempt struct {
+	dialError         error
+	answered, foreign atomic.Bool
+}
+
+func (a *attempt) dial(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := topology.Dial(ctx, address)
+	if err != nil {
+		if !a.answered.Load() { // a later dial is a fallback or a cancel request
+			a.dialError = err
+		}
+		return nil, err
+	}
+	return &watchedConn{Conn: conn, attempt: a}, nil
+}
+
+type watchedConn struct {
+	net.Conn
+	attempt *attempt
+	checked atomic.Bool
+}
+
+// Read checks that the first bytes are an answer to a TLS request or to a startup message.
+func (c *watchedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 && !c.checked.Swap(true) {
+		c.attempt.answered.Store(true)
+		tls := (b[0] == 'S' || b[0] == 'N') && n == 1
+		startup := (b[0] == 'R' || b[0] == 'v') && (n == 1 || b[1] == 0)
+		directTLS := b[0] == 0x16
+		if !tls && !startup && !directTLS && b[0] != 'E' {
+			c.attempt.foreign.Store(true)
+			return 0, errors.New("unexpected greeting")
+		}
+	}
+	return n, err
+}

@@ -1,0 +1,145 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package pgsql
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+var syncToken = regexp.MustCompile(`"(?:[^"]|"")*"|[(),]|[^\s(),"]+`)
+
+// ParseSync reads a value of synchronous_standby_names that a server has accepted. For openGauss's
+// multiple groups, it adds up the required acknowledgements.
+func ParseSync(setting string) topology.Sync {
+	sync := topology.Sync{Setting: setting}
+	tokens := syncToken.FindAllString(setting, -1)
+	grouped, inside := slices.Contains(tokens, "("), false
+	for _, token := range tokens {
+		switch {
+		case token == "(", token == ")":
+			inside = token == "("
+		case token == ",":
+		case grouped && !inside:
+			if k, err := strconv.ParseUint(token, 10, 16); err == nil {
+				sync.Required += int(k)
+			}
+		case token[0] == '"':
+			sync.Names = append(sync.Names, strings.ReplaceAll(token[1:len(token)-1], `""`, `"`))
+		default:
+			sync.Names = append(sync.Names, token)
+		}
+	}
+	if len(sync.Names) > 0 {
+		sync.Required = max(sync.Required, 1)
+	}
+	return sync
+}
+
+// Waits reports whether a value of synchronous_commit makes commits wait for standbys.
+func Waits(synchronousCommit string) bool {
+	return !slices.Contains([]string{"off", "local", "false", "no", "0"}, strings.ToLower(synchronousCommit))
+}
+
+// OverridesQuery lists the roles and databases that set synchronous_commit.
+const OverridesQuery = `SELECT r.rolname, d.datname, substr(s.item, 20) AS value
+FROM (SELECT setrole, setdatabase, unnest(setconfig) AS item FROM pg_db_role_setting) s
+LEFT JOIN pg_roles r ON r.oid = s.setrole LEFT JOIN pg_database d ON d.oid = s.setdatabase
+WHERE s.item LIKE 'synchronous_commit=%' ORDER BY 1, 2`
+
+// SyncOf returns the synchronous replication that a server's settings and overrides configure.
+func SyncOf(settings Row, overrides Rows) topology.Sync {
+	sync := ParseSync(settings["synchronous_standby_names"])
+	if !Waits(settings["synchronous_commit"]) {
+		sync.Required = 0
+	}
+	for _, row := range overrides {
+		if sync.Required == 0 || Waits(row["value"]) {
+			continue
+		}
+		owner := "role " + cmp.Or(row["rolname"], "ALL")
+		if row["rolname"] == "" && row["datname"] != "" {
+			owner = "database " + row["datname"]
+		}
+		sync.Gaps = append(sync.Gaps, fmt.Sprintf("%s has synchronous_commit=%s", owner, row["value"]))
+	}
+	return sync
+}
+
+// NameOf returns the name that a member uses as a standby. A primary may have none yet.
+func NameOf(m topology.Member) string { return cmp.Or(m.Name, m.Address) }
+
+// PromotedSync returns synchronous_standby_names for a promoted member. It keeps the required number,
+// and lists the former primary in place of the promoted member.
+func PromotedSync(m topology.Member, p topology.Promotion) string {
+	sync := p.Sync
+	parsed := ParseSync(sync.Setting)
+	switch {
+	case sync.Required == 0:
+		return ""
+	case sync.Required == parsed.Required && slices.Contains(parsed.Names, "*"):
+		return sync.Setting
+	case len(sync.Names) == 0 || slices.Contains(sync.Names, "*"):
+		return fmt.Sprintf("ANY %d (*)", sync.Required)
+	}
+	var names []string
+	add := func(name string) {
+		same := func(other string) bool { return strings.EqualFold(name, other) }
+		if name != "" && !slices.ContainsFunc(names, same) {
+			names = append(names, name)
+		}
+	}
+	for _, name := range sync.Names {
+		if !strings.EqualFold(name, m.Name) {
+			add(name)
+		}
+	}
+	admitted := 0
+	for i := range p.Replicas {
+		if sync.Admits(&p.Replicas[i]) {
+			admitted++
+			add(p.Replicas[i].Name) // it may share the promoted member's name
+		}
+	}
+	for i := range p.Replicas {
+		if admitted < sync.Required {
+			add(p.Replicas[i].Name)
+		}
+	}
+	add(NameOf(p.Former))
+	for i, name := range names {
+		names[i] = Identifier(name)
+	}
+	for len(names) < sync.Required { // openGauss rejects a shorter list
+		names = append(names, Identifier(fmt.Sprintf("gausskit:missing%d", len(names))))
+	}
+	method := "FIRST"
+	if sync.Setting == "" || strings.HasPrefix(strings.ToUpper(strings.TrimSpace(sync.Setting)), "ANY") {
+		method = "ANY"
+	}
+	return fmt.Sprintf("%s %d (%s)", method, sync.Required, strings.Join(names, ", "))
+}
+
+// ManagersQuery lists the sessions by which cluster managers are recognized.
+const ManagersQuery = `SELECT DISTINCT application_name FROM pg_stat_activity
+WHERE application_name IN ('gausskit:manager', 'cm_agent') OR application_name LIKE 'Patroni%'`
+
+// ManagerOf returns the manager for the result of ManagersQuery.
+func ManagerOf(sessions Rows) topology.Manager {
+	switch name := sessions.First()["application_name"]; name {
+	case "":
+		return ""
+	case "gausskit:manager":
+		return topology.Gausskit
+	case "cm_agent":
+		return topology.CM
+	}
+	return topology.Patroni
+}

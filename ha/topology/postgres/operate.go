@@ -1,0 +1,409 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
+)
+
+// detachSuffix is appended to primary_conninfo to detach a standby. It overrides the host with a socket
+// directory that cannot exist. An empty value would also work, but would lose the replication login.
+const detachSuffix = " host='/dev/null/detached-by-gausskit' hostaddr='' port='5432'"
+
+// fenceName is a synchronous standby that never connects. The settings that a fence replaces are
+// saved under savedPrefix.
+const (
+	fenceName   = "gausskit:fence"
+	savedPrefix = "gausskit.unfenced_"
+)
+
+// replayIdle is true while recovery has applied all complete records and waits for more. The last
+// record may be incomplete, so the replay position alone cannot show that.
+const replayIdle = `EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
+	AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream', 'RecoveryWalAll'))`
+
+const noReceiver = `NOT EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'walreceiver')`
+
+func parsePrimaryConninfo(setting string) (conninfo pgsql.Conninfo, detached bool, err error) {
+	setting, detached = strings.CutSuffix(setting, detachSuffix)
+	conninfo, err = pgsql.ParseConninfo(setting)
+	return conninfo, detached, err
+}
+
+// session is a superuser's connection to a member, with the member's current state.
+type session struct {
+	*pgsql.Conn
+	now topology.Member
+}
+
+// on calls do with a new session. It refuses a server of another cluster.
+func (d *Driver) on(ctx context.Context, m topology.Member, do func(session) error) error {
+	conn, err := d.pool.Connect(ctx, m.Address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	if conn.Parameter("is_superuser") != "on" {
+		return errors.New("the user is not a superuser")
+	}
+	// primary_conninfo may contain a password, which must not reach the server's log.
+	_, err = conn.Query(ctx, "SET log_statement = none", "SET log_min_error_statement = panic", "SET log_min_duration_statement = -1",
+		"SET statement_timeout = 0")
+	if err != nil {
+		return err
+	}
+	now, err := probe(ctx, conn)
+	if err != nil {
+		return err
+	}
+	if m.SystemID != "" && now.SystemID != m.SystemID {
+		return fmt.Errorf("the server has system identifier %s instead of %s", now.SystemID, m.SystemID)
+	}
+	return do(session{conn, now})
+}
+
+func (s session) setting(ctx context.Context, name string) (string, error) {
+	row, err := s.Row(ctx, "SELECT current_setting("+pgsql.Literal(name)+", true) AS value")
+	return row["value"], err
+}
+
+// set changes parameters, given as names and values, and waits until the server has loaded them.
+func (s session) set(ctx context.Context, pairs ...string) error {
+	var names, loaded []string
+	for i := 0; i < len(pairs); i += 2 {
+		name, value := pairs[i], pgsql.Literal(pairs[i+1])
+		statements := []string{"ALTER SYSTEM SET " + name + " = " + value}
+		if strings.HasPrefix(name, savedPrefix) {
+			// ALTER SYSTEM accepts a custom parameter only if the session knows it.
+			statements = []string{"SET " + name + " = ''", statements[0], "RESET " + name}
+		}
+		if err := s.Exec(ctx, statements...); err != nil {
+			return fmt.Errorf("set %s: %w", name, err)
+		}
+		names, loaded = append(names, name), append(loaded, "current_setting('"+name+"') = "+value)
+	}
+	if err := s.Exec(ctx, "SELECT pg_reload_conf()"); err != nil {
+		return err
+	}
+	return s.Await(ctx, "the server to load "+strings.Join(names, ", ")+" (a command-line option or a role setting may override it)",
+		"SELECT "+strings.Join(loaded, " AND ")+" AS ok")
+}
+
+func (s session) conninfo(ctx context.Context) (pgsql.Conninfo, error) {
+	setting, err := s.setting(ctx, "primary_conninfo")
+	if err != nil {
+		return nil, err
+	}
+	conninfo, _, err := parsePrimaryConninfo(setting)
+	return conninfo, err
+}
+
+var errNotStandby = errors.New("the server is not a standby")
+
+// lockLink serializes changes of primary_conninfo until the session ends, and returns its value.
+// Otherwise a slow Reconnect could undo a Detach.
+func (s session) lockLink(ctx context.Context) (string, error) {
+	if s.now.Role == topology.Primary {
+		return "", errNotStandby
+	}
+	if err := s.Exec(ctx, "SELECT pg_advisory_lock(hashtext('gausskit'), hashtext('primary_conninfo'))"); err != nil {
+		return "", err
+	}
+	return s.setting(ctx, "primary_conninfo")
+}
+
+// Reconnect implements [topology.Reconnector]. Any change of primary_conninfo restarts the receiver, so
+// it adds or removes a trailing space.
+func (d *Driver) Reconnect(ctx context.Context, m topology.Member) error {
+	const moment = 500 * time.Millisecond
+	err := d.on(ctx, m, func(s session) error {
+		setting, err := s.lockLink(ctx)
+		if err != nil {
+			return err
+		}
+		conninfo, detached, err := parsePrimaryConninfo(setting)
+		if err != nil || detached || len(conninfo) == 0 {
+			return err
+		}
+		before, err := s.Row(ctx, "SELECT pid FROM pg_stat_wal_receiver")
+		if err != nil {
+			return err
+		}
+		changed := conninfo.String()
+		if changed == setting {
+			changed += " "
+		}
+		if err := s.set(ctx, "primary_conninfo", changed); err != nil {
+			return err
+		}
+		deadline := time.Now().Add(moment)
+		return pgsql.Poll(ctx, "a new connection", func() (bool, error) {
+			now, err := s.Row(ctx, "SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming'")
+			return (now != nil && now["pid"] != before["pid"]) || time.Now().After(deadline), err
+		})
+	})
+	return pgsql.Failed(err, "reconnect", m)
+}
+
+// Detach implements [topology.Operator]. The standby stays detached after a restart. Paused replay is
+// resumed, and a standby with recovery_min_apply_delay detaches only after that delay, because the
+// server stops its receiver only when replay needs more WAL.
+func (d *Driver) Detach(ctx context.Context, m topology.Member) (final topology.Position, err error) {
+	err = d.on(ctx, m, func(s session) error {
+		if err := s.detach(ctx); err != nil {
+			return err
+		}
+		now, err := probe(ctx, s.Conn)
+		final = now.Received
+		return err
+	})
+	return final, pgsql.Failed(err, "detach", m)
+}
+
+func (s session) detach(ctx context.Context) error {
+	if _, err := s.lockLink(ctx); err != nil {
+		return err
+	}
+	conninfo, err := s.conninfo(ctx)
+	if err != nil {
+		return err
+	}
+	if err := s.set(ctx, "primary_conninfo", conninfo.String()+detachSuffix); err != nil {
+		return err
+	}
+	if err := s.Exec(ctx, "SELECT pg_wal_replay_resume()"); err != nil {
+		return err
+	}
+	// A standby that has not streamed since its start does not know how much WAL it has until it has
+	// replayed it. The check must pass twice, because a receiver may just be starting with the old value.
+	passed := 0
+	return pgsql.Poll(ctx, "the WAL receiver to exit", func() (bool, error) {
+		row, err := s.Row(ctx, "SELECT "+noReceiver+" AND (pg_last_wal_receive_lsn() >= pg_last_wal_replay_lsn() OR "+replayIdle+") AS ok")
+		if passed++; !row.Bool("ok") {
+			passed = 0
+		}
+		return passed > 2, err
+	})
+}
+
+// WaitApplied implements [topology.Operator].
+func (d *Driver) WaitApplied(ctx context.Context, m topology.Member, p topology.Position) error {
+	err := d.on(ctx, m, func(s session) error {
+		switch order := s.now.Received.Compare(p); {
+		case p.LSN == 0:
+			return errors.New("the position is unknown")
+		case order == topology.Diverged, s.now.Role == topology.Primary && order == topology.Behind:
+			return fmt.Errorf("the server is at %s and cannot reach %s", s.now.Received, p)
+		case s.now.Role == topology.Primary:
+			return nil
+		}
+		return s.Await(ctx, "replay to reach "+p.String(), fmt.Sprintf(
+			"SELECT pg_last_wal_replay_lsn() >= '%[1]s' OR (pg_last_wal_receive_lsn() >= '%[1]s' AND %[2]s AND %[3]s) AS ok", p.LSN, noReceiver, replayIdle))
+	})
+	return pgsql.Failed(err, "wait for", m)
+}
+
+func (s session) createSlot(ctx context.Context, name string) error {
+	if name == "" {
+		return nil
+	}
+	return s.Exec(ctx, fmt.Sprintf(`SELECT pg_create_physical_replication_slot(%[1]s, true)
+		WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = %[1]s)`, pgsql.Literal(name)))
+}
+
+func slotOf(m topology.Member) string {
+	if m.Upstream == nil {
+		return ""
+	}
+	return m.Upstream.Slot
+}
+
+// Promote implements [topology.Operator]. The new primary accepts writes at once, unless it was made
+// read-only before. Its commits wait for p.Sync from the start.
+func (d *Driver) Promote(ctx context.Context, m topology.Member, p topology.Promotion) error {
+	err := d.on(ctx, m, func(s session) error {
+		if err := s.set(ctx, "synchronous_standby_names", pgsql.PromotedSync(m, p)); err != nil {
+			return err
+		}
+		// The slots must exist before the first checkpoint removes WAL that the replicas need.
+		for _, replica := range p.Replicas {
+			if err := s.createSlot(ctx, slotOf(replica)); err != nil {
+				return err
+			}
+		}
+		if s.now.Role == topology.Primary {
+			return nil
+		}
+		if err := s.Exec(ctx, "SELECT pg_wal_replay_resume()", "SELECT pg_promote(false)"); err != nil {
+			return err
+		}
+		return s.Await(ctx, "the promotion", "SELECT NOT pg_is_in_recovery() AS ok")
+	})
+	return pgsql.Failed(err, "promote", m)
+}
+
+// pointAt returns conninfo with another server.
+func pointAt(conninfo pgsql.Conninfo, address string) pgsql.Conninfo {
+	conninfo["host"], conninfo["port"], _ = net.SplitHostPort(address) // members have valid addresses
+	delete(conninfo, "hostaddr")
+	delete(conninfo, "target_session_attrs")
+	return conninfo
+}
+
+// Follow implements [topology.Operator]. The standby keeps its login, name and slot name. Its slot is
+// created on the new parent, and dropped on the old one if that is still streaming to it.
+func (d *Driver) Follow(ctx context.Context, m, parent topology.Member) error {
+	err := d.on(ctx, m, func(s session) error {
+		if _, err := s.lockLink(ctx); err != nil {
+			return err
+		}
+		conninfo, err := s.conninfo(ctx)
+		if err != nil {
+			return err
+		}
+		var source topology.Member
+		err = d.on(ctx, parent, func(p session) error {
+			if source = p.now; source.ID == s.now.ID {
+				return errors.New("the parent is the same server")
+			}
+			// An incomplete last record that the new primary discarded is no divergence.
+			if s.now.Applied.Compare(source.Received) == topology.Diverged {
+				return fmt.Errorf("%w: it is at %s, which is not in the history of %s", topology.ErrNeedsRebuild, s.now.Applied, parent.Address)
+			}
+			if len(conninfo) == 0 {
+				if conninfo, err = d.replicationLogin(ctx, p, m, parent); err != nil {
+					return err
+				}
+			}
+			return p.createSlot(ctx, slotOf(s.now))
+		})
+		if err != nil {
+			return err
+		}
+		if err := s.set(ctx, "primary_conninfo", pointAt(conninfo, parent.Address).String()); err != nil {
+			return err
+		}
+		if err := s.awaitStream(ctx, parent.Address, source.Received.Timeline); err != nil {
+			return err
+		}
+		if slot := slotOf(m); slot != "" && m.Receiving() && m.Parent != "" && m.Parent != parent.Address {
+			d.dropSlot(ctx, topology.Member{Address: m.Parent, SystemID: m.SystemID}, slot)
+		}
+		return nil
+	})
+	return pgsql.Failed(err, "repoint", m)
+}
+
+func (s session) awaitStream(ctx context.Context, address string, timeline uint32) error {
+	host, port, _ := net.SplitHostPort(address) // members have valid addresses
+	return s.Await(ctx, "it to stream from "+address+" (see its log, and the parent's pg_hba.conf)", fmt.Sprintf(
+		"SELECT status = 'streaming' AND sender_host = %s AND sender_port::text = %s AND greatest(received_tli, receive_start_tli) >= %d AS ok FROM pg_stat_wal_receiver",
+		pgsql.Literal(host), pgsql.Literal(port), timeline))
+}
+
+// dropSlot is best effort. The analysis reports a slot that remains.
+func (d *Driver) dropSlot(ctx context.Context, m topology.Member, name string) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_ = d.on(ctx, m, func(s session) error { // see above
+		return s.Exec(ctx, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active AND slot_name = "+pgsql.Literal(name))
+	})
+}
+
+// replicationLogin returns primary_conninfo for a member that has none. It uses the login that the
+// parent used as a standby, or else the driver's own.
+func (d *Driver) replicationLogin(ctx context.Context, parentSession session, m, parent topology.Member) (pgsql.Conninfo, error) {
+	conninfo, err := parentSession.conninfo(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(conninfo) == 0 {
+		cfg, err := d.pool.Config(parent.Address)
+		if err != nil {
+			return nil, err
+		}
+		conninfo = pgsql.Conninfo{"user": cfg.User, "password": cfg.Password}
+	}
+	conninfo["application_name"] = pgsql.NameOf(m)
+	return pointAt(conninfo, parent.Address), nil
+}
+
+// disconnectClients ends all other sessions. A commit that is waiting for a standby gets no answer.
+func (s session) disconnectClients(ctx context.Context) error {
+	row, err := s.Row(ctx, "SELECT clock_timestamp() AS now")
+	if err != nil {
+		return err
+	}
+	return s.Await(ctx, "the sessions to end", `SELECT count(pg_terminate_backend(pid)) = 0 AS ok FROM pg_stat_activity
+		WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() AND application_name <> '`+pgsql.ApplicationName+`'
+		AND backend_start < `+pgsql.Literal(row["now"]))
+}
+
+// SetReadOnly implements [topology.Operator] with default_transaction_read_only, and ends the open
+// sessions. A client that begins a transaction with READ WRITE can still write; Fence stops that.
+func (d *Driver) SetReadOnly(ctx context.Context, m topology.Member, readOnly bool) error {
+	err := d.on(ctx, m, func(s session) error {
+		if readOnly {
+			if err := s.set(ctx, "default_transaction_read_only", "on"); err != nil {
+				return err
+			}
+			return s.disconnectClients(ctx)
+		}
+		return s.unfence(ctx)
+	})
+	return pgsql.Failed(err, "change the read-only mode of", m)
+}
+
+func (s session) unfence(ctx context.Context) error {
+	pairs := []string{"default_transaction_read_only", "off"}
+	commit, err := s.setting(ctx, savedPrefix+"synchronous_commit")
+	if err != nil || commit == "" {
+		return cmp.Or(err, s.set(ctx, pairs...))
+	}
+	pairs = append(pairs, "synchronous_commit", commit)
+	if strings.Contains(s.now.Sync.Setting, fenceName) { // otherwise a promotion has replaced it
+		names, err := s.setting(ctx, savedPrefix+"synchronous_standby_names")
+		if err != nil {
+			return err
+		}
+		// Commits that the fence holds must not be acknowledged by lifting it.
+		if err := s.disconnectClients(ctx); err != nil {
+			return err
+		}
+		pairs = append(pairs, "synchronous_standby_names", names)
+	}
+	if err := s.set(ctx, pairs...); err != nil {
+		return err
+	}
+	return s.Exec(ctx, "ALTER SYSTEM RESET "+savedPrefix+"synchronous_commit", "ALTER SYSTEM RESET "+savedPrefix+"synchronous_standby_names", "SELECT pg_reload_conf()")
+}
+
+// Fence implements [topology.Operator]. It makes the server read-only, makes commits wait for a standby
+// that does not exist, and ends all sessions. The standbys continue to stream, and the fence survives a
+// restart. Only a client that overrides both read-only mode and synchronous_commit can still commit.
+func (d *Driver) Fence(ctx context.Context, m topology.Member) error {
+	err := d.on(ctx, m, func(s session) error {
+		if !strings.Contains(s.now.Sync.Setting, fenceName) {
+			err := s.set(ctx, savedPrefix+"synchronous_standby_names", s.now.Sync.Setting, savedPrefix+"synchronous_commit", s.now.Settings["synchronous_commit"])
+			if err != nil {
+				return err
+			}
+		}
+		err := s.set(ctx, "synchronous_standby_names", pgsql.Identifier(fenceName), "synchronous_commit", "on", "default_transaction_read_only", "on")
+		if err != nil {
+			return err
+		}
+		return s.disconnectClients(ctx)
+	})
+	return pgsql.Failed(err, "fence", m)
+}
