@@ -90,6 +90,10 @@ const (
 	NoGTID            Code = "no-gtid"
 	MixedGTIDModes    Code = "mixed-gtid-modes"
 	WritableAtStart   Code = "writable-at-start"
+	DuplicateServerID Code = "duplicate-server-id"
+	FilteredReplica   Code = "filtered-replica"
+	SeveralSources    Code = "several-sources"
+	ShortRetryWindow  Code = "short-retry-window"
 )
 
 // Problem is one finding of the analysis.

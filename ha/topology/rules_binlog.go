@@ -5,6 +5,7 @@ package topology
 
 import (
 	"slices"
+	"time"
 )
 
 // binlogRules apply to MySQL and MariaDB.
@@ -26,6 +27,18 @@ func binlogRules() []rule {
 		{WritableAtStart, Notice, "Servers would accept writes after a restart, even if another primary exists by then.",
 			"Set super_read_only (MariaDB: read_only) in the option file of every member.",
 			"", writableAtStart},
+		{DuplicateServerID, Warning, "Two replicas of one parent, or a replica and its parent, have the same server_id.",
+			"Give each member its own server_id. Otherwise they disconnect each other or skip transactions.",
+			"", duplicateServerID},
+		{FilteredReplica, Notice, "A replica has replication filters, so it holds only part of the data.",
+			"Remove the filters and rebuild it if it should be a candidate for promotion.",
+			"", filteredReplica},
+		{SeveralSources, Notice, "A replica has more than one source. Only the first is analyzed.",
+			"Repoint this replica yourself after a failover; recovery does not change it.",
+			"", severalSources},
+		{ShortRetryWindow, Notice, "Replicas stop reconnecting after less than an hour without their source.",
+			"Raise SOURCE_RETRY_COUNT with CHANGE REPLICATION SOURCE on each of them.",
+			"", shortRetryWindow},
 	}
 }
 
@@ -67,20 +80,64 @@ func mixedGTIDModes(n *node) finding {
 	return found("gtid_mode is %s, but %s on the parent.", n.Binlog.GTIDMode, n.parent.Binlog.GTIDMode).with(n.parent)
 }
 
-// writableAtStart is reported once, on the primary, because it usually applies to all members.
-func writableAtStart(n *node) finding {
+// membersWith returns the members outside groups whose settings match, if n is the primary. Such a
+// setting is reported once, because it usually applies to all members.
+func (n *node) membersWith(match func(*Binlog) bool) (members []*node, addresses string) {
 	if !n.isMain() || len(n.tree.nodes) == 1 {
-		return finding{}
+		return nil, ""
 	}
-	var members []*node
-	var addresses []string
+	var names []string
 	for _, m := range n.tree.nodes {
-		if m.Binlog != nil && m.Binlog.WritableAtStart && m.Group == nil {
-			members, addresses = append(members, m), append(addresses, m.Address)
+		if m.Binlog != nil && m.Group == nil && match(m.Binlog) {
+			members, names = append(members, m), append(names, m.Address)
 		}
 	}
+	return members, list(names, ", ")
+}
+
+func writableAtStart(n *node) finding {
+	members, addresses := n.membersWith(func(b *Binlog) bool { return b.WritableAtStart })
 	if len(members) == 0 {
 		return finding{}
 	}
-	return found("%s would start writable: %s.", count(len(members), "server"), list(addresses, ", ")).with(members...)
+	return found("%s would start writable: %s.", count(len(members), "server"), addresses).with(members...)
+}
+
+func shortRetryWindow(n *node) finding {
+	members, addresses := n.membersWith(func(b *Binlog) bool { return b.RetryWindow > 0 && b.RetryWindow < time.Hour })
+	if len(members) == 0 {
+		return finding{}
+	}
+	return found("%s would give up reconnecting, the first after %s: %s.", count(len(members), "replica"), members[0].Binlog.RetryWindow, addresses).with(members...)
+}
+
+func duplicateServerID(n *node) finding {
+	if n.Binlog == nil || len(n.children) == 0 {
+		return finding{}
+	}
+	owners := map[uint32]*node{n.Binlog.ServerID: n}
+	for _, c := range n.children {
+		if c.Binlog == nil || !c.Up() {
+			continue
+		}
+		if other := owners[c.Binlog.ServerID]; other != nil {
+			return found("%s and %s both have server_id %d.", other.Address, c.Address, c.Binlog.ServerID).with(other, c)
+		}
+		owners[c.Binlog.ServerID] = c
+	}
+	return finding{}
+}
+
+func filteredReplica(n *node) finding {
+	if !n.linked() || n.Binlog == nil || !n.Binlog.Filtered {
+		return finding{}
+	}
+	return found("The replica filters what it applies or logs.")
+}
+
+func severalSources(n *node) finding {
+	if !n.Up() || n.Binlog == nil || n.Binlog.Channels < 2 {
+		return finding{}
+	}
+	return found("The replica has %d sources.", n.Binlog.Channels)
 }

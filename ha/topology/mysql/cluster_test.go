@@ -20,6 +20,7 @@ func TestRealCluster(t *testing.T) {
 		// With slow heartbeats, a busy machine cannot make a link look silent.
 		b := newBed(t, f, mysqltest.Options{Parents: []int{0, 1}, SlowHeartbeat: true})
 		b.discoversFromEveryMember()
+		b.reusesSessions()
 		b.namesMissingRights()
 		b.switchesOver()
 	})
@@ -44,6 +45,19 @@ func (b *bed) discoversFromEveryMember() {
 			b.t.Errorf("two sessions report the start times %s and %s", primary.Started, b.member(0).Started)
 		}
 	}
+}
+
+func (b *bed) reusesSessions() {
+	d := newDriver(b.t, configFor(mysqltest.Reader))
+	const sessions = "SELECT COUNT(*) BETWEEN 1 AND 2 FROM information_schema.processlist WHERE user = 'reader' AND id > "
+	newest := b.Servers[2].Value("SELECT MAX(id) FROM information_schema.processlist")
+	for range 10 {
+		_, err := d.Probe(b.ctx, b.Servers[2].Address)
+		must(b.t, err)
+	}
+	b.Servers[2].Await(sessions+newest, "1")
+	must(b.t, d.Close())
+	b.Servers[2].Await(sessions+newest, "0")
 }
 
 // namesMissingRights runs the statements that a probe suggests, and expects them to be enough.

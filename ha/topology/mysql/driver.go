@@ -11,7 +11,6 @@ package mysql
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -110,7 +109,7 @@ func (d *Driver) use(ctx context.Context, address string, f func(*session) error
 		var s *session
 		d.withServer(address, func(srv *server) {
 			if n := len(srv.idle); n > 0 {
-				s, srv.idle = srv.idle[n-1], slices.Delete(srv.idle, n-1, n)
+				s, srv.idle = srv.idle[n-1], srv.idle[:n-1]
 			}
 		})
 		reused := s != nil

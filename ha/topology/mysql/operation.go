@@ -122,21 +122,24 @@ func (o *operation) await(ctx context.Context, done func() (bool, error)) error 
 // poll calls done until it returns true or an error. Short waits are noticed quickly, and long ones
 // do not load the server.
 func poll(ctx context.Context, done func() (bool, error)) error {
-	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 200*time.Millisecond) {
+	for start := time.Now(); ; {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-time.After(pause):
+		case <-time.After(min(2*time.Millisecond+time.Since(start)/20, 200*time.Millisecond)):
 		}
 	}
 }
 
 // onChannel runs a replication statement, written as for [release.sql], on the server's channel.
 func (o *operation) onChannel(ctx context.Context, format string, args ...any) error {
-	statement := o.sql(format, args...)
+	return o.exec(ctx, o.forChannel(o.sql(format, args...)))
+}
+
+func (o *operation) forChannel(statement string) string {
 	c := o.channel()
 	switch {
 	case c["channel_name"] != "":
@@ -145,7 +148,7 @@ func (o *operation) onChannel(ctx context.Context, format string, args ...any) e
 		words := strings.SplitN(statement+" ", " ", 3)
 		statement = words[0] + " " + words[1] + " " + quote(c["connection_name"]) + " " + words[2]
 	}
-	return o.exec(ctx, statement)
+	return statement
 }
 
 // set changes a semi-sync variable, given by its canonical name.

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
@@ -37,11 +38,11 @@ func (d *Driver) login() (login, error) {
 			files = append(files, filepath.Join(home, ".my.cnf"))
 		}
 	}
-	for i, path := range files {
+	for _, path := range files {
 		err := o.read(path, 0)
 		// The system's files often belong to the server and are not readable by others.
-		ignored := !mustExist && (errors.Is(err, fs.ErrNotExist) || (i < 2 && errors.Is(err, fs.ErrPermission)))
-		if err != nil && !ignored {
+		absent := errors.Is(err, fs.ErrNotExist) || (strings.HasPrefix(path, "/etc/") && errors.Is(err, fs.ErrPermission))
+		if err != nil && (mustExist || !absent) {
 			return login{}, err
 		}
 	}
@@ -171,6 +172,9 @@ func (o options) set(line string) error {
 	value = strings.TrimSpace(value)
 	if typed := plaintext.Typed(value); isQuoted(typed) && !isQuoted(value) {
 		return fmt.Errorf("the value of %s has typographic quotes; use \" or '", name)
+	}
+	if !utf8.ValidString(value) {
+		return fmt.Errorf("the value of %s is not UTF-8; save the file in that encoding", name)
 	}
 	if isQuoted(value) {
 		value = value[1 : len(value)-1]

@@ -32,6 +32,7 @@ const (
 	codeServerShutdown  = 1053
 	codeNoPlugin        = 1524
 	codeKilled          = 1927 // MariaDB
+	codeInsecureLogin   = 2061
 	codeNoSupervisor    = 3707
 	codeIdleTimeout     = 4031 // MySQL
 )

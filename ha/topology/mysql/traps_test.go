@@ -195,6 +195,9 @@ func TestSilentPrimary(t *testing.T) {
 				}
 				reconnect()
 				b.expect("")
+				if got := b.Servers[1].Value("SELECT @@slave_net_timeout"); got != "60" {
+					b.t.Errorf("slave_net_timeout is left at %s", got)
+				}
 				former := b.member(0)
 				b.collector = &topology.Collector{Drivers: b.collector.Drivers, Timeout: 2 * time.Second}
 				b.Servers[0].Freeze()

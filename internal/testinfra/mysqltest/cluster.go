@@ -17,7 +17,7 @@ type Options struct {
 	Parents []int
 	// Async leaves semi-synchronous replication off.
 	Async bool
-	// SlowHeartbeat keeps the server's defaults for heartbeats and reconnection.
+	// SlowHeartbeat keeps the server's defaults for heartbeats and for the pause between reconnections.
 	SlowHeartbeat bool
 	// Proxied puts a proxy in front of each server, for [Server.Cut].
 	Proxied bool
@@ -91,13 +91,10 @@ func (c *Cluster) Follow(replica, source *Server) {
 	change := fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=%d, SOURCE_USER='%s', SOURCE_PASSWORD=%q, SOURCE_AUTO_POSITION=1",
 		source.Port, Replication, Password)
 	if c.Flavor == MySQL {
-		change += ", GET_SOURCE_PUBLIC_KEY=1"
+		change += ", GET_SOURCE_PUBLIC_KEY=1, SOURCE_RETRY_COUNT=86400"
 	}
 	if !c.options.SlowHeartbeat {
 		change += ", SOURCE_HEARTBEAT_PERIOD=0.2, SOURCE_CONNECT_RETRY=1"
-		if c.Flavor == MySQL {
-			change += ", SOURCE_RETRY_COUNT=86400"
-		}
 	}
 	replica.Exec("STOP REPLICA", change, "START REPLICA")
 }

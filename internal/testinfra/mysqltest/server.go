@@ -222,7 +222,7 @@ func (f Flavor) Dialect(statement string) string {
 		return statement
 	}
 	return strings.NewReplacer("REPLICATION SOURCE", "MASTER", "SOURCE_AUTO_POSITION=1", "MASTER_USE_GTID=slave_pos", "SOURCE_", "MASTER_",
-		"_source_", "_master_", "_replica_", "_slave_", "super_read_only", "read_only", "replica_net", "slave_net").Replace(statement)
+		"_source_", "_master_", "no_replica", "no_slave", "_replica_", "_slave_", "super_read_only", "read_only", "replica_net", "slave_net").Replace(statement)
 }
 
 // Eventually calls check until it succeeds, and fails the test if that takes too long.
