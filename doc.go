@@ -40,6 +40,8 @@
 //   - [github.com/gausskit/gausskit/ha/topology] discovers a cluster from one address and
 //     analyzes its problems.
 //   - [github.com/gausskit/gausskit/ha/topology/mysql] is its driver for MySQL and MariaDB.
+//   - [github.com/gausskit/gausskit/ha/topology/recovery] plans and executes failovers and repairs.
+//   - [github.com/gausskit/gausskit/ha/topology/monitor] polls and recovers many clusters.
 //
 // Disaster recovery:
 //

@@ -80,6 +80,8 @@ func arrows() []layout.Arrow {
 			"github.com/coreos/go-systemd/v22/daemon"}},
 		{Package: "ha/topology", May: []string{"ha/wal", "plan", internal}},
 		{Package: "ha/topology/mysql", May: []string{"ha/topology", "plan", internal, "github.com/go-sql-driver/mysql"}},
+		{Package: "ha/topology/recovery", May: []string{"ha/topology", "plan", internal}},
+		{Package: "ha/topology/monitor", May: []string{"ha", "ha/dcs", "ha/topology", "ha/topology/recovery", zap}},
 		{Package: "ha/hatest", May: []string{"ha", "ha/dcs", "ha/dcs/memory", internal, zap}},
 	}
 }

@@ -1,0 +1,300 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package monitor
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
+)
+
+// Config configures a [Monitor]. The caller closes the store and the drivers.
+type Config struct {
+	Settings
+	// Store holds the records. The monitor uses keys without a common prefix. Required.
+	Store dcs.Store
+	// Drivers are the supported databases. At least one is required.
+	Drivers []topology.Driver
+	// ClusterDrivers replaces Drivers for some clusters, by name, for example to use another login.
+	ClusterDrivers map[string][]topology.Driver
+	// Admins directs the clusters that gausskit members run, by name. Without an entry such a
+	// cluster is only shown.
+	Admins map[string]*ha.Admin
+	Name   string      // of this instance; default "monitor"
+	URL    string      // where this instance serves HTTP; optional
+	Logger *zap.Logger // may be nil
+}
+
+// Settings are the keys of the configuration file that the monitor itself interprets.
+type Settings struct {
+	// Clusters are the clusters to monitor.
+	Clusters []ClusterSettings `json:"clusters,omitempty"`
+	// Seeds are addresses (host:port) of further clusters. Each cluster is named after its first primary.
+	Seeds []string `json:"seeds,omitempty"`
+	// Members assigns zones, promotion rules and tags. Later entries override earlier ones.
+	Members []MemberSettings `json:"members,omitempty"`
+	// Poll configures the probes.
+	Poll Poll `json:"poll,omitzero"`
+	// Recovery configures the operations.
+	Recovery Recovery `json:"recovery,omitzero"`
+	// Hooks are programs that run around operations.
+	Hooks recovery.Hooks `json:"hooks,omitzero"`
+	// Lease is the time after which another instance replaces an active one that has failed. Default 3s.
+	Lease time.Duration `json:"lease,omitempty"`
+}
+
+// ClusterSettings describes one cluster.
+type ClusterSettings struct {
+	// Name is the cluster's permanent name. Required.
+	Name string `json:"name"`
+	// Alias is a second name, for display and for hooks.
+	Alias string `json:"alias,omitempty"`
+	// Seeds are the addresses (host:port) of one or more members. Required.
+	Seeds []string `json:"seeds"`
+	// Recover enables automatic recovery. Default false.
+	Recover bool `json:"recover,omitempty"`
+	// SameZone sets recovery.sameZone for this cluster.
+	SameZone bool `json:"sameZone,omitempty"`
+	// AllowUnfenced sets recovery.allowUnfenced for this cluster.
+	AllowUnfenced bool `json:"allowUnfenced,omitempty"`
+	// Rebuild sets recovery.rebuild for this cluster.
+	Rebuild bool `json:"rebuild,omitempty"`
+	// Hooks replaces all of the top-level hooks for this cluster.
+	Hooks *recovery.Hooks `json:"hooks,omitempty"`
+}
+
+// MemberSettings describes the members that it selects by Address or Match.
+type MemberSettings struct {
+	// Address selects the member at host:port, or all members on a host.
+	Address string `json:"address,omitempty"`
+	// Match selects the members whose host:port contains a match of this regular expression.
+	Match string `json:"match,omitempty"`
+	// Zone is the members' data center or availability zone. It may refer to a group of match as $1.
+	Zone string `json:"zone,omitempty"`
+	// Promotion is prefer, neutral, avoid or never. Default neutral.
+	Promotion recovery.Promotion `json:"promotion,omitempty"`
+	// Tags are name-value pairs for display and search.
+	Tags map[string]string `json:"tags,omitempty"`
+	// StandbyName is the member's name in synchronous_standby_names, if the server does not show it.
+	StandbyName string `json:"standbyName,omitempty"`
+	// Ignore puts the members into permanent downtime. Default false.
+	Ignore bool `json:"ignore,omitempty"`
+}
+
+// Poll configures the probes.
+type Poll struct {
+	// Interval is the time between two polls of a cluster without automatic recovery. Default 1s.
+	Interval time.Duration `json:"interval,omitempty"`
+	// Timeout is the time after which a member that has not answered is unreachable. Default 1s.
+	Timeout time.Duration `json:"timeout,omitempty"`
+	// Parallel is the maximum number of concurrent probes. Default 512.
+	Parallel int `json:"parallel,omitempty"`
+	// Networks are the CIDR blocks in which addresses that a server reports are followed. Default:
+	// the hosts of the seeds, loopback and the private networks.
+	Networks []netip.Prefix `json:"networks,omitempty"`
+	// Ports are tried on the host of a replica whose upstream does not know its port.
+	Ports []int `json:"ports,omitempty"`
+}
+
+// Recovery configures the operations.
+type Recovery struct {
+	// Clusters enables automatic recovery for each cluster whose whole name or alias matches one of
+	// these regular expressions.
+	Clusters []string `json:"clusters,omitempty"`
+	// Interval is the time between two polls of a cluster with automatic recovery. Default 300ms.
+	Interval time.Duration `json:"interval,omitempty"`
+	// Delay is how long a primary must be down before an automatic failover. Default 0.
+	Delay time.Duration `json:"delay,omitempty"`
+	// ReconnectTimeout is how long replicas have to reconnect to an unreachable primary before it
+	// counts as dead. Default 500ms.
+	ReconnectTimeout time.Duration `json:"reconnectTimeout,omitempty"`
+	// StepTimeout ends a step that makes no progress. Default 15s.
+	StepTimeout time.Duration `json:"stepTimeout,omitempty"`
+	// SameZone limits failovers to the zone of the old primary. Default false.
+	SameZone bool `json:"sameZone,omitempty"`
+	// AllowUnfenced allows a failover from an asynchronous primary that cannot be fenced. Two
+	// primaries may then accept writes. Default false.
+	AllowUnfenced bool `json:"allowUnfenced,omitempty"`
+	// ManualRejoin leaves a returning old primary fenced, instead of rejoining it. Default false.
+	ManualRejoin bool `json:"manualRejoin,omitempty"`
+	// Rebuild lets a rejoin replace the member's data with a copy, if that loses no acknowledged
+	// commit. Default false.
+	Rebuild bool `json:"rebuild,omitempty"`
+	// CoolDown is the time before an automatic operation may be repeated.
+	CoolDown CoolDown `json:"coolDown,omitzero"`
+}
+
+// CoolDown has one time for each kind of problem. An acknowledgement ends them early.
+type CoolDown struct {
+	// Failover applies to a cluster. Default 5m.
+	Failover time.Duration `json:"failover,omitempty"`
+	// Repair applies to the replicas of one upstream. Default 10s.
+	Repair time.Duration `json:"repair,omitempty"`
+	// Rejoin applies to one member. Default 1m.
+	Rejoin time.Duration `json:"rejoin,omitempty"`
+}
+
+func (s Settings) withDefaults() Settings {
+	p, r := &s.Poll, &s.Recovery
+	s.Lease = cmp.Or(s.Lease, 3*time.Second)
+	p.Interval, p.Timeout, p.Parallel = cmp.Or(p.Interval, time.Second), cmp.Or(p.Timeout, time.Second), cmp.Or(p.Parallel, 512)
+	r.Interval = cmp.Or(r.Interval, min(300*time.Millisecond, p.Interval))
+	r.ReconnectTimeout, r.StepTimeout = cmp.Or(r.ReconnectTimeout, 500*time.Millisecond), cmp.Or(r.StepTimeout, 15*time.Second)
+	r.CoolDown = CoolDown{cmp.Or(r.CoolDown.Failover, 5*time.Minute), cmp.Or(r.CoolDown.Repair, 10*time.Second), cmp.Or(r.CoolDown.Rejoin, time.Minute)}
+	return s
+}
+
+// SettingError is a mistake in the settings.
+type SettingError struct {
+	Key  string // such as "clusters[0].seeds[1]"
+	Text string
+}
+
+// Error returns the key and the mistake.
+func (e *SettingError) Error() string { return e.Key + ": " + e.Text }
+
+// validName matches a cluster's name, which is part of store keys and may be an address.
+var validName = regexp.MustCompile(`^[\pL\pN\[][\pL\pN_.:%\[\]-]{0,99}$`) // read-only
+
+type checker struct{ errs []error }
+
+func (k *checker) add(wrong bool, key, format string, args ...any) {
+	if wrong {
+		k.errs = append(k.errs, &SettingError{key, fmt.Sprintf(format, args...)})
+	}
+}
+
+// Validate returns one [*SettingError] per mistake, joined, or nil.
+func (s *Settings) Validate() error {
+	var k checker
+	names, seeds := map[string]bool{}, map[string]string{}
+	for i, c := range s.Clusters {
+		key := fmt.Sprintf("clusters[%d]", i)
+		k.add(c.Name == "", key+".name", "missing")
+		k.add(c.Name != "" && !validName.MatchString(c.Name), key+".name", "%.120q: want up to 100 letters, digits, dots, dashes and underscores", c.Name)
+		k.add(c.Name != "" && names[c.Name], key+".name", "%q: duplicate name", c.Name)
+		k.add(c.Alias != "" && names[c.Alias], key+".alias", "%q: duplicate name", c.Alias)
+		names[c.Name], names[c.Alias] = true, true
+		k.add(len(c.Seeds) == 0, key+".seeds", "missing")
+		k.seeds(key+".seeds", c.Seeds)
+		for _, seed := range c.Seeds {
+			k.add(cmp.Or(seeds[seed], c.Name) != c.Name, key+".seeds", "%s also belongs to cluster %s", seed, seeds[seed])
+			seeds[seed] = c.Name
+		}
+		if c.Hooks != nil {
+			k.hooks(key+".hooks", c.Hooks)
+		}
+	}
+	k.seeds("seeds", s.Seeds)
+	k.hooks("hooks", &s.Hooks)
+	for i, m := range s.Members {
+		key := fmt.Sprintf("members[%d]", i)
+		_, err := regexp.Compile(m.Match)
+		k.add(err != nil, key+".match", "%v", err)
+		k.add((m.Address == "") == (m.Match == ""), key, "want either address or match")
+		k.add(!m.Promotion.Valid(), key+".promotion", "%q: want prefer, neutral, avoid or never", m.Promotion)
+	}
+	for i, pattern := range s.Recovery.Clusters {
+		_, err := regexp.Compile(pattern)
+		k.add(err != nil, fmt.Sprintf("recovery.clusters[%d]", i), "%v; .* selects all clusters", err)
+	}
+	for i, port := range s.Poll.Ports {
+		k.add(port < 1 || port > 65535, fmt.Sprintf("poll.ports[%d]", i), "%d: want 1 to 65535", port)
+	}
+	k.add(s.Poll.Parallel < 0, "poll.parallel", "must not be negative")
+	k.durations(s)
+	slices.SortStableFunc(k.errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return errors.Join(k.errs...)
+}
+
+func (k *checker) durations(s *Settings) {
+	const shortest = 10 * time.Millisecond
+	r := &s.Recovery
+	for key, d := range map[string]time.Duration{
+		"poll.interval": s.Poll.Interval, "poll.timeout": s.Poll.Timeout, "recovery.interval": r.Interval, "recovery.delay": r.Delay,
+		"recovery.reconnectTimeout": r.ReconnectTimeout, "recovery.stepTimeout": r.StepTimeout,
+		"recovery.coolDown.failover": r.CoolDown.Failover, "recovery.coolDown.repair": r.CoolDown.Repair, "recovery.coolDown.rejoin": r.CoolDown.Rejoin,
+	} {
+		k.add(d != 0 && d < shortest, key, "%v: want at least %v", d, shortest)
+	}
+	k.add(s.Lease != 0 && s.Lease < time.Second, "lease", "%v: want at least 1s", s.Lease)
+}
+
+func (k *checker) seeds(key string, seeds []string) {
+	for i, seed := range seeds {
+		_, err := topology.ParseAddress(seed, 0)
+		k.add(err != nil, fmt.Sprintf("%s[%d]", key, i), "%v", err)
+	}
+}
+
+func (k *checker) hooks(key string, hooks *recovery.Hooks) {
+	for moment, list := range hooks.ByMoment() {
+		for i, h := range list {
+			at := fmt.Sprintf("%s.%s[%d]", key, moment, i)
+			k.add(len(h.Run) == 0, at+".run", "missing")
+			k.add(len(h.Run) > 0 && !filepath.IsAbs(h.Run[0]), at+".run", "want a list that begins with the absolute path of a program")
+			k.add(h.Timeout < 0, at+".timeout", "must not be negative")
+		}
+	}
+}
+
+// selector is a compiled entry of Settings.Members.
+type selector struct {
+	MemberSettings
+	pattern *regexp.Regexp // nil if it selects by address
+}
+
+// apply changes traits if the entry selects the member.
+func (s *selector) apply(m *topology.Member, traits *recovery.Traits) {
+	for _, address := range append([]string{m.Address}, m.Aliases...) {
+		zone := s.Zone
+		if s.pattern == nil {
+			host, _, _ := net.SplitHostPort(address) // members have valid addresses
+			if !strings.EqualFold(s.Address, address) && !strings.EqualFold(s.Address, host) {
+				continue
+			}
+		} else if groups := s.pattern.FindStringSubmatchIndex(address); groups != nil {
+			zone = string(s.pattern.ExpandString(nil, zone, address, groups))
+		} else {
+			continue
+		}
+		*traits = overlay(*traits, recovery.Traits{Zone: zone, Promotion: s.Promotion, Tags: s.Tags, StandbyName: s.StandbyName, Downtime: s.Ignore})
+		return
+	}
+}
+
+// overlay returns base with the fields that are set in top.
+func overlay(base, top recovery.Traits) recovery.Traits {
+	out := recovery.Traits{
+		Zone: cmp.Or(top.Zone, base.Zone), Promotion: cmp.Or(top.Promotion, base.Promotion),
+		StandbyName: cmp.Or(top.StandbyName, base.StandbyName), Downtime: base.Downtime || top.Downtime,
+	}
+	for _, tags := range []map[string]string{base.Tags, top.Tags} {
+		for name, value := range tags {
+			put(&out.Tags, name, value)
+		}
+	}
+	return out
+}
+
+func put[V any](m *map[string]V, key string, value V) {
+	if *m == nil {
+		*m = map[string]V{}
+	}
+	(*m)[key] = value
+}

@@ -1,0 +1,130 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package monitor
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha/dcs"
+)
+
+// This file carries commands from other processes to the active instance. A request and its answer
+// are attached to the caller's lease, so neither outlives the call by much.
+
+// commandTimeout bounds a command. Operations that it starts run longer.
+const commandTimeout = 20 * time.Second
+
+// answer is a result or an error in the store.
+type answer struct {
+	Result result `json:"result"`
+	Error  string `json:"error,omitempty"`
+	Is     string `json:"is,omitempty"` // the text of the sentinel that the error matches
+}
+
+func sentinels() []error { return []error{ErrNotFound, ErrInvalid, ErrRefused, ErrStale, ErrNotActive} }
+
+// remoteError is an error of the active instance.
+type remoteError struct{ text, sentinel string }
+
+func (e *remoteError) Error() string { return e.text }
+
+func (e *remoteError) Unwrap() error {
+	if i := slices.IndexFunc(sentinels(), func(err error) bool { return err.Error() == e.sentinel }); i >= 0 {
+		return sentinels()[i]
+	}
+	return nil
+}
+
+func forward(ctx context.Context, store dcs.Store, cmd command) (result, error) {
+	if _, err := activeInstance(ctx, store); err != nil {
+		return result{}, err
+	}
+	value, err := json.Marshal(cmd)
+	if err != nil {
+		return result{}, err
+	}
+	lease, err := store.Grant(ctx, commandTimeout)
+	if err != nil {
+		return result{}, err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		_ = store.Revoke(ctx, lease) // otherwise it expires
+	}()
+	id := rand.Text()
+	if _, err := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: keyRequests + id, Value: value, Lease: lease}}}); err != nil {
+		return result{}, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for update := range store.Watch(ctx, keyAnswers+id) {
+		if len(update.Snapshot.Entries) == 0 {
+			continue
+		}
+		var a answer
+		if err := json.Unmarshal(update.Snapshot.Entries[0].Value, &a); err != nil {
+			return result{}, fmt.Errorf("cannot read the answer of the active monitor: %w", err)
+		} else if a.Error != "" {
+			return a.Result, &remoteError{a.Error, a.Is}
+		}
+		return a.Result, nil
+	}
+	return result{}, fmt.Errorf("the active monitor has not answered, but may have executed the request: %w", context.Cause(ctx))
+}
+
+// serveRequests executes the commands of other processes until the term ends.
+func (m *Monitor) serveRequests(t *term) {
+	for update := range t.store.Watch(t.ctx, keyRequests) {
+		if errors.Is(update.Err, dcs.ErrWentBack) {
+			t.end(update.Err)
+		}
+		for _, e := range update.Snapshot.Entries {
+			// Deleting a request first ensures that it runs at most once.
+			_, err := t.store.Commit(t.ctx, dcs.Txn{
+				If:   []dcs.Cond{{Key: keyActive, Modified: t.revision}, {Key: e.Key, Modified: e.Modified}},
+				Then: []dcs.Op{{Key: e.Key, Delete: true}},
+			})
+			if err == nil {
+				t.spawn(func() { m.answer(t, e) })
+			}
+		}
+	}
+}
+
+func (m *Monitor) answer(t *term, request dcs.Entry) {
+	ctx, cancel := context.WithTimeout(t.ctx, commandTimeout)
+	defer cancel()
+	var cmd command
+	var a answer
+	err := json.Unmarshal(request.Value, &cmd)
+	if err == nil {
+		err = cmd.validate()
+	}
+	if err == nil {
+		a.Result, err = m.execute(ctx, t, cmd)
+	}
+	if err != nil {
+		a.Error = err.Error()
+		if i := slices.IndexFunc(sentinels(), func(s error) bool { return errors.Is(err, s) }); i >= 0 {
+			a.Is = sentinels()[i].Error()
+		}
+	}
+	value, err := json.Marshal(a)
+	if err == nil {
+		err = t.commit(dcs.Op{Key: keyAnswers + strings.TrimPrefix(request.Key, keyRequests), Value: value, Lease: request.Lease})
+	}
+	if err != nil && !errors.Is(err, dcs.ErrLeaseNotFound) {
+		m.log.Warn("cannot answer a request", zap.String("command", cmd.Kind), zap.Error(err))
+	}
+}

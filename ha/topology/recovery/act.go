@@ -1,0 +1,256 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// act performs a step on the servers.
+func (x *execution) act(ctx context.Context, s Step) error {
+	m, parent := x.member(s.Member), x.member(s.Parent)
+	if s.Parent == x.job.Plan.Target && x.job.Plan.Request.Operation.ChangesPrimary() {
+		parent = x.Probe(ctx, parent) // its role has changed
+	}
+	switch s.Action {
+	case ActHook:
+		return x.Hooks.Run(ctx, s.Moment, x.job)
+	case ActDelegate:
+		if x.Delegate == nil {
+			return errors.ErrUnsupported
+		}
+		return x.Delegate(ctx, x.job.Plan.Request)
+	case ActFenceHost, ActStart, ActStop, ActRejoin, ActRebuild:
+		return x.actOnHost(ctx, s, m, parent)
+	}
+	ctx, stop := x.whileProgressing(ctx, s, m)
+	defer stop()
+	err := x.actBySQL(ctx, s, m, parent)
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w (%w)", context.Cause(ctx), err)
+	}
+	return err
+}
+
+func (x *execution) actBySQL(ctx context.Context, s Step, m, parent topology.Member) error {
+	switch s.Action {
+	case ActReconnect:
+		return x.reconnect(ctx, m)
+	case ActCatchUp:
+		return x.catchUp(ctx, m, parent)
+	case ActApply:
+		return x.Operator.WaitApplied(ctx, m, s.Position)
+	case ActReadOnly:
+		return x.Operator.SetReadOnly(ctx, m, true)
+	case ActWritable:
+		return x.then(x.Operator.SetReadOnly(ctx, m, false), func(j *Job) { j.State.ReadOnly = false })
+	case ActFence:
+		return x.fence(ctx, m)
+	case ActDetach:
+		return x.detach(ctx, s, m)
+	case ActPromote:
+		return x.promote(ctx, s, m)
+	case ActRestore:
+		was := x.job.Before.Evidence.Serving
+		return x.Operator.Promote(ctx, m, topology.Promotion{Sync: was.Sync, Former: *was})
+	case ActFollow:
+		return x.follow(ctx, m, parent)
+	case ActSwitchover:
+		if switcher, ok := x.Operator.(topology.Switcher); ok {
+			return x.then(switcher.Switchover(ctx, parent, m), func(j *Job) { j.State.replace(m.Address, Former{NoLoss: true}) })
+		}
+	}
+	return fmt.Errorf("%w: %s", errors.ErrUnsupported, s.Action)
+}
+
+func (x *execution) actOnHost(ctx context.Context, s Step, m, parent topology.Member) error {
+	fenced := func(j *Job) { j.Cursor.Found.Fenced = true }
+	if s.Action == ActFenceHost && len(x.Hooks.Fence) > 0 {
+		return x.then(x.Hooks.Run(ctx, FenceHost, x.job), fenced)
+	}
+	host, ok := x.Operator.(topology.Lifecycle)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	settled := func(j *Job) { j.State.settle(m.Address) }
+	switch s.Action {
+	case ActFenceHost:
+		ctx, cancel := context.WithTimeout(ctx, x.StepTimeout)
+		defer cancel()
+		return x.then(host.Stop(ctx, m), fenced)
+	case ActStart:
+		return host.Start(ctx, m)
+	case ActStop:
+		return host.Stop(ctx, m)
+	case ActRejoin:
+		err := host.Rejoin(ctx, m, parent)
+		if !s.Copy || !errors.Is(err, topology.ErrNeedsRebuild) {
+			return x.then(err, settled)
+		}
+		x.log("copy "+parent.Address+" instead", err)
+	}
+	return x.then(host.Rebuild(ctx, m, parent), settled)
+}
+
+// then records the effect of an action that has succeeded.
+func (x *execution) then(err error, effect func(*Job)) error {
+	if err == nil {
+		x.change(effect)
+	}
+	return err
+}
+
+// whileProgressing returns a context that ends when a member has applied nothing for StepTimeout.
+// The steps that do not wait for the applier get that much time in all.
+func (x *execution) whileProgressing(ctx context.Context, s Step, m topology.Member) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	applies := slices.Contains([]Action{ActCatchUp, ActApply, ActDetach, ActPromote, ActFollow, ActSwitchover}, s.Action)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(x.StepTimeout):
+			}
+			now := x.Probe(ctx, m)
+			if !applies || now.Applied.Compare(m.Applied) != topology.Ahead {
+				cancel(fmt.Errorf("no progress for %v", x.StepTimeout))
+			}
+			m = now
+		}
+	})
+	return ctx, func() { cancel(nil); watcher.Wait() }
+}
+
+// reconnect returns when the replica streams again or its time is up. The next poll shows which.
+func (x *execution) reconnect(ctx context.Context, m topology.Member) error {
+	reconnector, ok := x.Operator.(topology.Reconnector)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	deadline := time.Now().Add(x.ReconnectTimeout)
+	if err := reconnector.Reconnect(ctx, m); err != nil {
+		return err
+	}
+	for ctx.Err() == nil && time.Now().Before(deadline) {
+		if now := x.Probe(ctx, m); now.Receiving() {
+			break
+		}
+		select {
+		case <-time.After(x.ReconnectTimeout / 10):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
+}
+
+func (x *execution) catchUp(ctx context.Context, m, parent topology.Member) error {
+	if parent = x.Probe(ctx, parent); !parent.Up() {
+		return fmt.Errorf("cannot read the position of %s: %s", parent.Address, parent.Error)
+	}
+	return x.then(x.Operator.WaitApplied(ctx, m, parent.Received), func(j *Job) {
+		if j.Cursor.Found.Fenced && parent.Address == j.Plan.Primary {
+			j.Cursor.Found.Final = parent.Received
+		}
+	})
+}
+
+func (x *execution) fence(ctx context.Context, m topology.Member) error {
+	return x.then(x.Operator.Fence(ctx, m), func(j *Job) {
+		j.Cursor.Found.Fenced = j.Cursor.Found.Fenced || m.Address == j.Plan.Primary
+		if former, ok := j.State.Former[m.Address]; ok {
+			former.Fenced = true
+			j.State.Former[m.Address] = former
+		}
+		if j.Plan.Request.Operation != Fence {
+			return
+		}
+		// An operator who fences one of two primaries has chosen the other.
+		others := j.Before.where(func(other *topology.Member) bool {
+			return other.Address != m.Address && isPrimary(other) && other.Writable
+		})
+		if _, former := j.State.Former[m.Address]; m.Address != j.State.Primary && !former {
+			put(&j.State.Former, m.Address, Former{Fenced: true})
+			j.State.Strays = without(j.State.Strays, m.Address)
+		} else if m.Address == j.State.Primary && len(others) == 1 {
+			j.State.replace(others[0].Address, Former{Fenced: true})
+		}
+	})
+}
+
+func (x *execution) detach(ctx context.Context, s Step, m topology.Member) error {
+	// Another monitor or an operator may have finished a failover since the poll.
+	switch now := x.Probe(ctx, m); {
+	case now.Down():
+		return errors.New(now.Error)
+	case isPrimary(&now):
+		return errors.New("it has become a primary")
+	case now.Receiving() && x.followsOther(&now, s):
+		return errors.New("it now follows " + now.Upstream.Address)
+	}
+	position, err := x.Operator.Detach(ctx, m)
+	if err == nil && !s.Position.IsZero() && !position.Contains(s.Position) {
+		return fmt.Errorf("it has %v instead of %v", position, s.Position)
+	}
+	return x.then(err, func(j *Job) { put(&j.Cursor.Found.Positions, m.Address, position) })
+}
+
+// followsOther reports whether a replica streams from a running primary that the step did not expect.
+func (x *execution) followsOther(m *topology.Member, s Step) bool {
+	upstream := x.job.Before.Snapshot.Member(m.Upstream.Address)
+	if upstream == nil || upstream.Address == s.Parent || upstream.Address == x.job.Plan.Primary {
+		return false
+	}
+	// An interrupted catch-up leaves the target following another detached replica.
+	return x.job.Plan.Target != m.Address
+}
+
+func (x *execution) promote(ctx context.Context, s Step, m topology.Member) error {
+	j := x.job
+	old := x.member(j.Plan.Primary)
+	p := topology.Promotion{Sync: old.Sync, Former: old}
+	if old.Seen.IsZero() { // replicas usually have the primary's settings
+		p.Sync = m.Sync
+	}
+	for _, later := range j.Cursor.Steps {
+		if later.Parent == m.Address && (later.Action == ActFollow || later.Action == ActRejoin) {
+			p.Replicas = append(p.Replicas, x.member(later.Member))
+		}
+	}
+	if err := x.Operator.Promote(ctx, m, p); err != nil {
+		return err
+	}
+	now := x.Probe(ctx, m)
+	x.change(func(j *Job) {
+		// The promotion must have kept what the election promised.
+		if lacks := now.Received.Lacks(s.Position); now.Up() && lacks.Transactions > 0 {
+			j.Plan.NoLoss = false
+			j.Plan.Risks = with(j.Plan.Risks, fmt.Sprintf("%s lacks %v that it had received before its promotion", m.Address, lacks))
+		}
+		fenced := j.Cursor.Found.Fenced && old.Up()
+		j.State.replace(m.Address, Former{NoLoss: j.Plan.NoLoss, Fenced: fenced})
+		j.State.ReadOnly = true
+	})
+	return nil
+}
+
+func (x *execution) follow(ctx context.Context, m, parent topology.Member) error {
+	if now := x.Probe(ctx, m); isPrimary(&now) && m.Role != topology.Primary {
+		return errors.New("it has become a primary")
+	}
+	return x.then(x.Operator.Follow(ctx, m, parent), func(j *Job) {
+		// A replica that catches up from another before its promotion is still cut off from the primary.
+		if catchesUp := j.Cursor.Stage == stagePromote && !j.Promoted(); !catchesUp {
+			j.State.settle(m.Address)
+		}
+	})
+}

@@ -1,0 +1,299 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// Cluster is everything that planning depends on.
+type Cluster struct {
+	Snapshot topology.Snapshot `json:"snapshot"`
+	State    State             `json:"state"`
+	Evidence Evidence          `json:"evidence"`
+	Traits   map[string]Traits `json:"traits,omitempty"` // by address
+	Policy   Policy            `json:"policy"`
+	// Operator is asked only what it supports. If it is nil, every operation is refused.
+	Operator topology.Operator `json:"-"`
+}
+
+// Promotion is an operator's preference for a member as the next primary.
+type Promotion string
+
+// The promotion rules. The zero value is the same as Neutral.
+const (
+	Prefer  Promotion = "prefer"
+	Neutral Promotion = "neutral"
+	Avoid   Promotion = "avoid" // only if there is no other candidate
+	Never   Promotion = "never"
+)
+
+// Valid reports whether p is one of the rules, or empty.
+func (p Promotion) Valid() bool {
+	return slices.Contains([]Promotion{"", Prefer, Neutral, Avoid, Never}, p)
+}
+
+func (p Promotion) rank() int { return map[Promotion]int{Prefer: -1, Avoid: 1, Never: 2}[p] }
+
+// Traits are what operators have said about a member.
+type Traits struct {
+	Zone      string            `json:"zone,omitempty"`
+	Promotion Promotion         `json:"promotion,omitempty"`
+	Tags      map[string]string `json:"tags,omitempty"`
+	// StandbyName is the member's name in synchronous_standby_names, if the server does not show it.
+	StandbyName string `json:"standby_name,omitempty"`
+	// Downtime excludes the member from promotion and from automatic repairs.
+	Downtime bool `json:"downtime,omitempty"`
+}
+
+// Policy holds a cluster's recovery settings.
+type Policy struct {
+	Automatic     bool     `json:"automatic,omitempty"`      // automatic recovery is on
+	SameZone      bool     `json:"same_zone,omitempty"`      // fail over only within the primary's zone
+	AllowUnfenced bool     `json:"allow_unfenced,omitempty"` // promote although an asynchronous primary is not fenced
+	Rebuild       bool     `json:"rebuild,omitempty"`        // a rejoin that loses nothing may fall back to a copy
+	Hooks         []Moment `json:"hooks,omitempty"`          // the moments that have hooks
+}
+
+// State is what the servers themselves do not remember about a cluster. It must be stored.
+type State struct {
+	Primary string            `json:"primary,omitempty"`
+	Former  map[string]Former `json:"former,omitempty"` // replaced primaries that are not replicas yet
+	// Strays became primaries while Primary was running. They are neither adopted nor fenced.
+	Strays []string `json:"strays,omitempty"`
+	// Detached are the replicas that an operation has detached and not yet attached.
+	Detached []string `json:"detached,omitempty"`
+	// Promoting is a member whose promotion has an unknown outcome.
+	Promoting string `json:"promoting,omitempty"`
+	// ReadOnly reports that an operation has not yet allowed writes on Primary.
+	ReadOnly bool `json:"read_only,omitempty"`
+	// Names are the members' last known standby names, which a primary may not show.
+	Names map[string]string `json:"names,omitempty"`
+}
+
+// Former describes a replaced primary.
+type Former struct {
+	// Inferred reports that no operation is known to have replaced it.
+	Inferred bool `json:"inferred,omitempty"`
+	// NoLoss reports that it has no acknowledged commit that its successor lacks.
+	NoLoss bool `json:"no_loss,omitempty"`
+	Fenced bool `json:"fenced,omitempty"`
+}
+
+// Clone returns a copy that shares nothing with s.
+func (s State) Clone() State {
+	s.Former, s.Names = maps.Clone(s.Former), maps.Clone(s.Names)
+	s.Strays, s.Detached = slices.Clone(s.Strays), slices.Clone(s.Detached)
+	return s
+}
+
+// replace records a change of primary.
+func (s *State) replace(primary string, old Former) {
+	if s.Primary != "" && s.Primary != primary {
+		put(&s.Former, s.Primary, old)
+	}
+	if s.Promoting != "" && s.Promoting != primary {
+		put(&s.Former, s.Promoting, Former{})
+	}
+	s.Primary, s.Promoting, s.ReadOnly = primary, "", false
+	s.settle(primary)
+}
+
+// settle records that a member is where it belongs.
+func (s *State) settle(address string) {
+	delete(s.Former, address)
+	s.Strays, s.Detached = without(s.Strays, address), without(s.Detached, address)
+}
+
+// Track returns the state after a poll. It follows changes that were made by other means, such as a
+// manual failover. It must not be called while an operation is running, or with an older snapshot.
+func (s State) Track(now topology.Snapshot) State {
+	s = s.Clone()
+	s.dropUnknown(now)
+	if m := now.Member(s.Promoting); m != nil && isPrimary(m) {
+		s.replace(m.Address, Former{})
+		s.ReadOnly = !m.Writable
+	} else if next := s.successor(now); next != nil {
+		s.replace(next.Address, Former{Inferred: true})
+	}
+	primary := now.Member(s.Primary)
+	for i := range now.Members {
+		m := &now.Members[i]
+		if m.Name != "" && m.Role == topology.Replica {
+			put(&s.Names, m.Address, m.Name)
+		}
+		switch {
+		case !m.Up():
+		case m == primary:
+			s.ReadOnly = s.ReadOnly && !m.Writable
+		case m.Role != topology.Primary:
+			s.trackReplica(now, m)
+		case primary != nil:
+			s.trackSecondPrimary(now, m, primary)
+		}
+	}
+	return s
+}
+
+func (s *State) dropUnknown(now topology.Snapshot) {
+	gone := func(address string) bool { return now.Member(address) == nil }
+	maps.DeleteFunc(s.Former, func(address string, _ Former) bool { return gone(address) })
+	maps.DeleteFunc(s.Names, func(address, _ string) bool { return gone(address) })
+	s.Strays, s.Detached = slices.DeleteFunc(s.Strays, gone), slices.DeleteFunc(s.Detached, gone)
+	if gone(s.Promoting) {
+		s.Promoting = ""
+	}
+	if gone(s.Primary) {
+		s.Primary = ""
+	}
+}
+
+func (s *State) trackReplica(now topology.Snapshot, m *topology.Member) {
+	delete(s.Former, m.Address)
+	s.Strays = without(s.Strays, m.Address)
+	if m.Receiving() && top(now, m) == s.Primary {
+		s.Detached = without(s.Detached, m.Address)
+		if s.Promoting == m.Address {
+			s.Promoting = ""
+		}
+	}
+}
+
+func (s *State) trackSecondPrimary(now topology.Snapshot, m, primary *topology.Member) {
+	former, known := s.Former[m.Address]
+	// The WAL history is a witness too: it shows a former primary even if the state was lost.
+	leftBehind := slices.ContainsFunc(primary.Received.History, func(f topology.Fork) bool { return f.Timeline == m.Received.Timeline })
+	switch {
+	case known && m.Writable:
+		// It has acknowledged nothing new only if it still waits for replicas that it does not have.
+		former.Fenced = false
+		former.NoLoss = former.NoLoss && m.Sync.Strict() && m.Sync.Connected < m.Sync.Required
+		s.Former[m.Address] = former
+	case known:
+	case leftBehind && followers(now, m) == 0 && followers(now, primary) > 0:
+		put(&s.Former, m.Address, Former{Inferred: true})
+	case isPrimary(primary):
+		s.Strays = with(s.Strays, m.Address)
+	}
+}
+
+// successor returns the member that has evidently taken the place of the recorded primary, or nil.
+func (s *State) successor(now topology.Snapshot) *topology.Member {
+	old := now.Member(s.Primary)
+	if old != nil && !retired(now, old) {
+		return nil
+	}
+	var best *topology.Member
+	tie := false
+	for i := range now.Members {
+		m := &now.Members[i]
+		if m == old || !s.mayLead(now, m, old) {
+			continue
+		}
+		if best == nil || followers(now, m) > followers(now, best) {
+			best, tie = m, false
+		} else if followers(now, m) == followers(now, best) {
+			tie = true
+		}
+	}
+	if tie {
+		return nil
+	}
+	return best
+}
+
+// mayLead reports whether a member may be adopted as the successor of old, which may be nil.
+func (s *State) mayLead(now topology.Snapshot, m, old *topology.Member) bool {
+	if m.Address == "" || m.Role == topology.Replica || m.Role == topology.MainStandby {
+		return false
+	}
+	if old == nil && !m.Up() {
+		return followers(now, m) > 0 // it was already down at the first poll
+	}
+	_, former := s.Former[m.Address]
+	suspect := former || slices.Contains(s.Strays, m.Address)
+	if !m.Up() || (suspect && followers(now, m) == 0) {
+		return false
+	}
+	return m.Writable || old == nil || old.Role != topology.Primary
+}
+
+// retired reports whether a recorded primary no longer acts as one.
+func retired(now topology.Snapshot, m *topology.Member) bool {
+	if m.Up() && m.Role != topology.Primary {
+		return true
+	}
+	return followers(now, m) == 0 && (!m.Up() || !m.Writable)
+}
+
+// followers counts the replicas that are up and are configured to follow m directly.
+func followers(now topology.Snapshot, m *topology.Member) (n int) {
+	for i := range now.Members {
+		if r := &now.Members[i]; r.Parent == m.Address && isReplica(r) {
+			n++
+		}
+	}
+	return n
+}
+
+// top returns the address at the root of a member's chain of upstreams.
+func top(s topology.Snapshot, m *topology.Member) string {
+	if chain := s.Ancestors(m.Address); len(chain) > 0 {
+		return chain[len(chain)-1].Address
+	}
+	return m.Address
+}
+
+func isPrimary(m *topology.Member) bool { return m != nil && m.Up() && m.Role == topology.Primary }
+func isReplica(m *topology.Member) bool { return m != nil && m.Up() && m.Role == topology.Replica }
+
+func linkState(m *topology.Member) topology.LinkState {
+	if m.Upstream == nil {
+		return topology.Stopped
+	}
+	return m.Upstream.State
+}
+
+func (c *Cluster) where(match func(*topology.Member) bool) []*topology.Member {
+	var found []*topology.Member
+	for i := range c.Snapshot.Members {
+		if m := &c.Snapshot.Members[i]; match(m) {
+			found = append(found, m)
+		}
+	}
+	return found
+}
+
+func (c *Cluster) supports(op topology.Operation, m *topology.Member) bool {
+	_, lifecycle := c.Operator.(topology.Lifecycle)
+	if slices.Contains([]topology.Operation{topology.OpStart, topology.OpStop, topology.OpRejoin, topology.OpRebuild}, op) && !lifecycle {
+		return false
+	}
+	return c.Operator != nil && c.Operator.Supports(op, *m)
+}
+
+// quiet returns how long the primary has shown no sign of life.
+func (c *Cluster) quiet() time.Duration { return c.Snapshot.Taken.Sub(c.Evidence.Alive) }
+
+func put[V any](m *map[string]V, key string, value V) {
+	if *m == nil {
+		*m = map[string]V{}
+	}
+	(*m)[key] = value
+}
+
+func with(set []string, name string) []string {
+	if slices.Contains(set, name) {
+		return set
+	}
+	return append(slices.Clip(set), name)
+}
+
+func without(set []string, name string) []string {
+	return slices.DeleteFunc(set, func(s string) bool { return s == name })
+}

@@ -1,0 +1,29 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package recovery plans and executes changes to a cluster that has no manager of its own:
+// failover, switchover, and the repair of replicas and former primaries. Package monitor runs it
+// as a service.
+//
+// Planning is pure. [Cluster.Plan] turns a [Request] into a [Plan] with its steps, risks and
+// verdict on data loss, and [Cluster.Needs] lists the requests that a cluster's state calls for.
+// A [Runner] executes a plan as a [Job], which it saves before each step so that another process
+// can resume it.
+//
+// # Guarantees
+//
+// Unless a request is forced or the [Policy] allows it:
+//
+//   - A replica is promoted only after the old primary was fenced, or after so many synchronous
+//     replicas were detached that it can acknowledge no commit.
+//   - The new primary has everything that the detached replicas had received. Their positions are
+//     read after they were detached.
+//   - [Plan].NoLoss is set only if the new primary provably has every acknowledged commit.
+//   - No operation discards data that may be the only copy of an acknowledged commit.
+//
+// # Assumptions
+//
+// The primary's synchronous settings did not change after its last successful probe, and no
+// session bypasses them. A server that has never been seen and that the settings do not name
+// acknowledges nothing.
+package recovery

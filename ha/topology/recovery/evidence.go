@@ -1,0 +1,178 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// maxUnobserved is how long a primary may have run after its last successful probe before the
+// settings seen then prove nothing.
+const maxUnobserved = time.Minute
+
+// Evidence is what consecutive polls have shown about a primary and its replicas. A proof that
+// nothing is lost rests on it. It is valid only while polling continues, so it must not be restored
+// from a store, except as part of a [Job].
+type Evidence struct {
+	Primary string        `json:"primary,omitempty"`
+	Seen    time.Time     `json:"seen,omitzero"`  // the last poll that reached Primary
+	Alive   time.Time     `json:"alive,omitzero"` // the last poll with any sign of its life
+	Sync    topology.Sync `json:"sync,omitzero"`  // as of Seen
+	// Floor is a position that a successor must have. It covers all that a replica was seen to have,
+	// and all that was written before the current synchronous rule and replicas took effect.
+	Floor topology.Position `json:"floor,omitzero"`
+	// Serving is Primary as it was last seen accepting writes.
+	Serving *topology.Member `json:"serving,omitempty"`
+	// Restarted are the replicas that have restarted since Seen.
+	Restarted []string `json:"restarted,omitempty"`
+	// Foreign has the replicas with changes that Primary lacks, with the GTIDs of those, if any.
+	Foreign map[string]topology.GTIDSet `json:"foreign,omitempty"`
+}
+
+// Observe returns the evidence about primary after a poll. before is the previous poll.
+func (e Evidence) Observe(primary string, before, now topology.Snapshot) Evidence {
+	if e.Primary != primary {
+		e = Evidence{Primary: primary, Alive: now.Taken}
+	}
+	p := now.Member(primary)
+	if p == nil {
+		return e
+	}
+	if !p.Down() {
+		e.Alive = now.Taken
+	}
+	regrouped := false
+	for i := range now.Members {
+		m, was := &now.Members[i], before.Member(now.Members[i].Address)
+		if was == nil || m == p {
+			continue
+		}
+		if !m.Started.Equal(was.Started) && !was.Started.IsZero() {
+			e.Restarted = with(e.Restarted, m.Address)
+		}
+		regrouped = regrouped || m.Parent != was.Parent || p.Sync.Admits(m) != p.Sync.Admits(was)
+		if m.Parent == primary && isReplica(m) && m.Received.Compare(was.Received) == topology.Ahead {
+			e.Alive = now.Taken
+		}
+	}
+	if isPrimary(p) && p.Seen.After(e.Seen) {
+		e.look(p, before, regrouped || len(before.Members) != len(now.Members))
+	}
+	for i := range now.Members {
+		m := &now.Members[i]
+		if !isReplica(m) || top(now, m) != primary {
+			continue
+		}
+		if has := e.own(m.Address, m.Received); has.Contains(e.Floor) || e.Floor.IsZero() {
+			e.Floor = has
+		}
+	}
+	return e
+}
+
+// look records a successful probe of the primary.
+func (e *Evidence) look(p *topology.Member, before topology.Snapshot, regrouped bool) {
+	sameRule := e.Sync.Required == p.Sync.Required && slices.Equal(e.Sync.Names, p.Sync.Names)
+	unbroken := e.Sync.Strict() && p.Sync.Strict() && e.Sync.Unacknowledged == p.Sync.Unacknowledged
+	sameReplicas := !regrouped && len(e.Restarted) == 0
+	observed := p.Seen.Sub(e.Seen) <= maxUnobserved && p.Received.Contains(e.Floor)
+	if !sameRule || !unbroken || !sameReplicas || !observed {
+		e.Floor = p.Received
+	}
+	e.Seen, e.Sync, e.Restarted, e.Foreign = p.Seen, p.Sync, nil, nil
+	if p.Writable {
+		e.Serving = new(*p)
+	}
+	// The previous poll's positions were read before the primary's, so the primary has all of them.
+	for i := range before.Members {
+		m := &before.Members[i]
+		if order := m.Received.Compare(p.Received); m.Address == p.Address || (order != topology.Ahead && order != topology.Diverged) {
+			continue
+		}
+		var errant topology.GTIDSet
+		if m.Received.GTIDs != nil {
+			errant = m.Received.GTIDs.Subtract(*p.Received.GTIDs)
+		} else if slices.ContainsFunc(p.Downstreams, func(d topology.Downstream) bool { return d.Member == m.Address && d.Streaming }) {
+			continue // a diverged standby cannot stream
+		}
+		put(&e.Foreign, m.Address, errant)
+	}
+}
+
+// own returns the part of a replica's position that came from the primary. A diverged WAL has none.
+func (e *Evidence) own(address string, has topology.Position) topology.Position {
+	errant, foreign := e.Foreign[address]
+	switch {
+	case !foreign:
+		return has
+	case has.GTIDs == nil:
+		return topology.Position{}
+	}
+	return topology.Position{GTIDs: new(has.GTIDs.Subtract(errant))}
+}
+
+// unproven returns why the primary's synchronous rule proves nothing, or "" if it holds.
+func (c *Cluster) unproven() string {
+	e := &c.Evidence
+	switch {
+	case e.Primary != c.State.Primary || e.Seen.IsZero():
+		return "this monitor has not seen it as a running primary, so its synchronous settings are unknown"
+	case e.Alive.Sub(e.Seen) > maxUnobserved:
+		return fmt.Sprintf("it ran for %v after its last successful probe, so its synchronous settings are unknown", e.Alive.Sub(e.Seen).Round(time.Second))
+	case e.Sync.Required == 0:
+		return "its replication is asynchronous"
+	case e.Sync.FellBack:
+		return "its synchronous replication had fallen back to asynchronous"
+	case len(e.Sync.Gaps) > 0:
+		return "it can acknowledge commits that no replica has (" + strings.Join(e.Sync.Gaps, "; ") + ")"
+	}
+	return ""
+}
+
+// acknowledgers returns everything that may acknowledge the commits of old, except the members
+// for which excluded is true: known replicas, unidentified connections and unmatched names.
+func (c *Cluster) acknowledgers(old *topology.Member, excluded func(*topology.Member) bool) []string {
+	rule := c.Evidence.Sync
+	var found, unidentified []string
+	spare := rule.Connected
+	for _, d := range old.Downstreams {
+		if m := c.Snapshot.Member(d.Member); m == nil && rule.Admits(&topology.Member{Name: d.Name}) {
+			unidentified = append(unidentified, strings.TrimSpace("an unidentified replica "+d.Name))
+		} else if m != nil && rule.Admits(m) {
+			spare--
+		}
+	}
+	for _, m := range c.where(func(m *topology.Member) bool { return m != old && !excluded(m) }) {
+		connected := slices.ContainsFunc(old.Downstreams, func(d topology.Downstream) bool { return d.Member == m.Address && d.Synchronous })
+		listed := slices.ContainsFunc(old.Downstreams, func(d topology.Downstream) bool { return d.Member == m.Address })
+		if connected || ((listed || m.Parent == old.Address) && rule.Admits(m)) {
+			found = append(found, m.Address)
+		}
+	}
+	if len(rule.Names) == 0 { // the server does not say which connections acknowledge, only how many
+		unidentified = unidentified[:max(0, min(len(unidentified), spare))]
+	}
+	for _, name := range rule.Names {
+		if name != "*" && len(c.where(func(m *topology.Member) bool { return c.isNamed(m, name) })) == 0 {
+			found = append(found, fmt.Sprintf("the unknown standby %q", name))
+		}
+	}
+	return append(found, unidentified...)
+}
+
+func (c *Cluster) isNamed(m *topology.Member, name string) bool {
+	names := []string{m.Name, c.State.Names[m.Address], c.Traits[m.Address].StandbyName}
+	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
+}
+
+// mayHaveLostLog reports whether a replica may have dropped transactions that it acknowledged.
+// MySQL and MariaDB can discard their relay logs at a restart; WAL stays on disk.
+func (c *Cluster) mayHaveLostLog(m *topology.Member) bool {
+	return m.Binlog != nil && slices.Contains(c.Evidence.Restarted, m.Address)
+}

@@ -1,0 +1,132 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/plan"
+)
+
+// Outcome is the state of an operation.
+type Outcome string
+
+// The outcomes.
+const (
+	Running   Outcome = "running"
+	Done      Outcome = "done"
+	Failed    Outcome = "failed"
+	Cancelled Outcome = "cancelled" // it was no longer needed, or a more urgent operation replaced it
+)
+
+// Record describes an operation for the history.
+type Record struct {
+	ID        string        `json:"id"`
+	Cluster   string        `json:"cluster"`
+	Actor     string        `json:"actor"`
+	Automatic bool          `json:"automatic,omitempty"`
+	Cause     topology.Code `json:"cause,omitempty"`
+	Plan      Plan          `json:"plan"` // after the election, with its result
+	Started   time.Time     `json:"started"`
+	Ended     time.Time     `json:"ended,omitzero"`
+	Outcome   Outcome       `json:"outcome"`
+	Error     string        `json:"error,omitempty"`
+	Log       []Entry       `json:"log,omitempty"`
+}
+
+// Entry is a finished step, or another event of an operation.
+type Entry struct {
+	At    time.Time `json:"at"`
+	Text  string    `json:"text"`
+	Error string    `json:"error,omitempty"`
+}
+
+// Job is an operation with everything that is needed to resume it. It can be stored as JSON.
+type Job struct {
+	Record
+	Alias   string           `json:"alias,omitempty"`  // of the cluster, for hooks
+	Problem topology.Problem `json:"problem,omitzero"` // for hooks
+	Before  Cluster          `json:"before"`           // what the plan was made from
+	State   State            `json:"state"`            // the cluster's state, as the job changes it
+	Cursor  Cursor           `json:"cursor"`
+}
+
+// Cursor is a job's progress. Only a [Runner] interprets it.
+type Cursor struct {
+	// Stage is the part of the plan that is running; each is a [plan.Plan] of its own.
+	Stage    string        `json:"stage,omitempty"`
+	Steps    []Step        `json:"steps,omitempty"`
+	Progress plan.Progress `json:"progress,omitzero"`
+	Found    findings      `json:"found,omitzero"`
+}
+
+const (
+	stagePrepare  = "prepare"  // the steps before the election, or all if there is none
+	stagePromote  = "promote"  // the steps that the election has determined
+	stageRollback = "rollback" // after a failure
+)
+
+// NewJob returns the job for a plan of the cluster. The caller fills in the other fields of r.
+func NewJob(r Record, c Cluster) *Job {
+	r.Outcome = Running
+	return &Job{Record: r, Before: c, State: c.State.Clone()}
+}
+
+// Promoted reports whether the job has replaced the primary.
+func (j *Job) Promoted() bool {
+	return j.Plan.Request.Operation.ChangesPrimary() && j.State.Primary != j.Plan.Primary
+}
+
+// Summary returns a copy of the job's record.
+func (j *Job) Summary() Record {
+	r := j.Record
+	r.Log, r.Plan.Risks = slices.Clone(r.Log), slices.Clone(r.Plan.Risks)
+	return r
+}
+
+func (j *Job) enter(stage string, steps []Step) {
+	j.Cursor.Stage, j.Cursor.Steps, j.Cursor.Progress = stage, steps, plan.Progress{}
+}
+
+// preparation returns the steps before the election.
+func (p *Plan) preparation() []Step {
+	if i := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Action == ActElect }); i >= 0 {
+		return p.Steps[:i:i]
+	}
+	return p.Steps
+}
+
+// rollback returns the steps that undo what a failed operation can still undo.
+func (j *Job) rollback() []Step {
+	p := &planner{Cluster: &j.Before}
+	old := j.Before.Snapshot.Member(j.Plan.Primary)
+	started := func(action Action) bool {
+		for i, s := range j.Plan.preparation() {
+			if s.Action == action && (j.Cursor.Stage == stagePromote || j.Cursor.Progress.Steps[stepName(i, s)].State != "") {
+				return true
+			}
+		}
+		return false
+	}
+	// The old primary resumes only if it was running and no other member can have been promoted.
+	if resumes := isPrimary(old) && j.State.Promoting == "" && !j.Promoted(); resumes {
+		if started(ActStop) {
+			p.add(Step{Action: ActStart, Member: old.Address, Optional: true})
+		}
+		var steps []Step
+		for _, address := range j.State.Detached {
+			steps = append(steps, Step{Action: ActFollow, Member: address, Parent: old.Address, Optional: true})
+		}
+		p.addAll(steps)
+		if j.Plan.Request.Operation.ChangesPrimary() && j.State.ReadOnly && old.Writable {
+			p.add(Step{Action: ActWritable, Member: old.Address, Optional: true})
+		}
+	}
+	if j.Plan.Request.Operation.ChangesPrimary() {
+		p.hook(AfterFailure)
+	}
+	return p.Steps
+}

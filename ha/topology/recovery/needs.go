@@ -1,0 +1,61 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+)
+
+// quietBeforeVerify is how long the replicas of an unreachable primary must have received nothing
+// before they are made to reconnect.
+const quietBeforeVerify = 500 * time.Millisecond
+
+// Need is an operation that a cluster's state calls for.
+type Need struct {
+	Request Request
+	Cause   topology.Code
+	// Always reports that it completes an earlier operation, and so applies even if automatic
+	// recovery is off.
+	Always bool
+}
+
+// Needs lists the automatic operations that the cluster calls for, most urgent first. Their plans
+// may still be refused. Members in downtime are left alone, except that a former primary is fenced.
+func (c *Cluster) Needs() []Need {
+	primary := c.Snapshot.Member(c.State.Primary)
+	if primary == nil || c.Snapshot.Manager != "" {
+		return nil
+	}
+	var urgent, later []Need
+	for _, m := range c.where(isPrimary) {
+		former, ok := c.State.Former[m.Address]
+		if followers(c.Snapshot, m) > 0 && followers(c.Snapshot, primary) == 0 && isPrimary(primary) {
+			continue // the replicas contradict the state, which may come from a restored store
+		}
+		if ok && !former.Fenced {
+			urgent = append(urgent, Need{Request{Operation: Fence, Member: m.Address}, topology.MultiplePrimaries, !former.Inferred})
+		} else if ok && isPrimary(primary) && !c.Traits[m.Address].Downtime {
+			later = append(later, Need{Request{Operation: Rejoin, Member: m.Address}, topology.StrayPrimary, false})
+		}
+	}
+	switch {
+	case c.Traits[primary.Address].Downtime:
+	case primary.Group != nil && !primary.Up():
+	case c.lost(primary):
+		// After an interrupted promotion, only the same member can be promoted safely.
+		urgent = append(urgent, Need{Request{Operation: Failover, To: c.State.Promoting}, topology.DeadPrimary, false})
+	case primary.Down() && c.quiet() >= quietBeforeVerify && c.Rehearse().Refusal == "":
+		urgent = append(urgent, Need{Request{Operation: Verify}, topology.UnreachablePrimary, false})
+	}
+	if unfinished := c.awaitsWrites(primary); isPrimary(primary) && (unfinished || len(c.orphans()) > 0) {
+		cause := topology.DeadIntermediate
+		if len(c.State.Detached)+len(c.State.Former) > 0 || unfinished {
+			cause = topology.ReplicaNotReceiving
+		}
+		urgent = append(urgent, Need{Request{Operation: Repair}, cause, false})
+	}
+	return append(urgent, later...)
+}
