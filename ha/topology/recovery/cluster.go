@@ -83,6 +83,8 @@ type Former struct {
 	// NoLoss reports that it has no acknowledged commit that its successor lacks.
 	NoLoss bool `json:"no_loss,omitempty"`
 	Fenced bool `json:"fenced,omitempty"`
+	// Rejoining reports that a rejoin has begun, and may have left the server stopped.
+	Rejoining bool `json:"rejoining,omitempty"`
 }
 
 // Clone returns a copy that shares nothing with s.

@@ -35,7 +35,7 @@ func (p *planner) move() {
 
 // attach adds the steps that point a replica at a parent that has all that the replica has.
 func (p *planner) attach(m, parent *topology.Member, optional bool) {
-	if parent.Role != topology.Primary {
+	if parent.Role != topology.Primary && parent.Address != m.Parent {
 		if m.Receiving() {
 			p.add(Step{Action: ActDetach, Member: m.Address, Parent: m.Parent})
 		}
@@ -104,6 +104,9 @@ func (c *Cluster) orphans() []*topology.Member {
 		if _, former := c.State.Former[m.Parent]; former || slices.Contains(c.State.Detached, m.Address) {
 			return true
 		}
+		if m.Binlog != nil && linkState(m) == topology.Connecting && parent != nil && parent.Up() {
+			return true // by default it would wait a minute before its next attempt
+		}
 		if parent == nil || parent.Address == c.State.Primary || parent.Role != topology.Replica {
 			return false
 		}
@@ -130,7 +133,7 @@ func (p *planner) repair() {
 	if promoting := p.Cluster.State.Promoting; promoting != "" {
 		p.object("an interrupted operation may have promoted %s", promoting)
 	}
-	var obstacle string
+	obstacle, moves := "", false
 	for _, m := range p.orphans() {
 		parent := primary
 		if detached := slices.Contains(p.Cluster.State.Detached, m.Address); !detached {
@@ -146,6 +149,7 @@ func (p *planner) repair() {
 		}
 		p.need(topology.OpFollow, m)
 		p.attach(m, parent, true)
+		moves = moves || parent.Address != m.Parent
 		p.Target, p.Request.Member = parent.Address, cmp.Or(m.Parent, m.Address)
 	}
 	if p.awaitsWrites(primary) {
@@ -164,8 +168,10 @@ func (p *planner) repair() {
 		p.refuse("%s", cmp.Or(obstacle, "no replica has lost its upstream; move restarts a replica that an operator has stopped"))
 	}
 	p.NoLoss = true
-	p.hook(AfterRepair)
-	p.hook(AfterRecovery)
+	if moves {
+		p.hook(AfterRepair)
+		p.hook(AfterRecovery)
+	}
 }
 
 func (p *planner) fence() {

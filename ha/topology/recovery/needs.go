@@ -41,6 +41,13 @@ func (c *Cluster) Needs() []Need {
 			later = append(later, Need{Request{Operation: Rejoin, Member: m.Address}, topology.StrayPrimary, false})
 		}
 	}
+	for _, m := range c.where(func(m *topology.Member) bool {
+		return m.Failure == topology.Refused && c.State.Former[m.Address].Rejoining
+	}) {
+		if isPrimary(primary) && !c.Traits[m.Address].Downtime {
+			later = append(later, Need{Request{Operation: Rejoin, Member: m.Address}, topology.DeadFormerPrimary, false})
+		}
+	}
 	switch {
 	case c.Traits[primary.Address].Downtime:
 	case primary.Group != nil && !primary.Up():

@@ -255,6 +255,11 @@ func (j *Job) intend(s Step) {
 			}
 			j.State.Promoting = s.Member
 		}
+	case ActRejoin, ActStop:
+		if former, ok := j.State.Former[s.Member]; ok {
+			former.Rejoining = s.Action == ActRejoin
+			j.State.Former[s.Member] = former
+		}
 	case ActReadOnly, ActFence:
 		j.State.ReadOnly = j.State.ReadOnly || (s.Member == j.State.Primary && j.Plan.Request.Operation.ChangesPrimary())
 	}

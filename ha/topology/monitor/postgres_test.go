@@ -1,0 +1,87 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package monitor_test
+
+import (
+	"context"
+	"flag"
+	"sync"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/gausskit/gausskit/ha/topology/postgres"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
+)
+
+var faults = flag.Duration("faults", 0, "duration of TestRandomFaults; 0 skips it")
+
+// postgresCluster has PostgreSQL's default timeouts, with which standbys notice a silent primary
+// only after a minute.
+func postgresCluster(t *testing.T) (*pgtest.Cluster, recoverytest.Cluster) {
+	c := pgtest.New(t, "wal_log_hints = on", "wal_keep_size = 256MB")
+	c.Primary.SQL("CREATE TABLE writes (id bigint PRIMARY KEY)")
+	for _, name := range []string{"a", "b", "c"} {
+		c.Standby(name, c.Primary)
+	}
+	c.Primary.Set("synchronous_standby_names", "ANY 1 (p, a, b, c)")
+	c.Primary.Await("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'", "3")
+	driver := postgres.New(postgres.Config{Credentials: c.Credentials(), Hosts: c.Hosts()})
+	var sessions sync.Map // by address
+	t.Cleanup(func() {
+		for _, conn := range sessions.Range {
+			conn.(*pgx.Conn).Close(context.Background())
+		}
+		driver.Close()
+	})
+	lab := recoverytest.Cluster{
+		Driver: driver,
+		Kill:   func(address string) { c.Server(address).Kill() },
+		Start:  func(address string) { c.Server(address).Start() },
+		Freeze: func(address string) { c.Server(address).Freeze() },
+		Thaw:   func(address string) { c.Server(address).Thaw() },
+		Write: func(ctx context.Context, address string, id int64) error {
+			conn, ok := sessions.Load(address)
+			if !ok || conn.(*pgx.Conn).IsClosed() {
+				fresh, err := c.Server(address).Connect(ctx)
+				if err != nil {
+					return err
+				}
+				conn = fresh
+				sessions.Store(address, conn)
+			}
+			_, err := conn.(*pgx.Conn).Exec(ctx, "INSERT INTO writes VALUES ($1)", id)
+			return err
+		},
+		Rows: func(ctx context.Context, address string) (ids []int64, err error) {
+			conn, err := c.Server(address).Connect(ctx)
+			if err != nil {
+				return nil, err
+			}
+			defer conn.Close(ctx)
+			err = conn.QueryRow(ctx, "SELECT array_agg(id) FROM writes").Scan(&ids)
+			return ids, err
+		},
+	}
+	for _, s := range c.Servers {
+		lab.Addresses = append(lab.Addresses, s.Address)
+	}
+	return c, lab
+}
+
+func TestRecoversPostgreSQL(t *testing.T) {
+	longtest.Skip(t, "runs four servers through seven faults")
+	_, lab := postgresCluster(t)
+	recoverytest.Accept(t, lab)
+}
+
+func TestRandomFaults(t *testing.T) {
+	if *faults == 0 {
+		t.Skip("set -faults, or run make faults")
+	}
+	_, lab := postgresCluster(t)
+	recoverytest.RandomFaults(t, lab, *faults)
+}

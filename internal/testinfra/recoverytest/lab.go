@@ -1,0 +1,229 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package recoverytest checks the monitor against a real cluster of any database. It injects faults
+// while clients write, waits for the repair, and verifies that every acknowledged write survives.
+package recoverytest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest"
+
+	"github.com/gausskit/gausskit/ha/dcs/memory"
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/monitor"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/testinfra/testkit"
+)
+
+// Cluster is a running cluster of four servers: a primary whose commits always wait for one replica,
+// and three replicas that may all acknowledge. The primary has an empty table for Write.
+type Cluster struct {
+	Addresses []string
+	Driver    topology.Driver // it must be able to rejoin or rebuild a former primary
+	// Start starts a killed server as its files say, as systemd would.
+	Kill, Start, Freeze, Thaw func(address string)
+	// Write commits a row on one server as an ordinary user. It returns nil only if the server
+	// acknowledged the commit. Calls for one address are sequential.
+	Write func(ctx context.Context, address string, id int64) error
+	// Rows returns all rows of one server.
+	Rows func(ctx context.Context, address string) ([]int64, error)
+	// Tune changes the monitors' settings. It may be nil.
+	Tune func(*monitor.Settings)
+}
+
+// Name is the name of the cluster in the monitors.
+const Name = "lab"
+
+// Lab is a cluster with two monitors, and with one client for each server. Each client keeps trying
+// to write to its own server, so a second primary that acknowledges a commit does not go unnoticed.
+type Lab struct {
+	Cluster
+	t        testing.TB
+	store    *memory.Store
+	monitors []*instance
+	started  int
+
+	mu     sync.Mutex
+	lastID int64
+	acked  []write
+}
+
+type instance struct {
+	*monitor.Monitor
+	stop func()
+}
+
+type write struct {
+	id          int64
+	address     string
+	sent, acked time.Time
+}
+
+// New starts the monitors and the clients, and waits until the cluster is healthy.
+func New(t testing.TB, c Cluster) *Lab {
+	l := &Lab{Cluster: c, t: t, store: memory.New()}
+	ctx, cancel := context.WithCancel(context.Background())
+	var clients sync.WaitGroup
+	t.Cleanup(func() {
+		cancel()
+		clients.Wait()
+		for _, m := range l.monitors {
+			m.stop()
+		}
+		_ = l.store.Close() // cannot fail
+	})
+	l.monitors = []*instance{l.startMonitor(), l.startMonitor()}
+	for _, address := range c.Addresses {
+		clients.Go(func() { l.writeUntil(ctx, address) })
+	}
+	l.Settle()
+	return l
+}
+
+// startMonitor starts an instance with the default timing, and without cool-downs.
+func (l *Lab) startMonitor() *instance {
+	const brief = 10 * time.Millisecond
+	settings := monitor.Settings{
+		Clusters: []monitor.ClusterSettings{{Name: Name, Seeds: l.Addresses, Recover: true, Rebuild: true}},
+		Recovery: monitor.Recovery{CoolDown: monitor.CoolDown{Failover: brief, Repair: brief, Rejoin: brief}},
+	}
+	if l.Tune != nil {
+		l.Tune(&settings)
+	}
+	l.started++
+	name := fmt.Sprint("monitor", l.started)
+	m, err := monitor.New(monitor.Config{
+		Settings: settings, Store: l.store, Drivers: []topology.Driver{l.Driver}, Name: name,
+		Logger: zaptest.NewLogger(l.t, zaptest.Level(zap.InfoLevel)).Named(name),
+	})
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { m.Run(ctx) })
+	return &instance{m, func() { cancel(); running.Wait() }}
+}
+
+func (l *Lab) writeUntil(ctx context.Context, address string) {
+	for ctx.Err() == nil {
+		l.mu.Lock()
+		l.lastID++
+		w := write{id: l.lastID, address: address, sent: time.Now()}
+		l.mu.Unlock()
+		pause := 40 * time.Millisecond
+		if l.Write(ctx, address, w.id) == nil {
+			w.acked, pause = time.Now(), 10*time.Millisecond
+			l.mu.Lock()
+			l.acked = append(l.acked, w)
+			l.mu.Unlock()
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// firstWrite waits for a write that was sent after since, and acknowledged by a server other than except.
+func (l *Lab) firstWrite(since time.Time, except string) (first write) {
+	l.t.Helper()
+	testkit.Eventually(l.t, func() error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		i := slices.IndexFunc(l.acked, func(w write) bool { return w.sent.After(since) && w.address != except })
+		if i < 0 {
+			return fmt.Errorf("no write was acknowledged: %+v", l.view().Summary)
+		}
+		first = l.acked[i]
+		return nil
+	})
+	return first
+}
+
+// Active returns the active monitor.
+func (l *Lab) Active() *monitor.Monitor {
+	for _, m := range l.monitors {
+		if m.Status().Active {
+			return m.Monitor
+		}
+	}
+	return l.monitors[0].Monitor
+}
+
+func (l *Lab) view() monitor.Cluster {
+	v, _ := l.Active().Cluster(Name) // it is configured
+	return v
+}
+
+// Settle waits until all servers form one healthy tree that could fail over without loss, and that
+// accepts writes. It then checks that the primary has every acknowledged write, and returns the tree.
+func (l *Lab) Settle() (v monitor.Cluster) {
+	l.t.Helper()
+	since := l.firstWrite(time.Now(), "").acked
+	testkit.Eventually(l.t, func() error {
+		for _, m := range l.monitors {
+			v, _ = m.Cluster(Name)
+			if err := healthy(&v, since); err != nil {
+				return fmt.Errorf("%s: %w; %+v %+v", m.Status().Name, err, v.Summary, v.Problems)
+			}
+		}
+		return nil
+	})
+	l.mu.Lock()
+	acked := slices.Clone(l.acked)
+	l.mu.Unlock()
+	rows, err := l.Rows(l.t.Context(), v.Primary)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	slices.Sort(rows)
+	for _, w := range acked {
+		if _, found := slices.BinarySearch(rows, w.id); !found {
+			l.t.Fatalf("%s acknowledged write %d at %s, and the primary %s lacks it", w.address, w.id, w.acked.Format(time.StampMilli), v.Primary)
+		}
+	}
+	return v
+}
+
+func healthy(v *monitor.Cluster, since time.Time) error {
+	switch {
+	case v.Snapshot.Taken.Before(since) || v.Primary == "":
+		return errors.New("no recent poll")
+	case v.Running != nil:
+		return fmt.Errorf("an operation is running: %+v", *v.Running)
+	case !v.Failover.NoLoss:
+		return fmt.Errorf("a failover would not be lossless: %s %q", v.Failover.Refusal, v.Failover.Risks)
+	}
+	for i := range v.Snapshot.Members {
+		m := &v.Snapshot.Members[i]
+		if serves := m.Address == v.Primary && m.Up() && m.Writable; !serves && !m.Replicating() {
+			return fmt.Errorf("%s neither accepts writes nor replicates", m.Address)
+		}
+	}
+	return nil
+}
+
+// Do runs an operation, and fails the test unless it succeeds.
+func (l *Lab) Do(request recovery.Request) recovery.Record {
+	l.t.Helper()
+	client := l.monitors[0].As("test")
+	id, err := client.Start(l.t.Context(), Name, request, "")
+	if err != nil {
+		l.t.Fatalf("%+v: %v", request, err)
+	}
+	r, err := client.Await(l.t.Context(), id, nil)
+	if err != nil || r.Outcome != recovery.Done {
+		l.t.Fatalf("%+v: %v %+v", request, err, r)
+	}
+	return r
+}
