@@ -1,4 +1,4 @@
-# gausskit's targets. "make help" lists them.
+# Build and test targets. "make help" lists them.
 
 GO       ?= go
 FUZZTIME ?= 30s
@@ -10,11 +10,11 @@ ENGINE   ?= postgres
 STORE    ?= etcd
 N        ?= 5
 
-# Every module of the repository but tools, which only pins the linter and apidiff.
+# All modules except tools, which only pins the versions of the linter and apidiff.
 MODULES := $(shell find . -name go.mod -not -path './tools/*' -not -path '*/testdata/*' -exec dirname {} \; | sort)
 STATICCHECK := $(GO) tool -modfile=$(CURDIR)/tools/go.mod staticcheck
-# A program with the race detector sleeps for a second before it ends, and the tests end
-# hundreds: managers, guards, helpers.
+# With the race detector, a program sleeps for a second before it exits, and the tests run hundreds
+# of managers, guards and helpers.
 RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -race
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
@@ -24,11 +24,11 @@ ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-test: ## the fast and representative part, at most 6 minutes: all packages, a few real servers; what it leaves to "make check" is listed
+test: ## run the short tests of all packages, some with real servers (at most 6 minutes); lists the tests that only "make check" runs
 	@$(GO) run ./internal/testinfra/cmd/testall -short -vet=off -shuffle=on -timeout 10m
 
 # The tests mostly wait for servers, so the static checks run beside the second round.
-ci: ## what .ci/run checks: test, then shortrace beside lint and compat
+ci: ## run the checks of .ci/run: test, then shortrace in parallel with lint and compat
 	@status=0; $(MAKE) test || status=1; \
 		nice $(MAKE) --keep-going lint compat & $(MAKE) shortrace || status=1; \
 		wait $$! || status=1; exit $$status
@@ -38,69 +38,69 @@ ci: ## what .ci/run checks: test, then shortrace beside lint and compat
 SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(walfile|testinfra/(layout|mutation|cmd/.*))
 SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumOutlivesEveryAnswer|TestSyncIsAgrees
 
-shortrace: ## the tests of "make test" that use goroutines, with the race detector
+shortrace: ## run the concurrent tests of "make test" with the race detector
 	@status=0; for m in $(MODULES); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \
 		-skip '^($(SERIAL_TESTS))$$' $$($(GO) list ./... | grep -Ev '/gausskit/($(SERIAL_PACKAGES))$$')) || status=1; done; exit $$status
 
-check: lint cross compat $(if $(PGBIN),newest) ## everything, more than an hour on two cores: lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
+check: lint cross compat $(if $(PGBIN),newest) ## run everything (more than an hour on two cores): lint, cross, compat, all tests of all modules with the race detector, including planted bugs, a short torture and a short drill
 	@$(RACE) -shuffle=on -timeout 60m
 
-newest: ## the tests that older servers skip, with PostgreSQL 18 or later in the directory PGBIN
-	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN has no postgres of release 18 or later" >&2; exit 1; }
+newest: ## run the tests that need PostgreSQL 18 or later, with its binaries in PGBIN
+	@"$(PGBIN)/postgres" --version | awk '{ print } $$3 + 0 >= 18 { ok = 1 } END { exit !ok }' || { echo "newest: PGBIN does not contain postgres version 18 or later" >&2; exit 1; }
 	PATH="$(PGBIN):$$PATH" $(GO) test -count=1 -v -run '^(TestSlotThatWasIdleForTooLong|TestFailoverSlotsSurviveThereAndBack|TestLogicalSlotsThatStayBehind)$$' ./ha/postgres
 
 compat: ## compare exported names, commands, flags, JSON names, configuration keys, routes and metrics with each release; .ci/compat.txt lists the exceptions
 	@.ci/compat
 
-lint: ## gofmt, vet, staticcheck, tidy, the rules in layout_test.go
+lint: ## run gofmt, vet, staticcheck, tidy and the rules in layout_test.go
 	@.ci/lint $(MODULES)
 
 cross: ## build all modules without cgo, for this machine and for arm64
 	@set -e; for m in $(MODULES); do (cd $$m && CGO_ENABLED=0 $(GO) build ./... && CGO_ENABLED=0 GOOS=linux GOARCH=arm64 $(GO) build ./...); done
 
-packages: ## a Debian and an RPM package of the command gausskit in dist/, as VERSION, for GOARCH
+packages: ## build the Debian and RPM packages of the gausskit command in dist/, for VERSION and GOARCH
 	@packaging/build $(VERSION)
 
-race: ## all tests again with the race detector, nothing taken from the cache
+race: ## run all tests with the race detector, without cached results
 	@$(RACE) -count=1 -timeout 60m
 
-fuzz: ## every fuzz target for FUZZTIME each (default 30s)
+fuzz: ## run each fuzz target for FUZZTIME (default 30s)
 	@.ci/fuzz $(FUZZTIME) $(MODULES)
 
-sim: ## SEEDS fault schedules (default 200000) in virtual time, in lease and in quorum mode; it begins at a new place each time, which the first line shows, SEED=n at n; THEME=10 is DCF, 11 shared storage, 12 standby clusters
+sim: ## simulate SEEDS fault schedules (default 200000) in lease and quorum mode; the first seed changes with each run and is printed, or set SEED=n; THEME=10 is DCF, 11 shared storage, 12 standby clusters
 	$(GO) run ./internal/testinfra/cmd/hasim -seeds $(SEEDS) -seed $(or $(SEED),$(shell od -An -N4 -tu4 /dev/urandom | tr -d ' '))$(if $(THEME), -theme $(THEME))
 
-mutants: ## the simulation must catch every planted bug, and how soon it does ("make check" plants them all, too)
+mutants: ## check that the simulator catches every planted bug, and report how quickly ("make check" also runs this)
 	$(GO) test -count=1 -timeout 20m -parallel 2 -v -run TestPlantedBugsAreCaught ./internal/testinfra/mutation
 
-holes: ## the known holes of other managers, and which planted bugs, reasons and tests stand for each
+holes: ## list the known defects of other HA managers, with the planted bugs, reasons and tests that cover each
 	@$(GO) test -count=1 -run TestHolesAreAccountedFor -v ./internal/testinfra/mutation
 
-explore: ## every deviation from how three members get over a fault, and every pair of them at the first events
+explore: ## explore every deviation from a three-member cluster's recovery from a fault, and every pair of deviations among the first events
 	$(GO) run ./internal/testinfra/cmd/haexplore
 
-torture: ## faults on three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); STORE=embedded also hits the store's nodes; SEED=n draws the same faults again
+torture: ## inject faults into three real PostgreSQL servers (ENGINE=opengauss: gaussdb, simulated without GAUSSHOME) for DURATION (default 10m) in each MODE (default quorum lease); STORE=embedded also targets the store's nodes; SEED=n repeats the same faults
 	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -store $(STORE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
-drill: ## operator mistakes and machine faults against the command, on real servers of ENGINE, for DURATION in each MODE; SEED=n draws the same scenarios; needs root
+drill: ## test the command against operator mistakes and machine faults, on real servers of ENGINE, for DURATION in each MODE; SEED=n repeats the same scenarios; needs root
 	@set -ex; for mode in $(MODE); do $(GO) test -count=1 -v -timeout 0 ./internal/testinfra/drill -engine $(ENGINE) -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
-calm: ## pauses of 1.5 s of everything and a fifth of all packets lost, for DURATION in each MODE: three real servers of ENGINE, balanced profile, and nobody may be elected
+calm: ## check that 1.5 s pauses of all processes and 20% packet loss cause no failover: three real servers of ENGINE with the balanced profile, for DURATION in each MODE
 	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
 
-failbench: ## how long writes of ENGINE's servers stand still after each of N faults (default 5) of a kind, in lease and in quorum mode
+failbench: ## measure how long writes to ENGINE's servers are blocked after each of N faults (default 5) of each kind, in lease and quorum mode
 	$(GO) run -C examples ./failbench -engine $(ENGINE) -n $(N)
 
-asan: ## the tests that call C with the address sanitizer, the stand-ins of the libraries with it, too
+asan: ## run the tests that call C, and the library stand-ins, with the address sanitizer
 	$(ASAN) ./internal/clib/... ./dss/dssapi ./dms/dmsapi ./dcf/dcflog
 	cd internal/testinfra/etcdtest && $(ASAN) ./cmhosts
 
-clibbench: ## calls of DSS and writes of DCF from Go beside the same from C, as a table; BENCHTIME=2000x is quick
+clibbench: ## compare DSS calls and DCF writes from Go with the same calls from C; BENCHTIME=2000x gives a quick result
 	@$(GO) run ./internal/testinfra/cmd/clibbench$(if $(BENCHTIME), -benchtime $(BENCHTIME))
 
-bench: ## all benchmarks of all modules, with allocations
+bench: ## run all benchmarks of all modules, with allocation counts
 	@set -e; for m in $(MODULES); do (cd $$m && $(GO) test -run '^$$' -bench . -benchmem ./...); done
 
-cover: ## share of the statements that tests reach, per module; details in cover.out
+cover: ## report statement coverage per module; details are in cover.out
 	@set -e; for m in $(MODULES); do (cd $$m && $(GO) test -coverpkg=./... -coverprofile=cover.out ./... && \
 		$(GO) tool cover -func=cover.out | tail -1); done

@@ -1,7 +1,7 @@
 # Copyright 2026 The gausskit Authors
 # SPDX-License-Identifier: Apache-2.0
 #
-# What the Debian and RPM packages hold; "make packages" builds them.
+# The contents of the Debian and RPM packages, which "make packages" builds.
 name: gausskit
 arch: ${ARCH}
 version: ${VERSION}
@@ -11,12 +11,13 @@ license: Apache-2.0
 section: database
 description: |
   High availability for openGauss and PostgreSQL
-  Runs a member of a cluster beside each database server, and shows and
-  directs clusters from the command line.
+  Runs a member of a cluster next to each database server, and monitors
+  and controls clusters from the command line.
 contents:
   - {src: dist/root/gausskit, dst: /usr/bin/gausskit, file_info: {mode: 0755}}
   - {src: packaging/systemd/gausskit-member.service, dst: /usr/lib/systemd/system/gausskit-member.service}
-  # Its secrets are read by the user that the member runs as, who is no user of this package.
+  # The member's user must be able to read the secrets here, and this package does not create that
+  # user.
   - {dst: /etc/gausskit, type: dir, file_info: {mode: 0755}}
   - {src: dist/root/man/*.1, dst: /usr/share/man/man1/}
   - {src: dist/root/completion, dst: /usr/share/bash-completion/completions/gausskit}

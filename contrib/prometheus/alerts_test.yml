@@ -1,4 +1,4 @@
-# What the alert rules say of some hours: promtool test rules alerts_test.yml
+# Tests for the alert rules. Run them with: promtool test rules alerts_test.yml
 # Copyright 2026 The gausskit Authors
 # SPDX-License-Identifier: Apache-2.0
 rule_files: [alerts.yml]

@@ -39,7 +39,7 @@ import (
 	"unsafe"
 )
 
-// Enabled is whether libraries can be opened: with cgo, on Unix.
+// Enabled reports whether libraries can be opened, which requires cgo and Unix.
 const Enabled = true
 
 type handle struct{ p unsafe.Pointer }

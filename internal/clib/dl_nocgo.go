@@ -5,7 +5,7 @@
 
 package clib
 
-// Enabled is whether libraries can be opened: with cgo, on Unix.
+// Enabled reports whether libraries can be opened, which requires cgo and Unix.
 const Enabled = false
 
 type handle struct{}

@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package clib opens C libraries at run time, and is the only place of the SDK
-// where C is called: what is generic stands here, and the functions of one
-// library, with their shim in C, in a folder below named after it.
+// Package clib opens C libraries at run time, and is the only part of the SDK that calls C. This
+// package has the generic code. The bindings for each library, with their C shim, are in a
+// subdirectory named after it.
 //
 //	lib, err := clib.Open("libdssapi.so")
 //	err = lib.Resolve([]clib.Symbol{
@@ -11,21 +11,19 @@
 //		{Name: "dss_fallocate", Func: &fallocate, Optional: true},
 //	})
 //
-// A path with a slash is opened as it is; a bare file name is looked for in
-// GAUSSHOME/lib, and then where the dynamic linker looks. Libraries are opened
-// with RTLD_NOW|RTLD_LOCAL: what openGauss ships has OpenSSL and zlib linked in
-// and visible, and must not shadow those of the program.
+// A path with a slash is opened as it is. A bare file name is searched in GAUSSHOME/lib and then in
+// the dynamic linker's path. Libraries are opened with RTLD_NOW|RTLD_LOCAL, because openGauss's
+// libraries export their own copies of OpenSSL and zlib, which must not shadow the program's.
 //
 // # Promised
 //
-// A missing function is an error of the call that needs it, an [*SymbolError]
-// that matches [errors.ErrUnsupported]; only a function without which the
-// library makes no sense fails [Library.Resolve]. Without cgo everything
-// compiles, and [Open] says that it is missing ([ErrNoCgo]).
+// A missing function fails only the call that needs it, with a [*SymbolError] that matches
+// [errors.ErrUnsupported]. [Library.Resolve] fails only if an essential function is missing.
+// Without cgo everything compiles, and [Open] returns [ErrNoCgo].
 //
 // # Not promised
 //
-// A function is an address: whoever calls it must know its arguments. Nothing
-// here checks versions or layouts. A library that started threads, or keeps
-// per-thread data, must not be closed.
+// A function is only an address, so the caller must know its signature. This package checks neither
+// versions nor struct layouts. A library that has started threads or keeps thread-local data must
+// not be closed.
 package clib

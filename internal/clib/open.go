@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// ErrNoCgo: the program was built without cgo, so it can open no C library. It
-// matches errors.ErrUnsupported, too.
+// ErrNoCgo means that the program was built without cgo and cannot open C libraries. It also
+// matches errors.ErrUnsupported.
 //
 // read-only
 var ErrNoCgo = fmt.Errorf("clib: the program was built without cgo (CGO_ENABLED=0): %w", errors.ErrUnsupported)
@@ -23,9 +23,9 @@ type Library struct {
 	handle handle
 }
 
-// Open opens a library. A name with a slash is a path; any other is looked for
-// in GAUSSHOME/lib when that is set, then where the dynamic linker looks
-// (LD_LIBRARY_PATH, the cache). The error says what the linker said.
+// Open opens a library. A name with a slash is a path. Any other name is searched in GAUSSHOME/lib,
+// if GAUSSHOME is set, and then by the dynamic linker (LD_LIBRARY_PATH, the cache). The error
+// includes the linker's message.
 func Open(name string) (*Library, error) {
 	if name == "" {
 		return nil, errors.New("clib: open library: no name")
@@ -41,16 +41,15 @@ func Open(name string) (*Library, error) {
 	return &Library{name: path, handle: h}, nil
 }
 
-// Provide makes the functions of a library of the system visible to libraries
-// that are opened later: some use libm without naming it, because the program
-// that they are made for has it. It stays open. False when there is no such
-// library; then Open says which function is missing, if one is.
+// Provide makes the functions of a system library visible to libraries that are opened later. Some
+// use libm without linking it, because their usual host program does. The library stays open.
+// Provide returns false if it does not exist; Open then reports any missing function.
 func Provide(name string) bool {
 	return name != "" && !strings.ContainsRune(name, 0) && provide(name)
 }
 
-// Find says what Open gives to the linker: name itself when it is a path or
-// when GAUSSHOME/lib, with GAUSSHOME from getenv, has no such file.
+// Find returns the name that Open passes to the linker. That is name itself if it is a path, or if
+// GAUSSHOME/lib, with GAUSSHOME from getenv, has no such file.
 func Find(name string, getenv func(string) string) string {
 	if strings.ContainsRune(name, '/') {
 		return name
@@ -64,11 +63,11 @@ func Find(name string, getenv func(string) string) string {
 	return name
 }
 
-// Name is what the library was opened by.
+// Name returns the name that the library was opened with.
 func (l *Library) Name() string { return l.name }
 
-// Close takes back Open. Functions of the library must not be called any more;
-// a library with threads of its own, or with data per thread, must be left open.
+// Close closes the library, whose functions must not be called afterwards. A library with its own
+// threads or with thread-local data must be left open.
 func (l *Library) Close() error {
 	if err := l.handle.close(); err != nil {
 		return fmt.Errorf("clib: close library %s: %w", l.name, err)

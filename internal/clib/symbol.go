@@ -10,26 +10,26 @@ import (
 	"unsafe"
 )
 
-// Func is the address of a C function, nil when the library has none of that
-// name. It is memory of C: Go's garbage collector does not know it.
+// Func is the address of a C function, or nil if the library lacks it. It points to C memory, which
+// Go's garbage collector ignores.
 type Func = unsafe.Pointer
 
-// Symbol is a function that a binding wants to have.
+// Symbol is a function that a binding needs.
 type Symbol struct {
 	Name string
-	Func *Func // gets the address
-	// Optional functions may be missing: older versions of the library lack
-	// them. Func then stays nil and the binding's call gives [Library.Missing].
+	Func *Func // receives the address
+	// Optional marks a function that older versions of the library lack. Func then stays nil, and
+	// the binding's call returns [Library.Missing].
 	Optional bool
 }
 
-// SymbolError says which functions a library lacks.
+// SymbolError lists the functions that a library lacks.
 type SymbolError struct {
-	Library string   // what it was opened by
-	Names   []string // of the functions
+	Library string   // the name that it was opened with
+	Names   []string // the missing functions
 }
 
-// Error names library and functions.
+// Error names the library and the functions.
 func (e *SymbolError) Error() string {
 	return fmt.Sprintf("clib: %s has no function %s", e.Library, strings.Join(e.Names, ", "))
 }
@@ -37,7 +37,7 @@ func (e *SymbolError) Error() string {
 // Is reports whether target is errors.ErrUnsupported.
 func (e *SymbolError) Is(target error) bool { return target == errors.ErrUnsupported }
 
-// Lookup gives the address of a function, or an [*SymbolError].
+// Lookup returns the address of a function, or a [*SymbolError].
 func (l *Library) Lookup(name string) (Func, error) {
 	if strings.ContainsRune(name, 0) || name == "" {
 		return nil, l.Missing(name)
@@ -48,8 +48,8 @@ func (l *Library) Lookup(name string) (Func, error) {
 	return nil, l.Missing(name)
 }
 
-// Resolve looks all symbols up. The error is an [*SymbolError] with all missing
-// functions that are not optional.
+// Resolve looks up all symbols. The error is a [*SymbolError] with all required functions that are
+// missing.
 func (l *Library) Resolve(symbols []Symbol) error {
 	missing := &SymbolError{Library: l.name}
 	for _, s := range symbols {
@@ -65,7 +65,7 @@ func (l *Library) Resolve(symbols []Symbol) error {
 	return nil
 }
 
-// Missing is the error of a call whose function the library lacks.
+// Missing returns the error for a call whose function the library lacks.
 func (l *Library) Missing(name string) error {
 	return &SymbolError{Library: l.name, Names: []string{name}}
 }

@@ -1,12 +1,11 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package libcm binds the client library of CM, libclient.so, by the seven
-// functions that dssserver and gaussdb use. It is for tests: they let the library
-// talk to package ha/cmagent as those programs do. The SDK itself has no use for
-// it.
+// Package libcm binds the seven functions of CM's client library, libclient.so, that dssserver and
+// gaussdb use. Tests use it to talk to package ha/cmagent in the same way as those programs. The
+// SDK itself does not use it.
 //
-// The library looks for its agent at $GAUSSHOME/bin/agent.socket, and writes a log
-// below $GAUSSLOG. It starts threads that end with the process, so it stays
-// loaded, and a process can be one instance only.
+// The library connects to its agent at $GAUSSHOME/bin/agent.socket and logs below $GAUSSLOG. Its
+// threads run until the process exits, so it stays loaded, and a process can represent only one
+// instance.
 package libcm

@@ -39,10 +39,10 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// Library is libclient.so, open.
+// Library is an open libclient.so.
 type Library struct{ table *C.struct_gk_cm }
 
-// Open opens the library; all seven functions must be there.
+// Open opens the library, which must have all seven functions.
 func Open(name string) (*Library, error) {
 	lib, err := clib.Open(name)
 	if err != nil {
@@ -60,15 +60,15 @@ func Open(name string) (*Library, error) {
 	})
 }
 
-// Init makes the process an instance of the resource. It gives -1 unless the
-// agent agrees within 5 s.
+// Init registers the process as an instance of the resource. It returns -1 unless the agent accepts
+// within 5 s.
 func (l *Library) Init(id uint32, resource string) int {
 	s := C.CString(resource)
 	defer C.free(unsafe.Pointer(s))
 	return int(C.gk_cm_init(l.table, C.uint(id), s))
 }
 
-// Stats is the list of instances as JSON, "" when there is none yet.
+// Stats returns the list of instances as JSON, or "" if there is none yet.
 func (l *Library) Stats() string {
 	s := C.gk_cm_get_stats(l.table)
 	if s == nil {
@@ -78,10 +78,10 @@ func (l *Library) Stats() string {
 	return C.GoString(s)
 }
 
-// Lock takes a lock; the codes of all that follows are those of ha/cmagent.
+// Lock acquires a lock. It and the following methods return the codes of ha/cmagent.
 func (l *Library) Lock(name string) int { return l.call(l.table.lock, name) }
 
-// Unlock gives a lock back.
+// Unlock releases a lock.
 func (l *Library) Unlock(name string) int { return l.call(l.table.unlock, name) }
 
 func (l *Library) call(f unsafe.Pointer, name string) int {
@@ -90,7 +90,7 @@ func (l *Library) call(f unsafe.Pointer, name string) int {
 	return int(C.gk_cm_lock(f, s))
 }
 
-// Owner says who has a lock.
+// Owner returns the holder of a lock.
 func (l *Library) Owner(name string) (uint32, int) {
 	s := C.CString(name)
 	defer C.free(unsafe.Pointer(s))
@@ -99,7 +99,7 @@ func (l *Library) Owner(name string) (uint32, int) {
 	return uint32(id), int(code)
 }
 
-// Transfer gives a lock to another instance.
+// Transfer passes a lock to another instance.
 func (l *Library) Transfer(name string, to uint32) int {
 	s := C.CString(name)
 	defer C.free(unsafe.Pointer(s))

@@ -7,13 +7,13 @@ package libcm
 
 import "github.com/gausskit/gausskit/internal/clib"
 
-// Library cannot be opened: without cgo, or on another system than Linux.
+// Library is unavailable without cgo and on systems other than Linux.
 type Library struct{}
 
-// Open gives clib.ErrNoCgo.
+// Open returns clib.ErrNoCgo.
 func Open(string) (*Library, error) { return nil, clib.ErrNoCgo }
 
-// Init is not called, nor are the others: there is no Library.
+// Init is never called, like the other methods, because Open fails.
 func (*Library) Init(uint32, string) int { return -1 }
 
 // Stats is not called.

@@ -5,13 +5,13 @@ package libdcf
 
 import "errors"
 
-// ErrInUse: the library runs a node already, and can run only one.
+// ErrInUse means that the library is already running a node. It can run only one.
 var ErrInUse = errors.New("libdcf: the library is in use already")
 
 // Op is a function of the library.
 type Op int
 
-// The functions. What a [Call] needs for each stands behind it.
+// The functions. Each comment lists the fields of [Call] that the function uses.
 const (
 	OpStart       Op = iota // Node; Buf: the list of nodes and a NUL byte
 	OpStop                  //
@@ -31,7 +31,7 @@ const (
 	OpClusterInfo           // Buf gets the text, N: its length with a NUL byte
 	OpStreamInfo            // the same
 	OpStatistics            // the same
-	OpConnected             // Node. Ret: 0 when it is
+	OpConnected             // Node. Ret: 0 if connected
 	OpWorkMode              // X: mode, Y: votes
 	OpPromote               // Node; X: milliseconds to wait
 	OpDemote                //
@@ -46,7 +46,7 @@ const (
 	NumOps
 )
 
-// Call says which function to call, with what.
+// Call specifies a function and its arguments.
 type Call struct {
 	Op           Op
 	Stream, Node int
@@ -54,47 +54,47 @@ type Call struct {
 	Buf          []byte
 }
 
-// Result is what a function gave. Ret is 0 when it has worked, 1 when its time was
-// over. When it has not worked, Code and Text are the library's error, often 0 and
-// "", and Role and Ready say what the node was right after.
+// Result is the result of a function. Ret is 0 on success and 1 after a timeout. After a failure,
+// Code and Text hold the library's error, often 0 and "", and Role and Ready describe the node
+// immediately afterwards.
 type Result struct {
 	Ret     int
 	Code    int
 	Text    string
 	Missing string // the function that the library lacks
 	Role    int
-	Ready   bool // the node leads and may write
+	Ready   bool // the node is the leader and may write
 	N       uint64
 	Data    []byte // of OpRead
 }
 
-// Lanes of events: entries of the log, and all else.
+// The event lanes: one for log entries and one for everything else.
 const (
 	LaneEntries = iota
 	LaneNotices
 )
 
-// EventKind is what an [Event] tells.
+// EventKind is the type of an [Event].
 type EventKind uint32
 
 // The kinds.
 const (
-	EventWritten   EventKind = iota // an entry that this node wrote as the leader that it still is: Index, Key, Data
-	EventAgreed                     // any other entry: the same
+	EventWritten   EventKind = iota // an entry that this node wrote in its current term as leader: Index, Key, Data
+	EventAgreed                     // any other entry, with the same fields
 	EventRole                       // Index: this node's new role
 	EventLeader                     // Index: the new leader's node
-	EventException                  // Index: what is the matter
+	EventException                  // Index: the kind of exception
 	EventMessage                    // Index: the node that sent Data
 	EventLog                        // Index: line; Key: type<<32 | level; Data: file, NUL, text
 )
 
-// Event is what the library's threads tell.
+// Event is a notification from the library's threads.
 type Event struct {
 	Kind       EventKind
 	Stream     int
 	Index, Key uint64
-	Data       []byte // memory of C, valid until the next Take of the lane
+	Data       []byte // C memory, valid until the next Take on the lane
 }
 
-// Slots is how many libraries a process can have open at a time.
+// Slots is the number of libraries that a process can have open at a time.
 const Slots = 8

@@ -1,14 +1,14 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package libdcf is the shim of libdcf, the consensus library of openGauss: it
-// opens the library, makes one call in one crossing into C, and hands over what the
-// library's threads report. Package dcf/dcflog is what programs use.
+// Package libdcf is the shim for libdcf, the consensus library of openGauss. It opens the library,
+// executes each call with one transition into C, and delivers the events from the library's
+// threads. Programs use package dcf/dcflog instead.
 //
-// The library's threads never enter Go. Its callbacks, which have no argument of
-// their own, are C functions made once for each of [Slots] nodes; they copy what
-// they get into a lane, memory of C, and return. [Library.Take] hands a lane over.
+// The library's threads never enter Go. Its callbacks have no context argument, so there is one set
+// of C functions for each of the [Slots] nodes. They copy their arguments into a queue in C memory,
+// called a lane, and return. [Library.Take] reads a lane.
 //
-// The interface has numbers and texts only, no structures. What differs between its
-// versions is which functions there are, and the arguments of one that is left out.
+// The interface uses only numbers and strings, no structures. Versions differ only in which
+// functions exist, and in the arguments of one function that this package does not bind.
 package libdcf

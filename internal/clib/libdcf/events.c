@@ -12,23 +12,23 @@
 #include <string.h>
 
 enum {
-	KEEP = 4 << 20,	   // bytes of a lane's memory that are not given back after a burst
-	MOST_TALK = 16 << 20, // bytes of messages and log lines that may wait
+	KEEP = 4 << 20,	   // bytes of a lane's memory that are kept after a burst
+	MOST_TALK = 16 << 20, // maximum bytes of queued messages and log lines
 };
 
-// lane is a queue between the library's threads and one reader, with two pieces of
-// memory: one is filled while the reader looks at the other.
+// lane is a queue between the library's threads and one reader. It has two buffers: one is filled
+// while the reader processes the other.
 struct lane {
-	pthread_mutex_t mu; // never destroyed: a stopped library may still have a line to log
+	pthread_mutex_t mu; // never destroyed, because a stopped library may still log
 	pthread_cond_t some;
 	char *in, *out;
 	size_t used, in_room, out_room;
 	int open;
 };
 
-// slot is a node in this process.
+// slot is a DCF node in this process.
 static struct slot {
-	const void *library; // its dcf_start, which tells libraries apart
+	const void *library; // address of its dcf_start, which identifies the library
 	int taken;
 	struct lane lanes[GK_LANES];
 	uint64_t skip[GK_STREAMS];
@@ -36,8 +36,8 @@ static struct slot {
 
 static pthread_mutex_t claims = PTHREAD_MUTEX_INITIALIZER;
 
-// put adds an event. It fails when there is no memory, and then the library comes
-// again with an entry.
+// put appends an event. It fails if memory is exhausted, in which case the library delivers a log
+// entry again.
 static int put(struct lane *l, struct gk_dcf_event e, const void *data, size_t most)
 {
 	size_t need = (sizeof e + e.size + 7) & ~(size_t)7;
@@ -114,7 +114,7 @@ static int notice(struct slot *s, uint32_t kind, unsigned stream, unsigned long 
 	return put(&s->lanes[1], (struct gk_dcf_event){kind, stream, value, 0, 0, 0}, NULL, 0);
 }
 
-// line sends a line of the library's log: the file's name, a NUL byte, the text.
+// line queues a line of the library's log: the file name, a NUL byte and the text.
 static void line(struct slot *s, int type, int level, const char *file, unsigned number, const char *format, va_list args)
 {
 	char text[2048];
@@ -131,7 +131,7 @@ static void line(struct slot *s, int type, int level, const char *file, unsigned
 	put(&s->lanes[1], e, text, MOST_TALK);
 }
 
-// The callbacks get nothing that tells nodes apart, so that each slot has its own.
+// The callbacks have no argument that identifies the node, so each slot needs its own set.
 #define CALLBACKS(i)                                                                                                               \
 	static int written_##i(unsigned st, unsigned long long index, const char *buf, unsigned size, unsigned long long key, int err) \
 	{                                                                                                                          \
@@ -177,8 +177,8 @@ static void hand(void *register_function, void *callback)
 		((int (*)(void *))register_function)(callback);
 }
 
-// find gives the slot for a library: the one that it had, whose callbacks it may
-// still know, then one that nobody had.
+// find returns the slot for a library. It prefers the library's previous slot, whose callbacks may
+// still be registered, and then an unused one.
 static int find(const void *library)
 {
 	int unused = -1, left = -1;

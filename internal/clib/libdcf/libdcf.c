@@ -11,10 +11,10 @@
 typedef unsigned U;
 typedef unsigned long long UL;
 
-// CALL calls a function of the table that returns an int, with its arguments' types.
+// CALL calls a function in the table that returns an int, with the given argument types.
 #define CALL(member, types, ...) ((int(*) types)(lib->member))(__VA_ARGS__)
 
-// Without the function the call ends; dcf_ makes the name that users know.
+// Fail the call if the library lacks the function. The prefix dcf_ gives the public name.
 #define NEED(member)                               \
 	do {                                       \
 		if (lib->member == NULL) {         \
@@ -29,8 +29,8 @@ const char *gk_dcf_version(const struct gk_dcf *lib)
 	return text != NULL ? text : "";
 }
 
-// forget clears the thread's last error: many functions leave it as it was, and
-// would seem to have failed with what another did. Reading a parameter clears it.
+// forget clears the thread's last error by reading a parameter. Many functions do not reset it, and
+// would appear to have failed with an earlier error.
 static void forget(const struct gk_dcf *lib)
 {
 	char value[64];
@@ -38,8 +38,8 @@ static void forget(const struct gk_dcf *lib)
 		CALL(get_param, (const char *, char *, U), "RUN_MODE", value, sizeof value);
 }
 
-// fetch_error copies the error, which belongs to the thread, and says what the
-// node is: the library gives no reason when it refuses because of that.
+// fetch_error copies the thread's error and adds the node's role, because the library gives no
+// reason when it rejects a call on account of the role.
 static void fetch_error(const struct gk_dcf *lib, struct gk_dcf_call *c)
 {
 	UL term = 0;
@@ -64,9 +64,9 @@ static void fetch_error(const struct gk_dcf *lib, struct gk_dcf_call *c)
 	c->ready = ready != 0;
 }
 
-// read_entry tries the given memory first, and then as much as an entry can have:
-// the library does not tell a missing entry from a long one. Nor does it clear the
-// thread's error for either.
+// read_entry tries the given buffer first and then one of the maximum entry size, because the
+// library does not distinguish a missing entry from a long one. It does not clear the thread's
+// error in either case.
 static int read_entry(const struct gk_dcf *lib, struct gk_dcf_call *c, void *buf, U size)
 {
 	NEED(read);
@@ -87,7 +87,7 @@ static int read_entry(const struct gk_dcf *lib, struct gk_dcf_call *c, void *buf
 	return n;
 }
 
-// role gives the term in n. Versions before 3.0 tell the role only.
+// role returns the term in n. Versions before 3.0 report only the role.
 static int role(const struct gk_dcf *lib, struct gk_dcf_call *c)
 {
 	UL term = 0;
@@ -107,7 +107,7 @@ static int role(const struct gk_dcf *lib, struct gk_dcf_call *c)
 	return ret;
 }
 
-// about carries out what looks at the node or its process.
+// about executes the calls that query the node or its process.
 static int about(const struct gk_dcf *lib, struct gk_dcf_call *c, int op, void *buf, U size)
 {
 	UL index = 0;
@@ -159,7 +159,7 @@ static int about(const struct gk_dcf *lib, struct gk_dcf_call *c, int op, void *
 	return ret;
 }
 
-// change carries out what changes the group.
+// change executes the calls that modify the group.
 static int change(const struct gk_dcf *lib, struct gk_dcf_call *c, int op, void *buf, U size)
 {
 	switch (op) {
@@ -221,9 +221,9 @@ static int call(const struct gk_dcf *lib, struct gk_dcf_call *c, int op, void *b
 		return CALL(start, (U, const char *), c->node, buf);
 	case GK_STOP:
 		return CALL(stop, (void));
-	case GK_SET_PARAM: // buf has the name, a NUL byte, and the value
+	case GK_SET_PARAM: // buf holds the name, a NUL byte and the value
 		return CALL(set_param, (const char *, const char *), buf, (char *)buf + strlen(buf) + 1);
-	case GK_GET_PARAM: // and gets the value in the place of the name
+	case GK_GET_PARAM: // the value replaces the name in buf
 		NEED(get_param);
 		return CALL(get_param, (const char *, char *, U), (char *)buf + c->x, buf, (U)c->x);
 	case GK_TRUNCATE:

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// The numbers of both languages must be the same.
+// The Go and C constants must be equal.
 const (
 	_ = uint(C.GK_NUM_OPS - NumOps)
 	_ = uint(NumOps - C.GK_NUM_OPS)
@@ -31,17 +31,17 @@ const (
 	_ = uint(C.GK_SLOTS - Slots)
 )
 
-// Library is libdcf, opened, with its callbacks. All methods may be called from any
-// goroutine, except that a lane has one reader.
+// Library is an open libdcf with its callbacks. All methods may be called from any goroutine, but
+// each lane must have only one reader.
 type Library struct {
 	lib   *clib.Library
-	table *C.struct_gk_dcf // of C's memory
+	table *C.struct_gk_dcf // in C memory
 	slot  C.int
 	calls sync.Pool // of *C.struct_gk_dcf_call
 }
 
-// Open opens the library and takes its callbacks. withLog takes its log lines, too:
-// it then writes no log files.
+// Open opens the library and registers its callbacks. With withLog, its log lines become events and
+// it writes no log files.
 func Open(name string, withLog bool) (*Library, error) {
 	lib, err := clib.Open(name)
 	if err != nil {
@@ -67,13 +67,13 @@ func Open(name string, withLog bool) (*Library, error) {
 	return l, nil
 }
 
-// Version is the text of the library's version.
+// Version returns the library's version string.
 func (l *Library) Version() string { return C.GoString(C.gk_dcf_version(l.table)) }
 
-// Missing is the error of a call whose function the library lacks.
+// Missing returns the error for a call whose function the library lacks.
 func (l *Library) Missing(name string) error { return l.lib.Missing(name) }
 
-// Do carries out a call: one crossing into C.
+// Do executes a call with one transition into C.
 func (l *Library) Do(call Call) Result {
 	c := l.calls.Get().(*C.struct_gk_dcf_call)
 	defer l.calls.Put(c)
@@ -102,14 +102,14 @@ func (l *Library) Do(call Call) Result {
 	return r
 }
 
-// Skip leaves out the entries of a stream up to and including index. It is for the
-// time before the start.
+// Skip suppresses the entries of a stream up to and including index. Call it before the node
+// starts.
 func (l *Library) Skip(stream int, index uint64) {
 	C.gk_dcf_skip(l.slot, C.uint32_t(stream), C.uint64_t(index))
 }
 
-// Take waits for events of a lane, and yields all there are. It reports whether
-// there can be more: not after CloseEvents.
+// Take waits for events in a lane and yields all of them. It reports whether more can follow, which
+// is false after CloseEvents.
 func (l *Library) Take(lane int) (iter.Seq[Event], bool) {
 	var memory *C.char
 	n := C.gk_dcf_take(l.slot, C.int(lane), &memory)
@@ -132,11 +132,11 @@ func (l *Library) Take(lane int) (iter.Seq[Event], bool) {
 	}, true
 }
 
-// CloseEvents ends Take, once what is there has been taken.
+// CloseEvents makes Take return once the queued events have been read.
 func (l *Library) CloseEvents() { C.gk_dcf_close(l.slot) }
 
-// Release gives the library back: it must be stopped, and nobody may be in Take.
-// It stays loaded, because it has threads' data.
+// Release releases the library. The node must be stopped, and no Take may be in progress. The
+// library stays loaded, because it has thread-local data.
 func (l *Library) Release() {
 	C.gk_dcf_release(l.slot)
 	C.free(unsafe.Pointer(l.table))

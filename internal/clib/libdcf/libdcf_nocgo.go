@@ -11,17 +11,17 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// Library cannot be: without cgo, or on another system than Linux, for which there
-// is no DCF. Open says so; the methods are never called.
+// Library is unavailable without cgo and on systems other than Linux, which DCF does not support.
+// Open fails, so the methods are never called.
 type Library struct{}
 
-// Open gives clib.ErrNoCgo.
+// Open returns clib.ErrNoCgo.
 func Open(string, bool) (*Library, error) { return nil, clib.ErrNoCgo }
 
-// Version is empty.
+// Version returns "".
 func (*Library) Version() string { return "" }
 
-// Missing is clib.ErrNoCgo.
+// Missing returns clib.ErrNoCgo.
 func (*Library) Missing(string) error { return clib.ErrNoCgo }
 
 // Do fails.
@@ -30,7 +30,7 @@ func (*Library) Do(Call) Result { return Result{Ret: -1} }
 // Skip does nothing.
 func (*Library) Skip(int, uint64) {}
 
-// Take has nothing.
+// Take yields no events.
 func (*Library) Take(int) (iter.Seq[Event], bool) { return func(func(Event) bool) {}, false }
 
 // CloseEvents does nothing.

@@ -16,15 +16,15 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// symbols says where in the table each function goes. The library must have those
-// without which there is no log; each other may be missing.
+// symbols maps each function to its place in the table. Only the functions that a replicated log
+// needs are required.
 //
-// Left out on purpose: dcf_change_member_role, which dcf_change_member does too;
-// dcf_query_leader_info, which names a node that was voted for and need not lead;
-// dcf_timeout_notify, whose arguments differ between versions, and which changes
-// nothing while the leader lives; dcf_is_diff_endian, dcf_set_trace_key;
-// dcf_set_timer, which another product needs; dcf_register_thread_memctx_init and
-// dcf_register_decrypt_pwd, which are for the database.
+// Deliberately not bound: dcf_change_member_role, which dcf_change_member covers;
+// dcf_query_leader_info, which returns a node that was voted for and may not be the leader;
+// dcf_timeout_notify, whose arguments differ between versions and which has no effect while the
+// leader is running; dcf_is_diff_endian and dcf_set_trace_key; dcf_set_timer, which is for another
+// product; and dcf_register_thread_memctx_init and dcf_register_decrypt_pwd, which are for the
+// database.
 func symbols(t *C.struct_gk_dcf) []clib.Symbol {
 	required := func(name string, f *unsafe.Pointer) clib.Symbol { return clib.Symbol{Name: "dcf_" + name, Func: f} }
 	optional := func(name string, f *unsafe.Pointer) clib.Symbol {

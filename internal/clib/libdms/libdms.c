@@ -24,11 +24,11 @@ int gk_dms_version(const struct gk_dms *lib, char *text)
 	return CALL(get_version_t, get_version);
 }
 
-// The sizes lie in this order in every version that has the function; what
-// stands before them differs.
+// The sizes have this order in every version that has the function. Only the preceding fields
+// differ.
 enum { BUFFERS = 0, CHANNELS = 8, WORKERS = 12, SESSIONS = 16, PAGE = 24, POOL = 32 };
 
-// ROOM is more than the structure of any version: 10848 bytes at most so far.
+// ROOM exceeds the size of the structure in every known version, at most 10848 bytes.
 enum { ROOM = 32 << 10 };
 
 struct profile {
@@ -37,14 +37,14 @@ struct profile {
 
 static void put(struct profile *p, int at, const void *value, size_t size) { memcpy(p->bytes + at, value, size); }
 
-// ask makes one call. What is not a size is zero: no callback, TCP.
+// ask makes one call. All fields other than the sizes are zero, which selects TCP and no callbacks.
 static int ask(const struct gk_dms *lib, const struct gk_dms_sizes *s, int at, uint64_t pool, unsigned long long *total)
 {
 	struct profile p;
 	memset(&p, 0, sizeof p);
-	// The library divides by the size of a page. Where that would be if the sizes
-	// began elsewhere, in a build that nobody has seen, must not be a zero: in the
-	// callbacks before them, which are not called, and the log's settings behind.
+	// The library divides by the page size. In an unknown build the sizes may start at another
+	// offset, so the neighboring fields must not be zero: the callbacks before them, which are not
+	// called, and the log settings after them.
 	for (int near = at - 64; near < at; near += 4)
 		put(&p, near, &s->page, sizeof s->page);
 	put(&p, at + 40, &s->page, sizeof s->page);
@@ -60,7 +60,7 @@ static int ask(const struct gk_dms *lib, const struct gk_dms_sizes *s, int at, u
 	return CALL(calc_mem_usage_t, calc_mem_usage, &p, total);
 }
 
-// fetch_error copies the error at once: the text belongs to the thread.
+// fetch_error copies the error immediately, because its text is thread-local.
 static void fetch_error(const struct gk_dms *lib, struct gk_dms_answer *a, int code)
 {
 	const char *text = NULL;

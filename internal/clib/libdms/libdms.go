@@ -18,17 +18,17 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// Library is libdms, open. Its methods may be called from any goroutine.
+// Library is an open libdms. Its methods may be called from any goroutine.
 type Library struct {
 	lib     *clib.Library
-	table   *C.struct_gk_dms // of C's memory, for good, as the library
+	table   *C.struct_gk_dms // in C memory and never freed, like the library
 	version int
 	build   string
 }
 
-// Open opens the library and asks for its version.
+// Open opens the library and queries its version.
 func Open(name string) (*Library, error) {
-	// The library calls ceil and does not say from where: the server has libm.
+	// The library calls ceil without linking libm, because the server links it.
 	clib.Provide("libm.so.6")
 	lib, err := clib.Open(name)
 	if err != nil {
@@ -44,7 +44,7 @@ func Open(name string) (*Library, error) {
 	})
 	if err != nil {
 		C.free(unsafe.Pointer(l.table))
-		return nil, err // the library stays: see the package's comment
+		return nil, err // the library stays loaded; see the package comment
 	}
 	text := make([]byte, C.GK_DMS_TEXT)
 	l.version = int(C.gk_dms_version(l.table, (*C.char)(unsafe.Pointer(&text[0]))))
@@ -53,16 +53,16 @@ func Open(name string) (*Library, error) {
 	return l, nil
 }
 
-// Name is what the library was opened by.
+// Name returns the name that the library was opened with.
 func (l *Library) Name() string { return l.lib.Name() }
 
-// Version is the number, and Build the text that goes with it.
+// Version returns the version number; see also Build.
 func (l *Library) Version() int { return l.version }
 
-// Build names the sources and the time of the build, "" when it does not tell.
+// Build returns the library's source revision and build time, or "" if it reports none.
 func (l *Library) Build() string { return l.build }
 
-// Memory asks how much memory the library would take.
+// Memory queries how much memory the library would need.
 func (l *Library) Memory(s Sizes) (Answer, error) {
 	if l.table.calc_mem_usage == nil {
 		return Answer{}, l.lib.Missing("dms_calc_mem_usage")
@@ -85,10 +85,9 @@ func (l *Library) Memory(s Sizes) (Answer, error) {
 	return Answer{Failed: true, Code: int(a.code), Text: C.GoString(&a.text[0])}, nil
 }
 
-// places are the offsets at which the sizes can begin in the profile of a
-// version (dms_api.h, dms_profile_t, data_buffer_size; on x86_64 and arm64, built
-// for openGauss). The callbacks before them grew between releases that say the
-// same number, so that there can be several.
+// places returns the offsets at which the sizes can start in a version's profile (data_buffer_size
+// in dms_profile_t, dms_api.h; on x86_64 and arm64, built for openGauss). There can be several,
+// because callbacks were added before them without a change of the version number.
 func places(version int) []int32 {
 	switch version {
 	case 135: // 6.0.0-RC1

@@ -1,8 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// The shim between Go and libdms: one crossing for each call, which fetches the
-// error on the same thread.
+// The shim between Go and libdms. Each call enters C once and fetches the error on the same thread.
 
 #ifndef GK_LIBDMS_H
 #define GK_LIBDMS_H
@@ -15,8 +14,8 @@ struct gk_dms {
 
 enum { GK_DMS_TEXT = 2048 };
 
-// gk_dms_version gives the number of the version, and the text into GK_DMS_TEXT
-// bytes.
+// gk_dms_version returns the version number, and writes the version string to a buffer of
+// GK_DMS_TEXT bytes.
 int gk_dms_version(const struct gk_dms *lib, char *text);
 
 struct gk_dms_sizes {
@@ -32,9 +31,9 @@ struct gk_dms_answer {
 	char text[GK_DMS_TEXT];
 };
 
-// gk_dms_memory asks for the memory. at are the places in the library's structure
-// where the sizes can begin. The one that the library reads is found by asking:
-// a larger pool must cost just as much more. GK_DMS_UNKNOWN when none is right.
+// gk_dms_memory queries the memory requirement. at lists the offsets at which the sizes may start
+// in the library's structure. The right one is found by testing that a larger pool raises the
+// result by the same amount. It returns GK_DMS_UNKNOWN if none fits.
 int gk_dms_memory(const struct gk_dms *lib, const struct gk_dms_sizes *s, const int32_t *at, int n, struct gk_dms_answer *a);
 
 #endif

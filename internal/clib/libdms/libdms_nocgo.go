@@ -7,14 +7,13 @@ package libdms
 
 import "github.com/gausskit/gausskit/internal/clib"
 
-// Library cannot be opened: without cgo, or on another system than Linux, for
-// which there is no DMS.
+// Library is unavailable without cgo and on systems other than Linux, which DMS does not support.
 type Library struct{}
 
-// Open gives clib.ErrNoCgo.
+// Open returns clib.ErrNoCgo.
 func Open(string) (*Library, error) { return nil, clib.ErrNoCgo }
 
-// Name is not called, nor are the others: there is no Library.
+// Name is never called, like the other methods, because Open fails.
 func (*Library) Name() string { return "" }
 
 // Version is not called.

@@ -3,18 +3,18 @@
 
 package libdms
 
-// Sizes are what the memory depends on. None may be 0: the library divides by
-// the size of a page.
+// Sizes holds the inputs of the memory estimate. None may be 0, because the library divides by the
+// page size.
 type Sizes struct {
 	Buffers, Pool                     uint64 // bytes
 	Channels, Workers, Sessions, Page uint32
 }
 
-// Answer is what the library says of the memory.
+// Answer is the library's memory estimate.
 type Answer struct {
 	Total   uint64 // bytes
-	Unknown bool   // it reads the sizes from a place that is not known
-	Failed  bool   // with the number and the texts of the error
+	Unknown bool   // the offset of the sizes in its profile is unknown
+	Failed  bool   // the error's number and texts are set
 	Code    int
 	Text    string
 }

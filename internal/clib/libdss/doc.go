@@ -1,11 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package libdss binds libdssapi, the client library of DSS: one crossing into C
-// for each call, which fetches the error on the same thread. What the library
-// says is taken over as it is; package dss gives it a meaning.
+// Package libdss binds libdssapi, the client library of DSS. Each call enters C once and fetches
+// the error on the same thread. Results are passed on unchanged, and package dss interprets them.
 //
-// The library's settings (server, time limit, log) are the whole process's, so
-// that a process has one use of it at a time; and it stays loaded, because it
-// keeps data for threads.
+// The library's settings (server, timeout, log) are process-wide, so a process can have only one
+// user of it at a time. It stays loaded, because it keeps thread-local data.
 package libdss

@@ -3,9 +3,9 @@
 
 //go:build cgo && linux
 
-// The first connection of a process is made alone. A thread that wants one while another
-// thread makes the first frees that one's table of open files, and the next dss_fopen ends
-// the process with a signal (dss_init and dss_init_err_proc, dss_api_impl.c, in the releases
+// The first connection of a process must not be opened concurrently. A thread that connects while
+// another opens the first connection frees that thread's table of open files, and the next
+// dss_fopen crashes the process (dss_init and dss_init_err_proc in dss_api_impl.c, in releases
 // since August 2024).
 
 #include "libdss.h"
@@ -17,11 +17,11 @@ static int connected; // threads that have a connection; atomic
 
 static pthread_mutex_t first = PTHREAD_MUTEX_INITIALIZER;
 static unsigned begun;   // attempts at the first connection; atomic
-static unsigned in_vain; // the last of them that found no server, with its error; first is held
+static unsigned in_vain; // the last attempt that found no server, and its error; guarded by first
 static int why;
 static char why_text[GK_TEXT];
 
-// note remembers that a call which went well had a connection.
+// note records that a successful call had a connection.
 static void note(struct gk_dss_call *c)
 {
 	if (c->failed || c->connected)
@@ -44,7 +44,7 @@ static int found_no_server(const struct gk_dss_call *c)
 
 void gk_dss_call(const struct gk_dss *lib, struct gk_dss_call *c, int op, void *buf)
 {
-	if (op == GK_LOG_LEVEL) { // it takes no connection
+	if (op == GK_LOG_LEVEL) { // this call needs no connection
 		gk_dss_carry_out(lib, c, op, buf);
 		return;
 	}
@@ -56,7 +56,8 @@ void gk_dss_call(const struct gk_dss *lib, struct gk_dss_call *c, int op, void *
 	unsigned before = __atomic_load_n(&begun, __ATOMIC_ACQUIRE);
 	pthread_mutex_lock(&first);
 	if (in_vain > before) {
-		// Each attempt can take long. One that began after this call did speaks for it, too.
+		// Each attempt can take long, so the result of one that started after this call applies to
+		// it too.
 		c->failed = 1;
 		c->missing = NULL;
 		c->code = why;

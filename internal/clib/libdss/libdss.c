@@ -80,8 +80,8 @@ void gk_dss_free(struct gk_dss_call *c)
 	free(c);
 }
 
-// lost says whether the errors of a thread tell that its connection is gone. Later
-// ones in the same text are nonsense then: the library goes on without an answer.
+// lost reports whether a thread's errors show that its connection is broken. Later errors in the
+// same text are then meaningless, because the library continues without a response.
 static int lost(int code, const char *text)
 {
 	if (code == 304 || code == 319) // ERR_PEER_CLOSED, ERR_PACKET_SEND
@@ -89,10 +89,10 @@ static int lost(int code, const char *text)
 	return code != 0 && text != NULL && (strstr(text, "ERR-00304,") != NULL || strstr(text, "ERR-00319,") != NULL);
 }
 
-// settle ends a call that took the connection: what the function returned is half of
-// the answer, the thread's error the other half. A request that has no answer to be
-// read "goes well" without a server (dss_msg_interact, dss_api_impl.c). The text is
-// copied at once: it belongs to the thread. It gives 1 when the call has failed.
+// settle completes a call that used the connection. The result depends on both the return value and
+// the thread's error, because a request without a response body appears to succeed even without a
+// server (dss_msg_interact in dss_api_impl.c). The error text is thread-local and is copied
+// immediately. It returns 1 if the call failed.
 static int settle(const struct gk_dss *lib, struct gk_dss_call *c, int failed)
 {
 	int code = 0;
@@ -120,16 +120,16 @@ static int lacks(struct gk_dss_call *c, const void *function, const char *name)
 	return 1;
 }
 
-// Without the function the call ends; dss_ makes the name that users know.
+// Fail the call if the library lacks the function. The prefix dss_ gives the public name.
 #define NEED(member)                                         \
 	if (lacks(c, lib->member, "dss_" #member))           \
 		return
 
-// read_dir reads a whole directory and packs it: type, length of the name, name.
+// read_dir reads a whole directory and packs each entry as type, name length and name.
 static void read_dir(const struct gk_dss *lib, struct gk_dss_call *c)
 {
 	union {
-		char room[512]; // more than a later version of the struct can need
+		char room[512]; // leaves room for later versions of the struct
 		int32_t type;
 	} item;
 	void *result = NULL;
@@ -145,7 +145,7 @@ static void read_dir(const struct gk_dss *lib, struct gk_dss_call *c)
 		int failed = CALL(int, dread, dir, &item, &result) != 0;
 		if (settle(lib, c, failed)) {
 			if (lost(c->code, c->text))
-				return; // the next call would end the process
+				return; // the next call would terminate the process
 			break;
 		}
 		if (result == NULL)
@@ -289,7 +289,7 @@ static void by_name(const struct gk_dss *lib, struct gk_dss_call *c, int op)
 	case GK_LOG_LEVEL:
 		NEED(set_log_level);
 		CALL(void, set_log_level, (unsigned)c->x);
-		return; // it takes no connection, and leaves an older error where it is
+		return; // this call needs no connection and does not clear an earlier error
 	default:
 		c->failed = 1;
 		c->missing = "unknown";
@@ -298,8 +298,8 @@ static void by_name(const struct gk_dss *lib, struct gk_dss_call *c, int op)
 	settle(lib, c, failed);
 }
 
-// length_of asks for the length of an open file and for the room that it has: what the
-// library knows of it, in memory that it shares with the server. 0 when that is known.
+// length_of returns the length and the allocated size of an open file, which the library reads from
+// memory that it shares with the server. It returns 0 on success.
 static int length_of(const struct gk_dss *lib, int32_t handle, int64_t *written, int64_t *allocated)
 {
 	union {
@@ -313,9 +313,9 @@ static int length_of(const struct gk_dss *lib, int32_t handle, int64_t *written,
 	return 0;
 }
 
-// content says how many of the bytes that were read belong to the file. The library
-// gives whole blocks, the last one with what stands behind the end, and behind 4 GiB
-// it does not look for the end at all. What it knows of the file is as new as the read.
+// content returns how many of the bytes that were read belong to the file. The library returns
+// whole blocks, including data after the end of the file, and beyond 4 GiB it ignores the end
+// altogether. Its file metadata is as recent as the read.
 static int64_t content(const struct gk_dss *lib, int32_t handle, int64_t at, int64_t count)
 {
 	int64_t written, allocated;
@@ -325,19 +325,18 @@ static int64_t content(const struct gk_dss *lib, int32_t handle, int64_t at, int
 	return left < 0 ? 0 : left < count ? left : count;
 }
 
-// refresh makes the library ask the server for the file.
+// refresh makes the library fetch the file's metadata from the server.
 static int refresh(const struct gk_dss *lib, struct gk_dss_call *c)
 {
 	long long size = 0;
 	return lib->fsize_physical != NULL && settle(lib, c, CALL(int, fsize_physical, c->handle, &size));
 }
 
-// write_at writes y bytes at x. A file can have a map of its written pages (flag of
-// dss_fcreate); the library tells the server of a page that is new in it when the write
-// moves the end, and forgets it in a gap before the end (dss_read_write_check_need_updt_fs_aux,
-// dss_api_impl.c): data there would read as zeros. What databases call after writes
-// of their own to the volume makes up for it. It comes first, because the server
-// then puts zeros behind the range.
+// write_at writes y bytes at offset x. A file can have a map of its written pages (a flag of
+// dss_fcreate). The library reports a newly written page to the server only if the write extends
+// the file, not if it fills a gap (dss_read_write_check_need_updt_fs_aux in dss_api_impl.c), so
+// such data would read as zeros. The function that databases call after their own direct writes
+// corrects the map. It must be called first, because the server then zeroes the rest of the page.
 static void write_at(const struct gk_dss *lib, struct gk_dss_call *c, void *buf)
 {
 	int64_t written, allocated, end = c->x + c->y;
@@ -345,13 +344,13 @@ static void write_at(const struct gk_dss *lib, struct gk_dss_call *c, void *buf)
 	if (length_of(lib, c->handle, &written, &allocated) == 0) {
 		if (c->x > written && !(c->flags & GK_GAP))
 			return;
-		// Without a server the library would ask for room for ever.
+		// Without a server, the library would request space forever.
 		if (end > allocated && refresh(lib, c))
 			return;
 		if (end <= written && lib->aio_post_pwrite != NULL) {
 			int code = CALL(int, aio_post_pwrite, NULL, c->handle, (size_t)c->y, c->x);
 			const char *text = NULL;
-			if (code == 0) // whatever the server said
+			if (code == 0) // regardless of the server's response
 				CALL(void, get_error, &code, &text);
 			if (settle(lib, c, code != 0))
 				return;
@@ -441,10 +440,9 @@ int64_t gk_dss_read(const struct gk_dss *lib, struct gk_dss_call *c, int32_t han
 	return content(lib, handle, at, count);
 }
 
-// The log. A line becomes one message on a socket: log, level, line, and three
-// texts with their NUL. It is sent without waiting: the library's threads must
-// never stand still for a reader, and a line that finds no room is lost. The fd
-// is the process's, as the callback is.
+// Logging. Each line becomes one message on a socket: log, level, line number and three
+// NUL-terminated strings. Sending never blocks the library's threads, so a line is dropped if the
+// socket is full. The descriptor is global, like the callback.
 static int log_socket = -1;
 
 struct log_head {
@@ -479,7 +477,7 @@ static void log_line(int log, int level, const char *file, unsigned line, const 
 	errno = saved;
 }
 
-// leaving is the library's last word before it ends the process.
+// leaving is called just before the library terminates the process.
 static void leaving(int code)
 {
 	log_line(0, 0, "", 0, "gausskit", "the library ends the process with status %d: its server is gone or a volume failed", code);

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// The numbers of both languages must be the same.
+// The Go and C constants must be equal.
 const (
 	_ = uint(C.GK_NUM_OPS - dsscall.NumOps)
 	_ = uint(dsscall.NumOps - C.GK_NUM_OPS)
@@ -30,19 +30,19 @@ const (
 	_ = uint(C.GK_SYMLINK - dsscall.OpSymlink)
 )
 
-// maxVersion is the first version whose structures nobody has seen: the next
-// minor one (dss_get_lib_version: major * 1,000,000 + minor * 1,000 + n).
+// maxVersion is the first version with unknown structure layouts: the next minor version
+// (dss_get_lib_version: major * 1,000,000 + minor * 1,000 + n).
 const maxVersion = 1000
 
 // library is libdssapi, opened and claimed.
 type library struct {
 	lib     *clib.Library
-	table   *C.struct_gk_dss // of C's memory
+	table   *C.struct_gk_dss // in C memory
 	version int
 }
 
-// Load opens the library, makes the settings, and gives a description of its
-// version. It contacts no server.
+// Load opens the library, applies the settings and returns a description of its version. It
+// contacts no server.
 func Load(s dsscall.Settings) (dsscall.Library, string, error) {
 	name := s.Library
 	if name == "" {
@@ -96,8 +96,8 @@ func (l *library) knowsLayouts() bool { return l.version > 0 && l.version < maxV
 
 func errNoMemory() error { return errors.New("libdss: out of memory") }
 
-// Release gives the process's only use of the library back. The library itself
-// stays loaded, see the package's comment.
+// Release allows another user in this process to claim the library. The library stays loaded; see
+// the package comment.
 func (l *library) Release() {
 	C.gk_dss_unclaim()
 	C.free(unsafe.Pointer(l.table))
@@ -109,14 +109,14 @@ func (l *library) Thread() dsscall.Thread {
 	return &thread{l: l, table: l.table, c: C.gk_dss_new()}
 }
 
-// thread has the struct that arguments and results are in.
+// thread holds the struct for arguments and results.
 type thread struct {
 	l     *library
 	table *C.struct_gk_dss
 	c     *C.struct_gk_dss_call
 }
 
-// Free ends the use by this thread.
+// Free releases this thread's resources.
 func (t *thread) Free() {
 	if t.c != nil {
 		C.gk_dss_free(t.c)
@@ -124,7 +124,7 @@ func (t *thread) Free() {
 	t.c = nil
 }
 
-// Do carries out one call: one crossing into C.
+// Do executes one call with one transition into C.
 func (t *thread) Do(c dsscall.Call) dsscall.Result {
 	if t.c == nil {
 		return dsscall.Result{Failed: true, Code: 2415, Text: "out of memory"}
@@ -156,8 +156,8 @@ func (t *thread) Do(c dsscall.Call) dsscall.Result {
 	return r
 }
 
-// unknownLayout says why a function that fills a structure is not called: the
-// version says nothing about the structure's form.
+// unknownLayout explains why a function that fills a structure is not called: its layout is unknown
+// for this version.
 func (t *thread) unknownLayout(op dsscall.Op) string {
 	if t.l.knowsLayouts() {
 		return ""

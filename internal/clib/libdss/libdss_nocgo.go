@@ -10,6 +10,5 @@ import (
 	"github.com/gausskit/gausskit/internal/dsscall"
 )
 
-// Load cannot open the library: without cgo, or on another system than Linux,
-// for which there is no DSS.
+// Load fails without cgo and on systems other than Linux, which DSS does not support.
 func Load(dsscall.Settings) (dsscall.Library, string, error) { return nil, "", clib.ErrNoCgo }

@@ -16,14 +16,13 @@ import (
 	"github.com/gausskit/gausskit/internal/clib"
 )
 
-// symbols says where in the table each function goes. The library must have
-// those that begin to make sense of it; each other may be missing.
+// symbols maps each function to its place in the table. Only the essential functions are required.
 //
-// Left out on purpose: dss_append, which never works; dss_fread, dss_fwrite and
-// dss_fseek, whose offset all users of a handle share; dss_compare_size_equal,
-// which frees what later calls use; dss_get_addr and dss_aio_prep_*, which are for
-// the database; dss_check_size and dss_align_size, which know 8 MiB only; dss_fcopy,
-// whose copy is as long as its blocks.
+// Deliberately not bound: dss_append, which never works; dss_fread, dss_fwrite and dss_fseek, whose
+// offset is shared by all users of a handle; dss_compare_size_equal, which frees memory that later
+// calls use; dss_get_addr and dss_aio_prep_*, which are for the database; dss_check_size and
+// dss_align_size, which support only 8 MiB; and dss_fcopy, which rounds the length of the copy up
+// to whole blocks.
 func symbols(t *C.struct_gk_dss) []clib.Symbol {
 	required := func(name string, f *unsafe.Pointer) clib.Symbol { return clib.Symbol{Name: "dss_" + name, Func: f} }
 	optional := func(name string, f *unsafe.Pointer) clib.Symbol {

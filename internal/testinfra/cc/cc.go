@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cc runs the machine's C compiler, for tests that build a stand-in of a
-// C library from its source. Programs that use the SDK do not need it.
+// Package cc runs the C compiler for tests that build a stand-in for a C library from source.
+// Programs that use the SDK do not need it.
 package cc
 
 import (
@@ -13,11 +13,11 @@ import (
 	"strings"
 )
 
-// ErrMissing: the machine has no C compiler.
+// ErrMissing means that no C compiler is installed.
 var ErrMissing = errors.New("cc: no C compiler (cc, gcc or clang)")
 
-// Compile runs cc -std=gnu11 -O2 -g -Wall -Wextra -Werror args. The error is
-// ErrMissing, or has what the compiler said.
+// Compile runs cc -std=gnu11 -O2 -g -Wall -Wextra -Werror args. The error is ErrMissing or includes
+// the compiler's output.
 func Compile(ctx context.Context, args ...string) error {
 	for _, name := range []string{"cc", "gcc", "clang"} {
 		cc, err := exec.LookPath(name)

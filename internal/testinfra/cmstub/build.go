@@ -16,8 +16,8 @@ import (
 //go:embed csrc/client.c
 var source []byte // read-only
 
-// Build compiles the library into dir and gives its path. flags go to the
-// compiler, too. The error is cc.ErrMissing when the machine has none.
+// Build compiles the library into dir and returns its path. flags are passed to the compiler. The
+// error is cc.ErrMissing if no compiler is installed.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	c, path := filepath.Join(dir, "client.c"), filepath.Join(dir, "libclient.so")
 	if err := os.WriteFile(c, source, 0o600); err != nil {

@@ -1,11 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cmstub builds a stand-in of libclient.so, CM's client library, for
-// tests: own code, in C, with the seven functions, the times and the weaknesses of
-// the real one. It takes the next answer that comes for the answer to its last
-// question; what is asked while it has no link is sent before it says again who it
-// is; a link without traffic is given up after 5 s.
+// Package cmstub builds a stand-in for libclient.so, CM's client library, for tests. It is original
+// C code with the seven functions, the timeouts and the weaknesses of the real library: it takes
+// the next response as the answer to its last request; requests made while disconnected are sent
+// before it identifies itself again; and an idle connection is closed after 5 s.
 //
-// It writes no log, and needs GAUSSHOME only.
+// It writes no log and needs only GAUSSHOME.
 package cmstub

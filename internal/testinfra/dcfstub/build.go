@@ -17,17 +17,16 @@ import (
 //go:embed csrc
 var sources embed.FS // read-only
 
-// Build compiles the library into dir and gives its path. flags go to the compiler,
-// too, "-fsanitize=address" for instance. The error is cc.ErrMissing when the machine
-// has none.
+// Build compiles the library into dir and returns its path. flags, such as "-fsanitize=address",
+// are passed to the compiler. The error is cc.ErrMissing if no compiler is installed.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	path := filepath.Join(dir, "libdcf.so")
 	flags = append([]string{"-fvisibility=hidden", "-shared", "-fPIC", "-pthread"}, flags...)
 	return path, compile(ctx, dir, path, func(name string) bool { return name != "bench.c" }, flags...)
 }
 
-// BuildOld compiles the library as its first version was: without
-// dcf_universal_write and what else came later.
+// BuildOld compiles the library's first version, without dcf_universal_write and other later
+// additions.
 func BuildOld(ctx context.Context, dir string, flags ...string) (string, error) {
 	path := filepath.Join(dir, "libdcf-old.so")
 	flags = append([]string{"-DSTUB_OLD", "-fvisibility=hidden", "-shared", "-fPIC", "-pthread"}, flags...)
@@ -40,7 +39,7 @@ func BuildBench(ctx context.Context, dir string) (string, error) {
 	return path, compile(ctx, dir, path, func(name string) bool { return name == "bench.c" }, "-pthread", "-ldl")
 }
 
-// compile makes out of those sources that are wanted. It puts all into dir.
+// compile builds out from the selected sources, and puts all files in dir.
 func compile(ctx context.Context, dir, out string, wanted func(string) bool, flags ...string) error {
 	entries, err := sources.ReadDir("csrc")
 	if err != nil {

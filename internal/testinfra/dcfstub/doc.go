@@ -1,21 +1,20 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dcfstub builds a stand-in of libdcf, for tests: own code, in C, with the
-// symbols and the manners of the real one.
+// Package dcfstub builds a stand-in for libdcf, for tests. It is original C code with the symbols
+// and the behavior of the real library.
 //
-// [Build] compiles it with the machine's C compiler. Nodes of a group talk over
-// TCP, from one process or several; copies of the file are libraries of their own.
-// It elects, replicates, keeps its log in files, loses majorities and gets along
-// without. What it says was measured on the real library: one error for each thread,
-// which many functions leave as it was; refusals without a reason; a second
-// dcf_start that does nothing and says that all is well; entries of a former term
-// that only the other callback tells of; a priority that is ignored within a second; the
-// crash of all when a node leaves that has just joined.
+// [Build] compiles it with the local C compiler. The nodes of a group communicate over TCP, within
+// one process or several; each copy of the file is a separate library. The stand-in elects,
+// replicates, keeps its log in files, and can lose its majority and run without one. It reproduces
+// behavior measured on the real library: one error per thread, which many functions do not reset;
+// rejections without a reason; a second dcf_start that does nothing and reports success; entries of
+// an earlier term that only the other callback delivers; a priority change that is ignored within
+// one second; and a crash of all nodes when one that has just joined is removed.
 //
 // # Not promised
 //
-// Nothing is synced to the disk, encrypted or compressed; the log is in memory, too.
-// Majority groups and flow control are accepted and do nothing. Elections and the end
-// of a node are quicker than the real ones.
+// Nothing is synced to disk, encrypted or compressed, and the log is also kept in memory. Majority
+// groups and flow control are accepted but ignored. Elections and shutdowns are faster than in the
+// real library.
 package dcfstub

@@ -18,15 +18,15 @@ var source []byte // read-only
 
 // Version is a version of the stand-in.
 type Version struct {
-	Number int  // 0 is 179
-	Sizes  int  // where its profile has the sizes; 0 is 1480, as in 7.0.0-RC2
+	Number int  // 0 means 179
+	Sizes  int  // offset of the sizes in its profile; 0 means 1480, as in 7.0.0-RC2
 	Old    bool // it cannot estimate memory
-	Fails  bool // it refuses to, with an error
+	Fails  bool // the estimate fails with an error
 }
 
-// Build compiles the library into dir, which must have none yet, and gives its
-// path. flags go to the compiler, too, "-fsanitize=address" for instance. The
-// error is cc.ErrMissing when the machine has none.
+// Build compiles the library into dir, which must not contain one yet, and returns its path. flags,
+// such as "-fsanitize=address", are passed to the compiler. The error is cc.ErrMissing if no
+// compiler is installed.
 func Build(ctx context.Context, dir string, v Version, flags ...string) (string, error) {
 	c, path := filepath.Join(dir, "dms.c"), filepath.Join(dir, "libdms.so")
 	if err := os.WriteFile(c, source, 0o600); err != nil {

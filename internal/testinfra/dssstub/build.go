@@ -16,15 +16,14 @@ import (
 //go:embed csrc
 var sources embed.FS // read-only
 
-// Files are the paths of what Build made.
+// Files holds the paths of the files that Build created.
 type Files struct {
 	Library string // as libdssapi.so
 	Server  string // the program
 }
 
-// Build compiles library and server into dir. flags go to the compiler, too,
-// "-fsanitize=address" for instance. The error is cc.ErrMissing when the machine
-// has none.
+// Build compiles the library and the server into dir. flags, such as "-fsanitize=address", are
+// passed to the compiler. The error is cc.ErrMissing if no compiler is installed.
 func Build(ctx context.Context, dir string, flags ...string) (Files, error) {
 	f := Files{Library: filepath.Join(dir, "libdssapi.so"), Server: filepath.Join(dir, "dssstub")}
 	err := compile(ctx, dir, f.Library, "api.c", append([]string{"-fvisibility=hidden", "-shared", "-fPIC", "-pthread"}, flags...)...)
@@ -47,13 +46,13 @@ func BuildBench(ctx context.Context, dir string) (string, error) {
 	return path, compile(ctx, dir, path, "bench.c", "-ldl")
 }
 
-// BuildManners compiles the program that shows the library's manners, see manners.c.
+// BuildManners compiles the program that demonstrates the library's quirks; see manners.c.
 func BuildManners(ctx context.Context, dir string) (string, error) {
 	path := filepath.Join(dir, "dssmanners")
 	return path, compile(ctx, dir, path, "manners.c", "-ldl")
 }
 
-// compile makes out of a source, which it puts into dir.
+// compile builds out from a source file, which it writes to dir.
 func compile(ctx context.Context, dir, out, source string, flags ...string) error {
 	for _, name := range []string{"stub.h", source} {
 		text, err := sources.ReadFile("csrc/" + name)

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// Real says how a real dssserver is started for a test: its program and dsscmd.
+// Real specifies the dssserver and dsscmd programs for tests with a real server.
 type Real struct {
 	Program string
 	Command string
@@ -24,13 +24,12 @@ type Real struct {
 	CM      string // path of CM's library, for StartStandby
 }
 
-// volumeSize is room for what tests write.
+// volumeSize is large enough for the data that tests write.
 const volumeSize = 512 << 20
 
-// Start makes an instance in dir, with a volume group in a plain file that was in use
-// before: it is full of 0xEE. key is the number of its shared memory, from 1 to 64, which
-// no other instance on the machine may have. The path of the socket in dir must be
-// shorter than 108 bytes.
+// Start creates an instance in dir, with a volume group in a plain file that is filled with 0xEE to
+// imitate old data. key, from 1 to 64, selects its shared memory and must be unique on the machine.
+// The path of the socket in dir must be shorter than 108 bytes.
 func (r Real) Start(dir, group string, key int) (*Server, error) {
 	ports, err := freeport.Take(1)
 	if err != nil {
@@ -43,8 +42,8 @@ func (r Real) Start(dir, group string, key int) (*Server, error) {
 	return s, s.Restart()
 }
 
-// makeGroup makes a volume group in dir, and the files of its instances in homes. inst are
-// further lines of dss_inst.ini.
+// makeGroup creates a volume group in dir, and the files of its instances in homes. inst holds
+// additional lines for dss_inst.ini.
 func (r Real) makeGroup(dir string, homes []string, group string, key int, ports []int, inst string) error {
 	volume := filepath.Join(dir, "volume")
 	var nodes []string
@@ -70,7 +69,7 @@ func (r Real) makeGroup(dir string, homes []string, group string, key int, ports
 	return nil
 }
 
-// server is one that runs from home, not started yet.
+// server returns an unstarted server for home.
 func (r Real) server(home string, env []string) *Server {
 	s := &Server{program: r.Program, dir: home, args: []string{"-D", home}, env: env}
 	s.ready = func() error { return r.wait(s) }
@@ -88,7 +87,7 @@ func (r Real) command(dir string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// wait asks until the server is open: what it prints stays in its buffer.
+// wait polls until the server is open, because the server buffers its output.
 func (r Real) wait(s *Server) error {
 	deadline := time.Now().Add(2 * time.Minute)
 	tick := time.NewTicker(100 * time.Millisecond)

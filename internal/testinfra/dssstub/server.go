@@ -14,22 +14,22 @@ import (
 	"syscall"
 )
 
-// Server is a running dssserver, the stand-in or a real one. Its volume groups outlive
-// it.
+// Server is a running dssserver, either the stand-in or a real one. Its volume groups survive a
+// restart.
 type Server struct {
 	program string
 	dir     string
 	args    []string
-	env     []string     // nil: that of this process
-	ready   func() error // waits until a real one serves
-	also    func()       // what ends with it; may be nil
+	env     []string     // nil: this process's environment
+	ready   func() error // waits until a real server is ready
+	also    func()       // additional cleanup; may be nil
 	process *exec.Cmd
 	stderr  bytes.Buffer
 }
 
-// Start runs the server's program with its files in dir, and waits until it
-// serves the groups. args go before them: "-s" makes it a standby. The path of
-// the socket in dir must be shorter than 108 bytes.
+// Start runs the server with its files in dir, and waits until it serves the groups. args precede
+// the groups; "-s" makes it a standby. The path of the socket in dir must be shorter than 108
+// bytes.
 func Start(program, dir string, args []string, groups ...string) (*Server, error) {
 	s := &Server{program: program, dir: dir, args: slices.Concat([]string{"-p"}, args, []string{dir}, groups)}
 	return s, s.Restart()
@@ -38,7 +38,7 @@ func Start(program, dir string, args []string, groups ...string) (*Server, error
 // URL is the server's address, for dss.ClientConfig.
 func (s *Server) URL() string { return "UDS:" + filepath.Join(s.dir, ".dss_unix_d_socket") }
 
-// Restart starts the server that was killed.
+// Restart starts the server again after Kill.
 func (s *Server) Restart() error {
 	s.stderr.Reset()
 	s.process = exec.Command(s.program, s.args...)
@@ -52,7 +52,7 @@ func (s *Server) Restart() error {
 	}
 	out, err := s.process.StdoutPipe()
 	if err == nil {
-		_, err = s.process.StdinPipe() // its end is that of this process
+		_, err = s.process.StdinPipe() // the server exits with this process
 	}
 	if err == nil {
 		err = s.process.Start()
@@ -68,17 +68,17 @@ func (s *Server) Restart() error {
 	return nil
 }
 
-// Kill ends the server with SIGKILL and waits until it is gone.
+// Kill sends SIGKILL to the server and waits for it to exit.
 func (s *Server) Kill() {
 	if s.process != nil && s.process.Process != nil {
-		_ = s.process.Process.Kill() // gone already is as good
-		_ = s.process.Wait()         // says that it was killed
+		_ = s.process.Process.Kill() // it may have exited already
+		_ = s.process.Wait()         // only reports the signal
 	}
 	s.process = nil
 }
 
-// End ends the server for good. A real one is asked to, so that it gives back the
-// memory that it shares with clients.
+// End stops the server permanently. A real server is shut down gracefully, so that it frees its
+// shared memory.
 func (s *Server) End() {
 	if s.also != nil {
 		defer s.also()
@@ -89,13 +89,13 @@ func (s *Server) End() {
 		return
 	}
 	_ = s.process.Process.Signal(syscall.SIGTERM)
-	_ = s.Thaw()         // a test may have failed with a frozen one
-	_ = s.process.Wait() // says how it ended
+	_ = s.Thaw()         // a failed test may have left it frozen
+	_ = s.process.Wait() // only reports the exit status
 	s.process = nil
 }
 
-// Freeze stops the server (SIGSTOP): it takes requests and answers none.
+// Freeze suspends the server (SIGSTOP), so that it accepts requests but answers none.
 func (s *Server) Freeze() error { return s.process.Process.Signal(syscall.SIGSTOP) }
 
-// Thaw lets it go on, with the requests that it has.
+// Thaw resumes the server, which then handles the pending requests.
 func (s *Server) Thaw() error { return s.process.Process.Signal(syscall.SIGCONT) }

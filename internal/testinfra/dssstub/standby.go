@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// StartStandby makes two instances on one volume, with agents in CM's place, and gives
-// the second one, a standby of the first, which ends with it. See Start.
+// StartStandby creates two instances on one volume, with agents in place of CM, and returns the
+// second, which is a standby. Stopping it also stops the first. See Start.
 func (r Real) StartStandby(dir, group string, key int) (*Server, error) {
 	ports, err := freeport.Take(2)
 	if err != nil {
@@ -45,8 +45,8 @@ func (r Real) StartStandby(dir, group string, key int) (*Server, error) {
 	return standby, nil
 }
 
-// serveCM lists an instance for each home and serves them there, until the function that
-// it gives is called.
+// serveCM registers an instance for each home and runs an agent there, until the returned function
+// is called.
 func serveCM(homes []string) (func(), error) {
 	store := memory.New()
 	serving, stop := context.WithCancel(context.Background())

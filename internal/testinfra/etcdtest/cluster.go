@@ -12,12 +12,12 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Cluster is several etcd servers that elect a leader.
+// Cluster is a group of etcd servers that elect a leader.
 type Cluster struct {
 	Members []*Server
 }
 
-// StartCluster runs n servers and returns when they have a leader.
+// StartCluster starts n servers and waits until they have a leader.
 func StartCluster(ctx context.Context, dir string, n int, options ...Option) (*Cluster, error) {
 	addrs, err := freeAddrs(2 * n)
 	if err != nil {
@@ -57,7 +57,7 @@ func (c *Cluster) Stop() {
 	}
 }
 
-// Endpoints returns the URLs of all servers for clients.
+// Endpoints returns the client URLs of all servers.
 func (c *Cluster) Endpoints() []string {
 	var all []string
 	for _, s := range c.Members {
@@ -66,7 +66,7 @@ func (c *Cluster) Endpoints() []string {
 	return all
 }
 
-// Client makes a silent client of all servers; the caller closes it.
+// Client creates a client for all servers, without logging. The caller must close it.
 func (c *Cluster) Client() (*clientv3.Client, error) { return newClient(c.Endpoints(), nil) }
 
 // Leader waits until there is a leader and returns it.

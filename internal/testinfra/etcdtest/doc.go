@@ -1,21 +1,20 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package etcdtest runs real etcd servers inside the program, for tests and for
-// demonstrations, and breaks their network on demand.
+// Package etcdtest runs real etcd servers in the current process, for tests and demonstrations, and
+// injects network faults.
 //
-// [Start] gives one server, [StartCluster] several that elect a leader; both
-// can be stopped and started again with their data. A [Proxy] in front of a
-// server cuts, freezes and slows connections, or holds the answers back.
+// [Start] starts one server, and [StartCluster] starts several that elect a leader. Both can be
+// stopped and restarted with their data. A [Proxy] in front of a server cuts, freezes or delays
+// connections, or holds back responses.
 //
-// It is a module of its own because etcd's server brings many dependencies that
-// no user of the SDK should have. Its tests run the adapter dcs/etcd against
-// these servers. Package testbed in it is a whole cluster with members, writers
-// and judges, for the torture and for the examples.
+// This is a separate module, because the etcd server has many dependencies that users of the SDK
+// should not inherit. Its tests run the adapter dcs/etcd against these servers. Its package testbed
+// is a complete cluster with members, writers and checkers, for the torture test and the examples.
 //
-// Promised: a server answers when Start returns; nothing of it runs and no
-// address is taken when Stop has returned; it is silent unless told otherwise.
+// A server responds when Start returns. When Stop returns, all its goroutines have exited and its
+// ports are free. It logs nothing by default.
 //
-// Not promised: durability. Data is not synced to disk, which makes the tests
-// quick; elections take a tenth of etcd's default time.
+// Durability is not guaranteed: for speed, data is not synced to disk. Elections take a tenth of
+// etcd's default time.
 package etcdtest

@@ -8,28 +8,23 @@ import (
 	"time"
 )
 
-// A proxy cannot drop packets: what it forwards is a stream, and the programs
-// at both ends never see a packet that was lost. They see what TCP makes of it:
-// everything comes, in order, some of it late. So that is what Lose does.
+// A proxy forwards a stream and cannot drop packets. Programs never see lost packets anyway, only
+// their effect on TCP: all data arrives in order, but some of it late. Lose imitates that effect.
 //
-// The model, for each direction of a connection on its own:
+// The model treats each direction of a connection separately:
 //
-//   - What was read at once is cut into segments of segmentSize. Each
-//     transmission of a segment is lost with the given probability, and so is
-//     each repetition.
-//   - A segment that at least dupAcks segments of the same piece follow is
-//     repeated at once the first time (fast retransmit, RFC 5681, 3.2).
-//   - Otherwise it is repeated after firstRTO, and after twice as long each
-//     time that is lost again (RFC 6298, 5.5, with the 200 ms that Linux has for
-//     the shortest time-out). That is the worse of what systems do: a busy
-//     stream tells the sender of the loss earlier (RACK, tail loss probe).
-//   - What comes after a lost segment is not delayed by a loss of its own for
-//     longer, but waits for its turn: times run side by side, delivery is in
-//     order.
-//   - Of a new connection, SYN and SYN-ACK have to arrive, and are repeated
-//     after synRTO, doubled each time (RFC 6298, 2.1). The client's kernel has
-//     the connection by then, so its first data waits instead.
-//   - Lost acknowledgements cost nothing: later ones say the same.
+//   - The data of one read is split into segments of segmentSize. Each transmission and
+//     retransmission of a segment is lost with the given probability.
+//   - If at least dupAcks segments of the same read follow a lost segment, its first retransmission
+//     is immediate (fast retransmit, RFC 5681, 3.2).
+//   - Otherwise it is retransmitted after firstRTO, which doubles with each further loss (RFC 6298,
+//     5.5, with Linux's minimum timeout of 200 ms). This is pessimistic, because a busy stream
+//     reveals a loss to the sender sooner (RACK, tail loss probe).
+//   - The delays of consecutive segments overlap instead of adding up, and delivery is in order.
+//   - A new connection needs its SYN and SYN-ACK to arrive, which are retransmitted after synRTO,
+//     doubled each time (RFC 6298, 2.1). The client's kernel has already connected to the proxy, so
+//     its first data is delayed instead.
+//   - Lost acknowledgements have no effect, because later ones replace them.
 const (
 	segmentSize = 1448
 	dupAcks     = 3
@@ -38,8 +33,8 @@ const (
 	maxRTO      = 2 * time.Minute
 )
 
-// lateness draws for how long n bytes that were sent at once are delayed when
-// each packet is lost with probability p.
+// lateness returns a random delay for n bytes that were sent together, if each packet is lost with
+// probability p.
 func lateness(rng *rand.Rand, n int, p float64) time.Duration {
 	worst := time.Duration(0)
 	segments := max(1, (n+segmentSize-1)/segmentSize)
@@ -55,7 +50,7 @@ func lateness(rng *rand.Rand, n int, p float64) time.Duration {
 	return worst
 }
 
-// handshake draws for how long a new connection takes.
+// handshake returns a random duration for opening a connection.
 func handshake(rng *rand.Rand, p float64) time.Duration {
 	if both := 1 - (1-p)*(1-p); rng.Float64() < both {
 		return repeated(rng, both, synRTO)
@@ -63,7 +58,7 @@ func handshake(rng *rand.Rand, p float64) time.Duration {
 	return 0
 }
 
-// repeated is how long it takes until a repetition arrives.
+// repeated returns the time until a retransmission arrives.
 func repeated(rng *rand.Rand, p float64, rto time.Duration) time.Duration {
 	took := rto
 	for rto < maxRTO && rng.Float64() < p {

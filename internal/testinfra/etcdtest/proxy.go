@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// Proxy stands between clients and a server and breaks their connections on
-// demand. It knows nothing of what it forwards.
+// Proxy forwards connections between clients and a server, and injects faults into them. It does
+// not interpret the data.
 type Proxy struct {
 	target   string
 	listener net.Listener
@@ -30,21 +30,21 @@ type Proxy struct {
 	}
 }
 
-// fault is what is wrong with the network now. The zero value is nothing.
+// fault is the current network fault. The zero value means none.
 type fault struct {
-	cut         bool // connections are closed, new ones too
-	holdAsks    bool // what clients send waits here
-	holdAnswers bool // what the server sends waits here
+	cut         bool // existing and new connections are closed
+	holdAsks    bool // data from clients is held back
+	holdAnswers bool // data from the server is held back
 	delay       time.Duration
-	loss        float64 // of all packets, see lateness
+	loss        float64 // fraction of packets that are lost; see lateness
 }
 
-// NewProxy makes a proxy of the server at addr (host:port), on a free port of
-// 127.0.0.1. Close ends it.
+// NewProxy creates a proxy for the server at addr (host:port), on a free port of 127.0.0.1. Close
+// stops it.
 func NewProxy(addr string) (*Proxy, error) { return NewProxyAt(0, addr) }
 
-// NewProxyAt makes one that listens on a port of 127.0.0.1, for clients that
-// derive it from another. 0 is a free one.
+// NewProxyAt creates a proxy on the given port of 127.0.0.1, for clients that derive that port from
+// another. Port 0 selects a free one.
 func NewProxyAt(port int, addr string) (*Proxy, error) {
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	if err != nil {
@@ -60,32 +60,31 @@ func NewProxyAt(port int, addr string) (*Proxy, error) {
 // Addr returns host:port for clients.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// Cut closes all connections, and new ones as soon as they are made.
+// Cut closes all connections, and closes new ones immediately.
 func (p *Proxy) Cut() { p.set(fault{cut: true}) }
 
-// Freeze forwards nothing more in either direction, not even the end of a
-// connection: a server, or a network, that has stopped.
+// Freeze stops forwarding in both directions, including the close of a connection, to imitate a
+// hung server or network.
 func (p *Proxy) Freeze() { p.set(fault{holdAsks: true, holdAnswers: true}) }
 
-// HoldAnswers forwards what clients send and keeps what the server answers.
+// HoldAnswers forwards requests and holds back the server's responses.
 func (p *Proxy) HoldAnswers() { p.set(fault{holdAnswers: true}) }
 
-// HoldAsks forwards what the server answers, what was held too, and keeps what
-// clients send.
+// HoldAsks forwards the server's responses, including those held earlier, and holds back requests.
 func (p *Proxy) HoldAsks() { p.set(fault{holdAsks: true}) }
 
-// Delay makes each piece of data wait so long, in each direction.
+// Delay delays all data by the given time, in each direction.
 func (p *Proxy) Delay(d time.Duration) { p.set(fault{delay: d}) }
 
-// Lose makes connections behave as if packets were lost with probability p, in
-// each direction: pieces of data are late, never missing. loss.go has the model.
-// p is at least 0 and below 1.
+// Lose makes connections behave as if packets were lost with probability p in each direction, so
+// data arrives late but is never missing. loss.go describes the model. p must be at least 0 and
+// less than 1.
 func (p *Proxy) Lose(share float64) { p.set(fault{loss: min(max(share, 0), 0.99)}) }
 
-// Heal ends all faults. What was held is forwarded now.
+// Heal removes all faults and forwards any held data.
 func (p *Proxy) Heal() { p.set(fault{}) }
 
-// Close ends the proxy and all its connections.
+// Close stops the proxy and closes all its connections.
 func (p *Proxy) Close() {
 	p.mu.Lock()
 	p.mu.closed = true
@@ -118,7 +117,7 @@ func (p *Proxy) now() (fault, <-chan struct{}) {
 	return p.mu.fault, p.mu.change
 }
 
-// keep remembers a connection, or closes it when the network is cut.
+// keep tracks a connection, or closes it if the network is cut.
 func (p *Proxy) keep(c net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -162,7 +161,7 @@ func (p *Proxy) accept() {
 	}
 }
 
-// number numbers the directions of connections, for the luck of each.
+// number numbers the directions of connections, so that each has its own random source.
 func (p *Proxy) number() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -170,14 +169,14 @@ func (p *Proxy) number() uint64 {
 	return p.mu.made
 }
 
-// piece is what was read at once, and when it would arrive at the earliest.
+// piece is the data of one read, with its earliest delivery time.
 type piece struct {
 	data []byte
 	due  time.Time
-	last bool // the end of the connection
+	last bool // the connection was closed
 }
 
-// underWay bounds the pieces of one direction that wait to be forwarded.
+// underWay limits the number of queued pieces per direction.
 const underWay = 64
 
 // pump forwards one direction until either side closes.
@@ -190,8 +189,8 @@ func (p *Proxy) pump(to io.WriteCloser, from io.ReadCloser, id uint64, held func
 	defer to.Close()
 	defer from.Close()
 	for next := range pieces {
-		// The end of the connection is held back too: a machine that has
-		// vanished says no goodbye.
+		// The close is held back too, because a machine that has vanished does not close its
+		// connections.
 		if !p.pass(held) || !p.await(next.due) || next.last {
 			return
 		}
@@ -201,7 +200,7 @@ func (p *Proxy) pump(to io.WriteCloser, from io.ReadCloser, id uint64, held func
 	}
 }
 
-// read takes what one side sends, and notes when it would arrive.
+// read reads from one side and computes each piece's delivery time.
 func (p *Proxy) read(from io.Reader, id uint64, pieces chan<- piece, stop <-chan struct{}) {
 	rng := rand.New(rand.NewPCG(id, 0))
 	buf := make([]byte, 32<<10)
@@ -229,8 +228,8 @@ func (p *Proxy) read(from io.Reader, id uint64, pieces chan<- piece, stop <-chan
 	}
 }
 
-// await waits until a piece is due, or until the fault changes: what was lost
-// then is repeated at once. It reports whether to go on.
+// await waits until a piece is due or the fault changes, in which case lost data is retransmitted
+// immediately. It reports whether to continue.
 func (p *Proxy) await(due time.Time) bool {
 	f, change := p.now()
 	wait := time.Until(due)
@@ -247,7 +246,7 @@ func (p *Proxy) await(due time.Time) bool {
 	return !f.cut
 }
 
-// pass waits as long as the faults want and reports whether to go on.
+// pass waits while a fault holds data back, and reports whether to continue.
 func (p *Proxy) pass(held func(fault) bool) bool {
 	for {
 		f, change := p.now()

@@ -22,14 +22,14 @@ import (
 // Option changes the configuration of a server before it starts.
 type Option func(*embed.Config)
 
-// Server is one etcd server in this program.
+// Server is an etcd server in this process.
 type Server struct {
 	cfg  *embed.Config
 	etcd *embed.Etcd // nil while stopped
 }
 
-// Start runs a single server with its data below dir and returns when it
-// answers. It listens on free ports of 127.0.0.1; a restart uses the same ones.
+// Start runs a single server with its data below dir, and waits until it responds. It listens on
+// free ports of 127.0.0.1, which a restart reuses.
 func Start(ctx context.Context, dir string, options ...Option) (*Server, error) {
 	addrs, err := freeAddrs(2)
 	if err != nil {
@@ -40,8 +40,8 @@ func Start(ctx context.Context, dir string, options ...Option) (*Server, error) 
 	return s, s.Restart(ctx)
 }
 
-// newServer configures a server. Elections are ten times quicker than etcd's
-// default, so that a lease of one second is possible.
+// newServer configures a server. Elections are ten times faster than etcd's default, which allows a
+// lease of one second.
 func newServer(name, dir, client, peer string, options []Option) *Server {
 	cfg := embed.NewConfig()
 	cfg.Name = name
@@ -60,8 +60,8 @@ func newServer(name, dir, client, peer string, options []Option) *Server {
 	return &Server{cfg: cfg}
 }
 
-// WithTLS makes clients connect with TLS. The files are in PEM; with ca, clients
-// must show a certificate that it signed.
+// WithTLS makes clients connect with TLS. The files are in PEM format. With ca, clients must
+// present a certificate that it has signed.
 func WithTLS(cert, key, ca string) Option {
 	return func(cfg *embed.Config) {
 		for i := range cfg.ListenClientUrls {
@@ -72,18 +72,17 @@ func WithTLS(cert, key, ca string) Option {
 	}
 }
 
-// WithTokenTTL makes auth tokens expire after so many seconds without use.
+// WithTokenTTL makes auth tokens expire after the given number of idle seconds.
 func WithTokenTTL(seconds uint) Option {
 	return func(cfg *embed.Config) { cfg.AuthTokenTTL = seconds }
 }
 
-// WithLogger makes the server talk.
+// WithLogger enables the server's log.
 func WithLogger(l *zap.Logger) Option {
 	return func(cfg *embed.Config) { cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(l) }
 }
 
-// Restart starts a server that was stopped, with its data, and returns when it
-// answers.
+// Restart starts a stopped server with its data, and waits until it responds.
 func (s *Server) Restart(ctx context.Context) error {
 	if err := s.launch(); err != nil {
 		return err
@@ -98,7 +97,7 @@ func (s *Server) launch() error {
 	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("etcdtest: start %s: %w", s.cfg.Name, err)
 	}
-	cfg := *s.cfg // embed changes it
+	cfg := *s.cfg // embed modifies it
 	e, err := embed.StartEtcd(&cfg)
 	if err != nil {
 		return fmt.Errorf("etcdtest: start %s: %w", s.cfg.Name, err)
@@ -120,8 +119,7 @@ func (s *Server) ready(ctx context.Context) error {
 	}
 }
 
-// Stop stops the server and keeps its data. Stopping a stopped server is no
-// error.
+// Stop stops the server and keeps its data. Stopping a stopped server is not an error.
 func (s *Server) Stop() {
 	if s.etcd == nil {
 		return
@@ -139,13 +137,13 @@ func (s *Server) Endpoints() []string {
 	return []string{u.String()}
 }
 
-// IsLeader reports whether the server runs and leads its cluster.
+// IsLeader reports whether the server is running and is the leader.
 func (s *Server) IsLeader() bool {
 	return s.etcd != nil && s.etcd.Server.Leader() == s.etcd.Server.MemberID()
 }
 
-// Client makes a silent client of the server; the caller closes it. config is
-// nil for no TLS.
+// Client creates a client for the server, without logging. The caller must close it. A nil config
+// disables TLS.
 func (s *Server) Client(config *tls.Config) (*clientv3.Client, error) {
 	return newClient(s.Endpoints(), config)
 }
@@ -158,7 +156,7 @@ func newClient(endpoints []string, config *tls.Config) (*clientv3.Client, error)
 	return c, nil
 }
 
-// freeAddrs returns n addresses of 127.0.0.1, each with a port of its own.
+// freeAddrs returns n addresses on 127.0.0.1 with distinct ports.
 func freeAddrs(n int) ([]string, error) {
 	ports, err := freeport.Take(n)
 	if err != nil {

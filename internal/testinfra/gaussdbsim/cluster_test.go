@@ -197,7 +197,7 @@ func (n *node) cleanup() {
 	}
 }
 
-// pid gives the process of the server, 0 for none.
+// pid returns the process of the server, 0 for none.
 func (n *node) pid() int {
 	b, err := os.ReadFile(n.path("postmaster.pid"))
 	if err != nil {

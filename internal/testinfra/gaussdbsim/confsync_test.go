@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// conf gives the lines of postgresql.conf that set something.
+// conf returns the lines of postgresql.conf that set something.
 func (n *node) conf() string {
 	n.t.Helper()
 	text, err := os.ReadFile(n.path("postgresql.conf"))

@@ -14,7 +14,7 @@ import (
 	"slices"
 )
 
-// command is what is built.
+// command is the package to build.
 const command = "github.com/gausskit/gausskit/internal/testinfra/cmd/gaussdbsim"
 
 // Programs are the names under which the program is installed.
@@ -22,20 +22,18 @@ func Programs() []string {
 	return []string{"gaussdb", "gs_ctl", "gs_guc", "gs_initdb", "gsql", "gs_encrypt", "pg_controldata", "dssserver", "dsscmd"}
 }
 
-// Install builds the programs and installs them in dir/bin. It takes the go
-// command from $PATH and has to be called inside the module, or one that
-// requires it, as every test is. A program that was built with the race
-// detector installs a server with it: what it finds is in the servers' logs
-// (pg_log/gaussdb.log), as "DATA RACE".
+// Install builds the programs and installs them in dir/bin. It needs the go command in $PATH, and
+// must be called inside this module or one that requires it, as every test is. If the caller was
+// built with the race detector, so is the server, and races appear as "DATA RACE" in its log
+// (pg_log/gaussdb.log).
 func Install(ctx context.Context, dir string) error {
 	return install(ctx, dir, raceDetector)
 }
 
-// InstallPlain is Install without the race detector, for whom the servers are
-// only there to be used.
+// InstallPlain is like Install without the race detector, for tests that only use the servers.
 func InstallPlain(ctx context.Context, dir string) error { return install(ctx, dir, false) }
 
-// mark is a file beside bin that tells a simulated installation from a real one.
+// mark is a file next to bin that identifies a simulated installation.
 const mark = "simulated"
 
 // IsIn reports whether the installation in dir is a simulated one.
@@ -58,7 +56,7 @@ func install(ctx context.Context, dir string, race bool) error {
 		if err := build(ctx, filepath.Join(bin, server), "-race"); err != nil {
 			return err
 		}
-		// The tools come and go, and have next to no goroutines.
+		// The tools are short-lived and have almost no goroutines.
 		server, tools = tools[0], tools[1:]
 	}
 	if err := build(ctx, filepath.Join(bin, server)); err != nil {

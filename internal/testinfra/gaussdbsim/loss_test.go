@@ -49,7 +49,7 @@ func crash(primary *node, round int) []int {
 	return all
 }
 
-// missing gives the confirmed rows that a server does not have.
+// missing returns the confirmed rows that a server does not have.
 func missing(n *node, confirmed []int) []int {
 	n.t.Helper()
 	conn := n.admin()

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// MakeVolume makes a shared volume with the database of a data directory whose server is
-// stopped: real ones get it from gs_initdb --enable-dss, or from a build. Any user can write
-// there, as the servers may be another one's.
+// MakeVolume creates a shared volume with the database from a data directory whose server is
+// stopped. Real servers get it from gs_initdb --enable-dss or from a build. The volume is
+// world-writable, because the servers may run as another user.
 func MakeVolume(volume, dataDir string) error {
 	data := datadir.Dir(dataDir)
 	control, err := data.ReadControl()

@@ -16,16 +16,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Server is an engine as a program on a host serves it.
+// Server is the engine that a program on a host serves.
 type Server interface {
 	ha.Engine
 	ha.Initialiser
 	ha.SyncSetter
-	// Close ends the engine. Its server goes on.
+	// Close closes the engine. Its server keeps running.
 	Close() error
 }
 
-// request is a line that goes to the host, answer the line that comes back.
+// request is a line sent to the host, and answer is the line that it returns.
 type request struct {
 	Method string          `json:"method"`
 	Args   json.RawMessage `json:"args,omitempty"`
@@ -34,7 +34,7 @@ type request struct {
 type answer struct {
 	Result json.RawMessage `json:"result,omitempty"`
 	Error  string          `json:"error,omitempty"`
-	Kind   int             `json:"kind,omitempty"` // number in sentinels, from 1 on
+	Kind   int             `json:"kind,omitempty"` // index in sentinels, starting at 1
 }
 
 // sentinels are the errors that callers branch on.
@@ -42,12 +42,11 @@ func sentinels() []error {
 	return []error{ha.ErrNeedsRejoin, ha.ErrWrongMode, ha.ErrDataExists, ha.ErrClaimed}
 }
 
-// callLimit ends a call that hangs; making a database takes minutes on a busy
-// machine.
+// callLimit is the timeout for a call. Creating a database takes minutes on a busy machine.
 const callLimit = 4 * time.Minute
 
-// Serve carries out what it reads from in until that ends, one call after the
-// other. query runs a statement on the engine's server and returns the first value.
+// Serve executes the requests from in, one at a time, until EOF. query runs a statement on the
+// engine's server and returns the first value.
 func Serve(ctx context.Context, e Server, query func(ctx context.Context, sql string) (string, error), in io.Reader, out io.Writer) error {
 	requests, answers := json.NewDecoder(in), json.NewEncoder(out)
 	for {
@@ -143,10 +142,10 @@ func Connect(cmd *exec.Cmd) (*Engine, error) {
 	return &Engine{cmd: cmd, in: in, writes: json.NewEncoder(in), answers: json.NewDecoder(out)}, nil
 }
 
-// Close ends the program. The server goes on.
+// Close stops the program. The server keeps running.
 func (e *Engine) Close() error { return errors.Join(e.in.Close(), e.cmd.Wait()) }
 
-// ask makes one call, which Serve ends when it hangs.
+// ask makes one call, to which Serve applies the timeout.
 func (e *Engine) ask(method string, args, result any) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -172,16 +171,16 @@ func (e *Engine) ask(method string, args, result any) error {
 	return nil
 }
 
-// Observe asks the engine what is.
+// Observe returns the server's state.
 func (e *Engine) Observe() (o ha.Observation, err error) { return o, e.ask("observe", nil, &o) }
 
-// Init makes a database.
+// Init creates a database.
 func (e *Engine) Init() error { return e.ask("init", nil, nil) }
 
 // Start starts the server.
 func (e *Engine) Start(spec ha.StartSpec) error { return e.ask("start", spec, nil) }
 
-// Stop stops it.
+// Stop stops the server.
 func (e *Engine) Stop(how ha.StopMode) error { return e.ask("stop", how, nil) }
 
 // Promote makes the standby the primary.
@@ -190,7 +189,7 @@ func (e *Engine) Promote(spec ha.PromoteSpec) error { return e.ask("promote", sp
 // Follow changes its upstream.
 func (e *Engine) Follow(up ha.Upstream) error { return e.ask("follow", up, nil) }
 
-// Detach lets it follow nobody.
+// Detach disconnects the standby from its upstream.
 func (e *Engine) Detach() error { return e.ask("detach", nil, nil) }
 
 // Rejoin makes the data a standby of another member.

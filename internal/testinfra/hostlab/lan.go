@@ -21,7 +21,7 @@ import (
 	"time"
 )
 
-// inside in the environment says that a test runs in its own network already.
+// inside is the environment variable that marks a test as already running in its own network.
 const inside = "GAUSSKIT_TEST_NETWORK"
 
 // LAN is a network with hosts.
@@ -29,19 +29,19 @@ type LAN struct {
 	Hosts []*Host
 }
 
-// Host is a machine as far as the network is concerned.
+// Host is a simulated machine with its own network namespace.
 type Host struct {
 	Addr string // its IP address
-	link string // the bridge's end of its cable
-	pid  int    // a process whose network is the host's
+	link string // the bridge's end of its veth pair
+	pid  int    // a process in the host's network namespace
 }
 
-// New makes a network with n hosts, 10.77.0.1 and on; the test itself is at
-// 10.77.0.254. Outside of such a network it runs the test again inside of one,
-// passes on what came out, and returns nil: the caller has to return then.
+// New creates a network with n hosts, starting at 10.77.0.1; the test itself is at 10.77.0.254. If
+// the test is not in such a network yet, New reruns it in one, reports its result and returns nil,
+// and the caller must then return.
 //
-// It skips the test where namespaces cannot be made: that takes root, and the
-// programs ip and nsenter.
+// It skips the test if namespaces cannot be created, which requires root and the programs ip and
+// nsenter.
 func New(t *testing.T, n int) *LAN {
 	t.Helper()
 	if os.Getenv(inside) == "" {
@@ -56,7 +56,7 @@ func New(t *testing.T, n int) *LAN {
 	return lan
 }
 
-// again runs the calling test once more, in a network of its own.
+// again reruns the calling test in its own network.
 func again(t *testing.T) {
 	t.Helper()
 	for _, program := range []string{"ip", "nsenter"} {
@@ -89,11 +89,11 @@ func again(t *testing.T) {
 	}
 }
 
-// newHost plugs in host number i.
+// newHost creates and connects host number i.
 func newHost(t *testing.T, i int) *Host {
 	t.Helper()
 	h := &Host{Addr: "10.77.0." + strconv.Itoa(i), link: "port" + strconv.Itoa(i)}
-	// A process that waits for the end of its input holds the host's network.
+	// A process that waits for EOF keeps the host's namespace alive.
 	holder := exec.Command("cat")
 	holder.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	in, err := holder.StdinPipe()
@@ -129,24 +129,24 @@ func configure(t *testing.T, commands ...string) {
 	}
 }
 
-// Command is a program to run on the host.
+// Command returns a command that runs on the host.
 func (h *Host) Command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	enter := append(strings.Fields(h.Enter()), "--", name)
 	return exec.CommandContext(ctx, enter[0], append(enter[1:], args...)...)
 }
 
-// Enter is the beginning of a command line that runs on the host. More options of nsenter
-// may follow, then the program.
+// Enter returns the start of a command line that runs on the host. Further nsenter options may
+// follow, and then the program.
 func (h *Host) Enter() string { return "nsenter -n -t " + strconv.Itoa(h.pid) }
 
-// Unplug cuts the host off from all others; Plug ends that.
+// Unplug disconnects the host from all others, until Plug.
 func (h *Host) Unplug(t *testing.T) { configure(t, "link set "+h.link+" down") }
 
 // Plug connects the host again.
 func (h *Host) Plug(t *testing.T) { configure(t, "link set "+h.link+" up") }
 
-// CutPower ends everything that runs on the host, as the loss of its power does: the
-// others see no connection end. Plug brings the cable back, and nothing else.
+// CutPower kills all processes on the host as a power failure would, so other hosts see no
+// connection close. Plug restores only the network.
 func (h *Host) CutPower(t *testing.T) {
 	t.Helper()
 	h.Unplug(t)
@@ -154,7 +154,7 @@ func (h *Host) CutPower(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for found := true; found; { // one that is about to die may still start another
+	for found := true; found; { // a process may start another just before it is killed
 		found = false
 		all, err := filepath.Glob("/proc/[0-9]*")
 		if err != nil {
@@ -165,17 +165,17 @@ func (h *Host) CutPower(t *testing.T) {
 			if err != nil || pid == h.pid {
 				continue
 			}
-			process, err := os.FindProcess(pid) // stays this one, whatever its number becomes
+			process, err := os.FindProcess(pid) // refers to this process even if its PID is reused
 			if err != nil {
 				continue
 			}
 			if at, err := os.Readlink(networkOf(pid)); err == nil && at == network {
 				found = process.Kill() == nil || found
 			}
-			_ = process.Release() // it is not ours to wait for
+			_ = process.Release() // it is not a child of this process
 		}
 	}
 }
 
-// networkOf is the file that names a process's network.
+// networkOf returns the file that identifies a process's network namespace.
 func networkOf(pid int) string { return fmt.Sprintf("/proc/%d/ns/net", pid) }

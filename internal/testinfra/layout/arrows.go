@@ -12,15 +12,15 @@ import (
 	"strings"
 )
 
-// Arrow says what a package may import besides the standard library.
+// Arrow lists what a package may import besides the standard library.
 type Arrow struct {
-	Package string   // folder, relative to the root
-	May     []string // folders of this module, or import paths of others; a path that ends in "/..." covers all below
+	Package string   // directory, relative to the root
+	May     []string // directories of this module, or import paths of others; a path that ends in "/..." includes all below it
 }
 
-// Arrows finds imports that no arrow allows, in files that are no tests. Below
-// the folders in free anything goes. A package that has no arrow and is not
-// free is a finding too: the map must stay complete.
+// Arrows finds imports in non-test files that no arrow allows. Packages below the directories in
+// free may import anything. Any other package without an arrow is also a finding, so that the list
+// stays complete.
 func Arrows(module string, arrows []Arrow, free []string, files []*File) []Finding {
 	byDir := make(map[string]Arrow, len(arrows))
 	for _, a := range arrows {
@@ -79,8 +79,8 @@ func allowed(module string, may []string, importPath string) bool {
 	return false
 }
 
-// Deps returns the import paths outside the standard library that the packages
-// in dir need, tests aside, directly or not. It runs "go list -deps" in root.
+// Deps returns the direct and indirect dependencies of the packages in dir, excluding tests and the
+// standard library. It runs "go list -deps" in root.
 func Deps(ctx context.Context, root, dir string) ([]string, error) {
 	cmd := exec.CommandContext(ctx, "go", "list", "-deps", "-f", "{{if not .Standard}}{{.ImportPath}}{{end}}", "./"+dir)
 	cmd.Dir = root
@@ -93,8 +93,8 @@ func Deps(ctx context.Context, root, dir string) ([]string, error) {
 	return deps, nil
 }
 
-// Modules returns the other modules from which the packages in dir need something, tests
-// aside, directly or not.
+// Modules returns the other modules that the packages in dir depend on, directly or indirectly,
+// excluding tests.
 func Modules(ctx context.Context, root, dir string) ([]string, error) {
 	cmd := exec.CommandContext(ctx, "go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", "./"+dir)
 	cmd.Dir = root
@@ -107,9 +107,8 @@ func Modules(ctx context.Context, root, dir string) ([]string, error) {
 	return slices.Compact(modules), nil
 }
 
-// Foreign returns findings for those deps of the package in dir that are in
-// none of the allowed folders of module: what a value package would make its
-// users compile.
+// Foreign returns a finding for each dependency of the package in dir that is outside the allowed
+// directories of module, and that users of a value package would therefore have to compile.
 func Foreign(module, dir string, allowedDirs, deps []string) []Finding {
 	var found []Finding
 	for _, d := range deps {

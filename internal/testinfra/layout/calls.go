@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// program is the functions of the module's packages, tests aside, and who calls whom.
+// program is the call graph of the module's packages, excluding tests.
 type program struct {
 	module string
 	dirs   map[string][]*File
@@ -24,14 +24,14 @@ type program struct {
 	named     map[string][]*function // methods by name
 }
 
-// function is one of them.
+// function is a node of the call graph.
 type function struct {
 	file  *File
 	decl  *ast.FuncDecl
 	calls []*function
 }
 
-// name is the function's name, with that of its receiver's type.
+// name returns the function's name, qualified by its receiver type.
 func (f *function) name() string {
 	if f.decl.Recv == nil {
 		return f.decl.Name.Name
@@ -39,7 +39,7 @@ func (f *function) name() string {
 	return receiver(f.decl) + "." + f.decl.Name.Name
 }
 
-// receiver is the name of the type that a method belongs to.
+// receiver returns the name of a method's receiver type.
 func receiver(d *ast.FuncDecl) string {
 	t := d.Recv.List[0].Type
 	for {
@@ -56,9 +56,9 @@ func receiver(d *ast.FuncDecl) string {
 	}
 }
 
-// analyse resolves the packages in the given folders, and those of the module that
-// they import. What other modules and the standard library have is not looked at: a
-// method whose receiver is not known for that may be any of its name.
+// analyse type-checks the packages in the given directories and the module's packages that they
+// import. Other modules and the standard library are not loaded, so a call with an unknown receiver
+// may refer to any method of that name.
 func analyse(module string, files []*File, dirs ...string) *program {
 	p := &program{
 		module: module, dirs: map[string][]*File{}, done: map[string]*types.Package{},
@@ -104,7 +104,7 @@ func (p *program) Import(importPath string) (*types.Package, error) {
 		trees[i] = f.AST
 	}
 	conf := types.Config{Error: func(error) {}, Importer: p, FakeImportC: true}
-	pkg, _ := conf.Check(importPath, files[0].Fset, trees, p.info) // there are errors: not all imports are seen
+	pkg, _ := conf.Check(importPath, files[0].Fset, trees, p.info) // errors are expected, because not all imports are loaded
 	p.done[dir] = pkg
 	return pkg, nil
 }
@@ -119,8 +119,8 @@ func (p *program) add(f *function) {
 	}
 }
 
-// link finds whom a function uses. To name a function is to use it: it may be
-// given away and called there.
+// link finds the functions that a function uses. Any reference counts as a use, because the
+// function may be passed on and called elsewhere.
 func (p *program) link(f *function) {
 	ast.Inspect(f.decl.Body, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -145,8 +145,8 @@ func (f *function) call(others ...*function) {
 	}
 }
 
-// targets are the functions that an object may stand for: a method of an interface
-// for those of that name.
+// targets returns the functions that an object may refer to. An interface method refers to all
+// methods of that name.
 func (p *program) targets(obj *types.Func) []*function {
 	if f := p.of[obj.Origin()]; f != nil {
 		return []*function{f}
@@ -163,8 +163,8 @@ func (p *program) isPackage(e ast.Expr) bool {
 	return ok
 }
 
-// reached returns what the functions of a folder that are named roots can call, with the
-// way there.
+// reached returns the functions reachable from the named roots in a directory, each with its call
+// path.
 func (p *program) reached(dir string, roots []string) ([]*function, map[*function]string) {
 	var all []*function
 	way := map[*function]string{}

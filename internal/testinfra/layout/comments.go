@@ -10,9 +10,9 @@ import (
 	"unicode"
 )
 
-// Comments finds what an edit leaves behind in comments: a line that stands there
-// twice in a row, and a comment that begins with the name of another function, type,
-// constant, variable or field than the one that it stands above.
+// Comments finds leftovers of edits in comments: a line that is repeated, and a comment that starts
+// with the name of a different function, type, constant, variable or field than the one it
+// documents.
 func Comments(f *File) []Finding {
 	var found []Finding
 	for _, g := range f.AST.Comments {
@@ -59,7 +59,7 @@ func Comments(f *File) []Finding {
 				}
 			}
 			for i, x := range n.Fields.List {
-				// A comment may be for a block of fields that follow one another.
+				// A comment may cover a block of consecutive fields.
 				names := x.Names
 				for _, next := range n.Fields.List[i+1:] {
 					if next.Doc != nil {
@@ -103,8 +103,8 @@ func declared(f *File) map[string]bool {
 	return names
 }
 
-// firstWords returns the first word of a comment, "" for what is no name, and whether
-// a verb follows it, as in "close ends the session".
+// firstWords returns the first word of a comment, or "" if it is not a name, and whether a verb
+// follows it, as in "close ends the session".
 func firstWords(doc *ast.CommentGroup) (word string, verb bool) {
 	words := strings.Fields(doc.Text())
 	odd := func(r rune) bool { return !unicode.IsLetter(r) }
@@ -114,8 +114,8 @@ func firstWords(doc *ast.CommentGroup) (word string, verb bool) {
 	return words[0], strings.HasSuffix(words[1], "s") && !strings.ContainsFunc(words[1], odd)
 }
 
-// isCode reports whether a word is a name in a program: it has a capital inside,
-// after a small letter.
+// isCode reports whether a word is an identifier, which is assumed if a capital follows a
+// lower-case letter.
 func isCode(word string) bool {
 	small := false
 	for _, r := range word {

@@ -1,15 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package layout checks that the source tree keeps its architecture: import
-// arrows, purity of the deciding files, no hidden state, sizes, documentation.
+// Package layout checks that the source tree follows its architecture: allowed imports, purity of
+// the decision code, no hidden state, size limits and documentation.
 //
-// [Load] parses the tree once; each rule is a function from parsed files to
-// findings, and a [Finding] says where, what, and what to do instead. The rules
-// know nothing of this repository: the arrows and the list of pure files stand
-// in layout_test.go in the root, where a newcomer finds them.
+// [Load] parses the tree once. Each rule is a function from parsed files to findings, and a
+// [Finding] gives the location, the problem and the remedy. The rules are independent of this
+// repository; the allowed imports and the list of pure files are in layout_test.go in the root.
 //
-// The rules judge what exists. They look at syntax, and at names and calls with the help
-// of go/types, which copes with imports it cannot see; only [Deps] asks the go
-// command.
+// The rules analyze syntax, and resolve names and calls with go/types, which tolerates missing
+// imports. Only [Deps] runs the go command.
 package layout

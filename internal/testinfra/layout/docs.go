@@ -13,7 +13,7 @@ import (
 	"unicode"
 )
 
-// licence is how every Go file and script begins.
+// licence is the header of every Go file and script.
 const licence = "Copyright 2026 The gausskit Authors\nSPDX-License-Identifier: Apache-2.0\n"
 
 // Licence finds Go files that do not begin with the two licence lines, followed
@@ -40,12 +40,11 @@ func ScriptLicence(t Text) []Finding {
 	return []Finding{{t.Path + ":2", "licence", "no licence lines", "put the two licence lines below the first line, as in .ci/run"}}
 }
 
-// vagueNames say nothing about what a package holds.
+// vagueNames lists package names that do not describe the package's content.
 var vagueNames = []string{"util", "utils", "common", "base", "helper", "helpers", "misc", "shared", "manager"}
 
-// PackageComments finds packages that do not have exactly one package comment,
-// or one that does not begin as go doc wants, or a name that says nothing.
-// files are all files of the tree.
+// PackageComments finds packages that lack exactly one package comment, whose comment does not
+// follow the go doc convention, or whose name is vague. files holds all files of the tree.
 func PackageComments(files []*File) []Finding {
 	type pkg struct {
 		first *File
@@ -91,11 +90,10 @@ func PackageComments(files []*File) []Finding {
 	return found
 }
 
-// Documented finds exported names without a comment: functions, methods of
-// exported types, types, methods of interfaces, constants and variables. A
-// comment on a group of constants or variables covers the group, the comment on
-// an interface its only method and those it names, the comment on a struct its
-// fields.
+// Documented finds exported names without a comment: functions, methods of exported types, types,
+// interface methods, constants and variables. A comment on a group of constants or variables covers
+// the group. A comment on an interface covers its only method and any methods that it names. A
+// comment on a struct covers its fields.
 func Documented(f *File) []Finding {
 	if f.IsTest() || f.IsMain() {
 		return nil
@@ -159,8 +157,8 @@ func receiverExported(d *ast.FuncDecl) bool {
 	}
 }
 
-// documentedMethods judges the methods of an interface. A method may be
-// described in doc, the comment on the interface.
+// documentedMethods checks the methods of an interface. A method may be described in doc, the
+// interface's comment.
 func documentedMethods(s *ast.TypeSpec, doc string, add func(token.Pos, string)) {
 	t, ok := s.Type.(*ast.InterfaceType)
 	if !ok || len(t.Methods.List) < 2 {
@@ -175,13 +173,13 @@ func documentedMethods(s *ast.TypeSpec, doc string, add func(token.Pos, string))
 	}
 }
 
-// mentions reports whether text has the word name.
+// mentions reports whether text contains the word name.
 func mentions(text, name string) bool {
 	return slices.Contains(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), name)
 }
 
-// machineMarks are parts of paths that exist on one developer's machine only.
-// Written in two halves, so that this file does not hold them.
+// machineMarks lists parts of paths that exist only on a developer's machine. Each is split in two,
+// so that this file does not match.
 var machineMarks = []string{"/wo" + "rk/main", "/wo" + "rk/shared", "/wo" + "rk/.", "/tm" + "p/h/", "/tm" + "p/bash_jobs"}
 
 // MachinePaths finds paths of a developer's machine in a file of any kind.

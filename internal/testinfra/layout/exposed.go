@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Exposed finds types of internal packages in what users see of a package: in the
-// signatures of functions and methods, in fields, and in what types are made of.
-// Nobody outside can name such a type, nor read what it is. An alias gives it a
-// name; its comment has to say what is in it.
+// Exposed finds types of internal packages in a package's public API: in the signatures of
+// functions and methods, in fields and in type definitions. Users can neither name such a type nor
+// read its documentation. An alias provides a name, and its comment must describe the type's
+// content.
 func Exposed(f *File) []Finding {
 	if f.IsTest() || f.IsMain() || strings.Contains("/"+f.Path, "/internal/") {
 		return nil
 	}
-	internal := map[string]bool{} // by the name it has in this file
+	internal := map[string]bool{} // by import name in this file
 	for p := range f.imports() {
 		if strings.Contains("/"+p+"/", "/internal/") {
 			internal[f.localName(p)] = true
@@ -27,7 +27,7 @@ func Exposed(f *File) []Finding {
 		ast.Inspect(t, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.StructType:
-				// Of its fields only those with exported names are seen.
+				// Only exported fields are visible.
 				for _, x := range n.Fields.List {
 					for _, name := range x.Names {
 						if name.IsExported() {

@@ -10,15 +10,14 @@ import (
 	"strings"
 )
 
-// Limits of size. Sizes are in lines.
+// Size limits, in lines.
 const (
 	MaxFile     = 600 // a file, with comments
 	MaxFunction = 100 // a function, from func to the closing brace
 )
 
-// Sizes finds files and functions that are too long. A table may be longer when
-// a comment says why: a line "// long: reason" above the first declaration of
-// the file, or in the function's comment or body.
+// Sizes finds files and functions that are too long. A table may exceed the limit if it has a line
+// "// long: reason" above the file's first declaration, or in the function's comment or body.
 func Sizes(f *File) []Finding {
 	var found []Finding
 	lines := f.Fset.File(f.AST.FileStart).LineCount()
@@ -41,7 +40,7 @@ func Sizes(f *File) []Finding {
 	return found
 }
 
-// above returns the comments before the first declaration that is no import.
+// above returns the comments before the first declaration other than an import.
 func above(f *File) []*ast.CommentGroup {
 	end := f.AST.FileEnd
 	for _, d := range f.AST.Decls {
@@ -60,7 +59,7 @@ func above(f *File) []*ast.CommentGroup {
 	return groups
 }
 
-// within returns the comments of a function and in it.
+// within returns the comments on and inside a function.
 func within(f *File, fn *ast.FuncDecl) []*ast.CommentGroup {
 	groups := []*ast.CommentGroup{fn.Doc}
 	for _, g := range f.AST.Comments {
@@ -71,8 +70,7 @@ func within(f *File, fn *ast.FuncDecl) []*ast.CommentGroup {
 	return groups
 }
 
-// NoPanic finds calls of panic outside tests. Functions whose name begins with
-// Must may panic: that is what the name says.
+// NoPanic finds calls to panic outside tests. Functions whose name starts with Must may panic.
 func NoPanic(f *File) []Finding {
 	if f.IsTest() {
 		return nil
@@ -92,9 +90,9 @@ func NoPanic(f *File) []Finding {
 	return found
 }
 
-// NoExit finds calls that end the program, outside main packages and tests. A
-// function that is a main function, of a process started for it, says so with a
-// line "exits: reason", which belongs in its body: users read what stands above it.
+// NoExit finds calls that terminate the program, outside main packages and tests. The main function
+// of a dedicated process is exempt if it has a line "exits: reason". That line belongs in the body,
+// because users read the doc comment.
 func NoExit(f *File) []Finding {
 	if f.IsTest() || f.IsMain() {
 		return nil
@@ -120,9 +118,8 @@ func NoExit(f *File) []Finding {
 	return found
 }
 
-// NoSleepInTests finds time.Sleep in tests. Inside a call of synctest.Test the
-// clock is false and a sleep takes no time, so it is allowed there, and in
-// functions whose comment says "synctest".
+// NoSleepInTests finds time.Sleep in tests. It is allowed inside a call to synctest.Test, where
+// time is simulated, and in functions whose comment contains "synctest".
 func NoSleepInTests(f *File) []Finding {
 	if !f.IsTest() {
 		return nil
@@ -151,8 +148,7 @@ func NoSleepInTests(f *File) []Finding {
 	return found
 }
 
-// NoC finds imports of "C" outside the folder that holds all of them, and those
-// below it.
+// NoC finds imports of "C" outside the given directory and its subdirectories.
 func NoC(f *File, home string) []Finding {
 	spec := f.imports()["C"]
 	if spec == nil || isBelow(f.Dir(), []string{home}) {

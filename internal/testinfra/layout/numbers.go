@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// Numbers compares numbers in comments with the constants that they are about:
-// "the newest 32 (keptAnswers)", and "Default 10 s." at a field X of which there is a
-// constant DefaultX. files are all files of one package.
+// Numbers compares numbers in comments with the constants that they refer to: "the newest 32
+// (keptAnswers)", and "Default 10 s." on a field X that has a constant DefaultX. files holds all
+// files of one package.
 func Numbers(files []*File) []Finding {
 	constants := map[string]float64{}
 	for _, f := range files {
@@ -66,14 +66,13 @@ func Numbers(files []*File) []Finding {
 	return found
 }
 
-// units are those that comments and constants use, in seconds and bytes.
+// units maps the units in comments and constants to seconds and bytes.
 var units = map[string]float64{
 	"us": 1e-6, "ms": 1e-3, "s": 1, "min": 60, "h": 3600, "B": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30,
 	"Microsecond": 1e-6, "Millisecond": 1e-3, "Second": 1, "Minute": 60, "Hour": 3600,
 }
 
-// amount reads "10 s", "16 MiB" or "3". What stands behind a number and is no unit is
-// the next word.
+// amount parses "10 s", "16 MiB" or "3". A word after the number that is not a unit is ignored.
 func amount(text string) (float64, bool) {
 	number, unit, _ := strings.Cut(text, " ")
 	if i := strings.IndexFunc(number, func(r rune) bool { return r != '.' && (r < '0' || r > '9') }); i > 0 {
@@ -86,7 +85,7 @@ func amount(text string) (float64, bool) {
 	return n, err == nil
 }
 
-// worth computes a constant that is a number, or one times a unit.
+// worth evaluates a constant that is a number, or a number times a unit.
 func worth(e ast.Expr) (float64, bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// impureImports maps import paths to what is wrong with them. A path also
-// covers the paths below it unless it ends in "$".
+// impureImports maps import paths to the reason why they are impure. A path includes the paths
+// below it unless it ends in "$".
 var impureImports = map[string]string{
 	"C":             "C code",
 	"bufio":         "I/O",
@@ -47,16 +47,15 @@ var clockNames = []string{"Now", "Since", "Until", "After", "AfterFunc", "Sleep"
 // printNames are the functions of package fmt that write to or read from the terminal.
 var printNames = []string{"Print", "Printf", "Println", "Scan", "Scanf", "Scanln"}
 
-// hostNames are the functions of package net that only read or write text.
+// hostNames are the functions of package net that only parse or format text.
 var hostNames = []string{"SplitHostPort", "JoinHostPort", "ParseIP", "ParseCIDR"}
 
 const pureAdvice = "hand the fact in as a value and give the deed back as a value; the shell around the pure files acts"
 
-// Pure finds in f what a pure file must not have: a clock, a goroutine, a
-// channel, a select, an import that does I/O or chance or logs, printing, and
-// imports from outside the standard library that are not among values: import
-// paths of packages that hold plain values. Of package sync, OnceValue and its
-// kind are allowed, for tables that are built when they are first used.
+// Pure finds what a pure file must not contain: clocks, goroutines, channels, select statements,
+// printing, imports for I/O, randomness or logging, and imports from outside the standard library
+// other than those in values, which hold plain values. From package sync, only OnceValue and its
+// variants are allowed, for lazily built tables.
 func Pure(f *File, values ...string) []Finding {
 	var found []Finding
 	add := func(pos token.Pos, what string) {
@@ -90,8 +89,8 @@ func Pure(f *File, values ...string) []Finding {
 	return found
 }
 
-// PureFrom finds what [Pure] finds, in all that the functions of the package in dir
-// that are named roots can reach, whatever file or package of the module it is in.
+// PureFrom applies the checks of [Pure] to everything reachable from the named root functions of
+// the package in dir, in any file or package of the module.
 func PureFrom(module, dir string, files []*File, roots ...string) []Finding {
 	p := analyse(module, files, dir)
 	var found []Finding
@@ -105,8 +104,8 @@ func PureFrom(module, dir string, files []*File, roots ...string) []Finding {
 	return found
 }
 
-// impurities are what a function itself has that depends on more than its arguments,
-// or does more than to return.
+// impurities returns the constructs in a function's own body that depend on more than its arguments
+// or have side effects.
 func (p *program) impurities(f *function) []Finding {
 	var found []Finding
 	add := func(n ast.Node, what string) {
@@ -137,7 +136,7 @@ func (p *program) impurities(f *function) []Finding {
 	return found
 }
 
-// impureNode says what is impure about a piece of syntax, "" for nothing.
+// impureNode describes why a syntax node is impure, or returns "".
 func impureNode(n ast.Node) string {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -160,8 +159,7 @@ func impureNode(n ast.Node) string {
 	return ""
 }
 
-// onlyOnce reports whether f uses nothing of package sync but sync.OnceValue,
-// OnceValues and OnceFunc.
+// onlyOnce reports whether f uses only OnceValue, OnceValues and OnceFunc from package sync.
 func onlyOnce(f *File) bool {
 	name, only := f.localName("sync"), true
 	ast.Inspect(f.AST, func(n ast.Node) bool {

@@ -10,13 +10,13 @@ import (
 	"slices"
 )
 
-// Questions finds methods that answer yes or no and change something: what their
-// receiver or an argument points to, directly or through what they call. Such a question
-// makes the order of the operands in a condition matter. Judged are the methods of the
-// package in dir. Those in free, named as Type.method, may be asked all the same.
+// Questions finds predicates with side effects: methods that return a bool and modify what their
+// receiver or an argument points to, directly or through calls. Such a method makes the order of
+// operands in a condition significant. It checks the methods of the package in dir, except those in
+// free, which are named as Type.method.
 func Questions(module, dir string, files []*File, free ...string) []Finding {
 	p := analyse(module, files, dir)
-	why := map[*function]string{} // what a function does
+	why := map[*function]string{} // each function's side effect
 	for _, f := range p.functions {
 		if !slices.Contains(free, f.name()) {
 			if what := p.writes(f); what != "" {
@@ -61,7 +61,7 @@ func isQuestion(d *ast.FuncDecl) bool {
 	return false
 }
 
-// writes returns what a function changes that outlives it, "" for nothing.
+// writes describes a function's modification of non-local state, or returns "".
 func (p *program) writes(f *function) string {
 	own := p.own(f.decl)
 	what := ""
@@ -86,7 +86,7 @@ func (p *program) writes(f *function) string {
 	return what
 }
 
-// own are the variables of a function that point to something of its own.
+// own returns the variables of a function that point to memory that it allocated.
 func (p *program) own(d *ast.FuncDecl) map[types.Object]bool {
 	own := map[types.Object]bool{}
 	ast.Inspect(d.Body, func(n ast.Node) bool {
@@ -104,7 +104,7 @@ func (p *program) own(d *ast.FuncDecl) map[types.Object]bool {
 	return own
 }
 
-// fresh reports whether an expression makes something new, or points to it.
+// fresh reports whether an expression allocates a value or points to a new one.
 func (p *program) fresh(e ast.Expr, own map[types.Object]bool) bool {
 	switch e := e.(type) {
 	case *ast.CompositeLit:
@@ -118,8 +118,8 @@ func (p *program) fresh(e ast.Expr, own map[types.Object]bool) bool {
 	return false
 }
 
-// outlives reports whether what e names is there after the function: it is behind a
-// pointer, or in a slice or a map, that the function has not made.
+// outlives reports whether e refers to memory that outlives the function: behind a pointer, or in a
+// slice or map, that the function did not create.
 func (p *program) outlives(e ast.Expr, own map[types.Object]bool) bool {
 	switch e := e.(type) {
 	case *ast.ParenExpr:
@@ -131,7 +131,7 @@ func (p *program) outlives(e ast.Expr, own map[types.Object]bool) bool {
 			return p.shared(e.X, own)
 		}
 		if s := p.info.Selections[e]; s != nil && s.Indirect() {
-			return true // through a pointer that is embedded
+			return true // through an embedded pointer
 		}
 		return p.outlives(e.X, own)
 	case *ast.IndexExpr:
@@ -143,7 +143,7 @@ func (p *program) outlives(e ast.Expr, own map[types.Object]bool) bool {
 	return false
 }
 
-// shared reports whether a pointer, slice or map is not the function's own.
+// shared reports whether a pointer, slice or map was not created by the function.
 func (p *program) shared(e ast.Expr, own map[types.Object]bool) bool {
 	if id, ok := e.(*ast.Ident); ok {
 		return !own[p.info.Uses[id]]

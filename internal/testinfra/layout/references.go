@@ -12,10 +12,9 @@ import (
 	"unicode"
 )
 
-// References finds what pages name and the tree does not have: tests and examples, Go
-// files, and files and headings that are linked to; and pages and headings that comments
-// name, as in "docs/safety.md#assumptions". A changelog tells of what is gone as well,
-// and is left out.
+// References finds broken references: tests, examples, Go files, linked files and headings that
+// pages name, and pages and headings that comments name, as in "docs/safety.md#assumptions". The
+// changelog is skipped, because it also describes removed things.
 func References(files []*File, texts []Text) []Finding {
 	exists, functions := map[string]bool{}, map[string]bool{}
 	add := func(name string) {
@@ -96,8 +95,7 @@ var (
 	fenced   = regexp.MustCompile("(?ms)^ *```.*?^ *```")                                // read-only
 )
 
-// hasFile reports whether a name, with some of its folders or none, or as seen from
-// dir, is that of a file.
+// hasFile reports whether a name refers to a file, as a path suffix or relative to dir.
 func hasFile(files []*File, dir, name string) bool {
 	from := path.Join(dir, name)
 	for _, f := range files {
@@ -108,8 +106,7 @@ func hasFile(files []*File, dir, name string) bool {
 	return false
 }
 
-// headingsOf gives the headings of a page in the form that links to them have:
-// "## What is it?" is "what-is-it".
+// headingsOf returns the anchors of a page's headings: "## What is it?" becomes "what-is-it".
 func headingsOf(src []byte) map[string]bool {
 	out := map[string]bool{}
 	for _, m := range title.FindAllSubmatch(fenced.ReplaceAll(src, nil), -1) {

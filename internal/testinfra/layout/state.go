@@ -28,13 +28,12 @@ func NoInit(f *File) []Finding {
 //
 //   - error sentinels: Err... or err... = errors.New(...),
 //   - assertions: var _ Interface = ...,
-//   - tables: array, slice and map literals, what sync.OnceValue makes, and any
-//     other value whose comment has a line that starts with "read-only". A table
-//     must not be assigned to, have an element or field assigned to, be passed to
-//     delete or clear, or, unless it is marked, have its address taken anywhere
-//     in the package.
+//   - tables: array, slice and map literals, results of sync.OnceValue, and any other value whose
+//     comment has a line that starts with "read-only". A table must not be assigned to, have an
+//     element or field assigned to, be passed to delete or clear, or, unless it is marked, have its
+//     address taken anywhere in the package.
 //
-// files are all files of one package; test files are not judged, but their
+// files holds all files of one package. Variables in test files are not checked, but their
 // assignments to a table are.
 func NoPackageState(files []*File) []Finding {
 	var found []Finding
@@ -79,8 +78,7 @@ func allBlank(names []*ast.Ident) bool {
 	return true
 }
 
-// isMarked reports whether a comment above, behind or at the start of the
-// variable says read-only.
+// isMarked reports whether a comment above, after or at the start of the variable says read-only.
 func isMarked(f *File, gen *ast.GenDecl, spec *ast.ValueSpec) bool {
 	if hasMark("read-only", true, spec.Doc, spec.Comment) || (len(gen.Specs) == 1 && hasMark("read-only", true, gen.Doc)) {
 		return true
@@ -94,8 +92,8 @@ func isMarked(f *File, gen *ast.GenDecl, spec *ast.ValueSpec) bool {
 	return false
 }
 
-// isLiteral reports whether all values of spec are literals of arrays, slices or
-// maps, or sync.OnceValue: nothing that hides a lock or a counter.
+// isLiteral reports whether all values of spec are array, slice or map literals or calls to
+// sync.OnceValue, none of which can hide a lock or a counter.
 func isLiteral(f *File, spec *ast.ValueSpec) bool {
 	if len(spec.Values) != len(spec.Names) {
 		return false
@@ -135,8 +133,8 @@ func isSentinel(f *File, spec *ast.ValueSpec) bool {
 	return true
 }
 
-// tableWrites finds changes to package-level tables. go/types tells a table
-// from a local variable of the same name.
+// tableWrites finds changes to package-level tables. go/types distinguishes a table from a local
+// variable of the same name.
 func tableWrites(files []*File, tables map[string]bool) []Finding {
 	var found []Finding
 	for _, group := range packages(files) {
@@ -178,7 +176,7 @@ func tableWrites(files []*File, tables map[string]bool) []Finding {
 	return found
 }
 
-// packages splits the files of a folder by package name: foo and foo_test.
+// packages splits the files of a directory by package name: foo and foo_test.
 func packages(files []*File) map[string][]*File {
 	m := map[string][]*File{}
 	for _, f := range files {
@@ -187,8 +185,8 @@ func packages(files []*File) map[string][]*File {
 	return m
 }
 
-// resolve finds what each name of the package means. Imports cannot be seen, so
-// there are type errors; names are resolved nevertheless.
+// resolve resolves the names in a package. Imports are not loaded, which causes type errors but
+// does not prevent that.
 func resolve(files []*File) *types.Info {
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}, Defs: map[*ast.Ident]types.Object{}}
 	conf := types.Config{Error: func(error) {}, Importer: noImports{}, FakeImportC: true}
@@ -200,7 +198,7 @@ func resolve(files []*File) *types.Info {
 	return info
 }
 
-// noImports is an importer that has nothing.
+// noImports is an importer without packages.
 type noImports struct{}
 
 // Import always fails.

@@ -30,11 +30,11 @@ type Text struct {
 	Src  []byte
 }
 
-// Finding is one breach of a rule.
+// Finding is one violation of a rule.
 type Finding struct {
 	Pos    string // path:line
 	Rule   string // name of the rule
-	What   string // what is there
+	What   string // the problem
 	Advice string // what to do instead
 }
 
@@ -43,7 +43,7 @@ func (f Finding) String() string {
 	return fmt.Sprintf("%s: %s (%s): %s", f.Pos, f.What, f.Rule, f.Advice)
 }
 
-// Dir returns the folder of the file, "." for the root.
+// Dir returns the file's directory, or "." for the root.
 func (f *File) Dir() string { return path.Dir(f.Path) }
 
 // IsTest reports whether the file is compiled into tests only.
@@ -52,7 +52,7 @@ func (f *File) IsTest() bool { return strings.HasSuffix(f.Path, "_test.go") }
 // IsMain reports whether the file belongs to a program.
 func (f *File) IsMain() bool { return f.AST.Name.Name == "main" }
 
-// pos writes a position as path:line.
+// pos formats a position as path:line.
 func (f *File) pos(p token.Pos) string {
 	return f.Path + ":" + strconv.Itoa(f.Fset.Position(p).Line)
 }
@@ -67,9 +67,9 @@ func ParseFile(fset *token.FileSet, path string, src []byte) (*File, error) {
 	return &File{Path: path, Src: src, AST: tree, Fset: fset}, nil
 }
 
-// Load reads the tree below root: all Go files, nested modules included, and
-// all other text files. Folders named testdata, vendor and bin and hidden
-// folders hold no Go of ours; of these only testdata and .ci are read, as text.
+// Load reads the tree below root: all Go files, including those of nested modules, and all other
+// text files. Directories named testdata, vendor or bin and hidden directories contain no project
+// Go code; of these, only testdata and .ci are read, as text.
 func Load(root string) ([]*File, []Text, error) {
 	var files []*File
 	var texts []Text
@@ -90,7 +90,7 @@ func Load(root string) ([]*File, []Text, error) {
 			}
 			return nil
 		}
-		if rel == ".git" { // the pointer of a linked work tree, no part of the repository
+		if rel == ".git" { // the link file of a git worktree, which is not part of the repository
 			return nil
 		}
 		if !d.Type().IsRegular() || strings.HasSuffix(rel, ".out") || strings.HasSuffix(rel, ".prof") || strings.HasSuffix(rel, ".test") {
@@ -168,8 +168,8 @@ func isSelector(e ast.Expr, pkg string, names ...string) (string, bool) {
 	return "", false
 }
 
-// hasMark reports whether one of the comment groups has a line that starts with
-// mark and says something after it, or is mark alone when alone is true.
+// hasMark reports whether a comment group has a line that starts with mark followed by text or, if
+// alone is true, consists only of mark.
 func hasMark(mark string, alone bool, groups ...*ast.CommentGroup) bool {
 	for _, g := range groups {
 		if g == nil {

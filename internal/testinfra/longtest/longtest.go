@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package longtest divides the tests: "make test" runs them with -short, which leaves out
-// what takes long; "make check" runs all.
+// Package longtest separates the long tests. "make test" runs with -short and skips them; "make
+// check" runs all tests.
 package longtest
 
 import (
@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// Skip leaves a test to "make check" and says why it takes long. The tests that are named
-// run in "make test" all the same, as examples of their kind: Test, or Test/part.
+// Skip skips a test under -short, with the reason why it is slow. The tests named as Test or
+// Test/part still run, as representatives of their kind.
 func Skip(t testing.TB, why string, unless ...string) {
 	t.Helper()
 	if !testing.Short() {

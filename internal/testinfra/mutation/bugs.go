@@ -17,8 +17,8 @@ const (
 	ops
 )
 
-// Bugs returns the bugs that the simulation must catch: one for each rule of
-// the role machine, and what other managers have got wrong.
+// Bugs returns the bugs that the simulator must catch: one for each rule of the state machine, and
+// the known mistakes of other managers.
 func Bugs() []Mutation {
 	return slices.Concat(roleBugs(), meansBugs(), refusalBugs(), dataBugs(), cascadeBugs(), shadowBugs(), holeBugs(), lateBugs(), awayBugs(), earlierBugs(), leaveBugs(), dcfBugs(), storageBugs(), reformBugs(), turnBugs(), sourceBugs(), pledgeBugs(), partnerBugs(), recoveryBugs())
 }
@@ -188,8 +188,8 @@ func roleBugs() []Mutation { // long: a table
 				"d.m.Lease == 0"}},
 		},
 		{
-			// Where two servers may be writable for a moment (without a watchdog), it stays
-			// writable beside the next primary, and the cluster is never whole again.
+			// Where two servers may briefly be writable (without a watchdog), this server stays
+			// writable next to the new primary, and the cluster never recovers.
 			Name: "server that runs writable left alone by a new manager", Theme: lease, Breaks: []string{"R1", "recovery"},
 			Edits: []Edit{{"ha/grant_start.go",
 				"	case d.mayWrite() && d.hasNoRight(), d.blindTooLong():\n",

@@ -5,7 +5,7 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// awayBugs let a member go by what was true before it, its store or its primary was away.
+// awayBugs make a member rely on facts from before it, its store or its primary became unreachable.
 func awayBugs() []Mutation {
 	return []Mutation{
 		{
@@ -63,7 +63,7 @@ func awayBugs() []Mutation {
 	}
 }
 
-// earlierBugs forget what was confirmed, pledged, ordered or seen earlier.
+// earlierBugs forget what was confirmed, pledged, requested or observed earlier.
 func earlierBugs() []Mutation {
 	return []Mutation{
 		{

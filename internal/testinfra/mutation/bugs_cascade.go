@@ -5,10 +5,10 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// cascadeBugs are bugs in what is done with cascade standbys.
+// cascadeBugs are bugs in the handling of cascade standbys.
 func cascadeBugs() []Mutation {
 	const (
-		tail    = int(hatest.ThemeTail) // one in eight of its clusters has cascade standbys, too
+		tail    = int(hatest.ThemeTail) // one in eight of its clusters also has cascade standbys
 		cascade = int(hatest.ThemeCascade)
 	)
 	return []Mutation{

@@ -3,7 +3,7 @@
 
 package mutation
 
-// dataBugs are bugs in whose data is thrown away, and when.
+// dataBugs are bugs in deciding which data is discarded, and when.
 func dataBugs() []Mutation {
 	return []Mutation{
 		{

@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// dcfBugs are bugs in what a node does whose database elects, and in the way
-// out of a lost majority.
+// dcfBugs are bugs in managing a database that elects its own leader, and in recovering from a lost
+// majority.
 // long: a table of edits.
 func dcfBugs() []Mutation {
 	const (

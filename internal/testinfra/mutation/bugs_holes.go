@@ -3,8 +3,7 @@
 
 package mutation
 
-// holeBugs are holes of other managers that none of the other bugs stands for;
-// see Holes.
+// holeBugs are defects of other managers that no other planted bug covers; see Holes.
 func holeBugs() []Mutation {
 	return []Mutation{
 		{

@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// lateBugs are what long runs of random schedules, and of real servers, found
-// last in the role machine.
+// lateBugs are the most recent bugs that long runs with random schedules or real servers found in
+// the state machine.
 func lateBugs() []Mutation {
 	const ops = int(hatest.ThemeOps)
 	return []Mutation{
@@ -92,7 +92,7 @@ func lateBugs() []Mutation {
 	}
 }
 
-// leaveBugs are about managers that end and leave their servers running.
+// leaveBugs concern managers that exit and leave their servers running.
 func leaveBugs() []Mutation {
 	return []Mutation{
 		{

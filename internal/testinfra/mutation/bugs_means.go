@@ -5,8 +5,7 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// meansBugs are bugs in what a node does with its watchdog, its probes and its
-// fencing device.
+// meansBugs are bugs in the use of the watchdog, the probes and the fencing device.
 func meansBugs() []Mutation {
 	const (
 		lease = int(hatest.ThemeLease)
@@ -104,7 +103,7 @@ func meansBugs() []Mutation {
 	}
 }
 
-// refusalBugs are about a primary that turns its standbys away, and one that cannot write.
+// refusalBugs concern a primary that rejects its standbys or cannot write.
 func refusalBugs() []Mutation {
 	const every = int(hatest.ThemeAny)
 	return []Mutation{

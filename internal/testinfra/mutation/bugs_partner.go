@@ -5,8 +5,7 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// partnerBugs are bugs in what a cluster does about a partner that was promoted in its
-// place.
+// partnerBugs are bugs in how a cluster reacts to a partner that was promoted in its place.
 func partnerBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeSource)

@@ -3,7 +3,7 @@
 
 package mutation
 
-// recoveryBugs are in what members do about an empty or restored store.
+// recoveryBugs are bugs in the recovery from an empty or restored store.
 func recoveryBugs() []Mutation {
 	const stale = "empty-store-waits-for-members-with-newer-data"
 	return []Mutation{

@@ -5,8 +5,7 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// shadowBugs are bugs in what a node does beside another manager, and when it
-// takes over from it.
+// shadowBugs are bugs in running alongside another manager and in taking over from it.
 func shadowBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeShadow)

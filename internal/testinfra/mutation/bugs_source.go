@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// sourceBugs are bugs in what a standby cluster does, and in how a cluster
-// becomes one and ceases to be one.
+// sourceBugs are bugs in the behavior of a standby cluster, and in the transitions to and from that
+// role.
 func sourceBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeSource)

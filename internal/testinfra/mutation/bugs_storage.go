@@ -5,8 +5,8 @@ package mutation
 
 import "github.com/gausskit/gausskit/ha/hatest"
 
-// storageBugs are bugs in what a node does whose member shares a storage with
-// all others, and in the record that agents serve there.
+// storageBugs are bugs in managing members on shared storage, and in the record that their agents
+// serve.
 func storageBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeStorage)
@@ -40,7 +40,7 @@ func storageBugs() []Mutation {
 			Play: "M4-who-is-being-fenced-does-not-learn-that-it-has-the-lock",
 			Edits: []Edit{
 				{records, "return x != nil && x.Fencing", "return x != nil && x.Fencing && lock == \"\""},
-				{others, "l.put(x.Name, x.ID-DMSOffset, ResourceOffline, x.Member, true)", "l.put(x.Name, x.ID-DMSOffset, ResourceOnline, x.Member, true)"}, // an offline one holds up reforms, too
+				{others, "l.put(x.Name, x.ID-DMSOffset, ResourceOffline, x.Member, true)", "l.put(x.Name, x.ID-DMSOffset, ResourceOnline, x.Member, true)"}, // an offline member also delays reforms
 			},
 		},
 		{
@@ -91,8 +91,8 @@ func storageBugs() []Mutation {
 	}
 }
 
-// reformBugs bring back what a node did before it knew that a server waits for its
-// first reform, and that none comes up beside a dead master.
+// reformBugs ignore that a server waits for its first reform, and that no server can start while a
+// dead master is registered.
 func reformBugs() []Mutation {
 	const (
 		theme   = int(hatest.ThemeStorage)
@@ -131,7 +131,7 @@ func reformBugs() []Mutation {
 	}
 }
 
-// turnBugs are bugs in how a cluster on shared storage comes to follow another, and ceases to.
+// turnBugs are bugs in how a cluster on shared storage starts and stops following another.
 func turnBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeStorage)

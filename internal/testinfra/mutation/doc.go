@@ -1,24 +1,20 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package mutation plants bugs in the role machine, one at a time, so that a
-// test can show that the simulation catches each of them.
+// Package mutation plants bugs in the state machine, one at a time, so that a test can show that
+// the simulator catches each of them.
 //
-// A [Mutation] replaces a text of one source file by another. Nothing is
-// written into the tree: the faulty source stands in a directory of its own
-// and is compiled with the overlay of the go command. The package needs no
-// hooks in what it breaks. [BuildTogether] compiles all bugs into one program, in
-// which one is awake at a time: to build them one by one takes longer than to
-// catch them all.
+// A [Mutation] replaces text in a source file. The tree is not modified: the faulty source is
+// written to a separate directory and compiled with the go command's overlay, so the code under
+// test needs no hooks. [BuildTogether] compiles all bugs into one program, with one active at a
+// time, because building them separately takes longer than catching them.
 //
-// Most bugs have to break a rule in a few thousand random schedules. What those
-// meet too seldom is played ([Mutation].Play): a transcript that ends well, and
-// that with the bug breaks a rule or does not come to rest where it has to.
+// Most bugs must violate a rule within a few thousand random schedules. Bugs that those rarely
+// trigger use a transcript ([Mutation].Play) that normally passes, but with the bug violates a rule
+// or fails to settle.
 //
-// [Holes] says what other managers have got wrong, and which planted bugs, or
-// which reasons, stand for each.
+// [Holes] lists the defects of other managers, with the planted bugs or reasons that cover each.
 //
-// Promised: a mutation whose old text is not found exactly once is an error,
-// so that the list cannot fall behind the source. Not promised: that a
-// mutation compiles; the test finds out.
+// A mutation whose old text is not found exactly once is an error, so the list cannot fall behind
+// the source. Whether a mutation compiles is checked only by the test.
 package mutation

@@ -5,19 +5,19 @@ package mutation
 
 import "slices"
 
-// Hole is what another manager of databases, or a part that managers are built
-// of, has got wrong, and why gausskit does not have it. A machine that could
-// have it has it planted ([Hole.Bugs]), and the simulation catches it. What
-// gausskit cannot have has the reason (Why), and the tests that keep it so.
+// Hole is a defect of another database manager, or of a component that managers use, together with
+// the evidence that gausskit does not have it. If the state machine could have the defect, it is
+// planted ([Hole.Bugs]) and the simulator catches it. Otherwise Why gives the reason, and Tests
+// names the tests that protect it.
 type Hole struct {
-	Name   string   // what went wrong
-	Source string   // whose it is: projects, with the issue, pull request or release where there is one
-	Bugs   []string // names of planted bugs that are this hole in gausskit
-	Why    string   // what keeps it out, where no planted bug stands for it, or beside them
-	Tests  []string // names of test functions that keep it out
+	Name   string   // the defect
+	Source string   // the affected projects, with the issue, pull request or release if there is one
+	Bugs   []string // names of the planted bugs that reproduce it in gausskit
+	Why    string   // what prevents it, instead of or in addition to planted bugs
+	Tests  []string // names of the test functions that prevent it
 }
 
-// Holes returns the known holes of others, by project.
+// Holes returns the known defects of other managers, by project.
 func Holes() []Hole {
 	return slices.Concat(patroniHoles(), orchestratorHoles(), vitessHoles(), ham4dbHoles(), operatorHoles(), cmHoles(), repmgrHoles(), buildingHoles())
 }
@@ -109,7 +109,7 @@ func orchestratorHoles() []Hole {
 	}
 }
 
-// vitessHoles: the branch with the audit was not merged.
+// vitessHoles lists the defects of Vitess. The branch with the audit was not merged.
 func vitessHoles() []Hole {
 	return []Hole{
 		{

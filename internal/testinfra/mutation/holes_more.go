@@ -3,7 +3,7 @@
 
 package mutation
 
-// operatorHoles are those of stolon, pg_auto_failover and CloudNativePG.
+// operatorHoles lists the defects of stolon, pg_auto_failover and CloudNativePG.
 func operatorHoles() []Hole {
 	return []Hole{
 		{
@@ -78,8 +78,8 @@ func operatorHoles() []Hole {
 	}
 }
 
-// cmHoles are those of openGauss's cluster manager. They are read from its
-// source and documents; none was tried out.
+// cmHoles lists the defects of openGauss's cluster manager. They were derived from its source and
+// documentation, and none was reproduced.
 func cmHoles() []Hole {
 	return []Hole{
 		{
@@ -131,7 +131,7 @@ func cmHoles() []Hole {
 	}
 }
 
-// repmgrHoles are those of repmgr and pglookout.
+// repmgrHoles lists the defects of repmgr and pglookout.
 func repmgrHoles() []Hole {
 	return []Hole{
 		{
@@ -172,7 +172,7 @@ func repmgrHoles() []Hole {
 	}
 }
 
-// buildingHoles are those of what managers in Go are built of.
+// buildingHoles lists the defects of libraries that managers in Go are built on.
 func buildingHoles() []Hole {
 	return []Hole{
 		{

@@ -13,34 +13,33 @@ import (
 	"strings"
 )
 
-// Mutation is one planted bug. Most are one edit; where two parts of the
-// machine protect the same rule, both have to go.
+// Mutation is one planted bug. Most are a single edit, but if two parts of the machine protect the
+// same rule, both must be removed.
 type Mutation struct {
 	Name  string
-	Theme int // of the schedules that it is looked for with; see hatest.Theme
-	// Mode of the clusters that it is looked for in: "lease", "quorum", or
-	// empty for either.
+	Theme int // theme of the schedules that search for it; see hatest.Theme
+	// Mode is the mode of the simulated clusters: "lease", "quorum", or empty for either.
 	Mode string
-	// First is the seed that the search begins with, 1 when it is 0: shortly
-	// before one that is known to break, where that takes very special luck.
+	// First is the first seed of the search; 0 means 1. For a bug that is rarely triggered, it is
+	// shortly before a seed that is known to fail.
 	First uint64
-	// Play names a transcript of ha/hatest/testdata that is played instead of
-	// seeds, for what they meet too seldom; see hatest.PlayedRule.
+	// Play names a transcript in ha/hatest/testdata that is run instead of seeds, for a bug that
+	// they rarely trigger; see hatest.PlayedRule.
 	Play  string
 	Edits []Edit
-	// Breaks names the rules of the simulation one of which must break: the
-	// word before the colon of what it says.
+	// Breaks names the simulator's rules, one of which must be violated. A rule's name is the word
+	// before the colon in its message.
 	Breaks []string
 }
 
 // Edit is one change of one file.
 type Edit struct {
 	File string // path from the root of the repository
-	Old  string // stands in the file exactly once
+	Old  string // must occur exactly once in the file
 	New  string
 }
 
-// Apply returns the text with the edit made.
+// Apply returns the edited text.
 func (e Edit) Apply(source string) (string, error) {
 	if n := strings.Count(source, e.Old); n != 1 {
 		return "", fmt.Errorf("mutation: the old text stands %d times in %s, not once:\n%s", n, e.File, e.Old)
@@ -76,8 +75,8 @@ func (m Mutation) plant(root, dir string) (map[string]string, error) {
 	return overlay, nil
 }
 
-// Build compiles a package of the repository at root with the bug planted into
-// the program at out. dir is an empty directory for what that needs.
+// Build compiles a package of the repository at root, with the bug planted, into the program out.
+// dir is an empty working directory.
 func (m Mutation) Build(ctx context.Context, root, dir, pkg, out string) error {
 	replace, err := m.plant(root, dir)
 	if err != nil {

@@ -18,18 +18,17 @@ import (
 	"strings"
 )
 
-// Planted is the environment variable that wakes a bug of a program that
-// [BuildTogether] made: its place in the list, 1 for the first.
+// Planted is the environment variable that activates a bug in a program from [BuildTogether]. Its
+// value is the bug's position in the list, starting at 1.
 const Planted = "GAUSSKIT_PLANTED"
 
-// BuildTogether compiles a package of the repository at root into the program at
-// out, once for all bugs: each function that a bug changes stands in it as it is,
-// and as each of its bugs makes it, and which one runs is asked of [Planted]. With
-// no bug awake the program is the one without bugs.
+// BuildTogether compiles a package of the repository at root into one program, out, for all bugs.
+// Each function that a bug changes is included in its original form and in each faulty form, and
+// [Planted] selects which one runs. With no active bug, the program behaves like the original.
 //
-// Bugs that change more than the bodies of functions cannot lie side by side with
-// others: their places in the list are returned, and they want a program of
-// their own ([Mutation.Build]). dir is an empty directory for what the build needs.
+// Bugs that change more than function bodies cannot be combined with others. Their positions in the
+// list are returned, and each needs its own program ([Mutation.Build]). dir is an empty working
+// directory.
 func BuildTogether(ctx context.Context, root, dir, pkg, out string, bugs []Mutation) (alone []int, err error) {
 	files := map[string]*sideBySide{}
 	for i := range bugs {
@@ -68,7 +67,7 @@ func BuildTogether(ctx context.Context, root, dir, pkg, out string, bugs []Mutat
 	return alone, compile(ctx, root, dir, pkg, out, replace)
 }
 
-// switchOf is the file that says which bug is awake, for the package of a source.
+// switchOf returns the file that selects the active bug, for the package of a source file.
 func switchOf(source parsed) []byte {
 	return fmt.Appendf(nil, `package %s
 
@@ -99,14 +98,14 @@ func (p parsed) at(pos token.Pos) int { return p.set.File(pos).Offset(pos) }
 
 func (p parsed) between(from, to token.Pos) string { return string(p.text[p.at(from):p.at(to)]) }
 
-// change is what a bug does to one file.
+// change is a bug's effect on one file.
 type change struct {
 	file          string // path from the root of the repository
 	before, after parsed
-	functions     []int // the declarations that differ; nil when others do
+	functions     []int // the functions that differ; nil if other declarations do
 }
 
-// changes returns what a bug does to each file.
+// changes returns a bug's effect on each file.
 func (m Mutation) changes(root string) ([]change, error) {
 	var out []change
 	for _, e := range m.Edits {
@@ -139,7 +138,7 @@ func (m Mutation) changes(root string) ([]change, error) {
 	return out, nil
 }
 
-// differing finds the functions that differ; none when anything else does.
+// differing returns the functions that differ, or none if anything else differs.
 func (c *change) differing() []int {
 	was, is := c.before.file.Decls, c.after.file.Decls
 	if len(was) != len(is) {
@@ -159,7 +158,7 @@ func (c *change) differing() []int {
 	return found
 }
 
-// head is the text of a function before its body, empty for other declarations.
+// head returns the text of a function before its body, or "" for other declarations.
 func (p parsed) head(d ast.Decl) string {
 	if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil {
 		return p.between(f.Pos(), f.Body.Pos())
@@ -167,8 +166,8 @@ func (p parsed) head(d ast.Decl) string {
 	return ""
 }
 
-// forwards reports whether a function can hand all that it is given to another
-// one: it has a body, no type parameters, and names for everything.
+// forwards reports whether a function can forward its arguments to another: it has a body, no type
+// parameters and only named parameters.
 func forwards(f *ast.FuncDecl) bool {
 	if f.Body == nil || f.Type.TypeParams != nil || (f.Recv != nil && !named(f.Recv)) {
 		return false
@@ -185,19 +184,19 @@ func named(l *ast.FieldList) bool {
 	return true
 }
 
-// apart reports whether a bug changes functions alone.
+// apart reports whether a bug changes only functions.
 func apart(changed []change) bool {
 	return !slices.ContainsFunc(changed, func(c change) bool { return len(c.functions) == 0 })
 }
 
-// sideBySide is a source file with its bugs beside each other.
+// sideBySide is a source file that contains all its bugs.
 type sideBySide struct {
 	source parsed
-	cases  map[int]string // what stands first in the body of a declaration
+	cases  map[int]string // the dispatch code to insert at the start of each function body
 	copies bytes.Buffer   // functions with a bug
 }
 
-// add puts a bug's functions beside those of the others.
+// add adds a bug's variants of the functions.
 func (s *sideBySide) add(number int, c change) {
 	if s.cases == nil {
 		s.cases = map[int]string{}
@@ -219,7 +218,7 @@ func (s *sideBySide) add(number int, c change) {
 	}
 }
 
-// arguments are the names of a function's parameters, as a call has them.
+// arguments returns a function's parameter names, formatted for a call.
 func arguments(t *ast.FuncType) []string {
 	var out []string
 	for _, field := range t.Params.List {
@@ -234,8 +233,7 @@ func arguments(t *ast.FuncType) []string {
 	return out
 }
 
-// text is the file with all bugs in it. The lines of what stood there before
-// keep their numbers.
+// text returns the file with all bugs. The original lines keep their numbers.
 func (s *sideBySide) text() []byte {
 	var b bytes.Buffer
 	from := 0

@@ -15,8 +15,8 @@ import (
 	"testing"
 )
 
-// Freeze stops a process as SIGSTOP does, and returns when all its threads stand still: those
-// on other cores go on for a moment after the signal.
+// Freeze suspends a process with SIGSTOP and waits until all its threads have stopped. Threads on
+// other cores keep running briefly after the signal.
 func Freeze(t testing.TB, pid int) {
 	t.Helper()
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {

@@ -1,7 +1,7 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package testkit has what the tests of several packages share.
+// Package testkit holds helpers that the tests of several packages share.
 package testkit
 
 import (

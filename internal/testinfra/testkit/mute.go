@@ -9,13 +9,13 @@ import (
 	"testing"
 )
 
-// Mute is a server that accepts connections and says nothing.
+// Mute is a server that accepts connections and never responds.
 type Mute struct {
 	Address    string
-	Open, Most atomic.Int32 // connections: now, and at a time
+	Open, Most atomic.Int32 // current and maximum number of connections
 }
 
-// NewMute starts one on this machine until the test ends.
+// NewMute starts a local Mute that runs until the test ends.
 func NewMute(t testing.TB) *Mute {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -38,7 +38,7 @@ func NewMute(t testing.TB) *Mute {
 				return
 			}
 			m.Most.Store(max(m.Most.Load(), m.Open.Add(1)))
-			go func() { // ends when the client hangs up
+			go func() { // exits when the client disconnects
 				defer m.Open.Add(-1)
 				defer c.Close()
 				buf := make([]byte, 1024)

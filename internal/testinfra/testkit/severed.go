@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Severed is a store that a host can be cut off from.
+// Severed is a store from which a host can be disconnected.
 type Severed struct {
 	dcs.Store
 	Off atomic.Bool

@@ -1,11 +1,11 @@
-// The API beside this page. The token stays in this tab.
+// Client for the API that serves this page. The token is kept only in this browser tab.
 
 const token = {
   get: () => sessionStorage.getItem("token") || "",
   set: (value) => (value ? sessionStorage.setItem("token", value) : sessionStorage.removeItem("token")),
 };
 
-// Refusal is an answer that says no, with what to do about it.
+// Refusal is an error response, with advice on how to resolve it.
 class Refusal extends Error {
   constructor(status, body) {
     super(body.message || `the server returned HTTP ${status}`);
@@ -26,8 +26,8 @@ const ask = async (path, signal) => (await call("GET", path, undefined, signal))
 const send = async (path, body) => (await call("POST", path, body)).json();
 const clusterPath = (name) => `clusters/${encodeURIComponent(name)}`;
 
-// listen hands on the events of a cluster until the signal ends it, and connects again
-// when the stream ends. An EventSource could not send the token.
+// listen passes on a cluster's events until the signal aborts it, and reconnects when the stream
+// closes. An EventSource cannot send the token.
 async function listen(name, signal, hear, lost) {
   for (let pause = 250; !signal.aborted; pause = Math.min(pause * 2, 4000)) {
     try {
@@ -36,7 +36,7 @@ async function listen(name, signal, hear, lost) {
       let timer;
       for (let text = ""; ; ) {
         clearTimeout(timer);
-        timer = setTimeout(() => reader.cancel(), 25000); // the server sends something every 10 s
+        timer = setTimeout(() => reader.cancel(), 25000); // the server sends a message at least every 10 s
         const { done, value } = await reader.read();
         if (done) throw new Error("the stream has ended");
         const events = (text + value).split("\n\n");

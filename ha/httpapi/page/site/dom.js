@@ -1,7 +1,7 @@
 "use strict";
 
-// el makes an element. Text is never read as HTML. Values of style go past the policy
-// that forbids style attributes.
+// el creates an element. Text is never parsed as HTML. Styles are set as properties, because the
+// content security policy forbids style attributes.
 function el(tag, props, ...children) {
   const node = document.createElement(tag);
   for (const [name, value] of Object.entries(props || {})) {
@@ -15,8 +15,8 @@ function el(tag, props, ...children) {
   return node;
 }
 
-// update makes the children of a node like those of another one, and keeps the elements
-// that stay: so the focus, an open menu and a selection outlive new figures.
+// update makes a node's children match those of another node. It reuses existing elements, so that
+// the focus, an open menu and a selection survive a refresh.
 function update(old, fresh) {
   const had = [...old.childNodes], wanted = [...fresh.childNodes];
   wanted.forEach((want, i) => {
@@ -41,7 +41,7 @@ function update(old, fresh) {
 
 const keyOf = (node) => node.dataset?.key;
 
-// span words a time in seconds for people.
+// span formats a duration that is given in seconds.
 function span(seconds) {
   if (seconds < 10) return `${Math.round(seconds * 100) / 100} s`;
   if (seconds < 90) return `${Math.round(seconds)} s`;
@@ -50,7 +50,7 @@ function span(seconds) {
   return `${Math.round(seconds / 86400)} days`;
 }
 
-// moment reads what the API has for a time: Unix nanoseconds, or RFC 3339.
+// moment parses a time from the API: Unix nanoseconds or RFC 3339.
 const moment = (value) => new Date(typeof value === "number" ? value / 1e6 : value);
 
 function when(value) {

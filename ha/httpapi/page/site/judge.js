@@ -1,6 +1,6 @@
-// What a status means: pure functions, so that page and tests ask the same.
+// Pure functions that interpret a status, shared by the page and its tests.
 
-// headline is the sentence that a person reads first, and how bad it is.
+// headline returns the summary sentence at the top of the page, and its severity.
 function headline(s, local) {
   const primary = s.primary, alarms = s.alarms.length;
   if (s.shadow && !s.term) return { tone: alarms ? "warn" : "ok", text: "Another HA manager controls this cluster" };
@@ -18,7 +18,7 @@ function headline(s, local) {
   return { tone: "bad", text: "There is no primary" };
 }
 
-// otherSite says how the cluster at the other site stands to this one; empty without one.
+// otherSite describes this cluster's relation to the other site. It is empty if there is none.
 function otherSite(s) {
   const silent = (of) => (of.status?.lost ? ", which is unreachable" : "");
   if (s.source?.main) return `${s.source.main} lacks ${s.source.lag}${s.source.lagTime ? `, ${s.source.lagTime}` : ""} of ${s.source.cluster}${silent(s.source)}`;
@@ -26,7 +26,7 @@ function otherSite(s) {
   return "";
 }
 
-// size reads a number of bytes as the API words it, "12 MiB", and volume words it for people.
+// size parses a byte count from the API, such as "12 MiB", and volume formats one for display.
 const units = ["B", "KiB", "MiB", "GiB"];
 function size(text) {
   const [, number, unit] = /^(\d+) (\w+)$/.exec(text) || [];
@@ -39,7 +39,7 @@ function volume(bytes) {
 
 const cap = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
-// kind is how a member is drawn.
+// kind returns the style in which a member is drawn.
 function kind(m, s) {
   if (!m.alive || m.stale) return "down";
   if (m.role === "primary" && m.status.writable) return s.writesBlocked ? "busy" : "primary";
@@ -49,7 +49,7 @@ function kind(m, s) {
 
 const kinds = { primary: "accepts writes", standby: "streams", busy: "blocked, changing or not streaming", down: "down or unknown" };
 
-// activity says what a member does now. A report that is out of date is never shown as fact.
+// activity describes what a member is doing. An outdated report is never shown as current.
 function activity(m, s) {
   if (!m.alive) return "its manager is not running";
   const heard = m.silentSince ? `, last heard ${ago(m.silentSince)} ago` : "";
@@ -64,7 +64,7 @@ function activity(m, s) {
 // sameAlarm ignores counts and sizes in the text.
 const sameAlarm = (a) => (b) => a.code === b.code && a.member === b.member && a.text.replace(/\d+/g, "") === b.text.replace(/\d+/g, "");
 
-// forest orders the members by whom they stream from: roots first, the primary before all.
+// forest arranges the members by their upstreams: roots first, starting with the primary.
 function forest(s) {
   const names = new Set(s.members.map((m) => m.name)), below = new Map([["", []]]);
   for (const m of s.members) {
@@ -77,11 +77,11 @@ function forest(s) {
     return { member: m, below: (below.get(m.name) || []).filter((c) => !seen.has(c.name)).map(grow) };
   };
   const roots = below.get("").sort((a, b) => (b.name === s.primary) - (a.name === s.primary)).map(grow);
-  for (const m of s.members) if (!seen.has(m.name)) roots.push(grow(m)); // they stream in a ring
+  for (const m of s.members) if (!seen.has(m.name)) roots.push(grow(m)); // their upstreams form a cycle
   return roots;
 }
 
-// changes words what is different between two statuses, for the list of events.
+// changes describes the differences between two statuses, for the event list.
 function changes(old, s) {
   const out = [];
   if (!old) return out;

@@ -1,4 +1,4 @@
-// The page: which cluster is shown, what is heard of it, and what is clicked.
+// The page's main loop: it selects the cluster, receives its events and handles clicks.
 
 const main = document.getElementById("main"), live = document.getElementById("live"), home = document.getElementById("home"), said = document.getElementById("said");
 let state = {}, stop = new AbortController();
@@ -38,7 +38,7 @@ async function hear(event, value) {
   draw();
 }
 
-// readSites asks for the other site as often as the member looks at it.
+// readSites polls the state of the other site at the interval at which the member checks it.
 async function readSites(signal) {
   for (let none = false; !none && !signal.aborted; ) {
     try {
@@ -46,7 +46,7 @@ async function readSites(signal) {
       if (!signal.aborted) state.sites = sites;
       draw();
     } catch (err) {
-      none = err.status === 404; // this member does not look at another site
+      none = err.status === 404; // this member monitors no other site
     }
     await new Promise((wake) => setTimeout(wake, 5000));
   }
@@ -57,7 +57,7 @@ async function readHistory(cluster) {
     const history = await ask(`${clusterPath(cluster)}/history`, stop.signal);
     if (state.cluster === cluster) state.history = history || [];
     draw();
-  } catch {} // the next change reads it again
+  } catch {} // the next change triggers another read
 }
 
 function lost(err) {
@@ -68,7 +68,7 @@ function lost(err) {
   draw();
 }
 
-// named is the cluster in the address; an address that somebody has mangled names none.
+// named returns the cluster in the URL, or nothing if the URL is malformed.
 function named() {
   try {
     return decodeURIComponent(location.hash.slice(1));
@@ -77,7 +77,7 @@ function named() {
   }
 }
 
-// open shows the cluster that the address names, or all.
+// open shows the cluster that the URL names, or the overview of all clusters.
 async function open() {
   stop.abort();
   stop = new AbortController();

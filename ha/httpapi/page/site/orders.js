@@ -1,4 +1,4 @@
-// Orders: each shows its plan and its risk before anything is changed.
+// Operator requests. Each shows its plan and its risks before anything is changed.
 
 const words = {
   switchover: { title: (o) => `Switch over${o.to ? ` to ${o.to}` : ""}`, act: "Switch over" },
@@ -14,7 +14,7 @@ const words = {
   remove: { title: (o) => `Remove ${o.member} from the cluster's records`, act: "Remove", force: "Proceed even if the member may be needed" },
 };
 
-// openOrder plans an order, and carries out what its plan says when it is confirmed.
+// openOrder plans a request, and executes that plan once it is confirmed.
 function openOrder(cluster, order) {
   const word = words[order.kind], path = clusterPath(cluster);
   let plan, stage = 0;

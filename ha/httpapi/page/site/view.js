@@ -1,5 +1,5 @@
-// What the page shows of a cluster. Buttons say in data-do what they order; main.js hears
-// all of them in one place.
+// Renders a cluster. Each button names its request in data-do, and main.js handles all clicks in
+// one place.
 
 const button = (text, order, props) => el("button", { type: "button", "data-do": "order", "data-order": JSON.stringify(order), ...props }, text);
 
@@ -36,8 +36,8 @@ function showAlarms(s, sites) {
       alarm.code === "approval-needed" && el("span", { class: "do" }, button("Approve the failover…", { kind: "approve" }))))));
 }
 
-// showSites has both sites as a monitor saw them last: who accepts writes, what a failover
-// would lose, and what is wrong between them.
+// showSites renders the monitor's latest view of both sites: which accepts writes, what a failover
+// would lose, and any problems between them.
 function showSites(x, own) {
   if (!x?.sites.some((s) => s.cluster === own)) return el("section", {});
   const site = (s) => {
@@ -52,7 +52,7 @@ function showSites(x, own) {
     return el("div", { class: `measure ${part > 1 ? "bad" : "ok"}`, "data-key": key }, el("p", {}, text, wanted && el("span", { class: "quiet" }, ` The target is ${wanted}.`)),
       wanted && el("div", { class: "lane", "aria-hidden": "true" }, el("i", { style: { width: `${Math.min(100, 100 * part)}%` } })));
   };
-  const alarms = x.alarms.map((alarm, i) => ({ alarm, todo: x.remedies[i] })).filter((a) => !a.alarm.startsWith(`${own}: `)); // those stand above
+  const alarms = x.alarms.map((alarm, i) => ({ alarm, todo: x.remedies[i] })).filter((a) => !a.alarm.startsWith(`${own}: `)); // those are shown above
   const old = Date.now() - moment(x.at) > 30e3;
   return el("section", {}, el("h2", {}, "Two sites"),
     old && el("p", { class: "note warn" }, "Last updated at ", when(x.at), "."),
@@ -97,8 +97,8 @@ function showMembers(s) {
       !s.pause && button("Pause automatic changes…", { kind: "pause" })));
 }
 
-// showTimeline draws the last minutes: what this page has seen, and before that what the
-// history tells of the primary.
+// showTimeline draws the last few minutes from the page's own observations, and the time before
+// that from the history of primaries.
 function showTimeline(s, seen, log, history, now) {
   const whole = 10 * 60e3, start = now - whole, opened = seen[0]?.at ?? now;
   const reigns = history.filter((t) => t.promoted && t.wall).map((t) => ({ at: t.wall / 1e6, kinds: { [t.holder]: "primary" } })).filter((t) => t.at < opened);
@@ -139,7 +139,7 @@ function showHistory(history) {
           parts.map((p) => el("i", { class: p, style: { width: `${(100 * (t.phases[p] || 0)) / 1e9 / longest}%` } })))] : "–")))))));
 }
 
-// showOverview is the table of all clusters, those with trouble first.
+// showOverview renders the table of all clusters, those with problems first.
 function showOverview(all, filter) {
   const bad = (c) => (c.problem || c.writesBlocked || !c.writable ? 2 : c.alarms.length ? 1 : 0);
   const shown = all.clusters.filter((c) => `${c.cluster} ${c.primary} ${c.alarms.join(" ")}`.toLowerCase().includes(filter.toLowerCase()))

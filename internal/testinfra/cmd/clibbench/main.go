@@ -1,17 +1,17 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command clibbench compares calls of the C libraries from Go with the same calls
-// from C, and prints a table with the aims beside the numbers.
+// Command clibbench compares calls to the C libraries from Go with the same calls from C, and
+// prints the results next to their targets.
 //
 // Usage, in the root of the repository:
 //
 //	go run ./internal/testinfra/cmd/clibbench [flags for go test, for the calls]
 //
-// It runs the benchmarks of dss/dssapi and dcf/dcflog, on the stand-ins or on the
-// real libraries that the environment names (CONTRIBUTING.md). The stand-in of DSS
-// goes to the disk, as the real library does. "-benchtime 2000x" is a quick look. The exit status is 1 when a benchmark failed; a missed aim is
-// said in the table only, because it depends on the machine.
+// It runs the benchmarks of dss/dssapi and dcf/dcflog on the stand-ins, or on the real libraries
+// that the environment names (CONTRIBUTING.md). The DSS stand-in accesses the disk, like the real
+// library. "-benchtime 2000x" gives a quick result. The exit status is 1 if a benchmark failed. A
+// missed target is only marked in the table, because it depends on the machine.
 package main
 
 import (
@@ -47,7 +47,7 @@ func run(ctx context.Context, flags []string, stdout, stderr io.Writer) error {
 	return t.print(stdout)
 }
 
-// measure runs benchmarks and takes their results.
+// measure runs benchmarks and collects their results.
 func (t *table) measure(ctx context.Context, stderr io.Writer, flags ...string) error {
 	cmd := exec.CommandContext(ctx, "go", append([]string{"test", "-run", "^$", "-timeout", "30m"}, flags...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
@@ -67,7 +67,7 @@ func (t *table) measure(ctx context.Context, stderr io.Writer, flags ...string) 
 	return nil
 }
 
-// read takes the results, and shows all else: that is progress, or why it failed.
+// read collects the results and prints all other lines, which show progress or errors.
 func (t *table) read(from io.Reader, rest io.Writer) error {
 	lines := bufio.NewScanner(from)
 	for lines.Scan() {

@@ -11,18 +11,18 @@ import (
 	"text/tabwriter"
 )
 
-// table has the results, by the names of the benchmarks and of the ways to call.
+// table holds the results by benchmark name and calling method.
 type table struct {
 	rows []*row
 }
 
-// row is a call, with what it costs from C and in each other way.
+// row holds the cost of one call from C and with each other method.
 type row struct {
 	bench, call string
-	values      map[string]float64 // ns for a call, or writes per second
+	values      map[string]float64 // ns per call, or writes per second
 }
 
-// add takes a line of go test -bench, and reports whether it is a result:
+// add parses a line of go test -bench and reports whether it is a result, such as:
 // BenchmarkCall/read-8192/helper-2  20000  4527 best-ns/op ...
 func (t *table) add(line string) bool {
 	fields := strings.Fields(line)
@@ -55,8 +55,8 @@ func (t *table) row(bench, call string) *row {
 	return r
 }
 
-// aim is what a way to call may cost: nanoseconds more than C, and for data of 8 KiB
-// and more a share of C's speed.
+// aim is the target for a calling method: the allowed overhead over C in nanoseconds and, for 8 KiB
+// of data or more, the required fraction of C's speed.
 type aim struct {
 	way, title string
 	more       float64
@@ -67,10 +67,10 @@ func aims() []aim {
 	return []aim{{"pinned", "in process, pinned", 300, 0.95}, {"process", "in process", 0, 0}, {"helper", "helper", 15000, 0.85}}
 }
 
-// least is from how many bytes on the share counts.
+// least is the smallest size in bytes to which the fraction applies.
 const least = 8192
 
-// print shows calls of DSS, then writes of DCF.
+// print prints the DSS calls and then the DCF writes.
 func (t *table) print(to io.Writer) error {
 	w := tabwriter.NewWriter(to, 0, 0, 3, ' ', 0)
 	fmt.Fprint(w, "DSS call\tC")
@@ -99,8 +99,7 @@ func (t *table) print(to io.Writer) error {
 	return w.Flush()
 }
 
-// judge shows what a call costs more than from C, or its share of C's speed, with a
-// mark where the aim is missed.
+// judge formats a call's overhead over C, or its fraction of C's speed, and marks a missed target.
 func (a aim) judge(r *row, c float64) string {
 	v := r.values[a.way]
 	if v == 0 {
@@ -125,7 +124,7 @@ func (r *row) speed(way string) string {
 	return fmt.Sprintf("%.0f %.0f%%", r.values[way], 100*r.values[way]/r.values["C"])
 }
 
-// more shows a difference.
+// more formats a difference.
 func more(ns float64) string {
 	if ns < 0 {
 		return "-" + duration(-ns)

@@ -1,11 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command haexplore tries every deviation, and every pair of deviations, from
-// how three members get over a fault, in lease and in quorum mode:
-// "go run ./internal/testinfra/cmd/haexplore -window 24". It prints how many runs it made
-// and how many states it saw, and exits with status 1 and the story when a rule
-// was broken.
+// Command haexplore tries every deviation, and every pair of deviations, from a three-member
+// cluster's recovery from a fault, in lease and quorum mode: "go run
+// ./internal/testinfra/cmd/haexplore -window 24". It prints the number of runs and of distinct
+// states. If a rule is violated, it prints the event log and exits with status 1.
 package main
 
 import (
@@ -26,8 +25,8 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// gcPercent: a simulated cluster is small and makes much garbage. To collect it less
-// often makes seeds run in two thirds of the time.
+// gcPercent makes garbage collection less frequent. A simulated cluster is small and allocates
+// heavily, so this cuts the run time by a third.
 const gcPercent = 400
 
 func run(args []string, out, errs io.Writer) int {

@@ -19,9 +19,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// printDigests prints a hash of all decisions for each of the next every seeds.
+// printDigests prints one hash of all decisions per batch of every seeds.
 func printDigests(p plan, every int, texts bool, out io.Writer) int {
-	p.all = true // or the seeds would depend on who is first
+	p.all = true // otherwise the set of seeds would depend on scheduling
 	hashes := make([]hash.Hash64, p.seeds)
 	_, worst := simulate(p, func(n uint64, o *hatest.Options) {
 		h := fnv.New64a()
@@ -42,9 +42,9 @@ func printDigests(p plan, every int, texts bool, out io.Writer) int {
 	return 0
 }
 
-// digest adds a decision: what it found, what it does and why, and when it wants to be
-// asked again. What the node remembers is left out; where it matters, it shows. Without
-// texts it does not depend on how reasons and problems are worded.
+// digest hashes a decision: its findings, its actions with their reasons, and its next wake-up
+// time. The node's memory is omitted, because it affects later decisions wherever it matters.
+// Without texts, the hash does not depend on the wording of reasons and problems.
 func digest(h hash.Hash64, in *ha.Input, d *ha.Decision, texts bool) {
 	io.WriteString(h, string(in.Self.Name))
 	if texts {
@@ -64,7 +64,7 @@ func digest(h hash.Hash64, in *ha.Input, d *ha.Decision, texts bool) {
 		number(a.ID)
 		number(uint64(a.Kind))
 		number(uint64(a.Limit))
-		if a.Kind != ha.ActRenew && a.Kind != ha.ActObserve { // the daily round, and it has nothing else
+		if a.Kind != ha.ActRenew && a.Kind != ha.ActObserve { // routine actions, which carry no further data
 			write(h, canonical(*a, texts))
 		}
 	}
@@ -81,11 +81,11 @@ func digest(h hash.Hash64, in *ha.Input, d *ha.Decision, texts bool) {
 	}
 }
 
-// prose finds what a record has for people to read.
+// prose matches the human-readable parts of a record.
 var prose = regexp.MustCompile(`"(why|problem)":"(\\.|[^"\\])*"`) // read-only
 
-// canonical is an action whose transaction has its parts in order of the keys: no two are
-// about one key, so the order means nothing.
+// canonical returns an action with its transaction sorted by key. No key occurs twice, so the order
+// is irrelevant.
 func canonical(a ha.Action, texts bool) ha.Action {
 	a.Txn.If, a.Txn.Then = slices.Clone(a.Txn.If), slices.Clone(a.Txn.Then)
 	slices.SortStableFunc(a.Txn.If, func(x, y dcs.Cond) int { return strings.Compare(x.Key, y.Key) })

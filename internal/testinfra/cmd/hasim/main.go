@@ -1,15 +1,14 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command hasim runs seeded fault schedules against the role machine in
-// virtual time: "go run ./internal/testinfra/cmd/hasim -seeds 100000". When a rule is
-// broken it prints the shrunk story of the first seed that broke one, and
-// exits with status 1. With -play it plays a transcript instead.
+// Command hasim runs seeded fault schedules against the state machine in virtual time: "go run
+// ./internal/testinfra/cmd/hasim -seeds 100000". If a rule is violated, it prints the minimized
+// event log of the first failing seed and exits with status 1. With -play it replays a transcript
+// instead.
 //
-// With -digest it prints a hash of all that the nodes decided. Two versions of the
-// code that print the same behave the same on these seeds: compare before and after
-// a change that is to change no behaviour, then narrow a difference down with
-// "-digest 1" and look at the story of that seed with -v.
+// With -digest it prints a hash of all decisions. Two versions of the code with the same hash
+// behave identically on these seeds. Compare the hashes before and after a refactoring, locate a
+// difference with "-digest 1", and inspect that seed's event log with -v.
 package main
 
 import (
@@ -32,11 +31,11 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// gcPercent: a simulated cluster is small and makes much garbage. To collect it less
-// often makes seeds run in two thirds of the time.
+// gcPercent makes garbage collection less frequent. A simulated cluster is small and allocates
+// heavily, so this cuts the run time by a third.
 const gcPercent = 400
 
-// totals add up what the seeds did.
+// totals holds the sums over all seeds.
 type totals struct {
 	seeds, promotions, terms, switchovers, acked, lost, doubles, resets, broken int
 	decisions                                                                   int64
@@ -122,7 +121,7 @@ func run(args []string, out, errs io.Writer) int {
 	return 1
 }
 
-// play plays a script and prints its story, or the broken rule only.
+// play runs a script and prints its event log, or only the violated rule.
 func play(file string, quiet bool, out, errs io.Writer) int {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -150,18 +149,17 @@ func play(file string, quiet bool, out, errs io.Writer) int {
 	return 1
 }
 
-// plan says which seeds to run, and how.
+// plan specifies which seeds to run, and how.
 type plan struct {
 	first                 uint64
 	seeds, members, theme int
 	mode                  string
 	workers               int
-	all                   bool // go on after a seed that breaks a rule
+	all                   bool // continue after a seed violates a rule
 }
 
-// simulate runs the seeds and returns the totals and the report of the lowest
-// seed that broke a rule. Without all it stops soon after the first. prepare may
-// change the options of the seed with a number.
+// simulate runs the seeds and returns the totals and the report of the lowest failing seed. Unless
+// all is set, it stops soon after the first failure. prepare may change the options for each seed.
 func simulate(p plan, prepare func(n uint64, o *hatest.Options), each func(*hatest.Report)) (totals, *hatest.Report) {
 	var next atomic.Uint64
 	var stop atomic.Bool
@@ -182,7 +180,7 @@ func simulate(p plan, prepare func(n uint64, o *hatest.Options), each func(*hate
 				}
 				o := hatest.ThemedOptions(p.first+n, p.members, about)
 				switch {
-				case o.Group: // it elects by itself
+				case o.Group: // the database elects its own leader
 				case p.mode == "lease":
 					o.Settings.Durability.Quorum = false
 				case p.mode == "quorum":

@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command haway counts the functions of package ha that somebody has to read who wants to
-// know how the primary changes: all that run from the death of the primary, or from the
-// call of Admin.Switchover, until another member's server is promoted. With -v it lists
-// them. It runs three members with simulated servers.
+// Command haway counts the functions of package ha that a reader needs in order to understand a
+// change of primary: all that run from the primary's failure, or from a call to Admin.Switchover,
+// until another member's server is promoted. With -v it lists them. It runs three members with
+// simulated servers.
 package main
 
 import (
@@ -45,8 +45,8 @@ func main() {
 	}
 }
 
-// count builds this program with counters in package ha, and runs each way with it. Root is
-// that of the repository.
+// count builds this program with coverage counters in package ha, and runs each scenario with it.
+// root is the repository's root.
 func count(ctx context.Context, root string, list bool, w io.Writer) error {
 	dir, err := os.MkdirTemp("", "haway")
 	if err != nil {
@@ -65,7 +65,7 @@ func count(ctx context.Context, root string, list bool, w io.Writer) error {
 			return err
 		}
 		cmd := exec.CommandContext(ctx, program, "-way", way, counters)
-		cmd.Env = append(os.Environ(), "GOCOVERDIR="+dir) // for all that ran until the end
+		cmd.Env = append(os.Environ(), "GOCOVERDIR="+dir) // receives the counters that are written at exit
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("%s: %w: %s", way, err, out)
 		}
@@ -89,10 +89,10 @@ func count(ctx context.Context, root string, list bool, w io.Writer) error {
 	return nil
 }
 
-// function is a line about one in the output of "go tool covdata func".
+// function matches a function's line in the output of "go tool covdata func".
 var function = regexp.MustCompile(`(?m)^\S*/ha/([^/]+\.go):\d+:\s+(\S+)\s+([\d.]+)%$`) // read-only
 
-// run lets the primary of a cluster change, and writes the counters of what ran meanwhile.
+// run changes the primary of a cluster and writes the coverage counters for that period.
 func run(ctx context.Context, failover bool, dir string) error {
 	store, servers := memory.New(), hatest.NewServers()
 	admin, promoted := ha.NewAdmin(store, "c1", "haway"), make(chan error, 1)
@@ -117,7 +117,7 @@ func run(ctx context.Context, failover bool, dir string) error {
 	if err != nil {
 		return err
 	}
-	if failover { // its manager and its server are gone
+	if failover { // both its manager and its server fail
 		lines[primary].cut.Store(true)
 		servers.Server(primary).Kill()
 		ended, cancel := context.WithCancel(ctx)
@@ -141,7 +141,7 @@ func run(ctx context.Context, failover bool, dir string) error {
 	}
 }
 
-// settled waits until the cluster has a primary that two others stream from.
+// settled waits until the cluster has a primary with two streaming standbys.
 func settled(ctx context.Context, admin *ha.Admin) (ha.MemberID, error) {
 	for {
 		s, err := admin.Status(ctx)
@@ -165,13 +165,13 @@ func settled(ctx context.Context, admin *ha.Admin) (ha.MemberID, error) {
 	}
 }
 
-// line is a manager's way to the store.
+// line is a manager's connection to the store.
 type line struct {
 	dcs.Store
 	cut atomic.Bool
 }
 
-// Commit fails when the line is cut.
+// Commit fails if the connection is cut.
 func (l *line) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if l.cut.Load() {
 		return 0, &dcs.UnavailableError{Op: "commit", Cause: errors.New("cut off")}
@@ -179,7 +179,7 @@ func (l *line) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	return l.Store.Commit(ctx, txn)
 }
 
-// Revoke fails likewise.
+// Revoke fails if the connection is cut.
 func (l *line) Revoke(ctx context.Context, id dcs.LeaseID) error {
 	if l.cut.Load() {
 		return &dcs.UnavailableError{Op: "revoke", Cause: errors.New("cut off")}
@@ -187,7 +187,7 @@ func (l *line) Revoke(ctx context.Context, id dcs.LeaseID) error {
 	return l.Store.Revoke(ctx, id)
 }
 
-// engine says when its server is promoted.
+// engine reports when its server is promoted.
 type engine struct {
 	*hatest.Server
 	promotes func()

@@ -1,18 +1,16 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command testall runs "go test -json" in every module of the repository and
-// prints what a reader wants to see: go's own line for each package, the whole
-// output of each test that failed, and at the end the list of the tests that
-// were skipped, each with its reason.
+// Command testall runs "go test -json" in every module of the repository and prints a summary: the
+// result line of each package, the full output of each failed test, and finally the skipped tests
+// with their reasons.
 //
 // Usage, in the root of the repository:
 //
 //	go run ./internal/testinfra/cmd/testall [flags for go test]
 //
-// The module in tools is left out: it only pins the linter. The exit status is
-// 0 when everything passed, 1 when a test or a build failed, 2 when go could
-// not be run at all.
+// The module in tools is skipped, because it only pins the linter. The exit status is 0 if
+// everything passed, 1 if a test or build failed, and 2 if go could not be run.
 package main
 
 import (
@@ -69,8 +67,8 @@ func run(ctx context.Context, root string, flags []string, stdout, stderr io.Wri
 	return 0, nil
 }
 
-// findModules returns the folders below root that hold a go.mod, root first,
-// without tools, testdata and hidden folders.
+// findModules returns the directories below root that contain a go.mod, root first. It skips tools,
+// testdata and hidden directories.
 func findModules(root string) ([]string, error) {
 	var modules []string
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -102,15 +100,15 @@ func findModules(root string) ([]string, error) {
 	return modules, nil
 }
 
-// testModule runs go test in dir and feeds what it prints to rep. It returns
-// an *exec.ExitError when a test or a build failed.
+// testModule runs go test in dir and passes its output to rep. It returns an *exec.ExitError if a
+// test or build failed.
 func testModule(ctx context.Context, dir string, flags []string, rep *report, stderr io.Writer) error {
 	args := append([]string{"test", "-json"}, flags...)
 	args = append(args, "./...")
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
 	cmd.Stderr = stderr
-	// An interrupt gives the tests the chance to stop the servers they started.
+	// An interrupt lets the tests stop the servers that they started.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 20 * time.Second
 	out, err := cmd.StdoutPipe()

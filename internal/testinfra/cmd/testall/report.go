@@ -20,13 +20,13 @@ type event struct {
 	ImportPath string // in build-output and build-fail
 	Test       string
 	Output     string
-	Elapsed    float64 // seconds, of what has ended
+	Elapsed    float64 // seconds, for a finished test or package
 }
 
 // testID names one test of one package.
 type testID struct{ pkg, test string }
 
-// report turns the event stream into text, as it comes.
+// report converts the event stream to text as it arrives.
 type report struct {
 	out     io.Writer
 	output  map[testID][]string // what running tests have printed so far
@@ -38,10 +38,10 @@ type report struct {
 	skipped int
 }
 
-// skip is why tests of a package were left out.
+// skip is a reason for which tests of a package were skipped.
 type skip struct{ pkg, reason string }
 
-// slow is a test with the time it took, without that for which it waited for others.
+// slow is a test with its duration, excluding the time spent waiting for other tests.
 type slow struct {
 	testID
 	took time.Duration
@@ -51,8 +51,8 @@ func newReport(out io.Writer) *report {
 	return &report{out: out, output: map[testID][]string{}, build: map[string][]string{}, skips: map[skip][]string{}}
 }
 
-// read handles the events of one go test run until r ends. Lines that are no
-// JSON are printed as they are: go writes some errors so.
+// read handles the events of one go test run until EOF. Lines that are not JSON are printed
+// unchanged, because go reports some errors that way.
 func (r *report) read(in io.Reader) error {
 	br := bufio.NewReader(in)
 	for {
@@ -117,8 +117,8 @@ func (r *report) finish(action string, id testID) {
 	}
 }
 
-// finishPackage prints what is left when the package failed: the output of the
-// test that ran when the process died, and the seed of the shuffle.
+// finishPackage prints the remaining output of a failed package: that of the test that was running
+// when the process died, and the shuffle seed.
 func (r *report) finishPackage(action, pkg string) {
 	var open []testID
 	for id := range r.output {
@@ -150,13 +150,13 @@ func (r *report) print(lines []string) {
 func (r *report) failed() bool { return len(r.fails) > 0 }
 
 const (
-	namesShown = 3 // of the tests of a package that were skipped for the same reason
+	namesShown = 3 // names listed for the tests of a package that were skipped for the same reason
 	slowShown  = 10
 	slowFrom   = 2 * time.Second
 )
 
-// summary ends the report: failures by name, skipped tests with reasons, the slowest
-// ones, sums.
+// summary finishes the report with the failed tests, the skipped tests and their reasons, the
+// slowest tests, and totals.
 func (r *report) summary(took time.Duration) {
 	if len(r.fails) > 0 {
 		fmt.Fprintln(r.out, "\nfailed:")
@@ -189,8 +189,7 @@ func (r *report) summary(took time.Duration) {
 		r.passed, r.skipped, len(r.fails), took.Round(100*time.Millisecond))
 }
 
-// isPackageLine reports whether line is go's result for a whole package: these
-// are shown whatever happens.
+// isPackageLine reports whether line is go's result for a whole package, which is always shown.
 func isPackageLine(line string) bool {
 	for _, p := range []string{"ok  \t", "FAIL\t", "?   \t", "\t"} {
 		if strings.HasPrefix(line, p) {
@@ -200,8 +199,8 @@ func isPackageLine(line string) bool {
 	return false
 }
 
-// reason finds what a skipped test said: its lines without go's framing and without
-// the place in the source, so that equal reasons are equal.
+// reason returns a skipped test's message without go's framing and source location, so that equal
+// reasons compare equal.
 func reason(lines []string) string {
 	var said []string
 	for _, line := range lines {

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// A stand-in of CM's client library. Three threads keep the link to the agent:
-// one makes it and sends heartbeats, one sends what is in a queue, one reads.
+// A stand-in for CM's client library. Three threads maintain the connection to the agent: one
+// connects and sends heartbeats, one sends queued messages, and one reads.
 
 #define _GNU_SOURCE
 #include <errno.h>
@@ -52,8 +52,8 @@ struct message {
 	size_t size;
 };
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;  // of all that follows
-static pthread_mutex_t asking = PTHREAD_MUTEX_INITIALIZER; // one question at a time
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;  // guards the following variables
+static pthread_mutex_t asking = PTHREAD_MUTEX_INITIALIZER; // one request at a time
 static pthread_cond_t to_send, answered, greeted;
 static struct message queue[QUEUE];
 static unsigned first, last;
@@ -88,7 +88,7 @@ static void put(uint32_t type, uint32_t a, uint32_t b, const char *name, size_t 
 	if (last - first == QUEUE)
 		abort();
 	struct message *m = &queue[last++ % QUEUE];
-	memset(m, 0xa5, sizeof *m); // nobody clears what a question does not use
+	memset(m, 0xa5, sizeof *m); // the real library does not clear unused fields
 	m->head.type = type;
 	m->a = a;
 	m->b = b;
@@ -98,7 +98,7 @@ static void put(uint32_t type, uint32_t a, uint32_t b, const char *name, size_t 
 	pthread_cond_signal(&to_send);
 }
 
-// greet says who we are and waits for the answer; mutex is held.
+// greet identifies this instance and waits for the response; mutex is held.
 static bool greet(void)
 {
 	struct timespec until = in_a_while();
@@ -108,7 +108,7 @@ static bool greet(void)
 	return known;
 }
 
-// hang_up ends the link and forgets what was to be sent; mutex is held.
+// hang_up closes the connection and discards queued messages; mutex is held.
 static void hang_up(void)
 {
 	if (sock >= 0) {
@@ -134,7 +134,7 @@ static void dial(void)
 	}
 	sock = s;
 	heard = now();
-	pthread_cond_signal(&to_send); // what was asked without a link goes first
+	pthread_cond_signal(&to_send); // requests queued while disconnected are sent first
 }
 
 static void *keep_link(void *unused)
@@ -178,7 +178,7 @@ static void *write_all(void *unused)
 
 static bool take(int s, void *to, size_t size) { return recv(s, to, size, MSG_WAITALL) == (ssize_t)size; }
 
-// read_one reads a message; false ends the link.
+// read_one reads a message, and returns false if the connection must be closed.
 static bool read_one(int s)
 {
 	struct head head;
@@ -208,7 +208,7 @@ static bool read_one(int s)
 		if (known)
 			list = body.list;
 		break;
-	case LOCK_ACK: // whatever the question was
+	case LOCK_ACK: // regardless of the request
 		answer.owner = body.words[0];
 		answer.code = body.words[1];
 		pthread_cond_signal(&answered);
@@ -294,7 +294,7 @@ API int CmFreeResStats(char *text)
 	return text == NULL;
 }
 
-// ask puts a question and takes the next answer.
+// ask sends a request and returns the next response.
 static int ask(uint32_t op, uint32_t target, const char *lock, unsigned *owner)
 {
 	if (!started || lock == NULL || strlen(lock) >= NAME)

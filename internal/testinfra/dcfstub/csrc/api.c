@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// The functions of libdcf for one node: its start and end, its log, its reports.
-// Which of them forget the thread's last error is as in the real library.
+// The functions of libdcf that concern a single node: start and stop, the log, and status reports.
+// The same functions clear the thread's last error as in the real library.
 
 #include "stub.h"
 
@@ -29,7 +29,7 @@ EXPORT int dcf_register_log_output(void (*f)(int, int, const char *, unsigned, c
 	return callbacks.log = f, 0;
 }
 
-// say logs a line, to the program or to a file, if errors are logged at all.
+// say logs a line, to the program or to a file, if logging is enabled.
 #define say(level, ...)                                                                          \
 	do {                                                                                     \
 		if (!(number("LOG_LEVEL") & 1))                                                  \
@@ -63,7 +63,7 @@ struct stream *running(unsigned stream)
 	return NULL;
 }
 
-static U starts[STREAMS]; // what dcf_set_applied_index said before the start
+static U starts[STREAMS]; // the values passed to dcf_set_applied_index before the start
 
 static void clear(void)
 {
@@ -95,7 +95,7 @@ static int begin(unsigned id, const char *list)
 			self = find(s, id);
 	}
 	if (self == NULL)
-		return -1; // without a reason
+		return -1; // without setting an error
 	stub.running = 1;
 	if (net_start(self->ip, self->port) != 0) {
 		stub.running = 0;
@@ -108,7 +108,7 @@ static int begin(unsigned id, const char *list)
 	return 0;
 }
 
-// dcf_start does nothing, whatever it is told, when the node runs.
+// dcf_start ignores its arguments and does nothing if the node is running.
 EXPORT int dcf_start(unsigned id, const char *list)
 {
 	int failed = 0;
@@ -193,8 +193,8 @@ EXPORT int dcf_truncate(unsigned stream, U first)
 	return failed ? -1 : 0;
 }
 
-// dcf_set_applied_index is for the time before the start here. The real one moves a
-// running node's index, too, and has entries left out or told twice.
+// dcf_set_applied_index works only before the start here. The real function also moves a running
+// node's index, so that entries are skipped or delivered twice.
 EXPORT int dcf_set_applied_index(unsigned stream, U index)
 {
 	forget();
@@ -208,7 +208,7 @@ EXPORT int dcf_set_applied_index(unsigned stream, U index)
 	return 0;
 }
 
-// Each of these looks at one thing of a running stream.
+// Each of these returns one property of a running stream.
 #define LOOK(value)                              \
 	struct stream *s = running(stream);      \
 	if (s == NULL)                           \
@@ -239,7 +239,7 @@ EXPORT int dcf_get_current_term_and_role(unsigned stream, U *term, int *role)
 EXPORT int dcf_node_is_healthy(unsigned stream, int *role, unsigned *healthy)
 {
 	LOOK(*role = s->role);
-	*healthy = 1; // as the real one says of a node that has lost its majority
+	*healthy = 1; // the real library reports this even after the majority is lost
 	return 0;
 }
 
@@ -268,7 +268,7 @@ EXPORT int dcf_get_conn_status(unsigned stream, unsigned node)
 	struct member *m;
 	LOOK(m = find(s, node));
 	if (m != NULL && m->late)
-		abort(); // the real one follows a null pointer
+		abort(); // the real library dereferences a null pointer
 	return m != NULL && (m->connected || node == stub.id) ? 0 : -1;
 }
 #endif

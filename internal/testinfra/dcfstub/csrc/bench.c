@@ -1,10 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// A node that writes from C: dcfbench LIBRARY ID LIST DATA LOG ENTRIES SIZE WINDOW.
-// WINDOW entries are under way at a time, each is committed when after_writer has told
-// of it. It waits until it leads, and prints entries per second. LIST is the argument
-// of dcf_start.
+// A node that writes from C: dcfbench LIBRARY ID LIST DATA LOG ENTRIES SIZE WINDOW. Up to WINDOW
+// entries are in flight, and each counts as committed when after_writer reports it. The program
+// waits until it is the leader, and prints entries per second. LIST is the argument of dcf_start.
 
 #define _GNU_SOURCE // usleep
 
@@ -83,5 +82,5 @@ int main(int argc, char **argv)
 	pthread_mutex_unlock(&mu);
 	printf("%.0f\n", entries / (seconds() - begin));
 	fflush(stdout);
-	_exit(0); // the group is left alone
+	_exit(0); // exit without stopping the group
 }

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// The functions of libdcf that concern other nodes: forwarded entries, messages,
-// members, and who leads.
+// The functions of libdcf that involve other nodes: forwarded entries, messages, membership and
+// leadership.
 
 #include "stub.h"
 
@@ -16,9 +16,8 @@ typedef unsigned long long U;
 
 #ifndef STUB_OLD // the first version has none of these
 
-// Requests to the leader have numbers from 0 to 255, one after the other and then again.
-// An answer that comes when its request has been given up is taken for that of the next
-// one with the number.
+// Requests to the leader are numbered cyclically from 0 to 255. A response that arrives after its
+// request has timed out is mistaken for the response to the next request with that number.
 enum { NUMBERS = 256 };
 
 struct asked {
@@ -29,7 +28,7 @@ struct asked {
 
 static struct asked writes, commits;
 
-// put_question asks the leader, and gives what the caller then takes for the answer.
+// put_question sends a request to the leader, and returns what the caller treats as the response.
 static int put_question(struct asked *all, struct stream *s, unsigned leader, struct request *q, const char *buf, U if_late)
 {
 	pthread_mutex_lock(&stub.mu);
@@ -63,7 +62,7 @@ EXPORT int dcf_universal_write(unsigned stream, const char *buf, unsigned size, 
 		return dcf_write(stream, buf, size, key, index);
 	struct request q = {.kind = FORWARD, .size = size, .a = key};
 	if (put_question(&writes, s, leader, &q, buf, last + 1) != 0 || q.a == 0)
-		return 1; // the real one waits for 3 s before it says so
+		return 1; // the real library waits 3 s before it returns this
 	if (index != NULL)
 		*index = q.a;
 	return 0;
@@ -127,7 +126,7 @@ EXPORT int dcf_send_msg(unsigned stream, unsigned node, const char *text, unsign
 	if (!known || size == 0 || size > 512 << 10)
 		return -1;
 	struct request q = {.kind = TALK, .size = size};
-	ask(s, node, &q, text); // whether it arrives nobody knows
+	ask(s, node, &q, text); // delivery is not confirmed
 	return 0;
 }
 
@@ -183,7 +182,8 @@ EXPORT int dcf_set_work_mode(unsigned stream, int mode, unsigned votes)
 	return failed ? -1 : 0;
 }
 
-// take_over makes a follower the leader, on the leader: writes wait until it has all.
+// take_over runs on the leader and transfers leadership to a follower. Writes wait until the
+// follower has caught up.
 int take_over(struct stream *s, unsigned node, unsigned wait)
 {
 	pthread_mutex_lock(&stub.mu);
@@ -217,8 +217,8 @@ EXPORT int dcf_promote_leader(unsigned stream, unsigned node, unsigned wait)
 	return ask(s, leader, &q, NULL) == 0 && q.a == 0 ? 0 : -1;
 }
 
-// agree writes the changed list of members to the log and waits for it, on the
-// leader, with mu. 1: its time was over.
+// agree runs on the leader, with mu held. It writes the new member list to the log and waits for
+// the commit. It returns 1 after a timeout.
 static int agree(struct stream *s, unsigned wait)
 {
 	char list[8192];

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Nodes ask and answer over TCP. Each node has a link, a thread and a connection, to
-// each other member of a stream; and a thread for each connection that others make.
+// Nodes exchange requests and responses over TCP. Each node has a link, with a thread and a
+// connection, to every other member of a stream, and one thread for each incoming connection.
 
 #define _GNU_SOURCE // accept4
 
@@ -47,7 +47,7 @@ static int address(const char *ip, unsigned port, struct sockaddr_storage *a, so
 	return inet_pton(AF_INET6, ip, &v6->sin6_addr) == 1 ? 0 : -1;
 }
 
-// dial connects; a node that does not answer within a second is as one that is away.
+// dial connects. A node that does not respond within a second counts as unreachable.
 static int dial(const char *ip, unsigned port)
 {
 	struct sockaddr_storage a;
@@ -101,7 +101,7 @@ struct link {
 	char *data;
 };
 
-// entries packs what a node has not got yet, MOST_DATA bytes or one entry at least.
+// entries packs the entries that a node lacks: up to MOST_DATA bytes, but at least one entry.
 static uint32_t entries(struct link *l, uint64_t *count)
 {
 	struct stream *s = l->s;
@@ -121,7 +121,7 @@ static uint32_t entries(struct link *l, uint64_t *count)
 	return size;
 }
 
-// question says what there is to ask. 0: nothing now.
+// question builds the next request, and returns 0 if none is due.
 static int question(struct link *l, struct request *q)
 {
 	struct stream *s = l->s;
@@ -142,7 +142,7 @@ static int question(struct link *l, struct request *q)
 		return 0;
 	q->kind = APPEND;
 	m->sent = now_ms();
-	if (m->next < s->first) { // truncated: a lie that the other one finds out
+	if (m->next < s->first) { // truncated: send a wrong position, which the peer detects
 		q->a = s->first - 1;
 		q->d = 1;
 	} else {
@@ -155,7 +155,7 @@ static int question(struct link *l, struct request *q)
 	return 1;
 }
 
-// answered takes an answer in.
+// answered processes a response.
 static void answered(struct link *l, const struct request *q, int round)
 {
 	struct stream *s = l->s;
@@ -171,11 +171,11 @@ static void answered(struct link *l, const struct request *q, int round)
 		count_votes(s);
 	} else if (q->kind == APPEND && s->role == LEADER) {
 		m->applied = q->c;
-		if (q->a) { // it has all up to b
+		if (q->a) { // the peer has all entries up to b
 			m->match = q->b;
 			m->next = q->b + 1;
 			count_matches(s);
-		} else if (q->d) { // it needs nothing of what is truncated
+		} else if (q->d) { // the peer needs no truncated entry
 			m->next = q->b + 1;
 		} else {
 			m->next = q->b < m->next - 1 ? q->b + 1 : m->next > 1 ? m->next - 1 : 1;
@@ -243,8 +243,8 @@ void link_start(struct stream *s, struct member *m)
 	begin_thread(link_main, l);
 }
 
-// on_vote: a vote is for the newest log, and for one node in a term. A node that
-// hears its leader does not want another.
+// on_vote grants a vote only to a log that is at least as new, and to one node per term. A node
+// that is in contact with its leader grants none.
 static void on_vote(struct stream *s, struct request *q)
 {
 	int newer = q->b > term_at(s, s->last) || (q->b == term_at(s, s->last) && q->a >= s->last);
@@ -264,7 +264,7 @@ static void on_vote(struct stream *s, struct request *q)
 	q->term = s->term > q->term && !q->c ? s->term : 0;
 }
 
-// on_append takes entries. a: what the first one follows, b: its term.
+// on_append accepts entries. a is the index before the first one, and b is the term of that index.
 static void on_append(struct stream *s, struct request *q, char *data)
 {
 	uint64_t before = q->a, missing = q->d & 1, commit = q->c;
@@ -302,7 +302,7 @@ static void on_append(struct stream *s, struct request *q, char *data)
 	*q = (struct request){.kind = APPEND, .a = fits, .b = fits ? index : before > 0 && before - 1 < s->last ? before - 1 : s->last, .c = s->applied};
 }
 
-// serve answers one request. Those without mu may take their time.
+// serve handles one request. Requests that do not hold mu may block.
 static void serve(struct request *q, char *data)
 {
 	struct stream *s = &stub.streams[q->stream % STREAMS];
@@ -334,7 +334,7 @@ static void serve(struct request *q, char *data)
 	pthread_mutex_unlock(&stub.mu);
 }
 
-// open_fds are the connections of others, which wait for questions.
+// open_fds holds the incoming connections.
 static int open_fds[1024];
 
 static void *serve_main(void *arg)
@@ -382,9 +382,9 @@ static void *accept_main(void *unused)
 		int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
 		pthread_mutex_lock(&stub.mu);
 		if (fd < 0)
-			continue; // its time is over
+			continue; // timeout
 		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-		setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &none, sizeof none); // it has the listener's
+		setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &none, sizeof none); // inherited from the listener
 		int slot = 0;
 		while (slot < 1023 && open_fds[slot] != 0)
 			slot++;
@@ -410,7 +410,7 @@ int net_start(const char *ip, unsigned port)
 	stub.listener = socket(a.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	setsockopt(stub.listener, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
 	setsockopt(stub.listener, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-	int taken = dial(ip, port); // with SO_REUSEADDR two can have one port
+	int taken = dial(ip, port); // with SO_REUSEADDR, two sockets can bind the same port
 	if (taken >= 0) {
 		close(taken);
 		close(stub.listener);

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// The errors of threads, and the parameters: names, ranges and defaults as the real
-// library has them.
+// Thread-local errors, and the parameters with the same names, ranges and defaults as in the real
+// library.
 
 #include "stub.h"
 
@@ -37,7 +37,7 @@ void forget(void)
 
 EXPORT int dcf_get_errorno(void) { return error.code; }
 
-// The argument is ignored, as the real one does.
+// The argument is ignored, as in the real library.
 EXPORT const char *dcf_get_error(int code)
 {
 	(void)code;
@@ -49,7 +49,7 @@ enum kind { NUMBER, TEXT, LEVELS, PERMISSION, FIXED, SECRET };
 static struct param {
 	const char *name;
 	enum kind kind;
-	int64_t least, most, unit, value; // value: as dcf_get_param has it
+	int64_t least, most, unit, value; // value: as dcf_get_param returns it
 	int late;			  // may be set while the node runs
 	char text[512];
 } params[] = {
@@ -160,7 +160,7 @@ EXPORT int dcf_set_param(const char *name, const char *value)
 	return bad ? fail(201, "Parameter error, the param type: %s, value: %s", name, value) : 0;
 }
 
-// dcf_get_param gives a text without an end, as the real one does.
+// dcf_get_param does not terminate the string, like the real function.
 EXPORT int dcf_get_param(const char *name, char *value, unsigned size)
 {
 	forget();

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Elections, what is committed, and telling the program. All functions but the
-// threads' own are called with mu.
+// Elections, commits, and notifications to the program. All functions except the threads' main
+// functions are called with mu held.
 
 #include "stub.h"
 
@@ -14,9 +14,9 @@
 struct stub stub = {.mu = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 struct callbacks callbacks;
 
-// notices wait for the thread that tells the program of roles and leaders.
+// notices are queued for the thread that notifies the program of role and leader changes.
 static struct notice {
-	unsigned stream, leader; // leader 0: the role is the news
+	unsigned stream, leader; // leader 0: a role change
 	int role;
 } notices[256];
 static unsigned noticed, told;
@@ -71,7 +71,7 @@ struct member *find(struct stream *s, unsigned id)
 	return NULL;
 }
 
-// base_role is what the node is when it neither leads nor wants to.
+// base_role returns the node's role when it is neither leader nor candidate.
 int base_role(struct stream *s)
 {
 	struct member *self = find(s, stub.id);
@@ -135,8 +135,8 @@ void follow(struct stream *s, unsigned leader, uint64_t term)
 	pthread_cond_broadcast(&stub.changed);
 }
 
-// enough reports whether votes decide: more than half of the weights, or as many as
-// the operator has named.
+// enough reports whether the votes suffice: more than half of the weights, or the number that the
+// operator has set.
 static int enough(struct stream *s, int (*has)(struct stream *, struct member *, uint64_t), uint64_t what)
 {
 	unsigned yes = 0, all = 0;
@@ -189,8 +189,8 @@ static void lead(struct stream *s)
 	add(s, CONF, 0, list, n);
 }
 
-// campaign begins an election: first a question whether it could be won, which
-// changes no term, unless it is forced.
+// campaign starts an election. Unless it is forced, it begins with a pre-vote, which does not
+// change the term.
 void campaign(struct stream *s, int force)
 {
 	if (s->role != PRE_CANDIDATE && s->role != CANDIDATE)
@@ -232,7 +232,7 @@ void count_matches(struct stream *s)
 	}
 }
 
-// elect looks at one stream's clock.
+// elect checks one stream's election timer.
 static void elect(struct stream *s)
 {
 	int64_t now = now_ms();
@@ -261,8 +261,8 @@ static void *elections(void *unused)
 	return unused;
 }
 
-// part: the library closes its connection to a node that leaves, and crashes where it
-// has none yet. It connects within a second, or some on a busy machine.
+// part imitates the real library, which closes its connection to a departing node and crashes if
+// there is none yet. Connecting takes up to a second, or several on a busy machine.
 void part(const struct member *m)
 {
 	if (m->late && now_ms() - m->joined < 3000)
@@ -283,7 +283,7 @@ void adopt(struct stream *s, const struct member *list)
 			}
 		if (!stays && m->id != 0) {
 			part(m);
-			m->id = 0; // its link ends
+			m->id = 0; // closes its link
 		}
 	}
 	for (int j = 0; j < MEMBERS; j++) {
@@ -304,11 +304,11 @@ void adopt(struct stream *s, const struct member *list)
 		s->role = base_role(s);
 }
 
-// tell hands an entry to the program, without mu. 0 when it has taken it. A logger is
-// told nothing.
+// tell delivers an entry to the program, without holding mu, and returns 0 if it was accepted. A
+// logger receives no entries.
 static int tell(struct stream *s, uint64_t index, struct entry *e, int own, int logger)
 {
-	static struct stub list; // of this thread
+	static struct stub list; // local to this thread
 	if (e->type == CONF) {
 		char json[8192];
 		memcpy(json, e->data, e->size);
@@ -328,8 +328,8 @@ static int tell(struct stream *s, uint64_t index, struct entry *e, int own, int 
 	return callbacks.consensus ? callbacks.consensus(s->id, index, e->data, e->size, e->key) : 0;
 }
 
-// apply is the only thread that tells of entries. It comes again with an entry that
-// the program has not taken.
+// apply is the only thread that delivers entries. It retries an entry that the program has not
+// accepted.
 static void *apply(void *unused)
 {
 	pthread_mutex_lock(&stub.mu);
@@ -398,7 +398,7 @@ static void *report_exceptions(void *unused)
 	return unused;
 }
 
-// raft_start starts a stream; that of NULL starts the threads for all.
+// raft_start starts a stream or, for NULL, the threads that all streams share.
 void raft_start(struct stream *s)
 {
 	if (s == NULL) {
@@ -411,7 +411,7 @@ void raft_start(struct stream *s)
 	}
 	struct member *self = find(s, stub.id);
 	s->role = base_role(s);
-	// The one that is preferred is the first to want it.
+	// The preferred node has the shortest election timeout.
 	set_deadline(s, timeout());
 	if (self != NULL && self->role == LEADER)
 		s->deadline = now_ms() + 200;

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Lists of members as dcf_start, dcf_change_member and the log have them, and what
-// dcf_query_stream_info says.
+// The member lists of dcf_start, dcf_change_member and the log, and the output of
+// dcf_query_stream_info.
 
 #include "stub.h"
 
@@ -30,7 +30,7 @@ static const char *skip(const char *p)
 	return p;
 }
 
-// word reads a text in quotes, without escapes.
+// word parses a quoted string without escapes.
 static const char *word(const char *p, char *out, size_t size)
 {
 	size_t n = 0;
@@ -45,7 +45,7 @@ static const char *word(const char *p, char *out, size_t size)
 	return skip(p + 1);
 }
 
-// object reads one member of the list; has gets a bit for each key.
+// object parses one member of the list, and sets a bit in has for each key.
 static const char *object(const char *p, struct member *m, unsigned *stream, unsigned *has)
 {
 	static const char *const keys[] = {"stream_id", "node_id", "ip", "port", "role", "weight", "group", "priority"};
@@ -116,7 +116,7 @@ int parse_members(const char *json, struct stub *into)
 	return 0;
 }
 
-// parse_change reads the argument of dcf_change_member: a list of one.
+// parse_change parses the argument of dcf_change_member, a list with one member.
 int parse_change(const char *json, struct member *m, unsigned *stream, unsigned *has)
 {
 	const char *p = skip(json);

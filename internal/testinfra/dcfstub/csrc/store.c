@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// The log of a stream in files: log has the entries, one behind the other, vote the
-// term, the vote and the first entry, members the list of members. Nothing is synced:
-// a process may be killed, the machine must not be.
+// The files of a stream: log holds the entries in sequence; vote holds the term, the vote and the
+// first index; members holds the member list. Nothing is synced, so the files survive a killed
+// process but not a machine crash.
 
 #include "stub.h"
 
@@ -77,7 +77,7 @@ static void replace(struct stream *s, const char *name, const void *data, size_t
 	snprintf(fresh, sizeof fresh, "%s/%s.new", s->home, name);
 	FILE *f = fopen(fresh, "w");
 	if (f == NULL || fwrite(data, 1, size, f) != size || fclose(f) != 0 || rename(fresh, path) != 0)
-		abort(); // a vote that is forgotten could be given twice
+		abort(); // a lost vote could be granted twice
 }
 
 static size_t load(struct stream *s, const char *name, void *data, size_t size)
@@ -105,7 +105,7 @@ void store_members(struct stream *s)
 	replace(s, "members", text, n);
 }
 
-// load_log reads entries until one is not whole.
+// load_log reads entries up to the first incomplete one.
 static void load_log(struct stream *s, uint64_t first)
 {
 	struct head h;
@@ -148,7 +148,7 @@ int store_open(struct stream *s, const char *dir)
 	s->voted = v[1];
 	s->first = 1;
 	load_log(s, v[2]);
-	if (s->last == 0) { // a copy of another node's data comes with its place in the log
+	if (s->last == 0) { // a copy of another node's data includes its log position
 		s->first = s->start + 1;
 		s->last = s->start;
 		store_vote(s);
@@ -160,7 +160,7 @@ int store_open(struct stream *s, const char *dir)
 		if (parse_members(list, &old) == 0)
 			memcpy(s->members, old.streams[s->id].members, sizeof s->members);
 	} else {
-		store_members(s); // it counts from now on, also when the start fails
+		store_members(s); // the list takes effect even if the start fails
 	}
 	return 0;
 }

@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// A stand-in of libdms in a process without a database. It reads the sizes from
-// where the profile of its version has them (STUB_SIZES), and crashes for a page
-// size of 0, as the real one does. With STUB_OLD it cannot estimate memory.
+// A stand-in for libdms in a process without a database. It reads the sizes at the offset that its
+// version's profile uses (STUB_SIZES), and crashes on a page size of 0, like the real library. With
+// STUB_OLD it cannot estimate memory.
 
 #include <math.h>
 #include <stdint.h>
@@ -20,7 +20,7 @@
 #define STUB_SIZES 1480
 #endif
 
-// The error of a thread: the number of the first, the texts of all.
+// The thread's error: the code of the first error and the texts of all.
 static __thread int error_code;
 static __thread char error_text[2048];
 
@@ -63,7 +63,7 @@ struct sizes {
 	uint32_t log_level;
 };
 
-// What each thing costs in bytes, measured on version 179.
+// Memory per item in bytes, measured on version 179.
 enum { PER_CHANNEL = 69343936, PER_WORKER = 1216, PER_SESSION = 39792, PER_PAGE = 13376 };
 static const uint64_t FIXED = 4740600440ULL;
 
@@ -77,7 +77,7 @@ API int dms_calc_mem_usage(void *profile, unsigned long long *total)
 	fail(10006, "dms param is invalid, param = dms_profile's pipe_type");
 	return fail(10005, "dms init cbb failed");
 #endif
-	// floor comes from libm, which the library does not name.
+	// floor comes from libm, which the library does not link.
 	uint64_t pages = (uint64_t)floor(1.1 * (double)s.buffers / s.page);
 	*total = FIXED + (uint64_t)PER_CHANNEL * s.channels + (uint64_t)PER_WORKER * s.workers +
 		 (uint64_t)PER_SESSION * s.sessions + (uint64_t)PER_PAGE * pages + s.pool;
@@ -85,7 +85,7 @@ API int dms_calc_mem_usage(void *profile, unsigned long long *total)
 }
 #endif
 
-// What no program but a database may call.
+// Functions that only a database may call.
 #define FORBIDDEN(name) \
 	API void name(void) { abort(); }
 FORBIDDEN(dms_init)

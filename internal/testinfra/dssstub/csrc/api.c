@@ -1,18 +1,16 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// A stand-in of libdssapi: the same symbols and the same manners. A connection
-// belongs to a thread, and so does the error; the last connected thread that
-// ends takes all handles with it; a call that finds the server dead goes on as if
-// it had an answer, and says "all went well" where there is nothing to read in one;
-// the thread's next call ends the process; a process serves one life of a server
-// only, and crashes when two of its threads make the first connection at once; a
-// read must be aligned to 512 bytes; a negative offset is accepted and does harm; a
-// file with a map of its written pages reads as zeros where the map says so, right or
-// wrong.
+// A stand-in for libdssapi, with the same symbols and quirks. Connections and errors are per
+// thread. When the last connected thread exits, all handles are closed. A call that finds the
+// server dead continues as if it had a response, and reports success if the response has no body;
+// the thread's next call terminates the process. A process works with only one run of a server, and
+// crashes if two threads open the first connection concurrently. Reads must be aligned to 512
+// bytes. A negative offset is accepted and causes damage. A file with a map of its written pages
+// reads as zeros wherever the map says so, even if the map is wrong.
 //
-// With STUB_OLD defined it is an older library, without dss_fallocate, and the call that
-// finds the server dead ends the process: so do those of the releases up to 7.0.0-RC2.
+// With STUB_OLD defined it imitates the releases up to 7.0.0-RC2: dss_fallocate is missing, and the
+// call that finds the server dead terminates the process.
 
 #define _GNU_SOURCE
 #include "stub.h"
@@ -37,7 +35,7 @@
 enum { HANDLE_BASE = 0x20000000, HANDLES = 4096, BLOCK = 512 };
 static const long long MAX_FILE = 8LL << 40;
 
-// The error of a thread: the number of the first, the texts of all.
+// The thread's error: the code of the first error and the texts of all.
 static __thread int error_code;
 static __thread char error_text[2048];
 
@@ -99,7 +97,7 @@ static void leave(void)
 	_exit(1);
 }
 
-// The process: settings, the server's life, the metadata, the handles.
+// Process-wide state: settings, the server's run, the metadata and the handles.
 static char server_url[300] = "UDS:/tmp/.dss_unix_d_socket";
 static int connect_timeout = 30000;
 
@@ -107,12 +105,12 @@ struct handle {
 	int used, flags;
 	uint32_t node, life;
 	long long offset;
-	uint64_t known; // the length that the server last told: on a standby that counts
+	uint64_t known; // the length that the server last reported, which a standby relies on
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int server_pid, connected, standby;
-static int no_table; // of open files: see attach
+static int no_table; // the table of open files was freed; see attach
 static const struct meta *meta;
 static struct handle handles[HANDLES];
 static char volume_path[600];
@@ -184,9 +182,9 @@ static int hello(int fd, struct answer *a)
 	return 0;
 }
 
-// attach notes which life of the server this process serves. A thread that found nothing
-// attached, and then has to wait for another one that attaches, frees that one's table of
-// open files (dss_init, dss_init_err_proc).
+// attach records which run of the server this process uses. A thread that finds nothing attached
+// and then waits for another thread to attach frees that thread's table of open files (dss_init,
+// dss_init_err_proc).
 static int attach(const struct answer *a, int first)
 {
 	if (server_pid != 0 && server_pid != a->pid) {
@@ -252,7 +250,7 @@ static int connect_thread(void)
 	return 0;
 }
 
-// enter begins every call that needs the server's data.
+// enter is called first by every function that needs the server's data.
 static int enter(void)
 {
 	error_code = 0;
@@ -275,13 +273,12 @@ static const char *const verbs[] = {
 	[OP_WRITTEN] = "update written size", [OP_CLOSE] = "close file", [OP_REFRESH] = "refresh file",
 };
 
-// lost is what comes of a request whose server is gone: ten attempts, and then the
-// request itself is read as if it were the answer. Where an answer has nothing in it,
-// that goes well.
+// lost handles a request whose server has exited. After ten attempts, the request itself is parsed
+// as the response, which succeeds if the response has no body.
 static int lost(const struct request *r)
 {
 	mine->closed = 1;
-	if (r->op != OP_REFRESH) // not every time is it the first to be said
+	if (r->op != OP_REFRESH) // this error is not always reported first
 		set_error(304, "uds connection is closed");
 	for (int i = 0; i < 9; i++)
 		set_error(319, "Send packet has no more space to put data, buff size: 2136, head size: 92, put size: 92");
@@ -309,10 +306,10 @@ static int lost(const struct request *r)
 	return -1;
 }
 
-// ask sends a request and takes the answer; there is no limit of time.
+// ask sends a request and waits for the response, without a timeout.
 static int ask(struct request *r, struct answer *a)
 {
-	if (mine->closed) // by an earlier request of the same call
+	if (mine->closed) // closed by an earlier request of the same call
 		return lost(r);
 	if (send(mine->socket, r, sizeof *r, MSG_NOSIGNAL) != (ssize_t)sizeof *r || receive(mine->socket, a, sizeof *a, -1))
 		return lost(r);
@@ -467,7 +464,7 @@ API int dss_fcopy(const char *from, const char *to)
 	if (enter())
 		return -1;
 	if (from[0] != '+' || to[0] != '+')
-		return -1; // without a reason, as the real one
+		return -1; // without setting an error, like the real library
 	struct answer a;
 	return call(OP_COPY, from, to, &a);
 }
@@ -491,7 +488,7 @@ API int dss_fopen(const char *path, int flags, int *handle)
 	return *handle < 0 ? invalid("too many open files") : 0;
 }
 
-// get gives a copy of what is open under a number.
+// get returns a copy of the open handle with a number.
 static int get(int number, struct handle *h)
 {
 	if (number < HANDLE_BASE || number >= HANDLE_BASE + HANDLES)
@@ -499,7 +496,7 @@ static int get(int number, struct handle *h)
 	pthread_mutex_lock(&lock);
 	*h = handles[number - HANDLE_BASE];
 	pthread_mutex_unlock(&lock);
-	return h->used ? 0 : -1; // a closed handle gives no reason
+	return h->used ? 0 : -1; // a closed handle sets no error
 }
 
 static int by_handle(const struct handle *h, enum op op, long long x, long long y)
@@ -509,7 +506,7 @@ static int by_handle(const struct handle *h, enum op op, long long x, long long 
 	return ask(&r, &a);
 }
 
-// refresh asks the server for the file, as it is now.
+// refresh fetches the file's current metadata from the server.
 static int refresh(int number, struct handle *h)
 {
 	struct request r = {.op = OP_REFRESH, .node = h->node, .life = h->life};
@@ -535,7 +532,7 @@ API int dss_fclose(int number)
 	return 0;
 }
 
-// view is what a reader needs of a node, read consistently.
+// view is a consistent snapshot of the node fields that a reader needs.
 struct view {
 	uint64_t written;
 	uint32_t aus, first, mapped;
@@ -564,7 +561,7 @@ static int look(const struct handle *h, struct view *v)
 	return 0;
 }
 
-// on_volume says where in the volume an offset of a file lies.
+// on_volume maps a file offset to an offset in the volume.
 static off_t on_volume(const struct view *v, long long offset)
 {
 	uint32_t au = v->first;
@@ -594,8 +591,8 @@ static int bad_read(int reason)
 	return -1;
 }
 
-// blank puts zeros where the map says that a page was never written. It goes from
-// page to page in steps that begin where the read does, not where the page does.
+// blank zeroes the pages that the map marks as never written. It advances in page-sized steps from
+// the start of the read, not from a page boundary.
 static void blank(char *buf, long long n, off_t at)
 {
 	const uint8_t *map = meta->blank[at / AU_SIZE];
@@ -615,7 +612,7 @@ API int dss_pread(int number, void *buf, int size, long long offset, int *got)
 	if (access_mode(&h, O_WRONLY, "pread"))
 		return -1;
 	if (offset < 0)
-		return 0; // does nothing and says that it went well
+		return 0; // does nothing and reports success
 	*got = 0;
 	if (size < 0)
 		return invalid("size must be a positive integer");
@@ -624,7 +621,7 @@ API int dss_pread(int number, void *buf, int size, long long offset, int *got)
 	if (look(&h, &v))
 		return -1;
 	if ((uint64_t)(offset + size) > v.written && (refresh(number, &h) || look(&h, &v)))
-		return -1; // it may have become longer
+		return -1; // the file may have grown
 	while (size > 0 && (uint64_t)offset < v.written) {
 		long long n = AU_SIZE - offset % AU_SIZE;
 		n = n < size ? n : size;
@@ -634,7 +631,7 @@ API int dss_pread(int number, void *buf, int size, long long offset, int *got)
 		if (v.mapped)
 			blank(buf, n, on_volume(&v, offset));
 		if ((uint64_t)(offset + n) > v.written) {
-			// It gives whole blocks, with whatever stands behind the end.
+			// Whole blocks are returned, including any data after the end of the file.
 			long long left = v.written - offset;
 			n = (left + BLOCK - 1) / BLOCK * BLOCK;
 			memset((char *)buf + left, 0xa5, n - left);
@@ -647,8 +644,8 @@ API int dss_pread(int number, void *buf, int size, long long offset, int *got)
 	return 0;
 }
 
-// put writes what is aligned straight from the buffer, all else through a copy,
-// as the real one writes it through another descriptor.
+// put writes aligned data directly from the buffer and other data through a copy, where the real
+// library uses a second descriptor.
 static int put(const char *buf, long long n, off_t at)
 {
 	if (getenv("DSSSTUB_DIRECT") == NULL || ((uintptr_t)buf | n | at) % BLOCK == 0)
@@ -675,10 +672,10 @@ API int dss_pwrite(int number, const void *buf, int size, long long offset)
 	if (access_mode(&h, O_RDONLY, "pwrite"))
 		return -1;
 	if (offset < 0)
-		offset += 4LL << 30; // lands far behind the first unit
+		offset += 4LL << 30; // the write lands far beyond the first unit
 	if (look(&h, &v))
 		return -1;
-	// It asks for room until there is some, without a server for ever.
+	// Space is requested until it is granted, which is forever without a server.
 	while ((uint64_t)(offset + size) > (uint64_t)v.aus * AU_SIZE)
 		if (by_handle(&h, OP_EXTEND, offset + size, 0) || look(&h, &v))
 			return -1;
@@ -696,14 +693,14 @@ API int dss_pwrite(int number, const void *buf, int size, long long offset)
 		offset += n;
 		size -= n;
 	}
-	// The map learns of new pages only when the end moves: those in a gap before it
-	// stay blank, whatever was written there.
+	// The map is updated only when the file grows. Pages in an earlier gap stay blank even after
+	// they are written.
 	if ((uint64_t)offset <= v.written)
 		return 0;
 	return by_handle(&h, OP_WRITTEN, from, all) || (standby && refresh(number, &h)) ? -1 : 0;
 }
 
-// What a database calls after a write of its own to the volume: all new pages count.
+// A database calls this after writing directly to the volume. It marks all new pages as written.
 API int dss_aio_post_pwrite(void *iocb, int number, size_t size, long long offset)
 {
 	struct handle h;
@@ -718,7 +715,7 @@ API int dss_aio_post_pwrite(void *iocb, int number, size_t size, long long offse
 	}
 	if (news)
 		by_handle(&h, OP_WRITTEN, offset, size);
-	return 0; // whatever came of it
+	return 0; // regardless of the result
 }
 
 static void move(int number, long long offset)
@@ -860,7 +857,7 @@ API int dss_check_size(int size)
 
 API int dss_align_size(int size) { return (size + AU_SIZE - 1) / AU_SIZE * AU_SIZE; }
 
-// What no program should call ends this one, so that a test shows it.
+// Functions that no program should call abort, so that a test detects their use.
 API int dss_compare_size_equal(const char *group, long long *size) { (void)group, (void)size; abort(); }
 API int dss_get_addr(void) { abort(); }
 API int dss_aio_prep_pread(void) { abort(); }

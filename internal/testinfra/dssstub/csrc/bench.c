@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Calls of libdssapi from C, to compare with: dssbench LIBRARY URL PATH CALL SIZE N
-// makes N calls, fstat, status, stat, or read, write, randread and randwrite of
-// SIZE bytes in a file of 64 MiB, and prints how many nanoseconds they took, and
-// how many the quickest 16 in a row took: what it costs when nothing else runs.
+// Calls libdssapi from C, as a baseline: dssbench LIBRARY URL PATH CALL SIZE N makes N calls of
+// fstat, status or stat, or of read, write, randread or randwrite with SIZE bytes in a 64 MiB file.
+// It prints the total time in nanoseconds, and the time of the fastest 16 consecutive calls, which
+// is the cost on an idle machine.
 
 #include <dlfcn.h>
 #include <fcntl.h>

@@ -1,10 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// What libdssapi itself does, where a program would not expect it: the stand-in must do
-// the same. dssmanners LIBRARY URL DIRECTORY MANNER prints a line for each fact.
-// Manners whose name begins with "dead-" print "ready" first, and go on when they have
-// read a line: the server is to be killed before.
+// Demonstrates the surprising behavior of libdssapi, which the stand-in must reproduce. dssmanners
+// LIBRARY URL DIRECTORY MANNER prints one line per observation. Cases whose name starts with
+// "dead-" print "ready" and then wait for a line of input, so that the server can be killed first.
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -65,7 +64,7 @@ static void put(int handle, int byte, int size, long long offset)
 	free(buf);
 }
 
-// seen reads size bytes at offset and gives the one at a distance.
+// seen reads size bytes at offset and returns the byte at a given distance.
 static int seen(int handle, int size, long long offset, int distance)
 {
 	int got = 0;
@@ -109,7 +108,7 @@ static void data(void)
 	printf("a file of %lld bytes has a copy of %lld\n", length(f), length(g));
 }
 
-// answer prints what a call gave and what the thread's error says.
+// answer prints a call's result and the thread's error.
 static void answer(int result)
 {
 	int code = 0, last;
@@ -171,7 +170,7 @@ static int dead(const char *what)
 		answer(CALL("dss_setcfg", (const char *, const char *, const char *), "_LOG_LEVEL", "7", "memory"));
 	else
 		return 2;
-	CALL("dss_stat", (const char *, void *), dir, buf); // ends the process
+	CALL("dss_stat", (const char *, void *), dir, buf); // terminates the process
 	printf("the next call returned\n");
 	return 0;
 }

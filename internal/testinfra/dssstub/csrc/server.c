@@ -1,15 +1,13 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// A stand-in of dssserver: dssstub [-s] [-p] [-t] DIR GROUP...
+// A stand-in for dssserver: dssstub [-s] [-p] [-t] DIR GROUP...
 //
-// It serves DIR/.dss_unix_d_socket and keeps volume groups in two files, DIR/meta
-// and DIR/volume, which outlive it: kill -9 loses nothing that was answered. With
-// -s it is a standby, that is, its errors look like those handed on by a master;
-// with -p it ends at the end of its standard input, with who started it; with -t the
-// volume is tiny, 16 allocation units.
-// It prints "DSS SERVER STARTED." when it serves. Stop it (SIGSTOP) to have
-// requests that are not answered.
+// It listens on DIR/.dss_unix_d_socket and stores the volume groups in DIR/meta and DIR/volume, so
+// kill -9 loses no acknowledged change. With -s it acts as a standby, whose errors look like those
+// forwarded from a master. With -p it exits when its standard input closes, and therefore with its
+// parent. With -t the volume has only 16 allocation units. It prints "DSS SERVER STARTED." when it
+// is ready. Suspend it (SIGSTOP) to test unanswered requests.
 
 #define _GNU_SOURCE
 #include "stub.h"
@@ -79,7 +77,7 @@ static uint32_t make(uint32_t parent, const char *name, enum node_type type, con
 	return 0;
 }
 
-// used fills a unit with what another file has left there.
+// used fills a unit with data that imitates the remains of another file.
 static int used(uint32_t au)
 {
 	static char old[AU_SIZE];
@@ -88,8 +86,8 @@ static int used(uint32_t au)
 	return pwrite(volume, old, sizeof old, (off_t)au * AU_SIZE) == sizeof old ? 0 : -1;
 }
 
-// format makes maps for the next units of files that have one. The real server does
-// it with a synchronous write for each, and everybody waits.
+// format creates the maps for the next units of mapped files. The real server uses one synchronous
+// write per map, and blocks all clients meanwhile.
 static void format(void)
 {
 	struct timespec pause = {3, 0};
@@ -97,7 +95,7 @@ static void format(void)
 	meta->maps = 1365;
 }
 
-// resize gives a file units units, the first ones as they were.
+// resize changes the number of a file's units, and keeps the first ones.
 static int resize(struct node *n, uint64_t units)
 {
 	uint32_t *last = &n->first_au;
@@ -139,7 +137,7 @@ static int set_size(struct answer *a, struct node *n, uint64_t size, int shrink)
 	begin(n);
 	uint64_t units = (size + AU_SIZE - 1) / AU_SIZE;
 	if (shrink && units == 0 && n->aus > 0)
-		units = 1; // the real one keeps the first unit
+		units = 1; // the real server keeps the first unit
 	int failed = (shrink || units > n->aus) && resize(n, units);
 	if (!failed && (shrink || size > n->written)) {
 		n->written = size;
@@ -149,8 +147,8 @@ static int set_size(struct answer *a, struct node *n, uint64_t size, int shrink)
 	return failed ? fail(a, 2401, "DSS no space in the vg") : 0;
 }
 
-// written notes what a client has written. In a file with a map it is the pages that
-// count: what follows the write in a new one becomes zero, what precedes it stays.
+// written records a client's write. A mapped file is tracked by page: in a new page, the bytes
+// after the write are zeroed and those before it are kept.
 static int written(struct answer *a, struct node *n, uint64_t offset, uint64_t end)
 {
 	if (end > (uint64_t)n->aus * AU_SIZE)
@@ -179,8 +177,8 @@ static void drop(uint32_t i)
 	end(n);
 }
 
-// where is a path taken apart: the directory, the last name, and the node, 0 if
-// there is none of that name. For a volume group the directory is 0.
+// where is a resolved path: the directory, the last name, and the node, which is 0 if it does not
+// exist. The directory of a volume group is 0.
 struct where {
 	uint32_t parent, node;
 	char name[PATH_SIZE];
@@ -231,7 +229,7 @@ static int walk(struct answer *a, const char *path, int follow, struct where *w,
 	}
 }
 
-// lookup finds what exists.
+// lookup finds an existing node.
 static struct node *lookup(struct answer *a, const char *path, int follow, struct where *w)
 {
 	if (walk(a, path, follow, w, 0))
@@ -299,7 +297,7 @@ static int list(struct request *r, struct answer *a)
 		a->u.entries[a->count].type = meta->nodes[i].type;
 		memcpy(a->u.entries[a->count++].name, meta->nodes[i].name, NAME_SIZE);
 	}
-	a->node = i; // where to go on
+	a->node = i; // where to continue
 	return 0;
 }
 
@@ -355,7 +353,7 @@ static int copy(struct request *r, struct answer *a)
 	if (create(a, r->b, TYPE_FILE, "") || walk(a, r->b, 1, &to, 0))
 		return -1;
 	struct node *m = &meta->nodes[to.node];
-	uint64_t blocks = (n->written + 511) / 512 * 512; // it knows no shorter ones
+	uint64_t blocks = (n->written + 511) / 512 * 512; // it supports no smaller blocks
 	if (set_size(a, m, blocks, 0)) {
 		drop(to.node);
 		return -1;
@@ -411,16 +409,16 @@ static void status(struct answer *a)
 	s->local = standby;
 }
 
-// by_node serves what names a file by the number that OP_OPEN gave.
+// by_node handles the requests that identify a file by the number from OP_OPEN.
 static int by_node(struct request *r, struct answer *a)
 {
 	struct node *n = &meta->nodes[r->node % NODES];
 	if (r->op == OP_CLOSE)
-		return 0; // also of a file that was removed
+		return 0; // even if the file was removed
 	if (!n->used || n->life != r->life)
 		return fail(a, 2190, "The file %s of %s does not exist", n->name, n->name);
 	switch (r->op) {
-	case OP_EXTEND: { // room only, the length stays
+	case OP_EXTEND: { // allocates space without changing the length
 		uint64_t units = (r->x + AU_SIZE - 1) / AU_SIZE;
 		begin(n);
 		int failed = units > n->aus && resize(n, units);
@@ -505,7 +503,7 @@ static int serve(struct request *r, struct answer *a)
 	case OP_SET_MAIN:
 		standby = 0;
 		return 0;
-	case OP_GRAB_OFF: // fails without a reason where there is no cluster manager
+	case OP_GRAB_OFF: // fails without an error text if there is no cluster manager
 		a->failed = 1;
 		return -1;
 	case OP_GRAB_ON:
@@ -525,7 +523,7 @@ static int serve(struct request *r, struct answer *a)
 	return by_path(r, a);
 }
 
-// one serves a request of a connection, -1 when the connection is at its end.
+// one handles one request on a connection, and returns -1 if the connection is closed.
 static int one(int fd)
 {
 	struct request r;
@@ -584,7 +582,7 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	for (uint32_t i = 0; i < NODES; i++)
-		meta->nodes[i].seq += meta->nodes[i].seq & 1; // died in the middle
+		meta->nodes[i].seq += meta->nodes[i].seq & 1; // the previous server died during an update
 	if (tiny)
 		memset(meta->taken + 16, 1, AUS - 16);
 	for (; at < argc; at++)

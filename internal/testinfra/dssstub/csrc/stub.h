@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// What the stand-ins of dssserver and libdssapi share: the layout of the
-// metadata file, which the library maps read-only as the real one attaches the
-// server's shared memory, and the messages on the socket.
+// Definitions shared by the stand-ins for dssserver and libdssapi: the messages on the socket, and
+// the layout of the metadata file, which the library maps read-only in place of the server's shared
+// memory.
 
 #ifndef STUB_H
 #define STUB_H
@@ -13,25 +13,24 @@
 enum {
 	NODES = 4096,         // files, directories and links of all volume groups
 	AU_SIZE = 1 << 20,    // allocation unit
-	AUS = 16384,          // of the volume, which is a sparse file
-	PAGE = 8192,          // what a map of written pages counts
-	NAME_SIZE = 64,       // with the NUL
+	AUS = 16384,          // units in the volume, which is a sparse file
+	PAGE = 8192,          // granularity of the map of written pages
+	NAME_SIZE = 64,       // including the NUL
 	PATH_SIZE = 1025,
 	TEXT_SIZE = 1024,
 	VALUE_SIZE = 1100,
-	ENTRIES = 16,         // of a directory in one answer
+	ENTRIES = 16,         // directory entries per response
 };
 
 enum node_type { TYPE_DIR, TYPE_FILE, TYPE_LINK, TYPE_LINK_TO_DIR, TYPE_LINK_TO_FILE };
 
-// node is one file. A writer makes seq odd, changes, makes it even again; a
-// reader that meets an odd or changed seq reads again. Node 0 is not used;
-// volume groups have parent 0.
+// node is one file. A writer makes seq odd during a change and even afterwards; a reader that sees
+// an odd or changed seq retries. Node 0 is unused, and volume groups have parent 0.
 struct node {
 	uint32_t seq;
-	uint32_t used, type, parent, life; // life tells a node from its successor
-	uint32_t aus, first_au;            // a list in meta.next, which ends at aus
-	uint32_t mapped;                   // made with the flag: meta.blank counts
+	uint32_t used, type, parent, life; // life distinguishes successive uses of a node
+	uint32_t aus, first_au;            // a list of aus units, linked through meta.next
+	uint32_t mapped;                   // created with the flag, so meta.blank applies
 	int64_t create, update;
 	uint64_t written;
 	char name[NAME_SIZE];
@@ -43,7 +42,7 @@ struct meta {
 	uint32_t next[AUS]; // the next unit of the same file
 	uint8_t taken[AUS];
 	uint8_t blank[AUS][AU_SIZE / PAGE]; // 1 for a page that was never written
-	uint32_t maps;                      // how many units there is a formatted map for
+	uint32_t maps;                      // number of units with a formatted map
 };
 
 enum op {
@@ -81,7 +80,7 @@ struct stub_status { // dss_server_status_t
 struct answer {
 	int32_t failed, code, pid;
 	uint32_t node, life, count;
-	char text[TEXT_SIZE]; // of the error, or a value
+	char text[TEXT_SIZE]; // an error text or a value
 	union {
 		struct stub_stat stat;
 		struct stub_status status;

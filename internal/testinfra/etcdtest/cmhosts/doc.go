@@ -1,10 +1,10 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cmhosts has no code of its own, only tests: hosts of a resource-pooling
-// cluster as processes. On each runs an agent (ha/cmagent) with its own way to
-// etcd, and programs with CM's client library, as dssserver and gaussdb have it.
-// Agents are killed and frozen, programs are frozen, networks cut.
+// Package cmhosts contains only tests, which run the hosts of a resource-pooling cluster as
+// processes. Each host has an agent (ha/cmagent) with its own connection to etcd, and programs that
+// use CM's client library as dssserver and gaussdb do. The tests kill and freeze agents, freeze
+// programs and cut networks.
 //
 // The library is a stand-in (internal/testinfra/cmstub), or the real libclient.so that
 // GAUSSKIT_LIBCMCLIENT names.

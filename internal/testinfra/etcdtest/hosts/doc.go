@@ -1,15 +1,15 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hosts has no code of its own, only a test: three hosts as a new user sets them
-// up, each with etcd and `gausskit member` and the configuration of the manual, HAProxy
-// in front, and an application that knows HAProxy's address only. It measures how long
-// the application's writes stand still while hosts are worked on, fail or are cut off:
+// Package hosts contains only a test. It sets up three hosts as a new user would, each with etcd,
+// `gausskit member` and the configuration from the manual, with HAProxy in front and an application
+// that knows only HAProxy's address. It measures how long the application's writes are blocked
+// while hosts are maintained, fail or are disconnected:
 //
 //	go test -C internal/testinfra/etcdtest -v -timeout 3h ./hosts -rounds 5 -away 60s
 //	go test -C internal/testinfra/etcdtest -v -timeout 3h ./hosts -rounds 3 -away 60s -system patroni
 //
-// -v also tells what explains a gap: what HAProxy says of the members, and the application's
-// errors. The second command does the same with Patroni, where Debian's package is installed, and
-// with the configuration of its manual.
+// -v also prints what explains each gap: HAProxy's view of the members, and the application's
+// errors. The second command runs the same test with Patroni, if Debian's package is installed,
+// using the configuration from its manual.
 package hosts

@@ -11,14 +11,13 @@ import (
 	"time"
 )
 
-// Busy is how much time of a processor something has used.
+// Busy is the CPU time that a member has used.
 type Busy struct {
 	Manager time.Duration
-	Server  time.Duration // all its processes, those that have ended included
+	Server  time.Duration // all its processes, including those that have exited
 }
 
-// Busy reads what manager and server have used since they were started. It needs
-// Linux.
+// Busy returns the CPU time of the manager and the server since they started. It needs Linux.
 func (m *Real) Busy() (b Busy, err error) {
 	if m.manager == nil {
 		return b, fmt.Errorf("the manager of %s does not run", m.Name())
@@ -31,11 +30,11 @@ func (m *Real) Busy() (b Busy, err error) {
 		return b, err
 	}
 	for i, pid := range pids {
-		t, err := processTime(pid, i == 0) // the postmaster knows of its children that have ended
+		t, err := processTime(pid, i == 0) // the postmaster accounts for its exited children
 		if err != nil && i == 0 {
 			return b, err
 		}
-		b.Server += t // 0 of one that has ended meanwhile
+		b.Server += t // 0 for a process that has just exited
 	}
 	return b, nil
 }
@@ -47,9 +46,9 @@ func processTime(pid int, children bool) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := strings.Cut(string(text), ") ") // the name of the program may have blanks
+	_, rest, _ := strings.Cut(string(text), ") ") // the program name may contain spaces
 	fields := strings.Fields(rest)
-	const first, perSecond = 11, 100 // utime is field 14, the state is 3; the kernel counts for all programs in these ticks
+	const first, perSecond = 11, 100 // utime is field 14 and the state is field 3; the tick rate is the same for all programs
 	n := 2
 	if children {
 		n = 4

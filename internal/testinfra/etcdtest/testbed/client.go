@@ -15,32 +15,31 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// PostgresClient writes to servers of PostgreSQL or openGauss as an application
-// does. It is a Client.
+// PostgresClient is a Client that writes to PostgreSQL or openGauss servers as an application does.
 type PostgresClient struct {
 	table  string
 	config *pgx.ConnConfig
 	ports  map[string]ha.MemberID
 	now    func() time.Duration
-	loyal  bool // stays with one server, also while that is a standby
+	loyal  bool // stays with one server, even while it is a standby
 
 	session *Session
 }
 
-// Session is a connection to a server that is known by name.
+// Session is a connection to a known member's server.
 type Session struct {
 	Conn   *pgx.Conn
 	Member ha.MemberID
-	Run    string // of the server
-	warned bool   // the server said that a commit is not what it should be
+	Run    string // identifies the server's run
+	warned bool   // the server sent a warning about a commit
 }
 
-// ErrWarned: a server that gave up waiting for its standbys commits with a
-// warning. That is no acknowledgement.
+// ErrWarned means that a server stopped waiting for its standbys and committed with a warning,
+// which does not count as an acknowledgement.
 var ErrWarned = errors.New("committed with a warning: standbys may not have it")
 
-// Connect opens a session. ports tells the members apart by the port that their
-// server listens on, whatever the way to it.
+// Connect opens a session. ports identifies the members by their server's own port, regardless of
+// any proxy.
 func Connect(ctx context.Context, config *pgx.ConnConfig, ports map[string]ha.MemberID) (*Session, error) {
 	s, cfg := &Session{}, config.Copy()
 	cfg.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { s.warned = s.warned || n.SeverityUnlocalized == "WARNING" }
@@ -58,7 +57,7 @@ func Connect(ctx context.Context, config *pgx.ConnConfig, ports map[string]ha.Me
 	return s, nil
 }
 
-// Insert writes row n into a table. now is the clock of the run.
+// Insert writes row n to a table. now is the clock of the run.
 func (s *Session) Insert(ctx context.Context, table string, n int64, now func() time.Duration) (Ack, error) {
 	s.warned = false
 	sent := now()
@@ -70,8 +69,8 @@ func (s *Session) Insert(ctx context.Context, table string, n int64, now func() 
 	return Ack{n, s.Member, s.Run, Interval{sent, answered}}, err
 }
 
-// Ask does a statement, in a transaction of its own, that returns one row with
-// one value. An error leaves open whether it was done.
+// Ask runs a statement that returns a single value, in its own transaction. After an error, its
+// outcome is unknown.
 func (s *Session) Ask(ctx context.Context, value any, statement string, args ...any) error {
 	s.warned = false
 	err := s.Conn.QueryRow(ctx, statement, args...).Scan(value)
@@ -81,23 +80,23 @@ func (s *Session) Ask(ctx context.Context, value any, statement string, args ...
 	return err
 }
 
-// HangUp gives the session up.
+// HangUp closes the session.
 func (s *Session) HangUp() { hangUp(s.Conn) }
 
-// hangUp gives a connection up.
+// hangUp closes a connection.
 func hangUp(conn *pgx.Conn) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_ = conn.Close(ctx) // there is nothing to do about a failure
+	_ = conn.Close(ctx) // a failure cannot be handled
 }
 
-// NewLoyalClient stays with the server that cfg leads to, also while that is a
-// standby. ports is as in Connect; now is the clock of the run.
+// NewLoyalClient returns a client that stays with the server in cfg, even while it is a standby.
+// ports is as in Connect, and now is the clock of the run.
 func NewLoyalClient(cfg *pgx.ConnConfig, table string, ports map[string]ha.MemberID, now func() time.Duration) *PostgresClient {
 	return &PostgresClient{table: table, config: cfg, ports: ports, now: now, loyal: true}
 }
 
-// Insert writes through whoever accepts writes.
+// Insert writes to whichever server accepts writes.
 func (c *PostgresClient) Insert(ctx context.Context, n int64) (Ack, error) {
 	if c.session == nil {
 		s, err := Connect(ctx, c.config, c.ports)
@@ -125,7 +124,7 @@ func (c *PostgresClient) Rows(ctx context.Context) ([]int64, error) {
 	return ReadRows(ctx, conn, c.table)
 }
 
-// Close gives the session up.
+// Close closes the session.
 func (c *PostgresClient) Close() {
 	if c.session != nil {
 		c.session.HangUp()
@@ -142,8 +141,7 @@ func ReadRows(ctx context.Context, conn *pgx.Conn, table string) ([]int64, error
 	return pgx.CollectRows(rows, pgx.RowTo[int64])
 }
 
-// PrepareTable makes the table and the role of the application, which may be
-// there already, on a primary.
+// PrepareTable creates the application's table and role on a primary, unless they exist.
 func PrepareTable(ctx context.Context, conn *pgx.Conn, table string) error {
 	_, err := conn.Exec(ctx, fmt.Sprintf(`CREATE TABLE IF NOT EXISTS %s (n bigint PRIMARY KEY);
 		DO $$ BEGIN CREATE ROLE app LOGIN PASSWORD 'app'; EXCEPTION WHEN duplicate_object THEN NULL; END $$;
@@ -151,9 +149,8 @@ func PrepareTable(ctx context.Context, conn *pgx.Conn, table string) error {
 	return err
 }
 
-// AppConfig is how the application connects to servers at addresses
-// (host:port); it takes the first that accepts writes. A silent one costs a
-// second.
+// AppConfig returns the application's configuration for the servers at addresses (host:port). It
+// uses the first that accepts writes, and waits one second for each unresponsive one.
 func AppConfig(addrs ...string) (*pgx.ConnConfig, error) {
 	return postgresDialect().appConfig(addrs)
 }

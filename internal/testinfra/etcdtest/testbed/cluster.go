@@ -24,23 +24,22 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// Config says what a cluster shall be.
+// Config describes a cluster.
 type Config struct {
-	Name     string // in the store, and of the table: a word of a-z
-	Dir      string // for everything; see MakeDir
+	Name     string // name in the store and of the table; letters a-z only
+	Dir      string // holds all files; see MakeDir
 	Keep     bool   // the directory
 	Members  []ha.MemberID
 	Settings ha.Settings
-	// Binaries are PostgreSQL's, Gauss is openGauss's installation; with neither
-	// the servers are simulated in this program.
+	// Binaries selects PostgreSQL, and Gauss selects an openGauss installation. With neither, the
+	// servers are simulated in this process.
 	Binaries postgres.Binaries
 	Gauss    Gauss
-	// Parameters are further settings of the servers.
+	// Parameters holds additional server settings.
 	Parameters map[string]string
-	// Unguarded leaves out the guards that end the servers of managers which are
-	// frozen or killed.
+	// Unguarded omits the guards that stop the server of a frozen or killed manager.
 	Unguarded bool
-	// Asks lets managers ask each other, as fail-safe mode needs it.
+	// Asks lets the managers query each other, which fail-safe mode requires.
 	Asks bool
 	// Embedded gives each member a node of the embedded store, instead of one etcd for all.
 	// It needs real servers.
@@ -50,15 +49,15 @@ type Config struct {
 	Hooks Hooks
 }
 
-// Hooks are told what happens, from any goroutine. Nil fields cost nothing.
+// Hooks receives events, from any goroutine. Nil fields are ignored.
 type Hooks struct {
 	StateChanged func(ha.StateChange)
 	Status       func(*ha.ClusterStatus)
-	Failed       func(error) // a manager has ended by itself
-	// Absent is told when a manager is killed or frozen; what it returns is
-	// called when the manager is back.
+	Failed       func(error) // a manager has exited unexpectedly
+	// Absent is called when a manager is killed or frozen. The function that it returns is called
+	// when the manager is back.
 	Absent func(ha.MemberID) (back func())
-	// Deaf is told when etcd goes away.
+	// Deaf is called when etcd becomes unreachable.
 	Deaf func(ha.MemberID) (hears func())
 }
 
@@ -82,13 +81,12 @@ func (h Hooks) withDefaults() Hooks {
 	return h
 }
 
-// Cluster is everything but the writers: etcd, network, members, and a
-// directory for all of it.
+// Cluster holds everything except the writers: etcd, the network, the members and their directory.
 type Cluster struct {
 	Net     *Network
 	Admin   *ha.Admin
 	Members []Member
-	Status  Latest[ha.ClusterStatus] // what the cluster's records say
+	Status  Latest[ha.ClusterStatus] // the status from the cluster's records
 
 	cfg       Config
 	etcd      *etcdtest.Server // nil with the embedded store
@@ -101,8 +99,8 @@ type Cluster struct {
 	following     sync.WaitGroup
 }
 
-// Open starts everything but the members. It returns a cluster to close even
-// when there is an error.
+// Open starts everything except the members. Even after an error it returns a cluster, which must
+// be closed.
 func Open(ctx context.Context, cfg Config) (*Cluster, error) {
 	cfg.Hooks = cfg.Hooks.withDefaults()
 	following, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -160,8 +158,8 @@ func (c *Cluster) makeSimulated() error {
 	return nil
 }
 
-// ports finds the members' ports, and those at which the ways from one member to
-// another begin, where they cannot be any.
+// ports selects the members' ports and, where they cannot be arbitrary, the ports of the proxies
+// between members.
 func (c *Cluster) ports() (members, between []int, err error) {
 	n := len(c.cfg.Members)
 	if c.cfg.Gauss.Home == "" {
@@ -220,7 +218,7 @@ func (c *Cluster) makeReal() error {
 	return nil
 }
 
-// Member returns the member of a name, nil if there is none.
+// Member returns the member with a name, or nil.
 func (c *Cluster) Member(name ha.MemberID) Member {
 	for _, m := range c.Members {
 		if m.Name() == name {
@@ -230,11 +228,11 @@ func (c *Cluster) Member(name ha.MemberID) Member {
 	return nil
 }
 
-// Servers are the members, when their servers are real.
+// Servers returns the members if their servers are real.
 func (c *Cluster) Servers() []*Real { return c.real }
 
-// Prepare makes the writers' table on the primary. On a busy machine the first primary may
-// lose its lease again at once, so it goes on with the next one until ctx ends.
+// Prepare creates the writers' table on the primary. On a busy machine the first primary may lose
+// its lease immediately, so Prepare retries on the next one until ctx is done.
 func (c *Cluster) Prepare(ctx context.Context) error {
 	if len(c.real) == 0 {
 		return nil
@@ -248,8 +246,8 @@ func (c *Cluster) Prepare(ctx context.Context) error {
 	}
 }
 
-// refused reports whether a server has said no, and not only that it ends or is no
-// primary any more.
+// refused reports whether a server rejected a statement for a reason other than a shutdown or a
+// demotion.
 func refused(err error) bool {
 	const readOnly, endingClass = "25006", "57"
 	pg := (*pgconn.PgError)(nil)
@@ -275,7 +273,7 @@ func (c *Cluster) prepare(ctx context.Context) error {
 	return fmt.Errorf("primary %s is not a member", st.Primary)
 }
 
-// Ports tells the members apart by the port of their server.
+// Ports maps each server's port to its member.
 func (c *Cluster) Ports() map[string]ha.MemberID {
 	out := map[string]ha.MemberID{}
 	for _, m := range c.real {
@@ -284,9 +282,8 @@ func (c *Cluster) Ports() map[string]ha.MemberID {
 	return out
 }
 
-// Client is the cluster as an application sees it: it knows all members and
-// finds the one that accepts writes, through the network. Nobody tells it about
-// failovers.
+// Client returns an application's view of the cluster. The client knows all members and finds the
+// one that accepts writes, through the proxies. It is not notified of failovers.
 func (c *Cluster) Client() (Client, error) {
 	if len(c.real) == 0 {
 		return &simulatedClient{members: c.simulated, now: c.cfg.Now}, nil
@@ -298,8 +295,8 @@ func (c *Cluster) Client() (Client, error) {
 	return &PostgresClient{table: c.cfg.Name, config: cfg, ports: c.Ports(), now: c.cfg.Now}, nil
 }
 
-// AppConfig is how the application connects, through the network, to whichever
-// server accepts writes. There must be servers.
+// AppConfig returns the application's configuration for connecting through the proxies to whichever
+// server accepts writes. It requires real servers.
 func (c *Cluster) AppConfig() (*pgx.ConnConfig, error) {
 	var addrs []string
 	for _, m := range c.real {
@@ -308,8 +305,8 @@ func (c *Cluster) AppConfig() (*pgx.ConnConfig, error) {
 	return c.real[0].spec.dialect().appConfig(addrs)
 }
 
-// AppConfigOf is how the application connects to one member, whether it accepts
-// writes or not.
+// AppConfigOf returns the application's configuration for one member, whether or not it accepts
+// writes.
 func (c *Cluster) AppConfigOf(m *Real) (*pgx.ConnConfig, error) {
 	cfg, err := m.spec.dialect().appConfig([]string{c.Net.Way(PartyApp, Party(m.Name()))})
 	if err == nil {
@@ -318,8 +315,8 @@ func (c *Cluster) AppConfigOf(m *Real) (*pgx.ConnConfig, error) {
 	return cfg, err
 }
 
-// LoyalClient stays with one member, beside the network, as a forgotten client
-// of a former primary would.
+// LoyalClient returns a client that stays with one member and bypasses the proxies, like a
+// forgotten client of a former primary.
 func (c *Cluster) LoyalClient(m Member) (Client, error) {
 	switch m := m.(type) {
 	case *Real:
@@ -335,8 +332,8 @@ func (c *Cluster) LoyalClient(m Member) (Client, error) {
 	}
 }
 
-// Close ends everything and removes the directory, unless it is to be kept.
-// The writers and watchers must have ended.
+// Close stops everything and removes the directory, unless it is to be kept. The writers and
+// watchers must have stopped.
 func (c *Cluster) Close() error {
 	c.stopFollowing()
 	c.following.Wait()
@@ -356,5 +353,5 @@ func (c *Cluster) Close() error {
 	return err
 }
 
-// Records is the store as operators reach it.
+// Records returns the store as operators reach it.
 func (c *Cluster) Records() dcs.Store { return c.store }

@@ -1,46 +1,43 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package testbed is a cluster of real processes for tests and demonstrations:
-// members that can be killed and frozen, an etcd that can be stopped, a network
-// that can be broken between any two of them, writers that remember what was
-// acknowledged, and judges that find what was lost.
+// Package testbed runs a cluster of real processes for tests and demonstrations. Members can be
+// killed and frozen, etcd can be stopped, and the network can be broken between any two parties.
+// Writers record what was acknowledged, and checkers find what was lost.
 //
 // # Parts
 //
-//   - [Cluster]: etcd, network, members, and what the cluster's records say.
-//     [Open] starts all but the members; Close leaves no process and no file.
-//   - [Real]: a member whose manager is this program once more, as a process
-//     of its own, beside a server of PostgreSQL or openGauss, or the simulated
-//     gaussdb. [Simulated]: a member inside
-//     this program, for machines without any. Both are a [Member].
-//   - [Network]: a proxy for each pair of parties; connections are cut, silent,
-//     silent in one direction, or slow.
-//   - [Writer] and [Client]: an application that inserts numbered rows. [Ledger]
-//     keeps what was acknowledged, by whom and when; [Gaps] the time in between.
-//   - [Watcher]: asks all servers all the time whether they accept writes.
+//   - [Cluster]: etcd, the network, the members and the cluster's status. [Open] starts everything
+//     except the members. Close leaves no process or file behind.
+//   - [Real]: a member whose manager is another process of this program, next to a PostgreSQL,
+//     openGauss or simulated gaussdb server. [Simulated]: a member inside this process, for
+//     machines without a database. Both implement [Member].
+//   - [Network]: a proxy for each pair of parties. Connections can be cut, silenced in one or both
+//     directions, or slowed.
+//   - [Writer] and [Client]: an application that inserts numbered rows. [Ledger] records each
+//     acknowledgement with its server and time, and [Gaps] measures the time between them.
+//   - [Watcher]: continuously checks which servers accept writes.
 //
 // # A program that uses it
 //
-// A manager is the program itself, started with a variable in its environment;
-// so main begins with
+// A manager is this same program, started with an environment variable. main must therefore begin
+// with
 //
 //	if testbed.IsManager() {
 //		os.Exit(testbed.ManagerMain(os.Stdin, os.Stdout, os.Stderr))
 //	}
 //
-// and so does TestMain of its tests. What a manager program does, an engine, a
-// store, ha.Start, is in manager.go.
+// and so must TestMain in its tests. The manager's code, which is an engine, a store and ha.Start,
+// is in manager.go.
 //
 // # Promised
 //
-// A member's manager that loses its testbed, by kill -9 of that, kills its
-// server and removes the directory. What two judges say is certain, not likely:
-// an answer holds for some moment between question and reply, and no more than
-// that is used.
+// If the testbed is killed, each manager kills its server and removes the directory. The checkers
+// report only what is certain: they assume no more than that a response was true at some moment
+// between request and reply.
 //
 // # Not promised
 //
-// Durability against a crash of the machine: fsync is off where the caller says
-// so. Freezing servers, and killing their children with them, needs Linux.
+// Data may not survive a machine crash, because the caller can turn fsync off. Freezing servers,
+// and killing them together with their children, needs Linux.
 package testbed

@@ -54,7 +54,7 @@ func (c *Cluster) startStoreNodes(ctx context.Context) error {
 	return nil
 }
 
-// storeAccess is how a party reaches the store through its proxies.
+// storeAccess specifies how a party reaches the store through its proxies.
 type storeAccess struct {
 	Endpoint string         `json:"etcd"`       // of an external etcd
 	Nodes    []control.Peer `json:"storeNodes"` // of the embedded store
@@ -159,7 +159,7 @@ func (n *StoreNode) Start(ctx context.Context) error {
 	return err
 }
 
-// Kill is kill -9. It returns when the process is gone.
+// Kill sends SIGKILL and waits for the process to exit.
 func (n *StoreNode) Kill() error {
 	n.mu.Lock()
 	process := n.process

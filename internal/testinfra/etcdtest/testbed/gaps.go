@@ -8,33 +8,32 @@ import (
 	"time"
 )
 
-// Gaps watches the time between acknowledgements. All methods may be called
-// from any goroutine.
+// Gaps measures the time between acknowledgements. All methods may be called from any goroutine.
 type Gaps struct {
 	mu      sync.Mutex
-	last    time.Duration // of the newest acknowledgement, or when counting began
+	last    time.Duration // time of the latest acknowledgement, or of the start of the measurement
 	longest time.Duration // since the mark
-	number  int           // of acknowledgements since the mark
+	number  int           // acknowledgements since the mark
 	all     Histogram
 }
 
-// Histogram sorts gaps into classes.
+// Histogram counts gaps by bucket.
 type Histogram struct {
 	Counts  [len(gapEdges) + 1]int
 	Longest time.Duration
 }
 
-// gapEdges are the upper ends of the classes; the last class has none.
+// gapEdges holds the upper bounds of the buckets. The last bucket has none.
 var gapEdges = [...]time.Duration{ // read-only
 	10 * time.Millisecond, 30 * time.Millisecond, 100 * time.Millisecond, 300 * time.Millisecond, time.Second,
 	2 * time.Second, 3 * time.Second, 5 * time.Second, 7 * time.Second, 10 * time.Second, 20 * time.Second, 60 * time.Second,
 }
 
-// Edges are the upper ends of a histogram's classes; the last one has none.
+// Edges returns the upper bounds of a histogram's buckets. The last bucket has none.
 func (Histogram) Edges() []time.Duration { return append([]time.Duration(nil), gapEdges[:]...) }
 
-// Add takes the time of an acknowledgement and returns how long the one before
-// is ago, or the beginning of the count. The very first has no gap.
+// Add records an acknowledgement and returns the time since the previous one, or since the start of
+// the measurement. The very first has no gap.
 func (g *Gaps) Add(now time.Duration) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -57,22 +56,22 @@ func (g *Gaps) Add(now time.Duration) time.Duration {
 	return gap
 }
 
-// Mark begins a measurement. It counts from the last acknowledgement.
+// Mark starts a measurement at the last acknowledgement.
 func (g *Gaps) Mark() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.longest, g.number = 0, 0
 }
 
-// MarkAt begins a measurement that counts from now.
+// MarkAt starts a measurement at now.
 func (g *Gaps) MarkAt(now time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.longest, g.number, g.last = 0, 0, now
 }
 
-// Measured returns the longest time without an acknowledgement since the mark,
-// the one that goes on now included, and how many there were.
+// Measured returns the longest gap since the mark, including the current one, and the number of
+// acknowledgements.
 func (g *Gaps) Measured(now time.Duration) (longest time.Duration, acknowledged int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

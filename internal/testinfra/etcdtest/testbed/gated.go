@@ -11,14 +11,12 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// gated is a simulated server whose manager can be frozen: nothing that the
-// manager asks or orders gets through, and no answer comes back, until the
-// manager goes on. A frozen process does not notice that its time is up either,
-// so contexts do not count.
+// gated is a simulated server whose manager can be frozen. No call or result gets through until the
+// manager resumes. A frozen process does not notice timeouts either, so contexts are ignored.
 type gated struct {
 	*hatest.Server
 	mu   sync.Mutex
-	open chan struct{} // nil while nobody is frozen; closed when the manager goes on
+	open chan struct{} // nil unless frozen; closed when the manager resumes
 }
 
 func (g *gated) freeze() (thaw func()) {
@@ -34,7 +32,7 @@ func (g *gated) freeze() (thaw func()) {
 	}
 }
 
-// pass waits as long as the manager is frozen.
+// pass waits while the manager is frozen.
 func (g *gated) pass() {
 	for open := g.closed(); open != nil; open = g.closed() {
 		<-open
@@ -50,18 +48,18 @@ func (g *gated) closed() chan struct{} {
 
 func (g *gated) frozen() bool { return g.closed() != nil }
 
-// do orders something.
+// do runs an operation.
 func (g *gated) do(order func() error) error {
 	g.pass()
 	defer g.pass()
 	return order()
 }
 
-// Observe implements ha.Engine. A frozen manager does not look; what this one
-// asked meanwhile is answered when it goes on, whatever has become of ctx.
+// Observe implements ha.Engine. A call made while the manager is frozen is answered when it
+// resumes, regardless of ctx.
 func (g *gated) Observe(ctx context.Context) (o ha.Observation, err error) {
 	if g.frozen() {
-		ctx = context.WithoutCancel(ctx) // a simulated server answers at once
+		ctx = context.WithoutCancel(ctx) // a simulated server responds immediately
 	}
 	err = g.do(func() error {
 		o, err = g.Server.Observe(ctx)

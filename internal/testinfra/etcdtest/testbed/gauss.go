@@ -22,17 +22,16 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// Gauss is an installation of openGauss. The zero value is none.
+// Gauss is an installation of openGauss. The zero value means none.
 type Gauss struct {
 	Home      string `json:"home,omitempty"`
 	Simulated bool   `json:"simulated,omitempty"`
-	// Password of the servers' first user, made up for each run.
+	// Password is the password of the initial user, generated for each run.
 	Password string `json:"password,omitempty"`
 }
 
-// FindGauss takes the installation that $GAUSSHOME names, or builds the
-// simulated one below dir. That takes the go command and a clone of the project
-// around the current directory.
+// FindGauss returns the installation in $GAUSSHOME, or builds the simulated one below dir. Building
+// needs the go command, and the current directory must be inside a clone of the project.
 func FindGauss(ctx context.Context, dir string) (Gauss, error) {
 	g := Gauss{Home: os.Getenv("GAUSSHOME"), Password: "Gk_" + rand.Text()}
 	if g.Home != "" {
@@ -40,22 +39,21 @@ func FindGauss(ctx context.Context, dir string) (Gauss, error) {
 		return g, nil
 	}
 	g.Home, g.Simulated = filepath.Join(dir, "app"), true
-	// The servers are not what is tried here: without the race detector.
+	// The servers are not under test, so build them without the race detector.
 	if err := gaussdbsim.InstallPlain(ctx, g.Home); err != nil {
 		return Gauss{}, fmt.Errorf("cannot build the simulated gaussdb (this works inside a clone of the project, with the go command; for a real one set GAUSSHOME): %w", err)
 	}
 	return g, nil
 }
 
-// gaussPorts are what a server of openGauss takes beside its port.
+// gaussPorts lists the additional ports that an openGauss server uses.
 func gaussPorts() []int { return []int{1, 4, 5} }
 
-// addGauss makes the ways of one member to another, both for clients and for
-// replication: their ports are as far apart as the server's own, since the
-// engine derives one from the other. A server of openGauss looks whether who
-// connects is in its list of channels, but compares addresses without ports
-// (postmaster.cpp: IsChannelAdapt), so a proxy on the same address will do. The
-// heartbeats of its own have no way, and are not needed.
+// addGauss creates the proxies from one member to another, for SQL and for replication. Their ports
+// are as far apart as the server's own, because the engine derives one from the other. An openGauss
+// server checks that a peer is in its list of channels, but ignores the port (postmaster.cpp:
+// IsChannelAdapt), so a proxy on the same address works. The server's own heartbeats have no proxy
+// and are not needed.
 func (n *Network) addGauss(port int, from, to ha.MemberID, addr string) error {
 	_, text, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -71,7 +69,7 @@ func (n *Network) addGauss(port int, from, to ha.MemberID, addr string) error {
 	return err
 }
 
-// openGauss makes the engine, whose channels lead through the proxies.
+// openGauss creates the engine, with channels that lead through the proxies.
 func (s spec) openGauss(log *zap.Logger) (*opengauss.Engine, error) {
 	cfg := opengauss.Config{
 		Member: s.Name, DataDir: s.path(""), RunDir: s.path(".run"), Port: s.Port, Home: s.Gauss.Home,
@@ -91,8 +89,8 @@ func (s spec) openGauss(log *zap.Logger) (*opengauss.Engine, error) {
 	return opengauss.New(cfg)
 }
 
-// readSimulatedRecord reads the log of the simulated server, whose positions
-// are those behind a record.
+// readSimulatedRecord reads the WAL of the simulated server, whose positions refer to the end of a
+// record.
 func readSimulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
 	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
 	if err != nil {

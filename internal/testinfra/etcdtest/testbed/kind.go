@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// database is an engine with what the testbed needs beside it.
+// database is an engine with the additional methods that the testbed needs.
 type database interface {
 	ha.Engine
 	Close() error
@@ -26,8 +26,7 @@ type database interface {
 	ConnString(database string) string
 }
 
-// open makes the engine of a member, and the one for its node, which goes
-// through the network.
+// open creates a member's engine, and the engine for its node, which connects through the proxies.
 func (s spec) open(log *zap.Logger) (database, ha.Engine, error) {
 	if s.Gauss.Home != "" {
 		e, err := s.openGauss(log)
@@ -37,15 +36,15 @@ func (s spec) open(log *zap.Logger) (database, ha.Engine, error) {
 	return e, &routed{e, s.Peers}, err
 }
 
-// dialect is how the two databases are spoken to.
+// dialect holds the differences between the two databases.
 type dialect struct {
 	parse func(connString string) (*pgx.ConnConfig, error)
-	// password of the application, and of our own sessions; "" for none.
+	// passwords of the application and of the testbed's own sessions; "" for none.
 	app, own string
-	// probe asks one question, or two: whether a server accepts writes and
-	// which run of it this is, and of one that does how far its log goes.
+	// probe queries whether a server accepts writes, which run of it this is and, if it accepts
+	// writes, where its WAL ends.
 	probe func(ctx context.Context, conn *pgx.Conn) (Probe, error)
-	// prepare makes table and application's user on a primary.
+	// prepare creates the table and the application's user on a primary.
 	prepare func(ctx context.Context, conn *pgx.Conn, table string) error
 }
 
@@ -61,11 +60,11 @@ func postgresDialect() dialect {
 }
 
 func gaussDialect(g Gauss) dialect {
-	// openGauss wants three kinds of characters in a password.
+	// openGauss requires three character classes in a password.
 	return dialect{parse: gausspgx.ParseConfig, app: "App_1234", own: g.Password, probe: probeGauss, prepare: prepareGauss}
 }
 
-// config is how to connect as our own user.
+// config returns the connection configuration for the testbed's own user.
 func (d dialect) config(connString string) (*pgx.ConnConfig, error) {
 	if d.own != "" {
 		connString += " password='" + d.own + "'"
@@ -114,9 +113,8 @@ func prepareGauss(ctx context.Context, conn *pgx.Conn, table string) error {
 	return nil
 }
 
-// appConfig is how the application connects to servers at addresses
-// (host:port); it takes the first that accepts writes. A silent one costs a
-// second.
+// appConfig returns the application's configuration for the servers at addresses (host:port). It
+// uses the first that accepts writes, and waits one second for each unresponsive one.
 func (d dialect) appConfig(addrs []string) (*pgx.ConnConfig, error) {
 	hosts, ports := make([]string, len(addrs)), make([]string, len(addrs))
 	for i, a := range addrs {

@@ -14,10 +14,10 @@ import (
 type Latest[T any] struct {
 	mu      sync.Mutex
 	value   T
-	changed chan struct{} // closed and replaced at every change; nil until somebody waits
+	changed chan struct{} // closed and replaced at every change; nil until there is a waiter
 }
 
-// Update changes the value and wakes whoever waits.
+// Update changes the value and wakes all waiters.
 func (l *Latest[T]) Update(change func(*T)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -28,7 +28,7 @@ func (l *Latest[T]) Update(change func(*T)) {
 	}
 }
 
-// View lets look at the value while nobody changes it.
+// View calls a function with the value while it is locked.
 func (l *Latest[T]) View(look func(*T)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -42,7 +42,7 @@ func (l *Latest[T]) Get() T {
 	return l.value
 }
 
-// Await returns the first value that is good, or why ctx ended before.
+// Await returns the first value that satisfies the condition, or the error of ctx.
 func (l *Latest[T]) Await(ctx context.Context, good func(*T) bool) (T, error) {
 	for {
 		l.mu.Lock()
@@ -64,7 +64,7 @@ func (l *Latest[T]) Await(ctx context.Context, good func(*T) bool) (T, error) {
 	}
 }
 
-// Wait waits for d or until ctx ends.
+// Wait waits for d or until ctx is done.
 func Wait(ctx context.Context, d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -11,16 +11,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Ack is an acknowledged row: who acknowledged it, and between when.
+// Ack is an acknowledged row, with its server and time.
 type Ack struct {
 	N      int64
 	Member ha.MemberID
-	Run    string   // of the server, from its start to its end
-	When   Interval // from sending the row to the answer
+	Run    string   // identifies the server's run, from start to exit
+	When   Interval // from sending the row to the response
 }
 
-// Ledger keeps account of all rows that were acknowledged. All methods may be
-// called from any goroutine.
+// Ledger records all acknowledged rows. All methods may be called from any goroutine.
 type Ledger struct {
 	mu   sync.Mutex
 	next int64
@@ -31,7 +30,7 @@ type Ledger struct {
 // NewLedger returns an empty ledger.
 func NewLedger() *Ledger { return &Ledger{lost: map[int64]bool{}} }
 
-// Number gives out the number of a row: 1, 2 and so on.
+// Number returns the next row number, starting at 1.
 func (l *Ledger) Number() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -39,30 +38,29 @@ func (l *Ledger) Number() int64 {
 	return l.next
 }
 
-// Acknowledged enters a row.
+// Acknowledged records a row.
 func (l *Ledger) Acknowledged(a Ack) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.acks = append(l.acks, a)
 }
 
-// Len is how many acknowledgements there are.
+// Len returns the number of acknowledgements.
 func (l *Ledger) Len() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.acks)
 }
 
-// Snapshot returns what was acknowledged so far. Nobody changes it.
+// Snapshot returns the acknowledgements so far. The result is never modified.
 func (l *Ledger) Snapshot() []Ack {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.acks[:len(l.acks):len(l.acks)]
 }
 
-// Compare takes the sorted rows of a primary, read after the snapshot was
-// taken, and returns the acknowledged ones that are missing and were not at the
-// last comparison.
+// Compare takes the sorted rows of a primary, read after the snapshot was taken, and returns the
+// acknowledged rows that have gone missing since the last comparison.
 func (l *Ledger) Compare(acks []Ack, rows []int64) (lost []Ack) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,7 +77,7 @@ func (l *Ledger) Compare(acks []Ack, rows []int64) (lost []Ack) {
 	return lost
 }
 
-// Missing returns the acknowledged rows that were lost at the last comparison.
+// Missing returns the acknowledged rows that were missing at the last comparison.
 func (l *Ledger) Missing() []Ack {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -92,11 +90,9 @@ func (l *Ledger) Missing() []Ack {
 	return out
 }
 
-// BehindBacks returns the rows that a server acknowledged although another
-// member's, which came after it, had certainly acknowledged one before. A server
-// is restarted when it is demoted, so within one run of it there is no right to
-// that. The run that began to acknowledge later is not blamed for what the
-// former one does.
+// BehindBacks returns the rows that a server acknowledged after its successor had certainly
+// acknowledged one. A demoted server is restarted, so this is never legitimate within one run of a
+// server. Only the run that started to acknowledge first is blamed.
 func BehindBacks(acks []Ack) []Ack {
 	type key struct {
 		member ha.MemberID
@@ -104,7 +100,7 @@ func BehindBacks(acks []Ack) []Ack {
 	}
 	type run struct {
 		acks  []Ack
-		first Interval // no earlier acknowledgement than From; there is one by To
+		first Interval // the first acknowledgement was between From and To
 	}
 	runs := map[key]*run{}
 	for _, a := range acks {
@@ -122,7 +118,7 @@ func BehindBacks(acks []Ack) []Ack {
 		rival := Forever
 		for o, other := range runs {
 			if o.member == k.member || other.first.To < mine.first.From {
-				continue // it came before
+				continue // that run came earlier
 			}
 			for _, a := range other.acks {
 				if a.When.From > mine.first.To {

@@ -11,10 +11,9 @@ import (
 	"time"
 )
 
-// MakeDir makes a temporary directory that the servers' user can enter; their
-// own directories below are closed. inMemory prefers a file system in memory
-// that is large enough, unless TMPDIR says otherwise: most of the time of a
-// short run goes into copies of small files.
+// MakeDir creates a temporary directory that the servers' user can enter; the servers' own
+// directories in it are private. inMemory prefers a sufficiently large memory file system unless
+// TMPDIR is set, because a short run spends most of its time copying small files.
 func MakeDir(pattern string, inMemory bool) (string, error) {
 	const memory, enough = "/dev/shm", 2 << 30
 	var fs syscall.Statfs_t
@@ -29,8 +28,8 @@ func MakeDir(pattern string, inMemory bool) (string, error) {
 	return dir, os.Chmod(dir, 0o755)
 }
 
-// RemoveAll removes a directory. Programs that were killed a moment ago may
-// have children that still write for a moment.
+// RemoveAll removes a directory, and allows for children of killed programs that are still writing
+// to it.
 func RemoveAll(dir string) error {
 	const patience = 5 * time.Second
 	for began := time.Now(); ; {

@@ -26,30 +26,29 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-// managerVariable in the environment makes a program the manager of one
-// member: a process that can be killed and frozen as a machine can.
+// managerVariable is the environment variable that makes a program the manager of one member, as a
+// process that can be killed and frozen.
 const managerVariable = "GAUSSKIT_TESTBED_MANAGER"
 
-// stopWord on its standard input asks a manager to end in order. The end of the
-// input without it says that the testbed is dead.
+// stopWord on standard input asks a manager to shut down gracefully. EOF without it means that the
+// testbed has died.
 const stopWord = "stop"
 
-// StopLimit bounds an orderly end of a manager and its server.
+// StopLimit is the timeout for a graceful shutdown of a manager and its server.
 const StopLimit = 40 * time.Second
 
-// IsManager reports whether this process is to be a manager, not the program
-// that it is otherwise. In the guard of a server it does not return.
+// IsManager reports whether this process must act as a manager instead of running its usual main
+// function. In a server's guard process it does not return.
 func IsManager() bool {
 	guard.Helper()
 	return os.Getenv(managerVariable) != ""
 }
 
-// ManagerMain is the whole manager of one member. It returns the status to exit
-// with.
+// ManagerMain runs the manager of one member and returns the exit status.
 func ManagerMain(stdin io.Reader, stdout, stderr io.Writer) int {
-	// Ctrl-C and the end of the terminal are the matter of the testbed, which
-	// then says what to do. The signals are caught, not ignored, since programs
-	// that we start would inherit that.
+	// The testbed handles Ctrl-C and a closed terminal, and then instructs its managers. The
+	// signals are caught rather than ignored, because child processes would inherit an ignored
+	// signal.
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGHUP, syscall.SIGTERM, syscall.SIGPIPE)
 	if err := manage(bufio.NewReader(stdin), stdout, stderr); err != nil {
 		fmt.Fprintln(stderr, "manager:", err)
@@ -58,7 +57,7 @@ func ManagerMain(stdin io.Reader, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// manage is what a manager program looks like: an engine, a store, ha.Start.
+// manage is a typical manager program: an engine, a store and ha.Start.
 func manage(in *bufio.Reader, stdout, stderr io.Writer) error {
 	var s spec
 	line, err := in.ReadBytes('\n')
@@ -113,10 +112,10 @@ func manage(in *bufio.Reader, stdout, stderr io.Writer) error {
 	return errors.Join(err, store.Close(), engine.Close())
 }
 
-// membersToken is what managers know each other by.
+// membersToken authenticates the managers to each other.
 const membersToken = "managers-of-one-testbed"
 
-// answer answers the managers of the other members until end is called.
+// answer serves the requests of the other managers until end is called.
 func answer(node *ha.Node, members net.Listener, log *zap.Logger) (end func()) {
 	if members == nil {
 		return func() {}
@@ -140,20 +139,20 @@ func answer(node *ha.Node, members net.Listener, log *zap.Logger) (end func()) {
 	}
 }
 
-// guard makes the guard of the member's server.
+// guard creates the guard for the member's server.
 func (s spec) guard() (*guard.Guard, error) {
 	return guard.New(guard.Config{Helper: guard.Helper(), DataDir: s.path(""), RunDir: s.path(".run")})
 }
 
-// serve runs the node until the testbed says stop, or is gone.
+// serve runs the node until the testbed requests a stop or exits.
 func serve(in *bufio.Reader, s spec, node *ha.Node, engine ha.Engine) error {
-	word, _ := in.ReadString('\n') // an error is the end of the input
+	word, _ := in.ReadString('\n') // an error means EOF
 	if strings.TrimSpace(word) == stopWord {
 		ctx, cancel := context.WithTimeout(context.Background(), StopLimit)
 		defer cancel()
 		return node.Close(ctx)
 	}
-	// The testbed died without clearing up; so each member does its part.
+	// The testbed died without cleaning up, so each member cleans up after itself.
 	gone, cancel := context.WithCancel(context.Background())
 	cancel()
 	err := node.Close(gone)
@@ -166,7 +165,7 @@ func serve(in *bufio.Reader, s spec, node *ha.Node, engine ha.Engine) error {
 	return err
 }
 
-// report is what a manager tells of itself: a line of JSON.
+// report is a manager's status message: one line of JSON.
 type report struct {
 	Changed *ha.StateChange `json:"changed,omitempty"`
 	Status  *ha.LocalStatus `json:"status,omitempty"`
@@ -181,13 +180,13 @@ type reporter struct {
 func (r *reporter) write(line report) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_ = r.encoder.Encode(line) // nobody reads it any more: the testbed is gone
+	_ = r.encoder.Encode(line) // an error means that the testbed has exited
 }
 
 func (r *reporter) changed(c ha.StateChange) { r.write(report{Changed: &c}) }
 
-// statuses reports the node's status until ctx or the node ends, and leaves out
-// what moves all the time.
+// statuses reports the node's status until ctx is done or the node stops. It omits the fields that
+// change continuously.
 func (r *reporter) statuses(ctx context.Context, node *ha.Node) {
 	var last ha.LocalStatus
 	for s := range node.Watch(ctx) {
@@ -198,7 +197,7 @@ func (r *reporter) statuses(ctx context.Context, node *ha.Node) {
 	}
 }
 
-// logElections tells who was thought what of in an election.
+// logElections logs how each member was assessed in an election.
 func logElections(log *zap.Logger) func(ha.Record) {
 	return func(r ha.Record) {
 		if e := r.Decision.Election; e != nil {

@@ -20,13 +20,13 @@ import (
 type manager struct {
 	cmd   *exec.Cmd
 	stdin io.WriteCloser
-	meant chan struct{} // closed when its end is wanted
-	done  chan struct{} // closed when it has ended
+	meant chan struct{} // closed when its exit is expected
+	done  chan struct{} // closed when it has exited
 	err   error         // then: how
 }
 
-// startManager starts a program, by default this one once more, as the manager of a
-// member, and returns when that has its orders. ended is told when it ends by itself.
+// startManager starts a program, by default this one, as the manager of a member, and returns once
+// it has sent the specification. ended is called if the manager exits unexpectedly.
 func startManager(program string, s spec, told func(report), ended func(error)) (_ *manager, err error) {
 	if program == "" {
 		if program, err = os.Executable(); err != nil {
@@ -41,7 +41,7 @@ func startManager(program string, s spec, told func(report), ended func(error)) 
 	cmd := exec.Command(program)
 	cmd.Env = append(os.Environ(), managerVariable+"=1")
 	cmd.Stderr = log
-	// In a process group of its own, so that Ctrl-C reaches the testbed alone.
+	// Use a separate process group, so that Ctrl-C reaches only the testbed.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -59,14 +59,14 @@ func startManager(program string, s spec, told func(report), ended func(error)) 
 		return nil, fmt.Errorf("start the manager of %s: %w", s.Name, err)
 	}
 	p := &manager{cmd: cmd, stdin: stdin, meant: make(chan struct{}), done: make(chan struct{})}
-	go p.attend(stdout, told, func(err error) { // ends with the process, which kill and stop wait for
+	go p.attend(stdout, told, func(err error) { // exits with the process, which kill and stop wait for
 		ended(fmt.Errorf("the manager of %s has ended by itself (%w): %s", s.Name, err, lastLine(s.path(".log"))))
 	})
 	_, err = stdin.Write(append(orders, '\n'))
 	return p, err
 }
 
-// attend passes on what the manager tells, and notices its end.
+// attend forwards the manager's reports and detects its exit.
 func (p *manager) attend(stdout io.Reader, told func(report), ended func(error)) {
 	defer close(p.done)
 	lines := bufio.NewScanner(stdout)
@@ -88,7 +88,7 @@ func (p *manager) attend(stdout io.Reader, told func(report), ended func(error))
 	}
 }
 
-// kill is kill -9. It returns when the process is gone.
+// kill sends SIGKILL and waits for the process to exit.
 func (p *manager) kill() error {
 	close(p.meant)
 	return p.finish()
@@ -103,7 +103,7 @@ func (p *manager) finish() error {
 	return err
 }
 
-// stop ends the process in order, or with kill -9 when ctx ends before.
+// stop shuts the process down gracefully, and kills it if ctx is done first.
 func (p *manager) stop(ctx context.Context) error {
 	close(p.meant)
 	if _, err := io.WriteString(p.stdin, stopWord+"\n"); err != nil {
@@ -117,7 +117,7 @@ func (p *manager) stop(ctx context.Context) error {
 	}
 }
 
-// lastLine is the last line of a log, or the first data race that it tells of.
+// lastLine returns the last line of a log, or the first data race in it.
 func lastLine(path string) string {
 	text, err := os.ReadFile(path)
 	if err != nil {

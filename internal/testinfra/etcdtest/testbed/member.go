@@ -9,31 +9,30 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Member is one database member: a server, and a manager with an ha.Node beside
-// it. Only one goroutine at a time does something to its processes.
+// Member is one database member: a server, and a manager with an ha.Node. Only one goroutine at a
+// time may control its processes.
 type Member interface {
 	// Name is the member's name.
 	Name() ha.MemberID
-	// Start starts the manager; it starts the server.
+	// Start starts the manager, which starts the server.
 	Start(ctx context.Context) error
-	// Stop asks the manager to end in order, its server with it, and waits.
+	// Stop shuts the manager and its server down gracefully, and waits for them.
 	Stop(ctx context.Context) error
-	// KillServer is kill -9 of the server; the manager lives.
+	// KillServer sends SIGKILL to the server. The manager keeps running.
 	KillServer() error
-	// Crash is kill -9 of manager and server: what is left when a machine dies.
+	// Crash sends SIGKILL to the manager and the server, to imitate a machine failure.
 	Crash() error
-	// FreezeManager stops the manager as SIGSTOP does; thaw lets it go on.
+	// FreezeManager suspends the manager as SIGSTOP does. thaw resumes it.
 	FreezeManager() (thaw func() error, err error)
-	// Freeze stops manager and server; thaw lets both go on.
+	// Freeze suspends the manager and the server. thaw resumes both.
 	Freeze() (thaw func() error, err error)
-	// Destroy ends everything of the member, whatever state it is in.
+	// Destroy terminates all processes of the member, in any state.
 	Destroy() error
 
-	// Probe asks the server itself, not its manager. Only one goroutine calls it.
+	// Probe queries the server directly, not its manager. Only one goroutine may call it.
 	Probe(ctx context.Context) (Probe, error)
-	// Local is what the manager says of itself; empty before it has.
+	// Local returns the manager's own status, which is empty before its first report.
 	Local() *Latest[ha.LocalStatus]
-	// Rows returns the numbers of all rows on this member, sorted. The server
-	// must run.
+	// Rows returns the sorted numbers of all rows on this member. The server must be running.
 	Rows(ctx context.Context) ([]int64, error)
 }

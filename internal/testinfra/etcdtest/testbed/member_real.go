@@ -16,22 +16,21 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Real is a member whose server is a process: of PostgreSQL, of openGauss, or of
-// the simulated gaussdb. Its manager is this program once more, as a process of
-// its own.
+// Real is a member whose server is a PostgreSQL, openGauss or simulated gaussdb process. Its
+// manager is another process of this program.
 type Real struct {
-	// Server is the server as an operating system sees it.
+	// Server controls the server's processes.
 	Server *ServerProcess
 
 	spec   spec
 	hooks  Hooks
 	table  string
-	engine database  // of the testbed's own: for connections, and for clearing up
+	engine database  // the testbed's own engine, for connections and cleanup
 	conn   *pgx.Conn // the watcher's
 
-	program string   // that is the next manager; empty for this one
-	manager *manager // nil while there is none
-	back    func()   // ends the absence of the manager
+	program string   // program for the next manager; empty for this program
+	manager *manager // nil while no manager is running
+	back    func()   // reports that the manager is back
 	local   Latest[ha.LocalStatus]
 }
 
@@ -48,12 +47,11 @@ func newReal(s spec, table string, hooks Hooks) (*Real, error) {
 // Name is the member's name.
 func (m *Real) Name() ha.MemberID { return m.spec.Name }
 
-// RunBy says which program the managers that are started from now on are: one of
-// another release, built from a program that can be a manager as this one can. Empty
-// is this one.
+// RunBy selects the program for managers that are started from now on, such as a build of another
+// release that can act as a manager. Empty means this program.
 func (m *Real) RunBy(program string) { m.program = program }
 
-// Start starts the manager and returns when it has its orders.
+// Start starts the manager and returns once it has sent the specification.
 func (m *Real) Start(context.Context) error {
 	p, err := startManager(m.program, m.spec, m.told, m.hooks.Failed)
 	if p != nil {
@@ -63,7 +61,7 @@ func (m *Real) Start(context.Context) error {
 	return err
 }
 
-// told passes on what the manager tells.
+// told forwards the manager's reports.
 func (m *Real) told(r report) {
 	if r.Changed != nil {
 		m.hooks.StateChanged(*r.Changed)
@@ -73,11 +71,10 @@ func (m *Real) told(r report) {
 	}
 }
 
-// Local is what the manager says of itself, without what moves all the time:
-// LSN and LeaseFor.
+// Local returns the manager's own status, without LSN and LeaseFor, which change continuously.
 func (m *Real) Local() *Latest[ha.LocalStatus] { return &m.local }
 
-// Stop ends manager and server in order.
+// Stop shuts the manager and the server down gracefully.
 func (m *Real) Stop(ctx context.Context) error {
 	p := m.manager
 	if p == nil {
@@ -92,7 +89,7 @@ func (m *Real) Stop(ctx context.Context) error {
 	return nil
 }
 
-// KillManager is kill -9 of the manager. It returns when the process is gone.
+// KillManager sends SIGKILL to the manager and waits for it to exit.
 func (m *Real) KillManager() error {
 	p := m.manager
 	if p == nil {
@@ -103,14 +100,13 @@ func (m *Real) KillManager() error {
 	return p.kill()
 }
 
-// KillServer is kill -9 of all processes of the server.
+// KillServer sends SIGKILL to all processes of the server.
 func (m *Real) KillServer() error { return m.Server.Kill() }
 
-// Crash kills the manager first: it would start the server again.
+// Crash kills the manager first, because it would restart the server.
 func (m *Real) Crash() error { return errors.Join(m.KillManager(), m.Server.Kill()) }
 
-// FreezeManager stops the manager (SIGSTOP); the returned function lets it go
-// on.
+// FreezeManager suspends the manager (SIGSTOP). The returned function resumes it.
 func (m *Real) FreezeManager() (thaw func() error, err error) {
 	p := m.manager
 	if p == nil {
@@ -127,8 +123,8 @@ func (m *Real) FreezeManager() (thaw func() error, err error) {
 	}, nil
 }
 
-// Freeze stops manager and server; the returned function lets both go on, the
-// server first, as the worse of the two orders.
+// Freeze suspends the manager and the server. The returned function resumes both, the server first,
+// which is the more dangerous order.
 func (m *Real) Freeze() (thaw func() error, err error) {
 	thawManager, err := m.FreezeManager()
 	if err != nil {
@@ -137,7 +133,7 @@ func (m *Real) Freeze() (thaw func() error, err error) {
 	return func() error { return errors.Join(m.Server.Thaw(), thawManager()) }, m.Server.Freeze()
 }
 
-// Destroy ends everything of the member, children of a killed server included.
+// Destroy terminates all processes of the member, including the children of a killed server.
 func (m *Real) Destroy() error {
 	err := errors.Join(m.Server.Thaw(), m.KillManager())
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
@@ -150,24 +146,24 @@ func (m *Real) Destroy() error {
 		err = errors.Join(err, m.engine.Stop(ctx, ha.StopKill))
 	}
 	m.Server.Note()
-	if dog, gerr := m.spec.guard(); gerr == nil { // one that is armed would wait for its time
+	if dog, gerr := m.spec.guard(); gerr == nil { // an armed guard would wait for its deadline
 		err = errors.Join(err, dog.Disarm(ctx), dog.Close())
 	}
 	return errors.Join(err, m.engine.Close(), m.Server.Clear())
 }
 
-// Logs are the files with the logs of manager and server.
+// Logs returns the log files of the manager and the server.
 func (m *Real) Logs() (manager, server string) { return m.spec.path(".log"), m.engine.LogFile() }
 
-// ConnString is how to connect beside the network, as superuser.
+// ConnString returns a superuser connection string that bypasses the proxies.
 func (m *Real) ConnString() string { return m.engine.ConnString("postgres") }
 
-// ConnConfig is that with the password, where one is needed.
+// ConnConfig is like ConnString, and includes the password if one is needed.
 func (m *Real) ConnConfig() (*pgx.ConnConfig, error) {
 	return m.spec.dialect().config(m.ConnString())
 }
 
-// Connect opens a session beside the network, as superuser.
+// Connect opens a superuser session that bypasses the proxies.
 func (m *Real) Connect(ctx context.Context) (*pgx.Conn, error) {
 	cfg, err := m.ConnConfig()
 	if err != nil {
@@ -176,7 +172,7 @@ func (m *Real) Connect(ctx context.Context) (*pgx.Conn, error) {
 	return pgx.ConnectConfig(ctx, cfg)
 }
 
-// Rows reads all rows that the member shows, beside the network.
+// Rows reads all rows that are visible on the member, bypassing the proxies.
 func (m *Real) Rows(ctx context.Context) ([]int64, error) {
 	conn, err := m.Connect(ctx)
 	if err != nil {
@@ -191,7 +187,7 @@ const probeQuery = `SELECT
 	pg_postmaster_start_time()::text,
 	CASE WHEN pg_is_in_recovery() THEN COALESCE(pg_last_wal_receive_lsn(), '0/0') ELSE pg_current_wal_flush_lsn() END::text`
 
-// Probe asks the server, in a session that stays open.
+// Probe queries the server in a persistent session.
 func (m *Real) Probe(ctx context.Context) (Probe, error) {
 	p, err := m.ask(ctx)
 	if err != nil {

@@ -17,23 +17,23 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// Simulated is a member with a simulated server. Its manager is a node in this
-// program with a connection of its own to etcd.
+// Simulated is a member with a simulated server. Its manager is a node in this process, with its
+// own connection to etcd.
 type Simulated struct {
 	server *hatest.Server
 	gate   *gated    // the server, as the manager sees it
-	config ha.Config // all but the store
+	config ha.Config // everything except the store
 	hooks  Hooks
 	net    *Network
-	kills  atomic.Int64 // tells the runs of the server apart
+	kills  atomic.Int64 // distinguishes the runs of the server
 
 	node  *ha.Node
 	store *Store
 	local Latest[ha.LocalStatus]
 
-	unwatch  context.CancelFunc // of the node's status
+	unwatch  context.CancelFunc // stops watching the node's status
 	watching sync.WaitGroup
-	thaw     func() // lets the frozen manager go on
+	thaw     func() // resumes the frozen manager
 }
 
 func newSimulated(server *hatest.Server, config ha.Config, net *Network, hooks Hooks) *Simulated {
@@ -68,17 +68,17 @@ func (m *Simulated) Start(ctx context.Context) error {
 	return nil
 }
 
-// Local is what the manager says of itself.
+// Local returns the manager's own status.
 func (m *Simulated) Local() *Latest[ha.LocalStatus] { return &m.local }
 
-// drop forgets the node, which has ended.
+// drop forgets the node after it has stopped.
 func (m *Simulated) drop() {
 	m.unwatch()
 	m.watching.Wait()
 	m.node = nil
 }
 
-// Stop ends the node in order.
+// Stop shuts the node down gracefully.
 func (m *Simulated) Stop(ctx context.Context) error {
 	if m.node == nil {
 		return nil
@@ -95,9 +95,9 @@ func (m *Simulated) KillServer() error {
 	return nil
 }
 
-// Crash cannot kill a node that is part of this program. It cuts its
-// connection to etcd, which leaves the lease to run out, kills the server, and
-// throws the node away without giving it time for anything.
+// Crash imitates a kill, because the node is part of this process. It cuts the node's connection to
+// etcd, so that the lease expires, kills the server, and discards the node without a graceful
+// shutdown.
 func (m *Simulated) Crash() error {
 	if m.node == nil {
 		return nil
@@ -112,9 +112,8 @@ func (m *Simulated) Crash() error {
 	return err
 }
 
-// FreezeManager makes the manager act as one that got SIGSTOP: it learns
-// nothing from its server and from etcd, and what it orders is not carried out.
-// It may say that it changes its state. The returned function lets it go on.
+// FreezeManager imitates SIGSTOP: the manager receives nothing from its server or etcd, and its
+// operations are not executed. It may still report state changes. The returned function resumes it.
 func (m *Simulated) FreezeManager() (thaw func() error, err error) {
 	back := m.hooks.Absent(m.Name())
 	open := m.gate.freeze()
@@ -127,7 +126,7 @@ func (m *Simulated) FreezeManager() (thaw func() error, err error) {
 	return m.goOn, nil
 }
 
-// goOn lets a frozen manager go on.
+// goOn resumes a frozen manager.
 func (m *Simulated) goOn() error {
 	if m.thaw != nil {
 		m.thaw()
@@ -136,7 +135,7 @@ func (m *Simulated) goOn() error {
 	return nil
 }
 
-// Freeze freezes manager and server; the returned function lets both go on.
+// Freeze freezes the manager and the server. The returned function resumes both.
 func (m *Simulated) Freeze() (thaw func() error, err error) {
 	thawManager, err := m.FreezeManager()
 	m.server.Freeze()
@@ -146,15 +145,15 @@ func (m *Simulated) Freeze() (thaw func() error, err error) {
 	}, err
 }
 
-// Destroy is a crash, of a frozen member too.
+// Destroy is like Crash, and also works on a frozen member.
 func (m *Simulated) Destroy() error {
 	m.server.Thaw()
 	return errors.Join(m.goOn(), m.Crash())
 }
 
-// Probe looks at the server.
+// Probe returns the server's state.
 func (m *Simulated) Probe(ctx context.Context) (Probe, error) {
-	kills := m.kills.Load() // before, so that what ran before a kill is not taken for new
+	kills := m.kills.Load() // read first, so that a run from before a kill is not mistaken for a new one
 	o, err := m.server.Observe(ctx)
 	if err != nil {
 		return Probe{}, err
@@ -179,8 +178,8 @@ func (m *Simulated) Rows(context.Context) ([]int64, error) {
 	return out, nil
 }
 
-// simulatedClient writes to whichever simulated server accepts it, beginning
-// with the one that did last. One that does not acknowledge is asked last.
+// simulatedClient writes to whichever simulated server accepts writes, starting with the last one
+// that did. A server that fails to acknowledge is tried last.
 type simulatedClient struct {
 	members []*Simulated
 	now     func() time.Duration
@@ -198,7 +197,7 @@ func (c *simulatedClient) Insert(ctx context.Context, n int64) (Ack, error) {
 			continue
 		}
 		c.first = at
-		p, err := m.Probe(ctx) // for the run
+		p, err := m.Probe(ctx) // identifies the run
 		if err != nil {
 			continue
 		}
@@ -221,5 +220,5 @@ func (c *simulatedClient) Rows(ctx context.Context) ([]int64, error) {
 	return nil, errNoPrimary
 }
 
-// Close has nothing to do.
+// Close does nothing.
 func (c *simulatedClient) Close() {}

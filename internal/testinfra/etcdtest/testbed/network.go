@@ -12,30 +12,30 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// Party is an end of connections: a member, or one of these.
+// Party is an endpoint of connections: a member, or one of the following.
 type Party string
 
 // The parties that are not members.
 const (
 	PartyEtcd Party = "etcd"
 	PartyApp  Party = "app"   // the clients of the database
-	PartyOps  Party = "admin" // who asks for switchovers, and looks on
+	PartyOps  Party = "admin" // the operator, who requests switchovers and watches the status
 )
 
-// Link carries the connections that one party makes to another.
+// Link carries the connections from one party to another.
 type Link struct {
 	From, To Party
 	*etcdtest.Proxy
 }
 
-// Network is a proxy for each pair of parties and direction of connecting.
+// Network holds a proxy for each ordered pair of parties.
 type Network struct{ links []*Link }
 
-// Add makes the way from one party to another, which listens at addr.
+// Add creates the proxy from one party to another that listens at addr.
 func (n *Network) Add(from, to Party, addr string) error { return n.AddAt(0, from, to, addr) }
 
-// AddAt makes a way that begins at a port of 127.0.0.1. Several ways between the
-// same two are broken together; Way gives the first.
+// AddAt creates a proxy on the given port of 127.0.0.1. All proxies between the same two parties
+// fail together, and Way returns the first.
 func (n *Network) AddAt(port int, from, to Party, addr string) error {
 	p, err := etcdtest.NewProxyAt(port, addr)
 	if err == nil {
@@ -44,8 +44,8 @@ func (n *Network) AddAt(port int, from, to Party, addr string) error {
 	return err
 }
 
-// build creates the ways to the servers of a cluster. between creates the way of one
-// member to another.
+// build creates the proxies to the servers of a cluster. between creates the proxy from one member
+// to another.
 func (n *Network) build(members []ha.MemberID, address map[ha.MemberID]string, between func(from, to ha.MemberID) error) error {
 	var errs []error
 	for _, m := range members {
@@ -59,7 +59,7 @@ func (n *Network) build(members []ha.MemberID, address map[ha.MemberID]string, b
 	return errors.Join(errs...)
 }
 
-// Way returns where from must connect to for reaching to, as host:port.
+// Way returns the host:port at which the party from reaches the party to.
 func (n *Network) Way(from, to Party) string {
 	for _, l := range n.links {
 		if l.From == from && l.To == to {
@@ -69,22 +69,22 @@ func (n *Network) Way(from, to Party) string {
 	return ""
 }
 
-// Close ends all connections.
+// Close closes all connections.
 func (n *Network) Close() {
 	for _, l := range n.links {
 		l.Close()
 	}
 }
 
-// Trouble is how a connection between two parties is broken.
+// Trouble is a kind of fault on the connections between two parties.
 type Trouble uint8
 
 // The kinds of trouble.
 const (
 	TroubleCut    Trouble = iota // connections are closed and refused
-	TroubleSilent                // nothing arrives in either direction, no end of a connection either
-	TroubleOneWay                // what the first party sends does not arrive
-	TroubleSlow                  // everything takes longer
+	TroubleSilent                // nothing arrives in either direction, not even a close
+	TroubleOneWay                // data from the first party does not arrive
+	TroubleSlow                  // all data is delayed
 	TroubleLossy                 // every fifth packet is lost, see etcdtest.Proxy.Lose
 	NumTroubles
 )
@@ -94,10 +94,10 @@ var troubleNames = [NumTroubles]string{"cut", "silent", "one way", "slow", "loss
 // String names the trouble.
 func (t Trouble) String() string { return troubleNames[t] }
 
-// slowBy is what each piece of data takes longer on a slow connection.
+// slowBy is the additional delay on a slow connection.
 const slowBy = 150 * time.Millisecond
 
-// lossShare is how many of all packets a lossy connection loses.
+// lossShare is the fraction of packets that a lossy connection loses.
 const lossShare = 0.2
 
 // Impair breaks all connections between two parties.
@@ -129,14 +129,14 @@ func (n *Network) ImpairAll(t Trouble) {
 	}
 }
 
-// HealAll ends all trouble.
+// HealAll removes all faults.
 func (n *Network) HealAll() {
 	for _, l := range n.links {
 		l.Heal()
 	}
 }
 
-// Heal ends all trouble between two parties.
+// Heal removes all faults between two parties.
 func (n *Network) Heal(a, b Party) { n.each(a, b, func(l *Link) { l.Heal() }) }
 
 func (n *Network) each(a, b Party, f func(*Link)) {
@@ -147,7 +147,7 @@ func (n *Network) each(a, b Party, f func(*Link)) {
 	}
 }
 
-// Others are all parties that a party has connections with, each once.
+// Others returns each party that the given party has connections with.
 func (n *Network) Others(p Party) []Party {
 	var out []Party
 	seen := map[Party]bool{p: true}

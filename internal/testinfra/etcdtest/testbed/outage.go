@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// Isolate makes a member's network silent: it vanishes without a goodbye.
+// Isolate silences a member's network, so that it vanishes without closing its connections.
 func (c *Cluster) Isolate(m ha.MemberID) (heal func()) {
 	hears := c.cfg.Hooks.Deaf(m)
 	connect := c.Net.Isolate(Party(m))
@@ -22,7 +22,7 @@ func (c *Cluster) Isolate(m ha.MemberID) (heal func()) {
 	}
 }
 
-// Isolate makes all connections of a party silent.
+// Isolate silences all connections of a party.
 func (n *Network) Isolate(p Party) (heal func()) {
 	for _, o := range n.Others(p) {
 		n.Impair(p, o, TroubleSilent)
@@ -34,7 +34,7 @@ func (n *Network) Isolate(p Party) (heal func()) {
 	}
 }
 
-// StopEtcd stops the store; what is returned starts it with what it had.
+// StopEtcd stops the store. The returned function restarts it with its data.
 func (c *Cluster) StopEtcd() (start func() error) {
 	var hears []func()
 	for _, m := range c.cfg.Members {
@@ -53,15 +53,15 @@ func (c *Cluster) StopEtcd() (start func() error) {
 	}
 }
 
-// StopEtcd stops a store; what is returned starts it with what it had. Its
-// connections are cut first: an orderly end would wait for them.
+// StopEtcd stops a store. The returned function restarts it with its data. Connections are cut
+// first, because a graceful shutdown would wait for them.
 func StopEtcd(etcd *etcdtest.Server, net *Network) (start func() error) {
 	for _, o := range net.Others(PartyEtcd) {
 		net.Impair(o, PartyEtcd, TroubleCut)
 	}
 	etcd.Stop()
 	return func() error {
-		// Its port may be taken for a moment by somebody's connection.
+		// Another connection may briefly occupy its port.
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		defer cancel()
 		err := etcd.Restart(ctx)

@@ -11,17 +11,17 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// peer is another member as this one knows it: by the address that it tells
-// everybody, and by the way that leads there from here.
+// peer is another member, with its advertised address and the proxy that leads to it from this
+// member.
 type peer struct {
 	Address string `json:"address"`
-	Via     string `json:"via"` // a proxy of this pair of members alone
+	Via     string `json:"via"` // a proxy for this pair of members only
 }
 
-// ways are those to the other members, by their names.
+// ways holds the proxies to the other members, by name.
 type ways map[ha.MemberID]peer
 
-// out replaces a member's address by the way to it.
+// out replaces a member's address with that of its proxy.
 func (w ways) out(up ha.Upstream) ha.Upstream {
 	if p, ok := w[up.Member]; ok && p.Address == up.Address {
 		up.Address = p.Via
@@ -29,7 +29,7 @@ func (w ways) out(up ha.Upstream) ha.Upstream {
 	return up
 }
 
-// back shows an upstream's own address.
+// back restores an upstream's advertised address.
 func (w ways) back(o ha.Observation) ha.Observation {
 	if p, ok := w[o.Upstream]; ok && p.Via == o.Address {
 		o.Address = p.Address
@@ -37,15 +37,14 @@ func (w ways) back(o ha.Observation) ha.Observation {
 	return o
 }
 
-// routed is an engine whose server and tools reach each other member through
-// a proxy of their own, so that the network between any two members can be
-// broken. The node knows nothing of it.
+// routed is an engine whose server and tools reach each other member through a separate proxy, so
+// that the network can be broken between any two members. This is invisible to the node.
 type routed struct {
 	*postgres.Engine
 	peers ways
 }
 
-// Observe shows the upstream's own address.
+// Observe reports the upstream's advertised address.
 func (r *routed) Observe(ctx context.Context) (ha.Observation, error) {
 	o, err := r.Engine.Observe(ctx)
 	return r.peers.back(o), err
@@ -73,14 +72,13 @@ func (r *routed) Rejoin(ctx context.Context, spec ha.RejoinSpec) error {
 	return r.Engine.Rejoin(ctx, spec)
 }
 
-// routedGauss is the same for openGauss. Its configuration has channels to the
-// ways, not to the members themselves.
+// routedGauss is like routed for openGauss. Its replication channels point to the proxies.
 type routedGauss struct {
 	*opengauss.Engine
 	peers ways
 }
 
-// Observe shows the upstream's own address.
+// Observe reports the upstream's advertised address.
 func (r *routedGauss) Observe(ctx context.Context) (ha.Observation, error) {
 	o, err := r.Engine.Observe(ctx)
 	return r.peers.back(o), err

@@ -15,24 +15,24 @@ import (
 	"syscall"
 )
 
-// ServerProcess is the server on a data directory, as an operating system sees
-// it: processes, and a segment of shared memory that outlives them.
+// ServerProcess controls the processes of the server on a data directory, and the shared memory
+// segment that outlives them.
 type ServerProcess struct {
 	dir string
 
 	mu       sync.Mutex
-	segments map[segment]bool // of all runs that were killed
+	segments map[segment]bool // segments of all killed runs
 }
 
 // segment is a System V shared memory segment.
 type segment struct{ key, id int }
 
-// NewServerProcess stands for the server on a data directory; it need not run.
+// NewServerProcess returns the server on a data directory, which need not be running.
 func NewServerProcess(dir string) *ServerProcess {
 	return &ServerProcess{dir: dir, segments: map[segment]bool{}}
 }
 
-// pidLines are the lines of postmaster.pid.
+// pidLines returns the lines of postmaster.pid.
 func (s *ServerProcess) pidLines() ([]string, error) {
 	text, err := os.ReadFile(filepath.Join(s.dir, "postmaster.pid"))
 	if err != nil {
@@ -41,7 +41,7 @@ func (s *ServerProcess) pidLines() ([]string, error) {
 	return strings.Split(string(text), "\n"), nil
 }
 
-// postmaster is the first process of the server; it may have died.
+// postmaster returns the server's main process, which may have exited.
 func (s *ServerProcess) postmaster() (int, error) {
 	lines, err := s.pidLines()
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *ServerProcess) postmaster() (int, error) {
 	return pid, nil
 }
 
-// Note remembers the segment of the server that runs, or ran last.
+// Note records the segment of the current or last server.
 func (s *ServerProcess) Note() {
 	lines, err := s.pidLines()
 	if err != nil || len(lines) < 7 {
@@ -77,7 +77,7 @@ func (s *ServerProcess) processes() ([]int, error) {
 	}
 	first, err := s.postmaster()
 	if err != nil {
-		first = 0 // it does not run; others may
+		first = 0 // the postmaster is not running, but its children may be
 	}
 	var pids []int
 	for _, dir := range dirs {
@@ -98,8 +98,7 @@ func (s *ServerProcess) processes() ([]int, error) {
 	return pids, nil
 }
 
-// signalAll sends a signal to all processes, the postmaster first, until a look
-// finds none that has not got it.
+// signalAll signals all processes, the postmaster first, and repeats until a scan finds no new one.
 func (s *ServerProcess) signalAll(sig syscall.Signal) (n int, err error) {
 	sent := map[int]bool{}
 	for {
@@ -125,22 +124,22 @@ func (s *ServerProcess) signalAll(sig syscall.Signal) (n int, err error) {
 	}
 }
 
-// Kill is kill -9 of all processes.
+// Kill sends SIGKILL to all processes.
 func (s *ServerProcess) Kill() error {
 	s.Note()
 	n, err := s.signalAll(syscall.SIGKILL)
 	if n == 0 && runtime.GOOS != "linux" {
-		return s.KillPostmaster() // there is no /proc to find the others in
+		return s.KillPostmaster() // without /proc the others cannot be found
 	}
 	return err
 }
 
-// KillPostmaster is kill -9 of the postmaster alone: its children find out.
+// KillPostmaster sends SIGKILL only to the postmaster, and leaves its children to notice.
 func (s *ServerProcess) KillPostmaster() error {
 	s.Note()
 	pid, err := s.postmaster()
 	if err != nil {
-		return nil // it does not run
+		return nil // it is not running
 	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); !errors.Is(err, syscall.ESRCH) {
 		return err
@@ -148,20 +147,20 @@ func (s *ServerProcess) KillPostmaster() error {
 	return nil
 }
 
-// Freeze stops all processes where they are.
+// Freeze suspends all processes.
 func (s *ServerProcess) Freeze() error {
 	_, err := s.signalAll(syscall.SIGSTOP)
 	return err
 }
 
-// Thaw lets them go on.
+// Thaw resumes them.
 func (s *ServerProcess) Thaw() error {
 	_, err := s.signalAll(syscall.SIGCONT)
 	return err
 }
 
-// FreezeReceiver stops the process that receives log, and nothing else; what is
-// returned lets it go on, if it is still there.
+// FreezeReceiver suspends only the WAL receiver. The returned function resumes it if it still
+// exists.
 func (s *ServerProcess) FreezeReceiver() (thaw func() error, err error) {
 	pids, err := s.processes()
 	if err != nil {
@@ -186,8 +185,8 @@ func (s *ServerProcess) FreezeReceiver() (thaw func() error, err error) {
 // ipcRemove is IPC_RMID of shmctl(2).
 const ipcRemove = 0
 
-// Clear removes segments that killed servers left, as their next start would
-// have done. Nobody else's is touched: key and id must both be the same.
+// Clear removes the segments of killed servers, as their next start would. It removes a segment
+// only if both its key and its ID match.
 func (s *ServerProcess) Clear() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Settle waits until every member is at its place: one primary, all others
-// stream from it, the synchronous set is on record, and there is no pause.
-// Members that are down are not waited for.
+// Settle waits until the cluster is stable: there is one primary, all other members stream from it,
+// the synchronous set is recorded, and the cluster is not paused. It does not wait for members that
+// are down.
 func (c *Cluster) Settle(ctx context.Context, down ...ha.MemberID) error {
 	st, err := c.Status.Await(ctx, func(st *ha.ClusterStatus) bool { return c.Unsettled(st, down...) == "" })
 	if err != nil {
@@ -24,7 +24,7 @@ func (c *Cluster) Settle(ctx context.Context, down ...ha.MemberID) error {
 	return nil
 }
 
-// Unsettled says what is not yet as it shall be, or nothing.
+// Unsettled describes why the cluster is not stable yet, or returns "".
 func (c *Cluster) Unsettled(st *ha.ClusterStatus, down ...ha.MemberID) string {
 	if st.Pause != nil {
 		return "paused: " + st.Pause.Reason
@@ -54,9 +54,8 @@ func (c *Cluster) Unsettled(st *ha.ClusterStatus, down ...ha.MemberID) string {
 	return ""
 }
 
-// AwaitSame waits until a member has the rows of the primary, and no others.
-// Those are read again each time: a row that was not acknowledged may still be
-// on its way. It returns how many there are.
+// AwaitSame waits until a member has exactly the primary's rows, and returns their number. It
+// rereads the primary's rows each time, because an unacknowledged row may still be in flight.
 func AwaitSame(ctx context.Context, primary, m Member) (int, error) {
 	for {
 		want, err := primary.Rows(ctx)

@@ -14,43 +14,43 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// spec is what a manager is told about its member: the first line it reads.
+// spec describes a member to its manager, in the first line of its input.
 type spec struct {
 	storeAccess // through this member's proxies
 
 	Cluster    string               `json:"cluster"`
 	Name       ha.MemberID          `json:"name"`
 	Base       string               `json:"base"` // directory of the cluster
-	Keep       bool                 `json:"keep"` // the directory, when the testbed is gone
+	Keep       bool                 `json:"keep"` // keep the directory after the testbed exits
 	BinDir     string               `json:"binDir"`
-	Gauss      Gauss                `json:"gauss"` // used when it has a home
+	Gauss      Gauss                `json:"gauss"` // used if its home is set
 	Port       int                  `json:"port"`
 	Peers      map[ha.MemberID]peer `json:"peers"`
 	Settings   ha.Settings          `json:"settings"`
 	Parameters map[string]string    `json:"parameters"`
 	Unguarded  bool                 `json:"unguarded"`
-	Asks       bool                 `json:"asks"` // other managers, and answers them
+	Asks       bool                 `json:"asks"` // query the other managers, and answer them
 }
 
 func (s spec) path(suffix string) string { return filepath.Join(s.Base, string(s.Name)+suffix) }
 
 func (s spec) address() string { return fmt.Sprintf("127.0.0.1:%d", s.Port) }
 
-// server says where the member's database is.
+// server returns the location of the member's database.
 func (s spec) server(log *zap.Logger) postgres.Config {
 	parameters := map[string]string{
 		"shared_buffers": "16MB", "max_connections": "100",
-		// In the data directory, so that a killed server leaves nothing elsewhere.
+		// Keep it in the data directory, so that a killed server leaves nothing elsewhere.
 		"dynamic_shared_memory_type": "mmap",
 	}
 	maps.Copy(parameters, s.Parameters)
 	return postgres.Config{
 		Member: s.Name, DataDir: s.path(""), RunDir: s.path(".run"), Port: s.Port, BinDir: s.BinDir,
-		// The member that makes the database makes up a password for
-		// replication, and all read the same file.
+		// The member that creates the database generates a replication password, and all members
+		// read the same file.
 		Replication: postgres.Replication{PassFile: filepath.Join(s.Base, "replication.pass")},
 		Parameters:  parameters,
-		InitOptions: []string{"--wal-segsize=1"}, // megabytes: less to copy
+		InitOptions: []string{"--wal-segsize=1"}, // in megabytes; small segments make copies faster
 		Logger:      log,
 	}
 }

@@ -21,7 +21,7 @@ type Store struct {
 	client *clientv3.Client // nil if the store owns its connection
 }
 
-// Close ends the store and its connection.
+// Close closes the store and its connection.
 func (s *Store) Close() error {
 	if s.client == nil {
 		return s.Store.Close()
@@ -29,8 +29,8 @@ func (s *Store) Close() error {
 	return errors.Join(s.Store.Close(), s.client.Close())
 }
 
-// openStore does not wait for etcd, as etcd.Open does: a manager that comes
-// back while etcd is away must see to its server first.
+// openStore, unlike etcd.Open, does not wait for etcd. A manager that restarts while etcd is
+// unreachable must handle its server first.
 func openStore(endpoint string) (*Store, error) {
 	pauses := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
 	client, err := clientv3.New(clientv3.Config{

@@ -12,47 +12,45 @@ import (
 )
 
 const (
-	probePause = 5 * time.Millisecond  // between two questions to a server
-	deafPause  = 20 * time.Millisecond // after one that was not answered
+	probePause = 5 * time.Millisecond  // between two probes of a server
+	deafPause  = 20 * time.Millisecond // after a probe without a response
 )
 
-// Probe is what a server says of itself.
+// Probe is the state that a server reports.
 type Probe struct {
 	Writable bool
 	Run      string // differs for each start of the server
 	LSN      ha.LSN
 }
 
-// Watcher asks servers all the time whether they accept writes, beside the
-// network.
+// Watcher continuously checks which servers accept writes, bypassing the proxies.
 type Watcher struct {
 	Now func() time.Duration
-	// Changed is told when a member is found to accept writes, in another run
-	// of its server too, and when it does not any more.
+	// Changed is called when a member starts or stops accepting writes, and when a new run of its
+	// server accepts writes.
 	Changed func(m ha.MemberID, writable bool)
-	// Answered is told every answer.
+	// Answered is called for every response.
 	Answered func(p Probe)
 
 	state Latest[sightings]
 }
 
-// sightings are what a watcher has found out.
+// sightings holds a watcher's observations.
 type sightings struct {
-	spans []*Span // in the order in which they began
+	spans []*Span // ordered by start time
 	open  map[ha.MemberID]*Span
 	asked int
 }
 
-// Span is a time during which a member accepted writes for certain: an answer
-// holds for some moment between question and reply, so a span goes from the
-// first reply to the last question.
+// Span is a period in which a member certainly accepted writes. A response was true at some moment
+// between request and reply, so a span runs from the first reply to the last request.
 type Span struct {
 	Member ha.MemberID
 	Run    string
 	Time   Interval
 }
 
-// Watch asks one member until ctx ends.
+// Watch probes one member until ctx is done.
 func (w *Watcher) Watch(ctx context.Context, m Member) {
 	for ctx.Err() == nil {
 		limited, cancel := context.WithTimeout(ctx, time.Second)
@@ -71,7 +69,7 @@ func (w *Watcher) Watch(ctx context.Context, m Member) {
 	}
 }
 
-// Add takes an answer that was asked for and given at these times.
+// Add records a response with the times of its request and reply.
 func (w *Watcher) Add(m ha.MemberID, p Probe, when Interval) {
 	changed := false
 	w.state.Update(func(s *sightings) { changed = s.add(m, p, when) })
@@ -102,16 +100,16 @@ func (s *sightings) add(m ha.MemberID, p Probe, when Interval) (changed bool) {
 	return true
 }
 
-// Asked is how many questions were answered, or not.
+// Asked returns the number of probes, with or without a response.
 func (w *Watcher) Asked() int { return w.state.Get().asked }
 
-// Overlap is a time during which two members accepted writes.
+// Overlap is a period in which two members accepted writes.
 type Overlap struct {
 	A, B ha.MemberID
 	Time Interval
 }
 
-// Overlaps returns the times during which two members accepted writes.
+// Overlaps returns the periods in which two members accepted writes.
 func (w *Watcher) Overlaps() []Overlap {
 	var out []Overlap
 	w.state.View(func(s *sightings) {
@@ -127,7 +125,7 @@ func (w *Watcher) Overlaps() []Overlap {
 	return out
 }
 
-// Runs names the runs of servers that have accepted writes so far.
+// Runs returns the server runs that have accepted writes so far.
 func (w *Watcher) Runs() map[string]bool {
 	out := map[string]bool{}
 	w.state.View(func(s *sightings) {
@@ -140,8 +138,7 @@ func (w *Watcher) Runs() map[string]bool {
 
 func (s *Span) name() string { return string(s.Member) + "/" + s.Run }
 
-// AwaitNew waits until a server accepts writes that is not one of the runs
-// before.
+// AwaitNew waits until a server run that is not in before accepts writes.
 func (w *Watcher) AwaitNew(ctx context.Context, before map[string]bool) error {
 	_, err := w.state.Await(ctx, func(s *sightings) bool {
 		for _, sp := range s.open {
@@ -154,7 +151,7 @@ func (w *Watcher) AwaitNew(ctx context.Context, before map[string]bool) error {
 	return err
 }
 
-// spread runs f for each of the items at the same time and waits for all.
+// spread runs f concurrently for all items and waits for it.
 func spread[T any](items []T, f func(T) error) []error {
 	errs := make([]error, len(items))
 	var group sync.WaitGroup

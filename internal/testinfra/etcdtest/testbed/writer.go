@@ -10,36 +10,35 @@ import (
 	"time"
 )
 
-// Inserter is a way to write to the database. One goroutine uses it.
+// Inserter writes to the database. It is not safe for concurrent use.
 type Inserter interface {
-	// Insert writes row n. Without an error the row is acknowledged, and the
-	// Ack says by whom; after an error it may be there or not.
+	// Insert writes row n. On success the row is acknowledged, and the Ack names the server. After
+	// an error the outcome is unknown.
 	Insert(ctx context.Context, n int64) (Ack, error)
-	// Close gives the connection up.
+	// Close closes the connection.
 	Close()
 }
 
-// Client is a way to the database.
+// Client reads and writes the database.
 type Client interface {
 	Inserter
-	// Rows returns the numbers of all rows on the primary, sorted. It uses a
-	// connection of its own, so any goroutine may call it.
+	// Rows returns the sorted numbers of all rows on the primary. It uses its own connection, so
+	// any goroutine may call it.
 	Rows(ctx context.Context) ([]int64, error)
 }
 
-// Writer is an application: it inserts numbered rows, one after the other, and
-// enters each acknowledgement into the ledger.
+// Writer is an application that inserts numbered rows sequentially, and records each
+// acknowledgement in the ledger.
 type Writer struct {
 	To     Inserter
 	Ledger *Ledger
-	Pace   time.Duration // after an acknowledgement
-	Rest   time.Duration // after a failure
-	Limit  time.Duration // for one write, connecting included
+	Pace   time.Duration // pause after an acknowledgement
+	Rest   time.Duration // pause after a failure
+	Limit  time.Duration // timeout for one write, including the connection
 
-	// Failed is told of the first failure after an acknowledgement, or ever.
+	// Failed is called for the first of each series of failures.
 	Failed func(n int64, err error)
-	// Acknowledged is told of every acknowledgement, with the time that has
-	// passed since the one before.
+	// Acknowledged is called for every acknowledgement, with the time since the previous one.
 	Acknowledged func(a Ack, gap time.Duration)
 
 	Gaps  Gaps
@@ -47,7 +46,7 @@ type Writer struct {
 	begun atomic.Int64  // number of the newest row that was sent
 }
 
-// Write writes until ctx ends.
+// Write writes until ctx is done.
 func (w *Writer) Write(ctx context.Context) {
 	failing := false
 	for ctx.Err() == nil {
@@ -80,10 +79,10 @@ func (w *Writer) acknowledged(a Ack) {
 	w.acked.Update(func(last *int64) { *last = a.N })
 }
 
-// Newest is the number of the newest row that was acknowledged; 0 for none.
+// Newest returns the number of the newest acknowledged row, or 0.
 func (w *Writer) Newest() int64 { return w.acked.Get() }
 
-// AwaitWrite waits until a write is acknowledged that began after the call.
+// AwaitWrite waits for the acknowledgement of a write that started after the call.
 func (w *Writer) AwaitWrite(ctx context.Context) error {
 	sent := w.begun.Load()
 	if _, err := w.acked.Await(ctx, func(n *int64) bool { return *n > sent }); err != nil {

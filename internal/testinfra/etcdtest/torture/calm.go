@@ -14,37 +14,37 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// What is no failure must not move the primary. With the balanced profile that
-// is a pause of 1.5 s, of any part, and the loss of a fifth of all packets.
+// Transient problems must not cause a failover. With the balanced profile, these include a 1.5 s
+// pause of any component and 20% packet loss.
 
-// pauseFor is how long a part pauses.
+// pauseFor is the duration of a pause.
 const pauseFor = 1500 * time.Millisecond
 
-// calmSettings are those that a run with -calm demands calm of.
+// calmSettings returns the settings that a run with -calm tests.
 func calmSettings(quorum bool) ha.Settings {
 	s := ha.Balanced()
 	s.Durability = ha.Durability{K: 1, Quorum: quorum}
 	return s
 }
 
-// calm is what such a run does, and what it has done.
+// calm holds the parameters and the counters of such a run.
 type calm struct {
-	losses time.Duration // how long packets are lost at a time
-	rest   time.Duration // between two pauses, at most
-	once   bool          // each pause once, of one standby only, then it is over
+	losses time.Duration // duration of each period of packet loss
+	rest   time.Duration // maximum time between two pauses
+	once   bool          // run each pause once, for only one standby, and then finish
 
-	term   ha.Term // at the begin
+	term   ha.Term // the term at the start
 	pauses int
 	lossy  time.Duration
 }
 
-// pause is one part that pauses.
+// pause is the pause of one component.
 type pause struct {
 	what  string
 	begin func(*stage) (end func() error, err error)
 }
 
-// pauses are all that may pause, the primary's parts first.
+// pauses returns all possible pauses, those of the primary first.
 func (s *stage) pauses(members int) []pause {
 	var all []pause
 	for n := range members {
@@ -73,7 +73,7 @@ func (s *stage) pauses(members int) []pause {
 	}})
 }
 
-// nth is the primary, for 0, or another member.
+// nth returns the primary for 0, and otherwise another member.
 func (s *stage) nth(n int) *testbed.Real {
 	primary := s.cluster.Status.Get().Primary
 	all := s.cluster.Servers()
@@ -85,8 +85,8 @@ func (s *stage) nth(n int) *testbed.Real {
 	return all[n]
 }
 
-// keepCalm loses packets for a while, then lets each part pause, and so on
-// until the time is over. It fails as soon as the term is another one.
+// keepCalm alternates between packet loss and a pause of each component, until the time is up. It
+// fails as soon as the term changes.
 func (s *stage) keepCalm(c *calm) error {
 	rng := rand.New(rand.NewPCG(s.opts.seed, 1))
 	st, err := s.cluster.Admin.Status(s.ctx)
@@ -111,7 +111,7 @@ func (s *stage) keepCalm(c *calm) error {
 			if err := s.pauseOnce(c, p); err != nil {
 				return err
 			}
-			// Where in a heartbeat the next one begins is not always the same.
+			// Vary the start of the next pause relative to the heartbeat.
 			testbed.Wait(s.ctx, c.rest/4+time.Duration(rng.Int64N(int64(c.rest)*3/4)))
 			if err := s.sameTerm(c); err != nil {
 				return err
@@ -123,7 +123,7 @@ func (s *stage) keepCalm(c *calm) error {
 	}
 }
 
-// lose loses packets on all connections for a while.
+// lose causes packet loss on all connections for a while.
 func (s *stage) lose(c *calm) error {
 	s.story.say("fault", "each packet is lost with probability 0.2, for %s", c.losses)
 	began, acked := s.story.now(), s.ledger.Len()
@@ -157,14 +157,14 @@ func (s *stage) pauseOnce(c *calm, p pause) error {
 	return s.serveAgain()
 }
 
-// serveAgain waits until the application is served.
+// serveAgain waits until the application can write.
 func (s *stage) serveAgain() error {
 	ctx, cancel := context.WithTimeout(s.ctx, serveLimit)
 	defer cancel()
 	return s.app.AwaitWrite(ctx)
 }
 
-// sameTerm fails when somebody was elected, or took a term for itself.
+// sameTerm fails if a member was elected or started a new term.
 func (s *stage) sameTerm(c *calm) error {
 	if st := s.cluster.Status.Get(); st.Term != c.term {
 		return fmt.Errorf("needless failover: term %d of %s (%s), not %d", st.Term, st.Primary, st.Reign.Cause, c.term)

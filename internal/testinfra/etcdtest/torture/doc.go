@@ -1,27 +1,24 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Command torture does everything to three real PostgreSQL servers that may
-// happen to them, for as long as it is told to, and looks whether package ha
-// keeps its promises. With -engine opengauss the servers are of the openGauss
-// that GAUSSHOME names, or, where it is not set, of the simulated gaussdb.
+// Command torture injects faults into three real PostgreSQL servers for a given time, and checks
+// that package ha keeps its guarantees. With -engine opengauss it uses the openGauss in GAUSSHOME
+// or, if that is not set, the simulated gaussdb.
 //
 //	go run -C internal/testinfra/etcdtest ./torture -duration 10m -seed 7
 //
-// Three members, each a manager in a process of its own and a server, agree
-// through an etcd inside this program. Every connection between two parties
-// (members, etcd, clients) goes through a proxy of that pair. An application
-// writes numbered rows through whoever accepts them; three more clients each
-// stay with one member, as a forgotten client of a former primary would. All
-// acknowledgements go into a ledger. A watcher asks the three servers hundreds
-// of times a second, beside the network, whether they accept writes.
+// Each of the three members has a manager process and a server, and they coordinate through an etcd
+// inside this program. Every connection between two parties (members, etcd, clients) passes through
+// a proxy for that pair. An application writes numbered rows to whichever server accepts them.
+// Three more clients each stay with one member, like a forgotten client of a former primary. All
+// acknowledgements are recorded in a ledger. A watcher checks hundreds of times per second which
+// servers accept writes, bypassing the proxies.
 //
-// Then come faults, in rounds of one to three, drawn from the seed: kill -9 and
-// freezing (SIGSTOP) of server, manager and both; connections cut, silent, slow
-// or silent in one direction; a member isolated; a machine that vanishes; etcd
-// stopped and started; switchovers requested; members restarted. After each
-// round the application must be served again, and after most of them the
-// cluster must become whole by itself and every acknowledged row be there.
+// The seed then selects faults, in rounds of one to three: killing (SIGKILL) or freezing (SIGSTOP)
+// a server, a manager or both; connections that are cut, slow, or silent in one or both directions;
+// an isolated member; a machine that vanishes; an etcd restart; switchovers; and member restarts.
+// After each round the application must be able to write again. After most rounds the cluster must
+// also recover fully by itself, with every acknowledged row.
 //
 // With -store embedded each member has a node of the embedded store instead. The
 // nodes are killed, frozen and wiped, and share the fate of an isolated or vanished
@@ -29,54 +26,49 @@
 //
 // # Calm
 //
-// With -calm nothing is broken, and nobody may be elected. The settings are
-// those of ha.Balanced. For a minute each packet on each connection is lost with
-// probability 0.2; then every part pauses for 1.5 s, one at a time, in an order
-// that the seed decides: server, manager and both of each member (SIGSTOP), the
-// network of each member, of etcd and of the application, and all of it; and so
-// on until the time is over. A term that ends is a failure, whatever the reason.
-// Proxies cannot lose packets of a stream: etcdtest.Proxy.Lose says what they do
-// instead, and why that is no kinder.
+// With -calm only transient problems occur, and no failover is allowed. The settings are those of
+// ha.Balanced. For one minute, each packet on each connection is lost with probability 0.2. Then
+// each component pauses for 1.5 s, one at a time, in an order that the seed selects: each member's
+// server, its manager and both (SIGSTOP), and the network of each member, of etcd, of the
+// application and of all parties. This repeats until the time is up. Any change of term is a
+// failure. Proxies cannot drop packets from a stream; etcdtest.Proxy.Lose describes what they do
+// instead, and why it is no less severe.
 //
 // # What is judged
 //
 //   - No acknowledged row is lost: Durability.K is 1.
-//   - In lease mode: no two servers accept writes at the same time, by the
-//     watcher's certain knowledge. In quorum mode (-mode quorum) a former
-//     primary may, as long as it acknowledges nothing; so that is counted, and
-//     not judged.
-//   - No server acknowledges a row after another member's has.
-//   - In quorum mode: registers that are read and written through whoever is
-//     primary, and through those who no longer are, are linearizable, as porcupine
-//     finds (github.com/anishathalye/porcupine), for reads that ask for it: they
-//     commit, and so wait for the synchronous standbys, as writes do. A plain
-//     SELECT on a former primary may see an old value. Operations without an
-//     answer may have happened or not. What is wrong is shown in register-N.html
-//     beside the logs.
-//   - Whatever was done, in the end all three hold the same rows.
-//   - No manager ends by itself.
+//   - In lease mode, the watcher never sees two servers accept writes at the same time. In quorum
+//     mode (-mode quorum) a former primary may accept writes as long as it acknowledges none, so
+//     this is counted but is not a failure.
+//   - No server acknowledges a row after its successor has acknowledged one.
+//   - In quorum mode, registers that are read and written on current and former primaries are
+//     linearizable, as checked by porcupine (github.com/anishathalye/porcupine). This applies to
+//     reads that commit, and therefore wait for the synchronous standbys like writes. A plain
+//     SELECT on a former primary may return an old value. Operations without a response may or may
+//     not have happened. Violations are shown in register-N.html next to the logs.
+//   - At the end, all three members hold the same rows.
+//   - No manager exits unexpectedly.
 //
 // # The hole of lease mode
 //
-// Lease mode assumes that a node runs as long as its server is writable
-// (package comment of ha), or that a guard ends the server (package ha/guard). All
-// members have guards here, so two servers may be writable for 0.2 s at most; this is
-// about the test that leaves them out. Killing or freezing a manager alone breaks the
-// assumption, and so does freezing a whole machine for longer than its lease:
-// when it thaws, its server runs before its manager has stopped it. What
-// happens then is counted apart, and so narrowly that it cannot excuse anything
-// else: only from the moment at which the lease may have ended, only while the
-// manager was away or had just come back, and only for its own server.
+// Lease mode assumes that a manager runs as long as its server is writable (see the package comment
+// of ha), or that a guard stops the server (package ha/guard). All members have guards here, so two
+// servers may be writable for at most 0.2 s; this section applies to the test without guards.
+// Killing or freezing only a manager breaks the assumption. So does freezing a whole machine for
+// longer than its lease, because its server resumes before its manager can stop it. The effects are
+// counted separately, with narrow limits so that they cannot excuse anything else: only from the
+// earliest possible expiry of the lease, only while the manager was absent or had just returned,
+// and only for its own server.
 //
-// In the hole two servers are writable, and also synchronous replication does
-// not protect what the former primary acknowledges: a standby that has told its
-// last position for the election goes on receiving, and confirming, from the
-// former primary until it follows the new one. TestHoleOfLeaseMode shows both, and
-// TestGuardClosesTheHole that guards prevent them.
+// In this window two servers are writable, and even synchronous replication does not protect what
+// the former primary acknowledges. A standby that has reported its position for the election keeps
+// receiving and confirming WAL from the former primary until it follows the new one.
+// TestHoleOfLeaseMode demonstrates both effects, and TestGuardClosesTheHole shows that guards
+// prevent them.
 //
 // # Where to start reading
 //
-// run.go is the story; faults.go and inflict.go are what is done; duties.go,
-// register.go and result.go judge. Members, network, writers and watcher are those of package
+// run.go drives a run, faults.go and inflict.go inject the faults, and duties.go, register.go and
+// result.go evaluate the result. The members, network, writers and watcher come from package
 // testbed.
 package main

@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// duties records when managers could not do theirs. Lease mode assumes that a
-// node runs as long as its server is writable; where it did not, rule R1 does
-// not hold, and what happens then is counted apart.
+// duties records when managers could not do their work. Lease mode assumes that a manager runs as
+// long as its server is writable. Otherwise rule R1 does not hold, and the effects are counted
+// separately.
 type duties struct {
 	now func() time.Duration
 	mu  sync.Mutex
@@ -26,10 +26,10 @@ func newDuties(now func() time.Duration) *duties {
 	return &duties{now: now, absent: map[ha.MemberID][]*testbed.Interval{}, deaf: map[ha.MemberID][]*testbed.Interval{}}
 }
 
-// isAbsent begins an absence; the returned function ends it.
+// isAbsent records the start of an absence. The returned function records its end.
 func (d *duties) isAbsent(m ha.MemberID) (end func()) { return d.begin(d.absent, m) }
 
-// isDeaf begins a time without etcd; the returned function ends it.
+// isDeaf records the start of a period without etcd. The returned function records its end.
 func (d *duties) isDeaf(m ha.MemberID) (end func()) { return d.begin(d.deaf, m) }
 
 func (d *duties) begin(in map[ha.MemberID][]*testbed.Interval, m ha.MemberID) func() {
@@ -44,8 +44,8 @@ func (d *duties) begin(in map[ha.MemberID][]*testbed.Interval, m ha.MemberID) fu
 	}
 }
 
-// holes are the times at which a member's server may have been writable
-// without a right to, because its manager could not stop it.
+// holes holds the periods in which a member's server may have been writable without a lease,
+// because its manager could not stop it.
 func (d *duties) holes(m ha.MemberID, opts *options) []testbed.Interval {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -65,13 +65,12 @@ func (d *duties) holes(m ha.MemberID, opts *options) []testbed.Interval {
 	return out
 }
 
-// guardLate is how long after the lease a guard may still be ending the server.
+// guardLate is how long a guard may need to stop the server after the lease expires.
 const guardLate = 200 * time.Millisecond
 
-// holes works them out. A lease that was renewed until trouble began cannot
-// end before lead has passed, so until then the server had its right. A
-// manager that is back before its deadline stops the server in time; one that
-// comes later needs a moment to find out and to stop it.
+// holes computes those periods. A lease that was renewed until the fault began cannot expire before
+// lead has passed, so the server is legitimate until then. A manager that returns before its
+// deadline stops the server in time. One that returns later needs a moment to notice and stop it.
 func holes(absent, deaf []testbed.Interval, set ha.Settings) []testbed.Interval {
 	set = set.WithDefaults()
 	lead := set.TTL - set.Heartbeat - set.StoreLimit
@@ -90,7 +89,7 @@ func holes(absent, deaf []testbed.Interval, set ha.Settings) []testbed.Interval 
 	return merge(out, 0)
 }
 
-// merge joins intervals that are not further apart than near.
+// merge joins intervals that are at most near apart.
 func merge(all []testbed.Interval, near time.Duration) []testbed.Interval {
 	slices.SortFunc(all, func(a, b testbed.Interval) int { return int(a.From - b.From) })
 	var out []testbed.Interval

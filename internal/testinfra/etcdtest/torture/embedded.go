@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// kinds are the kinds of faults that apply to the run's store.
+// kinds returns the kinds of faults that apply to the run's store.
 func (s *stage) kinds() []kind {
 	if s.opts.embedded != nil {
 		return s.opts.kinds
@@ -20,7 +20,7 @@ func (s *stage) kinds() []kind {
 	return slices.DeleteFunc(slices.Clone(s.opts.kinds), func(k kind) bool { return k >= killStore })
 }
 
-// storeParts returns the store nodes that a fault needs for itself.
+// storeParts returns the store nodes that a fault needs exclusively.
 func (s *stage) storeParts(k kind, victim ha.MemberID) []string {
 	var parts []string
 	for _, name := range memberNames() {
@@ -30,13 +30,13 @@ func (s *stage) storeParts(k kind, victim ha.MemberID) []string {
 		}
 	}
 	if k == wipeStore {
-		parts = append(parts, "wipe") // a second lost directory would be a lost majority
+		parts = append(parts, "wipe") // losing a second directory would lose the majority
 	}
 	return parts
 }
 
-// hitStore does a fault's share to a member's store node, and returns what undoes it. The
-// nodes' own traffic passes no proxy, so the node of an isolated member is frozen.
+// hitStore applies a fault to a member's store node, and returns the function that undoes it.
+// Traffic between the nodes passes no proxy, so the node of an isolated member is frozen.
 func (s *stage) hitStore(ctx context.Context, k kind, victim ha.MemberID) (undo func() error, err error) {
 	node := s.cluster.StoreNode(victim)
 	start := func() error { return node.Start(ctx) }

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// engine is what the servers are of.
+// engine is the kind of database server.
 type engine uint8
 
 // The engines.
@@ -24,7 +24,7 @@ const (
 
 var engineNames = [numEngines]string{"postgres", "opengauss"} // read-only
 
-// String is the word of the command line.
+// String returns the command-line value.
 func (e engine) String() string { return engineNames[e] }
 
 func parseEngine(word string) (engine, error) {
@@ -36,7 +36,7 @@ func parseEngine(word string) (engine, error) {
 	return 0, fmt.Errorf("-engine %q: want postgres or opengauss", word)
 }
 
-// binaries finds PostgreSQL's programs, where they are wanted.
+// binaries finds PostgreSQL's programs, if they are needed.
 func (e engine) binaries(ctx context.Context) (postgres.Binaries, error) {
 	if e != onPostgres {
 		return postgres.Binaries{}, nil
@@ -44,8 +44,7 @@ func (e engine) binaries(ctx context.Context) (postgres.Binaries, error) {
 	return postgres.FindBinaries(ctx)
 }
 
-// gauss finds openGauss, or builds the simulated one below dir, where it is
-// wanted.
+// gauss finds openGauss or builds the simulated one below dir, if it is needed.
 func (e engine) gauss(ctx context.Context, dir string) (testbed.Gauss, error) {
 	if e != onGauss {
 		return testbed.Gauss{}, nil
@@ -61,8 +60,8 @@ func (e engine) title(bin postgres.Binaries) string {
 	return "openGauss"
 }
 
-// parameters of the servers. Servers are killed here, machines are not: what the
-// kernel has is safe.
+// parameters returns the server settings. Only processes are killed here, so data that has reached
+// the kernel is safe.
 func (e engine) parameters() map[string]string {
 	p := map[string]string{"fsync": "off", "autovacuum": "off"}
 	if e == onPostgres {

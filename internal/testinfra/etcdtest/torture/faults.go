@@ -26,11 +26,11 @@ const (
 	freezeManager
 	freezeBoth
 	breakLink  // between two parties
-	isolate    // a member, from everybody
-	vanish     // isolate a member and kill it: a machine that lost power
-	stopEtcd   // and start it again
-	switchover // a request: no fault, but a bad moment for one
-	restart    // of a member, in order
+	isolate    // a member, from all other parties
+	vanish     // isolate a member and kill it, as in a power failure
+	stopEtcd   // and restart it
+	switchover // not a fault, but a bad moment for one
+	restart    // a graceful restart of a member
 	killStore  // a member's node of the embedded store; this and the following need that store
 	freezeStore
 	wipeStore // kill the node and delete its directory
@@ -46,10 +46,10 @@ var kindNames = [numKinds]string{ // read-only
 // String names the kind.
 func (k kind) String() string { return kindNames[k] }
 
-// weights are how often a kind is drawn, compared with the others.
+// weights holds the relative frequency of each kind.
 var weights = [numKinds]int{4, 3, 4, 3, 4, 4, 10, 3, 2, 2, 4, 2, 8, 6, 4} // read-only
 
-// allKinds are all kinds.
+// allKinds returns all kinds.
 func allKinds() []kind {
 	var all []kind
 	for k := range numKinds {
@@ -58,7 +58,7 @@ func allKinds() []kind {
 	return all
 }
 
-// parseKinds reads a list such as "kill server,isolate". Empty is all.
+// parseKinds parses a list such as "kill server,isolate". Empty means all.
 func parseKinds(text string) ([]kind, error) {
 	if text == "" {
 		return allKinds(), nil
@@ -74,22 +74,21 @@ func parseKinds(text string) ([]kind, error) {
 	return kinds, nil
 }
 
-// fault is one fault as it was drawn: the seed decides all of it, and only who
-// is primary when it happens decides whom it hits.
+// fault is one randomly selected fault. The seed determines all its fields, but its target also
+// depends on which member is primary at the time.
 type fault struct {
 	kind    kind
-	after   time.Duration   // since the begin of its round
+	after   time.Duration   // since the start of its round
 	hold    time.Duration   // until it is undone
-	primary bool            // hits the primary, if there is one
-	member  int             // else this one, or counted from the primary
-	other   int             // the other party of a link, of others()
+	primary bool            // targets the primary, if there is one
+	member  int             // otherwise this member, possibly counted from the primary
+	other   int             // the other party of a link, as an index into others()
 	trouble testbed.Trouble // of a link
-	gentle  bool            // kill the postmaster alone, and let its children find out
-	reverse bool            // the one way is the other way
+	gentle  bool            // kill only the postmaster, and leave its children to notice
+	reverse bool            // reverses the direction of a one-way fault
 }
 
-// draw draws the faults of one round. It takes the same number of random
-// numbers whatever it draws.
+// draw selects the faults of one round. It always consumes the same amount of random numbers.
 func draw(rng *rand.Rand, kinds []kind) []fault {
 	faults := make([]fault, 0, 3)
 	n := 1 + []int{0, 1, 1, 2, 2}[rng.IntN(5)]
@@ -123,7 +122,7 @@ func pick(rng *rand.Rand, kinds []kind) kind {
 	return kinds[0]
 }
 
-// holdTime is a blink, or shorter or longer than a lease.
+// holdTime returns a duration that is very short, or shorter or longer than a lease.
 func holdTime(rng *rand.Rand) time.Duration {
 	from, to := [...]int{50, 1000, 4000, 8000}, [...]int{1000, 4000, 8000, 14000}
 	class, share := []int{0, 0, 1, 1, 2, 2, 3}[rng.IntN(7)], rng.Float64()
@@ -132,14 +131,14 @@ func holdTime(rng *rand.Rand) time.Duration {
 
 func millis(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// round is a time for a story.
+// round rounds a duration for the event log.
 func round(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
 
-// memberNames are the members.
+// memberNames returns the names of the members.
 func memberNames() []ha.MemberID { return []ha.MemberID{"m1", "m2", "m3"} }
 
-// others are all parties that a member has connections with, in an order that
-// the seed relies on.
+// others returns all parties that a member has connections with, in an order that the seeds rely
+// on.
 func others(m ha.MemberID) []testbed.Party {
 	all := []testbed.Party{testbed.PartyEtcd, testbed.PartyApp}
 	for _, o := range memberNames() {

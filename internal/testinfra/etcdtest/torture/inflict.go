@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// claim takes parts of the stage for one fault, all or none: two faults never
-// handle the same process or connection.
+// claim reserves all of the given components for one fault, or none, so that two faults never
+// affect the same process or connection.
 func (s *stage) claim(parts ...string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -36,7 +36,7 @@ func (s *stage) release(parts ...string) {
 	}
 }
 
-// victim is the member that a fault hits.
+// victim returns the member that a fault targets.
 func (s *stage) victim(f fault) *testbed.Real {
 	st := s.cluster.Status.Get()
 	i := slices.IndexFunc(s.cluster.Servers(), func(m *testbed.Real) bool { return m.Name() == st.Primary })
@@ -49,7 +49,7 @@ func (s *stage) victim(f fault) *testbed.Real {
 	return s.cluster.Servers()[(i+1+f.member%2)%len(s.cluster.Servers())]
 }
 
-// inflict does a fault and undoes it, also when ctx ends meanwhile.
+// inflict injects a fault and undoes it, even if ctx is done in the meantime.
 func (s *stage) inflict(ctx context.Context, f fault) error {
 	m := s.victim(f)
 	self := testbed.Party(m.Name())
@@ -105,7 +105,7 @@ func (s *stage) inflict(ctx context.Context, f fault) error {
 	return nil
 }
 
-// begin does a fault and returns what undoes it, if anything has to.
+// begin injects a fault and returns the function that undoes it, if one is needed.
 func (s *stage) begin(ctx context.Context, f fault, m *testbed.Real, self, other testbed.Party, what string) (undo func() error, err error) {
 	if f.kind != switchover && f.kind != killServer && f.kind != restart {
 		s.story.say("fault", "%s for %s", what, round(f.hold))
@@ -164,7 +164,7 @@ func (s *stage) breakLink(f fault, m *testbed.Real, self, other testbed.Party) (
 	}
 }
 
-// switchOver asks for a switchover to whoever is best. It may be refused.
+// switchOver requests a switchover to the best candidate. It may be rejected.
 func (s *stage) switchOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()

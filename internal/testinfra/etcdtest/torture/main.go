@@ -23,7 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// What the program exits with.
+// Exit statuses.
 const (
 	exitGood  = 0
 	exitBad   = 1
@@ -40,28 +40,28 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// options are what a run is started with.
+// options holds the parameters of a run.
 type options struct {
 	seed     uint64
 	duration time.Duration
 	kinds    []kind
 	engine   engine
 	settings ha.Settings
-	logs     string             // directory for story and logs of a run that went wrong; empty for none
+	logs     string             // directory for the event log and the logs of a failed run; empty for none
 	calm     *calm              // pauses and lost packets instead of random faults
 	script   func(*stage) error // instead of random faults
 	embedded control.Launcher   // nil for an external etcd
-	bare     bool               // without guards beside the servers
+	bare     bool               // without guards for the servers
 }
 
-// settingsOf are those of the cluster: one standby must have what is
-// acknowledged, nobody stops automation because there is much to do, standbys
-// ask before they doubt, and the defaults for all else.
+// settingsOf returns the cluster's settings: one standby must have each acknowledged commit,
+// frequent failovers do not stop the automation, standbys query the primary before they suspect it,
+// and all else is the default.
 func settingsOf(quorum bool) ha.Settings {
 	return ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}, FailoverLimit: -1, AskPrimary: quorum}
 }
 
-// run is the whole program. It returns when nothing of it is left.
+// run runs the whole program, and returns after it has cleaned up.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	fs := flag.NewFlagSet("torture", flag.ContinueOnError)
 	fs.SetOutput(stderr)

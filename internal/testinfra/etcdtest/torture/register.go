@@ -18,25 +18,23 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// registerSpan is how many answered operations a register gets before the
-// clients go on with the next one: the cost of a check grows faster than the
-// history, and histories of different registers can be checked one by one,
+// registerSpan is the number of completed operations per register before the clients move to the
+// next. The cost of a check grows faster than the history, and registers can be checked separately
 // because linearizability is local (Herlihy and Wing, 1990).
 const registerSpan = 1000
 
-// checkLimit bounds the check of one register. It takes milliseconds.
+// checkLimit is the timeout for checking one register, which normally takes milliseconds.
 const checkLimit = 30 * time.Second
 
-// accessor reads and writes registers, which are 0 at first. After an error
-// nobody knows whether a write has happened, unless it wraps errNotDone. One
-// goroutine uses it.
+// accessor reads and writes registers, whose initial value is 0. After an error the outcome of a
+// write is unknown, unless the error wraps errNotDone. It is not safe for concurrent use.
 type accessor interface {
 	write(ctx context.Context, register, value int64) error
 	read(ctx context.Context, register int64) (value int64, err error)
 	close()
 }
 
-// errNotDone: the operation was refused, or never sent.
+// errNotDone means that the operation was rejected or never sent.
 var errNotDone = errors.New("not done")
 
 // access is one operation on a register.
@@ -44,24 +42,24 @@ type access struct {
 	client   int
 	register int64
 	isWrite  bool
-	value    int64 // written, or read
+	value    int64 // the value written or read
 	when     testbed.Interval
-	known    bool // there was an answer
-	void     bool // it has not happened
+	known    bool // there was a response
+	void     bool // the operation did not happen
 }
 
-// registers are read and written by several clients, and all of it is put down.
-// All methods may be called from any goroutine.
+// registers records the reads and writes of several clients. All methods may be called from any
+// goroutine.
 type registers struct {
 	now func() time.Duration
 
 	mu       sync.Mutex
 	history  []access
-	value    int64 // newest that was given to a write: no two write the same
+	value    int64 // the last value assigned to a write; each write has a unique value
 	answered int
 }
 
-// begin puts down an operation, of unknown outcome as yet.
+// begin records an operation whose outcome is not known yet.
 func (r *registers) begin(client int, isWrite bool) (at int, a access) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -75,7 +73,7 @@ func (r *registers) begin(client int, isWrite bool) (at int, a access) {
 	return len(r.history) - 1, a
 }
 
-// end puts down the answer to an operation.
+// end records the response to an operation.
 func (r *registers) end(at int, value int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -84,14 +82,14 @@ func (r *registers) end(at int, value int64) {
 	r.answered++
 }
 
-// drop puts down that an operation has not happened.
+// drop records that an operation did not happen.
 func (r *registers) drop(at int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.history[at].void = true
 }
 
-// use reads and writes until ctx ends.
+// use reads and writes until ctx is done.
 func (r *registers) use(ctx context.Context, client int, rng *rand.Rand, to accessor, pace time.Duration) {
 	defer to.close()
 	for ctx.Err() == nil {
@@ -125,24 +123,23 @@ func (r *registers) snapshot() []access {
 	return slices.Clone(r.history)
 }
 
-// registerVerdict is what the histories of all registers show.
+// registerVerdict is the result of checking all registers.
 type registerVerdict struct {
-	Operations int // that were answered
-	Unknown    int // that were not
+	Operations int // with a response
+	Unknown    int // without a response
 	Registers  int
 	Bad        []badRegister
 }
 
-// badRegister is one that no single copy could have behaved like, or that could
-// not be decided in time.
+// badRegister is a register whose history is not linearizable, or could not be checked in time.
 type badRegister struct {
 	register int64
 	why      porcupine.CheckResult
 	info     porcupine.LinearizationInfo
 }
 
-// judgeRegisters looks whether each register behaved as if there were one copy
-// of it, and each operation happened at some moment between question and answer.
+// judgeRegisters checks that each register behaved like a single copy, with each operation taking
+// effect between its request and its response.
 func judgeRegisters(history []access) registerVerdict {
 	var v registerVerdict
 	byRegister := map[int64][]access{}
@@ -167,14 +164,13 @@ func judgeRegisters(history []access) registerVerdict {
 	return v
 }
 
-// operations puts one register's history as the checker wants it. An operation
-// of unknown outcome may happen at any time or never, and each one that is left
-// open doubles the checker's work. But no two writes have the same value. So one
-// whose value nobody has read can as well never have happened: in any order of
-// the others it changes nothing. And one whose value was read has happened by
-// the end of that read. Reads that got no answer say nothing.
+// operations converts one register's history for the checker. An operation with an unknown outcome
+// may take effect at any time or never, and each one doubles the checker's work. Values are unique,
+// however. A write whose value was never read can be dropped, because it affects no ordering of the
+// others. A write whose value was read took effect by the end of that read. Reads without a
+// response are dropped.
 func operations(own []access) []porcupine.Operation {
-	seen := map[int64]time.Duration{} // end of the first read of a value to end
+	seen := map[int64]time.Duration{} // the earliest end of a read of each value
 	clients := 0
 	for _, a := range own {
 		clients = max(clients, a.client+1)
@@ -192,8 +188,8 @@ func operations(own []access) []porcupine.Operation {
 			if !a.isWrite || !ok {
 				continue
 			}
-			// Its client did other things meanwhile, so it gets a line of its own. A
-			// value that was read before it was written stays impossible.
+			// Its client continued meanwhile, so it gets its own client ID. A value that was read
+			// before it was written remains a violation.
 			op.ClientId, op.Return = clients, int64(max(at, a.when.From))
 			clients++
 		}
@@ -202,7 +198,7 @@ func operations(own []access) []porcupine.Operation {
 	return out
 }
 
-// registerModel is a register of one copy.
+// registerModel is the sequential specification of a register.
 func registerModel() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return int64(0) },
@@ -232,7 +228,7 @@ func (b badRegister) visualise(path string) error {
 	return porcupine.VisualizePath(registerModel(), b.info, path)
 }
 
-// rngOf is the random source of a register's client.
+// rngOf returns the random source for a register client.
 func rngOf(seed uint64, client int) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, math.MaxUint64-uint64(client)))
 }

@@ -17,13 +17,12 @@ import (
 )
 
 const (
-	registerPace = 25 * time.Millisecond // of one client of the registers
-	registerApps = 2                     // clients that find whoever accepts writes
+	registerPace = 25 * time.Millisecond // pause between one client's operations
+	registerApps = 2                     // clients that connect to whichever server accepts writes
 )
 
-// Both statements commit, and a commit waits for the synchronous standbys. So
-// a read is confirmed like a write: a former primary may have an old value, but
-// gets no leave to tell it.
+// Both statements commit, and a commit waits for the synchronous standbys. A read is therefore
+// confirmed like a write: a former primary may have an old value, but cannot return it.
 type registerSQL struct{ write, read string }
 
 var registerStatements = [numEngines]registerSQL{ // read-only
@@ -37,12 +36,12 @@ var registerStatements = [numEngines]registerSQL{ // read-only
 	},
 }
 
-// registerClient reads and writes the registers of servers. It is an accessor.
+// registerClient is an accessor for the registers on real servers.
 type registerClient struct {
 	sql     registerSQL
 	config  *pgx.ConnConfig
 	ports   map[string]ha.MemberID
-	loyal   bool // stays with one server, also while that is a standby
+	loyal   bool // stays with one server, even while it is a standby
 	session *testbed.Session
 }
 
@@ -80,8 +79,8 @@ func (c *registerClient) close() {
 	}
 }
 
-// startRegisters starts the clients of the registers: some that find whoever
-// accepts writes, and one that stays with each member.
+// startRegisters starts the register clients: some that connect to whichever server accepts writes,
+// and one that stays with each member.
 func (s *stage) startRegisters(ctx context.Context) error {
 	if err := s.makeRegisters(ctx); err != nil {
 		return fmt.Errorf("make registers: %w", err)
@@ -109,7 +108,7 @@ func (s *stage) startRegisters(ctx context.Context) error {
 	return nil
 }
 
-// makeRegisters makes the table on the primary.
+// makeRegisters creates the table on the primary.
 func (s *stage) makeRegisters(ctx context.Context) error {
 	st, err := s.cluster.Admin.AwaitPrimary(ctx)
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// result is what a run has shown. What happened while the manager of the
-// former primary was killed or frozen is counted apart: lease mode does not
-// promise anything for that (package comment of ha, "Assumed").
+// result is the outcome of a run. Events while the former primary's manager was killed or frozen
+// are counted separately, because lease mode guarantees nothing then (see "Assumed" in the package
+// comment of ha).
 type result struct {
 	Seed     uint64
 	Quorum   bool
@@ -28,18 +28,18 @@ type result struct {
 
 	Acknowledged int
 	Lost         tally // acknowledged rows
-	Overlaps     tally // times with two writable servers
+	Overlaps     tally // periods with two writable servers
 	Overlap      [2]time.Duration
-	Behind       tally // rows that a former primary acknowledged after the next one had
+	Behind       tally // rows that a former primary acknowledged after its successor had acknowledged one
 	Registers    registerVerdict
 	Asked        int
 	Term         ha.Term
 	Faults       [numKinds]int
-	Calm         *calm // nil unless the run demanded calm
+	Calm         *calm // nil unless the run used -calm
 	gaps         testbed.Histogram
 }
 
-// tally counts what must not happen, and what happened in the hole.
+// tally counts violations, and separately those that an absent manager excuses.
 type tally struct{ Bad, InHole int }
 
 func (t *tally) add(inHole bool) {
@@ -50,7 +50,7 @@ func (t *tally) add(inHole bool) {
 	}
 }
 
-// result sums up what is known so far.
+// result summarizes the run so far.
 func (s *stage) result() *result {
 	r := &result{Seed: s.opts.seed, Quorum: s.quorum(), Duration: s.story.now(), Calm: s.opts.calm, gaps: s.app.Gaps.Histogram()}
 	acks := s.ledger.Snapshot()
@@ -89,9 +89,8 @@ func (s *stage) result() *result {
 	return r
 }
 
-// covered reports whether two servers may be writable at the same time: in
-// quorum mode, where only one can acknowledge, or when the manager of one of
-// both was away all the time.
+// covered reports whether two servers may be writable at the same time: in quorum mode, where only
+// one can acknowledge, or if the manager of one was absent for the whole period.
 func (s *stage) covered(o testbed.Overlap) bool {
 	if s.quorum() {
 		return true
@@ -104,7 +103,7 @@ func (s *stage) covered(o testbed.Overlap) bool {
 	return false
 }
 
-// judge decides whether the run was good, given how it ended.
+// judge decides whether the run passed, given the error that ended it.
 func (r *result) judge(err error) {
 	r.Why = nil
 	bad := func(is bool, format string, args ...any) {
@@ -124,7 +123,7 @@ func (r *result) judge(err error) {
 	r.Good = len(r.Why) == 0
 }
 
-// print writes the table that ends a run.
+// print writes the final table of a run.
 func (r *result) print(out io.Writer) {
 	fmt.Fprintf(out, "\nseed %d, %s mode, %.0f s, %d terms\n\n", r.Seed, modeName(r.Quorum), r.Duration.Seconds(), r.Term)
 	excuse := [2]string{"while a manager was", "killed or frozen"}

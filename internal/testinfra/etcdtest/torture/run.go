@@ -16,16 +16,15 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// settleLimit bounds how long the cluster may take to be whole again when
-// nothing is wrong any more: more than the worst case of Bound, a rejoin by
-// copying included.
+// settleLimit is how long the cluster may take to recover after the last fault. It exceeds the
+// worst case of Bound plus a rejoin with a full copy.
 const settleLimit = 90 * time.Second
 
-// serveLimit bounds how long the application may wait for an acknowledgement
-// after the last fault has ended. A few seconds are usual.
+// serveLimit is how long the application may wait for an acknowledgement after the last fault. It
+// usually takes a few seconds.
 const serveLimit = 40 * time.Second
 
-// torture is a whole run. The result is complete also when there is an error.
+// torture performs a whole run. The result is complete even after an error.
 func torture(ctx context.Context, opts options, live io.Writer) (r *result, err error) {
 	bin, err := opts.engine.binaries(ctx)
 	if err != nil {
@@ -70,7 +69,7 @@ func torture(ctx context.Context, opts options, live io.Writer) (r *result, err 
 	return nil, err
 }
 
-// rounds does faults until the time is over.
+// rounds injects faults until the time is up.
 func (s *stage) rounds() error {
 	rng := rand.New(rand.NewPCG(s.opts.seed, 0))
 	for end := s.story.now() + s.opts.duration; s.story.now() < end; {
@@ -82,9 +81,9 @@ func (s *stage) rounds() error {
 	return nil
 }
 
-// round does the faults of one round, waits until writes are acknowledged
-// again, and looks for all rows. When it is not to be calm, the next round
-// meets a cluster that is not whole yet.
+// round injects the faults of one round, waits until writes are acknowledged again, and checks all
+// rows. Unless it must wait for a full recovery, the next round starts on a cluster that is still
+// recovering.
 func (s *stage) round(faults []fault, calm bool) error {
 	var group sync.WaitGroup
 	errs := make([]error, len(faults))
@@ -115,20 +114,20 @@ func (s *stage) round(faults []fault, calm bool) error {
 	return s.check(ctx)
 }
 
-// check looks for every acknowledged row on the primary.
+// check verifies that the primary has every acknowledged row.
 func (s *stage) check(ctx context.Context) error {
 	var failed error
 	for ctx.Err() == nil {
 		before := s.cluster.Status.Get()
 		acks := s.ledger.Snapshot()
 		m := s.cluster.Member(before.Primary)
-		if m == nil { // a role changes: a fault had an effect after its end
+		if m == nil { // a role is changing, as a late effect of a fault
 			failed = errors.New("check: no primary")
 			testbed.Wait(ctx, 100*time.Millisecond)
 			continue
 		}
 		rows, err := m.Rows(ctx)
-		if err != nil { // it was killed a moment ago, and nobody has noticed yet
+		if err != nil { // it was just killed, which has not been detected yet
 			failed = fmt.Errorf("check: read the rows of %s: %w", m.Name(), err)
 			testbed.Wait(ctx, 100*time.Millisecond)
 			continue
@@ -138,7 +137,7 @@ func (s *stage) check(ctx context.Context) error {
 			return fmt.Errorf("check: %w", err)
 		}
 		if after.Term != before.Term || after.Primary != before.Primary {
-			continue // not the primary's rows for certain
+			continue // the rows may not be the primary's
 		}
 		s.tellLost(s.ledger.Compare(acks, rows))
 		s.story.say("check", "%s in term %d: %d acknowledged, %d rows", m.Name(), after.Term, len(acks), len(rows))
@@ -147,7 +146,7 @@ func (s *stage) check(ctx context.Context) error {
 	return errors.Join(context.Cause(ctx), failed)
 }
 
-// tellLost names the first rows that are lost, and all that have no excuse.
+// tellLost reports the first lost rows, and all whose loss is not excused.
 func (s *stage) tellLost(lost []testbed.Ack) {
 	const enough = 5
 	for i, a := range lost {
@@ -161,8 +160,7 @@ func (s *stage) tellLost(lost []testbed.Ack) {
 	}
 }
 
-// excuse says that a row was acknowledged when its member's manager could not
-// do its duty.
+// excuse notes that a row was acknowledged while its member's manager could not do its work.
 func (s *stage) excuse(a testbed.Ack) string {
 	if s.inHole(a) {
 		return ", while its manager was away"
@@ -170,8 +168,7 @@ func (s *stage) excuse(a testbed.Ack) string {
 	return ""
 }
 
-// inHole reports whether lease mode promises nothing for a row. Quorum mode
-// always does.
+// inHole reports whether lease mode gives no guarantee for a row. Quorum mode always gives one.
 func (s *stage) inHole(a testbed.Ack) bool {
 	if s.quorum() {
 		return false
@@ -179,8 +176,8 @@ func (s *stage) inHole(a testbed.Ack) bool {
 	return slices.ContainsFunc(s.duties.holes(a.Member, &s.opts), a.When.Meets)
 }
 
-// finish compares all members and ends them in order, if all went well; the
-// writers stop in any case.
+// finish stops the writers. If the run has passed, it also compares all members and shuts them down
+// gracefully.
 func (s *stage) finish(well bool) error {
 	if !well {
 		s.stopWriting()

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// stage is everything that a run needs: the cluster, writers, watcher, and the
-// books that are kept. close removes it.
+// stage holds everything that a run needs: the cluster, the writers, the watcher and the records.
+// close removes it.
 type stage struct {
 	opts    options
 	story   *story
@@ -28,16 +28,16 @@ type stage struct {
 	duties  *duties
 	ledger  *testbed.Ledger
 	watcher *testbed.Watcher
-	app     *testbed.Writer   // finds whoever accepts writes, through the network
+	app     *testbed.Writer   // connects through the proxies to whichever server accepts writes
 	loyal   []*testbed.Writer // each stays with one member
-	// registers are read and written, too, in quorum mode.
+	// registers is used only in quorum mode.
 	registers *registers
 
 	mu     sync.Mutex
-	busy   map[string]bool // parts that a fault has claimed
+	busy   map[string]bool // components that a fault has reserved
 	counts [numKinds]int
 
-	ctx         context.Context // ends with the run, or when something fails in the background
+	ctx         context.Context // canceled when the run ends or a background task fails
 	fail        context.CancelCauseFunc
 	background  sync.WaitGroup
 	stopWriting context.CancelFunc
@@ -45,8 +45,8 @@ type stage struct {
 }
 
 const (
-	foundLimit = 15 * time.Minute // for making the database, which takes minutes on a busy machine
-	writeLimit = 3 * time.Second  // for one write, connecting included
+	foundLimit = 15 * time.Minute // timeout for creating the database, which takes minutes on a busy machine
+	writeLimit = 3 * time.Second  // timeout for one write, including the connection
 	longGap    = 400 * time.Millisecond
 )
 
@@ -75,7 +75,7 @@ func newStage(ctx context.Context, opts options, live io.Writer) *stage {
 	return s
 }
 
-// open starts everything and returns when the writers have begun.
+// open starts everything and returns once the writers have started.
 func (s *stage) open(bin postgres.Binaries) error {
 	dir, err := testbed.MakeDir("gktorture", true)
 	if err != nil {
@@ -145,7 +145,7 @@ func (s *stage) startWriters() (err error) {
 	return nil
 }
 
-// quorum reports whether the synchronous standbys decide who is primary.
+// quorum reports whether the synchronous standbys elect the primary.
 func (s *stage) quorum() bool { return s.opts.settings.Durability.Quorum }
 
 func modeName(quorum bool) string {
@@ -170,8 +170,8 @@ func (s *stage) count(f fault) {
 	s.counts[f.kind]++
 }
 
-// keepLogs copies the story and the logs of managers and servers to dir, and
-// shows the registers that went wrong.
+// keepLogs copies the event log and the logs of the managers and servers to dir, and visualizes the
+// registers that failed.
 func (s *stage) keepLogs(dir string, bad []badRegister) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -201,8 +201,7 @@ func (s *stage) keepLogs(dir string, bad []badRegister) error {
 	return errors.Join(errs...)
 }
 
-// keepStatus writes down what the records say, and what each manager says of
-// itself.
+// keepStatus saves the cluster's status and each manager's own status.
 func (s *stage) keepStatus(path string) error {
 	status := struct {
 		Cluster ha.ClusterStatus
@@ -215,7 +214,7 @@ func (s *stage) keepStatus(path string) error {
 	return errors.Join(err, os.WriteFile(path, text, 0o644))
 }
 
-// close ends everything and removes the directory.
+// close stops everything and removes the directory.
 func (s *stage) close() error {
 	s.stopWriting()
 	s.fail(context.Canceled)

@@ -13,12 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// story is what happened, line by line, each with the time since the start.
+// story is the event log of a run. Each line has the time since the start.
 type story struct {
 	began time.Time
 	mu    sync.Mutex
 	lines []string
-	live  io.Writer // also gets each line; may be io.Discard
+	live  io.Writer // also receives each line; may be io.Discard
 }
 
 func newStory(live io.Writer) *story { return &story{began: time.Now(), live: live} }
@@ -26,7 +26,7 @@ func newStory(live io.Writer) *story { return &story{began: time.Now(), live: li
 // now is the time since the start.
 func (s *story) now() time.Duration { return time.Since(s.began) }
 
-// say adds a line. who is a member, "app", "etcd", "check" and the like.
+// say adds a line. who is a member, "app", "etcd", "check" or similar.
 func (s *story) say(who, format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -35,12 +35,12 @@ func (s *story) say(who, format string, args ...any) {
 	fmt.Fprintln(s.live, line)
 }
 
-// sayState tells of a member's step from state to state.
+// sayState logs a member's state change.
 func (s *story) sayState(c ha.StateChange) {
 	s.say(string(c.Member), "%s -> %s (%s, term %d, %s) %s", c.From, c.To, c.Trigger, c.Term, c.LSN, c.Why)
 }
 
-// text is the whole story.
+// text returns the whole event log.
 func (s *story) text() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cm asks CM's agent as CM's library does inside dssserver and gaussdb:
-// over the agent's socket, one question at a time.
+// Package cm talks to CM's agent as CM's library does in dssserver and gaussdb: over the agent's
+// socket, one request at a time.
 package cm
 
 import (
@@ -16,21 +16,21 @@ import (
 	"time"
 )
 
-// Codes of the library that its users tell apart.
+// The library's result codes that callers distinguish.
 const (
 	Done    = 0
 	Timeout = 5
 	NoOwner = 6
 )
 
-// Instance is one on the list.
+// Instance is an entry in the instance list.
 type Instance struct {
 	ID     uint32
 	Member bool
-	Status uint32 // 1 is online
+	Status uint32 // 1 means online
 }
 
-// Client is a link to the agent of this host, found by $GAUSSHOME.
+// Client is a connection to this host's agent, which is located through $GAUSSHOME.
 type Client struct {
 	socket net.Conn
 	List   []Instance
@@ -41,8 +41,8 @@ const patience = 5 * time.Second
 
 var errNo = errors.New("cm: the agent does not know this instance")
 
-// Dial says who the program is. Before, the library opens its log, for which it makes
-// one directory and no more.
+// Dial connects and identifies the program. Like the library, it first opens a log, for which it
+// creates only the last directory of the path.
 func Dial(resource string, id uint32) (*Client, error) {
 	if err := os.Mkdir(filepath.Join(os.Getenv("GAUSSLOG"), "cm", "cm_client"), 0o700); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, fmt.Errorf("open log file failed: %w", err)
@@ -66,7 +66,7 @@ func Dial(resource string, id uint32) (*Client, error) {
 	return c, nil
 }
 
-// Close ends the link.
+// Close closes the connection.
 func (c *Client) Close() error { return c.socket.Close() }
 
 func name(text string) []byte {
@@ -85,7 +85,8 @@ func (c *Client) send(kind uint32, body []byte) error {
 
 var sizes = map[uint32]int{141: 0, 142: 1328, 143: 1328, 144: 8, 159: 8, 161: 40} // read-only
 
-// until reads messages up to one of a kind, and takes lists on the way.
+// until reads messages until one of the given kind arrives, and processes any instance lists before
+// it.
 func (c *Client) until(kinds ...uint32) ([]byte, error) {
 	if err := c.socket.SetReadDeadline(time.Now().Add(patience)); err != nil {
 		return nil, err
@@ -124,7 +125,7 @@ func (c *Client) take(body []byte) {
 	}
 }
 
-// Refresh is a heartbeat: the agent answers with a list when it has a newer one.
+// Refresh sends a heartbeat. The agent responds with the instance list if it has changed.
 func (c *Client) Refresh() error {
 	if err := c.send(136, binary.LittleEndian.AppendUint64(nil, c.list)); err != nil {
 		return err
@@ -146,16 +147,16 @@ func (c *Client) ask(op, target uint32, lock string) (owner, code uint32, err er
 	return binary.LittleEndian.Uint32(answer), binary.LittleEndian.Uint32(answer[4:]), nil
 }
 
-// Owner says who has a lock.
+// Owner returns the holder of a lock.
 func (c *Client) Owner(lock string) (owner, code uint32, err error) { return c.ask(2, 0, lock) }
 
-// Lock takes a free one.
+// Lock acquires a free lock.
 func (c *Client) Lock(lock string) (code uint32, err error) {
 	_, code, err = c.ask(0, 0, lock)
 	return code, err
 }
 
-// Transfer gives one to another instance.
+// Transfer passes a lock to another instance.
 func (c *Client) Transfer(lock string, to uint32) (code uint32, err error) {
 	_, code, err = c.ask(3, to, lock)
 	return code, err

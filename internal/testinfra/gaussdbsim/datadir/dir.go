@@ -23,7 +23,7 @@ import (
 // Dir is the path of a data directory.
 type Dir string
 
-// Names of files that requests, results and markers are.
+// Names of the files for requests, results and markers.
 const (
 	TermFile          = "term_file"
 	Failover          = "failover"
@@ -57,15 +57,15 @@ const (
 	controlFile       = "global/pg_control"
 )
 
-// Path gives the path of a file in the directory.
+// Path returns the path of a file in the directory.
 func (d Dir) Path(name string) string { return filepath.Join(string(d), name) }
 
-// Write replaces a file in one step.
+// Write replaces a file atomically.
 func (d Dir) Write(name string, data []byte) error {
 	return atomicfile.Write(d.Path(name), data, 0o600, atomicfile.Owner{})
 }
 
-// Exists reports whether the file is there.
+// Exists reports whether the file exists.
 func (d Dir) Exists(name string) bool {
 	_, err := os.Stat(d.Path(name))
 	return err == nil
@@ -80,13 +80,13 @@ func (d Dir) Take(name string) (data []byte, ok bool) {
 	return data, os.Remove(d.Path(name)) == nil
 }
 
-// Put writes a request as gs_ctl does, which a reader can find half written.
+// Put writes a request non-atomically, as gs_ctl does, so a reader can see part of it.
 func (d Dir) Put(name string, data []byte) error { return os.WriteFile(d.Path(name), data, 0o600) }
 
-// Int32 writes a number as requests have it.
+// Int32 encodes a number for a request.
 func Int32(n int32) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(n)) }
 
-// ReadInt32 reads the first number of a request, 0 when it is cut short.
+// ReadInt32 reads the first number of a request, or returns 0 if it is truncated.
 func ReadInt32(b []byte) int32 {
 	if len(b) < 4 {
 		return 0
@@ -112,7 +112,7 @@ func (d Dir) ReadState() (opengauss.StateFile, error) {
 	return opengauss.ParseStateFile(b)
 }
 
-// WriteState writes gaussdb.state by way of gaussdb.state.temp.
+// WriteState writes gaussdb.state through gaussdb.state.temp.
 func (d Dir) WriteState(s opengauss.StateFile) error {
 	s.HasChannel = true
 	b, err := s.MarshalBinary()
@@ -122,7 +122,7 @@ func (d Dir) WriteState(s opengauss.StateFile) error {
 	return d.Write(stateFile, b)
 }
 
-// StateTime gives when gaussdb.state was last written.
+// StateTime returns the modification time of gaussdb.state.
 func (d Dir) StateTime() time.Time {
 	fi, err := os.Stat(d.Path(stateFile))
 	if err != nil {
@@ -168,11 +168,11 @@ func (d Dir) WritePID(p PID) error {
 // RemovePID removes postmaster.pid.
 func (d Dir) RemovePID() error { return os.Remove(d.Path(pidFile)) }
 
-// PIDPath gives the path of postmaster.pid.
+// PIDPath returns the path of postmaster.pid.
 func (d Dir) PIDPath() string { return d.Path(pidFile) }
 
-// IsServer reports whether the process runs and has this directory as its own:
-// a process number can have gone to another program, or another server.
+// IsServer reports whether the process is running on this directory. Its PID may have been reused
+// by another program or server.
 func (d Dir) IsServer(pid int) bool {
 	if pid <= 0 || syscall.Kill(pid, 0) != nil {
 		return false
@@ -188,7 +188,7 @@ func (d Dir) IsServer(pid int) bool {
 	return err == nil && cwd == d.Real()
 }
 
-// Real gives the path without symbolic links.
+// Real returns the path without symbolic links.
 func (d Dir) Real() string {
 	if p, err := filepath.EvalSymlinks(string(d)); err == nil {
 		return p
@@ -223,7 +223,7 @@ func (d Dir) ReadOpts() (line string, argv []string, err error) {
 	return line, argv, nil
 }
 
-// ReadControl reads the stand-in of the control file.
+// ReadControl reads the simulated control file.
 func (d Dir) ReadControl() (opengauss.ControlData, error) {
 	b, err := os.ReadFile(d.Path(controlFile))
 	if err != nil {
@@ -232,13 +232,13 @@ func (d Dir) ReadControl() (opengauss.ControlData, error) {
 	return opengauss.ParseControlData(string(b))
 }
 
-// WriteControl writes the stand-in of the control file: the text that
-// pg_controldata prints.
+// WriteControl writes the simulated control file, which holds the output of pg_controldata.
 func (d Dir) WriteControl(c opengauss.ControlData) error {
 	return d.Write(controlFile, []byte(c.String()))
 }
 
-// Disconnect is disable_conn_file: whom the walreceiver may connect to.
+// Disconnect is the content of disable_conn_file, which restricts the servers that the WAL receiver
+// may connect to.
 type Disconnect struct {
 	Mode int32 // 0 polling, 1 specified, 2 prohibited
 	Host string
@@ -264,5 +264,5 @@ func (d Dir) WriteDisconnect(c Disconnect) error {
 	return d.Write(DisableConn, b)
 }
 
-// IsMissing reports whether an error says that a file is not there.
+// IsMissing reports whether an error means that a file does not exist.
 func IsMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }

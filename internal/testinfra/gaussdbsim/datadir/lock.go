@@ -12,8 +12,8 @@ import (
 // ErrLocked is the error for a lock that another process holds.
 var ErrLocked = errors.New("datadir: locked by another process")
 
-// LockServer takes the server's lock until the file is closed. It is the only one
-// that the real server takes with flock(2) (miscinit.cpp: CreatePidLockFile).
+// LockServer holds the server's lock until the file is closed. It is the only lock that the real
+// server takes with flock(2) (miscinit.cpp: CreatePidLockFile).
 func (d Dir) LockServer() (*os.File, error) {
 	return lock(d.Path(pidLock), func(fd uintptr) error { return syscall.Flock(int(fd), syscall.LOCK_EX|syscall.LOCK_NB) })
 }
@@ -21,15 +21,14 @@ func (d Dir) LockServer() (*os.File, error) {
 // LockCtl takes the lock of gs_ctl until the file is closed.
 func (d Dir) LockCtl() (*os.File, error) { return Lock(d.Path(CtlLock)) }
 
-// ofdSetlk is F_OFD_SETLK. The real programs use F_SETLK, which keeps out the same
-// ones, but not other threads of the process that has the lock.
+// ofdSetlk is F_OFD_SETLK. The real programs use F_SETLK, which excludes the same processes but not
+// other threads of the lock's holder.
 const ofdSetlk = 37
 
-// lockSize is what the real programs lock of the file.
+// lockSize is the length of the range that the real programs lock.
 const lockSize = 1024
 
-// Lock takes the lock of openGauss's programs on a file: that of fcntl(2)
-// (flock.cpp: pgut_flock).
+// Lock locks a file with fcntl(2), as openGauss's programs do (flock.cpp: pgut_flock).
 func Lock(path string) (*os.File, error) {
 	return lock(path, func(fd uintptr) error {
 		return syscall.FcntlFlock(fd, ofdSetlk, &syscall.Flock_t{Type: syscall.F_WRLCK, Len: lockSize})

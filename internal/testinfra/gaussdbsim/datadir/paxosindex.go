@@ -10,10 +10,9 @@ import (
 	"os"
 )
 
-// PaxosFiles hold how far a member of a DCF group is, in two copies. gs_initdb -c
-// makes them. A build writes into them and makes none (backup.cpp:
-// UpdatePaxosIndexFile), and no server joins its group without them
-// (dcf_replication.cpp: InitAppliedIndex).
+// PaxosFiles names the two copies of a DCF member's applied position. gs_initdb -c creates them. A
+// build updates but never creates them (backup.cpp: UpdatePaxosIndexFile), and a server cannot join
+// its group without them (dcf_replication.cpp: InitAppliedIndex).
 func PaxosFiles() []string { return []string{"paxosindex.backup", "paxosindex"} }
 
 const (
@@ -31,7 +30,7 @@ func PaxosIndex(applied uint64) []byte {
 	return b
 }
 
-// CheckPaxosIndex reads the files as a server does that joins its group.
+// CheckPaxosIndex reads the files as a server does when it joins its group.
 func (d Dir) CheckPaxosIndex() error {
 	for _, name := range PaxosFiles() {
 		b, err := os.ReadFile(d.Path(name))
@@ -45,7 +44,7 @@ func (d Dir) CheckPaxosIndex() error {
 	return nil
 }
 
-// UpdatePaxosIndex writes the files that are there; one that is not is an error.
+// UpdatePaxosIndex rewrites the existing files. A missing file is an error.
 func (d Dir) UpdatePaxosIndex(applied uint64) error {
 	for _, name := range PaxosFiles() {
 		if !d.Exists(name) {

@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package disk is a volume that simulated servers of several hosts share: it
-// knows hosts by the numbers of their instances, and takes writes from those
-// only, as one with SCSI reservations does. It is a file.
+// Package disk simulates a volume that the servers of several hosts share, using one file. Like a
+// volume with SCSI reservations, it accepts writes only from registered hosts, which it identifies
+// by instance number.
 package disk
 
 import (
@@ -19,42 +19,42 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// ErrFenced: the volume does not know the host.
+// ErrFenced means that the host is not registered with the volume.
 var ErrFenced = errors.New("disk: reservation conflict")
 
-// State is what the volume keeps, and what the servers say to each other: the real
-// ones do that over their interconnect. Processes stand by instance.
+// State holds the volume's content and the messages between the servers, for which real servers use
+// their interconnect. The maps hold process IDs by instance.
 type State struct {
-	Hosts   []int // that may write
-	Primary int   // 1 + the instance that the last reform has made primary
+	Hosts   []int // the hosts that may write
+	Primary int   // 1 + the instance that the last reform made primary
 	Hand    int   // 1 + the instance that asks the primary to hand over
-	Rows    []Row // of writers in turns
+	Rows    []Row // the writes, grouped by consecutive writer
 
 	Control Control
-	// StandbyCluster is what the database that was started last has said of all.
+	// StandbyCluster is the cluster's run mode, as set by the last database that started.
 	StandbyCluster bool
 
 	Storage map[int]int // dssservers
-	Waiting map[int]int // databases that can be asked
-	Stable  map[int]int // those that the last reform has brought together
-	Broken  map[int]int // those whose first reform has failed
+	Waiting map[int]int // databases that respond to requests
+	Stable  map[int]int // databases that took part in the last reform
+	Broken  map[int]int // databases whose first reform failed
 }
 
-// Row is one write or more by the same process.
+// Row is one or more consecutive writes by the same process.
 type Row struct{ Instance, PID int }
 
-// Control is what stands for pg_control.
+// Control is the simulated pg_control.
 type Control struct {
 	SystemID uint64 // 0: there is no database
-	State    string // as pg_controldata says it
-	End      uint64 // of the log, at the last checkpoint
-	Term     uint64 // of the last record before it
+	State    string // as pg_controldata prints it
+	End      uint64 // end of the WAL at the last checkpoint
+	Term     uint64 // term of the last record before End
 }
 
-// LogDir is where the log of the database on a volume is.
+// LogDir returns the WAL directory of the database on a volume.
 func LogDir(volume string) string { return volume + ".log" }
 
-// Of gives the entry volume of the first group of a DSS_HOME.
+// Of returns the entry volume of the first group of a DSS_HOME.
 func Of(home string) (string, error) {
 	name := home + "/cfg/dss_vg_conf.ini"
 	text, err := os.ReadFile(name)
@@ -68,15 +68,15 @@ func Of(home string) (string, error) {
 	return groups[0].Path, nil
 }
 
-// Change reads the state of a volume, lets f change it, and writes it. One
-// program after the other does that. An error of f changes nothing.
+// Change reads the state of a volume, calls f to modify it, and writes it back, under a lock. If f
+// fails, nothing changes.
 func Change(volume string, f func(*State) error) error {
 	// Servers and tools may run as different users, as with a device.
 	lock, err := os.OpenFile(volume, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	defer lock.Close() // with it the lock goes
+	defer lock.Close() // releases the lock
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return err
 	}
@@ -95,27 +95,27 @@ func Change(volume string, f func(*State) error) error {
 	if err != nil || bytes.Equal(text, old) {
 		return err
 	}
-	// A program may be killed between the two: what stands behind the state is not read.
+	// A program may be killed between these two steps, so readers ignore any data after the state.
 	if _, err := lock.WriteAt(text, 0); err != nil {
 		return err
 	}
 	return lock.Truncate(int64(len(text)))
 }
 
-// Read gives the state of a volume.
+// Read returns the state of a volume.
 func Read(volume string) (v State, err error) {
 	err = Change(volume, func(s *State) error { v = *s; return nil })
 	return v, err
 }
 
-// Mark notes a write.
+// Mark records a write.
 func (s *State) Mark(r Row) {
 	if n := len(s.Rows); n == 0 || s.Rows[n-1] != r {
 		s.Rows = append(s.Rows, r)
 	}
 }
 
-// Write is a write of one host.
+// Write performs a write from one host.
 func Write(volume string, instance int, f func(*State)) error {
 	return Change(volume, func(s *State) error {
 		if !slices.Contains(s.Hosts, instance) {

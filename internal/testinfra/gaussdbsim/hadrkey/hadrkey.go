@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hadrkey has the key files of a streaming disaster recovery, and what is
-// encrypted with them, as "gs_guc generate -o hadr" and "gs_encrypt -f hadr" make them.
+// Package hadrkey creates the key files for streaming disaster recovery and encrypts text with
+// them, like "gs_guc generate -o hadr" and "gs_encrypt -f hadr".
 package hadrkey
 
 import (
@@ -23,7 +23,7 @@ const (
 	RandFile   = "hadr.key.rand"
 )
 
-// Sizes and places in the files.
+// Sizes and offsets in the files.
 const (
 	block      = 16
 	cipherSize = 56
@@ -34,10 +34,10 @@ const (
 	rounds     = 10000
 )
 
-// ErrBad is the error for what was not made with these keys.
+// ErrBad means that the text was not encrypted with these keys.
 var ErrBad = errors.New("hadrkey: not of these keys")
 
-// Generate makes the contents of both files.
+// Generate returns the contents of both files.
 func Generate() (cipherFile, randFile []byte, err error) {
 	random := make([]byte, 4*block+1)
 	if _, err := rand.Read(random[:4*block]); err != nil {
@@ -57,7 +57,7 @@ func Generate() (cipherFile, randFile []byte, err error) {
 	return withSum(cipherFile), withSum(randFile), nil
 }
 
-// withSum puts the sum of b behind it.
+// withSum appends the checksum of b.
 func withSum(b []byte) []byte {
 	table := crc32.MakeTable(crc32.IEEE)
 	crc := ^uint32(0)
@@ -71,7 +71,7 @@ func isWhole(b []byte, size int) bool {
 	return len(b) == size && string(withSum(b[:size-4:size-4])) == string(b)
 }
 
-// Encrypt gives text as gs_encrypt prints it.
+// Encrypt encrypts text in the format that gs_encrypt prints.
 func Encrypt(cipherFile, randFile []byte, text string) (string, error) {
 	key, secret, err := open(cipherFile, randFile)
 	if err != nil {

@@ -1,9 +1,9 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package regions makes clusters of openGauss servers for tests of disaster recovery: each
-// member with an installation of its own, as on a machine of its own. The servers are simulated
-// ones, which gs_ctl starts within milliseconds, or real ones.
+// Package regions creates openGauss clusters for disaster recovery tests. Each member has its own
+// installation, as if on its own machine. The servers are either real or simulated; gs_ctl starts a
+// simulated one within milliseconds.
 package regions
 
 import (
@@ -31,38 +31,38 @@ import (
 type Cluster struct {
 	t       testing.TB
 	Name    string
-	Port    int // of all members
+	Port    int // the same for all members
 	Members []Member
 }
 
 // Member is a server of a cluster.
 type Member struct {
-	Name    string // dn_6001, in each cluster
+	Name    string // such as dn_6001; the names repeat in each cluster
 	Address string
 	Home    string // $GAUSSHOME
 	Run     string // $PGHOST
 	Dir     string
-	// Enter begins the command line of each of its programs, when it is not at home on this
-	// machine.
+	// Enter is the prefix of each command line if the member runs on a separate host.
 	Enter string
-	user  *user.User // whose its programs are
+	user  *user.User // the user that runs its programs
 	port  int
 	real  bool
 }
 
-// Host is where a member is to run: a machine of its own, as far as the network is concerned.
+// Host is a machine with its own network on which a member runs.
 type Host struct {
 	Address string
-	Enter   string // the beginning of a command line of nsenter; empty for this machine
+	Enter   string // the start of an nsenter command line; empty for this machine
 }
 
-// small are settings with which four real servers fit on a small machine.
+// small holds settings with which four real servers fit on a small machine.
 const small = "shared_buffers = 128MB\ncstore_buffers = 16MB\nmax_process_memory = 3GB\nbulk_write_ring_size = 16MB\nmax_connections = 50\n" +
 	"enable_thread_pool = off\naudit_enabled = off\nenable_alarm = off\n"
 
-// New makes a cluster with the programs of an installation. It has a member for each address.
-// Those of this machine begin with 127.0.0.1, such as 127.0.0.11: from there openGauss's tools
-// come in. No server runs; the first member has a database, the others must be built.
+// New creates a cluster from the programs of an installation, with one member per address.
+// Addresses on this machine must start with 127.0.0.1, such as 127.0.0.11, because openGauss's
+// tools connect from there. No server is started. The first member has a database, and the others
+// must be built.
 func New(t testing.TB, installation, name string, addresses ...string) *Cluster {
 	t.Helper()
 	hosts := make([]Host, len(addresses))
@@ -72,11 +72,11 @@ func New(t testing.TB, installation, name string, addresses ...string) *Cluster 
 	return On(t, installation, name, hosts...)
 }
 
-// On is New with members on hosts of their own. Root runs their programs as nobody there: real
-// servers refuse it.
+// On is like New with members on separate hosts. If the caller is root, their programs run as the
+// user nobody, because real servers refuse to run as root.
 func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 	t.Helper()
-	base, err := os.MkdirTemp(place(), "gk") // short, for sockets
+	base, err := os.MkdirTemp(place(), "gk") // short, because of the length limit for socket paths
 	if err == nil {
 		err = os.Chmod(base, 0o755)
 	}
@@ -112,7 +112,7 @@ func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 		fmt.Fprintf(&b, "port = %[1]d\nlisten_addresses = '%[2]s'\nlocal_bind_address = '%[2]s'\napplication_name = '%[3]s'\n"+
 			"most_available_sync = on\ndatanode_heartbeat_interval = 1s\n", c.Port, m.Address, m.Name)
 		if m.real {
-			b.WriteString(small) // no unix_socket_directory: servers copy that from each other
+			b.WriteString(small) // omit unix_socket_directory, which servers copy from each other
 			c.trust(m)
 		}
 		slot := 0
@@ -135,9 +135,9 @@ func On(t testing.TB, installation, name string, hosts ...Host) *Cluster {
 	return c
 }
 
-// create makes the database of a member. A real one takes minutes on a busy machine, so only
-// the first of a cluster is made: all others are built from it before they start. And
-// $GAUSSKIT_TEST_POOL keeps it, for each cluster its own, since no two have the same.
+// create creates a member's database. A real one takes minutes on a busy machine, so only the first
+// member of a cluster gets one, and the others are built from it. $GAUSSKIT_TEST_POOL caches it,
+// separately for each cluster, because no two clusters share a database.
 func (c *Cluster) create(m Member) {
 	c.t.Helper()
 	initdb := func() {
@@ -176,7 +176,7 @@ func (c *Cluster) create(m Member) {
 	c.copyDir(kept, m.Dir)
 }
 
-// copyDir copies a directory with its owners.
+// copyDir copies a directory and preserves ownership.
 func (c *Cluster) copyDir(from, to string) {
 	c.t.Helper()
 	if out, err := exec.Command("cp", "-a", from, to).CombinedOutput(); err != nil {
@@ -184,7 +184,7 @@ func (c *Cluster) copyDir(from, to string) {
 	}
 }
 
-// trust lets the cluster's user in from all its members, as openGauss's installer does.
+// trust admits the cluster's user from all members, as openGauss's installer does.
 func (c *Cluster) trust(m Member) {
 	c.t.Helper()
 	f, err := os.OpenFile(filepath.Join(m.Dir, "pg_hba.conf"), os.O_APPEND|os.O_WRONLY, 0)
@@ -200,7 +200,7 @@ func (c *Cluster) trust(m Member) {
 	}
 }
 
-// place is where servers do not wait for a disk, if there is one.
+// place returns a memory file system, if there is one.
 func place() string {
 	const memory, enough = "/dev/shm", 1 << 30
 	var fs syscall.Statfs_t
@@ -210,7 +210,7 @@ func place() string {
 	return ""
 }
 
-// link gives a member an installation: only bin is its own, where keys are kept.
+// link creates a member's installation. Only bin, which holds the keys, is not shared.
 func (c *Cluster) link(m Member, installation string) {
 	c.t.Helper()
 	const programs = "bin"
@@ -237,7 +237,8 @@ func (c *Cluster) link(m Member, installation string) {
 	}
 }
 
-// account is the system's user whose programs run on a host, and the first of each database.
+// account returns the operating system user that runs the programs on a host, which is also each
+// database's initial user.
 func account(t testing.TB, at Host) *user.User {
 	t.Helper()
 	u, err := user.Current()
@@ -272,7 +273,7 @@ func (m Member) Env() []string {
 		"HOME=" + m.Run, simulated.Pause + "=20ms"}
 }
 
-// Output is what a program printed, and how it ended.
+// Output holds a program's output and exit status.
 type Output struct {
 	Text string
 	Exit int
@@ -283,7 +284,7 @@ func (c *Cluster) Try(m Member, name string, args ...string) Output {
 	c.t.Helper()
 	patience := time.Minute
 	if m.real {
-		patience = 10 * time.Minute // a build on a busy machine
+		patience = 10 * time.Minute // long enough for a build on a busy machine
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -299,7 +300,7 @@ func (c *Cluster) Try(m Member, name string, args ...string) Output {
 	return Output{out.String(), cmd.ProcessState.ExitCode()}
 }
 
-// Must runs a program that has to end with 0, and gives what it prints.
+// Must runs a program that must exit with status 0, and returns its output.
 func (c *Cluster) Must(m Member, name string, args ...string) string {
 	c.t.Helper()
 	out := c.Try(m, name, args...)
@@ -309,7 +310,7 @@ func (c *Cluster) Must(m Member, name string, args ...string) string {
 	return out.Text
 }
 
-// SQL runs statements as the first user of a member.
+// SQL runs statements as the member's initial user.
 func (c *Cluster) SQL(m Member, text string) string {
 	c.t.Helper()
 	out := c.Ask(m, text)
@@ -319,29 +320,29 @@ func (c *Cluster) SQL(m Member, text string) string {
 	return out.Text
 }
 
-// Ask is SQL that may fail.
+// Ask is like SQL but may fail.
 func (c *Cluster) Ask(m Member, text string) Output {
 	c.t.Helper()
 	return c.Try(m, "gsql", "-p", fmt.Sprint(m.port), "-d", "postgres", "-t", "-A", "-c", text)
 }
 
-// Role gives role and state of a member: "Main Standby|Normal".
+// Role returns a member's role and state, such as "Main Standby|Normal".
 func (c *Cluster) Role(m Member) string {
 	c.t.Helper()
 	out := c.Ask(m, "select local_role, db_state from pg_stat_get_stream_replications()")
 	return strings.TrimSpace(out.Text)
 }
 
-// Becomes waits until a member says that of itself.
+// Becomes waits until a member reports the given role and state.
 func (c *Cluster) Becomes(m Member, want string) {
 	c.t.Helper()
 	c.Eventually(m.Name+" "+want, func() bool { return c.Role(m) == want })
 }
 
-// Eventually waits for what processes of their own bring about.
+// Eventually waits for a condition that depends on other processes.
 func (c *Cluster) Eventually(what string, holds func() bool) {
 	c.t.Helper()
-	patience, between := 40*time.Second, 20*time.Millisecond // the first is reached only when something is wrong
+	patience, between := 40*time.Second, 20*time.Millisecond // the timeout expires only if something is wrong
 	if c.Members[0].real {
 		patience, between = 10*patience, 10*between
 	}
@@ -361,7 +362,7 @@ func (c *Cluster) Eventually(what string, holds func() bool) {
 	}
 }
 
-// Kill ends a member's server as a crash does. It reports whether one ran.
+// Kill kills a member's server, and reports whether one was running.
 func (c *Cluster) Kill(m Member) bool {
 	b, err := os.ReadFile(filepath.Join(m.Dir, "postmaster.pid"))
 	if err != nil {
@@ -377,7 +378,7 @@ func (c *Cluster) Kill(m Member) bool {
 	return syscall.Kill(pid, syscall.SIGKILL) == nil
 }
 
-// end ends all servers, and shows their logs when the test failed.
+// end stops all servers, and prints their logs if the test failed.
 func (c *Cluster) end() {
 	for _, m := range c.Members {
 		c.Kill(m)

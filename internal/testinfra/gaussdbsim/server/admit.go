@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// Who may come in, from where and as whom, as in auth.cpp (ClientAuthentication),
-// hba.cpp (hba_getauthmethod, check_hba) and postinit.cpp (process_startup_options).
+// Client authentication, as in auth.cpp (ClientAuthentication), hba.cpp (hba_getauthmethod,
+// check_hba) and postinit.cpp (process_startup_options).
 
 // tools are the application names of openGauss's own programs.
 var tools = []string{"gs_ctl", "cm_agent", "gs_rewind", "gs_clean", "OM"}
@@ -27,7 +27,7 @@ func (c *client) isTool() bool {
 	return slices.Contains(tools, c.args["application_name"]) || strings.Contains(c.args["options"], "remotetype=internaltool")
 }
 
-// admit finds out how a client has to prove who it is: "trust" for not at all.
+// admit returns the authentication method for a client; "trust" means none.
 func (c *client) admit(name string, initial, tool bool) (method string, err error) {
 	if c.args["replication"] == "hadr_main_standby" && !c.local {
 		if method = c.s.mainMethod(); method == "reject" {
@@ -36,7 +36,7 @@ func (c *client) admit(name string, initial, tool bool) (method string, err erro
 		return method, nil
 	}
 	if c.replicates() && (c.local || c.isInternal()) {
-		return "trust", nil // whoever it says it is
+		return "trust", nil // for any user name
 	}
 	if method, err = c.method(name); err != nil {
 		return "", err
@@ -69,11 +69,10 @@ func (c *client) admit(name string, initial, tool bool) (method string, err erro
 	return method, nil
 }
 
-// isLoopback is IsLoopBackAddr: other addresses below 127.0.0.0 are remote.
+// isLoopback imitates IsLoopBackAddr, which treats other addresses in 127.0.0.0/8 as remote.
 func isLoopback(a netip.Addr) bool { return a.String() == "127.0.0.1" || a.String() == "::1" }
 
-// isOf reports whether the process at the other end of a Unix socket is of the
-// system's user with this name.
+// isOf reports whether the peer of a Unix socket belongs to the named operating system user.
 func (c *client) isOf(name string) bool {
 	conn, ok := c.conn.(*net.UnixConn)
 	if !ok {
@@ -87,8 +86,8 @@ func (c *client) isOf(name string) bool {
 	return err == nil && u.Username == name
 }
 
-// isInternal is is_node_internal_connection: who comes from the address that he
-// connects to, or from one that is part of the text of a channel.
+// isInternal imitates is_node_internal_connection: the client's address equals the address that it
+// connects to, or occurs in the text of a channel.
 func (c *client) isInternal() bool {
 	from := c.peer().String()
 	if to, err := netip.ParseAddrPort(c.conn.LocalAddr().String()); err == nil && to.Addr().Unmap().String() == from {
@@ -111,7 +110,7 @@ func (c *client) peer() netip.Addr {
 	return netip.Addr{}
 }
 
-// method finds the rule of pg_hba.conf that decides.
+// method finds the matching rule in pg_hba.conf.
 func (c *client) method(user string) (string, error) {
 	h, err := conf.OpenHBA(c.s.dir.Path("pg_hba.conf"))
 	if err == nil {
@@ -153,8 +152,8 @@ func (c *client) matches(r conf.HBARule, user string) bool {
 	return err == nil && p.Contains(c.peer())
 }
 
-// matchesDatabase: "all" is for no replication connection, and "replication" for no other
-// (hba.cpp: check_db).
+// matchesDatabase matches a rule's database. "all" does not match replication connections, and
+// "replication" matches only those (hba.cpp: check_db).
 func (c *client) matchesDatabase(list []conf.HBAToken) bool {
 	keyword := slices.ContainsFunc(list, func(t conf.HBAToken) bool { return t.Text == "replication" && !t.Quoted })
 	if c.replicates() {

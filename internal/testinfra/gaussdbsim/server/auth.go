@@ -18,7 +18,7 @@ import (
 	"strings"
 )
 
-// verifier is a password as pg_authid has it.
+// verifier is a password as stored in pg_authid.
 type verifier struct {
 	salt, server, stored string // hex; empty without SHA256
 	iterations           int
@@ -27,8 +27,7 @@ type verifier struct {
 
 const iterationBase = "ecdfdcefade"
 
-// encodePassword makes the text of pg_authid for a password: kind is
-// password_encryption_type.
+// encodePassword returns the pg_authid text for a password. kind is password_encryption_type.
 func encodePassword(user, password string, kind, iterations int) (string, error) {
 	if strings.HasPrefix(password, "sha256") && len(password) == 209 || strings.HasPrefix(password, "md5") && len(password) == 35 {
 		return password, nil
@@ -52,7 +51,7 @@ func encodePassword(user, password string, kind, iterations int) (string, error)
 	return text + encodeIterations(iterations), nil
 }
 
-// keysOf gives the key that a password makes, and what the server stores of it.
+// keysOf returns the key derived from a password, and the part of it that the server stores.
 func keysOf(password string, salt []byte, iterations int) (key, stored []byte, err error) {
 	if key, err = pbkdf2.Key(sha1.New, password, salt, iterations, 32); err != nil {
 		return nil, nil, err
@@ -61,8 +60,8 @@ func keysOf(password string, salt []byte, iterations int) (key, stored []byte, e
 	return key, sum[:], nil
 }
 
-// EncodePassword makes the text of pg_authid for a password with the defaults:
-// SHA256, 10000 iterations.
+// EncodePassword returns the pg_authid text for a password, with the defaults: SHA256 and 10000
+// iterations.
 func EncodePassword(user, password string) (string, error) {
 	return encodePassword(user, password, 2, 10000)
 }
@@ -88,7 +87,7 @@ func decodeIterations(s string) (int, error) {
 	return n, nil
 }
 
-// parseVerifier reads the text of pg_authid.
+// parseVerifier parses the text in pg_authid.
 func parseVerifier(text string) (v verifier, err error) {
 	if m, ok := strings.CutPrefix(text, "md5"); ok && len(m) == 32 {
 		return verifier{md5: m}, nil
@@ -116,8 +115,8 @@ func md5Hex(s string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// challenge makes the body of the message 'R', and the check of the answer.
-// method is that of pg_hba.conf, minor the client's minor protocol version.
+// challenge returns the body of the 'R' message and a function that checks the response. method
+// comes from pg_hba.conf, and minor is the client's minor protocol version.
 func (v verifier) challenge(method, user string, minor int) (body []byte, check func(answer string) bool, err error) {
 	token := make([]byte, 4)
 	if _, err := rand.Read(token); err != nil {
@@ -129,7 +128,7 @@ func (v verifier) challenge(method, user string, minor int) (body []byte, check 
 		}, nil
 	}
 	if method == "md5" {
-		// What real clients answer to this fails at the real server, too.
+		// The response of real clients to this also fails on the real server.
 		body = append([]byte{0, 0, 0, 11}, v.salt...)
 		return append(body, token...), func(string) bool { return false }, nil
 	}
@@ -162,8 +161,8 @@ func (v verifier) proves(answer string, token []byte) bool {
 
 func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// stranger makes the verifier of a user that there is not: always the same for
-// a name, never to be satisfied.
+// stranger returns the verifier for a nonexistent user. It is constant for each name and matches no
+// password.
 func (s *Server) stranger(user string) verifier {
 	h := mac(s.secret[:], user)
 	n, err := strconv.Atoi(s.cfg.text("auth_iteration_count"))

@@ -13,27 +13,26 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// The planned switchover between two clusters (streaming disaster recovery). The old
-// primary is started with a file in its data directory, which makes transactions
-// read-only unless they say otherwise; then it puts a barrier into its log, behind which
-// nothing can be written while the process lives; then it and the main standby agree that
-// the standby has everything.
+// The planned switchover between two clusters (streaming disaster recovery). The old primary is
+// started with a file in its data directory that makes transactions read-only by default. It then
+// writes a barrier to its WAL, after which the process can write nothing more. Finally, it and the
+// main standby confirm that the standby has all WAL.
 
-// maintenanceFile is looked at once, when the server starts. The spelling is the real one's.
+// maintenanceFile is checked once, at startup. The spelling is openGauss's.
 const maintenanceFile = "cluster_maintance"
 
 // kindBarrier is the record of that barrier.
 const kindBarrier = 'b'
 
-// parting is how far a server is in such a switchover. A restart forgets it.
+// parting is a server's progress in such a switchover. A restart resets it.
 type parting struct {
-	barrier uint64 // end of the last barrier in the log
-	marked  bool   // a main standby was asked for it
-	agreed  bool   // both have the same end
+	barrier uint64 // end of the last barrier in the WAL
+	marked  bool   // a main standby was queried for the barrier
+	agreed  bool   // both have the same WAL end
 }
 
-// putBarrier is gs_streaming_dr_in_switchover(). The writer is never given back: a
-// second call hangs, as any write does.
+// putBarrier implements gs_streaming_dr_in_switchover(). It never releases the writer, so a second
+// call hangs like any other write.
 func putBarrier(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	if !s.maintained || s.inRecovery() {
@@ -55,8 +54,8 @@ func putBarrier(e *env, _ []any) ([][]any, error) {
 	return [][]any{{true}}, nil
 }
 
-// askTruncation is gs_streaming_dr_service_truncation_check(): it asks the main standby,
-// and says whether that has answered an earlier question.
+// askTruncation implements gs_streaming_dr_service_truncation_check(). It queries the main standby,
+// and reports whether an earlier query was answered.
 func askTruncation(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	s.mu.Lock()
@@ -68,14 +67,14 @@ func askTruncation(e *env, _ []any) ([][]any, error) {
 	}
 	for _, snd := range all {
 		if strings.HasPrefix(snd.name, hadrPrefix) && !p.agreed {
-			_ = snd.send(FrameBarrier, Position{LSN: p.barrier}) // it is asked again
+			_ = snd.send(FrameBarrier, Position{LSN: p.barrier}) // the next call retries
 		}
 	}
 	return [][]any{{p.agreed}}, nil
 }
 
-// hasBarrier is gs_streaming_dr_get_switchover_barrier(). The first call on a main standby
-// only lets it answer the primary.
+// hasBarrier implements gs_streaming_dr_get_switchover_barrier(). The first call on a main standby
+// only enables its response to the primary.
 func hasBarrier(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	s.mu.Lock()
@@ -87,7 +86,7 @@ func hasBarrier(e *env, _ []any) ([][]any, error) {
 	return [][]any{{s.mu.parting.agreed}}, nil
 }
 
-// agree is how a main standby answers the primary's barrier.
+// agree sends a main standby's response to the primary's barrier.
 func (r *receiver) agree(body []byte) error {
 	var p Position
 	if err := json.Unmarshal(body, &p); err != nil {
@@ -106,16 +105,15 @@ func (r *receiver) agree(body []byte) error {
 	return WriteFrame(conn, FrameBarrier, p)
 }
 
-// lagFields are those of gs_hadr_local_rto_and_rpo_stat(); the view below dbe_perf lacks
-// the four in the middle.
+// lagFields are the columns of gs_hadr_local_rto_and_rpo_stat(). The view in dbe_perf lacks the
+// middle four.
 const (
 	lagNames = "hadr_sender_node_name hadr_receiver_node_name "
 	lagPeers = "source_ip source_port:int4 dest_ip dest_port:int4 "
 	lagTimes = "current_rto:int8 target_rto:int8 current_rpo:int8 target_rpo:int8 rto_sleep_time:int8 rpo_sleep_time:int8"
 )
 
-// lagOf gives the rows, one for each main standby. Behind is counted from when it last
-// had everything.
+// lagOf returns one row per main standby. Lag is measured from when it last had all WAL.
 func lagOf(withPeers bool) func(e *env, _ []any) ([][]any, error) {
 	return func(e *env, _ []any) ([][]any, error) {
 		s := e.c.s
@@ -147,13 +145,13 @@ func distributedOnly(*env, []any) ([][]any, error) {
 	return nil, sql.Errorf(sql.CodeUnsupported, "unsupported view in single node mode.")
 }
 
-// recoveryFunctions are those of a streaming disaster recovery.
+// recoveryFunctions returns the functions for streaming disaster recovery.
 func recoveryFunctions(add func(name, fields string, args int, rows func(*env, []any) ([][]any, error))) {
 	for name, rows := range map[string]func(*env, []any) ([][]any, error){
 		"gs_streaming_dr_in_switchover":            putBarrier,
 		"gs_streaming_dr_service_truncation_check": askTruncation,
 		"gs_streaming_dr_get_switchover_barrier":   hasBarrier,
-		"gs_hadr_in_recovery":                      one(func(*Server) []any { return []any{true} }), // a primary says so, too
+		"gs_hadr_in_recovery":                      one(func(*Server) []any { return []any{true} }), // a primary also reports true
 		"gs_hadr_has_barrier_creator":              one(func(*Server) []any { return []any{false} }),
 		"gs_hadr_remote_rto_and_rpo_stat":          distributedOnly,
 	} {

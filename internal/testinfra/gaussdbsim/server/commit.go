@@ -20,7 +20,7 @@ const (
 	levelFlush
 	levelApply
 	levels
-	levelLocal = -1 // waits for the local disk only
+	levelLocal = -1 // waits only for the local disk
 	levelOff   = -2
 )
 
@@ -40,8 +40,7 @@ func levelOf(text string) int {
 	return levelFlush
 }
 
-// resync computes anew what is replicated as demanded, and wakes whom it
-// concerns.
+// resync recomputes the synchronously replicated positions and wakes the waiting commits.
 func (s *Server) resync() {
 	groups, err := parseSyncNames(s.syncNames())
 	if err != nil {
@@ -57,7 +56,7 @@ func (s *Server) resync() {
 		return
 	}
 	if s.mu.mode == opengauss.ModeNormal {
-		groups = nil // SyncRepWaitForLSN returns at once then
+		groups = nil // SyncRepWaitForLSN returns immediately in that case
 	}
 	for level := range levels {
 		_, at, ok := judge(groups, s.standbysLocked(level), s.log.Flushed(), lenient)
@@ -82,9 +81,9 @@ func (s *Server) standbysLocked(level int) []standby {
 	return all
 }
 
-// commit puts the writing transaction into the log and waits until it is as
-// safe as level demands. It gives the position, 0 when nothing was written. The
-// caller holds the writer, which is free again when commit returns.
+// commit writes the current transaction to the WAL and waits until it is as durable as level
+// requires. It returns the position, or 0 if nothing was written. The caller holds the writer,
+// which commit releases.
 func (s *Server) commit(ctx context.Context, level int) (at uint64, warning *sql.Error, err error) {
 	ops := s.db.Changes()
 	if len(ops) == 0 {
@@ -120,7 +119,7 @@ func (s *Server) commit(ctx context.Context, level int) (at uint64, warning *sql
 	}
 	err = s.wait(ctx, func() bool { return s.mu.syncAt[level] >= at })
 	if errors.Is(err, errCancelled) || errors.Is(err, errTimedOut) {
-		// As in PostgreSQL: the transaction is in the log and cannot be undone.
+		// As in PostgreSQL, the transaction is in the WAL and cannot be undone.
 		warning = &sql.Error{Code: "01000", Message: "canceling wait for synchronous replication due to user request",
 			Detail: "The transaction has already committed locally, but might not have been replicated to the standby."}
 		s.see(at)
@@ -132,8 +131,7 @@ func (s *Server) commit(ctx context.Context, level int) (at uint64, warning *sql
 	return at, nil, err
 }
 
-// appendChanges writes the record and stamps the rows, unless the server may
-// not write any more.
+// appendChanges writes the record and stamps the rows, unless the server may no longer write.
 func (s *Server) appendChanges(payload []byte) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,8 +148,8 @@ func (s *Server) appendChanges(payload []byte) (uint64, error) {
 	return r.End, nil
 }
 
-// checkpoint writes a record on the leader of a group, also when nothing has changed: by it a
-// manager finds out who takes the log.
+// checkpoint writes a record on the leader of a group even if nothing has changed. A manager uses
+// it to detect which members receive WAL.
 func (s *Server) checkpoint() error {
 	s.mu.Lock()
 	if s.dcf == nil || s.writableLocked("CHECKPOINT") != nil {
@@ -171,7 +169,7 @@ func (s *Server) checkpoint() error {
 	return err
 }
 
-// see lets readers see what is in the log up to a position.
+// see makes the WAL up to a position visible to readers.
 func (s *Server) see(at uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,7 +179,7 @@ func (s *Server) see(at uint64) {
 	}
 }
 
-// writableLocked says why the server takes no changes.
+// writableLocked returns the reason why the server accepts no changes.
 func (s *Server) writableLocked(what string) error {
 	readOnly := sql.Errorf(sql.CodeReadOnly, "cannot execute %s in a read-only transaction", what)
 	switch {

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// errConfig is the error for a configuration that a server does not start with.
+// errConfig means that the configuration prevents the server from starting.
 var errConfig = errors.New("configuration file contains errors")
 
 // defaults are the parameters that package conf does not describe.
@@ -35,8 +35,8 @@ var defaults = map[string]string{
 	"archive_mode": "off", "checkpoint_segments": "64",
 }
 
-// config is what postgresql.conf says. What needs a restart keeps the value
-// that it had at the start.
+// config holds the settings from postgresql.conf. Settings that need a restart keep their value
+// from the start.
 type config struct {
 	path string
 
@@ -83,7 +83,7 @@ func (c *config) read(starting bool) (conf.Settings, error) {
 	return s, nil
 }
 
-// reload reads the file again. A file that has an error changes nothing.
+// reload reads the file again. A file with an error changes nothing.
 func (c *config) reload() error {
 	lock, err := lockConf(c.path)
 	if err != nil {
@@ -100,7 +100,7 @@ func (c *config) reload() error {
 	return nil
 }
 
-// get gives the value of a parameter.
+// get returns the value of a parameter.
 func (c *config) get(name string) (string, bool) {
 	name = strings.ToLower(name)
 	p, described := conf.ParamByName(name)
@@ -125,14 +125,14 @@ func (c *config) get(name string) (string, bool) {
 	return "", false
 }
 
-// names gives what the file that is in force sets.
+// names returns the parameters that the loaded file sets.
 func (c *config) names() []string {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return slices.Sorted(maps.Keys(c.now))
 }
 
-// isSet reports whether the file that is in force says something of a parameter.
+// isSet reports whether the loaded file sets a parameter.
 func (c *config) isSet(name string) bool {
 	p, described := conf.ParamByName(name)
 	c.mu.RLock()
@@ -168,7 +168,7 @@ func (c *config) int(name string) int {
 	return n
 }
 
-// duration gives a time parameter, or fallback when it has none.
+// duration returns a time parameter, or fallback if it is not set.
 func (c *config) duration(name string, fallback time.Duration) time.Duration {
 	p, ok := conf.ParamByName(name)
 	if !ok {
@@ -181,10 +181,11 @@ func (c *config) duration(name string, fallback time.Duration) time.Duration {
 	return v.Duration()
 }
 
-// channels gives the configured replication channels, by their numbers from 1.
+// channels returns the configured replication channels, numbered from 1.
 func (c *config) channels() map[int]replconn.ServerChannel { return c.channelsOf("replconninfo") }
 
-// heartbeats reports whether the server has a thread for them: some channel names the ports.
+// heartbeats reports whether the server runs a heartbeat thread, which it does if any channel has
+// heartbeat ports.
 func (c *config) heartbeats() bool {
 	for _, ch := range c.channels() {
 		if ch.LocalHeartbeatPort != 0 && ch.RemoteHeartbeatPort != 0 {
@@ -194,7 +195,7 @@ func (c *config) heartbeats() bool {
 	return false
 }
 
-// connections is static_connections: channels to another cluster count.
+// connections returns static_connections, which includes channels to another cluster.
 func (c *config) connections() int {
 	return len(c.channels()) + len(c.channelsOf("cross_cluster_replconninfo"))
 }
@@ -213,7 +214,7 @@ func (c *config) channelsOf(prefix string) map[int]replconn.ServerChannel {
 	return out
 }
 
-// nodeName is what the server calls itself at its upstream.
+// nodeName returns the name under which the server connects to its upstream.
 func (c *config) nodeName() string {
 	if n := c.text("application_name"); n != "" {
 		return n

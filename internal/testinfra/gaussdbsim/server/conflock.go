@@ -10,8 +10,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 )
 
-// lockConf takes the lock that gs_guc takes. The real server ignores a reload
-// when it finds it held.
+// lockConf takes the same lock as gs_guc. The real server ignores a reload while the lock is held.
 func lockConf(path string) (*os.File, error) {
 	return datadir.Lock(filepath.Clean(path) + ".lock")
 }

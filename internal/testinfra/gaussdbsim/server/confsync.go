@@ -15,31 +15,28 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// Configuration sync: an upstream sends its postgresql.conf, and the standby
-// puts it in the place of its own but for the lines that belong to a member
-// (walsender.cpp: SendConfigFile; walreceiver.cpp: ProcessConfigFileMessage).
+// Configuration sync: an upstream sends its postgresql.conf, and the standby replaces its own file
+// with it, except for the member-specific lines (walsender.cpp: SendConfigFile; walreceiver.cpp:
+// ProcessConfigFileMessage).
 
-// The values of sync_config_strategy. Each server goes by the one that it was
-// started with: the upstream when it is told to reload, the standby when it
-// connects. What is sent is taken in any case.
+// The values of sync_config_strategy. Each server uses the value that it was started with: the
+// upstream on a reload, and the standby when it connects. A file that is sent is always accepted.
 const (
 	syncAll  = "all_node"
 	syncSync = "only_sync_node"
 	syncNone = "none_node"
 )
 
-// confPause is at least between two times that a sender sends the file.
+// confPause is the minimum interval between two transmissions of the file by one sender.
 const confPause = time.Second
 
-// confAgain is how long a sender waits that has found the file locked.
+// confAgain is how long a sender waits if the file is locked.
 const confAgain = 20 * time.Millisecond
 
-// maxOwnLine is how long a line of the standby may be, with its end; the real
-// MAX_PARAM_LEN.
+// maxOwnLine is the maximum length of a standby's line, including the newline (MAX_PARAM_LEN).
 const maxOwnLine = 1024
 
-// askConf asks the upstream for its file, as a standby does each time that it
-// has connected.
+// askConf requests the upstream's file, which a standby does after each connection.
 func (r *receiver) askConf(conn net.Conn) error {
 	if r.s.cfg.text("sync_config_strategy") == syncNone {
 		return nil
@@ -47,7 +44,7 @@ func (r *receiver) askConf(conn net.Conn) error {
 	return WriteFrame(conn, FrameAskConf, nil)
 }
 
-// sendConf sends the file, unless it is locked, by another sender for instance.
+// sendConf sends the file unless it is locked, for example by another sender.
 func (snd *sender) sendConf() (sent bool, err error) {
 	s := snd.s
 	lock, err := lockConf(s.cfg.path)
@@ -70,7 +67,7 @@ func (snd *sender) sendConf() (sent bool, err error) {
 	return true, snd.send(FrameConf, out)
 }
 
-// shareConf sends the file after reloads, until ctx ends.
+// shareConf sends the file after each reload, until ctx is done.
 func (snd *sender) shareConf(ctx context.Context) {
 	s := snd.s
 	var last time.Time
@@ -113,20 +110,20 @@ func (s *Server) sharesConfWith(snd *sender) bool {
 	return false
 }
 
-// wakeSenders tells all senders that the configuration was read again.
+// wakeSenders notifies all senders of a reload.
 func (s *Server) wakeSenders() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for snd := range s.mu.senders {
 		select {
 		case snd.reloaded <- struct{}{}:
-		default: // it has not seen the last one yet
+		default: // the previous notification is still pending
 		}
 	}
 }
 
-// takeConf puts the upstream's file in the place of the standby's, and makes
-// the server read it. What fails leaves the standby with its own file.
+// takeConf replaces the standby's file with the upstream's and reloads it. After a failure the
+// standby keeps its own file.
 func (r *receiver) takeConf(theirs []byte) {
 	s := r.s
 	if err := s.cfg.adopt(theirs); err != nil {
@@ -134,10 +131,10 @@ func (r *receiver) takeConf(theirs []byte) {
 		return
 	}
 	s.out.printf("update gaussdb config file success")
-	s.post(s.reload) // the real one sends itself SIGHUP
+	s.post(s.reload) // the real server sends itself SIGHUP
 }
 
-// adopt writes a file of the upstream's lines and the own ones.
+// adopt writes a file with the upstream's lines and the member-specific ones.
 func (c *config) adopt(theirs []byte) error {
 	lock, err := lockConf(c.path)
 	if err != nil {
@@ -159,9 +156,8 @@ func (c *config) adopt(theirs []byte) error {
 	return atomicfile.Write(c.path, []byte(text), 0o600, atomicfile.OwnerOf(info))
 }
 
-// mergeConf gives the upstream's file with the member's own lines. Of each name
-// the last line counts that is not commented out, or else the last one that is;
-// it takes the place of the same line of the upstream's.
+// mergeConf returns the upstream's file with the member-specific lines. For each name, the last
+// active line, or else the last commented one, replaces the corresponding line of the upstream.
 func mergeConf(theirs, own string) (string, error) {
 	lines, mine := confLines(theirs), confLines(own)
 	kept := 0
@@ -186,7 +182,7 @@ func mergeConf(theirs, own string) (string, error) {
 	return strings.Join(lines, ""), nil
 }
 
-// confLines splits a file, each line with its end.
+// confLines splits a file into lines, keeping the newlines.
 func confLines(text string) []string {
 	lines := strings.SplitAfter(text, "\n")
 	if n := len(lines); lines[n-1] == "" {
@@ -196,8 +192,7 @@ func confLines(text string) []string {
 	return lines
 }
 
-// memberOwn are the names of the lines that stay (walreceiver.cpp:
-// g_reserve_param, release 7.0).
+// memberOwn lists the member-specific parameters (walreceiver.cpp: g_reserve_param, release 7.0).
 var memberOwn = strings.Fields( // read-only
 	`application_name archive_command audit_directory available_zone comm_control_port comm_sctp_port
 	listen_addresses log_directory port replconninfo1 replconninfo2 replconninfo3 replconninfo4 replconninfo5 replconninfo6
@@ -213,8 +208,8 @@ var memberOwn = strings.Fields( // read-only
 	ss_enable_dms ss_enable_catalog_centralized ss_instance_id ss_dss_vg_name ss_dss_conn_path ss_rdma_work_config
 	ss_ock_log_path ss_scrlock_server_port ss_enable_ondemand_recovery ss_enable_ondemand_realtime_build ss_disaster_mode`)
 
-// findOption finds the line of a parameter as the real server does for this
-// purpose: the letters of the name count, and it has to be followed by "=".
+// findOption finds a parameter's line as the real server does here: the name must match exactly and
+// be followed by "=".
 func findOption(lines []string, name string) int {
 	commented := -1
 	for i := len(lines) - 1; i >= 0; i-- {

@@ -35,7 +35,7 @@ func (c *session) dataRow(fields []sql.Field, row []any, formats []int16) *pgpro
 	return d
 }
 
-// encode writes a value in the wanted format. Never nil, which would be NULL.
+// encode encodes a value in the requested format. It never returns nil, which would mean NULL.
 func (c *session) encode(oid uint32, format int16, v any) []byte {
 	if format == 0 {
 		return append([]byte{}, table.FormatValue(v)...)
@@ -107,7 +107,7 @@ func (c *session) decode(oid uint32, format int16, b []byte) (any, error) {
 	return string(b), nil
 }
 
-// peerName gives address and port of a peer.
+// peerName returns address and port of a peer.
 func peerName(a net.Addr) (host string, port int64) {
 	if t, ok := a.(*net.TCPAddr); ok {
 		return t.IP.String(), int64(t.Port)

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// copy runs COPY. Its result tells the number of rows.
+// copy runs COPY. Its result has the number of rows.
 func (c *session) copy(ctx context.Context, st *sql.Copy) (*sql.Result, error) {
 	c.begin()
 	fields, err := sql.CopyFields(c.env(), st)
@@ -55,7 +55,7 @@ func (c *session) copy(ctx context.Context, st *sql.Copy) (*sql.Result, error) {
 	return &sql.Result{Tag: tag}, err
 }
 
-// copyData takes what the client sends.
+// copyData receives the client's data.
 func (c *session) copyData() (string, error) {
 	var b strings.Builder
 	for {

@@ -22,8 +22,8 @@ import (
 // kindMembers is a record with the members of the DCF group, in JSON.
 const kindMembers = 'm'
 
-// errDemoted ends the process of a leader that is none any more, as it does
-// with the real library.
+// errDemoted terminates the process of a leader that has lost its leadership, as with the real
+// library.
 var errDemoted = errors.New("exit postmaster when demoting")
 
 // member is a node of the group.
@@ -33,26 +33,25 @@ type member struct {
 	Role dcf.Role // configured
 }
 
-// progress is what a leader knows of a member.
+// progress is a leader's view of a member.
 type progress struct {
 	next, match, applied uint64
 	heard                time.Time
 }
 
-// consensus replicates the log by majority, in the place of senders and
-// receivers: leader election with a term, a vote per term and a pre-vote; a
-// record is committed when a majority has it on disk. Records are those of the
-// log, with DCF's term.
+// consensus replicates the WAL by majority, in place of senders and receivers. It elects a leader
+// with terms, one vote per term and a pre-vote. A record is committed when a majority has it on
+// disk. Records are WAL records with DCF's term.
 type consensus struct {
 	s     *Server
 	self  int
 	dir   string
 	elect time.Duration
 	beat  time.Duration
-	hurry chan struct{} // the elector shall not wait
-	one   sync.Mutex    // one change of members at a time
+	hurry chan struct{} // wakes the elector immediately
+	one   sync.Mutex    // allows one membership change at a time
 
-	// c.mu comes before s.mu where both are held.
+	// If both are needed, c.mu is locked before s.mu.
 	mu struct {
 		sync.Mutex
 		running  bool
@@ -62,19 +61,19 @@ type consensus struct {
 		leader   int
 		commit   uint64
 		members  []member
-		heard    time.Time // from a leader
+		heard    time.Time // last message from a leader
 		peers    map[int]*progress
 		minority bool
 		votes    int // in minority mode
 		jump     bool
 		first    uint64
 		ready    bool
-		changed  uint64       // end of the last change of members that this leader wrote
+		changed  uint64       // end of this leader's last membership change
 		linked   map[int]bool // nodes that this one has a connection to
 	}
 }
 
-// vote is what a node must not forget.
+// vote is a node's persistent election state.
 type vote struct {
 	Term   uint64
 	Voted  int
@@ -119,8 +118,8 @@ func newConsensus(s *Server) (*consensus, error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", c.file(), err)
 	}
-	// Every log begins with the record that gs_initdb wrote: that is the same
-	// everywhere or nowhere, so it is never in doubt.
+	// Every WAL begins with the record from gs_initdb. It is the same on all members or on none, so
+	// it is never in doubt.
 	_, first, err := s.log.Read(s.log.Base(), s.log.End().LSN, 1)
 	if err != nil {
 		return nil, err
@@ -136,7 +135,7 @@ func newConsensus(s *Server) (*consensus, error) {
 
 func (c *consensus) file() string { return filepath.Join(c.dir, "vote.json") }
 
-// persist writes what must not be forgotten. c.mu is held.
+// persist writes the persistent state. c.mu is held.
 func (c *consensus) persist() {
 	b, err := json.Marshal(vote{c.mu.term, c.mu.voted, c.mu.commit})
 	if err == nil {
@@ -145,12 +144,12 @@ func (c *consensus) persist() {
 	c.s.must(err)
 }
 
-// committedAtStart is up to where the log may be applied.
+// committedAtStart returns the position up to which the WAL may be applied.
 func (c *consensus) committedAtStart() uint64 {
 	return c.s.log.Before(min(c.mu.commit, c.s.log.End().LSN)).LSN
 }
 
-// scanMembers takes the members from the log, where it has any.
+// scanMembers loads the members from the WAL, if it lists any.
 func (c *consensus) scanMembers() error {
 	l := c.s.log
 	for from := l.Base(); from < l.End().LSN; {
@@ -187,7 +186,7 @@ func (c *consensus) member(id int) (member, bool) {
 
 func (m member) votes() bool { return m.Role != dcf.RolePassive }
 
-// needed is how many votes decide. c.mu is held.
+// needed returns the number of votes for a decision. c.mu is held.
 func (c *consensus) needed() int {
 	if c.mu.minority {
 		return max(c.mu.votes, 1)
@@ -201,7 +200,7 @@ func (c *consensus) needed() int {
 	return n/2 + 1
 }
 
-// resting is the role of a node that neither leads nor wants to. c.mu is held.
+// resting returns the role of a node that is neither leader nor candidate. c.mu is held.
 func (c *consensus) resting() dcf.Role {
 	m, ok := c.member(c.self)
 	switch {
@@ -213,13 +212,13 @@ func (c *consensus) resting() dcf.Role {
 	return dcf.RoleFollower
 }
 
-// single reports whether the group has one node. The library calls that one leader
-// from its start on, and tells nobody (DCF, elc_stream.c: get_current_node_role): the
-// server stays a standby for ever. c.mu is held.
+// single reports whether the group has only one node. The library treats it as leader from the
+// start but sends no notification (DCF, elc_stream.c: get_current_node_role), so the server remains
+// a standby forever. c.mu is held.
 func (c *consensus) single() bool { return len(c.mu.members) == 1 }
 
-// start makes the server a node of the group, unless it was told to be a
-// primary: that one does not run DCF at all, and its writes hang.
+// start joins the group, unless the server was started as a primary. Such a server does not run DCF
+// at all, and its writes hang.
 func (c *consensus) start(mode opengauss.ServerMode) error {
 	s := c.s
 	if mode == opengauss.ModePrimary {
@@ -248,14 +247,14 @@ func (c *consensus) start(mode opengauss.ServerMode) error {
 	return s.enter(opengauss.ModeStandby)
 }
 
-// close remembers how much is committed.
+// close saves the commit position.
 func (c *consensus) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.persist()
 }
 
-// demote ends the process when a leader has lost its place. c.mu is held.
+// demote terminates the process when a leader loses its leadership. c.mu is held.
 func (c *consensus) demote(why string) {
 	if c.mu.role == dcf.RoleLeader {
 		c.s.out.printf("dcf: not leader any more: %s", why)
@@ -264,7 +263,7 @@ func (c *consensus) demote(why string) {
 	c.mu.role = c.resting()
 }
 
-// meet takes notice of a term of another node. c.mu is held.
+// meet handles a term seen from another node. c.mu is held.
 func (c *consensus) meet(term uint64) {
 	if term > c.mu.term {
 		c.demote(fmt.Sprintf("term %d is over", c.mu.term))

@@ -12,11 +12,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// minorityStep is how much the term grows with the first election in minority mode.
+// minorityStep is the increase of the term at the first election in minority mode.
 const minorityStep = 1000
 
-// elector watches: as leader, that enough members answer; otherwise, that there
-// is a leader.
+// elector checks that a leader has enough responding members, and that a follower has a leader.
 func (c *consensus) elector() {
 	tick := time.NewTicker(c.elect / 20)
 	defer tick.Stop()
@@ -45,7 +44,7 @@ func (c *consensus) elector() {
 		patience = c.patience()
 		c.mu.Lock()
 		if c.mu.role != dcf.RoleLeader && !hurried {
-			// Try again after a pause that differs between nodes.
+			// Retry after a pause that differs between nodes.
 			c.mu.heard = time.Now().Add(-patience + c.elect/10 + rand.N(c.elect/5))
 		}
 		c.mu.Unlock()
@@ -54,8 +53,7 @@ func (c *consensus) elector() {
 
 func (c *consensus) patience() time.Duration { return c.elect*8/10 + rand.N(c.elect*4/10) }
 
-// answered reports whether enough voters have answered the leader lately. c.mu
-// is held.
+// answered reports whether enough voters have responded to the leader recently. c.mu is held.
 func (c *consensus) answered() bool {
 	n := 0
 	for _, m := range c.mu.members {
@@ -67,7 +65,7 @@ func (c *consensus) answered() bool {
 	return n >= c.needed()
 }
 
-// ballot asks for a vote.
+// ballot is a vote request.
 type ballot struct {
 	Term      uint64
 	Candidate int
@@ -83,8 +81,7 @@ type ballotAnswer struct {
 	Granted bool
 }
 
-// campaign tries to become leader. With force nobody is asked first whether it
-// has a chance.
+// campaign tries to become leader. force skips the pre-vote.
 func (c *consensus) campaign(force bool) bool {
 	if !force {
 		c.mu.Lock()
@@ -121,7 +118,7 @@ func (c *consensus) ballot(term uint64, pre, forced bool) ballot {
 	return ballot{Term: term, Candidate: c.self, LastTerm: end.Term, LastLSN: end.LSN, Pre: pre, Forced: forced, Minority: c.mu.minority}
 }
 
-// poll asks all voters at once and reports whether enough said yes.
+// poll asks all voters concurrently, and reports whether enough agreed.
 func (c *consensus) poll(b ballot) bool {
 	c.mu.Lock()
 	needed := c.needed()
@@ -160,12 +157,12 @@ func (c *consensus) poll(b ballot) bool {
 	return granted >= needed
 }
 
-// judge answers a ballot.
+// judge answers a vote request.
 func (c *consensus) judge(b ballot) ballotAnswer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if b.Minority != c.mu.minority {
-		return ballotAnswer{0, false} // nodes of different modes do not hear each other
+		return ballotAnswer{0, false} // nodes in different modes ignore each other
 	}
 	end := c.s.log.End()
 	upToDate := b.LastTerm > end.Term || b.LastTerm == end.Term && b.LastLSN >= end.LSN
@@ -188,8 +185,8 @@ func (c *consensus) judge(b ballot) ballotAnswer {
 	return ballotAnswer{c.mu.term, true}
 }
 
-// lead makes this node the leader of a term. It becomes primary when a record
-// of its own is committed.
+// lead makes this node the leader of a term. It becomes primary once one of its own records is
+// committed.
 func (c *consensus) lead(term uint64) bool {
 	s := c.s
 	c.mu.Lock()
@@ -226,7 +223,7 @@ func (c *consensus) lead(term uint64) bool {
 	return true
 }
 
-// attend makes sure that every member is fed.
+// attend ensures that the leader replicates to every member.
 func (c *consensus) attend() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -241,8 +238,8 @@ func (c *consensus) attend() {
 	}
 }
 
-// advance commits what enough voters have. A record of an earlier term is
-// committed by one of this term behind it.
+// advance commits the records that enough voters have. A record of an earlier term is committed
+// only by a later record of this term.
 func (c *consensus) advance() {
 	s := c.s
 	c.mu.Lock()
@@ -286,7 +283,7 @@ func (c *consensus) advance() {
 	}
 }
 
-// rule makes the server primary. The postmaster calls it.
+// rule makes the server the primary. The postmaster calls it.
 func (c *consensus) rule() {
 	s := c.s
 	if s.ctx.Err() != nil {
@@ -302,10 +299,10 @@ func (c *consensus) rule() {
 	s.must(s.enter(opengauss.ModePrimary))
 }
 
-// setRunMode sets minority or normal mode, and reports whether the library takes it.
-// It holds no election: the node does when its patience with the leader ends. The
-// first one in minority mode leaps over the terms that others may have had, unless
-// the mode was set twice before it (DCF, elc_msg_proc.c: elc_set_candidate_term).
+// setRunMode sets minority or normal mode, and reports whether the library accepts it. The node
+// holds an election only when its leader times out. The first election in minority mode skips the
+// terms that others may have used, unless the mode was set twice before it (DCF, elc_msg_proc.c:
+// elc_set_candidate_term).
 func (c *consensus) setRunMode(minority bool, votes int) bool {
 	c.mu.Lock()
 	voters := 0

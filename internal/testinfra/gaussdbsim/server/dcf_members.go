@@ -15,11 +15,11 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// errChanging: the library refuses a change of members while the one before is not
-// complete (DCF, metadata.c: md_set_status).
+// errChanging means that the previous membership change is not complete, so the library rejects
+// another (DCF, metadata.c: md_set_status).
 var errChanging = errors.New("dcf: the change before is not complete")
 
-// changeMembers writes a new list of members to the log, as leader.
+// changeMembers writes a new member list to the WAL. It runs on the leader.
 func (c *consensus) changeMembers(change func([]member) []member) error {
 	c.mu.Lock()
 	switch {
@@ -50,11 +50,11 @@ func (c *consensus) changeMembers(change func([]member) []member) error {
 	return c.s.log.Flush(r.End)
 }
 
-// leastVoters is how many votes a group keeps at least (DCF, dcf_interface.c:
+// leastVoters is the minimum number of votes in a group (DCF, dcf_interface.c:
 // leader_change_member_nowait).
 const leastVoters = 3
 
-// setRole gives a member another role, as leader.
+// setRole changes a member's role. It runs on the leader.
 func (c *consensus) setRole(w wish) error {
 	c.mu.Lock()
 	voters := 0
@@ -77,8 +77,8 @@ func (c *consensus) setRole(w wish) error {
 	})
 }
 
-// askedToChange is a change that the postmaster was asked for. It waits for it, and does
-// nothing else meanwhile.
+// askedToChange runs a change that was requested from the postmaster, which blocks until it is
+// done.
 func (c *consensus) askedToChange(change func([]member) []member) error {
 	c.one.Lock()
 	defer c.one.Unlock()
@@ -108,8 +108,8 @@ func (c *consensus) awaitChange() {
 	}
 }
 
-// greeter sends a sign of life to all members once a second. With its first one a node
-// gets a connection to another.
+// greeter sends a heartbeat to all members once per second. The first one opens the connection
+// between two nodes.
 func (c *consensus) greeter() {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -136,9 +136,9 @@ func (c *consensus) link() {
 	}
 }
 
-// part closes the connections to members that have left. The library does not look
-// whether there is one: without, it writes to nowhere, and the process dies (DCF,
-// mec_api.c: mec_close_node_pipe). c.mu is held.
+// part closes the connections to removed members. The library does not check that a connection
+// exists, and crashes the process if there is none (DCF, mec_api.c: mec_close_node_pipe). c.mu is
+// held.
 func (c *consensus) part(before []member) {
 	for _, m := range before {
 		if _, still := c.member(m.ID); !still && m.ID != c.self && !c.mu.linked[m.ID] {

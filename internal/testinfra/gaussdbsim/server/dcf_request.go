@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// requests reads the files that gs_ctl writes for DCF. It reports whether there
-// was one; the others mean nothing here.
+// requests reads the files that gs_ctl writes for DCF, and reports whether there was one. Other
+// request files are ignored here.
 func (c *consensus) requests() bool {
 	d := c.s.dir
 	c.mu.Lock()
@@ -71,7 +71,7 @@ func (c *consensus) result(name string, n int32) {
 	}
 }
 
-// leaderAddr waits a little for a leader and gives its address.
+// leaderAddr waits briefly for a leader and returns its address.
 func (c *consensus) leaderAddr() (string, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -79,7 +79,7 @@ func (c *consensus) leaderAddr() (string, bool) {
 	return m.Addr, ok
 }
 
-// wantLead is a switchover to this node.
+// wantLead performs a switchover to this node.
 func (c *consensus) wantLead() {
 	s := c.s
 	addr, ok := c.leaderAddr()
@@ -90,8 +90,8 @@ func (c *consensus) wantLead() {
 		s.mu.Unlock()
 		s.save()
 		err := c.call(addr, frameTransfer, wish{ID: c.self}, frameTransfer, &a)
-		// A leader that hands over ends its process as soon as it is outvoted, with
-		// or without an answer; then it is the role that tells.
+		// A leader that hands over exits as soon as it is outvoted, possibly without responding, so
+		// the role decides the result.
 		ok = err != nil || a.OK
 		s.out.printf("dcf: the leader at %s hands over: %v, %v", addr, a.OK, err)
 	}
@@ -127,8 +127,8 @@ func (c *consensus) addMember(b []byte) {
 	c.s.out.printf("dcf: add member %d: %v", m.ID, err)
 }
 
-// changeRole asks the leader for another role: "role_group_priority". A leader that
-// refuses says nothing, and the node waits until its time is over.
+// changeRole asks the leader for another role, given as "role_group_priority". A leader that
+// rejects it does not respond, and the node waits until its timeout.
 func (c *consensus) changeRole(b []byte) {
 	var role, group, priority int
 	limit, timed := c.s.dir.Take(datadir.Timeout)
@@ -155,7 +155,7 @@ func (c *consensus) changeRole(b []byte) {
 	c.status(datadir.ChangeRoleStatus, ok)
 }
 
-// info is dcf_replication_info.
+// info returns dcf_replication_info.
 func (c *consensus) info() string {
 	s := c.s
 	number := func(lsn uint64) uint64 {
@@ -208,7 +208,7 @@ func (c *consensus) info() string {
 	return d.String()
 }
 
-// paxosInfo is get_paxos_replication_info().
+// paxosInfo implements get_paxos_replication_info().
 func paxosInfo(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	if s.dcf == nil {
@@ -221,8 +221,7 @@ func paxosInfo(e *env, _ []any) ([][]any, error) {
 	return [][]any{{end, lsnText(commit), end, lsnText(s.log.Flushed()), lsnText(s.replayAt.Load()), s.dcf.info()}}, nil
 }
 
-// paxosReplication is gs_paxos_stat_replication(): what a leader knows of the
-// others.
+// paxosReplication implements gs_paxos_stat_replication(), the leader's view of the other members.
 func paxosReplication(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	if s.dcf == nil {
@@ -250,7 +249,7 @@ func paxosReplication(e *env, _ []any) ([][]any, error) {
 	return out, nil
 }
 
-// receiverRow is what pg_stat_get_wal_receiver shows of a DCF follower.
+// receiverRow returns the row of pg_stat_get_wal_receiver for a DCF follower.
 func (c *consensus) receiverRow() [][]any {
 	s := c.s
 	state, _ := s.dbState()

@@ -16,18 +16,18 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// Frames between the nodes of a group; each is answered by one of its kind.
+// Frames between the nodes of a group. Each response has the same kind as its request.
 const (
 	frameVote     = 'v'
 	frameAppend   = 'a'
-	frameTransfer = 't' // to the leader: make me leader
-	frameNow      = 'n' // from the leader: campaign at once
-	frameRole     = 'r' // to the leader: change my role
+	frameTransfer = 't' // to the leader: transfer the leadership to the sender
+	frameNow      = 'n' // from the leader: campaign immediately
+	frameRole     = 'r' // to the leader: change the sender's role
 )
 
 var errNotLeader = errors.New("dcf: not the leader")
 
-// entries carry a part of the log, or only a sign of life.
+// entries carries a part of the WAL, or only a heartbeat.
 type entries struct {
 	Term   uint64
 	Leader int
@@ -40,12 +40,12 @@ type entriesAnswer struct {
 	Term  uint64
 	OK    bool
 	Match uint64
-	Hint  uint64 // where to go on from when not OK
+	Hint  uint64 // where to resume if not OK
 	Apply uint64
-	Lost  bool // the log of this node is not to be joined any more
+	Lost  bool // this node's WAL can no longer be reconciled
 }
 
-// wish is what a node asks the leader for.
+// wish is a node's request to the leader.
 type wish struct {
 	ID   int
 	Role dcf.Role
@@ -59,7 +59,7 @@ func (c *consensus) dial(addr string) (net.Conn, error) {
 	return d.DialContext(c.s.ctx, "tcp", addr)
 }
 
-// call sends one frame over a connection of its own and reads the answer.
+// call sends one frame over a new connection and reads the response.
 func (c *consensus) call(addr string, kind byte, ask any, answerKind byte, answer any) error {
 	conn, err := c.dial(addr)
 	if err != nil {
@@ -140,7 +140,7 @@ func (c *consensus) serve(conn net.Conn, kind byte, body []byte) error {
 	return WriteFrame(conn, kind, answer)
 }
 
-// feed sends the log to a member as long as this node leads the term.
+// feed sends the WAL to a member while this node leads the term.
 func (c *consensus) feed(m member, p *progress, term uint64) {
 	s := c.s
 	var conn net.Conn
@@ -187,7 +187,7 @@ func (c *consensus) feed(m member, p *progress, term uint64) {
 	}
 }
 
-// pause waits for a change of the log, a heartbeat at most.
+// pause waits for a change of the WAL, for at most one heartbeat.
 func (c *consensus) pause(changed <-chan struct{}) {
 	t := time.NewTimer(c.beat / 2)
 	defer t.Stop()
@@ -198,7 +198,7 @@ func (c *consensus) pause(changed <-chan struct{}) {
 	}
 }
 
-// deliver sends what follows next and takes the answer.
+// deliver sends the next entries and processes the response.
 func (c *consensus) deliver(conn net.Conn, rd *bufio.Reader, p *progress, term, next uint64) (caughtUp bool, err error) {
 	s := c.s
 	flushed := s.log.Flushed()
@@ -242,8 +242,7 @@ func (c *consensus) deliver(conn net.Conn, rd *bufio.Reader, p *progress, term, 
 	return caughtUp, nil
 }
 
-// take is a follower's part: it writes what the leader sends, behind what both
-// have.
+// take runs on a follower and writes the leader's entries after their common prefix.
 func (c *consensus) take(e entries) entriesAnswer {
 	s := c.s
 	c.mu.Lock()
@@ -282,7 +281,7 @@ func (c *consensus) take(e entries) entriesAnswer {
 	return a
 }
 
-// join writes entries, and cuts off what contradicts them. c.mu is held.
+// join writes entries, and truncates any that conflict with them. c.mu is held.
 func (c *consensus) join(e entries) error {
 	l := c.s.log
 	records, err := l.Records(e.Prev.LSN, e.Bytes)
@@ -322,14 +321,14 @@ func (c *consensus) join(e entries) error {
 	return l.Flush(l.End().LSN)
 }
 
-// lost says that only a build helps.
+// lost reports that the node needs a build.
 func (c *consensus) lost() {
 	c.s.mu.Lock()
 	c.s.mu.rebuild = opengauss.RebuildDCFLogLoss
 	c.s.mu.Unlock()
 }
 
-// transfer gives the lead to another node that has everything.
+// transfer passes the leadership to another node that has all entries.
 func (c *consensus) transfer(id int) error {
 	s := c.s
 	c.mu.Lock()
@@ -366,7 +365,7 @@ func (c *consensus) transfer(id int) error {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if c.mu.role != dcf.RoleLeader {
-				return nil // outvoted already: the process ends, and cuts the call off
+				return nil // already outvoted; the process exits and aborts the call
 			}
 			return err
 		}

@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// DeafSessions is the name of a file in the data directory that makes the sessions of
-// the server deaf to its next fast shutdown. So is a session of the real one that is
-// just being made at that moment: its thread has no signal slot yet, and the SIGTERM is
-// lost ("no signal slot for thread"). The server lets nobody in any more, and waits for
-// the client to hang up (postmaster.cpp: PM_WAIT_BACKENDS).
+// DeafSessions is a file in the data directory that makes the server's sessions ignore its next
+// fast shutdown. On the real server this happens to a session that is being created at that moment:
+// its thread has no signal slot yet, so the SIGTERM is lost ("no signal slot for thread"). The
+// server then accepts no connections and waits for the client to disconnect (postmaster.cpp:
+// PM_WAIT_BACKENDS).
 const DeafSessions = "simulated_deaf_sessions"
 
-// outlast waits until deaf sessions have ended, or an immediate shutdown is asked for.
+// outlast waits until such sessions have ended, or an immediate shutdown is requested.
 func (s *Server) outlast(signals <-chan os.Signal) error {
 	if _, deaf := s.dir.Take(DeafSessions); !deaf {
 		return nil

@@ -10,12 +10,12 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// demoteTimeout is how long a primary that shall step down waits for the
-// standby to have everything.
+// demoteTimeout is how long a primary that is stepping down waits for the standby to receive all
+// WAL.
 const demoteTimeout = 30 * time.Second
 
-// stepDown is how a primary, or the standby of a cascade standby, gives its
-// place to the peer of a sender. The postmaster calls it.
+// stepDown makes a primary, or the upstream of a cascade standby, hand its role to a sender's peer.
+// The postmaster calls it.
 func (s *Server) stepDown(snd *sender, fast bool) {
 	s.mu.Lock()
 	mode, known := s.mu.mode, s.mu.senders[snd]
@@ -36,7 +36,7 @@ func (s *Server) stepDown(snd *sender, fast bool) {
 		return
 	}
 	s.endSessions()
-	<-s.writer // nobody writes from here on
+	<-s.writer // no writes after this point
 	if !fast {
 		s.must(s.record(s.takeTerm(), kindCheckpoint))
 	}
@@ -50,8 +50,8 @@ func (s *Server) stepDown(snd *sender, fast bool) {
 	})
 }
 
-// stepDownEnd approves the promotion of the peer when it has everything, and
-// becomes a standby; otherwise the server stays what it was.
+// stepDownEnd approves the peer's promotion once it has all WAL, and makes this server a standby.
+// Otherwise the server keeps its role.
 func (s *Server) stepDownEnd(snd *sender, end uint64, err error) {
 	s.mu.Lock()
 	approved := err == nil && s.mu.senders[snd] && !snd.cancelled && snd.ack.Replay >= end
@@ -67,7 +67,7 @@ func (s *Server) stepDownEnd(snd *sender, end uint64, err error) {
 		s.save()
 		return
 	}
-	// Not a primary any more before the peer may be one.
+	// Stop being the primary before the peer can become one.
 	s.mu.Lock()
 	s.mu.mode, s.mu.phase = opengauss.ModeStandby, starting
 	s.mu.visible = max(s.mu.visible, end)
@@ -77,7 +77,7 @@ func (s *Server) stepDownEnd(snd *sender, end uint64, err error) {
 	s.must(s.enter(opengauss.ModeStandby))
 }
 
-// endSessions ends all connections of clients but those of tools.
+// endSessions closes all client connections except those of tools.
 func (s *Server) endSessions() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

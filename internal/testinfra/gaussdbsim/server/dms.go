@@ -21,36 +21,36 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// sharing is a server with ss_enable_dms: its role comes from who has the lock of
-// the database, as CM's agent tells, and from the reforms that this one begins
-// (reform.go). All servers have one log, beside the shared volume, which who leads writes
-// and the others apply. A primary's rows on the volume are marks that it is one.
+// sharing is a server with ss_enable_dms. Its role depends on the holder of the database lock, as
+// CM's agent reports it, and on the reforms that the holder starts (reform.go). All servers share
+// one WAL, next to the shared volume, which the leader writes and the others apply. A primary's
+// rows on the volume are evidence of its role.
 type sharing struct {
 	s      *Server
 	id     int
 	volume string
 	link   *cm.Client
-	// following: it was started as a server of a standby cluster (-z).
+	// following means that it was started as a server of a standby cluster (-z).
 	following bool
 	asks      chan struct{} // gs_ctl switchover
-	takes     bool          // it was asked to take the lock over, and has not got it yet
+	takes     bool          // it was asked to take over the lock and does not have it yet
 	joined    chan struct{} // closed when its first reform has ended, see accept
-	stuck     atomic.Bool   // somebody is lost, and no reform has ended without it
-	reform    atomic.Bool   // this one has begun one
+	stuck     atomic.Bool   // a member is lost, and no reform has completed without it
+	reform    atomic.Bool   // this server has started a reform
 }
 
 const (
 	dmsOffset   = 6001
 	lockPrimary = "dms_reformer_lock"
-	shareEvery  = 50 * time.Millisecond // the real one: 500 ms
+	shareEvery  = 50 * time.Millisecond // 500 ms on the real server
 	handTime    = 5 * time.Second
 )
 
 var errStorage = errors.New("the storage's server is gone")
 
-// newSharing waits for the master of the storage's servers, as the first look at a
-// file of the volume does: for ever, and before the server has written its process id.
-// It fails, as dms_init does, when no agent answers.
+// newSharing waits for the storage's master, as the first access to a file on the volume does:
+// indefinitely, and before the server has written its PID. Like dms_init, it fails if no agent
+// responds.
 func newSharing(s *Server, following bool) (*sharing, error) {
 	d := &sharing{s: s, following: following, id: s.cfg.int("ss_instance_id"), asks: make(chan struct{}, 1), joined: make(chan struct{})}
 	var err error
@@ -73,7 +73,7 @@ func newSharing(s *Server, following bool) (*sharing, error) {
 	return d, d.open()
 }
 
-// hasMaster reports whether the dssserver is there that the one of this host asks.
+// hasMaster reports whether the master that this host's dssserver uses is running.
 func (d *sharing) hasMaster() bool {
 	status, err := os.ReadFile(os.Getenv("DSS_HOME") + "/status")
 	if err != nil {
@@ -88,7 +88,7 @@ func (d *sharing) hasMaster() bool {
 // look reads the volume.
 func (d *sharing) look() (disk.State, error) { return disk.Read(d.volume) }
 
-// storageRuns reports whether the dssserver of this host does.
+// storageRuns reports whether this host's dssserver is running.
 func storageRuns() bool {
 	text, err := os.ReadFile(os.Getenv("DSS_HOME") + "/process/dss.process")
 	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
@@ -129,7 +129,7 @@ func (d *sharing) run() {
 	}
 }
 
-// round looks around once. An error ends the server.
+// round checks the lock and the volume once. An error stops the server.
 func (d *sharing) round() error {
 	if !storageRuns() {
 		return errStorage
@@ -157,7 +157,7 @@ func (d *sharing) round() error {
 		return err
 	}
 	if d.link == nil {
-		d.link, _ = cm.Dial("dms_res", uint32(d.id)+dmsOffset) // no agent: all stays as it is
+		d.link, _ = cm.Dial("dms_res", uint32(d.id)+dmsOffset) // without an agent, nothing changes
 		return nil
 	}
 	if err := d.talk(hand); err != nil {
@@ -177,7 +177,7 @@ func (d *sharing) role() opengauss.ServerMode {
 	return d.s.mu.mode
 }
 
-// talk asks the agent. An error is one of the link.
+// talk queries the agent. An error means that the connection failed.
 func (d *sharing) talk(hand int) error {
 	if err := d.link.Refresh(); err != nil {
 		return err
@@ -195,7 +195,7 @@ func (d *sharing) talk(hand int) error {
 	default:
 	}
 	me := uint32(d.id) + dmsOffset
-	if d.takes { // the new owner, too, asks for the transfer until it has the lock
+	if d.takes { // the new owner also requests the transfer until it has the lock
 		if _, err := d.link.Transfer(lockPrimary, me); err != nil {
 			return err
 		}
@@ -209,8 +209,8 @@ func (d *sharing) talk(hand int) error {
 	return nil
 }
 
-// give hands the lock over: it asks for that again and again until it sees the new
-// owner, whatever the answers are.
+// give hands the lock over. It repeats the request until it sees the new owner, regardless of the
+// responses.
 func (d *sharing) give(to uint32) error {
 	for end := time.Now().Add(handTime); time.Now().Before(end); {
 		code, err := d.link.Transfer(lockPrimary, to)
@@ -227,7 +227,7 @@ func (d *sharing) give(to uint32) error {
 	return nil
 }
 
-// become changes the role, in the postmaster, and returns when it has.
+// become changes the role in the postmaster, and waits for the change.
 func (d *sharing) become(mode opengauss.ServerMode) {
 	done := make(chan struct{})
 	d.s.post(func() {
@@ -240,7 +240,7 @@ func (d *sharing) become(mode opengauss.ServerMode) {
 	}
 }
 
-// requests takes what gs_ctl asks for.
+// requests handles the requests of gs_ctl.
 func (d *sharing) requests(switchover bool) {
 	if switchover {
 		select {
@@ -250,7 +250,7 @@ func (d *sharing) requests(switchover bool) {
 	}
 }
 
-// opened waits until the server accepts connections. False: it has ended before.
+// opened waits until the server accepts connections. It returns false if the server exits first.
 func (d *sharing) opened(ctx context.Context) bool {
 	if d == nil {
 		return true
@@ -263,7 +263,7 @@ func (d *sharing) opened(ctx context.Context) bool {
 	}
 }
 
-// serves lets a session wait while somebody is lost who has pages that it may need.
+// serves blocks a session while a lost member holds pages that it may need.
 func (d *sharing) serves(ctx context.Context) error {
 	if d == nil || !d.stuck.Load() {
 		return nil

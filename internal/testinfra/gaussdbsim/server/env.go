@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// env is what statements of a session run in.
+// env is the environment in which a session's statements run.
 type env struct {
 	c   *session
 	ctx context.Context
@@ -18,10 +18,10 @@ type env struct {
 
 func (c *session) env() *env { return &env{c, c.ctx} }
 
-// Columns gives the columns of a table.
+// Columns returns the columns of a table.
 func (e *env) Columns(name string) ([]table.Column, bool) { return e.c.s.db.Columns(name) }
 
-// Scan gives the rows that the transaction sees.
+// Scan returns the rows that the transaction sees.
 func (e *env) Scan(name string) ([]*table.Row, bool) {
 	at := uint64(table.Writing)
 	if e.c.tx == nil || !e.c.tx.writing {
@@ -32,16 +32,16 @@ func (e *env) Scan(name string) ([]*table.Row, bool) {
 	return e.c.s.db.Scan(name, at)
 }
 
-// Find gives the row with a primary key.
+// Find returns the row with a primary key.
 func (e *env) Find(name string, values []any) (*table.Row, bool) { return e.c.s.db.Find(name, values) }
 
-// Do makes a change.
+// Do applies a change.
 func (e *env) Do(op table.Op) error { return e.c.s.db.Do(op) }
 
 // NextID numbers a row.
 func (e *env) NextID(name string) int64 { return e.c.s.db.NextID(name) }
 
-// Fields gives the columns of a view or function.
+// Fields returns the columns of a view or function.
 func (e *env) Fields(name string, isCall bool) ([]sql.Field, bool) {
 	v, ok := lookup(name, isCall)
 	return v.fields, ok

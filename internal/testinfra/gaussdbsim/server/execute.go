@@ -22,7 +22,7 @@ type prepared struct {
 	fields []sql.Field
 }
 
-// portal is a prepared statement with its parameters, and what it gave.
+// portal is a prepared statement with its parameters and its result.
 type portal struct {
 	*prepared
 	values  []any
@@ -164,7 +164,7 @@ func (c *session) execute(m *pgproto3.Execute) error {
 	}
 	res := p.result
 	if res == nil {
-		return nil // COPY has told the client everything
+		return nil // COPY has already sent its result
 	}
 	for ; p.next < len(res.Rows); p.next++ {
 		if m.MaxRows > 0 && p.next >= int(m.MaxRows) {
@@ -183,7 +183,7 @@ func (c *session) execute(m *pgproto3.Execute) error {
 	return nil
 }
 
-// dispatch runs a statement. A nil result says that the client knows all.
+// dispatch runs a statement. A nil result means that the response has already been sent.
 func (c *session) dispatch(ctx context.Context, st sql.Stmt, params []any, types []uint32) (*sql.Result, error) {
 	if c.tx != nil && c.tx.failed {
 		switch st.(type) {
@@ -239,7 +239,7 @@ func (c *session) dispatch(ctx context.Context, st sql.Stmt, params []any, types
 	return &res, err
 }
 
-// define runs what changes tables and users.
+// define runs the statements that change tables and users.
 func (c *session) define(ctx context.Context, st sql.Stmt) (*sql.Result, error) {
 	tag, ops, err := c.definition(st)
 	if err != nil {
@@ -324,7 +324,7 @@ func (c *session) definition(st sql.Stmt) (tag string, ops []table.Op, err error
 	return "", nil, sql.Errorf(sql.CodeUnsupported, "this statement is not supported by the simulated server")
 }
 
-// validName is IsValidIdent and IsValidIdentUsername of the real server's grammar.
+// validName imitates IsValidIdent and IsValidIdentUsername in the real server's grammar.
 func validName(name, special string) bool {
 	for i, r := range name {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'

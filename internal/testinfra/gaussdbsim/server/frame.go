@@ -12,11 +12,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// What senders and receivers, and gs_ctl when it builds, tell each other behind
-// the start-up packet: frames of a kind, a length and a content, JSON but for
-// the log itself.
+// The frames that senders, receivers and gs_ctl build exchange after the startup packet. Each has a
+// kind, a length and a body, which is JSON except for the WAL itself.
 const (
-	FrameIdentify = 'I' // from gs_ctl: who are you? answered by Identity
+	FrameIdentify = 'I' // from gs_ctl; answered by Identity
 	FrameMark     = 'M' // from gs_ctl: Position; answered by Position with its chain
 	FrameFetch    = 'F' // from gs_ctl: Position; answered by logs and FrameEnd
 	FrameEnd      = 'E' // Position
@@ -26,16 +25,16 @@ const (
 	FrameAck      = 'A' // Ack
 	FrameLog      = 'W' // 8 bytes position, then records
 	FrameAlive    = 'K' // Alive
-	FrameDemand   = 'S' // from a standby: step down
-	FrameCancel   = 'C' // from a standby: do not, any more
+	FrameDemand   = 'S' // from a standby: asks the upstream to step down
+	FrameCancel   = 'C' // from a standby: withdraws that request
 	FrameApprove  = 'P' // to a standby: promote
-	FrameReject   = 'R' // to a standby: the demand failed
+	FrameReject   = 'R' // to a standby: the request failed
 	FrameAskConf  = 'Q' // from a standby: send the configuration
 	FrameConf     = 'G' // to a standby: postgresql.conf
-	FrameBarrier  = 'B' // to a main standby: Position of the last record; the same back when it has that
+	FrameBarrier  = 'B' // to a main standby: Position of the last record; echoed once it has that record
 )
 
-// Identity says who a server is.
+// Identity describes a server.
 type Identity struct {
 	SystemID uint64
 	Name     string
@@ -45,18 +44,18 @@ type Identity struct {
 	Flush    uint64
 	DCF      bool
 	Control  string            // of pg_controldata
-	HBA      string            // pg_hba.conf, which a full build takes over
+	HBA      string            // pg_hba.conf, which a full build copies
 	Secure   map[string][]byte `json:",omitempty"` // gs_secure_files, likewise
 }
 
-// Position is a place in the log.
+// Position is a position in the WAL.
 type Position struct {
 	LSN, Term, Chain uint64
 	Index            int
 	Found            bool
 }
 
-// Hello is how a standby introduces itself.
+// Hello is a standby's first message.
 type Hello struct {
 	SystemID uint64
 	Name     string
@@ -66,20 +65,20 @@ type Hello struct {
 	Password string `json:",omitempty"`
 }
 
-// Refusal says why a standby is not fed.
+// Refusal is the reason why a standby gets no WAL.
 type Refusal struct {
 	Reason opengauss.Rebuild
 	Text   string
 }
 
-// Ack says how far a standby is.
+// Ack reports a standby's position.
 type Ack struct {
 	Received, Write, Flush, Replay uint64
 	State                          opengauss.DBState
-	Ask                            bool // for a sign of life
+	Ask                            bool // requests a heartbeat
 }
 
-// Alive says how far an upstream is.
+// Alive reports an upstream's position.
 type Alive struct {
 	Sent, Write, Flush, Replay uint64
 	Role                       string
@@ -90,7 +89,7 @@ type Alive struct {
 // Demand is the request of a standby to take its upstream's place.
 type Demand struct{ Fast bool }
 
-// WriteFrame writes a frame; v is its content, nil for none, []byte as it is.
+// WriteFrame writes a frame with the body v. nil means no body, and a []byte is sent unchanged.
 func WriteFrame(w io.Writer, kind byte, v any) error {
 	var body []byte
 	switch v := v.(type) {

@@ -17,14 +17,14 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// What the simulated server calls itself.
+// The version that the simulated server reports.
 const (
 	versionNumber = "7.0.0-RC2"
 	versionText   = "(openGauss 7.0.0-RC2 build 7e1fc94a) compiled at 2026-11-21 10:45:26 commit 299 last mr 8179 release " +
 		"on x86_64-linux-gnu, compiled by g++ (Debian 12.2.0-14+deb12u1) 12.2.0, 64-bit"
 )
 
-// functions gives the functions of the server by name.
+// functions returns the functions of the server by name.
 // long: a table
 func functions() map[string]view {
 	text := func(value func(s *Server) any) view {
@@ -98,7 +98,7 @@ func functions() map[string]view {
 	return all
 }
 
-// controlSystem gives what the control file says of the database.
+// controlSystem returns the database's identity from the control file.
 func (s *Server) controlSystem() []any {
 	c := s.control
 	return []any{int64(c.ControlVersion), int64(c.CatalogVersion), strconv.FormatUint(s.systemID, 10), c.Modified}
@@ -110,8 +110,8 @@ func (s *Server) inRecovery() bool {
 	return s.mu.mode != opengauss.ModePrimary && s.mu.mode != opengauss.ModeNormal
 }
 
-// replayLocation gives term and position: for a primary where it was promoted,
-// 0/0 when it was started as one.
+// replayLocation returns the term and the position. For a primary, that is where it was promoted,
+// or 0/0 if it was started as a primary.
 func (s *Server) replayLocation() []any {
 	recovery := s.inRecovery()
 	s.mu.Lock()
@@ -164,7 +164,7 @@ func hex8(n uint32) string {
 	return "00000000"[len(s):] + s
 }
 
-// disableConn is the lock of connections (postmaster.cpp: disable_conn).
+// disableConn sets the replication connection lock (postmaster.cpp: disable_conn).
 func disableConn(e *env, args []any) ([][]any, error) {
 	s := e.c.s
 	if !e.c.sysadmin {
@@ -190,7 +190,7 @@ func disableConn(e *env, args []any) ([][]any, error) {
 	s.mu.Lock()
 	done := s.mu.redoDone
 	s.mu.Unlock()
-	if d.Mode == 2 && !done { // and the receiver goes on
+	if d.Mode == 2 && !done { // and the receiver keeps running
 		return nil, sql.Errorf("XX000", "could not add lock when DN is not redo all xlog, redo done flag is false")
 	}
 	if err := s.dir.WriteDisconnect(d); err != nil {
@@ -210,8 +210,8 @@ func (r *receiver) followsLocked(d datadir.Disconnect) bool {
 	return ch.RemoteHost == d.Host && ch.RemotePort == d.Port
 }
 
-// readDisableConn tells what is in memory, which after a start is "polling" until
-// a receiver has read the file.
+// readDisableConn returns the value in memory, which is "polling" after a start until a receiver
+// has read the file.
 func readDisableConn(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	ch, ok := s.cfg.channels()[1]

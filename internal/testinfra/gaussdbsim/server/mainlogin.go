@@ -20,16 +20,16 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// A main standby logs in with what the database itself has for it: hadr_user_info in
-// gs_global_config, encrypted with keys of the installation. Where the database has no
-// such row, which no real one would get along with, nobody asks.
+// A main standby logs in with the credentials in its own database: hadr_user_info in
+// gs_global_config, encrypted with the installation's keys. If that row is missing, which a real
+// server would not tolerate, no credentials are checked.
 
 const (
 	globalConfig = "gs_global_config"
 	userInfo     = "hadr_user_info"
 )
 
-// configured gives a value of gs_global_config.
+// configured returns a value of gs_global_config.
 func (s *Server) configured(name string) (string, bool) {
 	row, ok := s.db.Find(globalConfig, []any{name})
 	if !ok || row == nil {
@@ -39,7 +39,7 @@ func (s *Server) configured(name string) (string, bool) {
 	return value, ok
 }
 
-// login gives user and password for the other cluster.
+// login returns user and password for the other cluster.
 func (s *Server) login() (user, password string, err error) {
 	value, ok := s.configured(userInfo)
 	if !ok {
@@ -65,8 +65,8 @@ func (s *Server) login() (user, password string, err error) {
 	return user, password, nil
 }
 
-// reachesItself tries the connection over which a main standby reads that value in its own
-// database: to local_bind_address, whether it listens there or not.
+// reachesItself tests the connection over which a main standby reads that value from its own
+// database. It uses local_bind_address, whether or not the server listens there.
 func (s *Server) reachesItself() error {
 	const patience = 5 * time.Second
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(s.cfg.text("local_bind_address"), s.cfg.text("port")), patience)
@@ -76,9 +76,9 @@ func (s *Server) reachesItself() error {
 	return conn.Close()
 }
 
-// mainMethod is how everybody from the other cluster proves who he is: by the method of the
-// first line for a host that has the word replication, whatever user and address it is
-// for, and not at all without one (hba.cpp: check_hba_replication).
+// mainMethod returns the authentication method for all connections from the other cluster: that of
+// the first host line with the word replication, regardless of its user and address. Without such a
+// line there is no authentication (hba.cpp: check_hba_replication).
 func (s *Server) mainMethod() string {
 	h, err := conf.OpenHBA(s.dir.Path("pg_hba.conf"))
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *Server) mainMethod() string {
 	return "trust"
 }
 
-// refuseMain says why a main standby is not let in.
+// refuseMain returns the reason why a main standby is rejected.
 func (s *Server) refuseMain(h Hello) error {
 	if _, ok := s.configured(userInfo); !ok && h.User == "" {
 		return nil
@@ -117,7 +117,7 @@ func (s *Server) refuseMain(h Hello) error {
 	return nil
 }
 
-// isOf reports whether the password is this one.
+// isOf reports whether the password matches.
 func (v verifier) isOf(password string) bool {
 	if v.salt == "" {
 		return false
@@ -130,7 +130,7 @@ func (v verifier) isOf(password string) bool {
 	return err == nil && same(hex.EncodeToString(stored), v.stored)
 }
 
-// configure is ALTER and DROP GLOBAL CONFIGURATION.
+// configure implements ALTER and DROP GLOBAL CONFIGURATION.
 func (c *session) configure(st sql.GlobalConfig) (tag string, ops []table.Op, err error) {
 	if !c.sysadmin {
 		return "", nil, sql.Errorf("42501", "permission denied to change the global configuration")

@@ -8,12 +8,12 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// The main standby of a streaming disaster recovery is a standby that was started as
-// one (-M hadr_main_standby), or was a cascade standby and was promoted. It is one
-// only where a channel has iscrossregion=true. That of a shared storage, which a reform
-// makes, is another thing (sharedlog.go).
+// In streaming disaster recovery, the main standby is a standby that was started with -M
+// hadr_main_standby, or a promoted cascade standby. It has that role only if a channel has
+// iscrossregion=true. The main standby on shared storage, which a reform selects, is different
+// (sharedlog.go).
 
-// hadrPrefix begins the name of a main standby's sender, for which no commit waits.
+// hadrPrefix is the name prefix of a main standby's sender, for which no commit waits.
 const hadrPrefix = "hadr_"
 
 // crossesRegions reports whether this server is part of such a recovery.
@@ -31,7 +31,7 @@ func (s *Server) isMainLocked() bool {
 	return s.mu.main && s.mu.mode == opengauss.ModeStandby && (s.dms != nil || s.cfg.crossesRegions())
 }
 
-// roleLocked gives local_role (wal_get_role_string).
+// roleLocked returns local_role (wal_get_role_string).
 func (s *Server) roleLocked() string {
 	if s.isMainLocked() {
 		return opengauss.ModeMainStandby.String()
@@ -39,15 +39,15 @@ func (s *Server) roleLocked() string {
 	return s.mu.mode.String()
 }
 
-// mayUse reports whether the receiver takes a channel (GetRepConnArray): a main
-// standby goes to the other region alone, and nobody else does.
+// mayUse reports whether the receiver may use a channel (GetRepConnArray). A main standby uses only
+// channels to the other region, and no other server uses those.
 func (s *Server) mayUse(ch replconn.ServerChannel) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !s.cfg.crossesRegions() || s.isMainLocked() == ch.IsCrossRegion
 }
 
-// knownAs is what this server calls itself to its upstream.
+// knownAs returns the name under which this server connects to its upstream.
 func (s *Server) knownAs() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

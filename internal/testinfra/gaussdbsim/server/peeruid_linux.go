@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// peerUID says whose process is at the other end.
+// peerUID returns the user of the peer process.
 func peerUID(conn *net.UnixConn) (uid int, err error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {

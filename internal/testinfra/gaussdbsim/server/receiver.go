@@ -21,24 +21,23 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// receiver is how a standby gets the log. Its fields are guarded by s.mu.
+// receiver is a standby's WAL receiver. Its fields are guarded by s.mu.
 type receiver struct {
 	s       *Server
 	cascade bool
 
-	turn     int // of the channels
+	turn     int // position in the rotation of channels
 	online   bool
 	catchup  bool
-	channel  int // of replconninfo, 0 for none yet
+	channel  int // number of the replconninfo; 0 for none yet
 	peer     Identity
 	alive    Alive
 	conn     net.Conn
 	received uint64
 }
 
-// try connects over one channel and receives until the connection ends. It
-// says why the peer could not be followed; RebuildNone for a reason that the
-// real server does not note.
+// try connects over one channel and receives until the connection closes. It returns why the peer
+// could not be followed, or RebuildNone for a reason that the real server does not record.
 func (r *receiver) try(ctx context.Context, n int) (opengauss.Rebuild, error) {
 	s := r.s
 	ch := s.upstreams()[n]
@@ -76,7 +75,7 @@ func (r *receiver) try(ctx context.Context, n int) (opengauss.Rebuild, error) {
 		if err := json.Unmarshal(body, &refusal); err != nil {
 			return opengauss.RebuildConnect, err
 		}
-		if refusal.Reason == opengauss.RebuildMode { // no better than nobody there
+		if refusal.Reason == opengauss.RebuildMode { // treated like an absent peer
 			refusal.Reason = opengauss.RebuildNone
 		}
 		return refusal.Reason, errors.New(refusal.Text)
@@ -112,16 +111,16 @@ func (r *receiver) try(ctx context.Context, n int) (opengauss.Rebuild, error) {
 	return opengauss.RebuildConnect, err
 }
 
-// ack says how far this standby is, and may ask for a sign of life.
+// ack reports this standby's position, and may request a heartbeat.
 func (r *receiver) ack(conn net.Conn, ask bool) error {
 	s := r.s
 	state, _ := s.dbState()
 	return WriteFrame(conn, FrameAck, Ack{s.log.End().LSN, s.log.End().LSN, s.log.Flushed(), s.replayAt.Load(), state, ask})
 }
 
-// await waits for a frame. After half of wal_receiver_timeout it asks for a sign of life,
-// and after all of it gives up. With heartbeats, which have a connection of their own on the
-// real server, it gives up when they have been away for half of it.
+// await waits for a frame. After half of wal_receiver_timeout it requests a heartbeat, and after
+// the full timeout it gives up. With heartbeats, which have their own connection on the real
+// server, it gives up when they have been missing for half of the timeout.
 func (r *receiver) await(conn net.Conn, rd *bufio.Reader) error {
 	for asked := false; ; asked = true {
 		half := r.s.cfg.duration("wal_receiver_timeout", 6*time.Second) / 2
@@ -229,8 +228,7 @@ func (r *receiver) take(body []byte) error {
 	return nil
 }
 
-// demand asks the upstream to give up its place. It does nothing when there is
-// none, as the real server.
+// demand asks the upstream to step down. Like the real server, it does nothing without an upstream.
 func (s *Server) demand(mode int32) {
 	s.mu.Lock()
 	r := s.mu.receiver
@@ -251,7 +249,7 @@ func (s *Server) demand(mode int32) {
 	}
 }
 
-// undemand takes a demand back.
+// undemand withdraws that request.
 func (s *Server) undemand() {
 	s.mu.Lock()
 	r := s.mu.receiver

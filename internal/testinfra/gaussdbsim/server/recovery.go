@@ -14,22 +14,21 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// A standby without an upstream says "redo done" when it has applied what it has,
-// and a moment later has its next receiver started: a thread that lives for one
-// connection (xlog.cpp: XLogPageRead; walreceiverfuncs.cpp: RequestXLogStreaming;
-// walreceiver.cpp: WalReceiverMain).
+// A standby without an upstream reports "redo done" when it has applied all its WAL. Shortly
+// afterwards it starts the next receiver, a thread that lasts for one connection (xlog.cpp:
+// XLogPageRead; walreceiverfuncs.cpp: RequestXLogStreaming; walreceiver.cpp: WalReceiverMain).
 
-// How long the parts of that take in the real server.
+// The durations of those phases on the real server.
 const (
 	endNoticed     = 5 * time.Millisecond   // from the end of a receiver to "redo done"
 	beforeReceiver = 50 * time.Millisecond  // from there to the request for a receiver
-	barredPause    = 500 * time.Millisecond // when none may be started
-	threadMade     = 5 * time.Millisecond   // from the request to a thread that can be seen
+	barredPause    = 500 * time.Millisecond // while no receiver may be started
+	threadMade     = 5 * time.Millisecond   // from the request until the thread is visible
 	threadStart    = 10 * time.Millisecond
 	startTimeout   = 3 * time.Second // WALRCV_STARTUP_TIMEOUT
 )
 
-// run has receivers started until the role ends.
+// run starts receivers until the role ends.
 func (r *receiver) run(ctx context.Context) {
 	s := r.s
 	for {
@@ -55,7 +54,7 @@ func (r *receiver) run(ctx context.Context) {
 	}
 }
 
-// onThread runs do on a thread of that name, which ends with it, and returns when it has.
+// onThread runs do on a new thread with the given name, and waits for that thread to exit.
 func onThread(name string, do func()) {
 	done := make(chan struct{})
 	go func() {
@@ -66,12 +65,12 @@ func onThread(name string, do func()) {
 			runtime.UnlockOSThread()
 			return
 		}
-		do() // and the thread ends, because it is locked still
+		do() // the thread then exits, because it is still locked
 	}()
 	<-done
 }
 
-// rest waits. It reports whether the role goes on.
+// rest sleeps, and reports whether the role continues.
 func rest(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -80,8 +79,8 @@ func rest(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// nap waits. Any signal to the real thread ends its sleep; here a reload does. It
-// reports whether the role goes on.
+// nap sleeps until a reload, which imitates a signal to the real thread. It reports whether the
+// role continues.
 func (s *Server) nap(ctx context.Context, d time.Duration) bool {
 	s.mu.Lock()
 	woken := s.mu.woken
@@ -94,7 +93,7 @@ func (s *Server) nap(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// wake ends all naps.
+// wake interrupts all naps.
 func (s *Server) wake() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,9 +101,9 @@ func (s *Server) wake() {
 	s.mu.woken = make(chan struct{})
 }
 
-// barred reports whether no receiver is started: connections are prohibited, or
-// one has found that only a build helps. That verdict stays until a connection
-// succeeds or the server is started again, whoever the upstream is by then.
+// barred reports whether no receiver may start, because connections are prohibited or a receiver
+// has found that a build is needed. That verdict remains until a connection succeeds or the server
+// restarts, even if the upstream changes.
 func (r *receiver) barred() bool {
 	r.s.mu.Lock()
 	defer r.s.mu.Unlock()
@@ -112,7 +111,7 @@ func (r *receiver) barred() bool {
 	return r.s.mu.disconn.Mode == 2 || verdict.NeedsBuild() && !(r.cascade && verdict == opengauss.RebuildWAL)
 }
 
-// live is the life of a receiver.
+// live runs one receiver.
 func (r *receiver) live(ctx context.Context) {
 	s := r.s
 	if !s.nap(ctx, threadStart) {
@@ -122,7 +121,7 @@ func (r *receiver) live(ctx context.Context) {
 	prohibited := s.mu.disconn.Mode == 2
 	s.mu.Unlock()
 	if prohibited {
-		// It ends before it has noted that it runs, and is waited for.
+		// It exits before it has marked itself as running, and the caller waits for it.
 		s.out.printf("Refuse WAL streaming when starting")
 		select {
 		case <-time.After(startTimeout):
@@ -146,9 +145,9 @@ func (r *receiver) live(ctx context.Context) {
 	s.save()
 }
 
-// next gives the number of the channel whose turn it is, 0 for none. Where one
-// upstream is specified that no channel has, the last one that was looked at is
-// taken all the same (SetWalRcvConninfo): it is refused after the connection.
+// next returns the number of the next channel, or 0 for none. If the specified upstream is in no
+// channel, the last channel examined is used anyway (SetWalRcvConninfo), and is rejected after
+// connecting.
 func (r *receiver) next() int {
 	var all []int
 	channels := r.s.upstreams()
@@ -182,8 +181,8 @@ func (r *receiver) allowed(ch replconn.ServerChannel) bool {
 	return true
 }
 
-// mayReceive is what a receiver does when it is connected: from then on redo is
-// not done any more, and disable_conn_file counts.
+// mayReceive runs when a receiver has connected. From then on redo no longer counts as done, and
+// disable_conn_file applies.
 func (r *receiver) mayReceive(ch replconn.ServerChannel) error {
 	s := r.s
 	kept := s.dir.ReadDisconnect()

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// takeOver makes a file standard output and error, so that whoever reads those
-// of gs_ctl sees their end.
+// takeOver redirects standard output and error to a file, so that the reader of gs_ctl's output
+// sees EOF.
 func takeOver(f *os.File) error {
 	for fd := 1; fd <= 2; fd++ {
 		if err := syscall.Dup3(int(f.Fd()), fd, 0); err != nil {

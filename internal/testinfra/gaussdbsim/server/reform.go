@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )
 
-// Reforms. The real servers agree on them over their interconnect, these over the
-// volume. GAUSSDBSIM_REFORM is how long one takes, and how long a standby that has
-// joined leaves its first client waiting.
+// Reforms. Real servers coordinate them over their interconnect, and simulated ones through the
+// volume. GAUSSDBSIM_REFORM is the duration of a reform, and also how long a standby that has just
+// joined delays its first client.
 
 func reformTime() time.Duration {
 	took, err := time.ParseDuration(os.Getenv("GAUSSDBSIM_REFORM"))
@@ -28,8 +28,8 @@ func reformTime() time.Duration {
 
 var errFirstReform = errors.New("first startup fail and exit: the first reform has failed")
 
-// follow takes part in what others have begun. Before its first reform has ended the
-// server accepts nobody; when that fails, it ends.
+// follow takes part in reforms that other servers have started. The server accepts no connections
+// until its first reform has completed, and exits if that fails.
 func (d *sharing) follow(v *disk.State) error {
 	me := os.Getpid()
 	isIn := v.Stable[d.id] == me
@@ -51,7 +51,7 @@ func (d *sharing) follow(v *disk.State) error {
 	return nil
 }
 
-// pause lets the time of a reform pass.
+// pause waits for the duration of a reform.
 func (d *sharing) pause() {
 	select {
 	case <-time.After(reformTime()):
@@ -59,9 +59,9 @@ func (d *sharing) pause() {
 	}
 }
 
-// members are the databases that a reform would bring together, by instance, and
-// whether one can begin: not while one on the list is offline or cannot be asked, nor
-// without this one. The very first is that of one alone.
+// members returns the databases that would take part in a reform, by instance, and whether one can
+// start. It cannot start while a listed instance is offline or unresponsive, or without this
+// instance. The very first reform has only one member.
 func (d *sharing) members(v *disk.State) (map[int]int, bool) {
 	set := map[int]int{}
 	for _, x := range d.link.List {
@@ -77,7 +77,7 @@ func (d *sharing) members(v *disk.State) (map[int]int, bool) {
 	return set, set[d.id] == os.Getpid()
 }
 
-// judge begins a reform when one is due.
+// judge starts a reform when one is due.
 func (d *sharing) judge() {
 	v, err := d.look()
 	if err != nil {
@@ -121,7 +121,7 @@ func (d *sharing) judge() {
 	}
 }
 
-// reforms reports whether a reform has begun, or is due because somebody is lost.
+// reforms reports whether a reform has started, or is due because a member is lost.
 func (d *sharing) reforms() bool {
 	if d == nil || d.reform.Load() {
 		return d != nil
@@ -130,8 +130,7 @@ func (d *sharing) reforms() bool {
 	return err == nil && d.lacks(&v)
 }
 
-// lacks reports whether another member is gone that the last reform has brought together with
-// this one.
+// lacks reports whether another member of the last reform has disappeared.
 func (d *sharing) lacks(v *disk.State) bool {
 	for id, pid := range v.Stable {
 		if id != d.id && !postmaster.Alive(pid) {

@@ -43,7 +43,7 @@ func (s *Server) requests() {
 	}
 }
 
-// failover promotes a standby without asking anybody.
+// failover promotes a standby without consulting its upstream.
 func (s *Server) failover() {
 	s.mu.Lock()
 	mode, ph, isMain := s.mu.mode, s.mu.phase, s.mu.main && s.mu.mode == opengauss.ModeStandby
@@ -56,7 +56,7 @@ func (s *Server) failover() {
 		s.out.printf("failover request ignored in mode %s", mode)
 		return
 	}
-	term := s.takeTerm() // in memory from here on, whatever becomes of the promotion
+	term := s.takeTerm() // kept in memory even if the promotion fails
 	if s.promotes {
 		return
 	}
@@ -77,12 +77,11 @@ func (s *Server) failover() {
 	s.promote()
 }
 
-// SlowPromotion is the name of a file in the data directory that says how long the next
-// promotion takes before it begins, as where much log is to be applied.
+// SlowPromotion is a file in the data directory that delays the start of the next promotion by the
+// duration in it, as if much WAL had to be applied.
 const SlowPromotion = "simulated_slow_promotion"
 
-// reload is what SIGHUP asks for. A file that is locked or has an error
-// changes nothing.
+// reload handles SIGHUP. A file that is locked or has an error changes nothing.
 func (s *Server) reload() {
 	if err := s.cfg.reload(); err != nil {
 		s.out.printf("the configuration was not reloaded: %v", err)

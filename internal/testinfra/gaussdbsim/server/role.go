@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/wal"
 )
 
-// alone turns a primary without channels into a normal server, as the real one
-// does when it looks at its channels (check_and_reset_ha_listen_port).
+// alone turns a primary without channels into a normal server, as the real one does when it checks
+// its channels (check_and_reset_ha_listen_port).
 func (s *Server) alone(mode opengauss.ServerMode) opengauss.ServerMode {
 	if mode == opengauss.ModePrimary && s.dcf == nil && s.dms == nil && s.cfg.connections() == 0 {
 		return opengauss.ModeNormal
@@ -20,8 +20,8 @@ func (s *Server) alone(mode opengauss.ServerMode) opengauss.ServerMode {
 	return mode
 }
 
-// enter gives the server a role. The postmaster calls it; what ran for the
-// role before has ended when it returns.
+// enter sets the server's role. The postmaster calls it. When it returns, all work of the previous
+// role has stopped.
 func (s *Server) enter(mode opengauss.ServerMode) error {
 	mode = s.alone(mode)
 	if err := s.leave(); err != nil {
@@ -47,7 +47,7 @@ func (s *Server) enter(mode opengauss.ServerMode) error {
 	return nil
 }
 
-// leave ends what runs for the role: receiver, senders.
+// leave stops the role's receiver and senders.
 func (s *Server) leave() error {
 	s.mu.Lock()
 	s.mu.endRole(errRoleEnded)
@@ -90,8 +90,8 @@ func (s *Server) promote() {
 	}
 }
 
-// takeTerm gives the term for a new primary: the one that gs_ctl wrote, unless
-// the log has a greater one.
+// takeTerm returns the term for a new primary: the one that gs_ctl wrote, unless the WAL has a
+// higher one.
 func (s *Server) takeTerm() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,7 +99,7 @@ func (s *Server) takeTerm() uint64 {
 	return s.mu.term
 }
 
-// record appends a record without content and puts it on disk.
+// record appends an empty record and flushes it.
 func (s *Server) record(term uint64, kind byte) error {
 	r, err := s.log.Append(term, kind, nil)
 	if err != nil {
@@ -109,8 +109,7 @@ func (s *Server) record(term uint64, kind byte) error {
 	return s.log.Flush(r.End)
 }
 
-// must ends the server when its disk fails: nothing that it says can be
-// trusted any more.
+// must stops the server after a disk failure, because its state can no longer be trusted.
 func (s *Server) must(err error) {
 	if err != nil {
 		s.out.printf("PANIC: %v", err)
@@ -118,7 +117,7 @@ func (s *Server) must(err error) {
 	}
 }
 
-// notify is what "gs_ctl notify" asks for.
+// notify handles "gs_ctl notify".
 func (s *Server) notify(to opengauss.ServerMode) {
 	s.mu.Lock()
 	mode, configured := s.mu.mode, len(s.cfg.channels()) > 0
@@ -134,7 +133,7 @@ func (s *Server) notify(to opengauss.ServerMode) {
 	s.must(s.enter(to))
 }
 
-// dbState computes what the server says about itself (get_local_dbstate).
+// dbState computes the state that the server reports (get_local_dbstate).
 func (s *Server) dbState() (opengauss.DBState, opengauss.Detail) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,7 +188,7 @@ func (s *Server) dbStateLocked() (opengauss.DBState, opengauss.Detail) {
 	return opengauss.StateNormal, detail
 }
 
-// save writes gaussdb.state when something in it has changed.
+// save writes gaussdb.state if its content has changed.
 func (s *Server) save() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -221,16 +220,15 @@ func stateNumber(state opengauss.DBState) int32 {
 	return 0
 }
 
-// roleName gives local_role.
+// roleName returns local_role.
 func (s *Server) roleName() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.roleLocked()
 }
 
-// saveControl writes the control file as a checkpoint does. A standby has only
-// the checkpoints that came with the log: where none has come, it is still at
-// the one that was there.
+// saveControl writes the control file as a checkpoint does. A standby has only the checkpoints that
+// it received in the WAL, and otherwise keeps the previous one.
 func (s *Server) saveControl(state opengauss.ControlState) error {
 	if s.dms != nil {
 		return s.dms.saveControl(state)

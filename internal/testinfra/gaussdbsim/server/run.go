@@ -21,13 +21,13 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 )
 
-// drainTime is how long a fast shutdown waits for standbys to have everything.
+// drainTime is how long a fast shutdown waits for standbys to receive all WAL.
 const drainTime = 3 * time.Second
 
-// now is the wall clock, as precise as timestamps are.
+// now returns the wall-clock time with the precision of a timestamp.
 func (s *Server) now() time.Time { return time.Now().UTC().Truncate(time.Microsecond) }
 
-// file gives the path of a file that the configuration names.
+// file returns the path of a file that the configuration names.
 func (s *Server) file(name string) string {
 	if filepath.IsAbs(name) {
 		return name
@@ -35,7 +35,7 @@ func (s *Server) file(name string) string {
 	return s.dir.Path(name)
 }
 
-// Run is the process gaussdb. It returns the exit code.
+// Run runs the gaussdb process and returns its exit code.
 func Run(o Options, stderr io.Writer) int {
 	dir := datadir.Dir(o.Dir)
 	if dir.Exists(datadir.BuildStart) {
@@ -88,13 +88,13 @@ func (s *Server) controlAtEnd() opengauss.ControlState {
 	return opengauss.ControlShutDown
 }
 
-// The thread "global stats" hears that it must end while it sleeps, and not while it
-// reads statistics, as it always does in the first second after a start: then it
-// sleeps once more before it looks (globalstats.cpp: GlobalStatsTrackerMain). Here a
-// second of that sleep takes a twentieth of one.
+// The thread "global stats" notices a shutdown while it sleeps, but not while it reads statistics,
+// which it always does in the first second after a start. It then sleeps once more before it checks
+// (globalstats.cpp: GlobalStatsTrackerMain). Here each second of that sleep takes a twentieth of a
+// second.
 const (
 	readsStatistics = time.Second
-	sleepsFor       = 20 // seconds, unless ustore_attr says something else
+	sleepsFor       = 20 // seconds, unless ustore_attr overrides it
 	napPerSecond    = time.Second / 20
 )
 
@@ -114,11 +114,11 @@ func (s *Server) stopStatistics() {
 	time.Sleep(time.Duration(seconds) * napPerSecond)
 }
 
-// SlowStart is the name of a file in the data directory that says how long the next
-// start takes before anything of it can be seen.
+// SlowStart is a file in the data directory that delays the next start by the duration in it,
+// before the server becomes visible.
 const SlowStart = "simulated_slow_start"
 
-// start opens the ports and takes the role of the command line.
+// start opens the ports and assumes the role from the command line.
 func (s *Server) start(o Options) error {
 	if text, ok := s.dir.Take(SlowStart); ok {
 		pause, err := time.ParseDuration(strings.TrimSpace(string(text)))
@@ -164,7 +164,7 @@ func (s *Server) start(o Options) error {
 	}
 	mode := o.Mode
 	if mode == opengauss.ModeNormal && len(s.cfg.channels()) > 0 {
-		// As the channel hook of the real server does once shared memory is there.
+		// The real server's channel hook does this once shared memory exists.
 		mode = opengauss.ModePrimary
 	}
 	state := opengauss.ControlArchiveRecovery
@@ -183,8 +183,7 @@ func (s *Server) start(o Options) error {
 	return s.enter(mode)
 }
 
-// redirect makes the log file take over from standard output and error, which
-// gs_ctl's caller reads.
+// redirect redirects standard output and error, which gs_ctl's caller reads, to the log file.
 func (s *Server) redirect() error {
 	dir := s.file(s.cfg.text("log_directory"))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -201,7 +200,7 @@ func (s *Server) redirect() error {
 	return nil
 }
 
-// addresses gives listen_addresses.
+// addresses returns listen_addresses.
 func (s *Server) addresses() []string {
 	var all []string
 	for _, a := range strings.Split(s.cfg.text("listen_addresses"), ",") {
@@ -251,7 +250,7 @@ func (s *Server) listen(port int, socketDir string) error {
 	}
 	for _, p := range places {
 		if p.network == "unix" {
-			_ = os.Remove(p.address) // left by a server that was killed; this one has the lock
+			_ = os.Remove(p.address) // left by a killed server; this one holds the lock
 		}
 		l, err := net.Listen(p.network, p.address)
 		if err != nil {
@@ -292,8 +291,7 @@ func (s *Server) accept(l net.Listener, isHA bool) {
 	}
 }
 
-// postmaster takes signals and requests until the server has to end. The error
-// says why.
+// postmaster handles signals and requests until the server must exit. The error gives the reason.
 func (s *Server) postmaster(signals <-chan os.Signal) error {
 	for {
 		select {
@@ -324,8 +322,8 @@ func (s *Server) postmaster(signals <-chan os.Signal) error {
 	}
 }
 
-// shutdown is the first part of a fast shutdown: sessions end, the standbys get
-// the rest of the log.
+// shutdown is the first phase of a fast shutdown: sessions end, and the standbys receive the
+// remaining WAL.
 func (s *Server) shutdown() {
 	s.out.printf("received fast shutdown request")
 	s.endSessions()
@@ -338,7 +336,7 @@ func (s *Server) shutdown() {
 		select {
 		case <-s.writer:
 			held = true
-		case do := <-s.events: // a demotion holds the writer until it has ended here
+		case do := <-s.events: // a demotion holds the writer until it completes here
 			do()
 		case <-ctx.Done():
 			return
@@ -350,7 +348,7 @@ func (s *Server) shutdown() {
 	}
 	s.must(s.record(s.takeTerm(), kindCheckpoint))
 	end := s.log.End().LSN
-	// Standbys that do not answer are not waited for longer than that.
+	// Do not wait longer for unresponsive standbys.
 	_ = s.wait(ctx, func() bool {
 		for snd := range s.mu.senders {
 			if snd.state == opengauss.SenderStreaming && snd.ack.Flush < end {
@@ -362,7 +360,7 @@ func (s *Server) shutdown() {
 	s.writer <- struct{}{}
 }
 
-// stop ends everything that runs.
+// stop stops all goroutines.
 func (s *Server) stop(cause error) {
 	if s == nil {
 		return

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// secureFiles answers "BASE_BACKUP ... copysecurefile", the only backup that this
-// server gives over the client's protocol: the files below gs_secure_files.
+// secureFiles answers "BASE_BACKUP ... copysecurefile" with the files in gs_secure_files. It is the
+// only backup that this server provides over the client protocol.
 func (c *session) secureFiles() {
 	const dir = "gs_secure_files"
 	root := c.s.dir.Path(dir)
@@ -57,7 +57,7 @@ func (c *session) secureFiles() {
 	c.be.Send(&pgproto3.CommandComplete{CommandTag: []byte("SELECT")})
 }
 
-// fileHead is the block before a file (basebackup.cpp, _tarWriteHeader).
+// fileHead returns the header block of a file (basebackup.cpp, _tarWriteHeader).
 func fileHead(name string, size int, kind byte) []byte {
 	b := make([]byte, 2560)
 	copy(b, name)

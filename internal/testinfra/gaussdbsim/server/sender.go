@@ -20,21 +20,21 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/hadrkey"
 )
 
-// heartbeat is how often a channel says that it lives. The real server has a
-// connection of its own for that.
+// heartbeat is the interval between heartbeats on a channel. The real server uses a separate
+// connection for them.
 func (s *Server) heartbeat() time.Duration {
 	return s.cfg.duration("datanode_heartbeat_interval", time.Second)
 }
 
-// sender feeds one standby, or one gs_ctl that builds.
+// sender serves one standby, or one gs_ctl build.
 type sender struct {
 	s       *Server
 	conn    net.Conn
-	id      int64 // as in SQL
+	id      int64 // as SQL shows it
 	thread  int64 // as gs_ctl shows it
 	began   time.Time
 	writing sync.Mutex
-	// reloaded holds something when the configuration was read again.
+	// reloaded is signaled after a configuration reload.
 	reloaded chan struct{}
 
 	// Guarded by s.mu.
@@ -43,8 +43,8 @@ type sender struct {
 	state     opengauss.SenderState
 	sent      uint64
 	ack       Ack
-	cancelled bool      // a demand was taken back
-	whole     time.Time // when it last had all of the log
+	cancelled bool      // a request to step down was withdrawn
+	whole     time.Time // when the standby last had all WAL
 	catchup   [2]time.Time
 }
 
@@ -61,7 +61,7 @@ func (snd *sender) send(kind byte, v any) error {
 	return err
 }
 
-// replicate serves a replication connection behind its start-up packet.
+// replicate serves a replication connection after its startup packet.
 func (s *Server) replicate(conn net.Conn) {
 	id := s.newID()
 	snd := &sender{s: s, conn: conn, id: 140000000000000 + int64(id), thread: int64(id) + 10000, began: s.now(), state: opengauss.SenderBackup, reloaded: make(chan struct{}, 1)}
@@ -120,7 +120,7 @@ func (s *Server) identity() Identity {
 		Version: versionNumber, Flush: s.log.Flushed(), DCF: s.dcf != nil, Control: s.control.String()}
 }
 
-// answer is what gs_ctl gets while it builds.
+// answer serves the requests of gs_ctl build.
 func (snd *sender) answer(kind byte, body []byte) error {
 	s := snd.s
 	var p Position
@@ -162,12 +162,12 @@ func (snd *sender) sendLog(from uint64, b []byte) error {
 	return snd.send(FrameLog, append(binary.BigEndian.AppendUint64(nil, from), b...))
 }
 
-// isSlotName is ReplicationSlotValidateName: a standby makes a slot in its own name.
+// isSlotName imitates ReplicationSlotValidateName. A standby creates a slot with its own name.
 func isSlotName(name string) bool {
 	return len(name) < 64 && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_?.-") == ""
 }
 
-// refuse says why a standby cannot be fed; RebuildNone says that it can.
+// refuse returns why a standby cannot be served, or RebuildNone if it can.
 func (s *Server) refuse(h Hello) Refusal {
 	s.mu.Lock()
 	mode, ph, term := s.mu.mode, s.mu.phase, s.mu.term
@@ -178,7 +178,7 @@ func (s *Server) refuse(h Hello) Refusal {
 	}
 	m, _, found := s.log.At(h.At.LSN)
 	switch {
-	case term < h.At.Term: // the standby's own check, for which it notes no reason
+	case term < h.At.Term: // the standby's own check, for which it records no reason
 		return Refusal{opengauss.RebuildMode, fmt.Sprintf("remote term smaller than local. remote term[%d], local term[%d]", term, h.At.Term)}
 	case !isSlotName(h.Name):
 		return Refusal{opengauss.RebuildConnect, fmt.Sprintf("replication slot name %q contains invalid character", h.Name)}
@@ -194,11 +194,11 @@ func (s *Server) refuse(h Hello) Refusal {
 	return Refusal{}
 }
 
-// feed streams the log to a standby until the connection or the role ends.
+// feed streams the WAL to a standby until the connection or the role ends.
 func (snd *sender) feed(role context.Context, rd *bufio.Reader, h Hello) {
 	s := snd.s
 	if r := s.refuse(h); r.Reason != opengauss.RebuildNone {
-		_ = snd.send(FrameRefused, r) // the standby notices the end, too
+		_ = snd.send(FrameRefused, r) // the standby also notices the close
 		return
 	}
 	if snd.send(FrameOK, s.identity()) != nil {
@@ -225,7 +225,7 @@ func (snd *sender) feed(role context.Context, rd *bufio.Reader, h Hello) {
 	helpers.Wait()
 }
 
-// stream sends what is flushed, and signs of life.
+// stream sends flushed WAL and heartbeats.
 func (snd *sender) stream(ctx context.Context) {
 	s := snd.s
 	from := snd.sent
@@ -266,7 +266,7 @@ func (snd *sender) alive() Alive {
 		Role: s.mu.mode.String(), State: state, Percent: 100}
 }
 
-// hear takes what the standby says.
+// hear processes the standby's messages.
 func (snd *sender) hear(rd *bufio.Reader) {
 	s := snd.s
 	for {
@@ -288,8 +288,8 @@ func (snd *sender) hear(rd *bufio.Reader) {
 				return
 			}
 		case FrameAskConf:
-			// Who asks while the file is locked gets nothing, and asks when it
-			// connects again.
+			// A request while the file is locked gets no response, and is repeated at the next
+			// connection.
 			if _, err := snd.sendConf(); err != nil {
 				return
 			}

@@ -25,7 +25,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// Kinds of records in the log.
+// Kinds of WAL records.
 const (
 	kindChanges    = KindChanges
 	kindTerm       = 't' // a new primary, or gs_write_term_log
@@ -35,7 +35,7 @@ const (
 // KindChanges is the kind of a record that holds changes: []table.Op in JSON.
 const KindChanges = 'c'
 
-// phase is what a server is in the middle of.
+// phase is the transition that a server is in.
 type phase uint8
 
 const (
@@ -56,16 +56,16 @@ type Server struct {
 	started    time.Time
 	systemID   uint64
 	control    opengauss.ControlData // as at the start
-	opened     uint64                // where the log ended then
-	writer     chan struct{}         // full while nobody writes
+	opened     uint64                // the end of the WAL at the start
+	writer     chan struct{}         // holds a token while no transaction writes
 	events     chan func()           // for the postmaster
-	replayAt   atomic.Uint64         // the log is applied up to here
-	bin        string                // where the program is
-	secret     [16]byte              // for salts of users that there are not
+	replayAt   atomic.Uint64         // the WAL is applied up to here
+	bin        string                // the program's directory
+	secret     [16]byte              // for the salts of nonexistent users
 	maintained bool                  // started for a switchover between clusters
-	promotes   bool                  // the postmaster's: a promotion was asked for that has not begun
+	promotes   bool                  // owned by the postmaster: a requested promotion has not started yet
 
-	ctx    context.Context // ends with the server
+	ctx    context.Context // canceled when the server stops
 	cancel context.CancelCauseFunc
 	tasks  sync.WaitGroup
 	dcf    *consensus // nil unless enable_dcf
@@ -79,15 +79,15 @@ type Server struct {
 		rebuild    opengauss.Rebuild
 		term       uint64
 		visible    uint64           // readers see changes up to here
-		syncAt     [levels]uint64   // replicated as demanded, by level
+		syncAt     [levels]uint64   // synchronously replicated positions, by level
 		receiver   *receiver        // nil unless a standby
-		senders    map[*sender]bool // whom this server feeds
+		senders    map[*sender]bool // the WAL senders
 		sessions   map[uint32]*session
 		nextID     uint32
 		conns      map[net.Conn]bool
 		closing    bool
 		changed    chan struct{}
-		role       context.Context // ends when the role does
+		role       context.Context // canceled when the role ends
 		endRole    context.CancelCauseFunc
 		saved      opengauss.StateFile
 		lastXact   time.Time
@@ -99,17 +99,17 @@ type Server struct {
 		lag        map[string]uint64 // by slot, the position of its standby
 		parting    parting
 
-		failedLogins map[string]int // in a row, by user
+		failedLogins map[string]int // consecutive failures by user
 	}
 	roleTasks sync.WaitGroup
 }
 
-// Options are the command line of gaussdb.
+// Options holds the command line of gaussdb.
 type Options struct {
 	Dir  string
-	Mode opengauss.ServerMode // ModeNormal without -M; ModeMainStandby is a standby that knows it
+	Mode opengauss.ServerMode // ModeNormal without -M; ModeMainStandby is a standby that was started as such
 	Argv []string
-	Port int               // -p; 0: of the configuration
+	Port int               // -p; 0 means the configured port
 	Set  map[string]string // -c
 	// Following is -z cluster_standby: all servers of the storage follow another cluster.
 	Following bool
@@ -121,8 +121,8 @@ var (
 	errRoleEnded = errors.New("the role of the server changed")
 )
 
-// open reads the data directory: configuration, control file, log. It applies
-// the log.
+// open reads the configuration, the control file and the WAL from the data directory, and applies
+// the WAL.
 func open(o Options, stderr io.Writer) (*Server, error) {
 	s := &Server{dir: datadir.Dir(o.Dir), db: table.New(), started: time.Now(), out: &logger{w: stderr},
 		writer: make(chan struct{}, 1), events: make(chan func(), 100)}
@@ -150,11 +150,11 @@ func open(o Options, stderr io.Writer) (*Server, error) {
 	if o.Port != 0 {
 		s.cfg.now["port"], s.cfg.atStart["port"] = fmt.Sprint(o.Port), fmt.Sprint(o.Port)
 	}
-	maps.Copy(s.cfg.now, o.Set) // which is what it has at its start, too
+	maps.Copy(s.cfg.now, o.Set) // these are also its values at startup
 	if s.control, err = s.dir.ReadControl(); err != nil {
 		return nil, fmt.Errorf("control file: %w", err)
 	}
-	if i, err := os.Stat(s.dir.Path(datadir.ArchiveStatus)); err == nil && !i.IsDir() { // a missing one is made
+	if i, err := os.Stat(s.dir.Path(datadir.ArchiveStatus)); err == nil && !i.IsDir() { // a missing one is created
 		return nil, fmt.Errorf("required WAL directory %q does not exist", datadir.ArchiveStatus)
 	}
 	if s.cfg.bool("ss_enable_dms") {
@@ -178,7 +178,7 @@ func open(o Options, stderr io.Writer) (*Server, error) {
 	return s, s.replay(end.LSN)
 }
 
-// replay applies the log up to a position.
+// replay applies the WAL up to a position.
 func (s *Server) replay(to uint64) error {
 	for from := s.replayAt.Load(); from < to; {
 		b, next, err := s.log.Read(from, to, 1<<20)
@@ -200,7 +200,7 @@ func (s *Server) replay(to uint64) error {
 	return nil
 }
 
-// apply puts records into the tables, in their order.
+// apply applies records to the tables, in order.
 func (s *Server) apply(records []xlog.Record) error {
 	for _, r := range records {
 		if r.Kind == kindChanges {
@@ -225,7 +225,7 @@ func (s *Server) apply(records []xlog.Record) error {
 	return nil
 }
 
-// changedLocked wakes everyone who waits for a change of s.mu.
+// changedLocked wakes all goroutines that wait for a change under s.mu.
 func (s *Server) changedLocked() {
 	close(s.mu.changed)
 	s.mu.changed = make(chan struct{})
@@ -248,7 +248,7 @@ func (s *Server) wait(ctx context.Context, cond func() bool) error {
 	}
 }
 
-// post gives the postmaster something to do.
+// post queues work for the postmaster.
 func (s *Server) post(do func()) {
 	select {
 	case s.events <- do:
@@ -256,7 +256,7 @@ func (s *Server) post(do func()) {
 	}
 }
 
-// logger writes to the server's standard error until the log file takes over.
+// logger writes to the server's standard error until that is redirected to the log file.
 type logger struct {
 	mu sync.Mutex
 	w  io.Writer

@@ -37,22 +37,22 @@ type session struct {
 	settings map[string]string // SET, by lower-case name
 	types    *pgtype.Map
 
-	ctx context.Context // ends when the session must
+	ctx context.Context // canceled when the session must end
 	end context.CancelCauseFunc
 
 	mu     sync.Mutex
-	query  string                  // that runs, for pg_stat_activity
-	asked  time.Time               // when it began
-	cancel context.CancelCauseFunc // of the statement that runs; nil between statements
+	query  string                  // the current statement, for pg_stat_activity
+	asked  time.Time               // its start time
+	cancel context.CancelCauseFunc // cancels the current statement; nil between statements
 
-	// waits says that commits wait for standbys as far as this session knows: it
-	// reads the configuration before each command, not while one runs.
+	// waits is this session's view of whether commits wait for standbys. It reloads the
+	// configuration before each command, not during one.
 	waits bool
 
 	tx       *tx
 	prepared map[string]*prepared
 	portals  map[string]*portal
-	skip     bool // an error came; everything up to Sync is passed over
+	skip     bool // after an error, messages are skipped until Sync
 }
 
 func newSession(s *Server, conn net.Conn, rd *bufio.Reader) *session {
@@ -62,7 +62,7 @@ func newSession(s *Server, conn net.Conn, rd *bufio.Reader) *session {
 	return sess
 }
 
-// options takes "-c name=value" words of the start-up packet.
+// options applies the "-c name=value" options of the startup packet.
 func (c *session) options(text string) error {
 	words := strings.Fields(text)
 	for i := 0; i < len(words); i++ {
@@ -89,7 +89,7 @@ func (c *session) options(text string) error {
 // terminate ends the session from another goroutine.
 func (c *session) terminate(cause error) { c.end(cause) }
 
-// cancelQuery ends the statement that runs.
+// cancelQuery cancels the current statement.
 func (c *session) cancelQuery() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,10 +98,10 @@ func (c *session) cancelQuery() {
 	}
 }
 
-// run serves the client until it leaves or must.
+// run serves the client until it disconnects or is terminated.
 func (c *session) run() {
 	wake := context.AfterFunc(c.ctx, func() {
-		_ = c.conn.SetDeadline(time.Unix(1, 0)) // a connection that is closed ends by itself
+		_ = c.conn.SetDeadline(time.Unix(1, 0)) // fails only on a closed connection
 	})
 	defer wake()
 	defer func() {
@@ -134,7 +134,7 @@ func (c *session) run() {
 	}
 }
 
-// greet sends what follows a successful login.
+// greet sends the messages that follow a successful login.
 func (c *session) greet() {
 	app := c.settings["application_name"]
 	for _, p := range [][2]string{
@@ -195,7 +195,7 @@ func (c *session) handle(msg pgproto3.FrontendMessage) {
 		c.ready()
 		return
 	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail, *pgproto3.Flush:
-		return // what is left of a COPY that failed
+		return // the remainder of a failed COPY
 	}
 	if c.skip {
 		return
@@ -226,7 +226,7 @@ func (c *session) handle(msg pgproto3.FrontendMessage) {
 	}
 }
 
-// failed tells the client of an error and marks the transaction.
+// failed reports an error to the client and marks the transaction as failed.
 func (c *session) failed(err error) {
 	if err == nil {
 		return
@@ -242,8 +242,8 @@ func (c *session) failed(err error) {
 	c.rollback()
 }
 
-// statement begins a statement: its context ends with a cancel request, the
-// statement timeout, or the session.
+// statement starts a statement. Its context is canceled by a cancel request, the statement timeout
+// or the end of the session.
 func (c *session) statement(text string) context.Context {
 	c.rest()
 	ctx, cancel := context.WithCancelCause(c.ctx)
@@ -257,7 +257,7 @@ func (c *session) statement(text string) context.Context {
 	return ctx
 }
 
-// rest ends the statement that ran last, if there is one.
+// rest finishes the previous statement, if there is one.
 func (c *session) rest() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -267,7 +267,7 @@ func (c *session) rest() {
 	}
 }
 
-// setting gives a parameter as the session sees it.
+// setting returns a parameter as the session sees it.
 func (c *session) setting(name string) string {
 	if v, ok := c.settings[strings.ToLower(name)]; ok {
 		return v
@@ -275,7 +275,7 @@ func (c *session) setting(name string) string {
 	return c.s.cfg.text(name)
 }
 
-// errorMessage writes an error as openGauss does.
+// errorMessage formats an error as openGauss does.
 func errorMessage(severity string, err error) *pgproto3.ErrorResponse {
 	e := &sql.Error{Code: "XX000", Message: err.Error()}
 	var known *sql.Error

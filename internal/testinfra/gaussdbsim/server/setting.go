@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// show gives the value of a parameter as SHOW does.
+// show returns the value of a parameter as SHOW does.
 func (c *session) show(name string) string {
 	switch strings.ToLower(name) {
 	case "transaction_read_only":
@@ -28,7 +28,7 @@ func (c *session) show(name string) string {
 
 func (c *session) app() string { return c.settings["application_name"] }
 
-// settable refuses SET for what a session cannot set.
+// settable rejects SET for parameters that a session cannot set.
 func settable(name string) error {
 	p, ok := conf.ParamByName(name)
 	switch {
@@ -40,7 +40,7 @@ func settable(name string) error {
 	return nil
 }
 
-// checkSetting refuses a value that the parameter cannot have.
+// checkSetting rejects an invalid parameter value.
 func checkSetting(name, value string) error {
 	if p, ok := conf.ParamByName(name); ok {
 		if err := p.Check(value); err != nil {

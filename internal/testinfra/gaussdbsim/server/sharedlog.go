@@ -12,10 +12,10 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// The log that the servers of a shared storage have in common, and where the main standby of
-// one storage gets it from: the primary of another.
+// The WAL that the servers on shared storage have in common, and how the main standby on one
+// storage receives it from the primary on another.
 
-// open reads what the volume has of the database in the place of the data directory's.
+// open reads the database from the volume instead of the data directory.
 func (d *sharing) open() error {
 	v, err := d.look()
 	if err != nil {
@@ -29,14 +29,14 @@ func (d *sharing) open() error {
 	return err
 }
 
-// write is a write of this host to the log.
+// write writes to the WAL from this host.
 func (d *sharing) write(do func() error) error {
 	var failed error
 	err := disk.Write(d.volume, d.id, func(*disk.State) { failed = do() })
 	return errors.Join(err, failed)
 }
 
-// apply takes over what who leads has written.
+// apply applies the WAL that the leader has written.
 func (d *sharing) apply() error {
 	s := d.s
 	if err := s.log.Refresh(); err != nil {
@@ -56,7 +56,7 @@ func (d *sharing) apply() error {
 	return nil
 }
 
-// enter gives the server a role, in the postmaster. Who leads has all of the log before.
+// enter sets the server's role, in the postmaster. A server applies all WAL before it leads.
 func (d *sharing) enter(mode opengauss.ServerMode) error {
 	s := d.s
 	if d.role() == opengauss.ModePrimary {
@@ -65,7 +65,7 @@ func (d *sharing) enter(mode opengauss.ServerMode) error {
 		s.changedLocked()
 		s.mu.Unlock()
 		s.endSessions()
-		<-s.writer // nobody writes from here on
+		<-s.writer // no writes after this point
 		defer func() { s.writer <- struct{}{} }()
 	}
 	if err := errors.Join(s.leave(), d.apply()); err != nil {
@@ -93,7 +93,7 @@ func (d *sharing) leads() bool {
 	return role == opengauss.ModePrimary || role == opengauss.ModeMainStandby
 }
 
-// saveControl is a checkpoint. Only who leads makes one.
+// saveControl performs a checkpoint, which only the leader does.
 func (d *sharing) saveControl(state opengauss.ControlState) error {
 	if !d.leads() {
 		return nil
@@ -104,7 +104,7 @@ func (d *sharing) saveControl(state opengauss.ControlState) error {
 	})
 }
 
-// upstreams are the channels over which a standby gets the log.
+// upstreams returns the channels over which a standby receives WAL.
 func (s *Server) upstreams() map[int]replconn.ServerChannel {
 	if s.dms != nil {
 		return s.cfg.channelsOf("cross_cluster_replconninfo")
@@ -112,7 +112,7 @@ func (s *Server) upstreams() map[int]replconn.ServerChannel {
 	return s.cfg.channels()
 }
 
-// syncNames says for whom commits wait.
+// syncNames returns the standbys that commits wait for.
 func (s *Server) syncNames() string {
 	if !s.cfg.bool("enable_stream_replication") || s.dms != nil && s.cfg.text("ss_disaster_mode") != "stream" {
 		return ""

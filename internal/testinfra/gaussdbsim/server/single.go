@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// Single is "gaussdb --single": it runs each line of in as a statement of the first
-// user, lets nobody else in and ends with a checkpoint. It shows errors and goes on;
-// its exit status says nothing of them.
+// Single implements "gaussdb --single". It runs each line of in as the initial user, accepts no
+// connections, and ends with a checkpoint. It prints errors and continues, and its exit status does
+// not reflect them.
 func Single(o Options, in io.Reader, stdout, stderr io.Writer) int {
 	fatal := func(err error) int {
 		fmt.Fprintf(stderr, " 0 [BACKEND] FATAL:  %v\n", err)

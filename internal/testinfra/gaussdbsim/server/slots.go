@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// slots are the standbys that the server has fed. The log is never removed, so
-// that a slot keeps nothing.
+// slots returns a slot for each standby that the server has served. WAL is never removed, so slots
+// retain nothing.
 func slots(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	s.mu.Lock()
@@ -26,7 +26,7 @@ func slots(e *env, _ []any) ([][]any, error) {
 	return out, nil
 }
 
-// bareSlots are the same without the database's name.
+// bareSlots is like slots without the database name.
 func bareSlots(e *env, args []any) ([][]any, error) {
 	const database = 4
 	out, err := slots(e, args)
@@ -36,8 +36,8 @@ func bareSlots(e *env, args []any) ([][]any, error) {
 	return out, err
 }
 
-// slotOf gives the name of a standby's slot: that of a main standby, which calls itself
-// hadr_dn_6001, is dn_6001_hadr.
+// slotOf returns the name of a standby's slot. A main standby that connects as hadr_dn_6001 has the
+// slot dn_6001_hadr.
 func slotOf(standby string) string {
 	if name, ok := strings.CutPrefix(standby, hadrPrefix); ok {
 		return name + "_hadr"
@@ -62,7 +62,7 @@ func dropSlot(e *env, args []any) ([][]any, error) {
 	if _, ok := s.mu.lag[name]; !ok {
 		return nil, sql.Errorf(sql.CodeNoObject, "replication slot \"%s\" does not exist", name)
 	}
-	if s.hasSenderLocked(name) { // no refusal for a physical slot (slot.cpp: ReplicationSlotAcquire)
+	if s.hasSenderLocked(name) { // not an error for a physical slot (slot.cpp: ReplicationSlotAcquire)
 		e.c.notice("WARNING", "55006", "replication slot \""+name+"\" is already active")
 	}
 	delete(s.mu.lag, name)
@@ -75,7 +75,7 @@ const redoFields = "node_name redo_start_ptr:int8 redo_start_time:int8 redo_done
 	"process_pending_counter:int8 process_pending_total_dur:int8 apply_counter:int8 apply_total_dur:int8 speed:int8 " +
 	"local_max_ptr:int8 primary_flush_ptr:int8 worker_info"
 
-// redoStat tells positions; nothing is timed or counted.
+// redoStat reports positions only, no times or counts.
 func redoStat(s *Server) []any {
 	start, zero := int64(s.log.Base()), int64(0)
 	began := s.started.Sub(time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)).Microseconds()
@@ -90,7 +90,8 @@ func redoStat(s *Server) []any {
 	return row(began, start, at, at, start, int64(s.log.End().LSN), 0)
 }
 
-// recoveryStatus says of every standby that it needs no time: it applies at once.
+// recoveryStatus reports a recovery time of zero for every standby, because WAL is applied
+// immediately.
 func recoveryStatus(e *env, _ []any) ([][]any, error) {
 	s := e.c.s
 	var out [][]any

@@ -24,7 +24,7 @@ func (e *env) Hold(rows int) error {
 	return nil
 }
 
-// workMem is what a query may use, in bytes.
+// workMem returns the memory limit of a query, in bytes.
 func (c *session) workMem() int64 {
 	const fallback = 64 << 20
 	p := conf.Param{Name: "work_mem", Kind: conf.KindInt, Unit: conf.UnitKB, Max: 1 << 31}
@@ -52,7 +52,7 @@ func (s *Server) spill(bytes int) error {
 	return nil
 }
 
-// cannotSpill is the answer of a server whose disk is full, or refuses.
+// cannotSpill returns the error of a server whose disk is full or rejects writes.
 func cannotSpill(name string, err error) error {
 	code := "58030"
 	switch {

@@ -17,9 +17,9 @@ type syncGroup struct {
 	names []string
 }
 
-// parseSyncNames reads synchronous_standby_names: nothing, a list of names,
-// "n (names)", "FIRST n (names)", "ANY n (names)", several of these with commas
-// between. The name * stands for every standby.
+// parseSyncNames parses synchronous_standby_names: empty, a list of names, "n (names)", "FIRST n
+// (names)", "ANY n (names)", or several of these separated by commas. The name * matches every
+// standby.
 func parseSyncNames(text string) ([]syncGroup, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
@@ -86,8 +86,8 @@ func splitNames(list string) ([]string, bool) {
 	return names, true
 }
 
-// place gives the group and the priority of a standby: the first group that
-// names it, and its place there; 0 when none does.
+// place returns the first group that names a standby, and its priority in that group, or 0 if no
+// group names it.
 func place(groups []syncGroup, name string) (group, priority int) {
 	for g, gr := range groups {
 		for i, n := range gr.names {
@@ -102,22 +102,22 @@ func place(groups []syncGroup, name string) (group, priority int) {
 	return -1, 0
 }
 
-// standby is a connected standby, for the question how far it is.
+// standby is a connected standby with its position.
 type standby struct {
 	name string
-	at   uint64 // position that counts under the wanted level
+	at   uint64 // its position for the requested level
 	live bool   // streams
 }
 
-// syncState is a standby's place: Sync, Potential, Quorum or Async.
+// syncState is a standby's state: Sync, Potential, Quorum or Async.
 type syncState struct {
 	state    string
 	priority int
 }
 
-// judge says which standbys are synchronous, and up to where the log is as safe
-// as the groups demand; ok is false when nothing more may be acknowledged.
-// With lenient (most_available_sync) only standbys that are there count.
+// judge returns which standbys are synchronous, and the position up to which the WAL satisfies all
+// groups. ok is false if nothing more may be acknowledged. With lenient (most_available_sync), only
+// connected standbys count.
 func judge(groups []syncGroup, standbys []standby, end uint64, lenient bool) (states []syncState, at uint64, ok bool) {
 	states = make([]syncState, len(standbys))
 	at, ok = end, true

@@ -9,8 +9,8 @@ import (
 	"unsafe"
 )
 
-// nameThread gives the thread that calls it a name, as each of the real server's has one
-// in /proc. It leaves the main thread alone, and reports false for it.
+// nameThread names the calling thread, as the real server's threads are named in /proc. It does not
+// rename the main thread, and reports false for it.
 func nameThread(name string) bool {
 	if syscall.Gettid() == os.Getpid() {
 		return false

@@ -18,7 +18,7 @@ type tx struct {
 	writing  bool // holds the writer
 	readOnly bool
 	saves    []save
-	local    map[string]string // what SET LOCAL hid; "\x00" stands for nothing
+	local    map[string]string // the values that SET LOCAL replaced; "\x00" means unset
 }
 
 type save struct {
@@ -55,7 +55,7 @@ func (c *session) write(ctx context.Context, what string) error {
 		return context.Cause(ctx)
 	}
 	c.tx.writing = true
-	// The role can have changed while this transaction waited for its turn.
+	// The role may have changed while this transaction waited for the writer.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.writableLocked(what)
@@ -107,7 +107,7 @@ func (c *session) restore(t *tx) {
 	}
 }
 
-// control runs what begins and ends transactions.
+// control runs transaction control statements.
 func (c *session) control(ctx context.Context, st sql.Stmt) (*sql.Result, error) {
 	switch st := st.(type) {
 	case sql.Begin:

@@ -23,7 +23,7 @@ type view struct {
 	rows   func(e *env, args []any) ([][]any, error)
 }
 
-// fieldsOf makes columns of words "name" or "name:type"; text is the default.
+// fieldsOf builds columns from words of the form "name" or "name:type". The default type is text.
 func fieldsOf(words string) []sql.Field {
 	var out []sql.Field
 	for _, w := range strings.Fields(words) {
@@ -67,7 +67,7 @@ func lookup(name string, isCall bool) (view, bool) {
 		return view{fieldsOf("rolname usename rolcanlogin:bool rolsystemadmin:bool userepl:bool"), 0, roles}, true
 	case "dbe_perf.global_streaming_hadr_rto_and_rpo_stat":
 		return view{fieldsOf(lagNames + lagTimes), 0, lagOf(false)}, true
-	case globalConfig: // before anything was put into it
+	case globalConfig: // while it is still empty
 		return view{fieldsOf("name value"), 0, func(*env, []any) ([][]any, error) { return nil, nil }}, true
 	case "pg_database":
 		return view{fieldsOf("oid:oid datname"), 0, one(func(*Server) []any { return []any{int64(15000), "postgres"} })}, true
@@ -79,7 +79,7 @@ func lookup(name string, isCall bool) (view, bool) {
 	return view{}, false
 }
 
-// one makes the rows of a view that has one.
+// one builds a view with a single row.
 func one(row func(s *Server) []any) func(*env, []any) ([][]any, error) {
 	return func(e *env, _ []any) ([][]any, error) { return [][]any{row(e.c.s)}, nil }
 }
@@ -92,7 +92,7 @@ func streamReplications(e *env, _ []any) ([][]any, error) {
 	return [][]any{{s.roleName(), int64(s.cfg.connections()), string(state), string(detail)}}, nil
 }
 
-// sendersLocked gives the senders in the order in which they came.
+// sendersLocked returns the senders in the order in which they connected.
 func (s *Server) sendersLocked() []*sender {
 	var all []*sender
 	for snd := range s.mu.senders {
@@ -104,7 +104,7 @@ func (s *Server) sendersLocked() []*sender {
 	return all
 }
 
-// senderRow is what the views say of a sender.
+// senderRow is a sender's data for the views.
 type senderRow struct {
 	*sender
 	sync syncState
@@ -288,8 +288,8 @@ func tables(e *env, _ []any) ([][]any, error) {
 	return out, nil
 }
 
-// pgSettings shows the parameters as the real server does: numbers in the
-// parameter's unit, which stands beside them.
+// pgSettings lists the parameters as the real server does, with numbers in the parameter's unit and
+// the unit in a separate column.
 func pgSettings(e *env, _ []any) ([][]any, error) {
 	var out [][]any
 	seen := map[string]bool{}
@@ -332,15 +332,15 @@ func pgSettings(e *env, _ []any) ([][]any, error) {
 			row(conf.Param{Name: n, Kind: conf.KindText, Default: value}, "user")
 		}
 	}
-	// The server makes these up from the node's name where nobody has set them
-	// (syslogger.cpp: init_instr_log_directory).
+	// The server derives these from the node name if they are not set (syslogger.cpp:
+	// init_instr_log_directory).
 	for _, n := range []string{"asp_log", "perf", "query_log"} {
 		if name := n + "_directory"; !e.c.s.cfg.isSet(name) {
 			seen[name] = true
 			out = append(out, []any{name, "pg_" + n + "/" + e.c.s.cfg.text("pgxc_node_name"), nil, "postmaster", "string", "default", "", ""})
 		}
 	}
-	for _, n := range e.c.s.cfg.names() { // the real one shows all, set or not
+	for _, n := range e.c.s.cfg.names() { // the real server lists all parameters, set or not
 		if !seen[n] {
 			row(conf.Param{Name: n, Kind: conf.KindText}, "user")
 		}

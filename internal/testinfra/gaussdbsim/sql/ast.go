@@ -105,7 +105,7 @@ type (
 		where     Expr
 		returning []item
 	}
-	// CreateTable makes a table.
+	// CreateTable creates a table.
 	CreateTable struct {
 		Name        string
 		Cols        []table.Column
@@ -122,11 +122,11 @@ type (
 	Lock struct{}
 	// Begin starts a transaction.
 	Begin struct{ ReadOnly, ReadWrite bool }
-	// Commit ends one.
+	// Commit commits a transaction.
 	Commit struct{}
-	// Rollback ends one, or goes back To a savepoint.
+	// Rollback aborts a transaction, or rolls back to the savepoint To.
 	Rollback struct{ To string }
-	// Savepoint sets one.
+	// Savepoint sets a savepoint.
 	Savepoint struct{ Name string }
 	// Release forgets a savepoint.
 	Release struct{ Name string }
@@ -157,9 +157,9 @@ type (
 		Replication *bool
 		Alter       bool
 	}
-	// CreateDatabase makes a database.
+	// CreateDatabase creates a database.
 	CreateDatabase struct{ Name, Owner string }
-	// GlobalConfig is ALTER GLOBAL CONFIGURATION, with a nil Value DROP.
+	// GlobalConfig is ALTER GLOBAL CONFIGURATION, or DROP if Value is nil.
 	GlobalConfig struct {
 		Name  string
 		Value *string
@@ -169,8 +169,8 @@ type (
 		Name     string
 		IfExists bool
 	}
-	// Nothing is a statement without effect here; Tag is what it answers.
+	// Nothing is a statement that has no effect here. Tag is its command tag.
 	Nothing struct{ Tag string }
-	// Empty is no statement.
+	// Empty is an empty statement.
 	Empty struct{}
 )

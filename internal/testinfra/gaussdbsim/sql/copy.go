@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// CopyFields gives the columns that a COPY moves.
+// CopyFields returns the columns that a COPY moves.
 func CopyFields(env Env, c *Copy) ([]Field, error) {
 	r := &run{env: env}
 	sc, err := r.tableScope(c.Table)
@@ -31,7 +31,7 @@ func CopyFields(env Env, c *Copy) ([]Field, error) {
 	return out, nil
 }
 
-// CopyRows adds rows that COPY FROM STDIN brought.
+// CopyRows inserts the rows from COPY FROM STDIN.
 func CopyRows(env Env, c *Copy, rows [][]any) (string, error) {
 	r := &run{env: env}
 	cols, _ := env.Columns(c.Table)
@@ -58,7 +58,7 @@ func CopyRows(env Env, c *Copy, rows [][]any) (string, error) {
 	return fmt.Sprintf("COPY %d", len(rows)), nil
 }
 
-// CopyOut gives the rows of COPY TO STDOUT.
+// CopyOut returns the rows of COPY TO STDOUT.
 func CopyOut(env Env, c *Copy) ([][]any, error) {
 	sel := &Select{from: &source{name: c.Table, alias: c.Table}}
 	fields, err := CopyFields(env, c)

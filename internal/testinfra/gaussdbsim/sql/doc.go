@@ -1,8 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// Package sql is the SQL of the simulated gaussdb: as much as its users send,
-// and a clear error for the rest.
+// Package sql implements the SQL of the simulated gaussdb: the statements that its users send, and
+// a clear error for all others.
 //
 // Statements: SELECT over one table, view, function or subquery with WHERE,
 // ORDER BY, LIMIT and the aggregates count, max, min, sum, avg, string_agg without

@@ -20,35 +20,35 @@ type Relation struct {
 // Env is where a statement runs: the tables as its transaction sees them, and
 // the server's views and functions.
 type Env interface {
-	// Columns gives the columns of a table.
+	// Columns returns the columns of a table.
 	Columns(name string) ([]table.Column, bool)
-	// Scan gives its rows.
+	// Scan returns its rows.
 	Scan(name string) ([]*table.Row, bool)
-	// Fields gives the columns of a view or function without computing it.
+	// Fields returns the columns of a view or function without computing it.
 	Fields(name string, isCall bool) ([]Field, bool)
 	// Relation computes a view or function.
 	Relation(name string, args []any, isCall bool) (Relation, error)
-	// Find gives the row with a primary key.
+	// Find returns the row with a primary key.
 	Find(name string, values []any) (*table.Row, bool)
-	// Do makes a change.
+	// Do applies a change.
 	Do(op table.Op) error
 	// NextID numbers a new row of a table.
 	NextID(name string) int64
-	// Hold keeps a number of rows at once, as a function that gives a set does.
+	// Hold accounts for rows that are held in memory at once, as by a set-returning function.
 	Hold(rows int) error
 }
 
-// Result is what a statement gives.
+// Result is the result of a statement.
 type Result struct {
 	Relation
 	Tag string
 }
 
-// run is the running of one statement.
+// run is the execution of one statement.
 type run struct {
 	env    Env
 	params []any
-	types  []uint32 // of the parameters; 0 is not known
+	types  []uint32 // parameter types; 0 if unknown
 }
 
 // scope is the row that names refer to.

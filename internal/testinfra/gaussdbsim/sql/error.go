@@ -10,10 +10,10 @@ type Error struct {
 	Code, Message, Detail, Hint string
 }
 
-// Error gives the message.
+// Error returns the message.
 func (e *Error) Error() string { return e.Message }
 
-// Errorf makes an error.
+// Errorf creates an error.
 func Errorf(code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }

@@ -375,7 +375,7 @@ func (r *run) evalCall(e call, sc *scope) (any, error) {
 	return table.Composite(rel.Rows[0]), nil
 }
 
-// builtin computes the functions that need no server.
+// builtin evaluates the functions that need no server.
 func builtin(name string, args []any) (v any, ok bool, err error) {
 	str := func(i int) string { return table.FormatValue(args[i]) }
 	null := len(args) > 0 && args[0] == nil

@@ -100,7 +100,7 @@ func (r *run) holds(where Expr, sc *scope) (bool, error) {
 	return b, err
 }
 
-// sourceRows gives the rows that a query reads. Without FROM it is one.
+// sourceRows returns the rows that a query reads. Without FROM there is one.
 func (r *run) sourceRows(src *source) (*scope, [][]any, error) {
 	sc, err := r.sourceScope(src)
 	switch {
@@ -370,8 +370,8 @@ func fillRow(cols []table.Column, at []int, row []any) ([]any, error) {
 	return values, nil
 }
 
-// insertRow inserts a row, or changes the one with its key, and leaves it as it
-// is then in the scope.
+// insertRow inserts a row, or updates the row with the same key, and leaves the resulting row in
+// the scope.
 func (r *run) insertRow(s *Insert, sc *scope, cols []table.Column, values []any) (bool, error) {
 	if old, ok := r.env.Find(s.Table, values); ok && (s.ignoreDup || s.onDup != nil) {
 		if s.ignoreDup {

@@ -25,7 +25,7 @@ type token struct {
 	pos  int
 }
 
-// lex takes a query string apart.
+// lex splits a query string into tokens.
 func lex(s string) ([]token, error) {
 	var out []token
 	for i := 0; i < len(s); {

@@ -14,8 +14,8 @@ type parser struct {
 	src  string
 }
 
-// Parse takes a query string apart into its statements. Each comes with its
-// text. An empty string gives one Empty.
+// Parse splits a query string into statements, each with its text. An empty string yields one
+// Empty.
 func Parse(src string) ([]Stmt, error) {
 	toks, err := lex(src)
 	if err != nil {
@@ -62,7 +62,7 @@ func (p *parser) syntax() error {
 	return Errorf(CodeSyntax, "syntax error at or near %q", t.text)
 }
 
-// kw takes the words when they come next.
+// kw consumes the given words if they come next.
 func (p *parser) kw(words ...string) bool {
 	for k, w := range words {
 		if p.i+k >= len(p.toks) || p.toks[p.i+k].kind != word || p.toks[p.i+k].text != w {
@@ -95,8 +95,7 @@ func (p *parser) ident() (string, error) {
 	return "", p.syntax()
 }
 
-// name takes a name that may have schemas, which are dropped unless they
-// are part of a view's name.
+// name parses a possibly qualified name. Schemas are dropped unless they are part of a view's name.
 func (p *parser) name() (string, error) {
 	n, err := p.ident()
 	if err != nil {
@@ -151,7 +150,7 @@ func (p *parser) statement() (Stmt, error) {
 	return p.control()
 }
 
-// control parses what begins and ends transactions, and what does nothing.
+// control parses transaction control statements, and statements without effect.
 func (p *parser) control() (Stmt, error) {
 	switch {
 	case p.kw("begin"), p.kw("start", "transaction"):
@@ -187,14 +186,14 @@ func (p *parser) control() (Stmt, error) {
 	return nil, p.syntax()
 }
 
-// skip passes over the rest of the statement.
+// skip skips the rest of the statement.
 func (p *parser) skip() {
 	for p.peek().kind != end && !(p.peek().kind == symbol && p.peek().text == ";") {
 		p.i++
 	}
 }
 
-// has reports whether the words stand between a token and here.
+// has reports whether the words occur between a token and the current position.
 func (p *parser) has(from int, words ...string) bool {
 	for i := from; i+len(words) <= p.i; i++ {
 		if slices.EqualFunc(p.toks[i:i+len(words)], words, func(t token, w string) bool { return t.text == w }) {
@@ -230,7 +229,7 @@ func (p *parser) show() (Stmt, error) {
 	return Show{n}, err
 }
 
-// dotted takes the name of a parameter.
+// dotted parses the name of a parameter.
 func (p *parser) dotted() (string, error) {
 	n, err := p.ident()
 	for err == nil && p.sym(".") {
@@ -271,7 +270,7 @@ func (p *parser) set() (Stmt, error) {
 	return Set{Name: n, Value: v, Local: local}, err
 }
 
-// setting takes the value of a parameter, nil for DEFAULT.
+// setting parses the value of a parameter, and returns nil for DEFAULT.
 func (p *parser) setting() (*string, error) {
 	if p.kw("default") {
 		return nil, nil

@@ -305,7 +305,7 @@ func (p *parser) alter() (Stmt, error) {
 	return nil, p.syntax()
 }
 
-// globalConfig takes "(name = 'value')".
+// globalConfig parses "(name = 'value')".
 func (p *parser) globalConfig() (Stmt, error) {
 	if err := p.need("("); err != nil {
 		return nil, err
@@ -330,7 +330,7 @@ func (p *parser) role(alter bool) (Stmt, error) {
 	yes, no := true, false
 	for p.peek().kind == word {
 		switch {
-		case p.kw("password", "disable"): // it cannot log in with one
+		case p.kw("password", "disable"): // the user cannot log in with a password
 		case p.kw("password"), p.kw("identified", "by"):
 			if p.peek().kind != text {
 				return nil, p.syntax()

@@ -48,7 +48,7 @@ func (p *parser) selectStmt() (Stmt, error) {
 	return s, p.tail(s)
 }
 
-// tail parses what stands behind WHERE.
+// tail parses the clauses after WHERE.
 func (p *parser) tail(s *Select) error {
 	var err error
 	if p.kw("order", "by") {
@@ -176,7 +176,7 @@ func (p *parser) source() (*source, error) {
 			return nil, err
 		}
 		s.alias = n
-		if p.sym("(") { // alias for columns: one, of a function
+		if p.sym("(") { // a column alias; only one, for a function
 			if s.alias, err = p.ident(); err != nil {
 				return nil, err
 			}
@@ -186,7 +186,7 @@ func (p *parser) source() (*source, error) {
 	return s, nil
 }
 
-// args parses the arguments of a call behind its parenthesis.
+// args parses the arguments of a call, after the opening parenthesis.
 func (p *parser) args(name string) (call, error) {
 	c := call{name: name}
 	if p.sym("*") {

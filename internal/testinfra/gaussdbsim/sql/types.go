@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/table"
 )
 
-// Describe says what a statement needs and gives, without running it. known are
-// the types of parameters that the client has named, 0 for others.
+// Describe returns a statement's parameter types and result columns without running it. known holds
+// the parameter types that the client has specified, with 0 for the others.
 func Describe(env Env, s Stmt, known []uint32) (fields []Field, params []uint32, err error) {
 	r := &run{env: env, types: slices.Clone(known)}
 	switch s := s.(type) {
@@ -175,7 +175,7 @@ func (r *run) describeItems(items []item, sc *scope) ([]Field, error) {
 	return out, nil
 }
 
-// infer gives parameters in an expression the type that is wanted there.
+// infer assigns the expected types to the parameters in an expression.
 func (r *run) infer(e Expr, sc *scope, want uint32) {
 	switch e := e.(type) {
 	case param:

@@ -14,11 +14,11 @@ import (
 
 // Positions that no record has.
 const (
-	Writing = math.MaxUint64 - 1 // by the transaction that writes
+	Writing = math.MaxUint64 - 1 // written by the current transaction
 	Forever = math.MaxUint64
 )
 
-// Errors of changes.
+// Errors from changes.
 var (
 	ErrExists    = errors.New("already exists")
 	ErrMissing   = errors.New("does not exist")
@@ -47,8 +47,8 @@ type Table struct {
 	Name string
 	Cols []Column
 	rows []*Row
-	keys map[string]*Row // versions without an end, by primary key
-	ids  map[int64]*Row  // versions without an end
+	keys map[string]*Row // live versions by primary key
+	ids  map[int64]*Row  // live versions by ID
 	dead int
 	next int64
 }
@@ -70,7 +70,7 @@ type DB struct {
 	bases  map[string]bool // databases besides postgres
 	undo   []func()
 	ops    []Op
-	marked []*Row // versions that the writing transaction began or ended
+	marked []*Row // versions that the writing transaction created or deleted
 }
 
 // New gives an empty database.
@@ -78,7 +78,7 @@ func New() *DB {
 	return &DB{tables: map[string]*Table{}, roles: map[string]Role{}, bases: map[string]bool{}}
 }
 
-// Op is a change, as the log has it.
+// Op is a change as recorded in the WAL.
 type Op struct {
 	Kind string    `json:"k"` // create, drop, truncate, insert, delete, role, norole, database
 	Name string    `json:"t,omitempty"`
@@ -88,7 +88,7 @@ type Op struct {
 	Role *Role     `json:"r,omitempty"`
 }
 
-// Role gives a user.
+// Role returns a user.
 func (db *DB) Role(name string) (Role, bool) {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -96,14 +96,14 @@ func (db *DB) Role(name string) (Role, bool) {
 	return r, ok
 }
 
-// HasDatabase reports whether a database was made.
+// HasDatabase reports whether a database exists.
 func (db *DB) HasDatabase(name string) bool {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
 	return db.bases[name]
 }
 
-// Roles gives all users by name.
+// Roles returns all users by name.
 func (db *DB) Roles() []Role {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -115,7 +115,7 @@ func (db *DB) Roles() []Role {
 	return all
 }
 
-// Columns gives the columns of a table.
+// Columns returns the columns of a table.
 func (db *DB) Columns(name string) ([]Column, bool) {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -126,7 +126,7 @@ func (db *DB) Columns(name string) ([]Column, bool) {
 	return t.Cols, true
 }
 
-// Tables gives the names of all tables.
+// Tables returns the names of all tables.
 func (db *DB) Tables() []string {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -138,7 +138,7 @@ func (db *DB) Tables() []string {
 	return names
 }
 
-// Scan gives the rows of a table as they were at a position; Writing is what
+// Scan returns the rows of a table as they were at a position; Writing is what
 // the writing transaction sees.
 func (db *DB) Scan(name string, at uint64) ([]*Row, bool) {
 	db.mu.RLock()
@@ -156,7 +156,7 @@ func (db *DB) Scan(name string, at uint64) ([]*Row, bool) {
 	return rows, true
 }
 
-// Do makes a change in the writing transaction. NextID numbers its rows.
+// Do applies a change in the writing transaction. NextID numbers its rows.
 func (db *DB) Do(op Op) error {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -169,7 +169,7 @@ func (db *DB) Do(op Op) error {
 	return nil
 }
 
-// NextID gives the number for a new row.
+// NextID returns the number for a new row.
 func (db *DB) NextID(name string) int64 {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -181,14 +181,14 @@ func (db *DB) NextID(name string) int64 {
 	return t.next
 }
 
-// Changes gives what the writing transaction has done so far.
+// Changes returns what the writing transaction has done so far.
 func (db *DB) Changes() []Op {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
 	return db.ops
 }
 
-// Savepoint says how much the writing transaction has done, for RollbackTo.
+// Savepoint returns the writing transaction's current progress, for RollbackTo.
 func (db *DB) Savepoint() int {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -208,8 +208,8 @@ func (db *DB) RollbackTo(n int) {
 	}
 }
 
-// Commit gives the writing transaction's changes their position. Nobody needs
-// versions that ended at or before horizon.
+// Commit assigns a position to the writing transaction's changes. Versions that ended at or before
+// horizon are no longer needed.
 func (db *DB) Commit(at, horizon uint64) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -239,7 +239,7 @@ func touched(ops []Op) []string {
 	return names
 }
 
-// Replay applies the changes of a record of the log.
+// Replay applies the changes in a WAL record.
 func (db *DB) Replay(ops []Op, at uint64) error {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -291,7 +291,7 @@ func (db *DB) apply(op Op, at uint64) (undo func(), err error) {
 	return nil, fmt.Errorf("unknown change %q", op.Kind)
 }
 
-// mark makes a change of a row and remembers the row for Commit.
+// mark changes a row and remembers it for Commit.
 func (db *DB) mark(id int64, t *Table, at uint64, change func() (func(), error)) (func(), error) {
 	r := t.ids[id]
 	undo, err := change()
@@ -377,7 +377,7 @@ func (t *Table) delete(id int64, at uint64) (func(), error) {
 	}, nil
 }
 
-// Find gives the live version with a primary key, as the writer sees it.
+// Find returns the live version with a primary key, as the writer sees it.
 func (db *DB) Find(name string, values []any) (*Row, bool) {
 	db.mu.RLock()
 	defer db.mu.RUnlock()
@@ -404,7 +404,7 @@ func (t *Table) key(values []any) (string, bool) {
 	return b.String(), has
 }
 
-// vacuum drops versions that nobody can see any more, now and then.
+// vacuum periodically drops versions that are no longer visible.
 func (t *Table) vacuum(horizon uint64) {
 	if t.dead < 1000 || t.dead < len(t.rows)/2 {
 		return

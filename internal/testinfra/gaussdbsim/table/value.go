@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Types by their oids, as far as the simulated server has them.
+// The OIDs of the supported types.
 const (
 	Bool        = 16
 	Bytea       = 17
@@ -39,7 +39,7 @@ type Composite []any
 
 const timeLayout = "2006-01-02 15:04:05.999999-07"
 
-// FormatValue writes a value as SQL shows it.
+// FormatValue formats a value as SQL shows it.
 func FormatValue(v any) string {
 	switch v := v.(type) {
 	case bool:
@@ -117,7 +117,7 @@ func ParseValue(oid uint32, s string) (any, error) {
 	return s, nil
 }
 
-// types gives the names of the types that CREATE TABLE and casts take.
+// types returns the names of the types that CREATE TABLE and casts take.
 var types = map[string]uint32{
 	"bool": Bool, "boolean": Bool, "bytea": Bytea, "name": Name, "int8": Int8, "bigint": Int8, "int2": Int2,
 	"smallint": Int2, "int4": Int4, "int": Int4, "integer": Int4, "serial": Int4, "bigserial": Int8, "text": Text,
@@ -126,13 +126,13 @@ var types = map[string]uint32{
 	"timestamptz": TimestampTZ, "numeric": Numeric, "decimal": Numeric, "number": Numeric, "regclass": Text, "xid": Text,
 }
 
-// TypeOf gives the type of a name.
+// TypeOf returns the type of a name.
 func TypeOf(name string) (uint32, bool) {
 	oid, ok := types[strings.ToLower(name)]
 	return oid, ok
 }
 
-// TypeName gives the name of a type.
+// TypeName returns the name of a type.
 func TypeName(oid uint32) string {
 	switch oid {
 	case Bool:

@@ -21,21 +21,20 @@ type ctl struct {
 	exe     string // path of gs_ctl itself
 	verb    string
 	dir     datadir.Dir
-	node    string // in the prefix of messages, while it builds
+	node    string // appears in the message prefix during a build
 	program string // in the prefix: gs_ctl, or gs_rewind
 	flags   map[string]string
 	wait    time.Duration
 	nowait  bool
-	held    []io.Closer   // locks, until the process ends
-	pause   time.Duration // between two looks at a server
+	held    []io.Closer   // locks that are held until the process exits
+	pause   time.Duration // between two checks of a server
 }
 
-// withValue are gs_ctl's options that take one; the others take none.
+// withValue lists the options of gs_ctl that take a value.
 const withValue = "DMmtTbrClopZUPxvuieORLaInQ"
 
-// Pause is the variable of the environment that says how long gs_ctl waits between two
-// looks at a server, for tests of what does not depend on it: "20ms". The real one waits
-// a second.
+// Pause is the environment variable that sets gs_ctl's interval between checks of a server, such as
+// "20ms", for tests that do not depend on it. The real gs_ctl waits one second.
 const Pause = "SIMULATED_PAUSE"
 
 // gsCtl is the program gs_ctl.
@@ -58,7 +57,7 @@ func gsCtl(argv []string, stdout io.Writer) int {
 	return c.run()
 }
 
-// lockLog takes the lock that all gs_ctl of a user share when GAUSSLOG is set.
+// lockLog takes the lock that all gs_ctl processes of a user share if GAUSSLOG is set.
 func (c *ctl) lockLog() int {
 	base := os.Getenv("GAUSSLOG")
 	if base == "" {
@@ -144,7 +143,7 @@ func (c *ctl) advice(format string, args ...any) int {
 
 func (c *ctl) print(format string, args ...any) { fmt.Fprintf(c.out, format, args...) }
 
-// logPart writes a message with its prefix and without a line end.
+// logPart writes a message with its prefix and without a newline.
 func (c *ctl) logPart(format string, args ...any) {
 	c.print("[%s][%d][%s][%s]: %s", time.Now().UTC().Format("2006-01-02 15:04:05.000"), os.Getpid(), c.node, c.program, fmt.Sprintf(format, args...))
 }
@@ -185,8 +184,8 @@ func (c *ctl) lock(what string) bool {
 	return false
 }
 
-// serverPID gives the process of a running server. When there is none it says
-// so, with pad in front of the second line, and ok is false.
+// serverPID returns the PID of a running server. If there is none, it prints a message, with pad
+// before the second line, and ok is false.
 func (c *ctl) serverPID(pad string) (pid int, ok bool) {
 	p, err := c.dir.ReadPID()
 	switch {
@@ -201,8 +200,8 @@ func (c *ctl) serverPID(pad string) (pid int, ok bool) {
 	return 0, false
 }
 
-// poll calls done, and then again after each pause, until it is true or the
-// time is up. It prints a dot for each.
+// poll calls done after each pause until it returns true or the timeout expires. It prints a dot
+// each time.
 func (c *ctl) poll(done func() bool) bool {
 	for n := 0; ; n++ {
 		if done() {

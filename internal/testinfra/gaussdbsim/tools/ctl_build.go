@@ -35,10 +35,10 @@ type builder struct {
 	standbys bool // from a standby
 }
 
-// message is an error in the words of the real program.
+// message is an error with the real program's text.
 type message string
 
-// Error gives the text.
+// Error returns the text.
 func (m message) Error() string { return string(m) }
 
 const errUnreachable = message("could not connect to server.")
@@ -116,8 +116,8 @@ func (c *ctl) build() int {
 	return b.putPID(0)
 }
 
-// attempt tries to build. Where nobody has named a source for standby_full, the real
-// one looks for it in the other cluster first (DoStandbyBuild).
+// attempt tries a build. If no source is given for standby_full, the real program first searches
+// the other cluster (DoStandbyBuild).
 func (b *builder) attempt() (err error) {
 	kinds := []string{b.kind}
 	if _, named := b.flags["C"]; b.kind == "standby_full" && !named {
@@ -160,7 +160,7 @@ func (b *builder) putPID(pid int) int {
 	return 0
 }
 
-// prepare checks the role of a server that runs and stops it.
+// prepare checks the role of a running server and stops it.
 func (b *builder) prepare() int {
 	if code := b.putPID(os.Getpid()); code != 0 {
 		return code
@@ -189,7 +189,7 @@ func (b *builder) prepare() int {
 	return 0
 }
 
-// once tries to build.
+// once makes one build attempt.
 func (b *builder) once() error {
 	if !b.incr {
 		if wd, err := os.Getwd(); err == nil {
@@ -211,7 +211,7 @@ func (b *builder) once() error {
 	return b.copyAll()
 }
 
-// channels gives where the source can be.
+// channels returns the possible locations of the source.
 func (b *builder) channels() []replconn.ServerChannel {
 	if text, ok := b.flags["C"]; ok {
 		ch, ok := replconn.ParseGsCtl(text).Effective()
@@ -260,7 +260,7 @@ func (b *builder) connectSource() error {
 	return errUnreachable
 }
 
-// dial connects to a source. With -U and -P it shows them there, as a main standby does.
+// dial connects to a source. With -U and -P it logs in with them, as a main standby does.
 func (b *builder) dial(ch replconn.ServerChannel) (net.Conn, error) {
 	ctx := context.Background()
 	if b.flags["U"] != "" && b.flags["P"] != "" {
@@ -316,7 +316,7 @@ func (b *builder) progress(done, total uint64, percent int32) error {
 	return b.dir.WriteState(st)
 }
 
-// mark says that the data directory is not complete.
+// mark marks the data directory as incomplete.
 func (b *builder) mark() error {
 	_ = os.Remove(b.dir.Path(datadir.BuildDone)) // of an earlier build
 	return b.dir.Write(datadir.BuildStart, nil)

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// What a build fetches from its source, and what it leaves as it was.
+// This file determines what a build fetches from its source and what it preserves.
 
 // copyAll is a full build.
 func (b *builder) copyAll() error {
@@ -34,7 +34,7 @@ func (b *builder) copyAll() error {
 	if err := b.mark(); err != nil {
 		return err
 	}
-	_ = os.Remove(b.dir.Path(datadir.DisableConn)) // not of the source
+	_ = os.Remove(b.dir.Path(datadir.DisableConn)) // not copied from the source
 	b.log("clear old target dir success")
 	b.log("create build tag file success")
 	b.log("create build tag file again success")
@@ -82,7 +82,7 @@ func (b *builder) copyAll() error {
 		return err
 	}
 	b.print("\nFinish Receiving files \n")
-	for name, text := range b.source.Secure { // a full build takes these, too
+	for name, text := range b.source.Secure { // a full build also copies these
 		if err := b.dir.Write(secureDir+"/"+name, text); err != nil {
 			return err
 		}
@@ -126,9 +126,9 @@ func hostOf(conn net.Conn) string {
 	return host
 }
 
-// takeHBA takes over the source's rules for clients, unless the source is taken for one of
-// another cluster (backup.cpp: forbid_write, fetch.cpp: executeFileMap). For a main standby it
-// is only when gs_ctl has a user and a password (pg_build.cpp: check_and_conn).
+// takeHBA copies the source's client rules, unless the source is treated as part of another cluster
+// (backup.cpp: forbid_write, fetch.cpp: executeFileMap). For a main standby, that is the case only
+// if gs_ctl has a user and a password (pg_build.cpp: check_and_conn).
 func (b *builder) takeHBA() error {
 	if b.cross || b.flags["U"] != "" && b.flags["P"] != "" {
 		return nil
@@ -152,7 +152,7 @@ func (b *builder) takeControl() error {
 	return b.dir.Write("rewind_lable", fmt.Append(nil, time.Now().Unix()))
 }
 
-// fetch copies the source's log behind the end of l.
+// fetch copies the source's WAL after the end of l.
 func (b *builder) fetch(l *xlog.Log, format string) error {
 	from := l.End().LSN
 	if err := server.WriteFrame(b.conn, server.FrameFetch, server.Position{LSN: from}); err != nil {

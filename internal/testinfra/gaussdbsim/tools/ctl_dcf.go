@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 )
 
-// dcfServer gives the process of a DCF server, or says why there is none.
+// dcfServer returns the PID of a DCF server, or prints why there is none.
 func (c *ctl) dcfServer(refusal string) (int, bool) {
 	if !c.isDCF() {
 		c.log("Can't run this command in %s mode!", refusal)
@@ -29,8 +29,8 @@ func (c *ctl) dcfServer(refusal string) (int, bool) {
 	return p.PID, true
 }
 
-// awaitStatus waits for a result file: 0 ok, 1 timed out, others failed. Without
-// one in time it is 1.
+// awaitStatus waits for a result file: 0 is success, 1 a timeout, and anything else a failure. It
+// returns 1 if no file appears in time.
 func (c *ctl) awaitStatus(name string) int32 {
 	for n := 0; time.Duration(n)*time.Second < c.wait; n++ {
 		if c.dir.Exists(name) {

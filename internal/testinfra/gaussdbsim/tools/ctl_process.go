@@ -74,7 +74,7 @@ func (c *ctl) launch(args []string) int {
 	return 0
 }
 
-// spawn starts the server program in a session of its own.
+// spawn starts the server program in its own session.
 func (c *ctl) spawn(args []string) (int, error) {
 	path := filepath.Join(filepath.Dir(c.exe), "gaussdb")
 	cmd := exec.Command(path, append([]string{"-D", string(c.dir)}, args...)...)
@@ -94,8 +94,8 @@ func (c *ctl) spawn(args []string) (int, error) {
 	return cmd.Process.Pid, nil
 }
 
-// isUp reports whether the server that was begun answers, or its state file
-// says that it is well.
+// isUp reports whether the newly started server responds, or its state file shows that it is
+// healthy.
 func (c *ctl) isUp(pid int, begun time.Time) bool {
 	p, err := c.dir.ReadPID()
 	if err != nil || p.PID != pid || c.dir.StateTime().Before(begun.Add(-time.Second)) {
@@ -125,7 +125,7 @@ func (c *ctl) stop() int {
 	return c.halt(p)
 }
 
-// halt signals the server and waits until it is gone.
+// halt signals the server and waits for it to exit.
 func (c *ctl) halt(p datadir.PID) int {
 	running := c.dir.IsServer(p.PID)
 	sig := syscall.SIGINT

@@ -25,7 +25,7 @@ import (
 // connectTime is how long gs_ctl waits for an answer.
 const connectTime = 5 * time.Second
 
-// connect opens a session of a tool: over the port after the database's.
+// connect opens a tool session, on the port after the database's.
 func (c *ctl) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	p, err := c.dir.ReadPID()
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *ctl) connect(ctx context.Context) (*pgconn.PgConn, error) {
 	return nil, err
 }
 
-// login is how a tool comes in: as the system's user, without a password.
+// login logs in as a tool does: as the operating system user, without a password.
 func login(ctx context.Context, host string, port int, tool string, from net.IP) (*pgconn.PgConn, error) {
 	u, err := user.Current()
 	if err != nil {
@@ -64,7 +64,7 @@ func login(ctx context.Context, host string, port int, tool string, from net.IP)
 	return pgconn.ConnectConfig(ctx, cfg)
 }
 
-// ask runs a query and gives its rows.
+// ask runs a query and returns its rows.
 func ask(ctx context.Context, conn *pgconn.PgConn, text string) ([]opengauss.Row, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
@@ -83,7 +83,7 @@ func ask(ctx context.Context, conn *pgconn.PgConn, text string) ([]opengauss.Row
 	return rows, results[0].Err
 }
 
-// role asks the server for its role; "" when it does not say.
+// role queries the server's role, and returns "" if it reports none.
 func (c *ctl) role() string {
 	ctx := context.Background()
 	conn, err := c.connect(ctx)
@@ -138,7 +138,7 @@ func (c *ctl) query() int {
 	return 0
 }
 
-// section prints the rows of a view, without some columns.
+// section prints the rows of a view, omitting some columns.
 func (c *ctl) section(conn *pgconn.PgConn, title opengauss.Section, text string, without []string) {
 	c.print(" %-20s\n", title)
 	rows, err := ask(context.Background(), conn, text)
@@ -164,7 +164,7 @@ func (c *ctl) section(conn *pgconn.PgConn, title opengauss.Section, text string,
 	}
 }
 
-// queryFile prints what the state file says when the server does not answer.
+// queryFile prints the content of the state file if the server does not respond.
 func (c *ctl) queryFile(why error) int {
 	st, err := c.dir.ReadState()
 	if err != nil {
@@ -190,7 +190,7 @@ func (c *ctl) queryFile(why error) int {
 	return 0
 }
 
-// queryLSN is "gs_ctl query -L": it reads the log without a server.
+// queryLSN implements "gs_ctl query -L", which reads the WAL without a server.
 func (c *ctl) queryLSN(text string) int {
 	lsn, err := wal.ParseLSN(text)
 	if err != nil {
@@ -203,7 +203,7 @@ func (c *ctl) queryLSN(text string) int {
 		return 1
 	}
 	defer l.Close()
-	last := l.Before(l.End().LSN - 1) // the real one names the start of the last record
+	last := l.Before(l.End().LSN - 1) // the real program prints the start of the last record
 	q := opengauss.LSNQuery{Max: wal.LSN(last.LSN), Report: fmt.Sprintf("It's not a valid WAL record start at %s", lsn)}
 	if _, i, ok := l.At(uint64(lsn)); ok && i < l.Len() {
 		q.Report = fmt.Sprintf("It's a valid WAL record start at %s", lsn)
@@ -212,8 +212,8 @@ func (c *ctl) queryLSN(text string) int {
 	return 0
 }
 
-// openLogCopy opens a copy of the log: opening cuts off what is half written,
-// which a running server may be writing.
+// openLogCopy opens a copy of the WAL, because opening truncates a partial record, which a running
+// server may be writing.
 func openLogCopy(d datadir.Dir) (*xlog.Log, error) {
 	b, err := os.ReadFile(d.Path(datadir.XLogDir + "/" + xlog.FileName))
 	if err != nil {

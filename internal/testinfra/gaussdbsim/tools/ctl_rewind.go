@@ -17,11 +17,11 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// errNoCommon: an incremental build cannot help.
+// errNoCommon means that an incremental build is impossible.
 const errNoCommon = message("could not find common checkpoint, must do full build.")
 
-// rewind is an incremental build: what the source has not is cut off, and the
-// source's log is copied from there.
+// rewind performs an incremental build. It truncates the WAL that the source lacks, and copies the
+// source's WAL from there.
 func (b *builder) rewind() error {
 	b.program = "gs_rewind"
 	if err := b.progress(0, 0, 0); err != nil {
@@ -123,8 +123,8 @@ func (b *builder) rewind() error {
 	return nil
 }
 
-// logIn opens the ordinary session that the real one reads files over. It comes
-// from the address of the channel, as if that was the only one of this machine.
+// logIn opens the ordinary session over which the real program reads files. It connects from the
+// channel's address, as if that were this machine's only address.
 func (b *builder) logIn() error {
 	ctx, cancel := context.WithTimeout(context.Background(), connectTime)
 	defer cancel()
@@ -139,7 +139,7 @@ func (b *builder) logIn() error {
 	return conn.Close(ctx)
 }
 
-// common finds the last position that both logs have with the same history.
+// common finds the last position at which both WALs have the same history.
 func (b *builder) common(l *xlog.Log) (xlog.Mark, error) {
 	var marks []xlog.Mark
 	for at := l.End(); ; at = l.Before(at.LSN - 1) {
@@ -149,7 +149,7 @@ func (b *builder) common(l *xlog.Log) (xlog.Mark, error) {
 		}
 	}
 	slices.Reverse(marks)
-	// Histories are the same up to the fork and differ behind it.
+	// The histories are equal up to the fork and differ after it.
 	var fail error
 	n, _ := slices.BinarySearchFunc(marks, true, func(m xlog.Mark, _ bool) int {
 		same, err := b.sourceHas(m)

@@ -211,7 +211,7 @@ func (c *ctl) notify() int {
 	}
 	c.logPart("waiting for server to response... ")
 	reached := func() bool { return c.role() == want }
-	time.Sleep(10 * time.Millisecond) // most servers have answered by then
+	time.Sleep(10 * time.Millisecond) // most servers have responded by then
 	if !reached() && !c.poll(reached) {
 		c.print("\n")
 		c.log(" notify timeout after %d seconds", int(c.wait/time.Second))

@@ -22,7 +22,7 @@ import (
 
 const secureDir = "gs_secure_files"
 
-// abroad logs in to the other cluster as -U and -P say, as a main standby does.
+// abroad logs in to the other cluster with -U and -P, as a main standby does.
 func (c *ctl) abroad(ctx context.Context, ch replconn.ServerChannel) (*pgconn.PgConn, error) {
 	cfg, err := gausspgx.ParseConfig(fmt.Sprintf("host='%s' port=%d sslmode=disable connect_timeout=5 dbname=postgres", ch.RemoteHost, ch.RemotePort))
 	if err != nil {
@@ -106,13 +106,13 @@ func (c *ctl) receiveSecureFiles(text string) (files int, err error) {
 			data = append(data, m.Data...)
 		case *pgproto3.CopyDone:
 			return c.unpack(data)
-		case *pgproto3.ReadyForQuery: // there was an error: there is nothing
+		case *pgproto3.ReadyForQuery: // after an error there are no files
 			return 0, nil
 		}
 	}
 }
 
-// unpack writes what secureFiles of the server sends.
+// unpack writes the files that the server's secureFiles sends.
 func (c *ctl) unpack(b []byte) (files int, err error) {
 	const head, sizeAt, kindAt, fill = 2560, 1048, 1080, 512
 	for len(b) >= head {

@@ -35,8 +35,8 @@ func dssInstance(home string) (int, error) {
 	return 0, nil
 }
 
-// dssServer is the process dssserver: it has no files, but the lock by which one
-// instance writes the volume's own records.
+// dssServer is the dssserver process. It manages no files, only the lock that lets one instance
+// write the volume's metadata.
 func dssServer(argv []string, stdout, stderr io.Writer) int {
 	home := os.Getenv("DSS_HOME")
 	if i := slices.Index(argv, "-D"); i > 0 && i+1 < len(argv) {
@@ -95,7 +95,7 @@ func serveDSS(home string, stdout io.Writer) error {
 		}
 		if strings.Contains(status, "READWRITE") {
 			if err := disk.Write(volume, id, func(*disk.State) {}); err != nil {
-				return err // an error of a volume ends the server
+				return err // a volume error stops the server
 			}
 		}
 		select {
@@ -106,8 +106,8 @@ func serveDSS(home string, stdout io.Writer) error {
 	}
 }
 
-// dssRole asks who has the lock, and takes it when nobody does. Another one that has it
-// must answer before this one opens.
+// dssRole queries the lock's holder, and takes the lock if it is free. Another holder must respond
+// before this server opens.
 func dssRole(link *cm.Client, volume string, id int) (string, error) {
 	const lock = "dss cm lock"
 	if err := link.Refresh(); err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// gsql is the client: -p port, -d, -h, -U, -W, and -c for a statement; without it those of
-// standard input are run. It prints rows alone, as with -t -A.
+// gsql is the client. It supports -p port, -d, -h, -U, -W, and -c for a statement; without -c it
+// runs the statements on standard input. It prints only rows, as with -t -A.
 func gsql(argv []string, stdout, stderr io.Writer) int {
 	o := map[string]string{"h": os.Getenv("PGHOST"), "p": "5432"}
 	for i := 1; i < len(argv); i++ {

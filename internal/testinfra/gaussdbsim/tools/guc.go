@@ -113,7 +113,7 @@ func (g *guc) parse(argv []string) int {
 			return g.advice("ERROR: unrecognized option '%s'", a)
 		}
 	}
-	// The real one logs its arguments with the options in front.
+	// The real program logs its arguments with the options first.
 	fmt.Fprintf(g.err, "The gs_guc run with the following arguments: [gs_guc %s ].\n", strings.Join(append(options, rest...), " "))
 	return 0
 }
@@ -127,7 +127,7 @@ var notices = map[string]string{
 		"logical, otherwise the gaussdb will start failed.",
 }
 
-// check refuses unknown names and values of the wrong type.
+// check rejects unknown names and values of the wrong type.
 func (g *guc) check(param string) int {
 	name, value, has := strings.Cut(param, "=")
 	name = strings.TrimSpace(name)
@@ -207,7 +207,7 @@ func (g *guc) show() int {
 	return 0
 }
 
-// written gives the value as it stands in the file, NULL when it does not.
+// written returns the value in the file, or NULL if it is not set.
 func written(text, name string) string {
 	value := "NULL"
 	for line := range strings.Lines(text) {
@@ -267,8 +267,8 @@ func (g *guc) edit() int {
 	return g.summary(true)
 }
 
-// change writes what edit makes of a file, under the lock beside it. The lock is
-// asked for three times, with a second between (pg_guc.cpp: get_file_lock).
+// change applies edit to a file, under its lock file. It tries the lock three times, one second
+// apart (pg_guc.cpp: get_file_lock).
 func (g *guc) change(name string, edit func(text string) (string, error)) error {
 	const tries = 3
 	path := g.dir.Path(name + ".lock")
@@ -307,7 +307,7 @@ func (g *guc) warnTwice(f *conf.File, name string) {
 	}
 }
 
-// backup leaves the copy that the real one leaves.
+// backup leaves the same backup copy as the real program.
 func (g *guc) backup() error {
 	b, err := os.ReadFile(g.path())
 	if err != nil {

@@ -68,7 +68,7 @@ func gsInitdb(argv []string, stdout io.Writer) int {
 	}
 	if err := i.create(); err != nil {
 		i.print("%v\ngs_initdb: removing data directory %q\n", err, i.dir)
-		_ = os.RemoveAll(string(i.dir)) // it says so above
+		_ = os.RemoveAll(string(i.dir)) // the message above reports this
 		return 1
 	}
 	return 0
@@ -119,7 +119,7 @@ func isNodeName(name string) bool {
 	return len(name) <= 64 && strings.IndexByte(first, name[0]) >= 0 && strings.Trim(name, first+"0123456789#$") == ""
 }
 
-// weakness says what is wrong with a password.
+// weakness describes why a password is too weak.
 func weakness(password string) error {
 	if n := len(password); n < 8 || n > 32 {
 		return message("passwd must contain at least eight characters andpassword can't contain more than 32 characters.")

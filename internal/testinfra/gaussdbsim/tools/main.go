@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
-// Main is the program that argv[0] names. It returns the exit code.
+// Main runs the program that argv[0] names, and returns its exit code.
 func Main(argv []string, stdout, stderr io.Writer) int {
 	name := filepath.Base(argv[0])
 	if slices.Contains(argv[1:], "--version") || slices.Contains(argv[1:], "-V") {
@@ -47,8 +47,8 @@ func Main(argv []string, stdout, stderr io.Writer) int {
 	return 127
 }
 
-// gaussdb is the server: -D directory [-M mode] [-z mode of the cluster] [-p port] [-c name=value]; with
-// --single it runs statements of its standard input instead, in a database.
+// gaussdb runs the server: -D directory [-M mode] [-z cluster mode] [-p port] [-c name=value]. With
+// --single it runs the statements on its standard input in a database instead.
 func gaussdb(argv []string, stdout, stderr io.Writer) int {
 	fatal := func(format string, args ...any) int {
 		fmt.Fprintf(stderr, " 0 [BACKEND] FATAL:  "+format+"\n", args...)
@@ -115,12 +115,12 @@ var startModes = map[string]opengauss.ServerMode{
 	"hadr_main_standby": opengauss.ModeMainStandby,
 }
 
-// absolute gives the path of the program itself.
+// absolute returns the path of the program itself.
 func absolute(argv0 string) (string, error) {
 	if strings.Contains(argv0, "/") {
 		return filepath.Abs(argv0)
 	}
-	if found, err := exec.LookPath(argv0); err == nil { // keys lie beside the link that was called
+	if found, err := exec.LookPath(argv0); err == nil { // the keys are next to the link that was invoked
 		return filepath.Abs(found)
 	}
 	exe, err := os.Executable()

@@ -20,8 +20,8 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// Base is where the log of a new database begins: behind what a real
-// gs_initdb of release 7.0 has written.
+// Base is the start of a new database's log: the end of what a real gs_initdb of release 7.0
+// writes.
 const Base = 0x26114F8
 
 // FileName is the log's file in pg_xlog.
@@ -33,7 +33,7 @@ const (
 	recHeader  = 40
 )
 
-// ErrCorrupt is the error for bytes that are no records, or none that belong here.
+// ErrCorrupt means that the data is not a valid record or does not belong at this position.
 var ErrCorrupt = errors.New("xlog: not a record of this log")
 
 // Record is one entry of the log.
@@ -72,8 +72,8 @@ func Create(dir string, base uint64) error {
 	return atomicfile.Write(filepath.Join(dir, FileName), b, 0o600, atomicfile.Owner{})
 }
 
-// Open reads the log in dir. What a crash left half written is cut off, and the
-// rest is on disk when Open returns.
+// Open reads the log in dir. It truncates a partial record left by a crash, and syncs the rest
+// before it returns.
 func Open(dir string) (*Log, error) {
 	f, err := os.OpenFile(filepath.Join(dir, FileName), os.O_RDWR, 0)
 	if err != nil {
@@ -91,9 +91,8 @@ func Open(dir string) (*Log, error) {
 	return l, nil
 }
 
-// OpenShared opens a log that several processes have open, of which one at a time writes.
-// Every write goes through guard, which may refuse it. What others write is seen after
-// Refresh.
+// OpenShared opens a log that several processes share, with one writer at a time. Every write goes
+// through guard, which may reject it. The writes of other processes become visible after Refresh.
 func OpenShared(dir string, guard func(write func() error) error) (*Log, error) {
 	f, err := os.OpenFile(filepath.Join(dir, FileName), os.O_RDWR, 0)
 	if err != nil {
@@ -117,8 +116,8 @@ func (l *Log) load() error {
 	return l.Refresh()
 }
 
-// Refresh reads what the file has behind the last record that is known. A record that is not
-// whole is being written, or was left by a crash: the next one takes its place.
+// Refresh reads the records after the last known one. An incomplete record is either being written
+// or left by a crash, in which case the next record overwrites it.
 func (l *Log) Refresh() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -142,7 +141,7 @@ func (l *Log) Refresh() error {
 	return nil
 }
 
-// put writes bytes behind the last record.
+// put writes bytes after the last record.
 func (l *Log) put(b []byte) error {
 	write := func() error {
 		_, err := l.f.WriteAt(b, l.offset(l.last().LSN))
@@ -154,8 +153,8 @@ func (l *Log) put(b []byte) error {
 	return write()
 }
 
-// parse takes the first record of b, which follows prev. n is 0 when b does not
-// hold a whole one.
+// parse parses the first record of b, which follows prev. n is 0 if b does not hold a complete
+// record.
 func parse(b []byte, prev Mark) (r Record, n int, err error) {
 	if len(b) < recHeader {
 		return r, 0, nil
@@ -196,17 +195,17 @@ func (l *Log) last() Mark { return l.marks[len(l.marks)-1] }
 
 func (l *Log) offset(lsn uint64) int64 { return fileHeader + int64(lsn-l.base) }
 
-// Base gives where the log begins.
+// Base returns the start of the log.
 func (l *Log) Base() uint64 { return l.base }
 
-// End gives the end of the last record, written or not yet flushed.
+// End returns the end of the last record, flushed or not.
 func (l *Log) End() Mark {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.last()
 }
 
-// Flushed gives the position up to which the log is on disk.
+// Flushed returns the position up to which the log is on disk.
 func (l *Log) Flushed() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -220,7 +219,7 @@ func (l *Log) Len() int {
 	return len(l.marks) - 1
 }
 
-// Changed gives a channel that is closed at the next change of the log.
+// Changed returns a channel that is closed at the next change of the log.
 func (l *Log) Changed() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -232,7 +231,7 @@ func (l *Log) notify() {
 	l.changed = make(chan struct{})
 }
 
-// At gives the mark at a position, and its number: 0 is the base, n the end of
+// At returns the mark at a position, and its number: 0 is the base, n the end of
 // the n-th record. ok is false when no record ends there.
 func (l *Log) At(lsn uint64) (m Mark, index int, ok bool) {
 	l.mu.Lock()
@@ -244,7 +243,7 @@ func (l *Log) At(lsn uint64) (m Mark, index int, ok bool) {
 	return l.marks[i], i, true
 }
 
-// Before gives the last mark at or before a position.
+// Before returns the last mark at or before a position.
 func (l *Log) Before(lsn uint64) Mark {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -283,8 +282,7 @@ func (l *Log) Append(term uint64, kind byte, payload []byte) (Record, error) {
 	return r, nil
 }
 
-// AppendRaw writes records that another log's Read gave. They must follow this
-// log's end.
+// AppendRaw writes records from another log's Read. They must continue this log.
 func (l *Log) AppendRaw(b []byte) ([]Record, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -329,8 +327,8 @@ func (l *Log) Flush(lsn uint64) error {
 	return nil
 }
 
-// Read gives the bytes of whole records from a position to at most to, about
-// limit bytes of them and at least one record.
+// Read returns complete records from a position up to at most to: about limit bytes, and at least
+// one record.
 func (l *Log) Read(from, to uint64, limit int) (b []byte, next uint64, err error) {
 	l.mu.Lock()
 	i := l.find(from)
@@ -353,7 +351,7 @@ func (l *Log) Read(from, to uint64, limit int) (b []byte, next uint64, err error
 	return b, next, nil
 }
 
-// Records takes apart what Read gave. from is the position that it was given.
+// Records parses the result of Read. from is the position that was passed to Read.
 func (l *Log) Records(from uint64, b []byte) ([]Record, error) {
 	prev, _, ok := l.At(from)
 	if !ok {
@@ -370,7 +368,7 @@ func (l *Log) Records(from uint64, b []byte) ([]Record, error) {
 	return records, nil
 }
 
-// Truncate removes what follows a position.
+// Truncate removes the records after a position.
 func (l *Log) Truncate(lsn uint64) error {
 	l.flushMu.Lock()
 	defer l.flushMu.Unlock()
