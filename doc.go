@@ -40,6 +40,10 @@
 //   - [github.com/gausskit/gausskit/ha/topology] discovers a cluster from one address and
 //     analyzes its problems.
 //   - [github.com/gausskit/gausskit/ha/topology/mysql] is its driver for MySQL and MariaDB.
+//     The others are [github.com/gausskit/gausskit/ha/topology/postgres] and
+//     [github.com/gausskit/gausskit/ha/topology/opengauss], and
+//     [github.com/gausskit/gausskit/ha/topology/topologytest] is their conformance suite.
+//   - [github.com/gausskit/gausskit/ha/topology/render] draws a cluster as text, Mermaid or SVG.
 //   - [github.com/gausskit/gausskit/ha/topology/recovery] plans and executes failovers and repairs.
 //   - [github.com/gausskit/gausskit/ha/topology/monitor] polls and recovers many clusters.
 //

@@ -24,7 +24,6 @@ func knownLongConditions() map[string]int {
 		"ha/postgres":                          5,
 		"ha/postgres/internal/pgconf":          2,
 		"ha/postgres/internal/pgdata":          1,
-		"ha/topology":                          1,
 		"internal/dsscall":                     1,
 		"internal/guc":                         1,
 		"internal/testinfra/cmd/haexplore":     1,

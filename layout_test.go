@@ -79,6 +79,11 @@ func arrows() []layout.Arrow {
 		{Package: "ha/member", May: []string{"ha", "ha/dcs", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/guard", "ha/watchdog", "ha/httpapi", "ha/httpapi/page", "ha/metrics", "ha/postgres", "ha/opengauss", "sdr", "sdr/hasite", internal, pgx, zap, yaml,
 			"github.com/coreos/go-systemd/v22/daemon"}},
 		{Package: "ha/topology", May: []string{"ha/wal", "plan", internal}},
+		{Package: "ha/topology/internal/pgsql", May: []string{"ha/topology", "ha/wal", "plan", internal, pgx}},
+		{Package: "ha/topology/postgres", May: []string{"ha/topology", "ha/topology/internal/pgsql", "ha/wal"}},
+		{Package: "ha/topology/opengauss", May: []string{"ha/topology", "ha/topology/internal/pgsql", "ha/opengauss/gausspgx", "replconn", "dcf", "dms", pgx}},
+		{Package: "ha/topology/render", May: []string{"ha/topology"}},
+		{Package: "ha/topology/topologytest", May: []string{"ha/topology"}},
 		{Package: "ha/topology/mysql", May: []string{"ha/topology", "plan", internal, "github.com/go-sql-driver/mysql"}},
 		{Package: "ha/topology/recovery", May: []string{"ha/topology", "plan", internal}},
 		{Package: "ha/topology/monitor", May: []string{"ha", "ha/dcs", "ha/topology", "ha/topology/recovery", zap}},
@@ -259,6 +264,7 @@ func TestValuesArePure(t *testing.T) {
 
 func TestDecisionsArePure(t *testing.T) {
 	files, _ := tree(t)
+	report(t, layout.PureFrom(module, "ha/topology", files, "Analyze"))
 	report(t, layout.PureFrom(module, "ha", files, decisions()...))
 }
 
@@ -310,6 +316,7 @@ func TestLinkedModules(t *testing.T) {
 			"github.com/jackc/pgx/v5", "github.com/jackc/puddle/v2", "github.com/munnerz/goautoneg", "github.com/prometheus/client_golang", "github.com/prometheus/client_model",
 			"github.com/prometheus/common", "github.com/prometheus/procfs", "github.com/xdg-go/stringprep", "go.yaml.in/yaml/v4", "golang.org/x/sync"}),
 
+		"ha/topology/postgres":  {"github.com/jackc/pgpassfile", "github.com/jackc/pgservicefile", "github.com/jackc/pgx/v5", "golang.org/x/text"},
 		"ha/topology/mysql":     {"filippo.io/edwards25519", "github.com/go-sql-driver/mysql"},
 		"replconn":              nil,
 		"ha":                    {multierr, zap},

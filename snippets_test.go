@@ -101,7 +101,9 @@ var exportedPackages = sync.OnceValues(func() (*exports, error) {
 		if p.Name == "plan" || strings.Contains(p.ImportPath, "internal/") || !ours && strings.Contains(p.ImportPath, ".") {
 			continue // plan is mostly a variable
 		}
-		if e.byName[p.Name] == "" || ours {
+		// Of two packages of the module with one name, examples mean the one with the shorter path.
+		taken := e.byName[p.Name]
+		if taken == "" || (ours && (!strings.HasPrefix(taken, module+"/") || len(p.ImportPath) < len(taken))) {
 			e.byName[p.Name] = p.ImportPath
 		}
 	}

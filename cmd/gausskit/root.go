@@ -37,7 +37,7 @@ func (p *program) root() *cobra.Command {
 		id, title string
 		commands  []*cobra.Command
 	}{
-		{"look", "Inspect:", []*cobra.Command{p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand()}},
+		{"look", "Inspect:", []*cobra.Command{p.discoverCommand(), p.listCommand(), p.statusCommand(), p.watchCommand(), p.explainCommand(), p.historyCommand(), p.showConfigCommand()}},
 		{"primary", "Change the primary:", []*cobra.Command{p.switchoverCommand(), p.cancelCommand(), p.failoverCommand(), p.approveCommand()}},
 		{"cluster", "Manage the cluster:", []*cobra.Command{p.pauseCommand(), p.resumeCommand(), p.editConfigCommand(), p.forgetCommand()}},
 		{"store", "Manage the embedded store:", []*cobra.Command{p.storeCommand()}},

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,252})$`)
+var hostName = regexp.MustCompile(`^[a-z0-9_]([a-z0-9_.-]{0,252})$`) // read-only
 
 // ParseAddress returns the canonical form host:port of an address. If the address has no port, it
 // uses defaultPort, unless that is 0. Errors do not repeat text that may contain a password.
@@ -26,10 +26,10 @@ func ParseAddress(text string, defaultPort uint16) (string, error) {
 	if err != nil {
 		host, portText = strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), strconv.Itoa(int(defaultPort))
 	}
-	if ip, err := netip.ParseAddr(host); err == nil {
+	if ip, err := netip.ParseAddr(host); err == nil && (ip.Zone() == "" || hostName.MatchString(ip.Zone())) {
 		host = ip.Unmap().String()
 	} else if host = strings.ToLower(host); !hostName.MatchString(host) {
-		return "", fmt.Errorf("invalid address %.80q: want host:port, or [host]:port for IPv6", text)
+		return "", errors.New("invalid address: want host:port, or [host]:port for IPv6")
 	}
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil || port == 0 {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/wal"
@@ -68,9 +69,12 @@ func (f finding) named(cases ...bool) finding {
 	return f
 }
 
-func rules() []rule {
-	return slices.Concat(primaryRules(), replicaRules(), serverRules(), binlogRules())
-}
+// rules returns the table, the most severe first.
+var rules = sync.OnceValue(func() []rule {
+	table := slices.Concat(primaryRules(), replicaRules(), serverRules(), binlogRules())
+	slices.SortStableFunc(table, func(a, b rule) int { return b.severity.Rank() - a.severity.Rank() })
+	return table
+})
 
 // Rules returns the rules that [Analyze] applies.
 func Rules() []Rule {
@@ -84,10 +88,8 @@ func Rules() []Rule {
 // Analyze returns the problems of a cluster, the most severe first. It is a pure function.
 func Analyze(s Snapshot, limits Thresholds) []Problem {
 	t := newTree(s, limits.withDefaults())
-	table := rules()
-	slices.SortStableFunc(table, func(a, b rule) int { return b.severity.Rank() - a.severity.Rank() })
 	var problems []Problem
-	for _, r := range table {
+	for _, r := range rules() {
 		for _, n := range t.nodes {
 			f := r.check(n)
 			if f.evidence == "" {

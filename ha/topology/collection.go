@@ -19,23 +19,20 @@ const searchInterval = 30 * time.Second
 
 // collection turns the probes of one discovery or refresh into a snapshot. It does no I/O.
 type collection struct {
-	previous Snapshot
-	old      map[string]*Member // members of previous, by address
-	ports    []uint16
-	now      time.Time
-	searched time.Time
-	systemID string
-	results  map[string]result
-	guessed  map[string]bool // addresses that were probed only as candidates for a downstream
+	previous  Snapshot
+	old       map[string]*Member // members of previous, by address
+	ports     []uint16
+	now       time.Time
+	searching bool // this collection repeats the searches that found nothing
+	systemID  string
+	results   map[string]result
+	guessed   map[string]bool // addresses that were probed only as candidates for a downstream
 }
 
 func newCollection(previous Snapshot, ports []uint16, now time.Time) *collection {
 	c := &collection{
-		previous: previous, ports: ports, now: now, searched: previous.Searched,
+		previous: previous, ports: ports, now: now, searching: now.Sub(previous.Searched).Abs() >= searchInterval,
 		old: map[string]*Member{}, results: map[string]result{}, guessed: map[string]bool{},
-	}
-	if now.Sub(c.searched).Abs() >= searchInterval {
-		c.searched = now
 	}
 	for i := range previous.Members {
 		m := &previous.Members[i]
@@ -50,11 +47,17 @@ func (c *collection) add(address string, r result) {
 }
 
 // known returns the addresses of the remembered members, and the aliases that replicas connect to.
-// Such an alias may be a virtual address that has moved.
+// Such an alias may be a virtual address that has moved. A member that has failed may still answer at
+// any of its aliases.
 func (c *collection) known() []string {
 	addresses := map[string]bool{}
 	for _, m := range c.previous.Members {
 		addresses[m.Address] = true
+		for _, alias := range m.Aliases {
+			if !m.Up() {
+				addresses[alias] = true
+			}
+		}
 		if parent := c.old[m.Parent]; parent != nil && m.Upstream != nil && slices.Contains(parent.Aliases, m.Upstream.Address) {
 			addresses[m.Upstream.Address] = true
 		}
@@ -64,7 +67,6 @@ func (c *collection) known() []string {
 
 // leads returns the addresses to probe next.
 func (c *collection) leads(s Snapshot) []string {
-	searching := c.searched.Equal(c.now)
 	aliases := map[string]bool{}
 	ports := map[string]bool{}
 	for _, m := range s.Members {
@@ -97,15 +99,15 @@ func (c *collection) leads(s Snapshot) []string {
 			continue
 		}
 		old := c.old[m.Address]
-		if m.Upstream != nil && (searching || !sameUpstream(old, m)) {
+		if m.Upstream != nil && (c.searching || !sameUpstream(old, m)) {
 			follow(m.Upstream.Address, false)
 		}
 		for _, peer := range m.Peers {
-			if searching || old == nil || !slices.Contains(old.Peers, peer) {
+			if c.searching || old == nil || !slices.Contains(old.Peers, peer) {
 				follow(peer, false)
 			}
 		}
-		if !searching && old != nil && len(unidentified(m)) <= len(unidentified(old)) {
+		if !c.searching && old != nil && len(unidentified(m)) <= len(unidentified(old)) {
 			continue
 		}
 		for _, d := range unidentified(m) {
@@ -159,13 +161,50 @@ func (c *collection) assemble() Snapshot {
 	members = append(members, c.neverSeen(members, owner)...)
 	slices.SortFunc(members, func(a, b *Member) int { return strings.Compare(a.Address, b.Address) })
 	identifyDownstreams(members)
+	for _, m := range members {
+		for i, d := range m.Downstreams {
+			m.Downstreams[i].Error = c.whyUnidentified(d, c.old[m.Address])
+		}
+	}
 
-	s := Snapshot{Taken: c.now, Searched: c.searched, Kind: c.previous.Kind, Seeds: c.previous.Seeds}
+	s := Snapshot{Taken: c.now, Searched: c.previous.Searched, Kind: c.previous.Kind, Seeds: c.previous.Seeds}
+	if c.searching {
+		s.Searched = c.now
+	}
 	for _, m := range members {
 		s.Members = append(s.Members, *m)
 		s.Manager = cmp.Or(s.Manager, m.Manager)
 	}
 	return s
+}
+
+// whyUnidentified returns the most telling error from the addresses on a replica's host.
+func (c *collection) whyUnidentified(d Downstream, old *Member) string {
+	if d.Member != "" || len(d.Addresses) == 0 {
+		return ""
+	}
+	var refused, other []string
+	for address, r := range c.results {
+		if r.err == nil || !c.guessed[address] || hostOf(address) != hostOf(d.Addresses[0]) {
+			continue
+		}
+		if text := address + ": " + r.err.Error(); FailureOf(r.err) == Refused {
+			refused = append(refused, text)
+		} else {
+			other = append(other, text)
+		}
+	}
+	switch {
+	case len(other) > 0:
+		return slices.Min(other)
+	case len(refused) > 0:
+		return slices.Min(refused)
+	case old != nil: // this refresh did not search
+		if at := slices.IndexFunc(old.Downstreams, func(o Downstream) bool { return slices.Equal(o.Addresses, d.Addresses) }); at >= 0 {
+			return old.Downstreams[at].Error
+		}
+	}
+	return ""
 }
 
 // answered returns one member for each server that answered, under however many addresses.
@@ -285,125 +324,4 @@ func (c *collection) neverSeen(members []*Member, owner map[string]*Member) []*M
 		missing = append(missing, &m)
 	}
 	return missing
-}
-
-// link sets the parent of each member.
-func (c *collection) link(members []*Member, owner map[string]*Member) {
-	byID := map[string]*Member{}
-	for _, m := range members {
-		if m.ID != "" && (m.Up() || byID[m.ID] == nil) {
-			byID[m.ID] = m
-		}
-	}
-	for _, m := range members {
-		var parent *Member
-		switch u := m.Upstream; {
-		case !m.Up(), u == nil && m.Group == nil:
-			parent = owner[m.Parent]
-		case u == nil && m.Role != Primary:
-			parent = cmp.Or(only(members, func(p *Member) bool { return p.Up() && p.Role == Primary && p.Group != nil }), owner[m.Parent])
-		case u == nil:
-		case u.Address == "":
-			parent = cmp.Or(byID[u.ID], sender(members, m), owner[m.Parent])
-		case m.Receiving() && byID[u.ID] != nil:
-			parent = byID[u.ID]
-		case owner[u.Address] != nil:
-			parent = owner[u.Address]
-		default:
-			// The replica may use a network that the collector cannot reach.
-			parent = sender(members, m)
-			if parent == nil && sameUpstream(c.old[m.Address], m) {
-				parent = owner[m.Parent]
-			}
-			m.Parent = u.Address
-		}
-		switch {
-		case parent == m:
-			m.Parent = ""
-		case parent != nil:
-			m.Parent = parent.Address
-		case c.results[m.Parent].err == nil:
-			m.Parent = ""
-		}
-	}
-}
-
-// sender returns the only member that lists m as its replica, or nil.
-func sender(members []*Member, m *Member) *Member {
-	if m.Upstream.State != Streaming {
-		return nil
-	}
-	lists := func(match func(Downstream) bool) *Member {
-		return only(members, func(p *Member) bool { return p != m && p.Up() && slices.ContainsFunc(p.Downstreams, match) })
-	}
-	if parent := lists(func(d Downstream) bool { return d.mayBe(m) && (d.ID != "" || d.onHostOf(m)) }); parent != nil {
-		return parent
-	}
-	// A name identifies a replica only if no other member has it.
-	if m.Name == "" || only(members, func(other *Member) bool { return other.Name == m.Name }) == nil {
-		return nil
-	}
-	return lists(func(d Downstream) bool { return d.Name == m.Name })
-}
-
-func only(members []*Member, match func(*Member) bool) (found *Member) {
-	for _, m := range members {
-		if match(m) {
-			if found != nil {
-				return nil
-			}
-			found = m
-		}
-	}
-	return found
-}
-
-// mayBe reports whether nothing that both sides know contradicts that d is m.
-func (d Downstream) mayBe(m *Member) bool {
-	if d.ID != "" {
-		return d.ID == m.ID
-	}
-	return d.Name == "" || m.Name == "" || d.Name == m.Name
-}
-
-func (d Downstream) onHostOf(m *Member) bool {
-	return slices.ContainsFunc(d.Addresses, func(address string) bool {
-		same := func(own string) bool { return hostOf(own) == hostOf(address) }
-		return same(m.Address) || slices.ContainsFunc(m.Aliases, same)
-	})
-}
-
-// identifyDownstreams matches each server's list of replicas with its children, strongest evidence
-// first. Names alone are often not unique.
-func identifyDownstreams(members []*Member) {
-	children := map[string][]*Member{}
-	for _, m := range members {
-		children[m.Parent] = append(children[m.Parent], m)
-	}
-	tests := []func(Downstream, *Member) bool{
-		func(d Downstream, m *Member) bool {
-			return d.ID != "" || (d.Slot != "" && m.Upstream != nil && d.Slot == m.Upstream.Slot)
-		},
-		func(d Downstream, m *Member) bool { return m.Receiving() && d.onHostOf(m) },
-		func(d Downstream, m *Member) bool { return m.Receiving() && len(d.Addresses) > 0 },
-		func(d Downstream, m *Member) bool { return d.onHostOf(m) || d.Name == m.Name },
-	}
-	for _, parent := range members {
-		parent.Downstreams = slices.Clone(parent.Downstreams)
-		for i := range parent.Downstreams {
-			parent.Downstreams[i].Member = ""
-		}
-		free := children[parent.Address]
-		for _, test := range tests {
-			for i, d := range parent.Downstreams {
-				if d.Member != "" {
-					continue
-				}
-				if at := slices.IndexFunc(free, func(m *Member) bool { return d.mayBe(m) && test(d, m) }); at >= 0 {
-					parent.Downstreams[i].Member = free[at].Address
-					free = slices.Delete(free, at, at+1)
-				}
-			}
-		}
-	}
 }

@@ -178,7 +178,11 @@ type Downstream struct {
 	Synchronous bool     `json:"synchronous"`
 	Flushed     Position `json:"flushed,omitzero"`
 	Slot        string   `json:"slot,omitempty"`
-	OtherSite   bool     `json:"other_site,omitempty"` // the replica is the main standby of another site
+	// Lag is the replica's lag as the server measures it. The collector copies it to [Upstream].Lag.
+	Lag time.Duration `json:"lag_ns,omitempty"`
+	// Error is set by the collector if Member is empty: why the likeliest address did not lead to it.
+	Error     string `json:"error,omitempty"`
+	OtherSite bool   `json:"other_site,omitempty"` // the replica is the main standby of another site
 }
 
 // Sync describes the synchronous or semi-synchronous replication of a server.

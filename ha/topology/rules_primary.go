@@ -3,7 +3,13 @@
 
 package topology
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
+
+// blockedAfter is how long a commit may wait for a replica that appears to be connected.
+const blockedAfter = 2 * time.Second
 
 func primaryRules() []rule {
 	return []rule{
@@ -34,7 +40,7 @@ func primaryRules() []rule {
 		{MultiplePrimaries, Critical, "A second primary accepts writes.",
 			"Stop the writes to one of them now. Save the transactions that only it has, then rejoin it as a replica.",
 			"DuplicatePrimary", multiplePrimaries},
-		{CommitsBlocked, Critical, "Fewer synchronous replicas are connected than a commit needs.",
+		{CommitsBlocked, Critical, "Fewer synchronous replicas are connected than a commit needs, or a commit has waited for 2 s.",
 			"Bring the synchronous replicas back. Lowering the required number releases commits that no replica has.",
 			"LockedSemiSyncMaster LockedSemiSyncMasterHypothesis", commitsBlocked},
 		{SyncFellBack, Critical, "Synchronous replication is configured, but commits return without it.",
@@ -77,11 +83,18 @@ func (n *node) childrenLag() bool {
 	return !slices.ContainsFunc(n.children, func(c *node) bool { return !c.lags() })
 }
 
+func replicasHave(n int) string {
+	if n == 1 {
+		return "replica has"
+	}
+	return count(n, "replica") + " have"
+}
+
 func deadPrimary(n *node) finding {
 	if !n.mainDown() || !n.lostByChildren() || n.up < len(n.children) {
 		return finding{}
 	}
-	return found("The primary is down%s, and 0 of %s receive from it.", detail(n.Error), count(n.up, "replica")).with(n.children...).named(n.ring)
+	return found("The primary is down%s, and its %s lost it.", detail(n.Error), replicasHave(n.up)).with(n.children...).named(n.ring)
 }
 
 func deadPrimaryAndSomeReplicas(n *node) finding {
@@ -135,7 +148,8 @@ func noPrimary(n *node) finding {
 	}
 	// A replica that streams from an unknown server has an upstream, even if the probe cannot see it.
 	mayHaveOne := func(m *node) bool {
-		return m.Role == MainStandby || (m.parent == nil && m.Upstream != nil && (m.Receiving() || m.Upstream.State == ""))
+		hidden := m.Upstream != nil && (m.Receiving() || m.Upstream.State == "")
+		return m.Role == MainStandby || (m.parent == nil && hidden)
 	}
 	if slices.ContainsFunc(t.nodes, mayHaveOne) {
 		return finding{}
@@ -204,17 +218,20 @@ func commitsBlocked(n *node) finding {
 		available = min(available, alive)
 	}
 	if available >= n.Sync.Required {
-		return finding{}
+		if n.Sync.LongestWait < blockedAfter {
+			return finding{}
+		}
+		return found("A commit has waited %s for an acknowledgement.", n.Sync.LongestWait.Round(time.Second/10))
 	}
-	return found("Commits need %s, but %d can acknowledge; %s waiting.",
-		count(n.Sync.Required, "synchronous replica"), available, count(n.Sync.Waiting, "commit")).named(n.Sync.Waiting > 0)
+	return found("Commits need %s, but %d can acknowledge. Commits waiting: %d.",
+		count(n.Sync.Required, "synchronous replica"), available, n.Sync.Waiting).named(n.Sync.Waiting > 0)
 }
 
 func syncFellBack(n *node) finding {
 	if !n.mainUp() || !n.Sync.FellBack {
 		return finding{}
 	}
-	return found("Commits should wait for %s, but return without; %d connected.", count(n.Sync.Required, "replica"), n.Sync.Connected)
+	return found("Commits should wait for %s, but return without an acknowledgement. Connected: %d.", count(n.Sync.Required, "replica"), n.Sync.Connected)
 }
 
 func syncNotStrict(n *node) finding {
@@ -238,7 +255,7 @@ func noReplicaReplicating(n *node) finding {
 		return finding{}
 	}
 	single, allUp := len(n.children) == 1, n.up == len(n.children)
-	return found("0 of %s are replicating.", count(len(n.children), "replica")).with(n.children...).named(n.ring, single && allUp, single, allUp)
+	return found("The primary has %s, and none is replicating.", count(len(n.children), "replica")).with(n.children...).named(n.ring, single && allUp, single, allUp)
 }
 
 func noReplicas(n *node) finding {

@@ -75,7 +75,7 @@ func brokenCascade(n *node) finding {
 	if n.primary || !n.Up() || n.up == 0 || !n.noneReplicates() {
 		return finding{}
 	}
-	return found("0 of its %s are replicating.", count(len(n.children), "replica")).with(n.children...).named(n.witnesses == n.up)
+	return found("The server has %s, and none is replicating.", count(len(n.children), "replica")).with(n.children...).named(n.witnesses == n.up)
 }
 
 func deadReplica(n *node) finding {

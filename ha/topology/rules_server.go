@@ -32,10 +32,10 @@ func serverRules() []rule {
 			"", failedWith(Unresolved, "The host name cannot be resolved: %s.")},
 		{AddressNotAllowed, Warning, "A member's address is outside the allowed networks, so it was not contacted.",
 			"If the address is right, add its network to the allowed networks (--allow).",
-			"", failedWith(NotAllowed, "The server was not contacted: %s.")},
+			"", failedWith(NotAllowed, "A member names this server, but %s.")},
 		{ForeignServer, Warning, "A member's address reaches a server that does not belong to the cluster.",
 			"Correct the address, or rebuild the server from the primary.",
-			"", failedWith(Foreign, "Another server answers: %s.")},
+			"", failedWith(Foreign, "The address does not lead to a member: %s.")},
 		{ReplicaNotFound, Warning, "A replica is connected, but could not be probed at any likely address.",
 			"Give its address too, or the ports to try (--ports). Check that it is in the allowed networks and accepts the login.",
 			"", replicaNotFound},
@@ -110,7 +110,7 @@ func replicaNotFound(n *node) finding {
 	}
 	var replicas []string
 	for _, d := range unidentified(n.Member) {
-		replicas = append(replicas, cmp.Or(d.Name, d.ID, "a replica")+" on "+hostOf(d.Addresses[0]))
+		replicas = append(replicas, cmp.Or(d.Name, d.ID, "a replica")+" on "+hostOf(d.Addresses[0])+detail(d.Error))
 	}
 	if len(replicas) == 0 {
 		return finding{}
@@ -185,7 +185,10 @@ func (n *node) major() string {
 
 func mixedVersions(n *node) finding {
 	p := n.parent
-	if p == nil || !n.Up() || p.Version == "" || n.major() == p.major() {
+	if p == nil || p.Version == n.Version || !n.Up() {
+		return finding{}
+	}
+	if p.Version == "" || n.Version == "" || n.major() == p.major() {
 		return finding{}
 	}
 	return found("The replica runs version %s, and its parent %s.", n.Version, p.Version).with(p)

@@ -101,7 +101,7 @@ type source struct {
 	settings string // lines for postgresql.auto.conf
 }
 
-var notInSlotName = regexp.MustCompile(`[^a-z0-9_]`)
+var notInSlotName = regexp.MustCompile(`[^a-z0-9_]`) // read-only
 
 func (d *Driver) prepare(ctx context.Context, m, parent topology.Member) (src source, err error) {
 	if !pgsql.HasHost(d.hosts, m) {

@@ -30,7 +30,6 @@ const (
 	CASE WHEN standby THEN pg_is_wal_replay_paused() END AS paused,
 	CASE WHEN NOT standby THEN pg_walfile_name(pg_current_wal_lsn()) END AS wal_file,
 	greatest(c.timeline_id, r.min_recovery_end_timeline) AS timeline,
-	extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) AS replay_age,
 	(SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep') AS waiting,
 	pg_has_role('pg_read_all_stats', 'USAGE') AND pg_has_role('pg_read_all_settings', 'USAGE') AS may_monitor,
 	has_function_privilege('pg_ls_waldir()', 'EXECUTE') AS may_list,
@@ -41,7 +40,7 @@ FROM pg_control_system(), pg_control_checkpoint() c, pg_control_recovery() r, pg
 	extract(epoch FROM clock_timestamp() - last_msg_receipt_time) AS silence FROM pg_stat_wal_receiver`
 
 	sendersQuery = `SELECT r.application_name, host(r.client_addr) AS host, r.state, r.flush_lsn, r.replay_lsn,
-	r.sync_state, s.slot_name, a.datid IS NOT NULL AS logical
+	CASE WHEN r.replay_lsn < r.sent_lsn THEN extract(epoch FROM r.replay_lag) END AS lag, r.sync_state, s.slot_name, a.datid IS NOT NULL AS logical
 FROM pg_stat_replication r LEFT JOIN pg_replication_slots s ON s.active_pid = r.pid LEFT JOIN pg_stat_activity a ON a.pid = r.pid
 ORDER BY r.application_name, r.pid`
 
@@ -231,11 +230,6 @@ func (s state) readUpstream(m *topology.Member, conninfo pgsql.Conninfo, detache
 	if !u.Applying {
 		u.ApplyError = "replay is paused"
 	}
-	// The age of the last commit is a lag only while WAL is waiting. On a cluster that was idle it
-	// includes the idle time, so small amounts are ignored.
-	if m.Applied.LSN.Behind(m.Received.LSN) > wal.MiB || (!u.Applying && m.Applied.LSN < m.Received.LSN) {
-		u.Lag = s.server.Seconds("replay_age")
-	}
 	if !s.server.Bool("may_monitor") {
 		m.Name = "" // application_name is hidden
 		return
@@ -278,7 +272,7 @@ func (s state) readDownstreams(m *topology.Member) {
 			continue
 		}
 		d := topology.Downstream{
-			Name: name, Slot: sender["slot_name"], Streaming: sender["state"] == "streaming",
+			Name: name, Slot: sender["slot_name"], Streaming: sender["state"] == "streaming", Lag: sender.Seconds("lag"),
 			Synchronous: m.Sync.Required > 0 && (sender["sync_state"] == "sync" || sender["sync_state"] == "quorum"),
 			Flushed:     topology.Position{LSN: sender.LSN("flush_lsn"), Timeline: m.Received.Timeline, History: m.Received.History},
 		}

@@ -18,11 +18,11 @@ import (
 type Conninfo map[string]string
 
 var (
-	keywordValue  = regexp.MustCompile(`(?s)^\s*([a-zA-Z_0-9]+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s\\']|\\.)(?:[^\s\\]|\\.)*)?(?:\s|$))`)
-	escaped       = regexp.MustCompile(`(?s)\\(.)`)
-	connectionURI = regexp.MustCompile(`(?s)^postgres(?:ql)?://(?:([^:@/]*)(?::([^@/]*))?@)?([^/?]*)(?:/([^?]*))?(?:\?(.*))?$`)
-	hostAndPort   = regexp.MustCompile(`(?s)^(?:\[(.*)\]|([^:]*))(?::(.*))?$`)
-	keyword       = regexp.MustCompile(`^[a-zA-Z_0-9]+$`)
+	keywordValue  = regexp.MustCompile(`(?s)^\s*([a-zA-Z_0-9]+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s\\']|\\.)(?:[^\s\\]|\\.)*)?(?:\s|$))`) // read-only
+	escaped       = regexp.MustCompile(`(?s)\\(.)`)                                                                                         // read-only
+	connectionURI = regexp.MustCompile(`(?s)^postgres(?:ql)?://(?:([^:@/]*)(?::([^@/]*))?@)?([^/?]*)(?:/([^?]*))?(?:\?(.*))?$`)             // read-only
+	hostAndPort   = regexp.MustCompile(`(?s)^(?:\[(.*)\]|([^:]*))(?::(.*))?$`)                                                              // read-only
+	keyword       = regexp.MustCompile(`^[a-zA-Z_0-9]+$`)                                                                                   // read-only
 
 	errConninfo = errors.New("invalid connection string") // its text may contain a password
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-var syncToken = regexp.MustCompile(`"(?:[^"]|"")*"|[(),]|[^\s(),"]+`)
+var syncToken = regexp.MustCompile(`"(?:[^"]|"")*"|[(),]|[^\s(),"]+`) // read-only
 
 // ParseSync reads a value of synchronous_standby_names that a server has accepted. For openGauss's
 // multiple groups, it adds up the required acknowledgements.

@@ -1,0 +1,145 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/internal/pgsql"
+)
+
+// functions are shared by all scripts. gs_ctl fails instead of waiting if another gs_ctl of the same user
+// is running. Its output goes to a file, because a server that it starts would keep a pipe open.
+const functions = `
+ctl() {
+	log=$data.gausskit-ctl.log
+	for attempt in 1 2 3 4 5 6 7 8 9 10; do
+		status=0; gs_ctl "$@" -D "$data" >"$log" 2>&1 </dev/null || status=$?
+		[ $status != 0 ] && grep -q 'another gs_ctl command is running' "$log" || break
+		sleep 1
+	done
+	[ $status = 0 ] || tail -n 4 "$log"
+	return $status
+}
+running() { pid=$(head -n 1 "$data/postmaster.pid" 2>/dev/null) && kill -0 "$pid" 2>/dev/null && grep -qs gaussdb "/proc/$pid/cmdline"; }
+start() { running || ctl start -M "$1" -t 86400; }
+stop() {
+	[ -f "$data/PG_VERSION" ] || [ ! -f "$data/postmaster.pid" ] || { echo "$data is not a data directory"; exit 1; }
+	if running; then ctl stop -m fast -t 60 || ctl stop -m immediate -t 60; fi
+}
+stamp() { date -u +%Y%m%dT%H%M%SZ; }
+`
+
+// exitNoRewind is the status of rewindScript when the incremental build fails.
+const exitNoRewind = 9
+
+// The scripts first save what may be the only copy of committed transactions.
+const (
+	rewindScript = `stop; saved=$data.gausskit-wal-$(stamp); mkdir -p "$saved"; cp -pR "$data/pg_xlog/." "$saved"
+ctl build -b incremental -M "$1" -t 86400 || exit 9`
+	rebuildScript = `stop; cp -pR "$data" "$data.gausskit-old-$(stamp)"; ctl build -b full -M "$1" -t 86400`
+)
+
+func (d *Driver) run(ctx context.Context, m topology.Member, script string, args ...string) (string, error) {
+	if m.Group != nil || m.Role == topology.MainStandby {
+		return "", fmt.Errorf("%w: the server is a group member or a main standby", errors.ErrUnsupported)
+	}
+	return pgsql.Script(ctx, d.hosts, m, functions+script, nil, args...)
+}
+
+// Start implements [topology.Lifecycle].
+func (d *Driver) Start(ctx context.Context, m topology.Member) error {
+	mode := "standby"
+	if m.Role == topology.Primary {
+		mode = "primary"
+	} else if isCascade(m) {
+		mode = "cascade_standby"
+	}
+	_, err := d.run(ctx, m, `start "$1"`, mode)
+	if err == nil {
+		err = d.await(ctx, m, "it to accept connections", func(topology.Member) (bool, error) { return true, nil })
+	}
+	return pgsql.Failed(err, "start", m)
+}
+
+// Stop implements [topology.Lifecycle]. If a fast shutdown takes over a minute, it is made immediate.
+func (d *Driver) Stop(ctx context.Context, m topology.Member) error {
+	_, err := d.run(ctx, m, `[ -d "$data" ] || { echo "$data does not exist"; exit 1; }; stop; ! running`)
+	return pgsql.Failed(err, "stop", m)
+}
+
+// below returns the mode in which a member follows parent.
+func (d *Driver) below(ctx context.Context, m, parent topology.Member) (string, error) {
+	if m.Address == parent.Address {
+		return "", errors.New("the parent is the same server")
+	}
+	source, err := d.Probe(ctx, parent.Address)
+	if err != nil {
+		return "", fmt.Errorf("probe %s: %w", parent.Address, err)
+	}
+	return modeBelow(source)
+}
+
+// settle waits until a started standby streams from parent, and lifts its fence.
+func (d *Driver) settle(ctx context.Context, m, parent topology.Member) error {
+	err := d.await(ctx, m, "it to accept connections", func(now topology.Member) (bool, error) {
+		_, err := isStreaming(now)
+		return true, err
+	})
+	if err == nil {
+		err = d.follow(ctx, m, parent)
+	}
+	if err == nil {
+		err = d.unfence(ctx, m)
+	}
+	return err
+}
+
+// Rejoin implements [topology.Lifecycle]. It starts the member as a standby. If that has diverged, its WAL
+// is copied to DATADIR.gausskit-wal-TIME before an incremental build.
+func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
+	return pgsql.Failed(d.rejoin(ctx, m, parent), "rejoin", m)
+}
+
+func (d *Driver) rejoin(ctx context.Context, m, parent topology.Member) error {
+	mode, err := d.below(ctx, m, parent)
+	if err != nil {
+		return err
+	}
+	probing, cancel := context.WithTimeout(ctx, topology.DefaultTimeout)
+	defer cancel()
+	if now, err := d.Probe(probing, m.Address); err != nil || !now.Receiving() {
+		if _, err := d.run(ctx, m, `stop; start "$1"`, mode); err != nil {
+			return err
+		}
+	}
+	if err := d.settle(ctx, m, parent); !errors.Is(err, topology.ErrNeedsRebuild) {
+		return err
+	}
+	_, err = d.run(ctx, m, rewindScript, mode)
+	if script, ok := errors.AsType[*pgsql.ScriptError](err); ok && script.Exit == exitNoRewind {
+		return fmt.Errorf("%w: %s", topology.ErrNeedsRebuild, script.Output)
+	}
+	if err != nil {
+		return err
+	}
+	return d.settle(ctx, m, parent)
+}
+
+// Rebuild implements [topology.Lifecycle] with a full build. The old data is first copied to
+// DATADIR.gausskit-old-TIME, so the parent directory must be writable and have room for it.
+func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
+	mode, err := d.below(ctx, m, parent)
+	if err == nil {
+		_, err = d.run(ctx, m, rebuildScript, mode)
+	}
+	if err == nil {
+		m.SystemID = parent.SystemID
+		err = d.settle(ctx, m, parent)
+	}
+	return pgsql.Failed(err, "rebuild", m)
+}
