@@ -71,6 +71,8 @@ const (
 const (
 	AlarmArchiveFailing      AlarmCode = "archive-failing"
 	AlarmSlotRetention       AlarmCode = "slot-retention"
+	AlarmWALRetention        AlarmCode = "wal-retention"
+	AlarmFilesMissing        AlarmCode = "files-missing"
 	AlarmConnectionsFull     AlarmCode = "connections-full"
 	AlarmCertificateExpiring AlarmCode = "certificate-expiring"
 	AlarmCertificateExpired  AlarmCode = "certificate-expired"
@@ -132,6 +134,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNoSource, severity: SeverityCritical},
 	{code: AlarmPartnerWritable, severity: SeverityCritical},
 	{code: AlarmRejoinHeld, severity: SeverityCritical},
+	{code: AlarmFilesMissing, severity: SeverityCritical},
 	{code: AlarmCertificateExpired, severity: SeverityCritical},
 
 	{code: AlarmFailSafeActive, severity: SeverityWarning},
@@ -156,6 +159,7 @@ var alarmKinds = [...]alarmKind{ // read-only
 	{code: AlarmNoCandidate, severity: SeverityWarning},
 	{code: AlarmArchiveFailing, severity: SeverityWarning},
 	{code: AlarmSlotRetention, severity: SeverityWarning},
+	{code: AlarmWALRetention, severity: SeverityWarning},
 	{code: AlarmCertificateExpiring, severity: SeverityWarning},
 	{code: AlarmLongDowntime, severity: SeverityWarning, shared: true},
 	{code: AlarmRecordsNotSaved, severity: SeverityWarning},

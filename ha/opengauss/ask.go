@@ -50,18 +50,37 @@ func (e notPrimaryError) Error() string {
 // A server that has rejected the password is not sent it again for ten minutes, because openGauss
 // locks accounts. Its request for a password counts as a response.
 func (e *Engine) AskPeer(ctx context.Context, peer ha.Upstream) error {
+	err := e.askPrimary(ctx, peer)
+	if err == nil || refusesSession(err) {
+		return nil
+	}
+	return e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, err))
+}
+
+// AskRefusal implements ha.RefusalAsker with the query of [Engine.AskPeer], because a WAL receiver
+// is admitted by its address and has no login to repeat. A standby needs more than a second to
+// start a receiver after its own start or after a disconnection, and meanwhile this shows that the
+// primary is running.
+func (e *Engine) AskRefusal(ctx context.Context, peer ha.Upstream) (shared bool, err error) {
+	switch err = e.askPrimary(ctx, peer); {
+	case refusesSession(err):
+		return false, nil
+	case err == nil:
+		err = ha.ErrAdmitted
+	}
+	return false, e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, err))
+}
+
+// askPrimary returns nil if another member's server responds as a primary.
+func (e *Engine) askPrimary(ctx context.Context, peer ha.Upstream) error {
 	connect := func(ctx context.Context) (*pgconn.PgConn, error) { return e.connectPeer(ctx, peer) }
-	err := e.asker.Ask(ctx, string(peer.Member)+" at "+peer.Address, connect, func(ctx context.Context, conn *pgconn.PgConn) (wrong, err error) {
+	return e.asker.Ask(ctx, string(peer.Member)+" at "+peer.Address, connect, func(ctx context.Context, conn *pgconn.PgConn) (wrong, err error) {
 		s, err := stateOver(ctx, conn)
 		if err == nil && (s.Role != ha.RolePrimary && s.Role != ha.RoleNormal || s.State == StateDemoting) {
 			wrong = notPrimaryError{s}
 		}
 		return wrong, err
 	})
-	if err == nil || refusesSession(err) {
-		return nil
-	}
-	return e.failed("ask", fmt.Errorf("%s at %s: %w", peer.Member, peer.Address, err))
 }
 
 // stateOver queries role and state over a session.
@@ -165,6 +184,12 @@ func refusesSession(err error) bool {
 func answers(err error) bool {
 	var answer *pgconn.PgError
 	return errors.As(err, &answer)
+}
+
+// isStatementError reports whether a statement failed in a session that remains usable.
+func isStatementError(err error) bool {
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && answer.Severity == "ERROR"
 }
 
 // hasCode reports whether err is a server error with one of the SQLSTATEs.

@@ -4,31 +4,137 @@
 package opengauss
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// After a start, the server's first WAL receiver connects to the first channel regardless of the
-// connection lock, which it reads only once connected. The server applies the result of that
-// connection to every upstream, for example a WAL mismatch with a former primary that is still
-// running. The upstream is therefore given the first channel at a start.
+// The position of a channel matters to the server in three ways:
+//
+//   - After a start, the first WAL receiver connects to replconninfo1 regardless of the
+//     connection lock, and the server applies the result of that connection to every
+//     upstream. The upstream is therefore given the first channel at a start.
+//   - read_disable_conn_file() fails if replconninfo1 is empty.
+//   - A reload that changes replconninfoN or cross_cluster_replconninfoN disconnects the
+//     standby on replconninfoN (postmaster.cpp: check_and_reset_ha_listen_port). Channels
+//     therefore keep their positions while the server runs, and cross-cluster channels take
+//     positions from the end.
 
-// keepOrder leaves a file's channels unchanged if only their order differs, because a running
-// server would disconnect the channels that moved.
-func keepOrder(f *conf.File, want map[string]string) {
-	var names, old, now []string
-	for n := range replconn.SlotsPerKind {
-		name := "replconninfo" + strconv.Itoa(n+1)
-		s, _ := f.Get(name)
-		names, old, now = append(names, name), append(old, s.Value), append(now, want[name])
+// channelSet holds the values of the eight settings with one prefix.
+type channelSet [replconn.SlotsPerKind]string
+
+func channelName(prefix string, i int) string { return prefix + strconv.Itoa(i+1) }
+
+func channelsInFile(f *conf.File, prefix string) (set channelSet) {
+	for i := range set {
+		s, _ := f.Get(channelName(prefix, i))
+		set[i] = s.Value
 	}
-	if !slices.Equal(slices.Sorted(slices.Values(old)), slices.Sorted(slices.Values(now))) {
-		return
+	return set
+}
+
+// channelsInMap returns false if values does not manage the settings with this prefix.
+func channelsInMap(values map[string]string, prefix string) (set channelSet, managed bool) {
+	for i := range set {
+		set[i], managed = values[channelName(prefix, i)]
 	}
-	for i, name := range names {
-		want[name] = old[i]
+	return set, managed
+}
+
+func (set *channelSet) store(values map[string]string, prefix string) {
+	for i, value := range set {
+		values[channelName(prefix, i)] = value
 	}
+}
+
+// placeChannels assigns positions to the channels in want, given those in the file.
+func placeChannels(f *conf.File, want map[string]string, d duty) {
+	if d.only {
+		return // gs_ctl reads the only channel from the first position
+	}
+	var oldOwn, oldCross channelSet
+	own, _ := channelsInMap(want, ownChannel)
+	if !d.starts {
+		oldOwn, oldCross = channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix)
+		own = placeOwn(oldOwn, own)
+		own.store(want, ownChannel)
+	}
+	if cross, managed := channelsInMap(want, crossPrefix); managed {
+		cross = placeCross(oldCross, cross, oldOwn)
+		cross.store(want, crossPrefix)
+	}
+}
+
+// placeOwn returns the wanted channels, with those that exist left as they are.
+func placeOwn(old, want channelSet) channelSet {
+	set, added := keepChannels(old, want)
+	for _, value := range added {
+		free := slices.Index(set[:], "")
+		if free < 0 {
+			return want // a duplicate occupies the last position
+		}
+		set[free] = value
+	}
+	if used := slices.IndexFunc(set[:], func(v string) bool { return v != "" }); used > 0 {
+		set[0] = withCascadeFlag(set[used], true) // a duplicate for which no WAL is retained
+	}
+	return set
+}
+
+// placeCross is placeOwn for cross-cluster channels. One that shares its position with a channel
+// in own is not removed before the next start.
+func placeCross(old, want, own channelSet) channelSet {
+	set, added := keepChannels(old, want)
+	for i := len(set) - 1; i >= 0; i-- {
+		switch {
+		case set[i] != "":
+		case len(added) > 0:
+			set[i], added = added[0], added[1:]
+		case own[i] != "":
+			set[i] = old[i]
+		}
+	}
+	return set
+}
+
+// keepChannels returns the old channels that are still wanted, in their positions and with their
+// text, and the wanted channels that are new.
+func keepChannels(old, want channelSet) (kept channelSet, added []string) {
+	for _, value := range want {
+		found := value == ""
+		for i := range old {
+			if sameChannel(old[i], value) {
+				kept[i], found = old[i], true
+			}
+		}
+		if !found {
+			added = append(added, value)
+		}
+	}
+	return kept, added
+}
+
+// sameChannel reports whether two values connect the same ports. Heartbeat ports and iscascade
+// are ignored. A channel of gs_sdr, which has iscrossregion, equals none.
+func sameChannel(a, b string) bool {
+	x, xok := replconn.ParseServer(a).Effective()
+	y, yok := replconn.ParseServer(b).Effective()
+	sameLocal := x.LocalHost == y.LocalHost && x.LocalPort == y.LocalPort
+	sameRemote := x.RemoteHost == y.RemoteHost && x.RemotePort == y.RemotePort
+	bothPlain := xok && yok && !strings.Contains(a+b, replconn.KeyIsCrossRegion)
+	return bothPlain && sameLocal && sameRemote
+}
+
+var cascadeFlag = regexp.MustCompile(` *` + replconn.KeyIsCascade + `[ =]*\w*`) // read-only
+
+// withCascadeFlag adds iscascade=true to a channel, or removes it.
+func withCascadeFlag(value string, flag bool) string {
+	if value = cascadeFlag.ReplaceAllString(value, ""); flag {
+		value += " " + replconn.KeyIsCascade + "=true"
+	}
+	return value
 }

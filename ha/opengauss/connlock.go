@@ -214,6 +214,9 @@ func (c *Client) disableConn(ctx context.Context, l ConnLock) error {
 // after a signal. It does not do so if the upstream is dead, because each additional receiver that
 // is rejected immediately can delay a promotion (walreceiverfuncs.cpp: KillWalRcvWriter).
 func (c *Client) forbid(ctx context.Context, between func(context.Context), wake func() bool) error {
+	if c.usesExtremeRTO(ctx) {
+		return c.forbidExtremeRTO(ctx)
+	}
 	const (
 		look      = 2 * time.Millisecond
 		hangAgain = 100 * time.Millisecond // for a receiver that has connected since

@@ -58,6 +58,7 @@ type Engine struct {
 	refused   refusals
 	restart   restartCheck
 	keep      keeper
+	files     fileCheck
 	assumed   assumptions
 	stream    *postmaster.Stream
 	syncSure  atomic.Int64  // the server whose commits are known to wait for standbys
@@ -79,6 +80,7 @@ var (
 	_ ha.Claimer      = (*Engine)(nil)
 	_ ha.Notifier     = (*Engine)(nil)
 	_ ha.PeerAsker    = (*Engine)(nil)
+	_ ha.RefusalAsker = (*Engine)(nil)
 	_ ha.SourceFinder = (*Engine)(nil)
 	_ ha.ServerTaker  = (*Engine)(nil)
 

@@ -62,7 +62,7 @@ func (e *Engine) isBare(f *conf.File) bool {
 		return false
 	}
 	for s := range f.Settings() {
-		if _, ours := written[s.Name]; !ours && !isManaged(s.Name) && s.Name != "pgxc_node_name" {
+		if _, ours := written[s.Name]; !ours && !isManaged(s.Name) && s.Name != nodeParameter && s.Name != pruneParameter {
 			return false
 		}
 	}
@@ -86,9 +86,9 @@ func (e *Engine) sampleConf() *conf.File {
 	return f
 }
 
-// settingsOf queries the settings from an upstream's configuration files. It retries, because a
-// server that has just started drops sessions for a while.
-func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) {
+// queryUpstream runs a statement that returns at least one row. It retries, because a server that
+// has just started drops sessions for a while.
+func (e *Engine) queryUpstream(ctx context.Context, up ha.Upstream, sql string) ([]Row, error) {
 	if e.cfg.Password == "" {
 		return nil, errNoPassword
 	}
@@ -103,20 +103,29 @@ func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) 
 	const again = 100 * time.Millisecond
 	var all [][]Row
 	for {
-		all, err = c.rows(ctx, "SELECT name, setting, unit FROM pg_settings WHERE source = 'configuration file'")
+		all, err = c.rows(ctx, sql)
 		e.noteRefusal(up, cfg, err)
 		if err == nil {
 			break
 		}
-		if refusesSession(err) || !pauseFor(ctx, again) {
+		if refusesSession(err) || isStatementError(err) || !pauseFor(ctx, again) {
 			return nil, err
 		}
 	}
 	if len(all) != 1 || len(all[0]) == 0 {
-		return nil, fmt.Errorf("%w: pg_settings shows no configuration", ErrFormat)
+		return nil, fmt.Errorf("%w: %s: no rows", ErrFormat, sql)
+	}
+	return all[0], nil
+}
+
+// settingsOf queries the settings from an upstream's configuration files.
+func (e *Engine) settingsOf(ctx context.Context, up ha.Upstream) ([]Guc, error) {
+	rows, err := e.queryUpstream(ctx, up, "SELECT name, setting, unit FROM pg_settings WHERE source = 'configuration file'")
+	if err != nil {
+		return nil, err
 	}
 	var found []Guc
-	for _, row := range all[0] {
+	for _, row := range rows {
 		value, unit := row.Field("setting"), row.Field("unit")
 		if value != "0" && value != "-1" && !strings.ContainsAny(unit, "0123456789") { // configuration files do not accept pages as a unit
 			value += unit

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// addInspection adds to an observation what blocks commits or holds WAL back.
+// addInspection adds to an observation what blocks commits or holds WAL back, and missing files.
 func (e *Engine) addInspection(pid int, o *ha.Observation) {
 	primary, end := o.Writable, o.LSN
 	run := func(f func(context.Context)) {
@@ -22,6 +22,7 @@ func (e *Engine) addInspection(pid int, o *ha.Observation) {
 		}
 	}
 	e.inspector.Apply(pid, o, run, func(ctx context.Context) (engine.Inspection, error) { return e.inspect(ctx, primary, end) })
+	e.observeTablespaces(pid, o)
 }
 
 // inspect reads the settings and the slots of a server whose WAL ends at end. openGauss has
@@ -38,7 +39,14 @@ func (e *Engine) inspect(ctx context.Context, primary bool, end ha.LSN) (found e
 		found.ArchiveStatus = filepath.Join(e.cfg.DataDir, "pg_xlog", "archive_status")
 	}
 	if segments, err := strconv.Atoi(values[2]); err == nil {
-		found.NormalWAL = ha.Bytes(2*segments+1) * 16 * ha.MiB // two checkpoint cycles
+		found.NormalWAL = ha.Bytes(2*segments+1) * segmentSize // two checkpoint cycles
+	}
+	if primary && !e.cfg.DCF {
+		text, err := e.retentionWarning(ctx, end, found.NormalWAL)
+		if err != nil {
+			return found, err
+		}
+		found.Warnings = found.Warnings.With(ha.AlarmWALRetention, text)
 	}
 	rows, err := e.watch.look(ctx, "SELECT * FROM pg_get_replication_slots()")
 	if err != nil {

@@ -83,10 +83,17 @@ type logins struct {
 // ownLogins returns the ways to log in to this member's server. The first is the Unix socket as the
 // operating system user, who is the initial user of a database created by Init. If the initial user
 // is different, the engine logs in as Config.User over the socket, or else over TCP.
+//
+// The socket is that of the replication port. Its sessions have threads of their own, so they do
+// not queue behind clients in the thread pool. Over TCP that port admits only openGauss's tools.
 func (e *Engine) ownLogins() (*logins, error) {
 	l := &logins{}
 	add := func(host, user string) error {
-		cfg, err := e.loginConfig(host, e.cfg.Port, user)
+		port := e.cfg.Port
+		if host == e.cfg.RunDir {
+			port++
+		}
+		cfg, err := e.loginConfig(host, port, user)
 		l.ways = append(l.ways, cfg)
 		return err
 	}

@@ -87,6 +87,11 @@ func (e *Engine) writeCrossAccess(ctx context.Context) error {
 		return err
 	}
 	err = conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+		channels := maps.Clone(channels)
+		if cross, managed := channelsInMap(channels, crossPrefix); managed {
+			cross = placeCross(channelsInFile(f, crossPrefix), cross, channelsInFile(f, ownChannel))
+			cross.store(channels, crossPrefix)
+		}
 		for _, name := range slices.Sorted(maps.Keys(channels)) {
 			if old, _ := f.Get(name); old.Value == channels[name] {
 				continue

@@ -6,6 +6,8 @@ package opengauss
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -138,11 +140,11 @@ func (e *Engine) reconfigure(ctx context.Context, d duty) error {
 	}
 	// The server may not have read what an earlier call wrote.
 	for _, name := range []string{"synchronous_standby_names", "wal_receiver_timeout"} {
-		if _, ok := want[name]; ok {
-			changed = append(changed, name)
+		if value, ok := want[name]; ok {
+			changed[name] = value
 		}
 	}
-	return e.reload(ctx, want, changed)
+	return e.reload(ctx, changed, slices.Sorted(maps.Keys(changed)))
 }
 
 // reload reloads the server's configuration until the parameters have their values. Parameters that

@@ -118,6 +118,9 @@ func (e *Engine) rejoinServed(ctx context.Context, spec ha.RejoinSpec) error {
 	if e.roleBehind(ctx, up) == ha.RoleCascade { // gs_ctl can rewind only to a primary's WAL
 		return e.copyUnless(ctx, spec, errors.New(string(s.Detail)))
 	}
+	if err := e.checkRewindable(ctx, up); err != nil {
+		return e.copyUnless(ctx, spec, fmt.Errorf("%s; %w", s.Detail, err))
+	}
 	if err := e.haltAndSave(ctx, spec); err != nil {
 		return err
 	}

@@ -69,13 +69,20 @@ func (e *Engine) build(ctx context.Context, up ha.Upstream, mode BuildMode) erro
 		return err
 	}
 	o := BuildOptions{Mode: mode, KeepStopped: true, Discard: true, Progress: e.cfg.Progress}
-	if mode == BuildStandbyFull { // that mode would look for a source in the other cluster first
+	// Without a channel, standby_full looks for a source in the other cluster first, and full leaves
+	// the tablespaces under the upstream's node name.
+	if mode == BuildStandbyFull || (mode == BuildFull && e.compareNodeNames(ctx, up) != nil) {
 		if o.From, err = e.channelTo(up); err != nil {
 			return err
 		}
 	}
 	if err := e.runBuild(ctx, o); err != nil {
 		return err
+	}
+	if mode != BuildIncremental && mode != BuildCrossClusterIncremental {
+		if err := e.unmark(missingMarker); err != nil {
+			return uncertain(err)
+		}
 	}
 	if err := errors.Join(e.rememberSystem(ctx), e.mark(builtMarker, mode.String()), e.unmark(brokenMarker)); err != nil {
 		return uncertain(err)

@@ -115,7 +115,7 @@ func (e *Engine) channels(d duty) (map[string]string, error) {
 			peers = append(peers, up)
 		}
 		if d.starts {
-			peers = slices.Insert(slices.DeleteFunc(peers, same), 0, up) // see keepOrder
+			peers = slices.Insert(slices.DeleteFunc(peers, same), 0, up) // see placeChannels
 		}
 	}
 	if len(peers) > replconn.SlotsPerKind {
@@ -159,9 +159,9 @@ func (e *Engine) channelsTo(peers []Peer, prefix string) (map[string]string, err
 	return values, nil
 }
 
-// configure writes the settings of a duty into postgresql.conf and reports
-// which of them changed.
-func (e *Engine) configure(ctx context.Context, d duty) (changed []string, err error) {
+// configure writes the settings of a duty into postgresql.conf, and returns the new values of those
+// that changed.
+func (e *Engine) configure(ctx context.Context, d duty) (changed map[string]string, err error) {
 	want, err := e.settings(d)
 	if err != nil {
 		return nil, err
@@ -173,28 +173,26 @@ func (e *Engine) configure(ctx context.Context, d duty) (changed []string, err e
 		}
 	}
 	edit := func(f *conf.File) error {
-		changed = nil
+		changed = map[string]string{}
 		for _, name := range dropped {
-			if f.Unset(name) > 0 {
-				changed = append(changed, name)
-			}
+			f.Unset(name)
 		}
-		if !d.starts {
-			keepOrder(f, want)
-		}
+		want := maps.Clone(want)
+		placeChannels(f, want, d)
+		e.defaultPrune(f, want)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
 			f.Spell(name) // otherwise configuration sync would not treat it as member-specific
 			old, is := f.Get(name)
 			if is && old.Value == want[name] || !is && want[name] == "" && strings.Contains(name, "replconninfo") {
 				continue
 			}
-			changed = append(changed, name)
+			changed[name] = want[name]
 			if err := f.Set(name, want[name]); err != nil {
 				return err
 			}
 		}
-		if d.starts && d.upstream.TakeOver && f.Unset(streamMode) > 0 {
-			changed = append(changed, streamMode)
+		if d.starts && d.upstream.TakeOver {
+			f.Unset(streamMode)
 		}
 		return nil
 	}

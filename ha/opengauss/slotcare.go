@@ -48,6 +48,11 @@ func (e *Engine) KeepSlots(ctx context.Context, spec ha.SlotSpec) error {
 	if err != nil {
 		return nil // Observe reports a server that does not answer
 	}
+	if spec.Primary {
+		if err := e.keepChannelFlags(ctx, spec.Keep, slots); err != nil {
+			return err
+		}
+	}
 	cross, err := e.unusedCrossSlots(ctx, slots, spec)
 	if err != nil {
 		return fmt.Errorf("opengauss: maintain slots: %w", err)

@@ -174,7 +174,7 @@ func (c *client) login() (*session, error) {
 	if user == "" && !tool {
 		return nil, sql.Errorf("28000", "no openGauss user name specified in startup packet")
 	}
-	if c.isHA && !tool && !c.replicates() {
+	if c.isHA && !c.local && !tool && !c.replicates() {
 		return nil, sql.Errorf("0A000", "the local listen ip and port is not for the gsql client")
 	}
 	s.mu.Lock()

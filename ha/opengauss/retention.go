@@ -1,0 +1,215 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+	"github.com/gausskit/gausskit/replconn"
+)
+
+// A primary expects one WAL sender for each channel without iscascade=true, including the
+// cross-cluster channels (walsender.cpp: WalSndAllInProgress). While it has fewer, it retains
+// exactly max_size_for_xlog_prune of WAL, whatever its physical slots need. Otherwise the slots
+// decide, without a limit (xlog.cpp: KeepLogSeg). The engine therefore leaves one channel
+// unflagged for each standby that should stream from the primary.
+
+const (
+	pruneParameter = "max_size_for_xlog_prune"
+	segmentSize    = 16 * ha.MiB
+)
+
+// defaultPrune adds a retention limit to want unless one is configured, because the server's
+// default is 2 TiB. The limit overrides wal_keep_segments, so it must not be lower.
+func (e *Engine) defaultPrune(f *conf.File, want map[string]string) {
+	_, inFile := f.Get(pruneParameter)
+	_, wanted := want[pruneParameter]
+	if inFile || wanted || e.cfg.DCF || !e.knows(pruneParameter) {
+		return
+	}
+	const least, most = 8 << 10, 2<<20 - 1 // MiB
+	s, _ := f.Get("wal_keep_segments")
+	segments, _ := strconv.ParseInt(cmp.Or(want["wal_keep_segments"], s.Value), 10, 32) // 0 if unset
+	want[pruneParameter] = strconv.FormatInt(min(max(least, 2*segments*int64(segmentSize/ha.MiB)), most), 10) + "MB"
+}
+
+// standbyUse is what a primary knows about the standbys that stream from it, or will.
+type standbyUse struct {
+	expected []Peer   // members
+	others   int      // physical slots of servers that are not members
+	hosts    []string // of the connected standbys
+}
+
+// flagChannels returns the channels whose iscascade flag must change, by setting name.
+func flagChannels(own, cross channelSet, use standbyUse) map[string]string {
+	type channel struct {
+		replconn.ServerChannel
+		name, value string
+		fixed       bool // a change would disconnect the standby on another channel
+	}
+	changes := map[string]string{}
+	flag := func(c channel, on bool) {
+		if c.IsCascade != on && !c.fixed {
+			changes[c.name] = withCascadeFlag(c.value, on)
+		}
+	}
+	var rest []channel
+	for i := range own {
+		if c, ok := replconn.ParseServer(cross[i]).Effective(); ok {
+			rest = append(rest, channel{c, channelName(crossPrefix, i), cross[i], own[i] != ""})
+		}
+		c, ok := replconn.ParseServer(own[i]).Effective()
+		if !ok || slices.ContainsFunc(own[i+1:], func(v string) bool { return sameChannel(v, own[i]) }) {
+			continue // empty, or the duplicate of placeOwn
+		}
+		next := channel{c, channelName(ownChannel, i), own[i], false}
+		if slices.ContainsFunc(use.expected, func(p Peer) bool { return p.Host == c.RemoteHost && p.Port+1 == int(c.RemotePort) }) {
+			flag(next, false)
+		} else {
+			rest = append(rest, next)
+		}
+	}
+	// Adding the flag disconnects the channel's standby, so prefer channels that may be in use.
+	rank := func(c channel) int {
+		switch {
+		case c.fixed && !c.IsCascade:
+			return 0
+		case c.fixed:
+			return 4
+		case slices.Contains(use.hosts, c.RemoteHost):
+			return 1
+		case !c.IsCascade:
+			return 2
+		}
+		return 3
+	}
+	slices.SortStableFunc(rest, func(a, b channel) int { return cmp.Compare(rank(a), rank(b)) })
+	for i, c := range rest {
+		flag(c, i >= use.others)
+	}
+	return changes
+}
+
+// keepChannelFlags updates iscascade on the channels of a primary. keep are the members that
+// stream from it or will.
+func (e *Engine) keepChannelFlags(ctx context.Context, keep []ha.MemberID, slots []Slot) error {
+	senders, err := e.client.Senders(ctx)
+	if err != nil {
+		return nil // Observe reports a server that does not answer
+	}
+	use := e.standbyUse(keep, slots, senders)
+	changesIn := func(f *conf.File) map[string]string {
+		if strings.Contains(fmt.Sprint(channelsInFile(f, ownChannel)), replconn.KeyIsCrossRegion) {
+			return nil // for gs_sdr the flag has another meaning
+		}
+		return flagChannels(channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix), use)
+	}
+	if f, err := conf.Open(e.path(confFile)); err != nil || len(changesIn(f)) == 0 {
+		return err
+	}
+	return e.do(ctx, "flag channels", func(ctx context.Context) error {
+		if s, err := e.running(ctx); err != nil || s.Role != ha.RolePrimary {
+			return nil
+		}
+		var changes map[string]string
+		err := conf.Edit(ctx, e.path(confFile), func(f *conf.File) error {
+			changes = changesIn(f)
+			for name, value := range changes {
+				if err := f.Set(name, value); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		e.log.Info("changed the channels for which the primary retains WAL", zap.Any("channels", changes))
+		return e.reload(ctx, changes, slices.Collect(maps.Keys(changes)))
+	})
+}
+
+func (e *Engine) standbyUse(keep []ha.MemberID, slots []Slot, senders []Downstream) (use standbyUse) {
+	names := slices.Clone(keep)
+	for _, s := range senders {
+		names, use.hosts = append(names, ha.MemberID(strings.ToLower(s.Name))), append(use.hosts, s.Channel.Remote.Host)
+	}
+	for _, s := range slots {
+		if s.Kind != "physical" {
+			continue
+		}
+		names = append(names, ha.MemberID(s.Name))
+		if !slices.ContainsFunc(e.cfg.Peers, func(p Peer) bool { return string(p.Member) == s.Name }) {
+			use.others++
+		}
+	}
+	for _, p := range e.cfg.Peers {
+		if slices.Contains(names, p.Member) {
+			use.expected = append(use.expected, p)
+		}
+	}
+	return use
+}
+
+// retentionWarning describes WAL beyond normal that a primary retains because it lacks senders,
+// or returns "". end is the end of its WAL.
+func (e *Engine) retentionWarning(ctx context.Context, end ha.LSN, normal ha.Bytes) (string, error) {
+	held := oldestSegment(e.path(walDir), end).Behind(end)
+	if held <= normal {
+		return "", nil
+	}
+	values, err := e.watch.settings(ctx, "wal_keep_segments", pruneParameter, "enable_xlog_prune")
+	if err != nil {
+		return "", err
+	}
+	if segments, _ := strconv.Atoi(values[0]); held <= normal+ha.Bytes(segments)*segmentSize {
+		return "", nil
+	}
+	senders, err := e.watch.Senders(ctx)
+	if err != nil {
+		return "", err
+	}
+	f, err := conf.Open(e.path(confFile))
+	if err != nil {
+		return "", err
+	}
+	own, cross, expected := channelsInFile(f, ownChannel), channelsInFile(f, crossPrefix), 0
+	for _, value := range slices.Concat(own[:], cross[:]) {
+		if c, ok := replconn.ParseServer(value).Effective(); ok && !c.IsCascade {
+			expected++
+		}
+	}
+	if len(senders) >= expected {
+		return "", nil
+	}
+	limit := "up to " + values[1] + " (" + pruneParameter + ")"
+	if values[2] == "off" {
+		limit = "without a limit (enable_xlog_prune is off)"
+	}
+	return fmt.Sprintf("the primary retains %d MiB of WAL, and will retain WAL %s, because only %d of %d expected standbys are connected",
+		held/ha.MiB, limit, len(senders), expected), nil
+}
+
+// oldestSegment returns the start of the oldest WAL segment in dir, or end if none is older.
+func oldestSegment(dir string, end ha.LSN) ha.LSN {
+	entries, _ := os.ReadDir(dir) // Observe reports an unreadable data directory
+	for _, entry := range entries {
+		var timeline, high, low uint64
+		if n, _ := fmt.Sscanf(entry.Name(), "%8X%8X%8X", &timeline, &high, &low); n == 3 && len(entry.Name()) == 24 {
+			end = min(end, ha.LSN(high<<32+low*uint64(segmentSize)))
+		}
+	}
+	return end
+}

@@ -1,0 +1,253 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package opengauss
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"go.uber.org/zap"
+
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+)
+
+// A server stores a tablespace in a directory named PG_9.2_<catalog version>_<pgxc_node_name>.
+// Between servers with different names, an incremental build deletes the target's files
+// (pg_rewind: filemap.cpp), and a full build renames the directory only if it is given a
+// connection string or crosses clusters (backup.cpp: replace_node_name, RenameTblspcDir).
+
+const (
+	tablespaceLinks = "pg_tblspc"
+	nodeParameter   = "pgxc_node_name"
+)
+
+// hasTablespaces reports whether the data has a tablespace besides the built-in ones.
+func (e *Engine) hasTablespaces() bool {
+	links, err := os.ReadDir(e.path(tablespaceLinks))
+	return len(links) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist))
+}
+
+// compareNodeNames returns nil if the upstream is known to have this member's node name, and
+// otherwise describes the difference.
+func (e *Engine) compareNodeNames(ctx context.Context, up ha.Upstream) error {
+	f, err := conf.Open(e.path(confFile))
+	if err != nil {
+		return err
+	}
+	own, _ := f.Get(nodeParameter)
+	name := own.Value
+	if configured, ok := e.parameters()[nodeParameter]; ok && configured != name {
+		return fmt.Errorf("its %s changes from %s to %s", nodeParameter, name, configured)
+	}
+	rows, err := e.queryUpstream(ctx, up, "SHOW "+nodeParameter)
+	switch {
+	case err != nil:
+		return fmt.Errorf("the upstream's %s is unknown: %w", nodeParameter, err)
+	case rows[0][0].Value != name:
+		return fmt.Errorf("its %s is %s, but the upstream's is %s", nodeParameter, name, rows[0][0].Value)
+	}
+	return nil
+}
+
+// checkRewindable returns an error if an incremental build could lose the files of tablespaces.
+func (e *Engine) checkRewindable(ctx context.Context, up ha.Upstream) error {
+	if !e.hasTablespaces() {
+		// This member may have dropped one after the fork. If the query fails, the check of the
+		// files covers that case.
+		const builtIn = 2
+		if rows, _ := e.queryUpstream(ctx, up, "SELECT oid FROM pg_tablespace"); len(rows) <= builtIn {
+			return nil
+		}
+	}
+	if err := e.compareNodeNames(ctx, up); err != nil {
+		return fmt.Errorf("a rewind could empty its tablespaces: %w", err)
+	}
+	return nil
+}
+
+// missingMarker, in the run directory, describes the files that the last check found missing. It
+// keeps the member ineligible across restarts until a check passes or the data is copied.
+const missingMarker = "missing-files"
+
+// fileCheck schedules the comparison of the catalogs with the files in tablespaces.
+type fileCheck struct {
+	mu      sync.Mutex
+	pid     int // the server that next applies to
+	next    time.Time
+	running bool
+}
+
+// observeTablespaces reports missing files, and starts a check in the background if one is due.
+func (e *Engine) observeTablespaces(pid int, o *ha.Observation) {
+	const interval, retry, timeout = 10 * time.Minute, 10 * time.Second, 5 * time.Minute
+	text, marked := e.isMarked(missingMarker)
+	if marked {
+		o.Warnings = o.Warnings.With(ha.AlarmFilesMissing, text)
+		if !o.Writable && o.Unfit == "" {
+			o.Unfit = "files of its tablespaces are missing"
+		}
+	}
+	c := &e.files
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if due := c.pid != pid || time.Now().After(c.next); !due || c.running || e.background.Err() != nil {
+		return
+	}
+	c.pid, c.next = pid, time.Now().Add(retry)
+	if !marked && !e.hasTablespaces() {
+		return
+	}
+	c.running = true
+	e.workers.Go(func() {
+		ctx, cancel := context.WithTimeout(e.background, timeout)
+		defer cancel()
+		complete, err := e.checkTablespaces(ctx, pid)
+		if err != nil {
+			e.log.Info("cannot check the files of the tablespaces; will retry", zap.Error(err))
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.running, c.next = false, time.Now().Add(retry); complete {
+			c.next = time.Now().Add(interval)
+		}
+	})
+}
+
+// checkTablespaces updates missingMarker. A file counts as missing only if two passes agree,
+// because a relation can be dropped or rewritten during one.
+func (e *Engine) checkTablespaces(ctx context.Context, pid int) (complete bool, err error) {
+	const between, maxNamed = 2 * time.Second, 3
+	missing, err := e.missingFiles(ctx)
+	if len(missing) > 0 && pauseFor(ctx, between) {
+		first := missing
+		missing, err = e.missingFiles(ctx)
+		missing = slices.DeleteFunc(missing, func(name string) bool { return !slices.Contains(first, name) })
+	}
+	if srv, ferr := findServer(e.cfg.DataDir); ferr != nil || srv.pid != pid || ctx.Err() != nil {
+		return false, ferr // the data may have been replaced meanwhile
+	}
+	switch {
+	case len(missing) > maxNamed:
+		missing = append(missing[:maxNamed:maxNamed], fmt.Sprintf("and %d more", len(missing)-maxNamed))
+	case len(missing) == 0 && err != nil:
+		return false, err
+	case len(missing) == 0:
+		return true, e.unmark(missingMarker)
+	}
+	text := "tablespace files are missing: " + strings.Join(missing, ", ")
+	if old, _ := e.isMarked(missingMarker); old == text {
+		return false, nil
+	}
+	return false, e.mark(missingMarker, text)
+}
+
+// relationFiles lists the permanent relations and partitions that have a file of their own
+// outside the built-in tablespaces. %[1]s is the database's default tablespace. Relations in
+// segment storage (relbucket) share files.
+const relationFiles = `SELECT * FROM (
+	SELECT relname, CASE reltablespace WHEN 0 THEN %[1]s::oid ELSE reltablespace END AS space, relfilenode FROM pg_class
+	WHERE relkind IN ('r', 'i', 'I', 't', 'm') AND relpersistence = 'p' AND parttype = 'n' AND coalesce(relbucket, 0) = 0
+	UNION ALL
+	SELECT p.relname, CASE p.reltablespace WHEN 0 THEN %[1]s::oid ELSE p.reltablespace END, p.relfilenode
+	FROM pg_partition p LEFT JOIN pg_partition parent ON parent.oid = p.parentid
+	JOIN pg_class c ON c.oid = coalesce(parent.parentid, p.parentid)
+	WHERE p.parttype IN ('p', 's') AND c.relpersistence = 'p' AND coalesce(c.relbucket, 0) = 0
+) files WHERE space NOT IN (1663, 1664) AND relfilenode <> 0`
+
+// missingFiles describes the relations in tablespaces that have no file. With an error, the list
+// covers only some databases.
+func (e *Engine) missingFiles(ctx context.Context) (missing []string, err error) {
+	all, err := e.askDatabase(ctx, "postgres", "SHOW "+nodeParameter+"; SELECT oid, datname, dattablespace FROM pg_database WHERE datallowconn")
+	if err != nil {
+		return nil, err
+	}
+	if len(all) != 2 || len(all[0]) != 1 {
+		return nil, fmt.Errorf("%w: want the node name and the databases", ErrFormat)
+	}
+	var errs []error
+	for _, db := range all[1] {
+		files := &databaseFiles{links: e.path(tablespaceLinks), node: all[0][0][0].Value, database: db.Field("oid")}
+		name, home := db.Field("datname"), db.Field("dattablespace")
+		if home != "1663" && !files.has(home, "PG_VERSION") { // the server refuses to connect to it
+			missing = append(missing, "database "+name)
+			continue
+		}
+		relations, err := e.askDatabase(ctx, name, fmt.Sprintf(relationFiles, home))
+		files.listed = nil // list after the query, so that new relations have their files
+		for _, r := range slices.Concat(relations...) {
+			if !files.has(r.Field("space"), r.Field("relfilenode")) {
+				missing = append(missing, fmt.Sprintf("%s in database %s (file %s)", r.Field("relname"), name, r.Field("relfilenode")))
+			}
+		}
+		errs = append(errs, err, files.err)
+	}
+	return missing, errors.Join(errs...)
+}
+
+// askDatabase runs statements in a new session with one of this server's databases.
+func (e *Engine) askDatabase(ctx context.Context, database, sql string) ([][]Row, error) {
+	conn, err := e.own.connect(ctx, func(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
+		cfg.Database = database
+		return pgconn.ConnectConfig(ctx, cfg)
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(ctx)
+	return ask(ctx, conn, sql)
+}
+
+// databaseFiles looks up one database's files in tablespaces.
+type databaseFiles struct {
+	links, node, database string
+
+	listed map[string]map[string]bool // file names by tablespace; nil for an unreadable one
+	err    error
+}
+
+// has reports whether a relation has a file. It also returns true if that cannot be determined.
+func (d *databaseFiles) has(tablespace, file string) bool {
+	names, ok := d.listed[tablespace]
+	if !ok {
+		var err error
+		if names, err = d.list(tablespace); err != nil {
+			d.err = err
+		}
+		if d.listed == nil {
+			d.listed = map[string]map[string]bool{}
+		}
+		d.listed[tablespace] = names
+	}
+	return names == nil || names[file] || names[file+"_compress"]
+}
+
+func (d *databaseFiles) list(tablespace string) (map[string]bool, error) {
+	names := map[string]bool{}
+	root := filepath.Join(d.links, tablespace)
+	dirs, err := os.ReadDir(root)
+	for _, dir := range dirs {
+		if parts := strings.SplitN(dir.Name(), "_", 4); len(parts) != 4 || parts[3] != d.node {
+			continue
+		}
+		var files []os.DirEntry
+		files, err = os.ReadDir(filepath.Join(root, dir.Name(), d.database))
+		for _, file := range files {
+			names[file.Name()] = true
+		}
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	return names, nil
+}
