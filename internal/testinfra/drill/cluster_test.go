@@ -6,6 +6,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,6 +56,7 @@ type host struct {
 	*hostlab.Host
 	name, dir string
 	member    bool
+	cascade   bool
 	manager   *exec.Cmd
 	exited    chan struct{} // closed when manager has exited
 }
@@ -87,16 +89,19 @@ func newCluster(t *testing.T, lan *hostlab.LAN, random *rand.Rand) *cluster {
 	c.write(c.path("password"), password, 0o600)
 	for i, machine := range lan.Hosts[:memberHosts+1] {
 		name := "m" + strconv.Itoa(i+1)
-		h := &host{Host: machine, name: name, dir: c.path(name), member: i < 3}
+		h := &host{Host: machine, name: name, dir: c.path(name), member: i < cmp.Or(fixedSize(), 3), cascade: *cascadeFlag && i == memberHosts-1}
 		c.formatDisk(h)
 		c.hosts = append(c.hosts, h)
 	}
 	c.hosts, c.spare = c.hosts[:memberHosts], c.hosts[memberHosts]
 	c.store = &store{c: c, host: lan.Hosts[memberHosts+1]}
 	c.store.create()
-	for _, h := range c.members() {
+	for i, h := range c.members() {
 		c.configure(h)
 		c.boot(h)
+		if i == 0 && c.engine.slowInit {
+			c.await("the first database", func() error { _, err := os.Stat(filepath.Join(h.dataDir(), "postmaster.opts")); return err })
+		}
 	}
 	c.awaitHealthy()
 	c.app = newApplication(c)
@@ -119,6 +124,7 @@ name: %[1]s
 engine: %[2]s
 address: %[3]s:5432
 dataDir: %[4]s
+tags: {cascade: %[13]t}
 store: {endpoints: [%[5]q]}
 replication: {password: {file: %[6]s}, peers: [%[7]s]}
 server:
@@ -142,7 +148,7 @@ func (c *cluster) configure(h *host) {
 	}
 	e := c.engine
 	c.write(h.file(), fmt.Sprintf(memberFile, h.name, e.name, h.Addr, h.dataDir(), c.store.endpoint(), c.path("password"),
-		strings.Join(peers, ", "), e.programs, e.parameters, e.auth, e.initOptions, quorumMode()), 0o600)
+		strings.Join(peers, ", "), e.programs, e.parameters, e.auth, e.initOptions, quorumMode(), h.cascade), 0o600)
 }
 
 func quorumMode() bool { return *modeFlag == "quorum" }
@@ -151,6 +157,9 @@ func quorumMode() bool { return *modeFlag == "quorum" }
 // tablespace location that all hosts share.
 func (c *cluster) onHost(h *host, args ...string) *exec.Cmd {
 	mount := []string{"-m", "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", filepath.Join(h.disk(), "tablespace"), c.path("tablespace")}
+	if c.engine.name == "opengauss" {
+		mount = slices.Insert(mount, 0, "--ipc") // frees the shared memory of killed servers
+	}
 	cmd := h.Command(context.Background(), "unshare", append(mount, args...)...)
 	cmd.Dir = c.dir
 	return cmd

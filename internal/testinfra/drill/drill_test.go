@@ -24,6 +24,10 @@ var (
 	durationFlag = flag.Duration("duration", 2*time.Minute, "how long to draw scenarios")
 	seedFlag     = flag.Uint64("seed", 0, "seed of the scenarios; default: a new one")
 	playFlag     = flag.String("play", "", "comma-separated scenarios to run in order instead of drawing them")
+
+	parametersFlag = flag.String("parameters", "", `more server parameters, as in a member file: "a: 1, b: on"`)
+	membersFlag    = flag.Int("members", 0, "keep the cluster at this size (2 to 4); default: start with 3, and add and remove members")
+	cascadeFlag    = flag.Bool("cascade", false, "keep the cluster at three members and a cascade standby")
 )
 
 // A scenario injects a fault, observes the cluster under it, and does what an operator would
@@ -33,6 +37,7 @@ type scenario struct {
 	min, max int  // number of members that it needs
 	postgres bool // needs PostgreSQL's programs
 	reloads  bool // needs the real command as manager
+	resizes  bool // changes the number of members
 	run      func(*cluster)
 }
 
@@ -58,10 +63,10 @@ func scenarios() []scenario {
 		{name: "overwrite-member-file", min: 1, max: 4, reloads: true, run: overwriteMemberFile},
 		{name: "switchover", min: 2, max: 4, run: switchover},
 		{name: "reinit", min: 3, max: 4, run: reinit},
-		{name: "add-member", min: 1, max: 3, run: addMember},
-		{name: "remove-member", min: 2, max: 4, run: removeMember},
-		{name: "shrink", min: 3, max: 4, run: shrink},
-		{name: "grow", min: 1, max: 2, run: grow},
+		{name: "add-member", min: 1, max: 3, resizes: true, run: addMember},
+		{name: "remove-member", min: 2, max: 4, resizes: true, run: removeMember},
+		{name: "shrink", min: 3, max: 4, resizes: true, run: shrink},
+		{name: "grow", min: 1, max: 2, resizes: true, run: grow},
 	}
 }
 
@@ -69,12 +74,26 @@ func (s scenario) fits(c *cluster) bool {
 	if (s.postgres && c.engine.name != "postgresql") || (s.reloads && c.engine.simulated) {
 		return false
 	}
+	if s.resizes && fixedSize() > 0 {
+		return false
+	}
 	n := len(c.members())
 	return n >= s.min && n <= s.max
 }
 
+// fixedSize returns the number of members that the flags ask for, or 0.
+func fixedSize() int {
+	if *cascadeFlag {
+		return memberHosts
+	}
+	return *membersFlag
+}
+
 func TestDrill(t *testing.T) {
 	longtest.Skip(t, "the drill takes minutes")
+	if n := fixedSize(); n != 0 && (n < 2 || n > memberHosts) {
+		t.Fatalf("-members %d: want 2 to %d", n, memberHosts)
+	}
 	needPrograms(t)
 	lan := hostlab.New(t, memberHosts+2)
 	if lan == nil {

@@ -13,6 +13,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -39,6 +40,7 @@ type engine struct {
 	churn                   []string // executed in a loop beside the writers
 	recycle                 []string // makes old WAL removable
 	simulated               bool
+	slowInit                bool // so only one member should create a database
 }
 
 const rowsTable = "CREATE TABLE acked (id bigint PRIMARY KEY)"
@@ -88,11 +90,12 @@ func (c *cluster) chooseEngine() engine {
 			`archive_command: '%s %%p %%f', restore_command: 'cp %s/%%f %%p 2>/dev/null'`, c.path("archive.sh"), c.path("archive"))
 		e.schema, e.churn, e.recycle = workload(c.path("tablespace"), "pg_switch_wal()")
 	case "opengauss":
-		e.name, e.programs, e.walDir, e.auth, e.maxWAL = "opengauss", os.Getenv("GAUSSHOME"), "pg_xlog", "sha256", 1<<30
-		e.initOptions = "--locale=C, -E, UTF8"
-		e.parameters = "wal_keep_segments: 4, checkpoint_segments: 4"
+		e.name, e.programs, e.walDir, e.auth, e.maxWAL = "opengauss", os.Getenv("GAUSSHOME"), "pg_xlog", "sha256", 512<<20
+		e.parameters = "shared_buffers: 64MB, cstore_buffers: 16MB, wal_keep_segments: 4, checkpoint_segments: 4"
 		e.schema, e.churn, e.recycle = workload(c.path("tablespace"), "pg_switch_xlog()")
-		if e.programs == "" {
+		e.schema = append(e.schema, "CREATE TABLESPACE near RELATIVE LOCATION 'near'", "ALTER TABLE acked SET TABLESPACE near")
+		e.churn = append(slices.Repeat(e.churn, 2), "SELECT pg_switch_xlog()") // segments have 16 MiB
+		if e.slowInit = e.programs != ""; e.programs == "" {
 			// The simulated server has no tablespaces and never removes WAL.
 			e.programs, e.simulated, e.parameters = c.path("opengauss"), true, ""
 			e.schema, e.tables, e.churn, e.recycle = []string{rowsTable}, []string{"acked"}, nil, nil
@@ -101,6 +104,7 @@ func (c *cluster) chooseEngine() engine {
 	default:
 		c.Fatalf("unknown engine %q", *engineFlag)
 	}
+	e.parameters = strings.Trim(e.parameters+", "+*parametersFlag, ", ")
 	return e
 }
 

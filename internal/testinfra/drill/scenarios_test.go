@@ -199,7 +199,10 @@ func overwriteMemberFile(c *cluster) {
 	c.must(h.manager.Process.Signal(syscall.SIGHUP))
 }
 
-func switchover(c *cluster) { c.request("switchover", c.others(c.primary())[0].name) }
+func switchover(c *cluster) {
+	targets := slices.DeleteFunc(c.others(c.primary()), func(h *host) bool { return h.cascade })
+	c.request("switchover", targets[0].name)
+}
 
 func reinit(c *cluster) {
 	c.primaryStays()
