@@ -5,9 +5,11 @@ package mysql_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -152,17 +154,67 @@ func wantError(t testing.TB, err error, text string) {
 	}
 }
 
-// starter stands in for a host: its only program starts one server.
-type starter struct{ server *mysqltest.Server }
+// host stands in for the database hosts. Its programs are "start" and "copy".
+type host struct {
+	*mysqltest.Cluster
+	mu sync.Mutex // a monitor and the test both start servers
+}
 
-func (s starter) Run(context.Context, string, plan.Command) (plan.Result, error) {
-	s.server.Start()
+func (h *host) server(address string) *mysqltest.Server {
+	return h.Servers[slices.IndexFunc(h.Servers, func(s *mysqltest.Server) bool { return s.Address == address })]
+}
+
+// do returns a function that applies an action to the server at an address.
+func (h *host) do(action func(*mysqltest.Server)) func(string) {
+	return func(address string) {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		action(h.server(address))
+	}
+}
+
+func (h *host) Run(ctx context.Context, _ string, c plan.Command) (plan.Result, error) {
+	env := map[string]string{}
+	for _, variable := range c.Env {
+		name, value, _ := strings.Cut(variable, "=")
+		env[name] = value
+	}
+	if c.Args[0] == "copy" {
+		return plan.Result{}, copyMariaDB(ctx, h.server(env["GAUSSKIT_MEMBER"]), h.server(env["GAUSSKIT_DONOR"]))
+	}
+	h.do(func(s *mysqltest.Server) { s.Start() })(env["GAUSSKIT_MEMBER"])
 	return plan.Result{}, nil
 }
 
-// withStart returns a driver that can start a server.
-func (b *bed) withStart(s *mysqltest.Server) *mysql.Driver {
-	config := configFor(mysqltest.Operator)
-	config.Hosts.Executor, config.StartCommand = starter{s}, []string{"start"}
-	return newDriver(b.t, config)
+// copyMariaDB restores a logical backup of the application's table, as mariadb-dump --gtid would.
+func copyMariaDB(ctx context.Context, to, from *mysqltest.Server) error {
+	tx, err := from.DB.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	if _, err := tx.ExecContext(ctx, "START TRANSACTION WITH CONSISTENT SNAPSHOT"); err != nil {
+		return err
+	}
+	var position, rows string
+	err = tx.QueryRowContext(ctx, fmt.Sprintf("SELECT BINLOG_GTID_POS((%s), (%s)), GROUP_CONCAT('(', id, ')') FROM app.ledger",
+		from.Flavor.Status("binlog_snapshot_file"), from.Flavor.Status("binlog_snapshot_position"))).Scan(&position, &rows)
+	if err != nil {
+		return err
+	}
+	const unlogged = "SET STATEMENT sql_log_bin=0 FOR "
+	return errors.Join(to.Try("RESET MASTER"), to.Try(unlogged+"DELETE FROM app.ledger"), to.Try(unlogged+"INSERT INTO app.ledger VALUES "+rows),
+		to.Try("SET GLOBAL gtid_slave_pos='"+position+"'"))
 }
+
+// driver returns a driver that can start and rebuild the servers.
+func (h *host) driver(t testing.TB) *mysql.Driver {
+	config := configFor(mysqltest.Operator)
+	config.Hosts.Executor, config.StartCommand = h, []string{"start"}
+	if h.Flavor == mysqltest.MariaDB {
+		config.RebuildCommand = []string{"copy"}
+	}
+	return newDriver(t, config)
+}
+
+func (b *bed) withHosts() *mysql.Driver { return (&host{Cluster: b.Cluster}).driver(b.t) }

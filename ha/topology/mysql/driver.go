@@ -5,8 +5,8 @@
 //
 // It reads asynchronous and semi-synchronous replication, and recognizes Group Replication and
 // Galera. It changes only servers that use GTIDs, have at most one source and belong to no group.
-// All operations use SQL, except for starting a server. docs/mysql.md lists the required privileges
-// and settings.
+// All operations use SQL, except for starting a server and rebuilding one without the clone plugin.
+// docs/mysql.md lists the required privileges and settings.
 package mysql
 
 import (
@@ -28,11 +28,15 @@ type Config struct {
 	// OptionFiles replaces the default files: /etc/my.cnf, /etc/mysql/my.cnf and ~/.my.cnf. They are
 	// read for each new connection, and also provide the TLS options.
 	OptionFiles []string
-	// Hosts runs StartCommand. Its BinDir is not used.
+	// Hosts runs the two commands on a member's host, with its address in GAUSSKIT_MEMBER. BinDir is
+	// not used.
 	Hosts topology.Hosts
 	// StartCommand starts the server on its host, for example {"sudo", "systemctl", "start", "mysql"}.
 	// Without it, Start is unsupported.
 	StartCommand []string
+	// RebuildCommand replaces a member's data with a copy of the server at GAUSSKIT_DONOR. It leaves the
+	// server running, with the GTID position of the copy. Without it, Rebuild uses MySQL's clone plugin.
+	RebuildCommand []string
 }
 
 // Driver implements [topology.Lifecycle] and [topology.Reconnector].

@@ -9,8 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
@@ -39,7 +39,7 @@ func (d *Driver) start(ctx context.Context, m topology.Member, old time.Time) er
 		case topology.Refused:
 			if launch {
 				launch = false
-				return false, d.runStartCommand(ctx, m)
+				return false, d.run(ctx, m, d.config.StartCommand)
 			}
 		}
 		return last == nil && (old.IsZero() || !now.Started.Equal(old)), nil
@@ -50,14 +50,16 @@ func (d *Driver) start(ctx context.Context, m topology.Member, old time.Time) er
 	return err
 }
 
-func (d *Driver) runStartCommand(ctx context.Context, m topology.Member) error {
+// run runs a command on a member's host.
+func (d *Driver) run(ctx context.Context, m topology.Member, command []string, env ...string) error {
 	host, _, err := net.SplitHostPort(m.Address)
 	if err != nil {
 		return err
 	}
-	result, err := d.config.Hosts.Executor.Run(ctx, host, plan.Command{Args: d.config.StartCommand, Env: d.config.Hosts.Env})
+	env = slices.Concat(d.config.Hosts.Env, env, []string{"GAUSSKIT_MEMBER=" + m.Address})
+	result, err := d.config.Hosts.Executor.Run(ctx, host, plan.Command{Args: command, Env: env})
 	if err == nil && result.Exit != 0 {
-		err = fmt.Errorf("%s exited with status %d: %s", strings.Join(d.config.StartCommand, " "), result.Exit, bytes.TrimSpace(result.Stderr))
+		err = fmt.Errorf("%s exited with status %d: %.500s", command[0], result.Exit, bytes.TrimSpace(result.Stderr))
 	}
 	return err
 }
@@ -139,11 +141,14 @@ func (d *Driver) Rejoin(ctx context.Context, m, parent topology.Member) error {
 	return d.Follow(ctx, m, parent)
 }
 
-// Rebuild replaces the member's data with a clone of parent. The server must restart afterwards: by
-// its supervisor, such as systemd, or else by Config.StartCommand.
+// Rebuild replaces the member's data with a copy of parent. After a clone, the server must be
+// restarted: by its supervisor, such as systemd, or else by Config.StartCommand.
 func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	if !d.Supports(topology.OpRebuild, m) {
-		return describe("rebuild", m, fmt.Errorf("%w: it needs GTIDs and the clone plugin of MySQL 8.0.17 or later", errors.ErrUnsupported))
+		return describe("rebuild", m, fmt.Errorf("%w: it needs GTIDs, and MySQL 8.0.17 or later or a rebuild command", errors.ErrUnsupported))
+	}
+	if d.canRun(d.config.RebuildCommand) {
+		return d.rebuildByCommand(ctx, m, parent)
 	}
 	if d.Supports(topology.OpStart, m) {
 		if err := d.Start(ctx, m); err != nil {
@@ -175,6 +180,27 @@ func (d *Driver) Rebuild(ctx context.Context, m, parent topology.Member) error {
 	if err != nil {
 		return err
 	}
+	return d.Follow(ctx, m, parent)
+}
+
+func (d *Driver) rebuildByCommand(ctx context.Context, m, parent topology.Member) error {
+	err := d.inspect(ctx, m, func(o *operation) error {
+		if err := o.fence(ctx); err != nil || o.channel() == nil {
+			return err
+		}
+		return o.onChannel(ctx, "STOP REPLICA")
+	})
+	if err == nil || topology.FailureOf(err) == topology.Refused {
+		err = d.run(ctx, m, d.config.RebuildCommand, "GAUSSKIT_DONOR="+parent.Address)
+	}
+	if err == nil {
+		d.withServer(m.Address, func(srv *server) { srv.facts = slowFacts{} })
+		err = d.start(ctx, m, time.Time{})
+	}
+	if err != nil {
+		return describe("rebuild", m, err)
+	}
+	m.ID = "" // a physical copy gets a new UUID
 	return d.Follow(ctx, m, parent)
 }
 

@@ -77,7 +77,7 @@ func TestStopAndStartReplica(t *testing.T) {
 	eachLong(t, mysqltest.Options{Parents: []int{0, 0}}, func(b *bed) {
 		b.Servers[0].Exec("GRANT SHUTDOWN ON *.* TO gausskit")
 		b.Sync(b.Servers[0], b.Servers[1])
-		d := b.withStart(b.Servers[1])
+		d := b.withHosts()
 		for range 2 {
 			must(b.t, d.Stop(b.ctx, b.member(1)))
 		}

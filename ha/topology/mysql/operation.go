@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/topology"
 )
 
-// Supports reports whether an operation is available for m. Rebuild needs the clone plugin of MySQL
-// 8.0.17 or later, and Start needs Config.StartCommand.
+// Supports reports whether an operation is available for m. Rebuild needs MySQL 8.0.17 or later
+// or Config.RebuildCommand, and Start needs Config.StartCommand.
 func (d *Driver) Supports(op topology.Operation, m topology.Member) bool {
 	if m.Group != nil || (m.Binlog != nil && m.Binlog.Channels > 1) {
 		return false
@@ -26,11 +26,16 @@ func (d *Driver) Supports(op topology.Operation, m topology.Member) bool {
 	case topology.OpDetach, topology.OpWaitApplied, topology.OpPromote, topology.OpFollow, topology.OpRejoin:
 		return hasGTIDs
 	case topology.OpRebuild:
-		return hasGTIDs && m.Kind == topology.MySQL && parseRelease(m.Version).mysqlSince(80017)
+		clones := m.Kind == topology.MySQL && parseRelease(m.Version).mysqlSince(80017)
+		return hasGTIDs && (clones || d.canRun(d.config.RebuildCommand))
 	case topology.OpStart:
-		return d.config.Hosts.Executor != nil && len(d.config.StartCommand) > 0
+		return d.canRun(d.config.StartCommand)
 	}
 	return false
+}
+
+func (d *Driver) canRun(command []string) bool {
+	return d.config.Hosts.Executor != nil && len(command) > 0
 }
 
 // operation is a session with the state that it last read. Operations decide on that state, never on

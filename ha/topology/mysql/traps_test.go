@@ -154,11 +154,7 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 		b.promote(1, former, 2)
 		b.insert(1, 4, 6)
 		old.Start("--read-only=OFF")
-		problems := "multiple-primaries@0 errant-transactions@0"
-		if b.member(0).Version[0] != '5' {
-			problems += " writable-at-start@1"
-		}
-		b.expect(problems)
+		b.expect("multiple-primaries@0 errant-transactions@0 writable-at-start@1")
 
 		if err := b.driver.Rejoin(b.ctx, b.member(0), b.member(1)); !errors.Is(err, topology.ErrNeedsRebuild) {
 			b.t.Fatalf("rejoin: %v", err)
@@ -166,17 +162,17 @@ func TestFormerPrimaryWithExtraTransaction(t *testing.T) {
 		if b.refresh(); b.member(0).Writable || b.member(0).Upstream != nil || old.Value(countRows) != "4" {
 			b.t.Fatalf("the former primary is not fenced and intact: %+v", b.member(0))
 		}
-		if !b.driver.Supports(topology.OpRebuild, b.member(0)) {
-			if err := b.driver.Rebuild(b.ctx, b.member(0), b.member(1)); !errors.Is(err, errors.ErrUnsupported) {
-				b.t.Errorf("rebuild: %v", err)
+		if b.Flavor == mysqltest.MySQL {
+			if old.Start("--read-only=OFF"); old.Value("SELECT @@super_read_only") != "1" {
+				b.t.Error("a restart has lifted the fence")
 			}
-			return
+		} else if err := b.driver.Rebuild(b.ctx, b.member(0), b.member(1)); !errors.Is(err, errors.ErrUnsupported) {
+			b.t.Errorf("rebuild without a command: %v", err)
 		}
-		old.Start("--read-only=OFF")
-		if old.Value("SELECT @@super_read_only") != "1" {
-			b.t.Error("a restart has lifted the fence")
+		must(b.t, b.withHosts().Rebuild(b.ctx, b.member(0), b.member(1)))
+		if b.Flavor == mysqltest.MariaDB {
+			old.Start() // with read_only in its options again
 		}
-		must(b.t, b.withStart(old).Rebuild(b.ctx, b.member(0), b.member(1)))
 		b.insert(1, 7, 7)
 		old.Await("SELECT GROUP_CONCAT(id ORDER BY id) FROM app.ledger", "1,2,3,4,5,6,7")
 		b.expect("")

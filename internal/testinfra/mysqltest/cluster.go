@@ -58,9 +58,20 @@ func NewCluster(t testing.TB, f Flavor, o Options) *Cluster {
 	t.Helper()
 	c := &Cluster{Flavor: f, options: o}
 	for i := range len(o.Parents) + 1 {
-		s := newServer(t, f, i+1, o)
+		c.Servers = append(c.Servers, newServer(t, f, i+1, o))
+	}
+	c.Reset()
+	return c
+}
+
+// Reset returns the cluster to its initial state, with empty data directories.
+func (c *Cluster) Reset() {
+	f, o := c.Flavor, c.options
+	for _, s := range c.Servers {
+		s.wipe()
+	}
+	for _, s := range c.Servers {
 		s.launch(nil)
-		c.Servers = append(c.Servers, s)
 	}
 	for _, s := range c.Servers {
 		s.awaitStart()
@@ -82,7 +93,6 @@ func NewCluster(t testing.TB, f Flavor, o Options) *Cluster {
 	}
 	primary.Exec("SET GLOBAL read_only=OFF", "INSERT INTO app.ledger VALUES (0)", "DELETE FROM app.ledger")
 	c.Sync(primary, c.Servers[1:]...)
-	return c
 }
 
 // Follow points a replica at a source as an administrator would, without any check.

@@ -46,7 +46,7 @@ type Server struct {
 
 func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 	t.Helper()
-	template := f.template(t)
+	f.program(t)
 	ports, err := freeport.Take(2)
 	must(t, err)
 	s := &Server{Flavor: f, ID: id, Port: ports[0], t: t, dir: t.TempDir(), Direct: fmt.Sprint("127.0.0.1:", ports[0])}
@@ -55,7 +55,6 @@ func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 		s.proxy = &proxy{target: s.Direct}
 	}
 	s.Address = fmt.Sprint("127.0.0.1:", s.Port)
-	must(t, os.CopyFS(filepath.Join(s.dir, "data"), os.DirFS(template)))
 	// With --no-defaults, MySQL would also ignore what SET PERSIST has written.
 	file := filepath.Join(s.dir, "my.cnf")
 	must(t, os.WriteFile(file, []byte("[mysqld]\n"), 0o600))
@@ -73,6 +72,15 @@ func newServer(t testing.TB, f Flavor, id int, o Options) *Server {
 		}
 	})
 	return s
+}
+
+// wipe kills the server and gives it a new data directory.
+func (s *Server) wipe() {
+	s.t.Helper()
+	s.Kill()
+	data := filepath.Join(s.dir, "data")
+	must(s.t, os.RemoveAll(data))
+	must(s.t, os.CopyFS(data, os.DirFS(s.Flavor.template(s.t))))
 }
 
 // Open returns a connection pool for an account, which is closed when the test ends.
@@ -194,6 +202,24 @@ func (s *Server) Value(query string) string {
 		s.t.Fatalf("server %d: %s: %v", s.ID, query, err)
 	}
 	return value.String
+}
+
+// Rows returns the IDs in app.ledger, in order. It is safe for concurrent use.
+func (s *Server) Rows(ctx context.Context) ([]int64, error) {
+	rows, err := s.DB.QueryContext(ctx, "SELECT id FROM app.ledger ORDER BY id")
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var ids []int64
+	for rows.Next() {
+		var id int64
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	return ids, rows.Err()
 }
 
 // Await waits until a query returns want.

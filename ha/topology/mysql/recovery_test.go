@@ -1,0 +1,81 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package mysql_test
+
+import (
+	"context"
+	"database/sql"
+	"flag"
+	"fmt"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha/topology/topologytest"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/recoverytest"
+)
+
+var faults = flag.Duration("faults", 0, "duration of TestRandomFaults for each flavor; 0 skips it")
+
+func TestConformance(t *testing.T) {
+	eachLong(t, twoReplicasAndCascade(), func(b *bed) {
+		lab, id := labOf(b.t, b.Cluster), int64(0)
+		c := topologytest.Cluster{
+			Driver: lab.Driver, Kill: lab.Kill, Parents: map[string]string{},
+			Write: func(ctx context.Context, address string) error {
+				id++
+				return lab.Write(ctx, address, id)
+			},
+			Count: func(ctx context.Context, address string) (int, error) {
+				rows, err := lab.Rows(ctx, address)
+				return len(rows), err
+			},
+		}
+		for _, m := range b.snapshot.Members {
+			c.Parents[m.Address] = m.Parent
+		}
+		topologytest.TestDiscovery(b.t, c)
+		topologytest.TestOperations(b.t, c)
+	})
+}
+
+func labOf(t *testing.T, c *mysqltest.Cluster) recoverytest.Cluster {
+	h, clients := &host{Cluster: c}, map[string]*sql.DB{}
+	lab := recoverytest.Cluster{
+		Driver: h.driver(t),
+		Kill:   h.do((*mysqltest.Server).Kill), Freeze: h.do((*mysqltest.Server).Freeze), Thaw: h.do((*mysqltest.Server).Thaw),
+		Start: h.do(func(s *mysqltest.Server) { s.Start() }),
+		Write: func(ctx context.Context, address string, id int64) error {
+			_, err := clients[address].ExecContext(ctx, fmt.Sprintf("INSERT INTO app.ledger VALUES (%d)", id))
+			return err
+		},
+		Rows: func(ctx context.Context, address string) ([]int64, error) { return h.server(address).Rows(ctx) },
+	}
+	for _, s := range c.Servers {
+		lab.Addresses, clients[s.Address] = append(lab.Addresses, s.Address), mysqltest.Open(t, s.Direct, mysqltest.Application)
+	}
+	return lab
+}
+
+// threeReplicas has the servers' default heartbeats, with which replicas notice a silent primary
+// only after a minute.
+func threeReplicas() mysqltest.Options {
+	return mysqltest.Options{Parents: []int{0, 0, 0}, SlowHeartbeat: true}
+}
+
+func TestMonitorRecovers(t *testing.T) {
+	longtest.Skip(t, "runs four servers of each flavor through seven faults")
+	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
+		recoverytest.Accept(t, labOf(t, mysqltest.NewCluster(t, f, threeReplicas())))
+	})
+}
+
+func TestRandomFaults(t *testing.T) {
+	if *faults == 0 {
+		t.Skip("set -faults, or run make faults")
+	}
+	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
+		recoverytest.RandomFaults(t, labOf(t, mysqltest.NewCluster(t, f, threeReplicas())), *faults)
+	})
+}
