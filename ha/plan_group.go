@@ -125,7 +125,7 @@ func (p *Plan) planWord(c *Cluster) {
 	var added []MemberID
 	for _, name := range o.Stopped {
 		if name == r.Survivor {
-			p.block(ObstacleHolder, name, "%s is named in Stopped, but it decides alone, or is about to", name)
+			p.block(ObstacleHolder, name, "%s is declared stopped, but it decides alone, or is about to", name)
 		} else if !slices.Contains(r.Stopped, name) {
 			added = append(added, name)
 		}
@@ -192,7 +192,7 @@ func (p *Plan) planReplace(c *Cluster) {
 	case old != nil && old.Alive():
 		p.step("%s, which decides alone, stops its server", r.Survivor)
 	case !slices.Contains(o.Stopped, r.Survivor):
-		p.block(ObstacleHolder, r.Survivor, "%s decides alone, and its manager is not running: name it in Stopped if you know that its server is stopped", r.Survivor)
+		p.block(ObstacleHolder, r.Survivor, "%s decides alone, and its manager is not running: declare it stopped (--stopped) if you know that its server is stopped", r.Survivor)
 	}
 	if o.Force {
 		p.Risk = fmt.Sprintf("writes that only %s has acknowledged are lost", r.Survivor)
@@ -263,13 +263,13 @@ func (p *Plan) planProofs(c *Cluster, s *Member) {
 		case m != nil && s.Status.Group.Fencer >= FenceStorage:
 			p.step("%s is fenced by the Fencer of %s (%s)", name, s.Name, s.Status.Group.Fencer)
 		default:
-			p.block(ObstacleUnproven, name, "%s: its manager is not running and cannot say that the server is stopped: name it in Stopped if you know that it is", name)
+			p.block(ObstacleUnproven, name, "%s: its manager is not running and cannot say that the server is stopped: declare it stopped (--stopped) if you know that it is", name)
 		}
 	}
 	for _, name := range o.Stopped {
 		m := c.Member(name)
 		if name == s.Name {
-			p.block(ObstacleUnproven, name, "%s is named in Stopped, but it is the one that is to decide alone", name)
+			p.block(ObstacleUnproven, name, "%s is declared stopped, but it is the one that is to decide alone", name)
 		} else if m == nil || !m.Alive() {
 			word = append(word, name)
 		}

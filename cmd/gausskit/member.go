@@ -49,6 +49,9 @@ func (p *program) memberCommand() *cobra.Command {
 
 func (p *program) checkMember(path string) error {
 	cfg, err := member.Load(path)
+	if err == nil {
+		err = cfg.Check()
+	}
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/dcs"
+	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
 // A node stops a writable server if it cannot query that server or the store, because another
@@ -59,7 +61,12 @@ func (m *Member) againstAdoption(ctx context.Context, store dcs.Store) string {
 	case !o.Running:
 		return ""
 	case !o.Answers || o.Repeated:
-		return o.Problem
+		return cmp.Or(o.Problem, "the server does not respond yet")
+	}
+	if e, ok := m.engine.(*opengauss.Engine); ok {
+		if why := e.AdoptionConflict(); why != "" {
+			return why + ", and start the manager again"
+		}
 	}
 	const timeout = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)

@@ -213,7 +213,7 @@ type Server struct {
 	// Listen is the value of listen_addresses. Default: the host of address.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
 	// Parameters are additional server parameters, such as shared_buffers. Keep them the same on
-	// all members. A reload applies them to the running server.
+	// all members, except dcf_node_id. A reload applies them to the running server.
 	Parameters map[string]string `json:"parameters,omitempty" yaml:"parameters,omitempty"`
 	// Access is the list of pg_hba.conf rules for clients, such as "hostssl orders app 10.0.0.0/8
 	// scram-sha-256". Keep it the same on all members. A reload applies it to new sessions.
@@ -300,6 +300,9 @@ type Database struct {
 	Name string `json:"name" yaml:"name"`
 	// Owner is the role that owns the database. Default: the superuser.
 	Owner string `json:"owner,omitempty" yaml:"owner,omitempty"`
+	// Compatibility is the database's SQL dialect: A (Oracle), B (MySQL), C (Teradata), D (SQL
+	// Server) or PG. It cannot be changed later. openGauss only. Default A.
+	Compatibility string `json:"compatibility,omitempty" yaml:"compatibility,omitempty"`
 	// Extensions are the extensions to create in the database.
 	Extensions []string `json:"extensions,omitempty" yaml:"extensions,omitempty"`
 }

@@ -139,6 +139,9 @@ func (d *Database) create() string {
 	if d.Owner != "" {
 		text += " OWNER " + quoted(d.Owner)
 	}
+	if d.Compatibility != "" {
+		text += " DBCOMPATIBILITY '" + strings.ToUpper(d.Compatibility) + "'" // one of compatibilities
+	}
 	return text
 }
 

@@ -34,6 +34,7 @@ func (c *Config) Warnings() []*Problem {
 	if !c.Witness {
 		list = append(list, c.unusedKeys()...)
 		list = append(list, c.durabilityWarnings()...)
+		list = append(list, c.gaussWarnings()...)
 	}
 	if c.origin != nil {
 		list = append(list, exported(c.origin.Warnings)...)
@@ -234,6 +235,7 @@ var roleOptions = []string{"login", "superuser", "createdb", "createrole", "repl
 const longestName = 63 // NAMEDATALEN of PostgreSQL, without the final zero
 
 func (k *checker) setup() {
+	k.compatibility()
 	name := func(key, name string) {
 		k.add(name == "", key, missing)
 		k.add(len(name) > longestName, key, "%q: has %d bytes; the limit is %d", name, len(name), longestName)

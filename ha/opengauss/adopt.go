@@ -9,6 +9,7 @@ import (
 	"net"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -29,6 +30,36 @@ func (e *Engine) IsUnmanaged() bool {
 	return err == nil && !claimed && socketDir != e.cfg.RunDir
 }
 
+// AdoptionConflict describes a setting of an unmanaged server that the engine's defaults would
+// replace to the harm of its clients. It returns "" if there is none.
+func (e *Engine) AdoptionConflict() string {
+	c, err := conf.Load(e.path(confFile))
+	if err != nil {
+		return ""
+	}
+	theirs, given := givenParameters(c.Effective()), e.parameters()
+	ours := givenParameters(ownValues(given))
+	for _, name := range []string{"wal_level", "max_wal_senders", "max_replication_slots"} {
+		has, _ := theirs.number(name)
+		gets, _ := ours.number(name)
+		lowered := has > gets
+		if name == "wal_level" {
+			lowered = strings.EqualFold(theirs[name], "logical")
+		}
+		if _, chosen := given[name]; lowered && !chosen {
+			return fmt.Sprintf("the manager would lower %s from %s to %s; set it in server.parameters", name, theirs[name], ours[name])
+		}
+	}
+	for address := range strings.SplitSeq(theirs["listen_addresses"], ",") {
+		address = strings.TrimSpace(address)
+		kept := address == "" || address == "localhost" || isLoopback(address) || address == e.cfg.Host
+		if !kept && e.cfg.Listen == e.cfg.Host {
+			return fmt.Sprintf("the server would stop listening on %s; set server.listen to %q", address, theirs["listen_addresses"])
+		}
+	}
+	return ""
+}
+
 // dialSocket connects to the server's Unix socket as the operating system user. A server that
 // another program started has its socket in the directory that postmaster.pid names.
 func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn, error) {
@@ -46,13 +77,19 @@ func (e *Engine) dialSocket(ctx context.Context, network, path string) (net.Conn
 	return d.DialContext(ctx, network, path)
 }
 
-// loginProblem explains why a running server could not be queried.
+// loginProblem explains why a running server could not be queried. It returns "" while the server
+// is expected to drop sessions, because it is starting or the engine is stopping it.
 func (e *Engine) loginProblem(srv server, err error) string {
+	const startup = 20 * time.Second
+	answered, stopping := e.seen.phase(srv.pid)
+	starting := !answered && time.Since(time.Unix(srv.file.Started, 0)) < startup
 	switch port := srv.file.Port; {
 	case port != 0 && port != e.cfg.Port:
 		return fmt.Sprintf("the server runs on port %d, but the member's address has port %d", port, e.cfg.Port)
 	case refusesUser(err):
 		return fmt.Sprintf("the server rejects the manager's login; it needs the rule \"local all %s trust\" in pg_hba.conf: %v", e.userName, err)
+	case starting, stopping:
+		return ""
 	}
 	return "the server does not respond: " + err.Error()
 }

@@ -49,9 +49,7 @@ type Config struct {
 	// or that this one follows. This member lets them fetch its WAL through its cross-cluster
 	// channels (cross_cluster_replconninfoN), and lets their engines query its role. Both clusters
 	// need the setting, and the same User and Password. Package ha decides which server this member
-	// currently follows. A primary waits for all of its channels before it removes WAL, but only
-	// one member of another cluster streams at a time, so with more than one entry the primary
-	// retains max_size_for_xlog_prune of WAL.
+	// currently follows, and can revoke the access; see [ha.Admin.RevokeAccess].
 	OtherCluster []string
 
 	// Home is the installation directory. Default: the value of $GAUSSHOME.
@@ -278,6 +276,8 @@ func (c Config) validateParameters(v *problems) {
 			v.add("Parameters", "%s: contains a newline or NUL byte", name)
 		case slices.Contains(runModes[:], name) && strings.EqualFold(value, "cluster_standby"):
 			v.add("Parameters", "%s = %s: %w", name, value, ErrStandbyCluster)
+		case c.unsupported(name) != "":
+			v.add("Parameters", "%s = %s is not supported: %s", name, value, c.unsupported(name))
 		default:
 			if p, ok := conf.ParamByName(name); ok {
 				if err := p.Check(value); err != nil {

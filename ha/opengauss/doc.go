@@ -131,7 +131,8 @@
 //
 // The members of both clusters need Config.OtherCluster, and the same User and Password. The engine
 // writes a channel to each server of the other cluster (cross_cluster_replconninfo1 to 8) and a
-// rule for its engines. If OtherCluster is empty, these channels are left unchanged. A former
+// rule for its engines. It removes both, and that cluster's slots, when a server is no longer listed or
+// its access is revoked (ha.Admin.RevokeAccess). Channels that it did not write stay. A former
 // source is rewound with "-b cross_cluster_incremental" or copied with "-b cross_cluster_full",
 // which preserve its pg_hba.conf. A member without data gets the source's file.
 //

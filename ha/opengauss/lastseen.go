@@ -23,6 +23,21 @@ type lastSeen struct {
 	pid int
 	obs ha.Observation
 	age monotime.Clock
+
+	stopping int // the server that the engine is waiting for to stop
+}
+
+func (l *lastSeen) setStopping(pid int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.stopping = pid
+}
+
+// phase reports whether the server with this PID has ever answered, and whether it is being stopped.
+func (l *lastSeen) phase(pid int) (answered, stopping bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.pid == pid, l.stopping == pid
 }
 
 func (l *lastSeen) keep(pid int, o ha.Observation) {

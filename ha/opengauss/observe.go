@@ -67,7 +67,9 @@ func (e *Engine) Observe(ctx context.Context) (ha.Observation, error) {
 			seen.Problem = "the server is running but rejects the manager's login: " + err.Error()
 			return seen, nil
 		}
-		problems = append(problems, e.loginProblem(srv, err))
+		if why := e.loginProblem(srv, err); why != "" {
+			problems = append(problems, why)
+		}
 	}
 	if err := e.observeFiles(ctx, &o); err != nil {
 		problems = append(problems, err.Error())

@@ -31,6 +31,14 @@ func TestAdoptsAServerWithAnotherSocket(t *testing.T) {
 	if o, err := e.Observe(ctx); err != nil || !o.Writable || !e.IsUnmanaged() {
 		t.Fatalf("unmanaged: %v, %+v, %v", e.IsUnmanaged(), o, err)
 	}
+	for _, s := range [][3]string{{"wal_level", "logical", "hot_standby"}, {"max_wal_senders", "20", "16"}, {"listen_addresses", "*", m.cfg.Host}} {
+		for i, value := range s[1:] {
+			err := conf.Edit(ctx, filepath.Join(m.cfg.DataDir, "postgresql.conf"), func(f *conf.File) error { return f.Set(s[0], value) })
+			if why := e.AdoptionConflict(); err != nil || (why != "") != (i == 0) {
+				t.Errorf("%s = %s: conflict %q, %v", s[0], value, why, err)
+			}
+		}
+	}
 	if err := e.Promote(ctx, ha.PromoteSpec{Term: 1}); err != nil || e.IsUnmanaged() {
 		t.Fatalf("unmanaged: %v, %v", e.IsUnmanaged(), err)
 	}

@@ -35,6 +35,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		return err
 	}
 	sent := 0
+	defer e.seen.setStopping(0)
 	err = poll(ctx, "the server to stop", func() (bool, error) {
 		e.reap()
 		srv, err := e.find()
@@ -44,6 +45,7 @@ func (e *Engine) stop(ctx context.Context, how ha.StopMode) error {
 		if srv.pid != 0 && srv.pid != sent {
 			e.log.Info("stopping the server", zap.Stringer("mode", how), zap.Int("pid", srv.pid))
 			sent = srv.pid
+			e.seen.setStopping(sent)
 			return false, postmaster.Signal(srv.pid, sig)
 		}
 		// A session that is just starting may miss the shutdown signal, and the server then waits

@@ -185,6 +185,9 @@ func TestYieldedSiteKeepsItsWrites(t *testing.T) {
 			l.again(c, name)
 		}
 	}
+	l.await(l.south, func(st ha.ClusterStatus) bool {
+		return !slices.ContainsFunc(st.Members, func(m ha.MemberReport) bool { return !m.Status.Streaming || m.Status.State == ha.StateRebuilding })
+	})
 	for _, name := range l.south.names { // its servers answer, but receive nothing
 		l.abandon(l.south, name)
 		if err := l.servers.Server(name).Detach(t.Context()); err != nil {

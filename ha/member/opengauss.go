@@ -1,0 +1,136 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/gausskit/gausskit/dcf"
+	"github.com/gausskit/gausskit/ha"
+	"github.com/gausskit/gausskit/ha/opengauss/conf"
+)
+
+var compatibilities = []string{"A", "B", "C", "D", "PG"} // read-only
+
+func (k *checker) compatibility() {
+	for i, d := range k.c.Setup.Databases {
+		key := fmt.Sprintf("setup.databases[%d].compatibility", i)
+		switch {
+		case d.Compatibility == "":
+		case k.c.Engine != OpenGauss:
+			k.add(true, key, "not used with PostgreSQL")
+		default:
+			k.add(!slices.Contains(compatibilities, strings.ToUpper(d.Compatibility)), key, "%q: want %s", d.Compatibility, strings.Join(compatibilities, ", "))
+		}
+	}
+}
+
+// gaussWarnings lists the openGauss parameters that have no effect or weaken the cluster.
+func (c *Config) gaussWarnings() (list []*Problem) {
+	if c.Engine != OpenGauss {
+		return nil
+	}
+	for name, why := range c.opengauss().ParameterWarnings() {
+		list = append(list, c.origin.problem("server.parameters."+name, "%s", why))
+	}
+	if _, given := c.Server.Parameters[dcf.ParamConfig]; given && c.Settings.Arbitration != ha.ArbitrationDCF {
+		list = append(list, c.origin.problem("server.parameters."+dcf.ParamConfig, "has no effect without settings.arbitration dcf"))
+	}
+	return list
+}
+
+// Check is [Config.Validate], and also reports what would keep the member from running an
+// openGauss server on this host: unknown parameters and, if there is no database yet, what creating
+// one needs. It changes nothing, and does not require the server's programs or the secrets.
+func (c *Config) Check() error {
+	if err := c.Validate(); err != nil || c.Engine != OpenGauss || c.Witness {
+		return err
+	}
+	k := &checker{c: c}
+	k.knownParameters()
+	if _, err := os.Stat(filepath.Join(c.DataDir, "PG_VERSION")); errors.Is(err, fs.ErrNotExist) {
+		k.passwords()
+		k.newGroup()
+	}
+	return joined(k.list)
+}
+
+// knownParameters checks the names against the installed release, or else against all releases.
+func (k *checker) knownParameters() {
+	e, err := NewEngine(k.c, nil)
+	if err == nil {
+		_ = e.Close() // it has opened nothing
+		return
+	}
+	for _, part := range parts(err) {
+		if p := (*Problem)(nil); errors.As(part, &p) && strings.HasPrefix(p.Key, "server.parameters") {
+			k.list = append(k.list, p)
+		}
+	}
+	if len(k.list) > 0 {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(k.c.Server.Parameters)) {
+		k.add(conf.Known(name) == 0, "server.parameters."+name, "not a parameter of any known release")
+	}
+}
+
+// passwords checks the passwords of a new database. A standby cluster copies its users.
+func (k *checker) passwords() {
+	if k.c.StandbyOf != nil {
+		return
+	}
+	check := func(key string, s Secret) {
+		password, err := s.Read()
+		k.add(err == nil && password != "" && !isGaussPassword(password), key,
+			"openGauss requires 8 to 32 characters of at least three of these kinds, and no others: a-z, A-Z, 0-9, %s", passwordSigns)
+	}
+	check("replication.password", k.c.Replication.Password)
+	for i, r := range k.c.Setup.Roles {
+		check(fmt.Sprintf("setup.roles[%d].password", i), r.Password)
+	}
+}
+
+const passwordSigns = `~!@#$%^&*()-_=+\|[{}];:,<.>/?`
+
+// isGaussPassword applies openGauss's default policy (initdb.cpp: CheckInitialPasswd).
+func isGaussPassword(password string) bool {
+	kinds := map[string]bool{}
+	for _, r := range password {
+		switch {
+		case r > unicode.MaxASCII:
+			return false
+		case unicode.IsLower(r):
+			kinds["lower"] = true
+		case unicode.IsUpper(r):
+			kinds["upper"] = true
+		case unicode.IsDigit(r):
+			kinds["digit"] = true
+		case strings.ContainsRune(passwordSigns, r):
+			kinds["sign"] = true
+		default:
+			return false
+		}
+	}
+	return len(password) >= 8 && len(password) <= 32 && len(kinds) >= 3
+}
+
+// newGroup checks the parameters of a DCF node that has no postgresql.conf yet.
+func (k *checker) newGroup() {
+	if k.c.Settings.Arbitration != ha.ArbitrationDCF {
+		return
+	}
+	given := k.c.Server.Parameters
+	for _, name := range []string{dcf.ParamNodeID, dcf.ParamConfig, "dcf_data_path"} {
+		k.add(given[name] == "", "server.parameters."+name, "required for a new member of a DCF group; see docs/dcf.md")
+	}
+}

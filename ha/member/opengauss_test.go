@@ -1,0 +1,100 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package member
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// checkGauss returns what --check prints for an openGauss member with more lines in its file.
+func checkGauss(t *testing.T, dataDir, password, more string) (c Config, refusal, warnings string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "member.yaml")
+	t.Setenv("GAUSSHOME", "")
+	t.Setenv("REPLICATION_PASSWORD", password)
+	text := "cluster: orders\nname: m1\nengine: opengauss\naddress: 10.0.0.1:5432\ndataDir: " + dataDir + "\nstore: {endpoints: [\"10.0.0.9:2379\"]}\n" +
+		"replication: {password: {env: REPLICATION_PASSWORD}, peers: [{name: m2, address: \"10.0.0.2:5432\"}]}\n" + more
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, err := Load(path)
+	if err == nil {
+		err = c.Check()
+	}
+	if err != nil {
+		return c, err.Error(), ""
+	}
+	for _, w := range c.Warnings() {
+		warnings += w.Error() + "\n"
+	}
+	return c, "", warnings
+}
+
+// TestOpenGaussParameters also checks that docs/opengauss.md names each parameter.
+func TestOpenGaussParameters(t *testing.T) {
+	page, err := os.ReadFile("../../docs/opengauss.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, all := range map[string][]string{
+		"refused": {
+			"replication_type: 0", "enable_uwal: yes", "xlog_file_path: /dev/sdb", "ss_enable_dms: on", "ss_enable_dss: 1", "data_directory: /other",
+			"max_wal_senders: 0", "wal_receiver_buffer_size: 16MB, recovery_parse_workers: 2", "wal_level: archive", "most_available_sync: on",
+			"stream_cluster_run_mode: cluster_standby",
+		},
+		"warning": {
+			"keep_sync_window: 5s", "catchup2normal_wait_time: 0", "ignore_standby_lsn_window: 1s", "enable_stream_replication: off", "enable_xlog_prune: false",
+			"enable_double_write: off", "primary_slotname: a", "hba_file: /etc/hba", "recovery_min_apply_delay: 1h", "max_wal_senders: 2", "max_replication_slots: 1",
+		},
+		"accepted": {
+			"replication_type: 1", "enable_uwal: off", "wal_receiver_buffer_size: 16MB", "recovery_parse_workers: 2, wal_receiver_buffer_size: 32MB", "wal_level: logical",
+			"enable_double_write: off, enable_incremental_checkpoint: off", "recovery_min_apply_delay: 0", "max_wal_senders: 3", "enable_thread_pool: on",
+		},
+	} {
+		for _, given := range all {
+			name, _, _ := strings.Cut(given, ":")
+			_, refusal, warnings := checkGauss(t, "/nonexistent/data", "Gauss_123", "server: {parameters: {"+given+"}}")
+			got := "accepted"
+			if strings.Contains(refusal, name) {
+				got = "refused"
+			} else if strings.Contains(warnings, name) {
+				got = "warning"
+			}
+			if got != want || (got == "accepted" && refusal+warnings != "") || !strings.Contains(string(page), "`"+name+"`") {
+				t.Errorf("%s: %s, want %s and a row on the page: %s%s", given, got, want, refusal, warnings)
+			}
+		}
+	}
+}
+
+func TestCheckOfOpenGauss(t *testing.T) {
+	empty, existing := "/nonexistent/data", t.TempDir()
+	if err := os.WriteFile(filepath.Join(existing, "PG_VERSION"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const group = "settings: {arbitration: dcf}"
+	for _, tt := range []struct{ dir, password, more, want string }{
+		{empty, "Gauss_123", "server: {parameters: {shared_bufers: 1GB}}", "shared_bufers: not a parameter"},
+		{empty, "secret", "", "replication.password: openGauss requires 8 to 32"},
+		{empty, "Gauss 123", "", "replication.password"},
+		{empty, "Gauss_123" + strings.Repeat("x", 24), "", "replication.password"},
+		{empty, "Gauss_123", "setup: {roles: [{name: app, password: onlylowercase}]}", "setup.roles[0].password"},
+		{existing, "secret", "", ""},
+		{empty, "Gauss_123", group, "dcf_node_id: required"},
+		{existing, "Gauss_123", group, ""},
+		{empty, "Gauss_123", "setup: {databases: [{name: shop, compatibility: mysql}]}", `"mysql": want A, B, C, D, PG`},
+	} {
+		if _, got, _ := checkGauss(t, tt.dir, tt.password, tt.more); !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
+			t.Errorf("%+v: %s", tt, got)
+		}
+	}
+	c, refusal, _ := checkGauss(t, empty, "Gauss_123", "setup: {databases: [{name: shop, compatibility: pg}]}")
+	scripts, err := c.gaussScripts(t.Context())
+	if refusal != "" || err != nil || scripts[0].Statements[0] != `CREATE DATABASE "shop" DBCOMPATIBILITY 'PG'` {
+		t.Errorf("a database with a compatibility mode: %s, %v", refusal, err)
+	}
+}
