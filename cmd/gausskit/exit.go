@@ -86,6 +86,10 @@ func (p *program) complain(cmd *cobra.Command, err error) {
 	if errors.As(err, &refused) {
 		p.explainRefusal(refused)
 	}
+	if _, down := errors.AsType[monitorDown](err); down {
+		fmt.Fprintln(p.errOut, monitorAdvice)
+		return
+	}
 	switch codeOf(err) {
 	case exitUsage:
 		fmt.Fprintf(p.errOut, "Run %s --help for usage.\n", cmd.CommandPath())

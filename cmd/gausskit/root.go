@@ -46,6 +46,7 @@ func (p *program) root() *cobra.Command {
 		{"special", "DCF, migration and standby clusters:", []*cobra.Command{
 			p.runModeCommand(), p.groupCommand(), p.takeOverCommand(), p.followCommand(), p.partnerCommand(), p.promoteClusterCommand(),
 		}},
+		{"monitor", "Clusters that gausskit does not run:", []*cobra.Command{p.monitorCommand()}},
 		{"host", "Run on a member's host:", []*cobra.Command{p.demoCommand(), p.memberCommand(), p.lintCommand(), p.volumeCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.id, Title: group.title})

@@ -101,7 +101,7 @@ func (r *reader) value(n *yaml.Node, key string, v reflect.Value) {
 
 func isScalar(v reflect.Value) bool {
 	_, text := v.Addr().Interface().(encoding.TextUnmarshaler)
-	return text || v.Kind() != reflect.Struct && v.Kind() != reflect.Map && v.Kind() != reflect.Slice
+	return text || (v.Kind() != reflect.Struct && v.Kind() != reflect.Map && v.Kind() != reflect.Slice)
 }
 
 // json reads a value whose type has its own JSON form.
@@ -132,7 +132,7 @@ func FieldName(f reflect.StructField) string {
 		name, _, _ = strings.Cut(f.Tag.Get("json"), ",")
 	}
 	switch {
-	case name == "-" || !f.IsExported():
+	case name == "-" || !f.IsExported() || f.Anonymous: // the keys of an embedded struct belong to its parent
 		return ""
 	case name != "":
 		return name
@@ -218,8 +218,9 @@ func Below(key, name string) string {
 func (r *reader) fields(n *yaml.Node, key string, v reflect.Value) {
 	names := map[string]int{}
 	var known []string
-	for i := range v.NumField() {
-		if name := FieldName(v.Type().Field(i)); name != "" {
+	fields := reflect.VisibleFields(v.Type())
+	for i, f := range fields {
+		if name := FieldName(f); name != "" {
 			names[loose(name)] = i
 			known = append(known, name)
 		}
@@ -231,14 +232,14 @@ func (r *reader) fields(n *yaml.Node, key string, v reflect.Value) {
 			r.unknown(name, key, known)
 			return
 		}
-		full := Below(key, FieldName(v.Type().Field(i)))
+		full := Below(key, FieldName(fields[i]))
 		if line, twice := seen[i]; twice {
 			r.bad(name, full, "duplicate key, first used in line %d", line)
 			return
 		}
 		seen[i] = name.Line
 		r.origin.at[full] = position{name.Line, name.Column}
-		r.value(value, full, v.Field(i))
+		r.value(value, full, v.FieldByIndex(fields[i].Index))
 	})
 }
 
@@ -274,15 +275,15 @@ func (r *reader) placeOf(name string) string {
 		if t.Kind() != reflect.Struct {
 			return
 		}
-		for i := range t.NumField() {
-			f := FieldName(t.Field(i))
+		for _, field := range reflect.VisibleFields(t) {
+			f := FieldName(field)
 			if f == "" {
 				continue
 			}
 			if loose(f) == loose(name) {
 				found = append(found, Below(key, f))
 			}
-			walk(t.Field(i).Type, Below(key, f))
+			walk(field.Type, Below(key, f))
 		}
 	}
 	walk(r.root, "")

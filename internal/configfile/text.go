@@ -123,7 +123,7 @@ func parseText(text string) (*yaml.Node, layout, error) {
 	for _, width := range []int{2, 4} {
 		other := newLayout(text, width)
 		again, aerr := parseLayout(&other)
-		if (err == nil) != (aerr == nil) || err == nil && !sameTree(root, again) {
+		if (err == nil) != (aerr == nil) || (err == nil && !sameTree(root, again)) {
 			at := firstMixed(first.lines)
 			return nil, first, &Problem{Line: at, Column: 1, Text: "the indentation mixes tabs and spaces, so its meaning depends on the tab width: use spaces"}
 		}

@@ -42,13 +42,15 @@ type cluster struct {
 	unreadable bool // the stored record must not be replaced
 	queued     []dcs.Op
 	edits      int                        // counts changes to the snapshot other than by a poll
-	barrier    time.Time                  // polls that began earlier may contradict rec.State
-	polled     time.Time                  // start of the last poll that was accepted
+	polls      int                        // the number of polls that have begun
+	barrier    int                        // polls up to this number may contradict rec.State
+	polled     int                        // the number of the last poll that was accepted
 	traits     map[string]recovery.Traits // cache of the configured and edited traits
 	evidence   recovery.Evidence
 	problems   []topology.Problem
-	failure    string // why discovery fails
-	duplicate  string // why another cluster is responsible
+	reported   []topology.Problem // as last logged
+	failure    string             // why discovery fails
+	duplicate  string             // why another cluster is responsible
 	blocked    string
 	failures   map[string]int // consecutive failed attempts, by cool-down key
 	running    *recovery.Record
@@ -156,7 +158,7 @@ func (c *cluster) pollUntil(ctx context.Context) {
 // is near. A full poll would take a whole timeout each time.
 func (c *cluster) watchReplicas(ctx context.Context) {
 	const pause, window = 50 * time.Millisecond, 600 * time.Millisecond
-	for last := time.Now(); time.Since(last) < window; {
+	for last, polls := time.Now(), 0; polls < 2 || time.Since(last) < window; polls++ {
 		c.mu.Lock()
 		primary := c.rec.Snapshot.Member(c.rec.State.Primary)
 		verifying := c.cancel != nil && c.running.Plan.Request.Operation == recovery.Verify
@@ -167,7 +169,7 @@ func (c *cluster) watchReplicas(ctx context.Context) {
 			return
 		}
 		if verifying {
-			last = time.Now()
+			last, polls = time.Now(), 0
 		}
 		c.poll(ctx, true)
 		select {
@@ -182,9 +184,9 @@ func (c *cluster) watchReplicas(ctx context.Context) {
 // poll probes the cluster, and starts what the result calls for.
 func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 	c.mu.Lock()
-	before, edits := c.rec.Snapshot, c.edits
+	c.polls++
+	before, edits, number := c.rec.Snapshot, c.edits, c.polls
 	c.mu.Unlock()
-	start := time.Now()
 	var now topology.Snapshot
 	var err error
 	switch {
@@ -201,7 +203,7 @@ func (c *cluster) poll(ctx context.Context, answeringOnly bool) {
 		return
 	}
 	t := c.m.active()
-	if c.accept(t, edits, start, now, err) && t != nil {
+	if c.accept(t, edits, number, now, err) && t != nil {
 		c.recover(t)
 		if err := c.save(t); err != nil && t.ctx.Err() == nil {
 			c.log.Debug("cannot save the record; retrying at the next poll", zap.Error(err))
@@ -230,7 +232,7 @@ func (c *cluster) probeAnswering(ctx context.Context, s topology.Snapshot) topol
 }
 
 // accept takes over the result of a poll, and reports whether decisions may rest on it.
-func (c *cluster) accept(t *term, edits int, start time.Time, now topology.Snapshot, err error) bool {
+func (c *cluster) accept(t *term, edits, number int, now topology.Snapshot, err error) bool {
 	problems := topology.Analyze(now, topology.Thresholds{})
 	other, shared := c.m.claim(c, now)
 	c.mu.Lock()
@@ -239,7 +241,7 @@ func (c *cluster) accept(t *term, edits int, start time.Time, now topology.Snaps
 		c.wake()
 		return false
 	}
-	c.polled = start
+	c.polled = number
 	c.setFailure(now, err)
 	if err != nil {
 		return false
@@ -252,7 +254,7 @@ func (c *cluster) accept(t *term, edits int, start time.Time, now topology.Snaps
 	if !sameTree(before, now) {
 		c.dirty, c.traits = true, nil
 	}
-	current := !start.Before(c.barrier)
+	current := number > c.barrier
 	if current && c.running == nil {
 		if state := c.rec.State.Track(now); !reflect.DeepEqual(state, c.rec.State) {
 			if was := c.rec.State.Primary; was != "" && was != state.Primary && t != nil {
@@ -262,7 +264,9 @@ func (c *cluster) accept(t *term, edits int, start time.Time, now topology.Snaps
 		}
 	}
 	c.evidence = c.evidence.Observe(c.rec.State.Primary, before, now)
-	c.report(t, problems)
+	if c.problems = problems; current {
+		c.report(t)
+	}
 	return current
 }
 
@@ -283,13 +287,19 @@ func (c *cluster) setFailure(now topology.Snapshot, err error) {
 
 // report logs the problems that have appeared or disappeared, and runs the detection hooks. It
 // requires c.mu.
-func (c *cluster) report(t *term, problems []topology.Problem) {
+func (c *cluster) report(t *term) {
 	isNew := func(p topology.Problem, list []topology.Problem) bool {
 		return !slices.ContainsFunc(list, func(q topology.Problem) bool { return p.Code == q.Code && p.Member == q.Member })
 	}
-	before := c.problems
-	c.problems = problems
-	if t == nil {
+	before, problems := c.reported, c.problems
+	if c.running != nil && c.running.Plan.Request.Operation != recovery.Verify {
+		// What an operation does to its own members is no news.
+		involved := func(p topology.Problem) bool {
+			return slices.ContainsFunc(c.running.Plan.Steps, func(s recovery.Step) bool { return s.Member == p.Member || s.Parent == p.Member })
+		}
+		problems = slices.DeleteFunc(slices.Clone(problems), func(p topology.Problem) bool { return involved(p) && isNew(p, before) })
+	}
+	if c.reported = problems; t == nil {
 		return
 	}
 	for _, p := range before {
@@ -334,10 +344,13 @@ func (c *cluster) detected(t *term, p topology.Problem) {
 
 // refresh waits for a poll that starts after the call.
 func (c *cluster) refresh(ctx context.Context) error {
-	for called := time.Now(); ; {
+	c.mu.Lock()
+	called := c.polls
+	c.mu.Unlock()
+	for {
 		changed := c.m.Changed()
 		c.mu.Lock()
-		fresh := c.polled.After(called) && !c.polled.Before(c.barrier)
+		fresh := c.polled > max(called, c.barrier)
 		c.mu.Unlock()
 		if fresh {
 			return nil

@@ -179,7 +179,7 @@ func (c *cluster) request(ctx context.Context, t *term, cmd command) (p recovery
 	refusal := cmp.Or(c.obstacle(), c.failure)
 	if c.running != nil {
 		refusal = "another operation is running: " + title(c.running)
-	} else if c.polled.Before(c.barrier) {
+	} else if c.polled <= c.barrier {
 		refusal = "another operation has just ended; try again"
 	}
 	if refusal != "" {

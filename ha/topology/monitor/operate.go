@@ -197,7 +197,7 @@ func (c *cluster) launch(t *term, j *recovery.Job) bool {
 			c.log.Warn("the operation was interrupted; the active instance will resume it", zap.String("id", j.ID), zap.Error(err))
 		}
 		c.mu.Lock()
-		c.cancel, c.barrier = nil, time.Now()
+		c.cancel, c.barrier = nil, c.polls
 		if c.rec.Job == nil {
 			c.running = nil
 		}

@@ -157,7 +157,7 @@ func (c *cluster) adopt(rec record) (newer bool) {
 		c.edits++
 	}
 	c.rec, c.dirty, c.queued, c.running = rec, false, nil, nil
-	c.barrier, c.traits = time.Now(), nil
+	c.barrier, c.traits = c.polls, nil
 	if job := new(recovery.Job); rec.Job != nil && json.Unmarshal(rec.Job, job) == nil {
 		c.running = new(job.Summary())
 	}

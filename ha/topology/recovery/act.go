@@ -17,7 +17,7 @@ import (
 // act performs a step on the servers.
 func (x *execution) act(ctx context.Context, s Step) error {
 	m, parent := x.member(s.Member), x.member(s.Parent)
-	if s.Parent == x.job.Plan.Target && x.job.Plan.Request.Operation.ChangesPrimary() {
+	if s.Parent != "" && s.Parent == x.job.Plan.Target && x.job.Plan.Request.Operation.ChangesPrimary() {
 		parent = x.Probe(ctx, parent) // its role has changed
 	}
 	switch s.Action {
@@ -165,6 +165,9 @@ func (x *execution) catchUp(ctx context.Context, m, parent topology.Member) erro
 }
 
 func (x *execution) fence(ctx context.Context, m topology.Member) error {
+	if now := x.Probe(ctx, m); isReplica(&now) {
+		return errors.New("it has become a replica")
+	}
 	return x.then(x.Operator.Fence(ctx, m), func(j *Job) {
 		j.Cursor.Found.Fenced = j.Cursor.Found.Fenced || m.Address == j.Plan.Primary
 		if former, ok := j.State.Former[m.Address]; ok {
@@ -216,7 +219,7 @@ func (x *execution) followsOther(m *topology.Member, s Step) bool {
 
 func (x *execution) promote(ctx context.Context, s Step, m topology.Member) error {
 	j := x.job
-	old := x.member(j.Plan.Primary)
+	old := *j.Before.serving(new(x.member(j.Plan.Primary)))
 	p := topology.Promotion{Sync: old.Sync, Former: old}
 	if old.Seen.IsZero() { // replicas usually have the primary's settings
 		p.Sync = m.Sync
@@ -236,7 +239,7 @@ func (x *execution) promote(ctx context.Context, s Step, m topology.Member) erro
 			j.Plan.NoLoss = false
 			j.Plan.Risks = with(j.Plan.Risks, fmt.Sprintf("%s lacks %v that it had received before its promotion", m.Address, lacks))
 		}
-		fenced := j.Cursor.Found.Fenced && old.Up()
+		fenced := j.Cursor.Found.Fenced && isPrimary(j.Before.Snapshot.Member(old.Address))
 		j.State.replace(m.Address, Former{NoLoss: j.Plan.NoLoss, Fenced: fenced})
 		j.State.ReadOnly = true
 	})

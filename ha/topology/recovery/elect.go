@@ -276,7 +276,7 @@ func (p *planner) source(target *topology.Member, positions map[string]topology.
 
 // regroup adds the steps that attach the replicas and, after a switchover, the old primary.
 func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Member) {
-	rule := old.Sync
+	rule := p.serving(old).Sync
 	var steps []Step
 	serving := p.Snapshot.Children(target.Address)
 	for _, m := range replicas {

@@ -117,6 +117,15 @@ func (e *Evidence) own(address string, has topology.Position) topology.Position 
 	return topology.Position{GTIDs: new(has.GTIDs.Subtract(errant))}
 }
 
+// serving returns a primary with the settings that its successor inherits. A fence or a restart may
+// have replaced them.
+func (c *Cluster) serving(old *topology.Member) *topology.Member {
+	if was := c.Evidence.Serving; was != nil && was.Address == old.Address {
+		return was
+	}
+	return old
+}
+
 // unproven returns why the primary's synchronous rule proves nothing, or "" if it holds.
 func (c *Cluster) unproven() string {
 	e := &c.Evidence
