@@ -144,12 +144,12 @@ func (k *checker) counts() {
 				nodes++
 			}
 		}
-		most, who := MaxNodesPerStream, "the library"
+		limit, who := MaxNodesPerStream, "the library"
 		if s == ServerStream {
-			most, who = MaxServerNodes, "an openGauss server"
+			limit, who = MaxServerNodes, "an openGauss server"
 		}
-		if nodes > most {
-			k.add(ReasonTooManyNodes, -1, "", strconv.Itoa(nodes), fmt.Sprintf("%s keeps track of %d in stream %d", who, most, s))
+		if nodes > limit {
+			k.add(ReasonTooManyNodes, -1, "", strconv.Itoa(nodes), fmt.Sprintf("%s keeps track of %d in stream %d", who, limit, s))
 		}
 	}
 }

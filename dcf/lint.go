@@ -103,7 +103,7 @@ func compare(config Config, reading Reading) Problems {
 		if i >= len(reading.Nodes) {
 			break
 		}
-		got, want := reading.Nodes[i], n.means()
+		got, want := reading.Nodes[i], n.refersTo()
 		ip, err := netip.ParseAddr(got.IP)
 		got.IP = ""
 		if got != want || err != nil || ip != n.Addr.Addr() {

@@ -31,8 +31,8 @@ func Rebuild(nodes []NodeSettings) (Mesh, Problems) {
 	return mesh, r.found
 }
 
-// opinion is one server's view of the cluster.
-type opinion struct {
+// nodeConfig is one server's view of the cluster.
+type nodeConfig struct {
 	NodeSettings
 	id     int // dcf_node_id; 0 if it is invalid
 	text   string
@@ -41,10 +41,10 @@ type opinion struct {
 }
 
 type rebuilder struct {
-	nodes    []NodeSettings
-	opinions []opinion
-	chosen   int // index of the opinion whose list is used; -1 if none
-	found    Problems
+	nodes   []NodeSettings
+	configs []nodeConfig
+	chosen  int // index of the opinion whose list is used; -1 if none
+	found   Problems
 }
 
 func (r *rebuilder) add(reason Reason, node, key, text, detail string) {
@@ -53,7 +53,7 @@ func (r *rebuilder) add(reason Reason, node, key, text, detail string) {
 
 func (r *rebuilder) parse() {
 	for _, n := range r.nodes {
-		o := opinion{NodeSettings: n, text: n.Settings.Text(ParamConfig)}
+		o := nodeConfig{NodeSettings: n, text: n.Settings.Text(ParamConfig)}
 		if id, err := n.Settings.NodeID(); err == nil {
 			o.id = id
 		}
@@ -67,18 +67,18 @@ func (r *rebuilder) parse() {
 		if !n.Settings.Enabled() {
 			r.add(ReasonDCFNotEnabled, n.Name, ParamEnable, n.Settings.Text(ParamEnable), "")
 		}
-		r.opinions = append(r.opinions, o)
+		r.configs = append(r.configs, o)
 	}
 }
 
 // choose selects the list that most servers have.
 func (r *rebuilder) choose() {
-	r.chosen = problem.Most(r.opinions, func(a, b opinion) bool { return a.ok && b.ok && a.config.Equal(b.config) })
+	r.chosen = problem.Most(r.configs, func(a, b nodeConfig) bool { return a.ok && b.ok && a.config.Equal(b.config) })
 }
 
 // ids finds servers that have the same dcf_node_id.
 func (r *rebuilder) ids() {
-	for o, before := range problem.Repeated(r.opinions, func(o, before opinion) bool { return o.id != 0 && o.id == before.id }) {
+	for o, before := range problem.Repeated(r.configs, func(o, before nodeConfig) bool { return o.id != 0 && o.id == before.id }) {
 		r.add(ReasonSameID, o.Name, ParamNodeID, strconv.Itoa(o.id), "node "+before.Name)
 	}
 }
@@ -88,8 +88,8 @@ func (r *rebuilder) lists() {
 	if r.chosen < 0 {
 		return
 	}
-	ref := r.opinions[r.chosen]
-	for _, o := range r.opinions {
+	ref := r.configs[r.chosen]
+	for _, o := range r.configs {
 		if !o.ok || o.text == ref.text {
 			continue
 		}
@@ -107,14 +107,14 @@ func (r *rebuilder) lists() {
 		}
 	}
 	for _, want := range ref.config.Nodes {
-		if want.normal().Stream == ServerStream && !slices.ContainsFunc(r.opinions, func(o opinion) bool { return o.id == want.ID }) {
+		if want.normal().Stream == ServerStream && !slices.ContainsFunc(r.configs, func(o nodeConfig) bool { return o.id == want.ID }) {
 			r.add(ReasonNodeUnseen, "", ParamNodeID, strconv.Itoa(want.ID), "listed by "+ref.Name)
 		}
 	}
 }
 
 // compare finds the values of one node that two lists disagree about.
-func (r *rebuilder) compare(o, ref opinion, got, want Node) {
+func (r *rebuilder) compare(o, ref nodeConfig, got, want Node) {
 	for _, key := range knownKeys {
 		if a, b := got.raw(key), want.raw(key); a != b {
 			r.add(ReasonNodesDiffer, o.Name, key, a, fmt.Sprintf("node %d has %s in the list of %s", want.ID, b, ref.Name))
@@ -129,11 +129,11 @@ func (r *rebuilder) compare(o, ref opinion, got, want Node) {
 // a difference with the value of whichever server is primary.
 func (r *rebuilder) params() {
 	for p := range Params() {
-		if p.Local || p.Kind == KindConfig || p.Name == ParamEnable || len(r.opinions) == 0 {
+		if p.Local || p.Kind == KindConfig || p.Name == ParamEnable || len(r.configs) == 0 {
 			continue
 		}
 		ref := r.common(p)
-		for _, o := range r.opinions {
+		for _, o := range r.configs {
 			if text := o.Settings.Text(p.Name); !p.same(text, ref.Settings.Text(p.Name)) {
 				r.add(ReasonParamDiffers, o.Name, p.Name, text, fmt.Sprintf("node %s has %q", ref.Name, ref.Settings.Text(p.Name)))
 			}
@@ -142,8 +142,8 @@ func (r *rebuilder) params() {
 }
 
 // common returns the first server that has the most frequent value of p.
-func (r *rebuilder) common(p Param) opinion {
-	return r.opinions[problem.Most(r.opinions, func(a, b opinion) bool {
+func (r *rebuilder) common(p Param) nodeConfig {
+	return r.configs[problem.Most(r.configs, func(a, b nodeConfig) bool {
 		return p.same(a.Settings.Text(p.Name), b.Settings.Text(p.Name))
 	})]
 }
@@ -154,14 +154,14 @@ func (r *rebuilder) mesh() Mesh {
 	if r.chosen < 0 {
 		return m
 	}
-	for _, n := range r.opinions[r.chosen].config.Nodes {
+	for _, n := range r.configs[r.chosen].config.Nodes {
 		if n.normal().Stream != ServerStream {
 			continue
 		}
 		member := Member{Node: n}
-		i := slices.IndexFunc(r.opinions, func(o opinion) bool { return o.id == n.ID })
+		i := slices.IndexFunc(r.configs, func(o nodeConfig) bool { return o.id == n.ID })
 		if i >= 0 {
-			o := r.opinions[i]
+			o := r.configs[i]
 			member.Name = o.Name
 			member.DataPath = o.Settings.Text(ParamDataPath)
 			member.LogPath = o.Settings.Text(ParamLogPath)

@@ -160,8 +160,8 @@ func (n *ServerNode) set(key string, v *cvalue) bool {
 	return true
 }
 
-// means returns the ServerNode that corresponds to a strictly parsed node.
-func (n Node) means() ServerNode {
+// refersTo returns the ServerNode that corresponds to a strictly parsed node.
+func (n Node) refersTo() ServerNode {
 	n = n.normal()
 	return ServerNode{
 		Stream: uint32(n.Stream), ID: uint32(n.ID), Port: uint32(n.Addr.Port()), Role: n.Role,

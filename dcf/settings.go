@@ -127,8 +127,8 @@ func (s Settings) Enabled() bool {
 	return err == nil && on
 }
 
-// isOurs reports whether a name is, or looks like, a parameter of DCF.
-func isOurs(name string) bool {
+// isDCFParam reports whether a name is, or looks like, a parameter of DCF.
+func isDCFParam(name string) bool {
 	return name == ParamEnable || strings.HasPrefix(name, "dcf_")
 }
 
@@ -140,7 +140,7 @@ func (s Settings) Check() Problems {
 	var found Problems
 	wrong := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(s)) {
-		if !isOurs(name) {
+		if !isDCFParam(name) {
 			continue
 		}
 		p, ok := ParamByName(name)
@@ -218,9 +218,9 @@ func (k *settingsChecker) nodes() {
 func (k *settingsChecker) pools() {
 	for _, pool := range [...]string{"dcf_mem_pool", "dcf_stg_pool"} {
 		first, err1 := k.Int(pool + "_init_size")
-		most, err2 := k.Int(pool + "_max_size")
-		if err1 == nil && err2 == nil && first > most {
-			k.add(ReasonPoolSizes, pool+"_init_size", fmt.Sprintf("%s_max_size is %d", pool, most))
+		limit, err2 := k.Int(pool + "_max_size")
+		if err1 == nil && err2 == nil && first > limit {
+			k.add(ReasonPoolSizes, pool+"_init_size", fmt.Sprintf("%s_max_size is %d", pool, limit))
 		}
 	}
 }

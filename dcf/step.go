@@ -146,21 +146,21 @@ func (p *stepPlanner) each(c Config, do func(Node)) {
 	}
 }
 
-func (p *stepPlanner) refuse(r Reason, n Node, key, detail string) {
+func (p *stepPlanner) reject(r Reason, n Node, key, detail string) {
 	p.found = append(p.found, Problem{Reason: r, Index: p.to.index(ServerStream, n.ID), Key: key, Text: n.raw(key), Offset: -1, Detail: detail})
 }
 
 func (p *stepPlanner) do(s Step) {
 	if s.Kind == StepChange && s.Role && s.Node.Role == RolePassive {
 		if err := p.now.Votes(ServerStream).CanBecomePassive(s.Node.ID); err != nil {
-			p.refuse(ReasonNotOnline, s.Node, keyRole, err.Error())
+			p.reject(ReasonNotOnline, s.Node, keyRole, err.Error())
 			return
 		}
 	}
 	p.now = s.Apply(p.now)
 	p.steps = append(p.steps, s)
 	if s.Kind == StepAdd && len(p.now.Nodes) > MaxServerNodes {
-		p.refuse(ReasonTooManyNodes, s.Node, keyNode, fmt.Sprintf("an intermediate step needs %d nodes; change the group in two stages", len(p.now.Nodes)))
+		p.reject(ReasonTooManyNodes, s.Node, keyNode, fmt.Sprintf("an intermediate step needs %d nodes; change the group in two stages", len(p.now.Nodes)))
 	}
 }
 
@@ -174,11 +174,11 @@ func (p *stepPlanner) join(n Node) {
 // add adds a node and then gives it its target role, group and priority.
 func (p *stepPlanner) add(n Node) {
 	if n.Weight != DefaultWeight {
-		p.refuse(ReasonNotOnline, n, keyWeight, "a node that joins has weight 1")
+		p.reject(ReasonNotOnline, n, keyWeight, "a node that joins has weight 1")
 		return
 	}
 	if n.Role == RoleLogger {
-		p.refuse(ReasonNotOnline, n, keyRole, "a node joins as PASSIVE and can become FOLLOWER only")
+		p.reject(ReasonNotOnline, n, keyRole, "a node joins as PASSIVE and can become FOLLOWER only")
 		return
 	}
 	joined := n
@@ -199,10 +199,10 @@ func (p *stepPlanner) change(n Node, gains bool) {
 		return
 	}
 	if old.Weight != n.Weight {
-		p.refuse(ReasonNotOnline, n, keyWeight, fmt.Sprintf("it is %d, and a weight cannot change", old.Weight))
+		p.reject(ReasonNotOnline, n, keyWeight, fmt.Sprintf("it is %d, and a weight cannot change", old.Weight))
 	}
 	if (old.Role == RoleLogger) != (n.Role == RoleLogger) {
-		p.refuse(ReasonNotOnline, n, keyRole, fmt.Sprintf("it is %s, and only FOLLOWER and PASSIVE can change", old.Role))
+		p.reject(ReasonNotOnline, n, keyRole, fmt.Sprintf("it is %s, and only FOLLOWER and PASSIVE can change", old.Role))
 		return
 	}
 	if old.Addr == n.Addr {
@@ -228,7 +228,7 @@ func (p *stepPlanner) move(n Node) {
 		return
 	}
 	if n.Role == RoleLogger || n.Weight != DefaultWeight {
-		p.refuse(ReasonNotOnline, n, keyIP, "the node would have to leave and join again, as a follower of weight 1")
+		p.reject(ReasonNotOnline, n, keyIP, "the node would have to leave and join again, as a follower of weight 1")
 		return
 	}
 	p.do(Step{Kind: StepRemove, Node: p.from.Nodes[i].normal()})

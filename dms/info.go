@@ -96,7 +96,7 @@ func stepField(name string, at func(*Info) *Step) infoField {
 	return field(name, inReform, at, func(s string) (Step, error) { return Step(s), nil }, func(s Step) string { return string(s) })
 }
 
-func truthField(name string, when part, yes, no string, at func(*Info) *bool) infoField {
+func boolInfoField(name string, when part, yes, no string, at func(*Info) *bool) infoField {
 	return field(name, when, at, func(s string) (bool, error) {
 		if s != yes && s != no {
 			return false, fmt.Errorf("%w: want %s or %s", ErrFormat, yes, no)
@@ -130,12 +130,12 @@ func infoFields() []infoField {
 	return []infoField{
 		field("INSTANCE_ID", always, func(i *Info) *int { return &i.Instance }, parseInt, strconv.Itoa),
 		field("DMS_ROLE", always, func(i *Info) *Role { return &i.Role }, ParseRole, upper[Role]),
-		truthField("PROC_STATUS", inCurrent, "RUNNING", "FINISHED", func(i *Info) *bool { return &i.InProcess }),
+		boolInfoField("PROC_STATUS", inCurrent, "RUNNING", "FINISHED", func(i *Info) *bool { return &i.InProcess }),
 		field("REFORM_STATUS", always, func(i *Info) *Progress { return &i.Progress }, ParseProgress, upper[Progress]),
 		field("START_TIME", inReform, func(i *Info) *time.Time { return &i.Start },
 			parseInfoTime, func(t time.Time) string { return t.Format(infoTime) }),
 		field(factType, hasType, func(i *Info) *ReformType { return &i.Type }, ParseReformType, ReformType.library),
-		truthField("FULL_CLEAN", inReform, "TRUE", "FALSE", func(i *Info) *bool { return &i.FullClean }),
+		boolInfoField("FULL_CLEAN", inReform, "TRUE", "FALSE", func(i *Info) *bool { return &i.FullClean }),
 		field("PROMOTE_ID", inPromote, func(i *Info) *int { return &i.Promote }, parseInt, strconv.Itoa),
 		field("DEMOTE_ID", inDemote, func(i *Info) *int { return &i.Demote }, parseInt, strconv.Itoa),
 		stepField("LAST_STEP", func(i *Info) *Step { return &i.LastStep }),
@@ -143,8 +143,8 @@ func infoFields() []infoField {
 		stepField("NEXT_STEP", func(i *Info) *Step { return &i.NextStep }),
 		field(factElapsed, inStep, func(i *Info) *time.Duration { return &i.InStep }, parseMicroseconds,
 			func(d time.Duration) string { return strconv.FormatInt(d.Microseconds(), 10) }),
-		truthField("DDL_ENABLE", inReform, "TRUE", "FALSE", func(i *Info) *bool { return &i.DDL }),
-		truthField("FILE_ENABLE", inReform, "TRUE", "FALSE", func(i *Info) *bool { return &i.Files }),
+		boolInfoField("DDL_ENABLE", inReform, "TRUE", "FALSE", func(i *Info) *bool { return &i.DDL }),
+		boolInfoField("FILE_ENABLE", inReform, "TRUE", "FALSE", func(i *Info) *bool { return &i.Files }),
 		mapField("BITMAP_MES", func(i *Info) *InstanceSet { return &i.Reached }),
 		mapField("BITMAP_CONNECT", func(i *Info) *InstanceSet { return &i.Connected }),
 		mapField("BITMAP_STABLE", func(i *Info) *InstanceSet { return &i.Stable }),

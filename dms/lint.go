@@ -67,8 +67,8 @@ func (i ServerInstance) part(key string) string {
 	return quoteShort(i.String())
 }
 
-// means returns the ServerInstance that the server should store for i.
-func (i Instance) means() ServerInstance {
+// refersTo returns the ServerInstance that the server should store for i.
+func (i Instance) refersTo() ServerInstance {
 	return ServerInstance{ID: uint32(i.ID), IP: i.Addr.Addr().String(), Port: i.Addr.Port()}
 }
 
@@ -85,7 +85,7 @@ func compare(text string, u URL, reading Reading) Problems {
 		if comma := strings.IndexByte(text[next:], ','); comma >= 0 {
 			next += comma + 1
 		}
-		if got == x.means() {
+		if got == x.refersTo() {
 			continue
 		}
 		reason, key, detail := ReasonServerDiffers, keyID, fmt.Sprintf("the server uses instance %d", got.ID)
@@ -114,8 +114,8 @@ func spaces(text string) Problems {
 // transport finds values that gs_initdb, gs_guc or configuration sync cannot handle.
 func transport(text string) Problems {
 	var found Problems
-	add := func(r Reason, length, most int) {
-		if length > most {
+	add := func(r Reason, length, limit int) {
+		if length > limit {
 			found = append(found, Problem{Reason: r, Index: -1, Text: strconv.Itoa(length) + " bytes", Offset: -1})
 		}
 	}

@@ -33,8 +33,8 @@ func Rebuild(nodes []NodeSettings, r Release) (Mesh, Problems) {
 	return mesh, b.found
 }
 
-// opinion is one server's view of the cluster.
-type opinion struct {
+// nodeConfig is one server's view of the cluster.
+type nodeConfig struct {
 	NodeSettings
 	id   int // ss_instance_id; -1 if it is invalid
 	text string
@@ -43,10 +43,10 @@ type opinion struct {
 }
 
 type rebuilder struct {
-	release  Release
-	opinions []opinion
-	chosen   int // index of the opinion whose URL is used; -1 if none
-	found    Problems
+	release Release
+	configs []nodeConfig
+	chosen  int // index of the opinion whose URL is used; -1 if none
+	found   Problems
 }
 
 func (b *rebuilder) add(reason Reason, node, key, text, detail string) {
@@ -55,7 +55,7 @@ func (b *rebuilder) add(reason Reason, node, key, text, detail string) {
 
 func (b *rebuilder) parse(nodes []NodeSettings) {
 	for _, n := range nodes {
-		o := opinion{NodeSettings: n, id: -1, text: n.Settings[ParamURL]}
+		o := nodeConfig{NodeSettings: n, id: -1, text: n.Settings[ParamURL]}
 		if id, err := n.Settings.InstanceID(b.release); err == nil {
 			o.id = id
 		}
@@ -67,18 +67,18 @@ func (b *rebuilder) parse(nodes []NodeSettings) {
 		if !n.Settings.Enabled(b.release) {
 			b.add(ReasonNotEnabled, n.Name, ParamEnableDMS, n.Settings.Text(ParamEnableDMS, b.release), "")
 		}
-		b.opinions = append(b.opinions, o)
+		b.configs = append(b.configs, o)
 	}
 }
 
 // choose selects the URL that most servers have.
 func (b *rebuilder) choose() {
-	b.chosen = problem.Most(b.opinions, func(a, b opinion) bool { return a.ok && b.ok && a.url.Equal(b.url) })
+	b.chosen = problem.Most(b.configs, func(a, b nodeConfig) bool { return a.ok && b.ok && a.url.Equal(b.url) })
 }
 
 // ids finds servers that have the same ss_instance_id.
 func (b *rebuilder) ids() {
-	for o, before := range problem.Repeated(b.opinions, func(o, before opinion) bool { return o.id >= 0 && o.id == before.id }) {
+	for o, before := range problem.Repeated(b.configs, func(o, before nodeConfig) bool { return o.id >= 0 && o.id == before.id }) {
 		b.add(ReasonSameID, o.Name, ParamInstanceID, strconv.Itoa(o.id), "node "+before.Name)
 	}
 }
@@ -88,8 +88,8 @@ func (b *rebuilder) urls() {
 	if b.chosen < 0 {
 		return
 	}
-	ref := b.opinions[b.chosen]
-	for _, o := range b.opinions {
+	ref := b.configs[b.chosen]
+	for _, o := range b.configs {
 		if !o.ok || o.text == ref.text {
 			continue
 		}
@@ -120,8 +120,8 @@ func (b *rebuilder) unseen() {
 	if b.chosen < 0 {
 		return
 	}
-	for _, want := range b.opinions[b.chosen].url.Instances {
-		if !slices.ContainsFunc(b.opinions, func(o opinion) bool { return o.id == want.ID }) {
+	for _, want := range b.configs[b.chosen].url.Instances {
+		if !slices.ContainsFunc(b.configs, func(o nodeConfig) bool { return o.id == want.ID }) {
 			b.add(ReasonUnseen, "", ParamInstanceID, strconv.Itoa(want.ID), "")
 		}
 	}
@@ -131,12 +131,12 @@ func (b *rebuilder) unseen() {
 // reference.
 func (b *rebuilder) params() {
 	for p := range Params(b.release) {
-		if p.Scope != ScopeEqual && p.Scope != ScopeAlike || p.Kind == KindURL || len(b.opinions) == 0 {
+		if p.Scope != ScopeEqual && p.Scope != ScopeAlike || p.Kind == KindURL || len(b.configs) == 0 {
 			continue
 		}
 		ref := b.common(p)
 		want := ref.Settings.Text(p.Name, b.release)
-		for _, o := range b.opinions {
+		for _, o := range b.configs {
 			got := o.Settings.Text(p.Name, b.release)
 			if p.same(got, want) {
 				continue
@@ -151,9 +151,9 @@ func (b *rebuilder) params() {
 }
 
 // common returns a node that has the most common value of the parameter.
-func (b *rebuilder) common(p Param) opinion {
-	text := func(o opinion) string { return o.Settings.Text(p.Name, b.release) }
-	return b.opinions[problem.Most(b.opinions, func(x, y opinion) bool { return p.same(text(x), text(y)) })]
+func (b *rebuilder) common(p Param) nodeConfig {
+	text := func(o nodeConfig) string { return o.Settings.Text(p.Name, b.release) }
+	return b.configs[problem.Most(b.configs, func(x, y nodeConfig) bool { return p.same(text(x), text(y)) })]
 }
 
 // mesh assembles the cluster.
@@ -162,11 +162,11 @@ func (b *rebuilder) mesh() Mesh {
 	if b.chosen < 0 {
 		return m
 	}
-	for _, x := range b.opinions[b.chosen].url.Instances {
+	for _, x := range b.configs[b.chosen].url.Instances {
 		member := Member{Instance: x}
-		if i := slices.IndexFunc(b.opinions, func(o opinion) bool { return o.id == x.ID }); i >= 0 {
-			member.Name = b.opinions[i].Name
-			member.Socket = b.opinions[i].Settings.Text(ParamSocket, b.release)
+		if i := slices.IndexFunc(b.configs, func(o nodeConfig) bool { return o.id == x.ID }); i >= 0 {
+			member.Name = b.configs[i].Name
+			member.Socket = b.configs[i].Settings.Text(ParamSocket, b.release)
 		}
 		m.Members = append(m.Members, member)
 	}

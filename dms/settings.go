@@ -117,9 +117,9 @@ func (s Settings) on(name string, r Release) bool {
 	return err == nil && on
 }
 
-// isOurs reports whether a name is, or looks like, a parameter of shared
+// isDMSParam reports whether a name is, or looks like, a parameter of shared
 // storage.
-func isOurs(name string) bool {
+func isDMSParam(name string) bool {
 	return strings.HasPrefix(name, "ss_") || len(rowsOf(name)) > 0
 }
 
@@ -139,7 +139,7 @@ func unknownParam(name, text string, r Release) Problem {
 func (s Settings) Check(r Release) Problems {
 	var found Problems
 	for _, name := range slices.Sorted(maps.Keys(s)) {
-		if !isOurs(name) {
+		if !isDMSParam(name) {
 			continue
 		}
 		p, ok := ParamByName(name, r)

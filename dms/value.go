@@ -26,15 +26,15 @@ func (p Param) check(text string) Problems {
 		problems, _ := err.(Problems)
 		return problems
 	}
-	reason, detail := p.judge(text)
+	reason, detail := p.validate(text)
 	if reason == 0 {
 		return nil
 	}
 	return Problems{{Reason: reason, Index: -1, Key: p.Name, Text: text, Offset: -1, Detail: detail}}
 }
 
-// judge returns the reason why the value is invalid, or 0 if it is valid.
-func (p Param) judge(text string) (Reason, string) {
+// validate returns the reason why the value is invalid, or 0 if it is valid.
+func (p Param) validate(text string) (Reason, string) {
 	switch p.Kind {
 	case KindBool:
 		if _, ok := guc.Bool(text); !ok {
@@ -54,9 +54,9 @@ func (p Param) judge(text string) (Reason, string) {
 			return ReasonBadValue, "want + and the name of a volume group"
 		}
 	case KindSocket:
-		return judgeSocket(text)
+		return validateSocket(text)
 	case KindCores:
-		return judgeCores(text)
+		return validateCores(text)
 	case KindCount:
 		if strings.Trim(text, "0123456789") != "" {
 			return ReasonNotNumber, ""
@@ -73,7 +73,7 @@ func (p Param) judge(text string) (Reason, string) {
 	return 0, ""
 }
 
-func judgeSocket(text string) (Reason, string) {
+func validateSocket(text string) (Reason, string) {
 	path, ok := strings.CutPrefix(text, "UDS:")
 	if !ok || !strings.HasPrefix(path, "/") {
 		return ReasonBadValue, "want UDS: and an absolute path"
@@ -84,9 +84,9 @@ func judgeSocket(text string) (Reason, string) {
 	return 0, ""
 }
 
-// judgeCores accepts the values that setBindCoreConfig (ss_init.cpp) can use. The server truncates
-// each number to eight bits and silently ignores a pair in the wrong order.
-func judgeCores(text string) (Reason, string) {
+// validateCores accepts the values that setBindCoreConfig (ss_init.cpp) can use. The server
+// truncates each number to eight bits and silently ignores a pair in the wrong order.
+func validateCores(text string) (Reason, string) {
 	if text == "" {
 		return 0, ""
 	}

@@ -20,7 +20,7 @@ import (
 // status. If another instance is still the master, which dsscmd does not treat as a failure, the
 // error matches [ErrNotMaster].
 func (c Cmd) Switch(ctx context.Context) (Status, error) {
-	s, err := output(ParseSwitch)(c.run(ctx, changes, nil, "switch", c.client()...))
+	s, err := output(ParseSwitch)(c.run(ctx, mutating, nil, "switch", c.client()...))
 	if err == nil && s.Master != s.Instance {
 		err = fmt.Errorf("%w: dsscmd switch: %s", ErrNotMaster, s)
 	}
@@ -34,13 +34,13 @@ func (c Cmd) SetGrabLock(ctx context.Context, may bool) error {
 	if may {
 		verb = "en_grab_lock"
 	}
-	_, err := c.run(ctx, changes, nil, verb, c.client()...)
+	_, err := c.run(ctx, mutating, nil, verb, c.client()...)
 	return err
 }
 
 // StopServer shuts the server down cleanly.
 func (c Cmd) StopServer(ctx context.Context) error {
-	_, err := c.run(ctx, changes, nil, "stopdss", c.client()...)
+	_, err := c.run(ctx, mutating, nil, "stopdss", c.client()...)
 	return err
 }
 
@@ -51,13 +51,13 @@ func (c Cmd) Latches(ctx context.Context, instance int) (Latches, error) {
 		return Latches{}, err
 	}
 	// The exit status is the lock's state, for example 1 for an exclusive lock.
-	return output(ParseLatches)(c.run(ctx, looks, []int{0, 1, 2, 3}, "query_latch_remain", "-i", id))
+	return output(ParseLatches)(c.run(ctx, readOnly, []int{0, 1, 2, 3}, "query_latch_remain", "-i", id))
 }
 
 // CleanLocks releases the volume group locks that this instance left behind. Its server must not be
 // running. It requires 5.0.0 or later.
 func (c Cmd) CleanLocks(ctx context.Context) error {
-	_, err := c.run(ctx, changes, nil, "clean_vglock")
+	_, err := c.run(ctx, mutating, nil, "clean_vglock")
 	return err
 }
 
@@ -67,7 +67,7 @@ func (c Cmd) GetCfg(ctx context.Context, name string) (string, error) {
 	if !isParamName(upper(name)) {
 		return "", NewError("getcfg", name, CodeUnknownName, "")
 	}
-	text, err := c.run(ctx, looks, nil, "getcfg", c.client("-n", upper(name))...)
+	text, err := c.run(ctx, readOnly, nil, "getcfg", c.client("-n", upper(name))...)
 	if err != nil {
 		if failed, ok := err.(*CommandError); ok && isSecret(name) {
 			failed.Line = ""
@@ -119,7 +119,7 @@ func (c Cmd) SetCfg(ctx context.Context, name, value string, scope Scope) error 
 			return err
 		}
 	}
-	_, err := c.run(ctx, changes, nil, "setcfg", c.client("-n", name, "-v", value, "-s", string(scope))...)
+	_, err := c.run(ctx, mutating, nil, "setcfg", c.client("-n", name, "-v", value, "-s", string(scope))...)
 	return err
 }
 
@@ -130,5 +130,5 @@ func isSecret(name string) bool {
 
 // Build returns the build information of dsscmd.
 func (c Cmd) Build(ctx context.Context) (Build, error) {
-	return output(ParseBuild)(c.run(ctx, looks, nil, "-v"))
+	return output(ParseBuild)(c.run(ctx, readOnly, nil, "-v"))
 }

@@ -25,38 +25,38 @@ import (
 // server exits. It then returns an [*UnfinishedError].
 type Client struct {
 	s      *shared
-	pinned *life // set in a client that Pin created
+	pinned *connection // set in a client that Pin created
 }
 
 // shared is the state that a client shares with the clients that Pin derives from it.
 type shared struct {
 	cfg   ClientConfig
-	start func(context.Context) (dsscall.Caller, string, error) // nil in process, where there is only one life
+	start func(context.Context) (dsscall.Caller, string, error) // nil in process, where there is only one connection
 	log   *logReader
 
-	current  atomic.Pointer[life]
-	starting chan struct{} // holds one element while a life is being started
+	current  atomic.Pointer[connection]
+	starting chan struct{} // holds one element while a connection is being started
 	ended    sync.WaitGroup
 	closed   atomic.Bool
 
 	mu struct {
 		sync.Mutex
-		files map[*openFile]struct{} // nil when the client is closed
-		turns map[birth]*turns       // the write locks of these files
+		files map[*openFile]struct{}  // nil when the client is closed
+		locks map[creation]*fileLocks // the write locks of these files
 	}
 }
 
-// life is one process running the library, from its start until it or its server exits. A handle is
-// valid only within one life.
-type life struct {
+// connection is one process running the library, from its start until it or its server exits. A
+// handle is valid only within one connection.
+type connection struct {
 	dsscall.Caller
 	number  uint64
 	library string
 	retired *atomic.Bool
 }
 
-// isOver reports whether this life accepts no more calls.
-func (l *life) isOver() bool {
+// isClosed reports whether this connection accepts no more calls.
+func (l *connection) isClosed() bool {
 	if l.retired.Load() {
 		return true
 	}
@@ -126,14 +126,14 @@ func OpenInProcess(ctx context.Context, load Loader, cfg ClientConfig) (*Client,
 		return nil, wrap("open", cfg.Server, err)
 	}
 	pool := dsscall.NewPool(l.Library, cfg.Threads, cfg.Timeout)
-	c.s.current.Store(&life{Caller: pool, number: 1, library: l.Version, retired: new(atomic.Bool)})
+	c.s.current.Store(&connection{Caller: pool, number: 1, library: l.Version, retired: new(atomic.Bool)})
 	return c.connect(ctx)
 }
 
 func newClient(cfg ClientConfig) (*Client, error) {
 	c := &Client{s: &shared{cfg: cfg, starting: make(chan struct{}, 1)}}
 	c.s.mu.files = map[*openFile]struct{}{}
-	c.s.mu.turns = map[birth]*turns{}
+	c.s.mu.locks = map[creation]*fileLocks{}
 	if cfg.Log != nil {
 		log, err := newLogReader(cfg.Log)
 		if err != nil {
@@ -171,7 +171,7 @@ func (c *Client) Close() error {
 	for f := range files {
 		leak.Paths = append(leak.Paths, f.path())
 	}
-	s.starting <- struct{}{} // anything waiting to start a life will find the client closed
+	s.starting <- struct{}{} // anything waiting to start a connection will find the client closed
 	defer func() { <-s.starting }()
 	var err error
 	if l := s.current.Load(); l != nil {
@@ -186,13 +186,13 @@ func (c *Client) Close() error {
 	return err
 }
 
-// lifeNow returns the current life, and starts a new one if the last is over.
-func (c *Client) lifeNow(ctx context.Context) (*life, error) {
-	if c.pinned != nil && !c.pinned.isOver() {
+// currentConnection returns the current connection, and starts a new one if the last is closed.
+func (c *Client) currentConnection(ctx context.Context) (*connection, error) {
+	if c.pinned != nil && !c.pinned.isClosed() {
 		return c.pinned, nil
 	}
 	s := c.s
-	if l := s.current.Load(); l != nil && !l.isOver() {
+	if l := s.current.Load(); l != nil && !l.isClosed() {
 		return l, nil
 	}
 	select {
@@ -208,7 +208,7 @@ func (c *Client) lifeNow(ctx context.Context) (*life, error) {
 	last := s.current.Load()
 	number := uint64(1)
 	if last != nil {
-		if !last.isOver() {
+		if !last.isClosed() {
 			return last, nil
 		}
 		number = last.number + 1
@@ -220,15 +220,15 @@ func (c *Client) lifeNow(ctx context.Context) (*life, error) {
 	if last != nil {
 		s.ended.Go(func() { _ = last.Caller.Close() }) // waits for its remaining calls
 	}
-	l := &life{Caller: caller, number: number, library: library, retired: new(atomic.Bool)}
+	l := &connection{Caller: caller, number: number, library: library, retired: new(atomic.Bool)}
 	s.current.Store(l)
 	return l, nil
 }
 
-// retire ends a life whose server is gone.
-func (s *shared) retire(l *life) {
+// retire ends a connection whose server is gone.
+func (s *shared) retire(l *connection) {
 	if s.start == nil {
-		return // in process, there is no other life
+		return // in process, there is no other connection
 	}
 	l.retired.Store(true)
 	if h, ok := l.Caller.(interface{ Kill() }); ok {
@@ -239,7 +239,7 @@ func (s *shared) retire(l *life) {
 // do makes a call that takes no file handle.
 func (c *Client) do(ctx context.Context, op, path string, call dsscall.Call) (dsscall.Result, error) {
 	for again := false; ; again = true {
-		l, err := c.lifeNow(ctx)
+		l, err := c.currentConnection(ctx)
 		if err != nil {
 			return dsscall.Result{}, wrap(op, path, err)
 		}
@@ -247,27 +247,27 @@ func (c *Client) do(ctx context.Context, op, path string, call dsscall.Call) (ds
 		if err == nil && !r.Failed {
 			return r, nil
 		}
-		err, repeat := c.s.judge(l, op, path, call.Op, r, err)
+		err, repeat := c.s.classify(l, op, path, call.Op, r, err)
 		if !repeat || again {
 			return r, err
 		}
 	}
 }
 
-// judge converts a failed call to an error. It also reports whether the call can be retried in a
-// new life, which is safe if it never started or cannot have changed anything.
-func (s *shared) judge(l *life, op, path string, what dsscall.Op, r dsscall.Result, err error) (error, bool) {
+// classify converts a failed call to an error. It also reports whether the call can be retried in a
+// new connection, which is safe if it never started or cannot have changed anything.
+func (s *shared) classify(l *connection, op, path string, what dsscall.Op, r dsscall.Result, err error) (error, bool) {
 	var lost *dsscall.LostError
 	switch {
 	case errors.As(err, &lost):
 		ended := errors.Is(err, dsscall.ErrGone)
 		reason := lost.Err
 		if ended {
-			reason = s.whyEnded(reason)
+			reason = s.closeReason(reason)
 		}
 		return &UnfinishedError{Op: op, Path: path, Uncertain: what.Changes(), Ended: ended, Err: reason}, ended && !what.Changes()
 	case errors.Is(err, dsscall.ErrGone):
-		return &UnfinishedError{Op: op, Path: path, Ended: true, Err: s.whyEnded(err)}, true
+		return &UnfinishedError{Op: op, Path: path, Ended: true, Err: s.closeReason(err)}, true
 	case errors.Is(err, dsscall.ErrClosed) || err != nil && s.closed.Load():
 		return wrap(op, path, fs.ErrClosed), false
 	case err != nil:
@@ -288,11 +288,11 @@ func (s *shared) judge(l *life, op, path string, what dsscall.Op, r dsscall.Resu
 	return e, false
 }
 
-// whyEnded adds ErrUnreachable to err if the server's socket does not accept connections. In that
+// closeReason adds ErrUnreachable to err if the server's socket does not accept connections. In that
 // case some releases of the library exit silently, and others return an error.
-func (s *shared) whyEnded(err error) error {
-	const patience = 100 * time.Millisecond
-	conn, derr := net.DialTimeout("unix", strings.TrimPrefix(s.cfg.Server, "UDS:"), patience)
+func (s *shared) closeReason(err error) error {
+	const timeout = 100 * time.Millisecond
+	conn, derr := net.DialTimeout("unix", strings.TrimPrefix(s.cfg.Server, "UDS:"), timeout)
 	if derr != nil {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
@@ -312,14 +312,14 @@ func (e *missingError) Is(target error) bool { return target == errors.ErrUnsupp
 // when the library does, and their buffers should be aligned ([AlignedBuffer]). The client must not
 // be used by other goroutines or after f has returned. To use an open file with it, call [File.On].
 func (c *Client) Pin(ctx context.Context, f func(*Client) error) error {
-	l, err := c.lifeNow(ctx)
+	l, err := c.currentConnection(ctx)
 	if err != nil {
 		return wrap("pin", "", err)
 	}
 	ran := false
 	err = l.Caller.Pin(ctx, func(caller dsscall.Caller) error {
 		ran = true
-		return f(&Client{s: c.s, pinned: &life{Caller: caller, number: l.number, library: l.library, retired: l.retired}})
+		return f(&Client{s: c.s, pinned: &connection{Caller: caller, number: l.number, library: l.library, retired: l.retired}})
 	})
 	if err != nil && !ran {
 		return wrap("pin", "", err)
@@ -342,7 +342,7 @@ func (c *Client) Library() string {
 
 // HelperPID returns the process ID of the running helper, or 0 if there is none.
 func (c *Client) HelperPID() int {
-	if l := c.s.current.Load(); l != nil && !l.isOver() {
+	if l := c.s.current.Load(); l != nil && !l.isClosed() {
 		if h, ok := l.Caller.(*dsscall.Helper); ok {
 			return h.PID
 		}
@@ -355,11 +355,11 @@ func checkPaths(op string, paths ...string) error {
 	for _, p := range paths {
 		switch {
 		case len(p) == 0 || p[0] != '+':
-			return refuse(op, p, CodeBadPath, "a path must begin with + and the name of a volume group")
+			return reject(op, p, CodeBadPath, "a path must begin with + and the name of a volume group")
 		case len(p) > dsscall.MaxText:
-			return refuse(op, p[:32]+"...", CodeBadPath, "a path must not exceed 1024 bytes")
+			return reject(op, p[:32]+"...", CodeBadPath, "a path must not exceed 1024 bytes")
 		case slices.Contains([]byte(p), 0):
-			return refuse(op, p, CodeBadPath, "a path must not contain a NUL byte")
+			return reject(op, p, CodeBadPath, "a path must not contain a NUL byte")
 		}
 	}
 	return nil

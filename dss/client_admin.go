@@ -108,9 +108,9 @@ func (c *Client) SetConfig(ctx context.Context, name, value string, scope Scope)
 		return NewError(op, name, CodeUnknownName, "")
 	case at < 1:
 		// The library would treat any unknown scope as "both".
-		return refuse(op, name, CodeInvalid, "want scope memory, pfile or both")
+		return reject(op, name, CodeInvalid, "want scope memory, pfile or both")
 	case value == "" || len(value) > dsscall.MaxText || strings.ContainsAny(value, "\x00\n"):
-		return refuse(op, name, CodeBadParameter, "want a value of at most 1024 bytes in one line")
+		return reject(op, name, CodeBadParameter, "want a value of at most 1024 bytes in one line")
 	}
 	_, err := c.do(ctx, op, upper(name), dsscall.Call{Op: dsscall.OpSetConfig, A: upper(name), B: value, X: int64(at)})
 	return err

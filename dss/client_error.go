@@ -66,7 +66,7 @@ func wrap(op, path string, err error) error {
 	return fmt.Errorf("dss: %s: %w", label(op, path), err)
 }
 
-// refuse returns the error for a request that is rejected before it is sent.
-func refuse(op, path string, code Code, reason string) error {
+// reject returns the error for a request that is rejected before it is sent.
+func reject(op, path string, code Code, reason string) error {
 	return NewError(op, path, code, reason)
 }

@@ -153,8 +153,8 @@ func (c Cmd) environment() []string {
 type effect bool
 
 const (
-	looks   effect = false
-	changes effect = true
+	readOnly effect = false
+	mutating effect = true
 )
 
 // run runs one command and returns its output if the exit status is in results. An empty results
@@ -221,9 +221,9 @@ func (e *CommandError) explain(exit *command.ExitError, output string, does effe
 
 // shorten truncates a line to fit in a log message.
 func shorten(line string) string {
-	const most = 200
-	if len(line) > most {
-		return line[:most] + "..."
+	const limit = 200
+	if len(line) > limit {
+		return line[:limit] + "..."
 	}
 	return line
 }
@@ -239,13 +239,13 @@ func (c Cmd) client(args ...string) []string {
 // Status returns the server's status. If the server does not respond, the error matches
 // [ErrUnreachable]. It requires 5.0.0 or later.
 func (c Cmd) Status(ctx context.Context) (Status, error) {
-	return output(ParseStatus)(c.run(ctx, looks, nil, "getstatus", c.client()...))
+	return output(ParseStatus)(c.run(ctx, readOnly, nil, "getstatus", c.client()...))
 }
 
 // VolumeGroups returns the space usage of all volume groups and volumes.
 func (c Cmd) VolumeGroups(ctx context.Context) ([]Space, error) {
 	parse := func(text string) ([]Space, error) { return ParseSpace(text, MeasureBytes) }
-	return output(parse)(c.run(ctx, looks, nil, "lsvg", c.client("-m", "B", "-t", "d")...))
+	return output(parse)(c.run(ctx, readOnly, nil, "lsvg", c.client("-m", "B", "-t", "d")...))
 }
 
 // List returns the entries of a directory, or the entry of a file. The path has the form
@@ -255,7 +255,7 @@ func (c Cmd) List(ctx context.Context, path string) ([]Entry, error) {
 		return nil, err
 	}
 	parse := func(text string) ([]Entry, error) { return ParseEntries(text, MeasureBytes, time.Local) }
-	entries, err := output(parse)(c.run(ctx, looks, nil, "ls", c.client("-p", path, "-m", "B")...))
+	entries, err := output(parse)(c.run(ctx, readOnly, nil, "ls", c.client("-p", path, "-m", "B")...))
 	var failed *CommandError
 	if errors.As(err, &failed) && failed.Err == nil && strings.HasSuffix(failed.Line, " is not exist.") {
 		failed.Err = NewError("ls", path, CodeNotExist, "") // dsscmd prints no error number here
@@ -302,7 +302,7 @@ func instanceArg(verb string, id int) (string, error) {
 func (c Cmd) Kick(ctx context.Context, victim int) error {
 	id, err := instanceArg("kickh", victim)
 	if err == nil {
-		_, err = c.run(ctx, changes, nil, "kickh", "-i", id)
+		_, err = c.run(ctx, mutating, nil, "kickh", "-i", id)
 	}
 	return err
 }
@@ -310,13 +310,13 @@ func (c Cmd) Kick(ctx context.Context, victim int) error {
 // Register registers this host with all volumes in its configuration, which allows it to write.
 // Call it only when the host is known to be clean.
 func (c Cmd) Register(ctx context.Context) error {
-	_, err := c.run(ctx, changes, nil, "reghl")
+	_, err := c.run(ctx, mutating, nil, "reghl")
 	return err
 }
 
 // Unregister removes this host's registration.
 func (c Cmd) Unregister(ctx context.Context) error {
-	_, err := c.run(ctx, changes, nil, "unreghl")
+	_, err := c.run(ctx, mutating, nil, "unreghl")
 	return err
 }
 
@@ -328,7 +328,7 @@ func (c Cmd) Registration(ctx context.Context, instance int) (Registration, erro
 	if err != nil {
 		return Registration{}, err
 	}
-	reg, err := output(ParseRegistration)(c.run(ctx, looks, []int{0, 1, 2}, "inq_reg", "-i", id))
+	reg, err := output(ParseRegistration)(c.run(ctx, readOnly, []int{0, 1, 2}, "inq_reg", "-i", id))
 	if err == nil && reg.Instance != instance {
 		return Registration{}, &OutputError{Verb: "inq_reg", Reason: "the answer is about instance " + itoa(reg.Instance) + ", not " + id}
 	}
@@ -337,5 +337,5 @@ func (c Cmd) Registration(ctx context.Context, instance int) (Registration, erro
 
 // Reservations returns the registered instances and the reservation holder of every volume.
 func (c Cmd) Reservations(ctx context.Context) ([]Reservation, error) {
-	return output(ParseReservations)(c.run(ctx, looks, nil, "inq", "-t", "reg"))
+	return output(ParseReservations)(c.run(ctx, readOnly, nil, "inq", "-t", "reg"))
 }

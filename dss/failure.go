@@ -29,7 +29,7 @@ func failure(verb, output string) (string, *Error) {
 				message += "\n" + more.text
 			}
 			found = NewError(verb, "", Code(code), message)
-		case found == nil && sentence == "" && isComplaint(text):
+		case found == nil && sentence == "" && isErrorLine(text):
 			sentence = text
 		default:
 			last = text
@@ -41,8 +41,8 @@ func failure(verb, output string) (string, *Error) {
 	return sentence, found
 }
 
-// isComplaint reports whether a line reports a failure.
-func isComplaint(text string) bool {
+// isErrorLine reports whether a line reports a failure.
+func isErrorLine(text string) bool {
 	for _, word := range [...]string{"Failed", "failed", "error", "not exist", "not found", "invalid", "hit no args"} {
 		if strings.Contains(text, word) {
 			return true

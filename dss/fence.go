@@ -109,7 +109,7 @@ func (c Cmd) Fence(ctx context.Context, victim int, opts FenceOptions) (Fenced, 
 			f.err = before
 			return Fenced{}, f.fail(context.Cause(ctx))
 		}
-		if err := f.hopeless(); err != nil {
+		if err := f.permanent(); err != nil {
 			return Fenced{}, f.fail(err)
 		}
 		pause.Reset(interval)
@@ -194,8 +194,8 @@ func (f *fencing) attempt(ctx context.Context) bool {
 	return true
 }
 
-// hopeless returns an error that a retry cannot fix, or nil.
-func (f *fencing) hopeless() error {
+// permanent returns an error that a retry cannot fix, or nil.
+func (f *fencing) permanent() error {
 	for _, err := range []error{f.err.KickErr, f.err.RegErr, f.err.VolumesErr} {
 		var failed *CommandError
 		started := errors.As(err, &failed) && (failed.ExitCode >= 0 || failed.Signal != "")

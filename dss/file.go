@@ -40,15 +40,15 @@ var _ interface {
 
 // openFile is the state shared by all Files for one open call.
 type openFile struct {
-	access  int      // os.O_RDONLY, os.O_WRONLY or os.O_RDWR
-	created FileInfo // as of the first open; zero if unknown
-	turns   *turns   // coordinates all writers of the file in this client
+	access  int        // os.O_RDONLY, os.O_WRONLY or os.O_RDWR
+	created FileInfo   // as of the first open; zero if unknown
+	locks   *fileLocks // coordinates all writers of the file in this client
 
 	// The lock is held while the file is reopened, because other callers that need the handle would
 	// otherwise reopen it too.
 	open struct {
 		sync.Mutex
-		life   uint64 // the life that the handle belongs to
+		conn   uint64 // the connection that the handle belongs to
 		handle int32
 		closed bool
 	}
@@ -93,9 +93,9 @@ func (c *Client) OpenFile(ctx context.Context, path string, flag int) (*File, er
 	}
 	switch {
 	case flag&^(access|os.O_CREATE|os.O_EXCL|os.O_TRUNC) != 0 || flag&access == access:
-		return nil, refuse(op, path, CodeInvalid, "DSS does not support these flags")
+		return nil, reject(op, path, CodeInvalid, "DSS does not support these flags")
 	case flag&os.O_TRUNC != 0 && flag&access == os.O_RDONLY:
-		return nil, refuse(op, path, CodePermission, "O_TRUNC requires write access")
+		return nil, reject(op, path, CodePermission, "O_TRUNC requires write access")
 	}
 	if flag&os.O_CREATE != 0 {
 		err := c.Mkfile(ctx, path, false)
@@ -122,7 +122,7 @@ func (c *Client) OpenFile(ctx context.Context, path string, flag int) (*File, er
 func (f *File) first(ctx context.Context) error {
 	path := f.o.mu.path
 	for again := false; ; again = true {
-		l, err := f.c.lifeNow(ctx)
+		l, err := f.c.currentConnection(ctx)
 		if err != nil {
 			return wrap("open", path, err)
 		}
@@ -141,16 +141,16 @@ func (f *File) first(ctx context.Context) error {
 		return wrap("open", path, fs.ErrClosed)
 	}
 	s.mu.files[f.o] = struct{}{}
-	f.o.turns = s.turnsOf(f.o.created)
+	f.o.locks = s.locksOf(f.o.created)
 	return nil
 }
 
-// openIn opens a handle in the given life. The caller must hold the lock of open or have exclusive
+// openIn opens a handle in the given connection. The caller must hold the lock of open or have exclusive
 // access to the file.
-func (f *File) openIn(ctx context.Context, l *life, path string) (err error, again bool) {
+func (f *File) openIn(ctx context.Context, l *connection, path string) (err error, again bool) {
 	r, err := l.Call(ctx, dsscall.Call{Op: dsscall.OpOpen, A: path, Flags: int32(f.o.access)})
 	if err != nil || r.Failed {
-		return f.c.s.judge(l, "open", path, dsscall.OpOpen, r, err)
+		return f.c.s.classify(l, "open", path, dsscall.OpOpen, r, err)
 	}
 	info := FileInfo{}
 	if len(r.Data) > 0 {
@@ -164,17 +164,17 @@ func (f *File) openIn(ctx context.Context, l *life, path string) (err error, aga
 	case info != FileInfo{} && !info.created.Equal(f.o.created.created):
 		_, err := l.Call(ctx, dsscall.Call{Op: dsscall.OpClose, Handle: int32(r.N)})
 		if err != nil {
-			return f.c.s.judge(l, "open", path, dsscall.OpClose, r, err)
+			return f.c.s.classify(l, "open", path, dsscall.OpClose, r, err)
 		}
 		return wrap("open again", path, ErrReplaced), false
 	}
-	f.o.open.life, f.o.open.handle = l.number, int32(r.N)
+	f.o.open.conn, f.o.open.handle = l.number, int32(r.N)
 	return nil, false
 }
 
-// handle returns the file's handle in a life. It reopens the file if its handle belongs to an
-// earlier life.
-func (f *File) handle(ctx context.Context, l *life) (handle int32, path string, err error, again bool) {
+// handle returns the file's handle in a connection. It reopens the file if its handle belongs to an
+// earlier connection.
+func (f *File) handle(ctx context.Context, l *connection) (handle int32, path string, err error, again bool) {
 	o := f.o
 	path = o.path()
 	o.open.Lock()
@@ -182,7 +182,7 @@ func (f *File) handle(ctx context.Context, l *life) (handle int32, path string, 
 	if o.open.closed {
 		return 0, path, wrap("use", path, fs.ErrClosed), false
 	}
-	if o.open.life != l.number {
+	if o.open.conn != l.number {
 		if err, again := f.openIn(ctx, l, path); err != nil {
 			return 0, path, err, again
 		}
@@ -193,7 +193,7 @@ func (f *File) handle(ctx context.Context, l *life) (handle int32, path string, 
 // do makes a call on the file's handle.
 func (f *File) do(ctx context.Context, op string, call dsscall.Call) (dsscall.Result, error) {
 	for again := false; ; again = true {
-		l, err := f.c.lifeNow(ctx)
+		l, err := f.c.currentConnection(ctx)
 		if err != nil {
 			return dsscall.Result{}, wrap(op, f.o.path(), err)
 		}
@@ -205,7 +205,7 @@ func (f *File) do(ctx context.Context, op string, call dsscall.Call) (dsscall.Re
 			if err == nil && !r.Failed {
 				return r, nil
 			}
-			err, repeat = f.c.s.judge(l, op, path, call.Op, r, err)
+			err, repeat = f.c.s.classify(l, op, path, call.Op, r, err)
 		}
 		if !repeat || again {
 			return r, err
@@ -225,7 +225,7 @@ func (f *File) Close() error {
 	s.mu.Lock()
 	if _, open := s.mu.files[o]; open {
 		delete(s.mu.files, o)
-		s.leaveTurns(o.turns)
+		s.releaseLocks(o.locks)
 	}
 	s.mu.Unlock()
 	path := o.path()
@@ -236,7 +236,7 @@ func (f *File) Close() error {
 	}
 	o.open.closed = true
 	l := s.current.Load()
-	if l == nil || l.isOver() || l.number != o.open.life || s.closed.Load() {
+	if l == nil || l.isClosed() || l.number != o.open.conn || s.closed.Load() {
 		return nil // the handle was released when its process exited
 	}
 	if f.c.pinned != nil {
@@ -246,8 +246,8 @@ func (f *File) Close() error {
 	if err == nil && !r.Failed {
 		return nil
 	}
-	err, _ = s.judge(l, "close", path, dsscall.OpClose, r, err)
-	if l.isOver() {
+	err, _ = s.classify(l, "close", path, dsscall.OpClose, r, err)
+	if l.isClosed() {
 		return nil
 	}
 	return err
@@ -290,7 +290,7 @@ func (f *File) AllocationUnit(ctx context.Context) (int64, error) {
 func (s *shared) renamed(from, to string) {
 	s.mu.Lock()
 	files := slices.Collect(maps.Keys(s.mu.files))
-	s.renameTurns(baseName(from), baseName(to))
+	s.renameLocks(baseName(from), baseName(to))
 	s.mu.Unlock()
 	for _, o := range files {
 		o.mu.Lock()

@@ -21,10 +21,10 @@ func (f *File) ReadAt(p []byte, offset int64) (int, error) {
 func (f *File) ReadAtContext(ctx context.Context, p []byte, offset int64) (int, error) {
 	const op = "read"
 	if offset < 0 { // the library would report success
-		return 0, refuse(op, f.Name(), CodeInvalid, "negative offset")
+		return 0, reject(op, f.Name(), CodeInvalid, "negative offset")
 	}
 	if f.o.access == os.O_WRONLY {
-		return 0, refuse(op, f.Name(), CodePermission, "the file is open for writing only")
+		return 0, reject(op, f.Name(), CodePermission, "the file is open for writing only")
 	}
 	n := 0
 	for n < len(p) {
@@ -57,11 +57,11 @@ func (f *File) WriteAtContext(ctx context.Context, p []byte, offset int64) (int,
 	const op = "write"
 	switch {
 	case offset < 0: // the library would write somewhere else
-		return 0, refuse(op, f.Name(), CodeInvalid, "negative offset")
+		return 0, reject(op, f.Name(), CodeInvalid, "negative offset")
 	case offset > maxFile || int64(len(p)) > maxFile-offset:
-		return 0, refuse(op, f.Name(), CodeInvalid, "a file must not exceed 8 TiB")
+		return 0, reject(op, f.Name(), CodeInvalid, "a file must not exceed 8 TiB")
 	case f.o.access == os.O_RDONLY:
-		return 0, refuse(op, f.Name(), CodePermission, "the file is open for reading only")
+		return 0, reject(op, f.Name(), CodePermission, "the file is open for reading only")
 	case len(p) == 0:
 		return 0, nil
 	}
@@ -95,9 +95,9 @@ func (f *File) SetAlignedWrites(on bool) { f.o.aligned.Store(on) }
 // modify reads the first and last block that p touches, writes all blocks, and sets the length.
 func (f *File) modify(ctx context.Context, p []byte, offset int64) (int, error) {
 	if f.o.access != os.O_RDWR {
-		return 0, refuse("write", f.Name(), CodePermission, "aligned writes require the file to be open for reading and writing")
+		return 0, reject("write", f.Name(), CodePermission, "aligned writes require the file to be open for reading and writing")
 	}
-	leave, err := f.o.turns.take(ctx)
+	leave, err := f.o.locks.acquire(ctx)
 	if err != nil {
 		return 0, wrap("write", f.Name(), err)
 	}
@@ -116,7 +116,7 @@ func (f *File) modify(ctx context.Context, p []byte, offset int64) (int, error) 
 		}
 	}
 	copy(buf[offset-from:], p)
-	if n, err := writeParts(ctx, buf, from, f.putAlone); err != nil {
+	if n, err := writeParts(ctx, buf, from, f.putExclusive); err != nil {
 		return int(min(max(int64(n)-(offset-from), 0), int64(len(p)))), err
 	}
 	if length = max(length, end); to > length {
@@ -161,10 +161,10 @@ func (f *File) Seek(offset int64, whence int) (int64, error) {
 		}
 		offset += info.Size()
 	default:
-		return 0, refuse("seek", f.Name(), CodeInvalid, "invalid whence")
+		return 0, reject("seek", f.Name(), CodeInvalid, "invalid whence")
 	}
 	if offset < 0 || offset > maxFile {
-		return 0, refuse("seek", f.Name(), CodeInvalid, "the offset must be between 0 and 8 TiB")
+		return 0, reject("seek", f.Name(), CodeInvalid, "the offset must be between 0 and 8 TiB")
 	}
 	f.o.seek.offset = offset
 	return offset, nil

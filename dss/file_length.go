@@ -26,12 +26,12 @@ func (f *File) put(ctx context.Context, p []byte, offset int64) error {
 	if done, err := f.putShared(ctx, p, offset); done || err != nil {
 		return err
 	}
-	leave, err := f.o.turns.take(ctx)
+	leave, err := f.o.locks.acquire(ctx)
 	if err != nil {
 		return wrap("write", f.Name(), err)
 	}
 	defer leave()
-	return f.putAlone(ctx, p, offset)
+	return f.putExclusive(ctx, p, offset)
 }
 
 // putShared writes concurrently with other writers, unless the write needs exclusive access. That
@@ -39,7 +39,7 @@ func (f *File) put(ctx context.Context, p []byte, offset int64) error {
 // zeroes the rest of a new page after the write, which would overwrite a neighboring write.
 func (f *File) putShared(ctx context.Context, p []byte, offset int64) (done bool, err error) {
 	const op = "write"
-	leave, err := f.o.turns.share(ctx)
+	leave, err := f.o.locks.share(ctx)
 	if err != nil {
 		return false, wrap(op, f.Name(), err)
 	}
@@ -57,8 +57,8 @@ func (f *File) putShared(ctx context.Context, p []byte, offset int64) (done bool
 	return r.N > 0, err
 }
 
-// putAlone is put for a caller that has exclusive access.
-func (f *File) putAlone(ctx context.Context, p []byte, offset int64) error {
+// putExclusive is put for a caller that has exclusive access.
+func (f *File) putExclusive(ctx context.Context, p []byte, offset int64) error {
 	const op = "write"
 	return f.extend(ctx, op, offset, func() error {
 		_, err := f.do(ctx, op, dsscall.Call{Op: dsscall.OpWrite, Flags: dsscall.WriteGap, X: offset, Y: int64(len(p)), Buf: p})
@@ -135,9 +135,9 @@ func (f *File) Truncate(ctx context.Context, length int64) error {
 	const op = "truncate"
 	switch {
 	case length < 0 || length > maxFile:
-		return refuse(op, f.Name(), CodeInvalid, "the length must be between 0 and 8 TiB")
+		return reject(op, f.Name(), CodeInvalid, "the length must be between 0 and 8 TiB")
 	case f.o.access == os.O_RDONLY: // the library would allow it
-		return refuse(op, f.Name(), CodePermission, "the file is open for reading only")
+		return reject(op, f.Name(), CodePermission, "the file is open for reading only")
 	}
 	return f.grow(ctx, op, length, func() error { return f.cut(ctx, length) })
 }
@@ -154,9 +154,9 @@ func (f *File) Allocate(ctx context.Context, offset, length int64) error {
 	const op = "allocate"
 	switch {
 	case offset < 0 || length < 0 || offset > maxFile || length > maxFile-offset:
-		return refuse(op, f.Name(), CodeInvalid, "the range must lie between 0 and 8 TiB")
+		return reject(op, f.Name(), CodeInvalid, "the range must lie between 0 and 8 TiB")
 	case f.o.access == os.O_RDONLY:
-		return refuse(op, f.Name(), CodePermission, "the file is open for reading only")
+		return reject(op, f.Name(), CodePermission, "the file is open for reading only")
 	}
 	allocate := func(offset, length int64) error {
 		_, err := f.do(ctx, op, dsscall.Call{Op: dsscall.OpAllocate, X: offset, Y: length})
@@ -171,7 +171,7 @@ func (f *File) Allocate(ctx context.Context, offset, length int64) error {
 // grow calls extend with exclusive access, because a length change must not overlap a write that
 // has already read the length.
 func (f *File) grow(ctx context.Context, op string, length int64, rest func() error) error {
-	leave, err := f.o.turns.take(ctx)
+	leave, err := f.o.locks.acquire(ctx)
 	if err != nil {
 		return wrap(op, f.Name(), err)
 	}

@@ -28,7 +28,7 @@ func (c Cmd) CreateGroup(ctx context.Context, group, volume string, unit int) er
 		}
 		args = append(args, "-s", strconv.Itoa(unit))
 	}
-	_, err := c.run(ctx, changes, nil, "cv", args...)
+	_, err := c.run(ctx, mutating, nil, "cv", args...)
 	return err
 }
 
@@ -48,7 +48,7 @@ func (c Cmd) volume(ctx context.Context, verb, group, volume string) error {
 	if err := checkVolume(verb, group, volume); err != nil {
 		return err
 	}
-	_, err := c.run(ctx, changes, nil, verb, c.client("-g", group, "-v", volume)...)
+	_, err := c.run(ctx, mutating, nil, verb, c.client("-g", group, "-v", volume)...)
 	return err
 }
 
@@ -70,7 +70,7 @@ func (c Cmd) ShowDisk(ctx context.Context, group, structure string) (*Struct, er
 	if !isName(group) || !slices.Contains([]string{"core_ctrl", "vg_header", "volume_ctrl", "root_ft_block"}, structure) {
 		return nil, NewError("showdisk", group+" "+structure, CodeInvalid, "want a group and core_ctrl, vg_header, volume_ctrl or root_ft_block")
 	}
-	s, err := output(ParseStruct)(c.run(ctx, looks, nil, "showdisk", "-g", group, "-s", structure))
+	s, err := output(ParseStruct)(c.run(ctx, readOnly, nil, "showdisk", "-g", group, "-s", structure))
 	if err == nil && s.Name != structure {
 		return nil, &OutputError{Verb: "showdisk", Reason: "the answer is about " + s.Name + ", not " + structure}
 	}
@@ -80,5 +80,5 @@ func (c Cmd) ShowDisk(ctx context.Context, group, structure string) (*Struct, er
 // CallStats returns the server's timing statistics for each kind of call since it started. It
 // requires 5.0.1 or later.
 func (c Cmd) CallStats(ctx context.Context) ([]CallStat, error) {
-	return output(ParseCallStats)(c.run(ctx, looks, nil, "ts", c.client()...))
+	return output(ParseCallStats)(c.run(ctx, readOnly, nil, "ts", c.client()...))
 }

@@ -146,12 +146,12 @@ func (p *nodeParser) order() {
 }
 
 // decimal parses a number without sign, spaces or leading zeros.
-func decimal(text string, most int) (int, bool) {
+func decimal(text string, limit int) (int, bool) {
 	if text == "" || len(text) > 1 && text[0] == '0' || strings.Trim(text, "0123456789") != "" {
 		return 0, false
 	}
 	n, err := strconv.Atoi(text)
-	return n, err == nil && n <= most
+	return n, err == nil && n <= limit
 }
 
 // String returns the list in the server's format, which [ParseNodes] can parse.

@@ -223,16 +223,16 @@ func (p Param) enum(text string, bad func(Reason, string)) string {
 // path rejects the paths that the server would, as far as the text alone shows
 // (dss_verify_lsnr_path, dss_verify_lock_file_path).
 func (p Param) path(text string, bad func(Reason, string)) {
-	special, most := "|;&$><`!", maxLockPath
+	special, limit := "|;&$><`!", maxLockPath
 	switch p.Name {
 	case nameSocketDir:
-		special, most = special+"%", maxSocketDir
+		special, limit = special+"%", maxSocketDir
 	case nameLockPath, nameOldLockPath:
 	default:
 		if text == "" {
 			return
 		}
-		most = 255
+		limit = 255
 		if p.Name != nameLogHome && p.Name != "LOG_ALARM_HOME" {
 			special = ""
 		}
@@ -249,10 +249,10 @@ func (p Param) path(text string, bad func(Reason, string)) {
 	case text[0] != '/':
 		bad(ReasonRelativePath, "")
 	}
-	if len(text) > most {
-		bad(ReasonPathLength, "at most "+strconv.Itoa(most)+" bytes")
+	if len(text) > limit {
+		bad(ReasonPathLength, "at most "+strconv.Itoa(limit)+" bytes")
 	}
-	if socket := SocketPath(text); p.Name == nameSocketDir && len(text) <= most && len(socket) > MaxSocketPath {
+	if socket := SocketPath(text); p.Name == nameSocketDir && len(text) <= limit && len(socket) > MaxSocketPath {
 		bad(ReasonPathLength, fmt.Sprintf("%s would have %d bytes, a socket's path has at most %d", SocketName, len(socket), MaxSocketPath))
 	}
 }

@@ -65,7 +65,7 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 		}
 		fields := strings.Fields(line.text)
 		if len(fields) == len(header)-1 && at[0] == 0 && at[1] == 1 {
-			name, count, ok := runTogether(fields[0])
+			name, count, ok := mergedColumns(fields[0])
 			if !ok {
 				return nil, line.bad("lsvg", "name and volume_count run together; use the detailed form")
 			}
@@ -87,9 +87,9 @@ func parseSpaceTable(lines []outputLine, m Measure) ([]Space, error) {
 	return nil, &OutputError{Verb: "lsvg", Reason: "the output is truncated"}
 }
 
-// runTogether separates a name from the volume count that follows it. This is possible only if the
+// mergedColumns separates a name from the volume count that follows it. This is possible only if the
 // name does not end in a digit.
-func runTogether(text string) (name, count string, ok bool) {
+func mergedColumns(text string) (name, count string, ok bool) {
 	name = strings.TrimRight(text, "0123456789")
 	count = text[len(name):]
 	// A group has at most 256 volumes, and a name of 13 characters is still followed by a space.

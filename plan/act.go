@@ -35,13 +35,13 @@ func (m machine) run(ctx context.Context, timeout time.Duration, exits []int, c 
 	if err != nil {
 		return result, err
 	}
-	if !wellEnded(result.Exit, exits) {
+	if !succeeded(result.Exit, exits) {
 		return result, &ExitError{path.Base(c.Args[0]), result.Exit, reason(result.Stderr, result.Stdout)}
 	}
 	return result, nil
 }
 
-func wellEnded(exit int, well []int) bool {
+func succeeded(exit int, well []int) bool {
 	if len(well) == 0 {
 		return exit == 0
 	}
@@ -125,7 +125,7 @@ func (m machine) holds(ctx context.Context, c Check) (ok bool, reason string, er
 		if err != nil {
 			return false, "", err
 		}
-		reason := look.judge(result)
+		reason := look.evaluate(result)
 		return reason == "", reason, nil
 	case Holds:
 		reason, err := look.Ask(ctx)
@@ -150,10 +150,10 @@ func (m machine) test(ctx context.Context, function, file string) (bool, string,
 	return true, "", nil
 }
 
-// judge returns the reason why r does not satisfy the check, or "" if it does.
-func (p Prints) judge(r Result) string {
+// evaluate returns the reason why r does not satisfy the check, or "" if it does.
+func (p Prints) evaluate(r Result) string {
 	out := string(r.Stdout) + string(r.Stderr)
-	if !wellEnded(r.Exit, p.Exit) {
+	if !succeeded(r.Exit, p.Exit) {
 		return (&ExitError{path.Base(p.Args[0]), r.Exit, reason(r.Stderr, r.Stdout)}).Error()
 	}
 	for _, h := range p.Has {

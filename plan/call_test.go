@@ -19,9 +19,9 @@ func TestCallsAreDoneByTheProgram(t *testing.T) {
 	var on bool
 	var calls int
 	set := func(to bool) func(context.Context, func(plan.Advance)) error {
-		return func(_ context.Context, say func(plan.Advance)) error {
+		return func(_ context.Context, report func(plan.Advance)) error {
 			calls++
-			say(plan.Advance{Text: "half", Part: 0.5, Left: time.Minute})
+			report(plan.Advance{Text: "half", Part: 0.5, Left: time.Minute})
 			on = to
 			return nil
 		}

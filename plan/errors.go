@@ -98,7 +98,7 @@ func lastLine(outputs ...[]byte) string {
 // error, as programs that initialize a database print it, and otherwise takes the last line that is
 // not about cleanup.
 func reason(outputs ...[]byte) string {
-	told := make([][]byte, 0, len(outputs))
+	reported := make([][]byte, 0, len(outputs))
 	for _, out := range outputs {
 		var rest []byte
 		for line := range bytes.Lines(out) {
@@ -111,15 +111,15 @@ func reason(outputs ...[]byte) string {
 				rest = append(rest, line...)
 			}
 		}
-		told = append(told, rest)
+		reported = append(reported, rest)
 	}
-	return lastLine(told...)
+	return lastLine(reported...)
 }
 
 func shorten(line string) string {
-	const most = 300
-	if len(line) > most {
-		return line[:most] + "..."
+	const limit = 300
+	if len(line) > limit {
+		return line[:limit] + "..."
 	}
 	return line
 }

@@ -48,7 +48,7 @@ func (r *Runner) together(ctx context.Context, steps []Step, l *ledger) error {
 	if len(steps) == 1 {
 		return r.step(ctx, steps[0], l)
 	}
-	one := r.oneAtATime()
+	one := r.serialized()
 	errs := make([]error, len(steps))
 	free := make(chan struct{}, r.Parallel)
 	var failed atomic.Bool
@@ -73,9 +73,9 @@ func (r *Runner) together(ctx context.Context, steps []Step, l *ledger) error {
 	return errors.Join(errs...)
 }
 
-// oneAtATime returns a copy of the runner whose callbacks are each serialized. Report is not
+// serialized returns a copy of the runner whose callbacks are each serialized. Report is not
 // blocked while Confirm waits for the operator.
-func (r *Runner) oneAtATime() *Runner {
+func (r *Runner) serialized() *Runner {
 	one := *r
 	var reports, questions, secrets sync.Mutex
 	if r.Report != nil {

@@ -186,7 +186,7 @@ func (r *Runner) step(ctx context.Context, s Step, p *ledger) error {
 		return fail(PhaseLook, "", context.Cause(ctx))
 	}
 	if state == StateUndoing {
-		if err := r.takeBack(ctx, s, p); errors.Is(err, ErrNoWayBack) {
+		if err := r.undoStep(ctx, s, p); errors.Is(err, ErrNoWayBack) {
 			state = StateBegun
 		} else if err != nil {
 			return err
@@ -208,7 +208,7 @@ func (r *Runner) step(ctx context.Context, s Step, p *ledger) error {
 		return fail(PhaseLook, "", ErrOutcome)
 	}
 	if state == StateBegun && s.Again == AgainUndo {
-		if err := r.takeBack(ctx, s, p); err != nil {
+		if err := r.undoStep(ctx, s, p); err != nil {
 			return err
 		}
 	}
@@ -288,8 +288,8 @@ func (r *Runner) isDone(ctx context.Context, s Step, wait bool) (bool, error) {
 	return len(s.After) > 0, nil
 }
 
-// takeBack undoes a step.
-func (r *Runner) takeBack(ctx context.Context, s Step, p *ledger) error {
+// undoStep undoes a step.
+func (r *Runner) undoStep(ctx context.Context, s Step, p *ledger) error {
 	if err := r.save(ctx, p, s, Record{State: StateUndoing}); err != nil {
 		return err
 	}
@@ -331,7 +331,7 @@ func (r *Runner) Undo(ctx context.Context) (err error) {
 			}
 			continue
 		}
-		if err := r.takeBack(ctx, s, l); err != nil {
+		if err := r.undoStep(ctx, s, l); err != nil {
 			return err
 		}
 	}

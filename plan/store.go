@@ -59,8 +59,8 @@ type Store interface {
 // ErrBusy means that another process is running the plan.
 var ErrBusy = errors.New("plan: another process is running the plan")
 
-// lockPatience is how long Lock waits for the lock.
-const lockPatience = 300 * time.Millisecond
+// lockTimeout is how long Lock waits for the lock.
+const lockTimeout = 300 * time.Millisecond
 
 // FileStore saves progress in the file at Path, which is replaced atomically, and locks a file next
 // to it (".lock"). Neither file contains secrets.
@@ -74,7 +74,7 @@ func (f FileStore) Lock(ctx context.Context) (func() error, error) {
 	}
 	// A child that this process is forking holds the lock of an earlier run until it calls exec, so
 	// wait briefly.
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	if err := filelock.Wait(ctx, lock); err != nil {
 		err = errors.Join(err, lock.Close())

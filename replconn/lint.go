@@ -35,8 +35,8 @@ func Lint(slot Slot, text string) Findings {
 	l.reading(ReaderServer, server, doc)
 	l.reading(ReaderGsCtl, ctl, doc)
 	if bad != nil {
-		l.instead(ReaderServer, server, bad.Problems)
-		l.instead(ReaderGsCtl, ctl, bad.Problems)
+		l.alternative(ReaderServer, server, bad.Problems)
+		l.alternative(ReaderGsCtl, ctl, bad.Problems)
 	}
 	l.file()
 	if err == nil {
@@ -96,8 +96,8 @@ func (l *linter) reading(r Reader, got Reading, doc Document) {
 	}
 }
 
-// instead reports how a scanner interprets the fields that Parse rejects.
-func (l *linter) instead(r Reader, got Reading, problems []Problem) {
+// alternative reports how a scanner interprets the fields that Parse rejects.
+func (l *linter) alternative(r Reader, got Reading, problems []Problem) {
 	sc, ok := got.Effective()
 	if !ok {
 		return

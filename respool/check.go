@@ -189,14 +189,14 @@ func (k *checker) params() {
 		switch value := k.c.Params[name]; {
 		case strings.ToLower(name) != name || name == "":
 			k.bad("Params", "%q: want the name in lower case", name)
-		case isMade(name):
+		case isGenerated(name):
 			k.bad("Params", "%s: is generated from the description and cannot be set here", name)
 		case strings.ContainsAny(value, "'\\#\n\r\x00"):
 			k.bad("Params", "%s: gs_guc corrupts quotes, backslashes and '#' in a value", name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(k.c.DSSParams)) {
-		if slices.Contains(madeDSS(), strings.ToUpper(name)) {
+		if slices.Contains(generatedDSS(), strings.ToUpper(name)) {
 			k.bad("DSSParams", "%s: is generated from the description and cannot be set here", name)
 		}
 	}

@@ -36,9 +36,9 @@ func (d Dual) Plan() (plan.Plan, error) {
 	primary, standby := d.Sides()
 	fresh := standby
 	fresh.side = &side{dual: &d, standby: true, fresh: true}
-	p := maker{c: primary, prefix: "primary cluster: "}
-	s := maker{c: fresh, prefix: "standby cluster: "}
-	for _, m := range []*maker{&p, &s} {
+	p := planBuilder{c: primary, prefix: "primary cluster: "}
+	s := planBuilder{c: fresh, prefix: "standby cluster: "}
+	for _, m := range []*planBuilder{&p, &s} {
 		m.notes()
 		m.files()
 		m.groups()
@@ -56,7 +56,7 @@ func (d Dual) Plan() (plan.Plan, error) {
 		}})
 		s.build()
 		s.notef("After the build, start the managers of %s with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-		return plan.Plan{Name: name, Notes: unique(slices.Concat(p.told, s.told, d.warnings())), Steps: slices.Concat(p.steps, s.steps), Reworded: reworded()}, nil
+		return plan.Plan{Name: name, Notes: unique(slices.Concat(p.noteLines, s.noteLines, d.warnings())), Steps: slices.Concat(p.steps, s.steps), Reworded: reworded()}, nil
 	}
 	p.start()
 	p.verify()
@@ -65,7 +65,7 @@ func (d Dual) Plan() (plan.Plan, error) {
 	s.follow()
 	p.joined(partPrimary)
 	s.joined(partStandby)
-	notes := slices.Concat(p.told, s.told, d.warnings())
+	notes := slices.Concat(p.noteLines, s.noteLines, d.warnings())
 	// The steps that verify the connection come last.
 	steps := slices.Concat(p.steps[:len(p.steps)-1], s.steps[:len(s.steps)-1], p.steps[len(p.steps)-1:], s.steps[len(s.steps)-1:])
 	return plan.Plan{Name: name, Notes: unique(notes), Steps: steps, Reworded: reworded()}, nil
@@ -83,7 +83,7 @@ func (d Dual) CopyPlan() (plan.Plan, error) {
 		return plan.Plan{}, fmt.Errorf("%w: Manager.Kind: want %q", ErrInvalid, ManagerNodes)
 	}
 	_, standby := d.Sides()
-	s := maker{c: standby}
+	s := planBuilder{c: standby}
 	built := standby.Members[0].builtMark()
 	s.add(0, plan.Step{Name: "both clusters", Why: "all data of " + d.Standby.Name + " will be replaced", Do: []plan.Op{
 		plan.Ask{Question: "Are the managers and servers of " + d.Standby.Name + " stopped, and does " + d.Primary.Name + " accept writes?"},
@@ -91,7 +91,7 @@ func (d Dual) CopyPlan() (plan.Plan, error) {
 	}, After: []plan.Check{{What: "the marker of an earlier copy is removed", Look: plan.Missing{Path: built}}}})
 	s.build()
 	s.notef("Afterwards, delete the stored records of %s, and start its managers with %s as Config.Source.", d.Standby.Name, d.Primary.Name)
-	return plan.Plan{Name: "copy " + d.Primary.Name + " to " + d.Standby.Name, Notes: s.told, Steps: s.steps, Reworded: reworded()}, nil
+	return plan.Plan{Name: "copy " + d.Primary.Name + " to " + d.Standby.Name, Notes: s.noteLines, Steps: s.steps, Reworded: reworded()}, nil
 }
 
 func (d Dual) warnings() []string {
@@ -132,7 +132,7 @@ func (m Member) builtMark() string { return path.Join(m.DSSHome, "cfg", "built")
 
 // build copies the primary cluster's data through the first member, with a single dssserver running
 // in maintenance mode.
-func (m *maker) build() {
+func (m *planBuilder) build() {
 	member := m.c.Members[0]
 	for i, o := range m.c.Members {
 		if m.c.Manager.Kind == ManagerNodes {
@@ -141,7 +141,7 @@ func (m *maker) build() {
 		m.add(i, plan.Step{
 			Name: "stop of dssserver of " + o.Name, Why: "the build needs exclusive access to the volumes",
 			Do:    []plan.Op{m.stopServer(i)},
-			After: []plan.Check{{What: "the dssserver has stopped responding", Look: m.c.asked(i, serverGone), Within: waitServer}},
+			After: []plan.Check{{What: "the dssserver has stopped responding", Look: m.c.serverCheck(i, serverGone), Within: waitServer}},
 		})
 	}
 	m.maintain(0, "maintenance of the volumes")
@@ -152,7 +152,7 @@ func (m *maker) build() {
 	built := member.builtMark()
 	m.add(0, plan.Step{
 		Name: "build of " + member.Name, Why: "a full copy from the primary cluster",
-		Before: []plan.Check{{What: "dssserver is in maintenance mode", Look: m.c.asked(0, serverMaintain)}},
+		Before: []plan.Check{{What: "dssserver is in maintenance mode", Look: m.c.serverCheck(0, serverMaintain)}},
 		Do:     []plan.Op{plan.Run{Args: args, Timeout: 14 * 24 * time.Hour}, plan.File{Path: built, Perm: 0o600, Text: "cross_cluster_full\n", Replace: true}},
 		After:  []plan.Check{exists("the build has completed successfully", built)},
 		Undo:   []plan.Op{plan.Run{Args: []string{"rm", "-f", built}}},
@@ -161,7 +161,7 @@ func (m *maker) build() {
 }
 
 // follow starts the standby cluster in standby mode.
-func (m *maker) follow() {
+func (m *planBuilder) follow() {
 	c := m.c
 	if settings := c.side.inst(c); len(settings) > 0 {
 		for i, member := range c.Members {
@@ -183,14 +183,14 @@ func (m *maker) follow() {
 		}})
 	}
 	for i, member := range c.Members {
-		m.server(i, "dssserver of "+member.Name+" as standby", c.asked(i, serverOpen))
+		m.server(i, "dssserver of "+member.Name+" as standby", c.serverCheck(i, serverOpen))
 	}
 	m.start()
 }
 
 // joined verifies that the clusters are connected: the primary cluster has a WAL sender and the
 // standby cluster has a receiver. gs_ddr uses the same test.
-func (m *maker) joined(p part) {
+func (m *planBuilder) joined(p part) {
 	words := []string{"peer_role : Primary", "peer_state : Normal"}
 	if p == partPrimary {
 		words[0] = "peer_role : StandbyCluster_Standby"

@@ -90,8 +90,8 @@ func ExampleLint() {
 	for _, f := range respool.Lint(in).Errors() {
 		fmt.Printf("%s:%d: %s\n  %s\n  %s\n", f.File, f.Line, f.Key, f.Reason, f.Mend)
 	}
-	mended, _ := respool.Mend(in)
-	fmt.Print(mended.Sites[0].Nodes[0].Postgres.Text)
+	repaired, _ := respool.Mend(in)
+	fmt.Print(repaired.Sites[0].Nodes[0].Postgres.Text)
 	// Output:
 	// /srv/dss0/cfg/dss_inst.ini:4: DISK_LOCK_FILE_PATH
 	//   has a different name in this release: write _DISK_LOCK_FILE_PATH

@@ -21,8 +21,8 @@ import (
 // Setting is one parameter and its value.
 type Setting struct{ Name, Value string }
 
-// madeDSS lists the dss_inst.ini parameters that are generated from a description.
-func madeDSS() []string {
+// generatedDSS lists the dss_inst.ini parameters that are generated from a description.
+func generatedDSS() []string {
 	return []string{"INST_ID", "DSS_NODES_LIST", "LSNR_PATH", "STORAGE_MODE", "_DISK_LOCK_FILE_PATH", "DISK_LOCK_FILE_PATH",
 		"DSS_CM_SO_NAME", "_SHM_KEY", "CLUSTER_RUN_MODE", "XLOG_VG_ID", "IFILE"}
 }
@@ -91,8 +91,8 @@ func (c Cluster) Simulation() string {
 	return fmt.Sprintf("REFORMER_ID = 0\nBITMAP_ONLINE = %d\n", uint64(1)<<len(c.Members)-1)
 }
 
-// isMade reports whether a postgresql.conf parameter is generated from the description.
-func isMade(name string) bool {
+// isGenerated reports whether a postgresql.conf parameter is generated from the description.
+func isGenerated(name string) bool {
 	if strings.HasPrefix(name, "cross_cluster_replconninfo") {
 		return true
 	}

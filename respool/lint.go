@@ -172,11 +172,11 @@ func Lint(in Input) Report {
 		}
 	}
 	found := slices.Compact(l.found)
-	return Report{found, unjudged(l.missing)}
+	return Report{found, unchecked(l.missing)}
 }
 
-// unjudged merges the missing inputs of each rule into one entry.
-func unjudged(missing map[Rule][]string) []Unjudged {
+// unchecked merges the missing inputs of each rule into one entry.
+func unchecked(missing map[Rule][]string) []Unjudged {
 	var all []Unjudged
 	for r, needs := range missing {
 		slices.Sort(needs)

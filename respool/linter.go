@@ -130,8 +130,8 @@ type at struct {
 	key  string
 }
 
-func (l *linter) add(severity Severity, site *siteView, node *nodeView, where at, reason, mend string) {
-	f := Finding{Rule: l.rule, Severity: severity, File: where.file, Line: where.line, Key: where.key, Reason: reason, Mend: mend}
+func (l *linter) add(severity Severity, site *siteView, node *nodeView, where at, reason, fix string) {
+	f := Finding{Rule: l.rule, Severity: severity, File: where.file, Line: where.line, Key: where.key, Reason: reason, Mend: fix}
 	if site != nil {
 		f.Site = site.Name
 	}
@@ -141,12 +141,12 @@ func (l *linter) add(severity Severity, site *siteView, node *nodeView, where at
 	l.found = append(l.found, f)
 }
 
-func (l *linter) bad(n *nodeView, where at, reason, mend string) {
-	l.add(SeverityError, nil, n, where, reason, mend)
+func (l *linter) bad(n *nodeView, where at, reason, fix string) {
+	l.add(SeverityError, nil, n, where, reason, fix)
 }
 
-func (l *linter) warn(n *nodeView, where at, reason, mend string) {
-	l.add(SeverityWarning, nil, n, where, reason, mend)
+func (l *linter) warn(n *nodeView, where at, reason, fix string) {
+	l.add(SeverityWarning, nil, n, where, reason, fix)
 }
 
 // guc returns the location of a postgresql.conf parameter.
@@ -262,9 +262,9 @@ func (l *linter) withFacts(nodes []*nodeView, what string, has func(Facts) bool)
 }
 
 func quoteShort(s string) string {
-	const most = 80
-	if len(s) > most {
-		return strconv.Quote(s[:most]) + "..."
+	const limit = 80
+	if len(s) > limit {
+		return strconv.Quote(s[:limit]) + "..."
 	}
 	return strconv.Quote(s)
 }

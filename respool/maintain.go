@@ -12,7 +12,7 @@ import (
 // instances creates the databases when no manager is running yet to choose the DSS master. Each
 // database is created through its own dssserver in maintenance mode, one at a time, because two
 // such servers would both write the metadata.
-func (m *maker) instances() {
+func (m *planBuilder) instances() {
 	for i, member := range m.c.Members {
 		m.maintain(i, "maintenance of the volumes by "+member.Name)
 		m.database(i)
@@ -22,15 +22,15 @@ func (m *maker) instances() {
 }
 
 // maintain starts a dssserver that makes itself master without consulting CM.
-func (m *maker) maintain(i int, name string) {
-	m.server(i, name, m.c.asked(i, serverMaintain))
+func (m *planBuilder) maintain(i int, name string) {
+	m.server(i, name, m.c.serverCheck(i, serverMaintain))
 	s := &m.steps[len(m.steps)-1]
 	s.Env, s.Before = append(slices.Clone(m.c.Env(i)), "DSS_MAINTAIN=TRUE"), nil
 }
 
-func (m *maker) endMaintenance(i int, name string) {
+func (m *planBuilder) endMaintenance(i int, name string) {
 	m.add(i, plan.Step{
 		Name: name, Do: []plan.Op{m.stopServer(i)},
-		After: []plan.Check{{What: "dssserver does not respond", Look: m.c.asked(i, serverGone), Within: waitServer}},
+		After: []plan.Check{{What: "dssserver does not respond", Look: m.c.serverCheck(i, serverGone), Within: waitServer}},
 	})
 }

@@ -37,7 +37,7 @@ func (c Cluster) Plan() (plan.Plan, error) {
 	if c.Manager.Kind == ManagerNodes && !c.Release.Can(release.DSSMaintain) {
 		return plan.Plan{}, fmt.Errorf("%w: Manager.Kind: in release %s dssserver cannot become master without CM, and the %s start only after the plan", ErrInvalid, c.Release, ManagerNodes)
 	}
-	m := maker{c: c}
+	m := planBuilder{c: c}
 	m.notes()
 	m.files()
 	m.groups()
@@ -49,23 +49,23 @@ func (c Cluster) Plan() (plan.Plan, error) {
 		m.start()
 		m.verify()
 	}
-	return plan.Plan{Name: "create the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.told, Steps: m.steps, Reworded: reworded()}, nil
+	return plan.Plan{Name: "create the resource-pooling cluster " + c.Name + ", release " + c.Release.String(), Notes: m.noteLines, Steps: m.steps, Reworded: reworded()}, nil
 }
 
-// maker builds the steps for one cluster. The names, reasons and notes of the steps are part of the
-// plan's fingerprint, so changing them invalidates stored progress.
-type maker struct {
-	c      Cluster
-	prefix string // prepended to each step's name in a dual cluster
-	told   []string
-	steps  []plan.Step
+// planBuilder builds the steps for one cluster. The text of the steps is part of the plan's
+// fingerprint: step names must not change, and a reworded description needs an entry in reworded.
+type planBuilder struct {
+	c         Cluster
+	prefix    string // prepended to each step's name in a dual cluster
+	noteLines []string
+	steps     []plan.Step
 }
 
-func (m *maker) notef(format string, args ...any) {
-	m.told = append(m.told, fmt.Sprintf(format, args...))
+func (m *planBuilder) notef(format string, args ...any) {
+	m.noteLines = append(m.noteLines, fmt.Sprintf(format, args...))
 }
 
-func (m *maker) notes() {
+func (m *planBuilder) notes() {
 	c := m.c
 	m.notef("openGauss %s is installed in %s on every host, and everything runs as its user, %s.", c.Release, c.Install.Home, c.Install.OS)
 	switch c.Manager.Kind {
@@ -87,7 +87,7 @@ func (m *maker) notes() {
 }
 
 // add adds a step for a member.
-func (m *maker) add(member int, s plan.Step) {
+func (m *planBuilder) add(member int, s plan.Step) {
 	s.Name = m.prefix + s.Name
 	s.Host = m.c.Members[member].Host
 	s.Env = m.c.Env(member)
@@ -95,8 +95,8 @@ func (m *maker) add(member int, s plan.Step) {
 	m.steps = append(m.steps, s)
 }
 
-// firsts returns the first member on each host.
-func (c Cluster) firsts() []int {
+// firstPerHost returns the first member on each host.
+func (c Cluster) firstPerHost() []int {
 	var firsts []int
 	for i, a := range c.Members {
 		if !slices.ContainsFunc(c.Members[:i], func(b Member) bool { return b.Host == a.Host }) {
@@ -111,7 +111,7 @@ func exists(what, file string) plan.Check {
 }
 
 // files adds the steps that create directories, volumes and configuration.
-func (m *maker) files() {
+func (m *planBuilder) files() {
 	c := m.c
 	for i, member := range c.Members {
 		dirs := []string{member.DSSHome, path.Join(member.DSSHome, "cfg"), path.Join(member.DSSHome, "log"), path.Dir(member.DataDir), c.Install.Logs}
@@ -164,7 +164,7 @@ func (m *maker) files() {
 			Undo: []plan.Op{plan.Run{Args: []string{"rm", "-f", dss.InstPath(member.DSSHome), dss.VGsPath(member.DSSHome), member.envPath()}}}})
 	}
 	if c.Manager.Kind == ManagerSimulation {
-		for _, i := range c.firsts() {
+		for _, i := range c.firstPerHost() {
 			m.add(i, plan.Step{
 				Name: "simulated CM for " + c.Members[i].Name, Why: "instance 0 is the primary, and all instances are online",
 				Do:    []plan.Op{plan.File{Path: c.Manager.File, Perm: 0o600, Text: c.Simulation()}},
@@ -179,7 +179,7 @@ func (m *maker) files() {
 const headerMark = "valid_flag = 1597463007"
 
 // groups adds the steps that create the volume groups and register the hosts with them.
-func (m *maker) groups() {
+func (m *planBuilder) groups() {
 	c := m.c
 	for _, g := range c.Groups {
 		// For an empty volume, this command prints the same lines with zeros and no name.
@@ -214,7 +214,7 @@ func (m *maker) groups() {
 	}
 }
 
-func (m *maker) server(i int, name string, open plan.Prints) {
+func (m *planBuilder) server(i int, name string, open plan.Prints) {
 	home := m.c.Members[i].DSSHome
 	m.add(i, plan.Step{
 		Name:   name,
@@ -227,14 +227,14 @@ func (m *maker) server(i int, name string, open plan.Prints) {
 
 // agent returns a check that CM's agent is present. Without it, no dssserver becomes master and a
 // database exits immediately.
-func (m *maker) agent() []plan.Check {
+func (m *planBuilder) agent() []plan.Check {
 	if m.c.Manager.Kind != ManagerCM || m.c.Manager.Socket == "" {
 		return nil
 	}
 	return []plan.Check{exists("CM's agent or its substitute has created its socket", m.c.Manager.Socket)}
 }
 
-func (m *maker) stopServer(i int) plan.Run {
+func (m *planBuilder) stopServer(i int) plan.Run {
 	return plan.Run{Args: []string{"dsscmd", "stopdss", "-U", m.c.Members[i].ConnPath()}, Exit: []int{0, 255}} // 255: the server is not running
 }
 
@@ -250,11 +250,11 @@ func (c Cluster) shared() (dirs, files []string) {
 	return dirs, []string{"+" + c.Data + "/pg_control", "+" + c.Data + "/pg_control.backup"}
 }
 
-// made returns the marker file that is written after gs_initdb succeeds.
-func (m Member) made() string { return path.Join(m.DSSHome, "cfg", "initialised") }
+// initMarker returns the marker file that is written after gs_initdb succeeds.
+func (m Member) initMarker() string { return path.Join(m.DSSHome, "cfg", "initialised") }
 
 // databases runs gs_initdb for each member, starting with instance 0, and writes the settings.
-func (m *maker) databases() {
+func (m *planBuilder) databases() {
 	for i := range m.c.Members {
 		m.database(i)
 	}
@@ -263,12 +263,12 @@ func (m *maker) databases() {
 	}
 }
 
-func (m *maker) database(i int) {
+func (m *planBuilder) database(i int) {
 	c, member := m.c, m.c.Members[i]
 	const shown = "base" // exists in the data group once a database has been created
 	ls := []string{"dsscmd", "ls", "-p", "+" + c.Data, "-U", member.ConnPath()}
 	before := plan.Check{What: "the data volume group contains no database", Look: plan.Prints{Args: ls, Lacks: []string{" " + shown + " "}}}
-	undo := []plan.Op{plan.Run{Args: []string{"rm", "-rf", member.made(), member.DataDir}}}
+	undo := []plan.Op{plan.Run{Args: []string{"rm", "-rf", member.initMarker(), member.DataDir}}}
 	if i > 0 {
 		before = plan.Check{What: "instance 0 has been created", Look: plan.Prints{Args: ls, Has: []string{" " + shown + " "}}}
 	} else {
@@ -277,12 +277,12 @@ func (m *maker) database(i int) {
 	m.add(i, plan.Step{
 		Name: "database " + member.Name,
 		Before: []plan.Check{{What: "the data directory is empty", Look: plan.Missing{Path: member.DataDir}}, before,
-			{What: "its dssserver is open", Look: c.asked(i, serverOpen), Within: waitServer}},
+			{What: "its dssserver is open", Look: c.serverCheck(i, serverOpen), Within: waitServer}},
 		Do: []plan.Op{
 			plan.Run{Args: c.InitArgs(i), Secret: Password, SecretOption: "--pwfile=", Timeout: time.Hour},
-			plan.File{Path: member.made(), Perm: 0o600, Text: member.DataDir + "\n", Replace: true},
+			plan.File{Path: member.initMarker(), Perm: 0o600, Text: member.DataDir + "\n", Replace: true},
 		},
-		After: []plan.Check{exists("gs_initdb has completed successfully", member.made())},
+		After: []plan.Check{exists("gs_initdb has completed successfully", member.initMarker())},
 		Undo:  undo,
 		Again: plan.AgainUndo,
 	})
@@ -290,7 +290,7 @@ func (m *maker) database(i int) {
 
 // clear removes what gs_initdb created in the volume groups. Missing entries are not an error,
 // because gs_initdb may have been interrupted.
-func (m *maker) clear(member Member) []plan.Op {
+func (m *planBuilder) clear(member Member) []plan.Op {
 	dirs, files := m.c.shared()
 	var ops []plan.Op
 	for _, d := range dirs {
@@ -305,7 +305,7 @@ func (m *maker) clear(member Member) []plan.Op {
 }
 
 // settings writes postgresql.conf and pg_hba.conf of a member.
-func (m *maker) settings(i int) {
+func (m *planBuilder) settings(i int) {
 	c, member := m.c, m.c.Members[i]
 	settings, rules := c.Settings(i), c.Rules()
 	file, hba := path.Join(member.DataDir, "postgresql.conf"), path.Join(member.DataDir, "pg_hba.conf")
@@ -328,7 +328,7 @@ func (m *maker) settings(i int) {
 }
 
 // start starts the databases, beginning with the intended primary.
-func (m *maker) start() {
+func (m *planBuilder) start() {
 	for i := range m.c.Members {
 		role := "Standby"
 		switch {
@@ -341,7 +341,7 @@ func (m *maker) start() {
 	}
 }
 
-func (m *maker) startDatabase(i int, role string) {
+func (m *planBuilder) startDatabase(i int, role string) {
 	c, member := m.c, m.c.Members[i]
 	args := []string{"gaussdb", "-D", member.DataDir}
 	if c.side != nil && c.Release.Can(release.RunModeFlag) {
@@ -349,7 +349,7 @@ func (m *maker) startDatabase(i int, role string) {
 	} else if c.side != nil && i == 0 {
 		args = append(args, "-M", strings.TrimPrefix(c.side.runMode(), "cluster_"))
 	}
-	before := []plan.Check{{What: "its dssserver is open", Look: c.asked(i, serverOpen), Within: waitServer}}
+	before := []plan.Check{{What: "its dssserver is open", Look: c.serverCheck(i, serverOpen), Within: waitServer}}
 	before = append(before, m.agent()...)
 	if c.side != nil && c.side.dual.Shared != nil {
 		before = append(before, exists("the shared WAL file exists", c.side.dual.Shared.Path))
@@ -363,7 +363,7 @@ func (m *maker) startDatabase(i int, role string) {
 }
 
 // query checks a database's role, ignoring differences in white space.
-func (m *maker) query(i int, role string) plan.Prints {
+func (m *planBuilder) query(i int, role string) plan.Prints {
 	return squeezed([]string{"local_role : " + role, "db_state : Normal"}, "gs_ctl", "query", "-D", m.c.Members[i].DataDir)
 }
 
@@ -373,12 +373,12 @@ func squeezed(words []string, args ...string) plan.Prints {
 	return plan.Prints{Args: append([]string{"sh", "-c", `"$@" 2>&1 | tr -s '\t ' ' '`, "sh"}, args...), Has: words}
 }
 
-func (m *maker) stopDatabase(i int) plan.Run {
+func (m *planBuilder) stopDatabase(i int) plan.Run {
 	return plan.Run{Args: []string{"gs_ctl", "stop", "-D", m.c.Members[i].DataDir, "-m", "fast"}, Exit: []int{0, 1}} // 1: the server is not running
 }
 
 // verify checks the state of the cluster after the reform.
-func (m *maker) verify() {
+func (m *planBuilder) verify() {
 	c := m.c
 	s := plan.Step{Name: "check of the cluster", After: []plan.Check{
 		{What: "every volume group exists", Look: plan.Prints{Args: []string{"dsscmd", "lsvg", "-U", c.Members[0].ConnPath()}, Has: groupWords(c)}},

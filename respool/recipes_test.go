@@ -215,20 +215,20 @@ func mustFind(t *testing.T, in respool.Input, wanted []string) {
 // twice is mending once.
 func TestMendLeavesTheRestAlone(t *testing.T) {
 	clean := input(pool("/srv/x"))
-	out, mended := respool.Mend(clean)
-	if len(mended) > 0 || print(out) != print(clean) {
-		t.Errorf("mended %s", lines(mended))
+	out, repaired := respool.Mend(clean)
+	if len(repaired) > 0 || print(out) != print(clean) {
+		t.Errorf("mended %s", lines(repaired))
 	}
 	for _, sites := range [][]respool.Site{{recipeA(t)}, recipeB(t)} {
 		in := respool.Input{Release: release.V700RC2, Sites: sites}
 		before := print(in)
-		once, mended := respool.Mend(in)
+		once, repaired := respool.Mend(in)
 		twice, again := respool.Mend(once)
 		if print(in) != before {
 			t.Error("the argument was changed")
 		}
-		if len(mended) == 0 || len(again) > 0 || print(once) != print(twice) {
-			t.Errorf("mended %d, then %s", len(mended), lines(again))
+		if len(repaired) == 0 || len(again) > 0 || print(once) != print(twice) {
+			t.Errorf("mended %d, then %s", len(repaired), lines(again))
 		}
 		for _, f := range respool.Lint(once).Errors() {
 			if !strings.Contains(f.Reason, "the password has fewer than 8 characters") { // only a person can choose another

@@ -18,9 +18,9 @@ import (
 // read-only
 var programs = []string{"gs_initdb", "gs_ctl", "gs_guc", "gaussdb", "dssserver", "dsscmd", "perctrl", "pg_controldata", "gsql", "cm_ctl"}
 
-// refuses returns the severity of an option that appears in older guides. The tools of 7.0.0-RC2
+// rejects returns the severity of an option that appears in older guides. The tools of 7.0.0-RC2
 // are known to fail on it; those of 5.1.0 to 7.0.0-RC1 were not checked.
-func (c command) refuses() Severity {
+func (c command) rejects() Severity {
 	if release.Of(release.V700RC2).Has(c.l.in.Release) {
 		return SeverityError
 	}
@@ -56,12 +56,12 @@ type command struct {
 	args  []string
 }
 
-func (c command) bad(reason, mend string) {
-	c.l.add(SeverityError, c.site, nil, c.where, reason, mend)
+func (c command) bad(reason, fix string) {
+	c.l.add(SeverityError, c.site, nil, c.where, reason, fix)
 }
 
-func (c command) warn(reason, mend string) {
-	c.l.add(SeverityWarning, c.site, nil, c.where, reason, mend)
+func (c command) warn(reason, fix string) {
+	c.l.add(SeverityWarning, c.site, nil, c.where, reason, fix)
 }
 
 // flag returns the value of a short option, and whether the option is present.
@@ -96,7 +96,7 @@ func (c command) check(started map[string]int) {
 		}
 	case "pg_controldata":
 		if _, ok := c.flag("-I"); ok && c.l.in.Release.Can(release.RunModeFlag) {
-			c.l.add(c.refuses(), c.site, nil, c.where, "has no option -I and exits with status 1", "remove it: the cluster has a single control file")
+			c.l.add(c.rejects(), c.site, nil, c.where, "has no option -I and exits with status 1", "remove it: the cluster has a single control file")
 		}
 	case "gs_initdb":
 		if _, ok := c.flag("-X"); ok && slices.Contains(c.args, "--enable-dss") {
@@ -127,17 +127,17 @@ func (c command) gsCtl(verb string, started map[string]int) {
 		c.wantDual("move the lock dms_reformer_lock instead; the reform does the rest")
 	case "build":
 		if _, ok := c.flag("-g"); ok && c.l.in.Release.Can(release.RunModeFlag) {
-			c.l.add(c.refuses(), c.site, nil, c.where, "gs_ctl does not support -g and exits with an error", "remove it")
+			c.l.add(c.rejects(), c.site, nil, c.where, "gs_ctl does not support -g and exits with an error", "remove it")
 		}
 		c.wantDual("set the disaster mode first")
 	}
 }
 
 // wantDual reports a command that works only in a dual cluster.
-func (c command) wantDual(mend string) {
+func (c command) wantDual(fix string) {
 	for _, n := range c.site.nodes {
 		if mode, _ := c.l.disaster(n); mode == "single" && n.has() {
-			c.bad("is refused: the disaster mode of "+n.Name+" is single", mend)
+			c.bad("is refused: the disaster mode of "+n.Name+" is single", fix)
 			return
 		}
 	}

@@ -123,14 +123,14 @@ func (l *linter) remoteEnd(k link, links []link) {
 		l.needs("pg_hba.conf of the other cluster")
 		return
 	}
-	if addr, ok := k.channel.Local.Host.Addr(); ok && !lets(peer.hba, addr) {
+	if addr, ok := k.channel.Local.Host.Addr(); ok && !admits(peer.hba, addr) {
 		l.bad(peer, at{file: peer.HBA.Path}, fmt.Sprintf("does not allow connections from %s, which is %s of the other cluster", addr, n.Name),
 			fmt.Sprintf("add: host all all %s sha256, and trust for the servers' user", netip.PrefixFrom(addr, addr.BitLen())))
 	}
 }
 
-// lets reports whether any user may connect from an address.
-func lets(h *conf.HBA, addr netip.Addr) bool {
+// admits reports whether any user may connect from an address.
+func admits(h *conf.HBA, addr netip.Addr) bool {
 	for _, r := range h.Rules() {
 		if r.Type != "local" && r.Method != "reject" && covers(r, addr) {
 			return true

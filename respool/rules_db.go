@@ -58,18 +58,18 @@ func (l *linter) name(n *nodeView, p conf.Problem, lines []string) {
 		}
 		l.bad(n, where, p.Detail+": the server does not start", "correct the line")
 	case conf.ReasonUnknown:
-		mend := "remove the line"
+		fix := "remove the line"
 		switch {
 		case p.Name == "cluster_run_mode" && l.in.Release.Can(release.RunModeFlag):
-			mend += ", and start with gaussdb -z " + l.clusterRunMode(n)
+			fix += ", and start with gaussdb -z " + l.clusterRunMode(n)
 		case p.Name == "ss_enable_reform":
-			mend += ": reform is always on, and needs CM, a substitute for CM, or test builds"
+			fix += ": reform is always on, and needs CM, a substitute for CM, or test builds"
 		}
 		detail := p.Detail
 		if first, last := debugReleases(p.Name); first != "" && conf.Known(p.Name) == 0 {
 			detail = "release " + l.in.Release.String() + " does not know it; debug builds of " + first + " to " + last + " do"
 		}
-		l.bad(n, where, detail+": the server does not start", mend)
+		l.bad(n, where, detail+": the server does not start", fix)
 	case conf.ReasonValue:
 		l.bad(n, where, p.Detail, "correct the value")
 	case conf.ReasonDebug:
@@ -181,9 +181,9 @@ func (l *linter) initOptions(n *nodeView, where at) {
 			}
 		}
 	}
-	const most = 320
-	if url, _ := i.option("dms_url"); len(url) > most {
-		l.bad(n, where, fmt.Sprintf("--dms_url has %d characters, but gs_initdb accepts at most %d", len(url), most), "use shorter addresses or fewer instances, and add the others later")
+	const limit = 320
+	if url, _ := i.option("dms_url"); len(url) > limit {
+		l.bad(n, where, fmt.Sprintf("--dms_url has %d characters, but gs_initdb accepts at most %d", len(url), limit), "use shorter addresses or fewer instances, and add the others later")
 	}
 	if _, ok := i.option("xlogdir"); ok {
 		l.bad(n, where, "--enable-dss refuses -X", "remove -X")
@@ -254,14 +254,14 @@ func (l *linter) trust() {
 				l.bad(n, at{n.HBA.Path, i + 1, ""}, "the server refuses the whole file: "+err.Error(), "correct the line")
 				continue
 			}
-			if ok && r.Method == "trust" && isEverybody(r) {
+			if ok && r.Method == "trust" && matchesAll(r) {
 				l.warn(n, at{n.HBA.Path, i + 1, strings.Join(strings.Fields(line), " ")}, "clients from any address can log in without a password", "use sha256, or limit trust to the addresses that need it")
 			}
 		}
 	}
 }
 
-func isEverybody(r conf.HBARule) bool {
+func matchesAll(r conf.HBARule) bool {
 	if r.Type == "local" {
 		return false
 	}

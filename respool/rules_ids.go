@@ -123,7 +123,7 @@ func (l *linter) socket() {
 		value, _ := n.value(dms.ParamSocket)
 		p, ok := strings.CutPrefix(value, "UDS:")
 		want := n.socketPath()
-		if !ok || !path.IsAbs(p) || want == "" || l.saidOf(n, dms.ParamSocket) {
+		if !ok || !path.IsAbs(p) || want == "" || l.reportedBy(n, dms.ParamSocket) {
 			if !ok && value == "" {
 				l.bad(n, n.guc(dms.ParamSocket), "is not set: the database looks for its dssserver in /tmp", "set it to 'UDS:"+want+"'")
 			}
@@ -135,8 +135,8 @@ func (l *linter) socket() {
 	}
 }
 
-// saidOf reports whether the current rule already has a finding for a node's parameter.
-func (l *linter) saidOf(n *nodeView, key string) bool {
+// reportedBy reports whether the current rule already has a finding for a node's parameter.
+func (l *linter) reportedBy(n *nodeView, key string) bool {
 	return slices.ContainsFunc(l.found, func(f Finding) bool {
 		return f.Rule == l.rule && f.Site == n.site.Name && f.Node == n.Name && f.Key == key
 	})

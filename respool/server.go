@@ -24,8 +24,8 @@ const (
 	serverMaintain                    // accepts changes without consulting CM
 )
 
-// asked returns a check that a member's dssserver is in the wanted state.
-func (c Cluster) asked(member int, want serverState) plan.Prints {
+// serverCheck returns a check that a member's dssserver is in the wanted state.
+func (c Cluster) serverCheck(member int, want serverState) plan.Prints {
 	verb := "getstatus"
 	if !c.Release.Can(release.DSSStatus) {
 		verb = "lsvg" // the release has no status command, but serves no request until it is open
@@ -52,13 +52,13 @@ func (c Cluster) asked(member int, want serverState) plan.Prints {
 
 // servers starts the dssservers. The first starts alone so that it becomes the master, through
 // which the databases are created.
-func (m *maker) servers() {
+func (m *planBuilder) servers() {
 	for i := range m.c.Members {
 		want := serverOpen
 		if i == 0 {
 			want = serverMaster
 		}
-		m.server(i, "dssserver of "+m.c.Members[i].Name, m.c.asked(i, want))
+		m.server(i, "dssserver of "+m.c.Members[i].Name, m.c.serverCheck(i, want))
 	}
 }
 

@@ -120,7 +120,7 @@ func (l *linter) fromDSS() {
 			if p.Reason == dss.ReasonDebugKey && s.isTest() {
 				continue
 			}
-			l.add(severity, s, s.node(p.Node), at{p.File, p.Line, p.Key}, reasonText(p.Error(), "instance "+p.Node, p.File+":"+strconv.Itoa(p.Line), p.File, p.Key), dssMend(p))
+			l.add(severity, s, s.node(p.Node), at{p.File, p.Line, p.Key}, reasonText(p.Error(), "instance "+p.Node, p.File+":"+strconv.Itoa(p.Line), p.File, p.Key), dssFix(p))
 		}
 	}
 }
@@ -148,7 +148,7 @@ func (l *linter) fromDMS() {
 			if n != nil {
 				where = n.guc(name)
 			}
-			l.add(severity, s, n, where, reasonText(p.Error(), "node "+p.Node, p.Key), dmsMend(p))
+			l.add(severity, s, n, where, reasonText(p.Error(), "node "+p.Node, p.Key), dmsFix(p))
 		}
 	}
 }
@@ -172,10 +172,10 @@ func reasonText(text string, places ...string) string {
 	return text
 }
 
-// dssMends holds the suggested fixes for reasons whose text does not imply one.
+// dssFixes holds the suggested fixes for reasons whose text does not imply one.
 //
 // read-only
-var dssMends = map[dss.Reason]string{
+var dssFixes = map[dss.Reason]string{
 	dss.ReasonUnknownKey:    "remove the line",
 	dss.ReasonRenamedKey:    "use the new name",
 	dss.ReasonDebugKey:      "remove the line, or use a debug build",
@@ -200,17 +200,17 @@ var dssMends = map[dss.Reason]string{
 	dss.ReasonNoSettings:    "provide the file",
 }
 
-func dssMend(p dss.Problem) string {
-	if m, ok := dssMends[p.Reason]; ok {
+func dssFix(p dss.Problem) string {
+	if m, ok := dssFixes[p.Reason]; ok {
 		return m
 	}
 	return "correct the value"
 }
 
-// dmsMends holds the suggested fixes for reasons whose text does not imply one.
+// dmsFixes holds the suggested fixes for reasons whose text does not imply one.
 //
 // read-only
-var dmsMends = map[dms.Reason]string{
+var dmsFixes = map[dms.Reason]string{
 	dms.ReasonNotEncrypted:  "set ss_enable_ssl and ssl on, with certificates, or accept it",
 	dms.ReasonNotEnabled:    "set ss_enable_dss and ss_enable_dms on",
 	dms.ReasonMissingParam:  "set it to a group of dss_vg_conf.ini, with '+' before the name",
@@ -232,8 +232,8 @@ var dmsMends = map[dms.Reason]string{
 	dms.ReasonNoSettings:    "provide postgresql.conf",
 }
 
-func dmsMend(p dms.Problem) string {
-	if m, ok := dmsMends[p.Reason]; ok {
+func dmsFix(p dms.Problem) string {
+	if m, ok := dmsFixes[p.Reason]; ok {
 		return m
 	}
 	if p.Reason == dms.ReasonNeedsParam {

@@ -126,8 +126,8 @@ func canSwitch(from, to Site) plan.Check {
 	}}}
 }
 
-// isSeen checks that a site to be fenced is reachable, and advises the operator if it is not.
-func isSeen(s Site) plan.Check {
+// isReachable checks that a site to be fenced is reachable, and advises the operator if it is not.
+func isReachable(s Site) plan.Check {
 	return plan.Check{What: s.Name() + " can be fenced", Look: plan.Holds{What: "state of the site " + s.Name(), Ask: func(ctx context.Context) (string, error) {
 		_, err := s.Look(ctx)
 		if errors.Is(err, ErrUnseen) {
@@ -137,8 +137,8 @@ func isSeen(s Site) plan.Check {
 	}}}
 }
 
-// hasYielded prevents a takeover from a site that may still accept writes.
-func hasYielded(s Site) plan.Check {
+// hasSteppedDown prevents a takeover from a site that may still accept writes.
+func hasSteppedDown(s Site) plan.Check {
 	return holds(s, s.Name()+" has stopped accepting writes", func(st State) string {
 		if st.Writable || st.Role != RoleYielded && st.Role != RoleStandby {
 			return s.Name() + " is " + st.relation()
@@ -169,9 +169,9 @@ func (s State) relation() string {
 	return text
 }
 
-// refusal makes the standby site reject the pending switchover, so that the old primary site can
+// rejection makes the standby site reject the pending switchover, so that the old primary site can
 // safely accept writes again.
-func refusal(from, to Site) plan.Op {
+func rejection(from, to Site) plan.Op {
 	return plan.Call{What: fmt.Sprintf("%s permanently rejects the pending takeover from %s", to.Name(), from.Name()), Do: func(ctx context.Context, _ func(plan.Advance)) error {
 		st, err := from.Look(ctx)
 		if err != nil && !errors.Is(err, ErrUnseen) {
@@ -238,16 +238,16 @@ func missing(to, from Site) func(context.Context) (string, error) {
 		default:
 			text += "; " + from.Name() + " accepts no writes"
 		}
-		var away []string
+		var unreachable []string
 		for _, m := range old.Members {
 			if !m.Seen {
-				away = append(away, m.Name)
+				unreachable = append(unreachable, m.Name)
 			}
 		}
-		if len(away) > 0 {
-			text += fmt.Sprintf(", as far as is known: the state of %s is unknown, and a server that cannot be stopped may continue to accept writes", strings.Join(away, ", "))
+		if len(unreachable) > 0 {
+			text += fmt.Sprintf(", as far as is known: the state of %s is unknown, and a server that cannot be stopped may continue to accept writes", strings.Join(unreachable, ", "))
 		}
-		if old.Unseen != "" || len(away) > 0 {
+		if old.Unseen != "" || len(unreachable) > 0 {
 			text += ". " + restartWarning(to, from)
 		}
 		return text, nil

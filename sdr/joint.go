@@ -14,36 +14,36 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// joint saves the progress of a task at both sites, so that it survives the loss of either. The
+// jointStore saves the progress of a task at both sites, so that it survives the loss of either. The
 // newest record wins. An unreachable site is skipped, which is safe because the record only avoids
 // repeated work: each step checks its preconditions against the sites themselves.
-type joint struct {
-	places []place // sorted by name, so that competing processes lock in the same order
-	only   string  // fingerprint of a task that discards the progress of other tasks; otherwise empty
+type jointStore struct {
+	stores []siteStore // sorted by name, so that competing processes lock in the same order
+	only   string      // fingerprint of a task that discards the progress of other tasks; otherwise empty
 
 	mu   sync.Mutex
-	held []place // locked and reachable
+	held []siteStore // locked and reachable
 }
 
-type place struct {
+type siteStore struct {
 	site  string
 	store plan.Store
 }
 
-func joined(sites ...Site) *joint {
-	j := new(joint)
+func joined(sites ...Site) *jointStore {
+	j := new(jointStore)
 	for _, s := range sites {
 		if store := s.Progress(); store != nil {
-			j.places = append(j.places, place{s.Name(), store})
+			j.stores = append(j.stores, siteStore{s.Name(), store})
 		}
 	}
-	slices.SortFunc(j.places, func(a, b place) int { return strings.Compare(a.site, b.site) })
+	slices.SortFunc(j.stores, func(a, b siteStore) int { return strings.Compare(a.site, b.site) })
 	return j
 }
 
 // Lock implements [plan.Store].
-func (j *joint) Lock(ctx context.Context) (func() error, error) {
-	var held []place
+func (j *jointStore) Lock(ctx context.Context) (func() error, error) {
+	var held []siteStore
 	var unlocks []func() error
 	unlock := func() error {
 		var errs []error
@@ -56,7 +56,7 @@ func (j *joint) Lock(ctx context.Context) (func() error, error) {
 		return errors.Join(errs...)
 	}
 	var lost []error
-	for _, p := range j.places {
+	for _, p := range j.stores {
 		u, err := p.store.Lock(ctx)
 		switch {
 		case err == nil:
@@ -77,11 +77,11 @@ func (j *joint) Lock(ctx context.Context) (func() error, error) {
 }
 
 // Load implements [plan.Store]. A task that has finished or was undone counts as no task.
-func (j *joint) Load(ctx context.Context) (plan.Progress, error) {
+func (j *jointStore) Load(ctx context.Context) (plan.Progress, error) {
 	return j.load(ctx, j.open())
 }
 
-func (j *joint) load(ctx context.Context, places []place) (newest plan.Progress, err error) {
+func (j *jointStore) load(ctx context.Context, places []siteStore) (newest plan.Progress, err error) {
 	var errs []error
 	for _, p := range places {
 		one, err := p.store.Load(ctx)
@@ -101,10 +101,10 @@ func (j *joint) load(ctx context.Context, places []place) (newest plan.Progress,
 }
 
 // newest returns the newest saved progress, without locking.
-func (j *joint) newest(ctx context.Context) (plan.Progress, error) { return j.load(ctx, j.places) }
+func (j *jointStore) newest(ctx context.Context) (plan.Progress, error) { return j.load(ctx, j.stores) }
 
 // Save implements [plan.Store].
-func (j *joint) Save(ctx context.Context, p plan.Progress) error {
+func (j *jointStore) Save(ctx context.Context, p plan.Progress) error {
 	var errs []error
 	held := j.open()
 	for _, place := range held {
@@ -122,7 +122,7 @@ func (j *joint) Save(ctx context.Context, p plan.Progress) error {
 	return nil
 }
 
-func (j *joint) open() []place {
+func (j *jointStore) open() []siteStore {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.held

@@ -65,8 +65,8 @@ func (t track) since(now time.Time, at wal.LSN) time.Duration {
 	return max(now.Sub(t[max(i-1, 0)].at), 0)
 }
 
-// judge derives the overall status from the states of both sites.
-func (m *Monitor) judge(s *Status) {
+// evaluate derives the overall status from the states of both sites.
+func (m *Monitor) evaluate(s *Status) {
 	a, b := &s.Sites[0], &s.Sites[1]
 	for _, x := range []*Seen{a, b} {
 		switch {

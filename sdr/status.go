@@ -115,7 +115,7 @@ func (m *Monitor) Look(ctx context.Context) Status {
 	s.Task, s.At, s.Targets = task, time.Now().Round(0), m.Targets
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.judge(&s)
+	m.evaluate(&s)
 	return s
 }
 

@@ -43,7 +43,7 @@ func Start(primary, standby Site) (Task, error) {
 func Switchover(from, to Site) (Task, error) {
 	b := newBuilder("switchover from "+from.Name()+" to "+to.Name(), from, to)
 	b.check("ready", canSwitch(from, to))
-	refuse := refusal(from, to)
+	refuse := rejection(from, to)
 	yield := b.part(from, to, PartYield)
 	if len(yield) > 0 { // only after the last step is there anything to take over
 		last := &yield[len(yield)-1]
@@ -51,7 +51,7 @@ func Switchover(from, to Site) (Task, error) {
 	}
 	take := b.part(to, from, PartTake)
 	if len(take) > 0 {
-		take[0].Before = append([]plan.Check{hasYielded(from)}, take[0].Before...)
+		take[0].Before = append([]plan.Check{hasSteppedDown(from)}, take[0].Before...)
 	}
 	for i := range take {
 		take[i].Undo = append([]plan.Op{refuse}, take[i].Undo...)
@@ -72,10 +72,10 @@ func Failover(to, from Site) (Task, error) {
 		b.plan.Name += ", which is not fenced"
 		risk += fmt.Sprintf(", and if %s still accepts writes, the two databases will diverge", from.Name())
 	} else {
-		b.check("ready", withPreflight(isSeen(from), to, PartSeize, from, PartFence))
+		b.check("ready", withPreflight(isReachable(from), to, PartSeize, from, PartFence))
 	}
 	b.consent(risk+". Continue?", missing(to, from))
-	refuse := refusal(from, to)
+	refuse := rejection(from, to)
 	for _, p := range []struct {
 		site, other Site
 		part        Part
@@ -145,7 +145,7 @@ func Unfinished(ctx context.Context, a, b Site) (*Task, error) {
 // builder assembles a task from the parts of two sites.
 type builder struct {
 	plan  plan.Plan
-	store *joint
+	store *jointStore
 	errs  []error
 }
 

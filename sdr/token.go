@@ -106,7 +106,7 @@ func ParseToken(text string) (Token, error) {
 		return Token{}, fmt.Errorf("%w: checksum mismatch; a character is wrong or a part is missing", ErrToken)
 	}
 	role, writable := strings.CutSuffix(words[1], "+writable")
-	t := Token{State: State{Cluster: words[0], Role: Role(unless(role)), Writable: writable}}
+	t := Token{State: State{Cluster: words[0], Role: Role(fromPlaceholder(role)), Writable: writable}}
 	var errs []error
 	get := func(err error) { errs = append(errs, err) }
 	get(t.State.End.UnmarshalText([]byte(words[2])))
@@ -119,8 +119,8 @@ func ParseToken(text string) (Token, error) {
 	return t, nil
 }
 
-// unless returns word, or "" for the placeholder "-".
-func unless(word string) string {
+// fromPlaceholder returns word, or "" for the placeholder "-".
+func fromPlaceholder(word string) string {
 	if word == "-" {
 		return ""
 	}
@@ -139,7 +139,7 @@ func (t *Token) set(key, value string) (err error) {
 	case "at":
 		s.At, err = time.Parse(time.RFC3339, value)
 	case "by":
-		t.By = unless(value)
+		t.By = fromPlaceholder(value)
 	case "to":
 		s.Partner = value
 	case "refused":

@@ -17,11 +17,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// completionLimit is the timeout for a tab completion.
-const completionLimit = 1500 * time.Millisecond
+// completionTimeout is the timeout for a tab completion.
+const completionTimeout = 1500 * time.Millisecond
 
-// completes registers shell completion for a command's arguments and flags.
-func (p *program) completes(cmd *cobra.Command) {
+// registerCompletion registers shell completion for a command's arguments and flags.
+func (p *program) registerCompletion(cmd *cobra.Command) {
 	const files = cobra.ShellCompDirectiveDefault
 	switch cmd.Name() {
 	case "switchover", "failover", "reinit", "remove", "downtime":
@@ -54,7 +54,7 @@ func (p *program) completes(cmd *cobra.Command) {
 		}
 	}
 	for _, c := range cmd.Commands() {
-		p.completes(c)
+		p.registerCompletion(c)
 	}
 }
 
@@ -64,7 +64,7 @@ func (p *program) complete(most int, ask func(context.Context, dcs.Store) ([]str
 		if len(args) >= most || p.find(cmd) != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		ctx, cancel := context.WithTimeout(cmd.Context(), completionLimit)
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 		defer cancel()
 		var words []string
 		err := p.withStore(ctx, func(ctx context.Context, store dcs.Store) (err error) {

@@ -78,9 +78,9 @@ func (p *program) editConfigCommand() *cobra.Command {
 					return err
 				}
 				if undo != 0 {
-					return p.carryOut(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderConfig, Undo: undo, Reason: f.reason}), f)
+					return p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderConfig, Undo: undo, Reason: f.reason}), f)
 				}
-				e := edition{p: p, store: store, admin: admin, reason: f.reason}
+				e := settingsEdit{p: p, store: store, admin: admin, reason: f.reason}
 				switch {
 				case len(changes) > 0:
 					e.next = func(s ha.Settings) (ha.Settings, error) { return with(s, changes) }
@@ -89,20 +89,20 @@ func (p *program) editConfigCommand() *cobra.Command {
 						return err
 					}
 				}
-				return p.carryOut(ctx, admin, e.plan, f)
+				return p.execute(ctx, admin, e.plan, f)
 			})
 		},
 	}
 	cmd.Flags().StringArrayVar(&sets, "set", nil, "`name=value` to change without an editor; can be repeated")
 	cmd.Flags().StringVar(&file, "file", "", "`file` with all settings, in the format of show-config; - reads standard input")
 	cmd.Flags().IntVar(&undo, "undo", 0, "undo this `change` and all later ones; gausskit history --settings lists the numbers")
-	f.add(cmd, readLimit)
+	f.add(cmd, readTimeout)
 	return cmd
 }
 
 // settings reads the configured settings, without defaults.
 func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, error) {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if _, err := p.admin(store); err != nil {
 		return ha.Settings{}, err
@@ -122,8 +122,8 @@ func (p *program) settings(ctx context.Context, store dcs.Store) (ha.Settings, e
 	return c.Settings, nil
 }
 
-// edition is a change of settings that is planned against their current values.
-type edition struct {
+// settingsEdit is a change of settings that is planned against their current values.
+type settingsEdit struct {
 	p      *program
 	store  dcs.Store
 	admin  *ha.Admin
@@ -133,7 +133,7 @@ type edition struct {
 
 // plan reads the settings before and after planning. That ensures that the plan, which becomes
 // stale if they change, is based on the settings that next saw.
-func (e *edition) plan(ctx context.Context) (ha.Plan, error) {
+func (e *settingsEdit) plan(ctx context.Context) (ha.Plan, error) {
 	now, err := e.p.settings(ctx, e.store)
 	for err == nil {
 		next, wrong := e.next(now)
@@ -156,7 +156,7 @@ func (e *edition) plan(ctx context.Context) (ha.Plan, error) {
 }
 
 // fromText takes the settings from a file, or from an editor.
-func (e *edition) fromText(ctx context.Context, file string) error {
+func (e *settingsEdit) fromText(ctx context.Context, file string) error {
 	before, err := e.p.settings(ctx, e.store)
 	if err != nil {
 		return err

@@ -73,8 +73,8 @@ func codeOf(err error) exitCode {
 	return exitError
 }
 
-// complain prints an error, followed by advice that depends on its exit code.
-func (p *program) complain(cmd *cobra.Command, err error) {
+// printError prints an error, followed by advice that depends on its exit code.
+func (p *program) printError(cmd *cobra.Command, err error) {
 	// Remove the package prefix, which matters only to programmers.
 	text := strings.ReplaceAll("\n"+err.Error(), "\nha: ", "\n")[1:]
 	label := "gausskit: "

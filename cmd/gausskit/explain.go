@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// explained is the JSON output of explain.
-type explained struct {
+// alarmExplanation is the JSON output of explain.
+type alarmExplanation struct {
 	Alarm    string       `json:"alarm"`
 	Code     ha.AlarmCode `json:"code,omitempty"`
 	Remedies []string     `json:"remedies"` // what to do, best match first
@@ -37,7 +37,7 @@ func (p *program) explainCommand() *cobra.Command {
 					return err
 				}
 				text := strings.Join(args, " ") // the text need not be quoted
-				return p.explain([]explained{explanation(text, remedy.For(text))})
+				return p.explain([]alarmExplanation{explanation(text, remedy.For(text))})
 			}
 			if err := p.find(cmd); err != nil {
 				return err
@@ -54,8 +54,8 @@ func (p *program) explainCommand() *cobra.Command {
 }
 
 // explanations explains the alarms of a cluster, and a pause that keeps them from clearing.
-func explanations(s *ha.ClusterStatus) []explained {
-	all, pauseExplained := []explained{}, false
+func explanations(s *ha.ClusterStatus) []alarmExplanation {
+	all, pauseExplained := []alarmExplanation{}, false
 	for _, a := range s.ActiveAlarms() {
 		e := explanation(a.Text, remedy.ForAlarm(string(a.Code), string(a.Member), a.Text))
 		e.Code = a.Code
@@ -63,13 +63,13 @@ func explanations(s *ha.ClusterStatus) []explained {
 		pauseExplained = pauseExplained || a.Code == ha.AlarmAutoPaused || a.Code == ha.AlarmLongPause
 	}
 	if s.Pause != nil && len(all) > 0 && !pauseExplained {
-		all = append(all, explained{Alarm: "paused " + pauseText(s.Pause), Remedies: []string{"No failover happens and no server is started until the pause ends: gausskit resume"}})
+		all = append(all, alarmExplanation{Alarm: "paused " + pauseText(s.Pause), Remedies: []string{"No failover happens and no server is started until the pause ends: gausskit resume"}})
 	}
 	return all
 }
 
-func explanation(text string, found []remedy.Remedy) explained {
-	e := explained{Alarm: text, Remedies: []string{}}
+func explanation(text string, found []remedy.Remedy) alarmExplanation {
+	e := alarmExplanation{Alarm: text, Remedies: []string{}}
 	for _, r := range found {
 		do, pages := r.Text()
 		e.Remedies = append(e.Remedies, do)
@@ -79,7 +79,7 @@ func explanation(text string, found []remedy.Remedy) explained {
 }
 
 // explain prints explanations. It fails if one of them has no advice.
-func (p *program) explain(all []explained) error {
+func (p *program) explain(all []alarmExplanation) error {
 	unknown := 0
 	for _, e := range all {
 		if len(e.Remedies) == 0 {

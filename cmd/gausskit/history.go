@@ -35,7 +35,7 @@ func (p *program) historyCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				ctx, cancel := context.WithTimeout(ctx, readLimit)
+				ctx, cancel := context.WithTimeout(ctx, readTimeout)
 				defer cancel()
 				if settings {
 					changes, err := admin.Changes(ctx)

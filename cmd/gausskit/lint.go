@@ -48,7 +48,7 @@ func (p *program) lintCommand() *cobra.Command {
 					return usage(err)
 				}
 			}
-			for i, name := range apart(paths) {
+			for i, name := range separately(paths) {
 				l.path(paths[i], name)
 			}
 			l.values(values)
@@ -140,9 +140,9 @@ func (l *linter) add(fatal bool, text string) {
 	l.found = append(l.found, finding{severity, text})
 }
 
-// apart names members by the part in which their paths differ: m1 and m2 for
+// separately names members by the part in which their paths differ: m1 and m2 for
 // /data/m1/postgresql.conf and /data/m2/postgresql.conf.
-func apart(paths []string) []string {
+func separately(paths []string) []string {
 	if len(paths) < 2 {
 		return paths
 	}

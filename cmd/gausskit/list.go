@@ -42,7 +42,7 @@ func (p *program) listCommand() *cobra.Command {
 
 // listClusters prints the members of the named clusters, or one line for each cluster in the store.
 func (p *program) listClusters(ctx context.Context, store dcs.Store, names []string) error {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	short := len(names) == 0
 	if short {

@@ -71,7 +71,7 @@ func (p *program) run(ctx context.Context, args []string) int {
 	root.SetErr(p.errOut)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err != nil {
-		p.complain(cmd, err)
+		p.printError(cmd, err)
 	}
 	return int(codeOf(err))
 }

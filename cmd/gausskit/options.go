@@ -34,8 +34,8 @@ var variables = map[string]string{ // read-only
 
 const (
 	defaultConfig = member.DefaultFile
-	// readLimit is the timeout for a read from the store.
-	readLimit = 10 * time.Second
+	// readTimeout is the timeout for a read from the store.
+	readTimeout = 10 * time.Second
 )
 
 func (o *options) add(flags *pflag.FlagSet) {

@@ -13,8 +13,8 @@ import (
 
 // Commands that change the primary, or control automatic failover.
 
-// changeLimit is longer than a change of primary takes with any usual settings.
-const changeLimit = 5 * time.Minute
+// changeTimeout is longer than a change of primary takes with any usual settings.
+const changeTimeout = 5 * time.Minute
 
 func (p *program) switchoverCommand() *cobra.Command {
 	at := ""
@@ -27,7 +27,7 @@ func (p *program) switchoverCommand() *cobra.Command {
 		Args:    count(0, 1, "at most one member"),
 	}
 	cmd.Flags().StringVar(&at, "at", "", "`time` at which to switch over: "+whenHelp)
-	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		to, err := memberOf(args)
 		if err != nil {
 			return ha.Order{}, err
@@ -49,28 +49,28 @@ func (p *program) failoverCommand() *cobra.Command {
 		Args: count(0, 1, "at most one member"),
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "allow a member that lags or is tagged neverPromote; acknowledged writes may be lost")
-	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		to, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderFailover, To: to, Force: force, Reason: reason}, err
 	})
 }
 
 func (p *program) approveCommand() *cobra.Command {
-	return p.gives(&cobra.Command{
+	return p.requestCommand(&cobra.Command{
 		Use:   "approve",
 		Short: "Approve a pending automatic failover",
 		Args:  noArguments,
-	}, readLimit, func(_ []string, reason string) (ha.Order, error) {
+	}, readTimeout, func(_ []string, reason string) (ha.Order, error) {
 		return ha.Order{Kind: ha.OrderApprove, Reason: reason}, nil
 	})
 }
 
 func (p *program) cancelCommand() *cobra.Command {
-	return p.gives(&cobra.Command{
+	return p.requestCommand(&cobra.Command{
 		Use:   "cancel",
 		Short: "Cancel the scheduled switchover",
 		Args:  noArguments,
-	}, readLimit, func(_ []string, reason string) (ha.Order, error) {
+	}, readTimeout, func(_ []string, reason string) (ha.Order, error) {
 		return ha.Order{Kind: ha.OrderCancel, Reason: reason}, nil
 	})
 }
@@ -85,8 +85,8 @@ func (p *program) pauseCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends automatically: "+whenHelp)
 	cmd.Flags().BoolVar(&force, "force", false, "replace an existing pause")
-	return p.gives(cmd, readLimit, func(_ []string, reason string) (ha.Order, error) {
-		reason, err := p.reasoned(reason, "Reason: ")
+	return p.requestCommand(cmd, readTimeout, func(_ []string, reason string) (ha.Order, error) {
+		reason, err := p.withReason(reason, "Reason: ")
 		if err != nil {
 			return ha.Order{}, err
 		}
@@ -96,11 +96,11 @@ func (p *program) pauseCommand() *cobra.Command {
 }
 
 func (p *program) resumeCommand() *cobra.Command {
-	return p.gives(&cobra.Command{
+	return p.requestCommand(&cobra.Command{
 		Use:   "resume",
 		Short: "Resume automation after a pause",
 		Args:  noArguments,
-	}, readLimit, func(_ []string, reason string) (ha.Order, error) {
+	}, readTimeout, func(_ []string, reason string) (ha.Order, error) {
 		return ha.Order{Kind: ha.OrderResume, Reason: reason}, nil
 	})
 }

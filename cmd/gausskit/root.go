@@ -56,6 +56,6 @@ func (p *program) root() *cobra.Command {
 		}
 	}
 	root.AddCommand(p.manCommand())
-	p.completes(root)
+	p.registerCompletion(root)
 	return root
 }

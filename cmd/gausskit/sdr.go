@@ -148,7 +148,7 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 			if err != nil {
 				return err
 			}
-			return p.carryOutSDR(ctx, *t, word, f, local, other)
+			return p.executeSDR(ctx, *t, word, f, local, other)
 		})
 	}
 	for _, t := range sdrTasks {
@@ -163,7 +163,7 @@ func (p *program) runSDR(cmd *cobra.Command, word string, f *sdrFlags) error {
 			if err != nil {
 				return err
 			}
-			return p.carryOutSDR(ctx, task, word, f, local, other)
+			return p.executeSDR(ctx, task, word, f, local, other)
 		})
 	}
 	return usage(fmt.Errorf("-t %q: want start, stop, switchover, failover or query", word))

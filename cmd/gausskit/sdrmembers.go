@@ -27,7 +27,7 @@ func (f *memberSites) add(flags *pflag.FlagSet) {
 func (f *memberSites) given() bool { return f.config != "" || f.etcd != "" }
 
 // withMembers opens two clusters that gausskit manages.
-func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask askSites) (err error) {
+func (p *program) withMembers(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask promptSites) (err error) {
 	if err := p.find(cmd); err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ type ddrAnswer struct {
 // querySDR shows both sites. With likeTool it prints only what gs_sdr -t query or gs_ddr would.
 // storage is set for clusters on shared storage.
 func (p *program) querySDR(ctx context.Context, local, other sdr.Site, storage gssdr.Storage, likeTool bool) error {
-	ctx, cancel := context.WithTimeout(ctx, sitesLimit(local))
+	ctx, cancel := context.WithTimeout(ctx, sitesTimeout(local))
 	defer cancel()
 	s := sdr.Query(ctx, local, other)
 	tool := gssdr.SDR
@@ -76,7 +76,7 @@ func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 	local, other := &s.Sites[0], &s.Sites[1]
 	seen := gssdr.Seen{Healthy: local.Unseen == "", Primary: local.Writable, Main: local.Role == sdr.RoleStandby, Link: gssdr.LinkDown}
 	if t := s.Task; t != nil {
-		seen.Word = taskWord(t, local)
+		seen.Word = taskStatusText(t, local)
 		if t.Of > 0 {
 			seen.Switchover = gssdr.PercentOf(100 * t.Done / t.Of)
 			seen.Failover = seen.Switchover
@@ -103,7 +103,7 @@ func answerOf(s *sdr.Status, tool gssdr.Tool) gssdr.Answer {
 	return seen.Answer(tool)
 }
 
-func taskWord(t *sdr.TaskStatus, local *sdr.Seen) gssdr.Status {
+func taskStatusText(t *sdr.TaskStatus, local *sdr.Seen) gssdr.Status {
 	switch {
 	case strings.HasPrefix(t.Name, "switchover"):
 		return gssdr.StatusSwitchover

@@ -32,11 +32,11 @@ func (f *siteFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.lost, "lost", false, "proceed without the other site, which is unreachable")
 }
 
-// askSites is a query or task on two sites.
-type askSites func(ctx context.Context, local, other sdr.Site) error
+// promptSites is a query or task on two sites.
+type promptSites func(ctx context.Context, local, other sdr.Site) error
 
 // withSites opens both sites for the duration of a query or task.
-func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask askSites) error {
+func (p *program) withSites(ctx context.Context, cmd *cobra.Command, f *siteFlags, ask promptSites) error {
 	given := 0
 	for _, is := range []bool{f.theirXML != "", f.memberSites.given(), f.token != "", f.lost} {
 		if is {

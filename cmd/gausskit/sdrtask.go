@@ -25,8 +25,8 @@ type sdrResult struct {
 	Token  string     `json:"token,omitempty"` // for gausskit sdr on the other site
 }
 
-// carryOutSDR shows a task's plan, asks for confirmation, and runs it or rolls it back.
-func (p *program) carryOutSDR(ctx context.Context, task sdr.Task, word string, f *sdrFlags, local, other sdr.Site) error {
+// executeSDR shows a task's plan, asks for confirmation, and runs it or rolls it back.
+func (p *program) executeSDR(ctx context.Context, task sdr.Task, word string, f *sdrFlags, local, other sdr.Site) error {
 	r := task.Runner()
 	if f.dryRun {
 		return p.drySDR(ctx, r)
@@ -58,7 +58,7 @@ func (p *program) carryOutSDR(ctx context.Context, task sdr.Task, word string, f
 		do = r.Undo
 	}
 	if err := do(ctx); err != nil {
-		return p.brokenOff(err, begun)
+		return p.interrupted(err, begun)
 	}
 	return p.reportSDR(ctx, word, task, f.sites.storage, local, other)
 }
@@ -89,7 +89,7 @@ func planText(p plan.Plan) string {
 func (p *program) drySDR(ctx context.Context, r *plan.Runner) error {
 	all, err := r.DryRun(ctx)
 	if err != nil {
-		return p.brokenOff(err, false)
+		return p.interrupted(err, false)
 	}
 	if p.options.output == outputJSON {
 		return p.writeJSON(struct {
@@ -134,8 +134,8 @@ func eventText(e plan.Event) string {
 	return text
 }
 
-// brokenOff adds an exit code to a task's error, and advice on how to continue.
-func (p *program) brokenOff(err error, begun bool) error {
+// interrupted adds an exit code to a task's error, and advice on how to continue.
+func (p *program) interrupted(err error, begun bool) error {
 	switch {
 	case errors.Is(err, plan.ErrOtherPlan):
 		return &codedError{exitRefused, fmt.Errorf("%w. Continue that task with gausskit sdr resume, or roll it back with gausskit sdr abort", err)}

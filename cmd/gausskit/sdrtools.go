@@ -69,7 +69,7 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 	if (ours.DSSHome == "") != (theirs.DSSHome == "") {
 		return nil, nil, usage(fmt.Errorf("only one of %s and %s is on shared storage (enable_dss): want both or none", ours.Name, theirs.Name))
 	}
-	if err := tellApart(&ours, &theirs); err != nil {
+	if err := disambiguate(&ours, &theirs); err != nil {
 		return nil, nil, usage(fmt.Errorf("%s and %s: %w", f.xml, f.theirXML, err))
 	}
 	if local, err = omsite.New(p.toolConfig(ours, theirs.Name, f.storage, login)); err != nil {
@@ -79,9 +79,9 @@ func (p *program) toolSites(ctx context.Context, f *siteFlags) (local, other sdr
 	return local, other, err
 }
 
-// tellApart checks that two files describe different clusters. A name is unique only within one
+// disambiguate checks that two files describe different clusters. A name is unique only within one
 // cluster, so equal names get the address of the cluster's first server appended.
-func tellApart(a, b *gssdr.Installation) error {
+func disambiguate(a, b *gssdr.Installation) error {
 	for _, s := range a.Servers {
 		same := func(o gssdr.Server) bool {
 			return o.SSHIP == s.SSHIP && cmp.Or(o.SSHPort, 22) == cmp.Or(s.SSHPort, 22)
@@ -100,12 +100,12 @@ func tellApart(a, b *gssdr.Installation) error {
 // silentMachine is how long it takes to detect a host that drops all packets.
 const silentMachine = 10 * time.Second
 
-// sitesLimit is the timeout for a query of both sites.
-func sitesLimit(local sdr.Site) time.Duration {
+// sitesTimeout is the timeout for a query of both sites.
+func sitesTimeout(local sdr.Site) time.Duration {
 	if _, overSSH := local.(*omsite.Site); overSSH {
-		return 2*readLimit + silentMachine // a hung server takes 15 s
+		return 2*readTimeout + silentMachine // a hung server takes 15 s
 	}
-	return readLimit
+	return readTimeout
 }
 
 // sshPorts runs programs over ssh, at the port that a cluster's file gives for the host.
@@ -143,7 +143,7 @@ func (p *program) findStorage(ctx context.Context, f *siteFlags, x gssdr.Install
 		f.storage = given
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, readLimit+silentMachine)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout+silentMachine)
 	defer cancel()
 	found, err := omsite.FindStorage(ctx, p.toolConfig(x, "", "", nil))
 	if err != nil {

@@ -76,7 +76,7 @@ func (p *program) readStatus(ctx context.Context, store dcs.Store) (ha.ClusterSt
 }
 
 func (p *program) statusOf(ctx context.Context, admin *ha.Admin) (ha.ClusterStatus, error) {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	return admin.Status(ctx)
 }

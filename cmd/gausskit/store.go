@@ -162,8 +162,8 @@ type storePlan struct {
 	Risk  string   `json:"risk,omitempty"`
 }
 
-// agree shows a plan and reports whether to carry it out.
-func (p *program) agree(plan storePlan, f orderFlags) (bool, error) {
+// confirmStorePlan shows a plan and reports whether to carry it out.
+func (p *program) confirmStorePlan(plan storePlan, f orderFlags) (bool, error) {
 	if f.dryRun && p.options.output == outputJSON {
 		return false, p.writeJSON(plan)
 	}
@@ -205,7 +205,7 @@ func (p *program) storeRecoverCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if ok, err := p.agree(recoveryPlan(p.embedded.Cluster, r, target, from), f); !ok {
+				if ok, err := p.confirmStorePlan(recoveryPlan(p.embedded.Cluster, r, target, from), f); !ok {
 					return err
 				}
 				return p.recoverStore(ctx, client, target, snapshot, f.limit)

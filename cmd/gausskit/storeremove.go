@@ -44,7 +44,7 @@ func (p *program) alsoRemovesVote(cmd *cobra.Command) *cobra.Command {
 				if err := removeRecords(cmd, args); err != nil || f.dryRun {
 					return err
 				}
-			} else if ok, err := p.agree(storePlan{Title: fmt.Sprintf("remove %s", name), Steps: []string{fmt.Sprintf("%s leaves the embedded store", name)}}, f); !ok {
+			} else if ok, err := p.confirmStorePlan(storePlan{Title: fmt.Sprintf("remove %s", name), Steps: []string{fmt.Sprintf("%s leaves the embedded store", name)}}, f); !ok {
 				return err
 			}
 			if err := removeNode(ctx, client, string(name)); err != nil {
@@ -70,7 +70,7 @@ func (p *program) hasRecords(ctx context.Context, name ha.MemberID) (found bool,
 // removeNode retries, because the leader may change during the removal. It always does if the
 // leader is the node being removed.
 func removeNode(ctx context.Context, client *control.Client, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*readLimit)
+	ctx, cancel := context.WithTimeout(ctx, 3*readTimeout)
 	defer cancel()
 	err := error(nil)
 	for range 3 {

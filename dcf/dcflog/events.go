@@ -110,7 +110,7 @@ func (n *Node) takeEntries() {
 			if log == nil {
 				continue
 			}
-			log.writes.told(e.Index, e.Key)
+			log.writes.delivered(e.Index, e.Key)
 			if n.cfg.Events.Entry == nil {
 				log.applied.reach(e.Index)
 				continue

@@ -9,7 +9,7 @@ import "github.com/gausskit/gausskit/internal/clib/libdcf"
 type Queue struct{ q *queue }
 
 // NewQueue makes one that keeps so many bytes.
-func NewQueue(most int) Queue { return Queue{newQueue(most)} }
+func NewQueue(limit int) Queue { return Queue{newQueue(limit)} }
 
 // Put adds an entry.
 func (q Queue) Put(index uint64, data string) {
@@ -38,7 +38,7 @@ func (w Writes) Begin() *Write { return w.ws.begin(false) }
 func (w Writes) Placed(one *Write, index uint64) { w.ws.placed(one, index) }
 
 // Told tells of an entry.
-func (w Writes) Told(index, key uint64) { w.ws.told(index, key) }
+func (w Writes) Told(index, key uint64) { w.ws.delivered(index, key) }
 
 // Forget gives one up.
 func (w Writes) Forget(one *Write) { w.ws.forget(one) }

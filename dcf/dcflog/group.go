@@ -21,9 +21,9 @@ const (
 )
 
 const (
-	changeTime = 10 * time.Second // timeout of a change whose context has no deadline
-	acquainted = 5 * time.Second  // minimum time between a node's joining and its removal
-	holdTime   = 5 * time.Second  // maximum time that a promotion blocks writes, even if it fails
+	changeTimeout = 10 * time.Second // timeout of a change whose context has no deadline
+	connectDelay  = 5 * time.Second  // minimum time between a node's joining and its removal
+	holdTime      = 5 * time.Second  // maximum time that a promotion blocks writes, even if it fails
 )
 
 // group serializes the changes to a group.
@@ -74,27 +74,27 @@ func (l *Log) ChangeGroup(ctx context.Context, step dcf.Step) error {
 	}
 	l.group.mu.Lock()
 	defer l.group.mu.Unlock()
-	if err := l.acquaint(ctx, step); err != nil {
+	if err := l.awaitConnections(ctx, step); err != nil {
 		return err
 	}
-	c.X = left(ctx, changeTime)
+	c.X = left(ctx, changeTimeout)
 	if _, err := l.node.call("change group", l.stream, leaderOnly, c); err != nil {
 		return err
 	}
 	return l.settled(ctx)
 }
 
-// acquaint waits for all nodes to connect to a node that is about to be removed and may have only
-// just joined. The library would crash on any node without a connection to it (mec_close_node_pipe
-// in mec_api.c). Nodes connect within a second or two.
-func (l *Log) acquaint(ctx context.Context, step dcf.Step) error {
+// awaitConnections waits for all nodes to connect to a node that is about to be removed and may
+// have only just joined. The library would crash on any node without a connection to it
+// (mec_close_node_pipe in mec_api.c). Nodes connect within a second or two.
+func (l *Log) awaitConnections(ctx context.Context, step dcf.Step) error {
 	if step.Kind != dcf.StepRemove {
 		return nil
 	}
 	if info, err := l.Info(); err != nil || info.Role != dcf.RoleLeader {
 		return err
 	}
-	return l.sleep(ctx, "change group", acquainted, nil)
+	return l.sleep(ctx, "change group", connectDelay, nil)
 }
 
 // hasBadValue reports whether err has problems other than those that arise because a single node is
@@ -138,7 +138,7 @@ func (l *Log) settled(ctx context.Context) error {
 		if !waits && info.Applied >= last {
 			return nil
 		}
-		if err := l.sleep(ctx, "change group", leaderEvery, nil); err != nil {
+		if err := l.sleep(ctx, "change group", leaderInterval, nil); err != nil {
 			return fmt.Errorf("%w: %w", ErrUncertain, err)
 		}
 		if info, err = l.Info(); err != nil || info.Role != dcf.RoleLeader {
@@ -165,7 +165,7 @@ func (l *Log) Promote(ctx context.Context, node int) error {
 		if info.Leader != nil && info.Leader.ID == node {
 			return nil
 		}
-		if err := l.sleep(ctx, "promote", leaderEvery, nil); err != nil {
+		if err := l.sleep(ctx, "promote", leaderInterval, nil); err != nil {
 			return fmt.Errorf("%w: %w", ErrUncertain, err)
 		}
 	}
@@ -225,7 +225,7 @@ func (l *Log) SetPriority(ctx context.Context, priority uint64) error {
 		if err != nil || uint64(info.Priority) == priority {
 			return err
 		}
-		if err := l.sleep(ctx, "set priority", 10*leaderEvery, nil); err != nil {
+		if err := l.sleep(ctx, "set priority", 10*leaderInterval, nil); err != nil {
 			return err
 		}
 	}

@@ -24,13 +24,13 @@ type Log struct {
 
 // Polling intervals.
 const (
-	readyEvery  = 5 * time.Millisecond
-	leaderEvery = 20 * time.Millisecond
+	readyInterval  = 5 * time.Millisecond
+	leaderInterval = 20 * time.Millisecond
 )
 
-// refusals is how many unexplained rejections are retried on a leader that reports it is ready. The
-// leader may have become ready between the write and the readiness check.
-const refusals = 3
+// rejections is how many unexplained rejections are retried on a leader that reports it is ready.
+// The leader may have become ready between the write and the readiness check.
+const rejections = 3
 
 // Write appends an entry to the log and returns its index once a majority has it on disk. From then
 // on, no election can lose it. Only the leader can write ([ErrNotLeader]). On a new leader, Write
@@ -54,12 +54,12 @@ func (l *Log) Write(ctx context.Context, data []byte) (uint64, error) {
 		l.writes.forget(w)
 		switch {
 		case errors.Is(err, ErrNotReady):
-		case r.Ready && r.Code == 0 && refused < refusals:
+		case r.Ready && r.Code == 0 && refused < rejections:
 			refused++
 		default:
 			return 0, err
 		}
-		if err := l.sleep(ctx, "write", readyEvery, err); err != nil {
+		if err := l.sleep(ctx, "write", readyInterval, err); err != nil {
 			return 0, err
 		}
 	}
@@ -127,9 +127,9 @@ func (l *Log) Submit(key uint64, data []byte) (uint64, error) {
 }
 
 func (l *Log) checkEntry(op string, data []byte) error {
-	if most := l.node.cfg.maxEntry(); len(data) == 0 || len(data) > most {
+	if limit := l.node.cfg.maxEntry(); len(data) == 0 || len(data) > limit {
 		return fmt.Errorf("dcflog: %s: stream %d: an entry has 1 to %d bytes (a quarter of dcf_mem_pool_max_size), not %d",
-			op, l.stream, most, len(data))
+			op, l.stream, limit, len(data))
 	}
 	return nil
 }
@@ -230,7 +230,7 @@ func (l *Log) AwaitLeader(ctx context.Context) (dcf.Leader, error) {
 		if info.Leader != nil {
 			return *info.Leader, nil
 		}
-		if err := l.sleep(ctx, "await leader", leaderEvery, nil); err != nil {
+		if err := l.sleep(ctx, "await leader", leaderInterval, nil); err != nil {
 			return dcf.Leader{}, err
 		}
 	}
@@ -243,7 +243,7 @@ func (l *Log) AwaitWritable(ctx context.Context) error {
 		if err != nil || r.Ready && dcf.Role(r.Role) == dcf.RoleLeader {
 			return err
 		}
-		if err := l.sleep(ctx, "await writable", leaderEvery, nil); err != nil {
+		if err := l.sleep(ctx, "await writable", leaderInterval, nil); err != nil {
 			return err
 		}
 	}

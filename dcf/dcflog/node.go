@@ -21,7 +21,7 @@ import (
 
 // Constants for the library's reports. A report on a stream with ten nodes is about 2 kB.
 const (
-	mostInfo    = 4 << 20
+	maxInfo     = 4 << 20
 	queryFailed = 801 // ERR_QUERY_DCF_INFO_ERR
 )
 
@@ -38,7 +38,7 @@ type Node struct {
 	once    sync.Once
 	closing chan struct{} // closed when Close begins
 	closed  error
-	takers  sync.WaitGroup
+	readers sync.WaitGroup
 	late    atomic.Bool // a request timed out and its response may still arrive; see ask
 
 	buffers sync.Pool // of *[]byte, for Read
@@ -62,7 +62,7 @@ func Start(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dcflog: start: %w", err)
 	}
-	n := &Node{cfg: cfg, lib: lib, logs: map[int]*Log{}, queue: newQueue(mostWaiting), closing: make(chan struct{})}
+	n := &Node{cfg: cfg, lib: lib, logs: map[int]*Log{}, queue: newQueue(maxWaiting), closing: make(chan struct{})}
 	n.buffers.New = func() any { b := make([]byte, 64<<10); return &b }
 	var seed [8]byte
 	_, _ = rand.Read(seed[:]) // never fails
@@ -71,9 +71,9 @@ func Start(cfg Config) (*Node, error) {
 		log.applied.at = cfg.Applied[stream]
 		n.logs[stream] = log
 	}
-	n.takers.Go(n.takeEntries)
-	n.takers.Go(n.takeNotices)
-	n.takers.Go(n.apply)
+	n.readers.Go(n.takeEntries)
+	n.readers.Go(n.takeNotices)
+	n.readers.Go(n.apply)
 	if err := n.start(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -142,7 +142,7 @@ func (n *Node) Close() error {
 func (n *Node) release() {
 	n.queue.close()
 	n.lib.CloseEvents()
-	n.takers.Wait()
+	n.readers.Wait()
 	n.lib.Release()
 }
 
@@ -184,7 +184,7 @@ func (n *Node) text(op string, stream int, c libdcf.Op) (string, error) {
 	buf := *pooled
 	r, err := n.call(op, stream, false, libdcf.Call{Op: c, Buf: buf})
 	if r.Code == queryFailed {
-		buf = make([]byte, mostInfo)
+		buf = make([]byte, maxInfo)
 		r, err = n.call(op, stream, false, libdcf.Call{Op: c, Buf: buf})
 	}
 	if err != nil {

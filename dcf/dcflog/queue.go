@@ -10,23 +10,23 @@ import (
 	"github.com/gausskit/gausskit/internal/clib/libdcf"
 )
 
-// mostWaiting is the maximum number of bytes of entry data queued for the program. Further entries
+// maxWaiting is the maximum number of bytes of entry data queued for the program. Further entries
 // are queued without their data, which is reread from the log on delivery.
-const mostWaiting = 64 << 20
+const maxWaiting = 64 << 20
 
 // queue holds the entries that the program has not yet received.
 type queue struct {
-	mu     sync.Mutex
-	some   sync.Cond // L is mu
-	list   []Entry
-	bytes  int
-	most   int
-	closed bool
+	mu       sync.Mutex
+	nonEmpty sync.Cond // L is mu
+	list     []Entry
+	bytes    int
+	limit    int
+	closed   bool
 }
 
 func newQueue(most int) *queue {
-	q := &queue{most: most}
-	q.some.L = &q.mu
+	q := &queue{limit: most}
+	q.nonEmpty.L = &q.mu
 	return q
 }
 
@@ -36,13 +36,13 @@ func (q *queue) put(e libdcf.Event) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	entry := Entry{Stream: e.Stream, Index: e.Index, Key: e.Key, Own: e.Kind == libdcf.EventWritten}
-	if q.bytes+len(e.Data) <= q.most || len(q.list) == 0 {
+	if q.bytes+len(e.Data) <= q.limit || len(q.list) == 0 {
 		entry.Data = append(make([]byte, 0, len(e.Data)), e.Data...)
 		q.bytes += len(e.Data)
 	}
 	q.list = append(q.list, entry)
 	if len(q.list) == 1 {
-		q.some.Signal()
+		q.nonEmpty.Signal()
 	}
 }
 
@@ -52,7 +52,7 @@ func (q *queue) take() (Entry, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.list) == 0 && !q.closed {
-		q.some.Wait()
+		q.nonEmpty.Wait()
 	}
 	if q.closed {
 		return Entry{}, false
@@ -68,7 +68,7 @@ func (q *queue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
-	q.some.Signal()
+	q.nonEmpty.Signal()
 }
 
 // progress is how far the program has applied a stream's log.

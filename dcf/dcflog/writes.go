@@ -21,11 +21,11 @@ type writes struct {
 
 // write is one pending entry. Its fields may be read once done is closed.
 type write struct {
-	key   uint64
-	index uint64 // 0 until the index is known
-	lost  bool
-	over  bool
-	done  chan struct{}
+	key      uint64
+	index    uint64 // 0 until the index is known
+	lost     bool
+	finished bool
+	done     chan struct{}
 
 	forwarded bool // the index comes from a response attributed to the leader
 }
@@ -45,7 +45,7 @@ func (ws *writes) begin(forwarded bool) *write {
 func (ws *writes) placed(w *write, index uint64) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	if w.over {
+	if w.finished {
 		return
 	}
 	w.index = index
@@ -60,14 +60,14 @@ func (ws *writes) placed(w *write, index uint64) {
 func (ws *writes) forget(w *write) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	if !w.over {
-		w.over = true
+	if !w.finished {
+		w.finished = true
 		delete(ws.byKey, w.key)
 	}
 }
 
-// told processes a committed entry.
-func (ws *writes) told(index, key uint64) {
+// delivered processes a committed entry.
+func (ws *writes) delivered(index, key uint64) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.seen = max(ws.seen, index)
@@ -76,14 +76,14 @@ func (ws *writes) told(index, key uint64) {
 		ws.end(w, false)
 	}
 	for len(ws.order) > 0 && ws.order[0].index <= index {
-		if w := heap.Pop(&ws.order).(*write); !w.over {
+		if w := heap.Pop(&ws.order).(*write); !w.finished {
 			ws.end(w, true)
 		}
 	}
 }
 
 func (ws *writes) end(w *write, lost bool) {
-	w.over, w.lost = true, lost
+	w.finished, w.lost = true, lost
 	delete(ws.byKey, w.key)
 	close(w.done)
 }

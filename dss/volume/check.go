@@ -41,10 +41,10 @@ type Checked struct {
 func (g *Group) Check(ctx context.Context, report func(Finding)) (Checked, error) {
 	var before map[string]bool // faults found by every pass so far; nil before the first
 	for pause := 100 * time.Millisecond; ; pause *= 2 {
-		l := &look{before: before}
+		l := &pass{before: before}
 		done, err := g.check(ctx, l.add)
 		now, errNow := g.reopen()
-		quiet := errNow != nil || now.moment() == g.moment() && !now.isChanging()
+		quiet := errNow != nil || now.snapshot() == g.snapshot() && !now.isChanging()
 		if err != nil || done.Faults == 0 || l.dropped > 0 || quiet || pause > 2*time.Second || !wait(ctx, pause) {
 			for _, f := range l.found {
 				report(f)
@@ -67,8 +67,8 @@ func wait(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// look holds the findings of one pass, up to maxFound.
-type look struct {
+// pass holds the findings of one pass, up to maxFound.
+type pass struct {
 	before  map[string]bool
 	found   []Finding
 	dropped int
@@ -77,7 +77,7 @@ type look struct {
 const maxFound = 1 << 16
 
 // add records a finding and reports whether it counts.
-func (l *look) add(f Finding) bool {
+func (l *pass) add(f Finding) bool {
 	if f.Severity == Fault && l.before != nil && !l.before[f.where()] {
 		return false
 	}
@@ -89,7 +89,7 @@ func (l *look) add(f Finding) bool {
 	return true
 }
 
-func (l *look) faults() map[string]bool {
+func (l *pass) faults() map[string]bool {
 	faults := map[string]bool{}
 	for _, f := range l.found {
 		if f.Severity == Fault {
@@ -105,12 +105,12 @@ func (g *Group) isChanging() bool {
 	return err == nil && len(r.Pending) > 0
 }
 
-// moment holds the values that change with every modification of the group: the versions and the
+// snapshot holds the values that change with every modification of the group: the versions and the
 // number of the last redo batch.
-type moment struct{ core, volumes, root, redo, lsn uint64 }
+type snapshot struct{ core, volumes, root, redo, lsn uint64 }
 
-func (g *Group) moment() moment {
-	m := moment{core: g.core.version, volumes: g.volumes.version, root: g.root.version}
+func (g *Group) snapshot() snapshot {
+	m := snapshot{core: g.core.version, volumes: g.volumes.version, root: g.root.version}
 	if g.redo != nil {
 		m.redo, m.lsn = g.redo.version, g.redo.lsn
 	}
@@ -180,7 +180,7 @@ func (c *checker) warn(path string, err error) {
 	c.add(Finding{Severity: Warning, Path: path, Err: err})
 }
 
-func (c *checker) over() bool { return c.ctx.Err() != nil }
+func (c *checker) finished() bool { return c.ctx.Err() != nil }
 
 // mirrors compares structures with their backup copies.
 func (c *checker) mirrors() {
@@ -285,7 +285,7 @@ func (c *checker) freeNodes() {
 	at.Field = "ft_root.free_list"
 	b := make([]byte, sizeTable)
 	id := list.first
-	for i := uint64(0); i < list.count && !c.over(); i++ {
+	for i := uint64(0); i < list.count && !c.finished(); i++ {
 		place, err := c.g.readTable(b, id, at)
 		if err == nil && b[blockFlags] == flagUsed {
 			place.Field = "flags"
@@ -314,7 +314,7 @@ func (c *checker) freeBlocks(list freeList, structure, field string, kind uint32
 		use = unitAux
 	}
 	id := list.first
-	for i := uint64(0); i < list.count && !c.over(); i++ {
+	for i := uint64(0); i < list.count && !c.finished(); i++ {
 		d, off, err := c.g.locate(id, size, structure, at)
 		if err == nil {
 			err = d.readChecked(b, off, structure)
@@ -352,7 +352,7 @@ func (c *checker) listError(err error, id ID, at Place, seen, count uint64) erro
 // listEnd checks that a list ends where its count says. A list whose root was initially zeroed ends
 // with 0, which is never a valid entry.
 func (c *checker) listEnd(list freeList, id ID, at Place) {
-	if id != NoID && id != 0 && !c.over() {
+	if id != NoID && id != 0 && !c.finished() {
 		c.fault("", &CorruptError{at, fmt.Sprintf("is %v after %d entries, want none", id, list.count)})
 	}
 }

@@ -21,7 +21,7 @@ func (c *checker) tree() {
 	c.done.Directories++
 	todo := []branch{{c.g.root.dir, "+" + c.g.head.group}}
 	recycle := false
-	for len(todo) > 0 && !c.over() {
+	for len(todo) > 0 && !c.finished() {
 		next := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
 		for _, n := range c.directory(next) {
@@ -30,7 +30,7 @@ func (c *checker) tree() {
 			}
 		}
 	}
-	if !recycle && !c.over() {
+	if !recycle && !c.finished() {
 		c.fault("", c.g.devices[0].corrupt(offCore, "core control", "au_root.free_root", "is %v: no directory in the tree", c.g.core.recycle))
 	}
 }
@@ -41,7 +41,7 @@ func (c *checker) directory(b branch) []*Node {
 	names := map[string]ID{}
 	list := chain{c: c, b: b, prev: NoID}
 	for n, err := range c.g.Entries(b.dir) {
-		if c.over() {
+		if c.finished() {
 			return nil
 		}
 		if err != nil {
@@ -67,7 +67,7 @@ func (c *checker) directory(b branch) []*Node {
 		}
 		c.content(n, path)
 	}
-	if !c.over() {
+	if !c.finished() {
 		list.end()
 	}
 	return dirs
@@ -144,7 +144,7 @@ func (c *checker) space(n *Node, path string) (units int64, whole bool) {
 	}
 	whole = true
 	for i := range entry.used() {
-		if c.over() {
+		if c.finished() {
 			return units, false
 		}
 		second := c.block(entry.slot(i), n, i, entry.slotPlace(i), path)

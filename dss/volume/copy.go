@@ -47,7 +47,7 @@ func (f *FS) CopyFile(ctx context.Context, name string, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(w, stoppable{ctx, in})
+	_, err = io.Copy(w, cancelReader{ctx, in})
 	return errors.Join(err, in.Close())
 }
 
@@ -82,14 +82,14 @@ func (f *FS) copyEntry(ctx context.Context, at string, d fs.DirEntry, to string)
 	return nil
 }
 
-// stoppable is a reader that fails once its context is done.
-type stoppable struct {
+// cancelReader is a reader that fails once its context is done.
+type cancelReader struct {
 	ctx context.Context
 	io.Reader
 }
 
 // Read reads from the underlying reader unless the context is done.
-func (s stoppable) Read(b []byte) (int, error) {
+func (s cancelReader) Read(b []byte) (int, error) {
 	if s.ctx.Err() != nil {
 		return 0, context.Cause(s.ctx)
 	}

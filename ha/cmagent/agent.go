@@ -28,16 +28,16 @@ const (
 	// process was paused or the client was silent, part of the time may already have passed, and
 	// the store gets less.
 	MaxAnswerLimit = 4 * time.Second
-	// patience is the age after which a request is no longer answered.
-	patience = 4500 * time.Millisecond
+	// requestTimeout is the age after which a request is no longer answered.
+	requestTimeout = 4500 * time.Millisecond
 
-	// silence is how long a client may stay silent; it sends a heartbeat every second. CM's agent
-	// waits one second longer. Because this is shorter than the library's own 5 s, it also closes
-	// connections that this process did not read for that long. A response to a request found there
-	// could be mistaken for the response to a later one.
-	silence = 4 * time.Second
-	// writeLimit is how long a client may leave a response unread.
-	writeLimit = time.Second
+	// idleTimeout is how long a client may stay silent; it sends a heartbeat every second. CM's
+	// agent waits one second longer. Because this is shorter than the library's own 5 s, it also
+	// closes connections that this process did not read for that long. A response to a request
+	// found there could be mistaken for the response to a later one.
+	idleTimeout = 4 * time.Second
+	// writeTimeout is how long a client may leave a response unread.
+	writeTimeout = time.Second
 
 	maxSocketPath = 107 // maximum bytes in a Unix socket address
 )
@@ -100,7 +100,7 @@ type Agent struct {
 	socket *net.UnixListener
 	lock   *os.File
 
-	silence, patience time.Duration
+	idleTimeout, requestTimeout time.Duration
 
 	mu     sync.Mutex
 	conns  map[*conn]bool
@@ -117,7 +117,7 @@ func Listen(cfg Config) (*Agent, error) {
 	if cfg.AnswerLimit == 0 {
 		cfg.AnswerLimit = DefaultAnswerLimit
 	}
-	a := &Agent{cfg: cfg, log: cfg.Logger, silence: silence, patience: patience, conns: map[*conn]bool{}, latest: map[*Group]State{}}
+	a := &Agent{cfg: cfg, log: cfg.Logger, idleTimeout: idleTimeout, requestTimeout: requestTimeout, conns: map[*conn]bool{}, latest: map[*Group]State{}}
 	if a.log == nil {
 		a.log = zap.NewNop()
 	}
@@ -149,7 +149,7 @@ func claim(path string) (*os.File, error) {
 	if err := filelock.Try(f); err != nil {
 		return fail(fmt.Errorf("%w: %s", ErrInUse, path))
 	}
-	if c, err := net.DialTimeout("unix", path, writeLimit); err == nil {
+	if c, err := net.DialTimeout("unix", path, writeTimeout); err == nil {
 		return fail(errors.Join(fmt.Errorf("%w: %s", ErrInUse, path), c.Close()))
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -228,7 +228,7 @@ func (a *Agent) groups() []*Group {
 
 // accept serves a client, if there is room for one more.
 func (a *Agent) accept(ctx context.Context, group *errgroup.Group, socket *net.UnixConn) {
-	c := &conn{agent: a, socket: socket, questions: make(chan question, 1)}
+	c := &conn{agent: a, socket: socket, requests: make(chan request, 1)}
 	a.mu.Lock()
 	room := len(a.conns) < MaxClients
 	if room {
@@ -272,14 +272,14 @@ func (a *Agent) follow(ctx context.Context, g *Group) {
 		if newer {
 			a.latest[g] = u.state
 		}
-		var tell []*conn
+		var report []*conn
 		for c := range a.conns {
 			if who, ok := c.known(); newer && ok && who.Group == g {
-				tell = append(tell, c)
+				report = append(report, c)
 			}
 		}
 		a.mu.Unlock()
-		for _, c := range tell {
+		for _, c := range report {
 			c.send(listMessage(kindChange, g.resource, &u.state))
 		}
 	}

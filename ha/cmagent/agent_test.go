@@ -173,7 +173,7 @@ func TestTwoProcessesContend(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
 	one.admit(6001, 6002)
-	var holders, most atomic.Int32
+	var holders, limit atomic.Int32
 	var group errgroup.Group
 	for _, c := range []*client{one.dial(6001), two.dial(6002)} {
 		group.Go(func() error {
@@ -189,8 +189,8 @@ func TestTwoProcessesContend(t *testing.T) {
 					continue
 				}
 				got++
-				if n := holders.Add(1); n > most.Load() {
-					most.Store(n)
+				if n := holders.Add(1); n > limit.Load() {
+					limit.Store(n)
 				}
 				holders.Add(-1)
 				if a, err = c.ask(unlock, 0, cmagent.LockReformer); err != nil || a.code != cmagent.CodeDone {
@@ -203,8 +203,8 @@ func TestTwoProcessesContend(t *testing.T) {
 	if err := group.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	if most.Load() != 1 {
-		t.Errorf("%d held the lock at once", most.Load())
+	if limit.Load() != 1 {
+		t.Errorf("%d held the lock at once", limit.Load())
 	}
 }
 
@@ -223,9 +223,9 @@ func TestListsReachTheClients(t *testing.T) {
 		}
 	}
 	a.mu.Lock()
-	before, told := a.version, a.changes
+	before, reported := a.version, a.changes
 	a.mu.Unlock()
-	if told == 0 {
+	if reported == 0 {
 		t.Error("the change came with a heartbeat only")
 	}
 	if err := two.group.Report(t.Context(), 6002, cmagent.StatusOffline); err != nil {

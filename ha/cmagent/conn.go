@@ -19,24 +19,24 @@ import (
 
 // conn is the connection to one client.
 type conn struct {
-	agent     *Agent
-	socket    *net.UnixConn
-	questions chan question // at most one is pending, because the library sends one at a time
+	agent    *Agent
+	socket   *net.UnixConn
+	requests chan request // at most one is pending, because the library sends one at a time
 
 	writing sync.Mutex // keeps messages from interleaving
 
-	mu   sync.Mutex
-	who  Local
-	set  bool
-	over bool // the connection is being closed
+	mu       sync.Mutex
+	instance Local
+	set      bool
+	closed   bool // the connection is being closed
 	// answered is when the last response was sent. The client that received it cannot have sent
 	// another request before then.
 	answered time.Time
 }
 
-// question is a lock request. It was sent after the time since, which bounds how long the client
+// request is a lock request. It was sent after the time since, which bounds how long the client
 // has been waiting.
-type question struct {
+type request struct {
 	message lockMessage
 	since   time.Time
 }
@@ -52,14 +52,14 @@ type reader struct {
 func (c *conn) known() (Local, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.who, c.set
+	return c.instance, c.set
 }
 
 // served is like known, but only while the connection is open.
 func (c *conn) served() (Local, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.who, c.set && !c.over
+	return c.instance, c.set && !c.closed
 }
 
 // leave removes the client from the list before its connection is closed, so that anyone who
@@ -67,11 +67,11 @@ func (c *conn) served() (Local, bool) {
 func (c *conn) leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.over = true
+	c.closed = true
 }
 
 // late reports whether the client may have abandoned the request.
-func (c *conn) late(q question) bool { return time.Since(q.since) > c.agent.patience }
+func (c *conn) late(q request) bool { return time.Since(q.since) > c.agent.requestTimeout }
 
 // String names the client for the log.
 func (c *conn) String() string {
@@ -92,7 +92,7 @@ func (c *conn) serve(ctx context.Context) error {
 		return c.socket.Close()
 	})
 	group.Go(func() error {
-		defer close(c.questions)
+		defer close(c.requests)
 		return c.read(ctx)
 	})
 	group.Go(func() error { return c.answer(ctx) })
@@ -109,7 +109,7 @@ func (c *conn) read(ctx context.Context) error {
 	in := &reader{raw: raw}
 	last := time.Now()
 	for {
-		if err := c.socket.SetReadDeadline(last.Add(c.agent.silence)); err != nil {
+		if err := c.socket.SetReadDeadline(last.Add(c.agent.idleTimeout)); err != nil {
 			return err
 		}
 		if _, err := io.ReadFull(in, head[:]); err != nil {
@@ -125,13 +125,13 @@ func (c *conn) read(ctx context.Context) error {
 		}
 		// A deadline does not interrupt a read that finds data; see silence.
 		now := time.Now()
-		if now.Sub(last) > c.agent.silence {
+		if now.Sub(last) > c.agent.idleTimeout {
 			return fmt.Errorf("the client has read nothing for %v", now.Sub(last))
 		}
 		last = now
 		since := in.empty
 		// Anything sent after the response to this message arrives after now.
-		if err := in.look(); err != nil {
+		if err := in.peek(); err != nil {
 			return err
 		}
 		if err := c.take(ctx, k, text, since); err != nil {
@@ -148,7 +148,7 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 		if err != nil {
 			return err
 		}
-		return c.introduce(m)
+		return c.handleInit(m)
 	case kindHeartbeat:
 		return c.heartbeat(binary.LittleEndian.Uint64(body))
 	}
@@ -169,7 +169,7 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 	}
 	c.mu.Unlock()
 	select {
-	case c.questions <- question{m, since}:
+	case c.requests <- request{m, since}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -178,12 +178,12 @@ func (c *conn) take(ctx context.Context, k kind, body []byte, since time.Time) e
 	}
 }
 
-// introduce answers an init message. A rejected client gives up.
-func (c *conn) introduce(m initMessage) error {
+// handleInit answers an init message. A rejected client gives up.
+func (c *conn) handleInit(m initMessage) error {
 	who, ok := c.agent.local(m)
 	if ok {
 		c.mu.Lock()
-		c.who, c.set = who, true
+		c.instance, c.set = who, true
 		c.mu.Unlock()
 	}
 	c.agent.log.Info("client", zap.String("resource", m.resource), zap.Uint32("instance", m.instance), zap.Bool("served", ok))
@@ -205,7 +205,7 @@ func (c *conn) heartbeat(version uint64) error {
 // answer responds to lock requests in order. A request that the client may have abandoned gets no
 // response, because the library would mistake it for the response to its next request.
 func (c *conn) answer(ctx context.Context) error {
-	for q := range c.questions {
+	for q := range c.requests {
 		var ack []byte
 		if !c.late(q) {
 			ack = c.do(ctx, q)
@@ -227,12 +227,12 @@ func (c *conn) answer(ctx context.Context) error {
 	return nil
 }
 
-func (c *conn) do(ctx context.Context, q question) []byte {
+func (c *conn) do(ctx context.Context, q request) []byte {
 	who, ok := c.known()
 	if !ok {
 		return nil // the connection is closed
 	}
-	limit := min(c.agent.cfg.AnswerLimit, time.Until(q.since.Add(c.agent.patience)))
+	limit := min(c.agent.cfg.AnswerLimit, time.Until(q.since.Add(c.agent.requestTimeout)))
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	g, m := who.Group, q.message
@@ -268,7 +268,7 @@ func (c *conn) do(ctx context.Context, q question) []byte {
 func (c *conn) write(message []byte) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	if err := c.socket.SetWriteDeadline(time.Now().Add(writeLimit)); err != nil {
+	if err := c.socket.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return err
 	}
 	_, err := c.socket.Write(message)

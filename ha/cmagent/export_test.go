@@ -6,10 +6,10 @@ package cmagent
 import "time"
 
 // SetSilence lets tests wait less for clients that say nothing.
-func (a *Agent) SetSilence(d time.Duration) { a.silence = d }
+func (a *Agent) SetSilence(d time.Duration) { a.idleTimeout = d }
 
 // SetPatience lets tests have every question be late.
-func (a *Agent) SetPatience(d time.Duration) { a.patience = d }
+func (a *Agent) SetPatience(d time.Duration) { a.requestTimeout = d }
 
 // ListMessage gives tests the bytes of a list.
 func ListMessage(resource string, s *State) []byte { return listMessage(kindList, resource, s) }

@@ -10,4 +10,4 @@ import "errors"
 // Read always fails, because CM's library exists only on Unix.
 func (*reader) Read([]byte) (int, error) { return 0, errors.ErrUnsupported }
 
-func (*reader) look() error { return errors.ErrUnsupported }
+func (*reader) peek() error { return errors.ErrUnsupported }

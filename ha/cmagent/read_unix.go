@@ -41,8 +41,8 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// look checks whether the socket is empty now, without blocking.
-func (r *reader) look() error {
+// peek checks whether the socket is empty now, without blocking.
+func (r *reader) peek() error {
 	return r.raw.Read(func(fd uintptr) bool {
 		at := time.Now()
 		var next [1]byte

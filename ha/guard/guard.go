@@ -104,9 +104,9 @@ func New(cfg Config) (*Guard, error) {
 
 const maxSocket = 107 // unix(7)
 
-// endsAtOnce keeps programs built with the race detector from sleeping for a second before they
-// exit.
-const endsAtOnce = "GORACE=atexit_sleep_ms=0"
+// exitsImmediately keeps programs built with the race detector from sleeping for a second before
+// they exit.
+const exitsImmediately = "GORACE=atexit_sleep_ms=0"
 
 func (g *Guard) socket() string { return filepath.Join(g.cfg.RunDir, "guard") }
 
@@ -151,28 +151,28 @@ func (g *Guard) set(ctx context.Context, op string) error {
 	if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && (time.Now().After(end) || time.Now().Round(0).After(end.Round(0))) {
 		return ErrLate // by either clock, with or without time spent suspended
 	}
-	return g.ask(ctx, message{Op: op, Until: now + g.span - slack(g.span), DataDir: g.cfg.DataDir}, true)
+	return g.request(ctx, message{Op: op, Until: now + g.span - slack(g.span), DataDir: g.cfg.DataDir}, true)
 }
 
 // Disarm lets the server run unguarded. The guard then exits.
 func (g *Guard) Disarm(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	err := g.ask(ctx, message{Op: opDisarm}, false)
+	err := g.request(ctx, message{Op: opDisarm}, false)
 	if g.cfg.Device != nil {
 		err = errors.Join(err, g.cfg.Device.Disarm(ctx))
 	}
 	if err == nil {
-		g.dismiss(ctx)
+		g.shutDown(ctx)
 	}
 	return err
 }
 
-// dismiss disconnects and waits briefly for the guard to exit, so that no process remains if this
+// shutDown disconnects and waits briefly for the guard to exit, so that no process remains if this
 // one exits next.
-func (g *Guard) dismiss(ctx context.Context) {
-	const patience = time.Second
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (g *Guard) shutDown(ctx context.Context) {
+	const timeout = time.Second
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if c, ok := g.conn.(*net.UnixConn); ok && c.CloseWrite() == nil {
 		end, _ := ctx.Deadline()
@@ -182,7 +182,7 @@ func (g *Guard) dismiss(ctx context.Context) {
 	if g.server != 0 && postmaster.WaitGone(ctx, g.server) == nil {
 		g.server = 0
 	}
-	g.hangUp()
+	g.disconnect()
 }
 
 // Close disconnects without stopping the guard. An armed guard keeps running until its deadline
@@ -190,11 +190,11 @@ func (g *Guard) dismiss(ctx context.Context) {
 func (g *Guard) Close() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.hangUp()
+	g.disconnect()
 	return nil
 }
 
-func (g *Guard) hangUp() {
+func (g *Guard) disconnect() {
 	if g.conn != nil {
 		_ = g.conn.Close()
 		g.conn = nil
@@ -211,8 +211,8 @@ func (g *Guard) reap() {
 	}
 }
 
-// ask sends a message and waits for the response. It retries if the previous guard has exited.
-func (g *Guard) ask(ctx context.Context, m message, start bool) error {
+// request sends a message and waits for the response. It retries if the previous guard has exited.
+func (g *Guard) request(ctx context.Context, m message, start bool) error {
 	err := g.try(ctx, m, start)
 	for range 5 { // an exiting guard still accepts connections for a moment
 		if err == nil || g.conn != nil || errors.Is(err, errRefused) || ctx.Err() != nil {
@@ -253,7 +253,7 @@ func (g *Guard) try(ctx context.Context, m message, start bool) error {
 	case a.Fired:
 		return ErrFired
 	case a.Error != "":
-		g.hangUp() // a new connection takes precedence, even over another manager's
+		g.disconnect() // a new connection takes precedence, even over another manager's
 		return fmt.Errorf("guard: %s: %w: %s", m.Op, errRefused, a.Error)
 	}
 	g.server = a.PID
@@ -314,7 +314,7 @@ func (g *Guard) start() error {
 	}
 	defer null.Close()
 	p, err := os.StartProcess(g.cfg.Helper.path, []string{"gausskit-guard", g.cfg.DataDir}, &os.ProcAttr{
-		Dir: "/", Env: []string{variable + "=" + g.socket(), endsAtOnce}, Files: []*os.File{null, log, log, listening},
+		Dir: "/", Env: []string{variable + "=" + g.socket(), exitsImmediately}, Files: []*os.File{null, log, log, listening},
 		Sys: &syscall.SysProcAttr{Setsid: true},
 	})
 	if err != nil {

@@ -75,12 +75,12 @@ func serve() error {
 	_ = file.Close()
 	_ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, -10) // requires root; it helps on a busy machine
 	events := make(chan event)
-	go accept(l, events)              // runs until the process exits
-	const patience = 10 * time.Second // the manager that started the guard is about to connect
+	go accept(l, events)             // runs until the process exits
+	const timeout = 10 * time.Second // the manager that started the guard is about to connect
 	began, managers, met := time.Now(), 0, false
 	w := &watch{log: os.Stderr}
 	ticker := time.NewTicker(tick)
-	for w.until != 0 || managers > 0 || !met && time.Since(began) < patience {
+	for w.until != 0 || managers > 0 || !met && time.Since(began) < timeout {
 		select {
 		case e := <-events:
 			managers += e.managers
@@ -96,7 +96,7 @@ func serve() error {
 				e.reply <- answer{}
 			}
 		case <-ticker.C:
-			w.look()
+			w.check()
 		}
 	}
 	return nil

@@ -51,45 +51,45 @@ func (w *watch) take(from int, m message) answer {
 	case m.Op == opFeed && w.fired:
 		return answer{Fired: true}
 	case m.Until <= now:
-		if w.look(); m.Op == opFeed && w.fired {
+		if w.check(); m.Op == opFeed && w.fired {
 			return answer{Fired: true} // this guard was delayed, and the previous deadline has passed too
 		}
 		return answer{Error: "that time is over"} // the previous deadline still applies
 	}
 	w.dataDir, w.until, w.fired = m.DataDir, m.Until, false
-	w.note(now)
+	w.record(now)
 	return answer{}
 }
 
-// look kills the server if the deadline has passed.
-func (w *watch) look() {
+// check kills the server if the deadline has passed.
+func (w *watch) check() {
 	now, _ := monotime.Uptime()
 	if w.until == 0 {
 		return
 	}
 	if now < w.until {
 		if now-w.noted > time.Second {
-			w.note(now)
+			w.record(now)
 		}
 		return
 	}
-	w.say("the guard was not fed in time: its manager is hung, has exited, or has lost its lease; killing the server in %s", w.dataDir)
+	w.logf("the guard was not fed in time: its manager is hung, has exited, or has lost its lease; killing the server in %s", w.dataDir)
 	w.until, w.fired = 0, true
-	killed, err := w.end()
+	killed, err := w.kill()
 	switch {
 	case err != nil:
-		w.say("killed %d processes; others may remain: %v", killed, err)
+		w.logf("killed %d processes; others may remain: %v", killed, err)
 	default:
-		w.say("killed %d processes", killed)
+		w.logf("killed %d processes", killed)
 	}
 }
 
-func (w *watch) say(format string, args ...any) {
+func (w *watch) logf(format string, args ...any) {
 	fmt.Fprintf(w.log, "%s %s\n", time.Now().Format(time.RFC3339Nano), fmt.Sprintf(format, args...))
 }
 
-// note remembers the server by its process.
-func (w *watch) note(now time.Duration) {
+// record remembers the server by its process.
+func (w *watch) record(now time.Duration) {
 	w.noted = now
 	dir, err := os.Stat(w.dataDir)
 	if err != nil {
@@ -105,9 +105,9 @@ func (w *watch) note(now time.Duration) {
 	}
 }
 
-// end kills all processes of the server until none is left.
-func (w *watch) end() (int, error) {
-	const patience = 30 * time.Second // for processes that are stuck in the kernel
+// kill kills all processes of the server until none is left.
+func (w *watch) kill() (int, error) {
+	const timeout = 30 * time.Second // for processes that are stuck in the kernel
 	killed := map[int]bool{}
 	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
 		pids, err := w.find()
@@ -115,7 +115,7 @@ func (w *watch) end() (int, error) {
 			killed[pid] = true
 			err = errors.Join(err, postmaster.Signal(pid, syscall.SIGKILL))
 		}
-		if len(pids) == 0 || time.Since(began) > patience {
+		if len(pids) == 0 || time.Since(began) > timeout {
 			return len(killed), err
 		}
 	}

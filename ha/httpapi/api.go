@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/remedy"
 )
 
-// storeLimit is the timeout for a read from the store.
-const storeLimit = 5 * time.Second
+// storeTimeout is the timeout for a read from the store.
+const storeTimeout = 5 * time.Second
 
 // Status is the response of /api/v1/clusters/{cluster}.
 type Status struct {
@@ -108,7 +108,7 @@ func (h *Handler) status(ctx context.Context, admin *ha.Admin) (Status, error) {
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, storeLimit)
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	s, err := admin.Status(ctx)
 	if err != nil {
@@ -152,7 +152,7 @@ func (h *Handler) getHistory(_ http.ResponseWriter, r *http.Request, _ caller) (
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
+	ctx, cancel := context.WithTimeout(r.Context(), storeTimeout)
 	defer cancel()
 	return admin.History(ctx)
 }
@@ -162,7 +162,7 @@ func (h *Handler) getSettings(_ http.ResponseWriter, r *http.Request, _ caller) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
+	ctx, cancel := context.WithTimeout(r.Context(), storeTimeout)
 	defer cancel()
 	given, err := admin.Settings(ctx)
 	if err != nil {

@@ -110,7 +110,7 @@ func (h *Handler) follow(ctx context.Context, s *stream, admin *ha.Admin, member
 
 // ping returns the reason why the store is unavailable, or "".
 func (h *Handler) ping(ctx context.Context, admin *ha.Admin) string {
-	ctx, cancel := context.WithTimeout(ctx, storeLimit)
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	if _, err := admin.Settings(ctx); err != nil {
 		return err.Error()

@@ -27,7 +27,7 @@ type Handler struct {
 	gate          *httpkit.Gate
 	ctx           context.Context // canceled by Close
 	end           context.CancelFunc
-	heir          atomic.Pointer[Handler] // the handler that replaced this one; see Replace
+	successor     atomic.Pointer[Handler] // the handler that replaced this one; see Replace
 	checksClients atomic.Bool             // Serve verifies client certificates
 
 	survey          survey
@@ -117,7 +117,7 @@ func (h *Handler) handle(pattern string, f http.HandlerFunc) {
 // replacement.
 func (h *Handler) Replace(next *Handler) {
 	next.gate.WarnOfCertificates(h.checksClients.Load())
-	if last := h.heir.Swap(next); last != nil {
+	if last := h.successor.Swap(next); last != nil {
 		last.end()
 	}
 	h.end()
@@ -125,7 +125,7 @@ func (h *Handler) Replace(next *Handler) {
 
 // ServeHTTP implements [net/http.Handler].
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if next := h.heir.Load(); next != nil {
+	if next := h.successor.Load(); next != nil {
 		next.ServeHTTP(w, r)
 		return
 	}
@@ -179,7 +179,7 @@ func (h *Handler) serveUnknown(w http.ResponseWriter, r *http.Request) {
 // Close ends all streams and unblocks all waiting requests. Operations that have started continue.
 func (h *Handler) Close() {
 	h.end()
-	if next := h.heir.Load(); next != nil {
+	if next := h.successor.Load(); next != nil {
 		next.Close()
 	}
 }

@@ -149,11 +149,11 @@ type member struct {
 	hangs bool
 }
 
-// judge evaluates a check, and returns why it fails, or "" if it passes. It is a pure function.
-func judge(c check, s *member, l *limits, tags map[string]string) string {
+// evaluate evaluates a check, and returns why it fails, or "" if it passes. It is a pure function.
+func evaluate(c check, s *member, l *limits, tags map[string]string) string {
 	mainStandby := s.Role == ha.RoleMainStandby && s.Primary == s.Member && s.Answers
 	leads := s.TakesWrites || mainStandby
-	replica := func() string { return judgeReplica(s, l, tags) }
+	replica := func() string { return evaluateReplica(s, l, tags) }
 	switch c {
 	case checkLiveness:
 		if s.hangs {
@@ -177,7 +177,7 @@ func judge(c check, s *member, l *limits, tags map[string]string) string {
 		return "is not the leader"
 	case checkHealth:
 		if s.hangs {
-			return judge(checkLiveness, s, l, tags)
+			return evaluate(checkLiveness, s, l, tags)
 		}
 		if !s.Answers {
 			return "its server does not answer"
@@ -187,10 +187,10 @@ func judge(c check, s *member, l *limits, tags map[string]string) string {
 		if leads {
 			return ""
 		}
-		return judgeReady(s, l)
+		return evaluateReady(s, l)
 	case checkReadOnly, checkReadOnlySync:
 		if leads && !s.hangs {
-			return judgeTags(l, tags)
+			return evaluateTags(l, tags)
 		}
 	}
 	if why := replica(); why != "" {
@@ -205,8 +205,8 @@ func judge(c check, s *member, l *limits, tags map[string]string) string {
 	return ""
 }
 
-// judgeReplica returns why a member cannot serve reads as a standby, or "".
-func judgeReplica(s *member, l *limits, tags map[string]string) string {
+// evaluateReplica returns why a member cannot serve reads as a standby, or "".
+func evaluateReplica(s *member, l *limits, tags map[string]string) string {
 	standbys := []ha.Role{ha.RoleStandby, ha.RoleCascade}
 	switch {
 	case s.hangs:
@@ -222,14 +222,14 @@ func judgeReplica(s *member, l *limits, tags map[string]string) string {
 	case l.state == streaming && !s.Streaming, l.state != "" && l.state != streaming && s.Streaming:
 		return "replication is not " + l.state
 	}
-	if why := judgeLag(s, l); why != "" {
+	if why := evaluateLag(s, l); why != "" {
 		return why
 	}
-	return judgeTags(l, tags)
+	return evaluateTags(l, tags)
 }
 
-// judgeLag compares how far a standby is behind with the limit of a check.
-func judgeLag(s *member, l *limits) string {
+// evaluateLag compares how far a standby is behind with the limit of a check.
+func evaluateLag(s *member, l *limits) string {
 	at := s.Applied
 	if l.written || at == 0 {
 		at = s.LSN
@@ -240,8 +240,8 @@ func judgeLag(s *member, l *limits) string {
 	return ""
 }
 
-// judgeReady says why a standby is not one that has caught up.
-func judgeReady(s *member, l *limits) string {
+// evaluateReady says why a standby is not one that has caught up.
+func evaluateReady(s *member, l *limits) string {
 	switch {
 	case s.hangs:
 		return fmt.Sprintf("its manager has been unresponsive for %v", s.ago)
@@ -250,10 +250,10 @@ func judgeReady(s *member, l *limits) string {
 	case !s.Streaming:
 		return "is not streaming"
 	}
-	return judgeLag(s, l)
+	return evaluateLag(s, l)
 }
 
-func judgeTags(l *limits, tags map[string]string) string {
+func evaluateTags(l *limits, tags map[string]string) string {
 	for name, want := range l.tags {
 		if has, ok := tags[name]; !ok || has != want {
 			return fmt.Sprintf("its tag %s is not %s", name, want)
@@ -281,7 +281,7 @@ func (h *Handler) serveCheck(c check) http.HandlerFunc {
 		if c == checkReadiness && !l.hasLag {
 			l.lag, l.hasLag = h.maxLag(), true
 		}
-		why := judge(c, &s, &l, h.cfg.Tags)
+		why := evaluate(c, &s, &l, h.cfg.Tags)
 		status := http.StatusOK
 		if why != "" {
 			status = http.StatusServiceUnavailable

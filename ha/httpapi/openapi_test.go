@@ -89,7 +89,7 @@ func TestDescriptionHasAllPaths(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer api.Close()
-	var there, told []string
+	var there, reported []string
 	for _, p := range api.Patterns() {
 		if p != "/" { // all others, which get an error
 			there = append(there, strings.TrimSuffix(p, "{$}"))
@@ -97,17 +97,17 @@ func TestDescriptionHasAllPaths(t *testing.T) {
 	}
 	for path, methods := range readDescription(t)["paths"].(object) {
 		for method := range methods.(object) {
-			told = append(told, strings.ToUpper(method)+" "+path)
+			reported = append(reported, strings.ToUpper(method)+" "+path)
 		}
 	}
 	slices.Sort(there)
-	slices.Sort(told)
+	slices.Sort(reported)
 	for _, p := range there {
-		if !slices.Contains(told, p) {
+		if !slices.Contains(reported, p) {
 			t.Errorf("%s does not have %s", description, p)
 		}
 	}
-	for _, p := range told {
+	for _, p := range reported {
 		if !slices.Contains(there, p) {
 			t.Errorf("%s has %s, which nobody serves", description, p)
 		}

@@ -58,7 +58,7 @@ func (h *Handler) postPlan(w http.ResponseWriter, r *http.Request, c caller) (an
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
+	ctx, cancel := context.WithTimeout(r.Context(), storeTimeout)
 	defer cancel()
 	return admin.As(c.Name).Plan(ctx, order)
 }
@@ -82,19 +82,19 @@ func (h *Handler) postOrder(w http.ResponseWriter, r *http.Request, c caller) (a
 	if httpkit.IsDryRun(r) {
 		return dryRun(r, admin.As(c.Name), plan)
 	}
-	return h.carryOut(r, c, admin, plan, req.State == "")
+	return h.execute(r, c, admin, plan, req.State == "")
 }
 
 // dryRun returns the plan of a request, and changes nothing.
 func dryRun(r *http.Request, admin *ha.Admin, plan func(context.Context, *ha.Admin) (ha.Plan, error)) (any, error) {
-	ctx, cancel := context.WithTimeout(r.Context(), storeLimit)
+	ctx, cancel := context.WithTimeout(r.Context(), storeTimeout)
 	defer cancel()
 	return plan(ctx, admin)
 }
 
-// carryOut plans and applies an operation, and logs the client, the request and the outcome. The
+// execute plans and applies an operation, and logs the client, the request and the outcome. The
 // operation continues if the client disconnects.
-func (h *Handler) carryOut(r *http.Request, c caller, admin *ha.Admin, plan func(context.Context, *ha.Admin) (ha.Plan, error), again bool) (any, error) {
+func (h *Handler) execute(r *http.Request, c caller, admin *ha.Admin, plan func(context.Context, *ha.Admin) (ha.Plan, error), again bool) (any, error) {
 	ctx, cancel := context.WithTimeout(h.ctx, h.cfg.OrderWait)
 	defer cancel()
 	admin = admin.As(c.Name)
@@ -181,7 +181,7 @@ func (h *Handler) patchSettings(w http.ResponseWriter, r *http.Request, c caller
 	if httpkit.IsDryRun(r) {
 		return dryRun(r, admin, plan)
 	}
-	return h.carryOut(r, c, admin, plan, true)
+	return h.execute(r, c, admin, plan, true)
 }
 
 // planPatch plans a patch against the current settings. If they change concurrently, it reads them

@@ -34,7 +34,7 @@ func TestPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer api.Close()
-	var there, told []string
+	var there, reported []string
 	for _, p := range api.Patterns() {
 		method, path, _ := strings.Cut(strings.TrimSuffix(p, "{$}"), " ")
 		switch {
@@ -46,13 +46,13 @@ func TestPage(t *testing.T) {
 	}
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(chapter("## Health checks")+chapter("## The API"), -1) {
 		for _, m := range regexp.MustCompile("`((?:[A-Z]+ )?/[^`]*)`").FindAllStringSubmatch(row[1], -1) {
-			told = append(told, m[1])
+			reported = append(reported, m[1])
 		}
 	}
 	slices.Sort(there)
-	slices.Sort(told)
-	if !slices.Equal(there, told) {
-		t.Errorf("docs/http.md has the paths\n%q, the handler\n%q", told, there)
+	slices.Sort(reported)
+	if !slices.Equal(there, reported) {
+		t.Errorf("docs/http.md has the paths\n%q, the handler\n%q", reported, there)
 	}
 	codes := httpapi.Codes()
 	for _, c := range codes {

@@ -115,7 +115,7 @@ func (h *Handler) postPledge(w http.ResponseWriter, r *http.Request, c caller) (
 }
 
 func (h *Handler) pledge(ctx context.Context, q ha.PledgeRequest) (ha.PledgeAnswer, error) {
-	ctx, cancel := context.WithTimeout(ctx, storeLimit)
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	a, err := h.cfg.Node.Pledge(ctx, q)
 	if err != nil {

@@ -140,11 +140,11 @@ func (c pledgeCall) send(ctx context.Context, method, authorization string, body
 	if err != nil || w.StatusCode == http.StatusOK {
 		return w.Header, text, err
 	}
-	var said Error
-	if json.Unmarshal(text, &said) != nil || said.Message == "" {
-		said.Message = fmt.Sprintf("%s answers with %s", c.address, w.Status)
+	var output Error
+	if json.Unmarshal(text, &output) != nil || output.Message == "" {
+		output.Message = fmt.Sprintf("%s answers with %s", c.address, w.Status)
 	}
-	return nil, nil, &rejection{w.StatusCode, said.Message}
+	return nil, nil, &rejection{w.StatusCode, output.Message}
 }
 
 // rejection is an answer with a status other than 200.

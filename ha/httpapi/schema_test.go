@@ -206,9 +206,9 @@ func (s *schemas) fill(v reflect.Value) {
 
 // describe takes the description from the comment of a type, or of its field.
 func (s *schemas) describe(schema object, t reflect.Type, field string) {
-	said := s.comments[strings.TrimSuffix(path.Base(t.PkgPath())+"."+t.Name()+"."+field, ".")]
-	if said != "" && schema["description"] == nil {
-		schema["description"] = said
+	output := s.comments[strings.TrimSuffix(path.Base(t.PkgPath())+"."+t.Name()+"."+field, ".")]
+	if output != "" && schema["description"] == nil {
+		schema["description"] = output
 	}
 }
 

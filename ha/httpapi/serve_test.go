@@ -195,7 +195,7 @@ func TestEvents(t *testing.T) {
 // TestEventsWhileTheStoreIsAway: the last status comes again, and says that it is old.
 func TestEventsWhileTheStoreIsAway(t *testing.T) {
 	s := serve(t, nil)
-	away := false
+	unreachable := false
 	for e := range s.events(t) {
 		var c httpapi.Status
 		if e[0] != "status" {
@@ -207,8 +207,8 @@ func TestEventsWhileTheStoreIsAway(t *testing.T) {
 		if c.Stale != "" {
 			return
 		}
-		if !away {
-			away = true
+		if !unreachable {
+			unreachable = true
 			if err := s.store.Close(); err != nil {
 				t.Fatal(err)
 			}

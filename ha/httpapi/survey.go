@@ -60,10 +60,10 @@ func summaryOf(s *ha.ClusterStatus, at time.Time) Summary {
 }
 
 const (
-	surveyLimit   = 30 * time.Second       // timeout for reading all clusters
+	surveyTimeout = 30 * time.Second       // timeout for reading all clusters
 	surveyPatient = 100 * time.Millisecond // how long a request waits for that read
 	surveyFresh   = 2 * time.Second        // how long the result is cached
-	surveyors     = 16                     // concurrent requests to the store
+	surveyWorkers = 16                     // concurrent requests to the store
 )
 
 // survey reads all clusters of a store on demand. Concurrent requests share one read.
@@ -77,8 +77,8 @@ type survey struct {
 	problem string
 }
 
-// look returns the cached overview, after waiting briefly for a refresh.
-func (s *survey) look(ctx, end context.Context) Overview {
+// poll returns the cached overview, after waiting briefly for a refresh.
+func (s *survey) poll(ctx, end context.Context) Overview {
 	s.mu.Lock()
 	if s.running == nil && time.Since(s.read) >= surveyFresh && end.Err() == nil {
 		s.running = make(chan struct{})
@@ -107,12 +107,12 @@ func (s *survey) look(ctx, end context.Context) Overview {
 
 // run reads all clusters. It stops when the handler is closed.
 func (s *survey) run(end context.Context) {
-	ctx, cancel := context.WithTimeout(end, surveyLimit)
+	ctx, cancel := context.WithTimeout(end, surveyTimeout)
 	defer cancel()
 	names, err := dcs.Names(ctx, s.store, "")
 	todo := make(chan string)
 	var workers sync.WaitGroup
-	for range min(surveyors, len(names)) {
+	for range min(surveyWorkers, len(names)) {
 		workers.Go(func() {
 			for name := range todo {
 				s.readOne(ctx, name)
@@ -172,7 +172,7 @@ func unknown(s *ha.ClusterStatus) bool { return s.Term == 0 && len(s.Members) ==
 
 func (h *Handler) getClusters(_ http.ResponseWriter, r *http.Request, _ caller) (any, error) {
 	if h.cfg.Store != nil {
-		return h.survey.look(r.Context(), h.ctx), nil
+		return h.survey.poll(r.Context(), h.ctx), nil
 	}
 	s, err := h.status(r.Context(), h.own)
 	if err != nil {

@@ -33,7 +33,7 @@ func (m *Member) awaitAdoption(ctx context.Context, store dcs.Store) error {
 	const interval = 500 * time.Millisecond
 	logged := ""
 	for {
-		why := m.againstAdoption(ctx, store)
+		why := m.adoptionBlocker(ctx, store)
 		if why == "" {
 			return nil
 		}
@@ -49,8 +49,8 @@ func (m *Member) awaitAdoption(ctx context.Context, store dcs.Store) error {
 	}
 }
 
-// againstAdoption returns the reason to wait, or "".
-func (m *Member) againstAdoption(ctx context.Context, store dcs.Store) string {
+// adoptionBlocker returns the reason to wait, or "".
+func (m *Member) adoptionBlocker(ctx context.Context, store dcs.Store) string {
 	if e, ok := m.engine.(adoptable); !ok || !e.IsUnmanaged() {
 		return ""
 	}

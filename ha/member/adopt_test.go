@@ -51,7 +51,7 @@ func TestAdoptionWaitsUntilItIsSafe(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := &Member{engine: tt.server}
 			m.cfg.Store(&Config{Cluster: "orders", Name: "m1", StandbyOf: tt.standbyOf})
-			got := m.againstAdoption(t.Context(), tt.store)
+			got := m.adoptionBlocker(t.Context(), tt.store)
 			if !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 				t.Errorf("the reason to wait is %q, want %q", got, tt.want)
 			}

@@ -108,9 +108,9 @@ func (u *unused) mode() {
 	u.add(!s.Durability.Quorum, "without settings.durability.quorum", "settings.askPrimary")
 }
 
-// warnOfSetup logs the setup keys if the database exists already, here or in the cluster.
+// warnAboutSetup logs the setup keys if the database exists already, here or in the cluster.
 // The node itself logs the settings, tags and standbyOf that the cluster overrides.
-func (m *Member) warnOfSetup(hasData bool) {
+func (m *Member) warnAboutSetup(hasData bool) {
 	ctx, cancel := context.WithCancel(m.life)
 	defer cancel()
 	for range m.node.Watch(ctx) {

@@ -205,9 +205,9 @@ func isEmpty(dir string) bool {
 	return len(entries) == 0 && (err == nil || errors.Is(err, os.ErrNotExist))
 }
 
-// attendStore tells the store node where the primary is, and raises the store's problems as
+// superviseStore tells the store node where the primary is, and raises the store's problems as
 // an alarm.
-func (m *Member) attendStore() {
+func (m *Member) superviseStore() {
 	// A node that joins or restarts is unhealthy for a few seconds, which is no alarm.
 	const grace = 10 * time.Second
 	var since time.Time

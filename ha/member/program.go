@@ -77,21 +77,21 @@ func hook(current func() *Config) ha.Hook {
 	}
 }
 
-// teller runs hooks.changed, one instance at a time. It skips changes that are superseded while
+// notifier runs hooks.changed, one instance at a time. It skips changes that are superseded while
 // they wait.
-type teller struct {
+type notifier struct {
 	current func() *Config
 	log     *zap.Logger
 
-	mu      sync.Mutex
-	next    *ha.StateChange // the pending change, or nil
-	running bool
-	told    string        // the role that was last reported
-	idle    chan struct{} // closed while no hook is running
+	mu       sync.Mutex
+	next     *ha.StateChange // the pending change, or nil
+	running  bool
+	notified string        // the role that was last reported
+	idle     chan struct{} // closed while no hook is running
 }
 
-func newTeller(current func() *Config, log *zap.Logger) *teller {
-	t := &teller{current: current, log: log, idle: make(chan struct{})}
+func newNotifier(current func() *Config, log *zap.Logger) *notifier {
+	t := &notifier{current: current, log: log, idle: make(chan struct{})}
 	close(t.idle)
 	return t
 }
@@ -109,7 +109,7 @@ func roleOf(s ha.State) string {
 	return ""
 }
 
-func (t *teller) changed(c ha.StateChange) {
+func (t *notifier) changed(c ha.StateChange) {
 	if roleOf(c.To) == "" || len(t.current().Hooks.Changed.Run) == 0 {
 		return
 	}
@@ -122,7 +122,7 @@ func (t *teller) changed(c ha.StateChange) {
 	}
 }
 
-func (t *teller) work(idle chan struct{}) {
+func (t *notifier) work(idle chan struct{}) {
 	defer close(idle)
 	for {
 		t.mu.Lock()
@@ -133,8 +133,8 @@ func (t *teller) work(idle chan struct{}) {
 			return
 		}
 		role := roleOf(next.To)
-		before := t.told
-		t.told = role
+		before := t.notified
+		t.notified = role
 		t.mu.Unlock()
 		if role == before {
 			continue
@@ -148,7 +148,7 @@ func (t *teller) work(idle chan struct{}) {
 }
 
 // wait returns when all changes have been reported, or ctx is done.
-func (t *teller) wait(ctx context.Context) error {
+func (t *notifier) wait(ctx context.Context) error {
 	t.mu.Lock()
 	idle := t.idle
 	t.mu.Unlock()

@@ -111,21 +111,21 @@ func (m *Member) canServe(ctx context.Context, c *Config) error {
 		return err
 	}
 	handler.Close()
-	l, err := m.door.open(ctx, c.HTTP.address())
+	l, err := m.listener.open(ctx, c.HTTP.address())
 	if err != nil {
 		return c.origin.problem("http.listen", "%v", err)
 	}
 	return l.Close()
 }
 
-func (m *Member) tellReload(done Reloaded, err error) {
+func (m *Member) logReload(done Reloaded, err error) {
 	if err != nil {
 		for _, e := range parts(err) {
 			m.log.Error("cannot apply part of the reloaded configuration", zap.Error(e))
 		}
 	}
 	m.log.Info("reloaded the configuration", zap.Strings("changed", done.Changed))
-	m.tellWaiting(done.Waiting)
+	m.logPendingRestart(done.Waiting)
 	if len(done.Restart) > 0 {
 		m.log.Warn("these changes need a restart of the manager, which does not restart the database", zap.Strings("keys", done.Restart))
 	}

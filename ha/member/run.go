@@ -22,27 +22,27 @@ import (
 
 // Member is a running member.
 type Member struct {
-	log    *Logger
-	store  closer
-	engine Engine
-	dog    Stopper // nil for none
-	node   *ha.Node
-	teller *teller
-	cfg    atomic.Pointer[Config]
+	log      *Logger
+	store    closer
+	engine   Engine
+	watchdog Stopper // nil for none
+	node     *ha.Node
+	notifier *notifier
+	cfg      atomic.Pointer[Config]
 
 	storeNode control.Process // nil with an external etcd
 
-	life    context.Context // for the goroutines that run beside the node
-	end     context.CancelFunc
-	workers sync.WaitGroup
-	reloads sync.Mutex // serializes reloads
-	site    *site      // the HTTP server; only reloads change it and unserve
-	unserve func()     // stops the HTTP server
-	door    door
-	asker   *asker               // nil if the member cannot ask the others
-	files   map[string]fileState // as of the last reload
-	address string               // the manager's URL, as published to the other members
-	partner *sites               // nil without a partner
+	life        context.Context // for the goroutines that run beside the node
+	end         context.CancelFunc
+	workers     sync.WaitGroup
+	reloads     sync.Mutex // serializes reloads
+	site        *site      // the HTTP server; only reloads change it and unserve
+	stopServing func()     // stops the HTTP server
+	listener    listener
+	asker       *asker               // nil if the member cannot ask the others
+	files       map[string]fileState // as of the last reload
+	address     string               // the manager's URL, as published to the other members
+	partner     *sites               // nil without a partner
 }
 
 type closer interface{ Close() error }
@@ -79,7 +79,7 @@ func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
 	if keys, err := cfg.memberKeys(); err == nil { // NewEngine reports the error
 		cfg.keys = &keys
 	}
-	m.teller = newTeller(m.Config, m.log.Logger)
+	m.notifier = newNotifier(m.Config, m.log.Logger)
 	store, serr := OpenStore(&cfg, m.log.Logger)
 	if serr == nil {
 		m.store = store
@@ -92,7 +92,7 @@ func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
 	if err = errors.Join(serr, eerr, werr); err != nil {
 		return nil, err
 	}
-	m.dog = dog
+	m.watchdog = dog
 	if m.storeNode, err = cfg.launchStore(ctx, m.log.Logger); err != nil {
 		return nil, err
 	}
@@ -102,9 +102,9 @@ func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
 	found, oerr := m.engine.Observe(ctx)
 
 	node := NodeConfig(&cfg, engine, store, m.log.Logger)
-	node.Events.StateChanged = m.teller.changed
-	if m.dog != nil {
-		node.Watchdog = m.dog
+	node.Events.StateChanged = m.notifier.changed
+	if m.watchdog != nil {
+		node.Watchdog = m.watchdog
 	}
 	m.asker, _ = node.Pledges.(*asker)
 	m.address = node.ManagerAddress
@@ -113,12 +113,12 @@ func start(ctx, patience context.Context, cfg Config) (_ *Member, err error) {
 		return nil, err
 	}
 	if m.storeNode != nil {
-		m.workers.Go(m.attendStore)
+		m.workers.Go(m.superviseStore)
 	}
 	if m.asker != nil {
 		m.workers.Go(m.checkFailSafe)
 	}
-	m.workers.Go(func() { m.warnOfSetup(oerr == nil && found.Data == ha.DataPresent) })
+	m.workers.Go(func() { m.warnAboutSetup(oerr == nil && found.Data == ha.DataPresent) })
 	m.partner = newSites(&cfg, store)
 	m.workers.Go(func() { m.partner.watch(m.life, &cfg, m.log.Logger) })
 	m.serve(&cfg)
@@ -140,15 +140,15 @@ func (m *Member) serve(c *Config) {
 	}
 	ctx, end := context.WithCancel(m.life)
 	over := make(chan struct{})
-	next := &site{node: m.node, log: m.log.Logger, door: &m.door, cfg: c, partner: m.partner}
+	next := &site{node: m.node, log: m.log.Logger, listener: &m.listener, cfg: c, partner: m.partner}
 	m.workers.Go(func() {
 		defer close(over)
 		next.serve(ctx)
 	})
-	if m.unserve != nil {
-		m.unserve()
+	if m.stopServing != nil {
+		m.stopServing()
 	}
-	m.site, m.unserve = next, func() {
+	m.site, m.stopServing = next, func() {
 		end()
 		<-over
 	}
@@ -176,7 +176,7 @@ func (m *Member) Leave(ctx context.Context) error {
 // is done first, the server is stopped immediately.
 func (m *Member) Close(ctx context.Context) error {
 	err := m.node.Close(ctx)
-	if terr := m.teller.wait(ctx); terr != nil {
+	if terr := m.notifier.wait(ctx); terr != nil {
 		m.log.Warn("shutting down before hooks.changed has finished", zap.Error(terr))
 	}
 	return errors.Join(err, m.stopStoreNode(ctx), m.clean())
@@ -193,10 +193,10 @@ func (m *Member) stopStoreNode(ctx context.Context) error {
 func (m *Member) clean() error {
 	m.end()
 	m.reloads.Lock() // a reload in progress may still start goroutines
-	m.unserve = nil
+	m.stopServing = nil
 	m.reloads.Unlock()
 	m.workers.Wait()
-	m.door.close()
+	m.listener.close()
 	if m.storeNode != nil {
 		m.storeNode.Detach()
 	}
@@ -204,8 +204,8 @@ func (m *Member) clean() error {
 	if m.engine != nil {
 		errs = append(errs, m.engine.Close())
 	}
-	if m.dog != nil {
-		errs = append(errs, m.dog.Close())
+	if m.watchdog != nil {
+		errs = append(errs, m.watchdog.Close())
 	}
 	if m.store != nil {
 		errs = append(errs, m.store.Close())
@@ -261,7 +261,7 @@ func (m *Member) adopt() {
 	const pause = time.Second
 	for m.life.Err() == nil {
 		m.reloads.Lock()
-		waiting, err := m.putInForce()
+		waiting, err := m.applySettings()
 		m.reloads.Unlock()
 		if errors.Is(err, postgres.ErrNotManaged) { // another program configured the server, and the node is about to take it over
 			select {
@@ -274,12 +274,12 @@ func (m *Member) adopt() {
 		if err != nil && roleOf(m.node.Status().State) != "" {
 			logProblems(m.log.Logger, zapcore.WarnLevel, "cannot apply the configuration to the running server", err)
 		}
-		m.tellWaiting(waiting)
+		m.logPendingRestart(waiting)
 		return
 	}
 }
 
-func (m *Member) putInForce() (waiting []string, err error) {
+func (m *Member) applySettings() (waiting []string, err error) {
 	s := &m.Config().Server
 	if waiting, err = m.engine.SetParameters(m.life, s.Parameters); err != nil {
 		return nil, err
@@ -287,7 +287,7 @@ func (m *Member) putInForce() (waiting []string, err error) {
 	return waiting, m.engine.SetAccess(m.life, s.Access)
 }
 
-func (m *Member) tellWaiting(names []string) {
+func (m *Member) logPendingRestart(names []string) {
 	if len(names) > 0 {
 		m.log.Info("these parameters need a server restart; run gausskit restart", zap.Strings("parameters", names))
 	}

@@ -27,20 +27,20 @@ import (
 // retries, because a busy port or a missing certificate or token must not stop the member from
 // managing its server.
 func Serve(ctx context.Context, c *Config, node *ha.Node, log *zap.Logger) {
-	var d door
+	var d listener
 	defer d.close()
 	var both sync.WaitGroup
 	defer both.Wait()
 	partner := newSites(c, nil)
 	both.Go(func() { partner.watch(ctx, c, log) })
-	(&site{node: node, log: log, door: &d, cfg: c, partner: partner}).serve(ctx)
+	(&site{node: node, log: log, listener: &d, cfg: c, partner: partner}).serve(ctx)
 }
 
 // site is the HTTP server at one address.
 type site struct {
-	node *ha.Node
-	log  *zap.Logger
-	door *door
+	node     *ha.Node
+	log      *zap.Logger
+	listener *listener
 	// partner has the status of both sites. It is nil without a partner.
 	partner *sites
 
@@ -106,7 +106,7 @@ func (s *site) begin(ctx context.Context) (*httpapi.Handler, *tls.Config, net.Li
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	l, err := s.door.open(ctx, s.cfg.HTTP.address())
+	l, err := s.listener.open(ctx, s.cfg.HTTP.address())
 	if err != nil {
 		handler.Close()
 		return nil, nil, nil, s.cfg.origin.problem("http.listen", "%v", err)
@@ -160,16 +160,16 @@ func (c *Config) handler(node *ha.Node, partner *sites, log *zap.Logger) (*httpa
 	return h, secure, nil
 }
 
-// door keeps a port open while its server is replaced, as when TLS is turned on or off. A load
+// listener keeps a port open while its server is replaced, as when TLS is turned on or off. A load
 // balancer marks a member as down after two refused connections in a row.
-type door struct {
+type listener struct {
 	mu      sync.Mutex
 	address string
 	first   net.Listener // keeps the port open; nil if there is none
 }
 
 // open returns a separate listener for the next server.
-func (d *door) open(ctx context.Context, address string) (net.Listener, error) {
+func (d *listener) open(ctx context.Context, address string) (net.Listener, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.first == nil || d.address != address {
@@ -192,14 +192,14 @@ func (d *door) open(ctx context.Context, address string) (net.Listener, error) {
 	return net.FileListener(file)
 }
 
-func (d *door) shut() {
+func (d *listener) shut() {
 	if d.first != nil {
 		_ = d.first.Close() // nothing accepts connections from it
 		d.first = nil
 	}
 }
 
-func (d *door) close() {
+func (d *listener) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.shut()

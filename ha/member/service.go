@@ -80,7 +80,7 @@ func RunFileWith(ctx context.Context, path string, helpers Helpers) error {
 			select {
 			case s := <-signals:
 				if s != syscall.SIGHUP {
-					m.obey(ctx, s, end)
+					m.handleSignal(ctx, s, end)
 				} else if len(reloads) == 0 {
 					reloads <- struct{}{}
 				}
@@ -100,13 +100,13 @@ var errAgain = errors.New("a second signal requested an immediate exit")
 func (m *Member) reloadFile(ctx context.Context, path string) {
 	next, err := Load(path)
 	if err != nil {
-		m.tellReload(Reloaded{}, err)
+		m.logReload(Reloaded{}, err)
 		return
 	}
-	m.tellReload(m.Reload(ctx, next))
+	m.logReload(m.Reload(ctx, next))
 }
 
-func (m *Member) obey(ctx context.Context, s os.Signal, end context.CancelCauseFunc) {
+func (m *Member) handleSignal(ctx context.Context, s os.Signal, end context.CancelCauseFunc) {
 	if ctx.Err() != nil && s != syscall.SIGUSR1 {
 		m.log.Warn("received a second signal; exiting immediately", zap.Stringer("signal", s))
 		now, cancel := context.WithCancelCause(context.Background())

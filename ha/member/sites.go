@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// lookEvery is the interval at which a member checks both sites.
-const lookEvery = 5 * time.Second
+// pollInterval is the interval at which a member checks both sites.
+const pollInterval = 5 * time.Second
 
 // sites holds the status of this cluster and its partner, for the HTTP API.
 type sites struct {
@@ -54,7 +54,7 @@ func (s *sites) watch(ctx context.Context, c *Config, log *zap.Logger) {
 			logProblems(log, zap.ErrorLevel, "cannot monitor the partner site", err)
 		}
 		select {
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 		}
 	}
@@ -86,7 +86,7 @@ func (s *sites) watchOnce(ctx context.Context, c *Config, log *zap.Logger) (err 
 		Targets: sdr.Targets{RPO: time.Duration(c.Partner.RPO), RPOBytes: c.Partner.RPOBytes, RTO: time.Duration(c.Partner.RTO)},
 	}
 	last := ""
-	for now := range m.Watch(ctx, lookEvery) {
+	for now := range m.Watch(ctx, pollInterval) {
 		if a, b := &now.Sites[0], &now.Sites[1]; a.Partner == b.Cluster && b.Unseen == "" && (len(a.Unknown(b.State)) > 0 || len(a.Known) > len(b.Addresses())) {
 			// Record servers that were added, moved or removed at the other site. Otherwise the
 			// clusters would eventually be unable to find each other.

@@ -66,16 +66,16 @@ func TestBoardHasAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := fmt.Sprintf("127.0.0.1:%d", ports[0])
-	var said bytes.Buffer
+	var output bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), program, "--config.file="+filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+at)
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		_ = cmd.Wait() // killed at the end of the test
 		if t.Failed() {
-			t.Log(said.String())
+			t.Log(output.String())
 		}
 	})
 
@@ -97,8 +97,8 @@ func TestBoardHasAnswers(t *testing.T) {
 		}
 		return len(a.Data.Result), nil
 	}
-	const patience = time.Minute
-	until := time.Now().Add(patience)
+	const timeout = time.Minute
+	until := time.Now().Add(timeout)
 	await := func(question string) {
 		for {
 			answers, err := ask(question)

@@ -33,10 +33,10 @@ func promtool(t *testing.T, args ...string) {
 		t.Skip("promtool is not installed")
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Run(); err != nil {
-		t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, said.String())
+		t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, output.String())
 	}
 }
 

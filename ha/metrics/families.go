@@ -15,7 +15,7 @@ type family struct {
 	name, help string
 	kind       prometheus.ValueType
 	labels     []string
-	tell       func(s *sample, add func(value float64, labels ...string))
+	collect    func(s *sample, add func(value float64, labels ...string))
 	histogram  func(*sample) (uint64, float64, map[float64]uint64)
 	desc       *prometheus.Desc
 }
@@ -26,8 +26,8 @@ type adder = func(value float64, labels ...string)
 func families() []family {
 	all := []family{
 		flag("takes_writes", "Whether load balancers send writes to this member. At most one member of a cluster reports 1.", func(s *sample) bool { return s.local.TakesWrites }),
-		several(prometheus.GaugeValue, "role", "Role of the member's server: 1 for the current role, 0 for the others.", "role", tellRole),
-		several(prometheus.GaugeValue, "state", "State of the member's manager: 1 for the current state, 0 for the others.", "state", tellState),
+		several(prometheus.GaugeValue, "role", "Role of the member's server: 1 for the current role, 0 for the others.", "role", collectRole),
+		several(prometheus.GaugeValue, "state", "State of the member's manager: 1 for the current state, 0 for the others.", "state", collectState),
 		flag("server_up", "Whether the database server answers.", func(s *sample) bool { return s.local.Answers }),
 		flag("streaming", "Whether the server is streaming WAL from its upstream.", func(s *sample) bool { return s.local.Streaming }),
 		flag("synchronous", "Whether this standby is in the synchronous set.", func(s *sample) bool { return s.local.Sync }),
@@ -48,7 +48,7 @@ func families() []family {
 		gauge("lag_bytes", "How far a standby's WAL is behind the primary's last reported position.", func(s *sample) float64 { return float64(s.local.Lag) }),
 		{
 			name: "lag_seconds", help: "Time from when a standby last had all WAL to the primary's last report. Absent if it has not caught up since its manager started.",
-			kind: prometheus.GaugeValue, tell: func(s *sample, add adder) {
+			kind: prometheus.GaugeValue, collect: func(s *sample, add adder) {
 				if s.local.LagTime < ha.Duration(ha.MaxLimit) {
 					add(time.Duration(s.local.LagTime).Seconds())
 				}
@@ -56,13 +56,13 @@ func families() []family {
 		},
 		gauge("archive_pending_files", "Number of WAL files waiting to be archived.", func(s *sample) float64 { return float64(s.local.Backlog.ArchiveFiles) }),
 		gauge("slot_retained_bytes", "WAL held by the replication slot that is furthest behind.", func(s *sample) float64 { return float64(s.local.Backlog.SlotBytes) }),
-		several(prometheus.GaugeValue, "promotion_phase_seconds", "Duration of the role change that made this member primary, by phase.", "phase", tellPhases),
+		several(prometheus.GaugeValue, "promotion_phase_seconds", "Duration of the role change that made this member primary, by phase.", "phase", collectPhases),
 
 		ofCluster(gauge("term", "Latest term of the cluster that is known to this member. It increases with each change of primary.", func(s *sample) float64 { return float64(s.cluster.Term) })),
 		ofCluster(gauge("alarms", "Number of active alarms in the cluster, as seen by this member.", func(s *sample) float64 { return float64(len(s.cluster.Alarms())) })),
 		ofCluster(family{
 			name: "alarm", help: "Active alarms of the cluster, by code, severity and subject. The subject is the member that an alarm is about, or empty.",
-			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, tell: collectAlarms,
+			kind: prometheus.GaugeValue, labels: []string{"code", "severity", "subject"}, collect: collectAlarms,
 		}),
 		ofCluster(flag("writes_blocked", "Whether clients cannot commit, as seen by this member. The first alarm has the cause.", func(s *sample) bool {
 			_, blocked := s.cluster.WritesBlocked()
@@ -74,7 +74,7 @@ func families() []family {
 
 		{
 			name: "decisions_total", help: "Number of runs of the manager's control loop.", kind: prometheus.CounterValue,
-			tell: func(s *sample, add adder) { add(float64(s.counts.Decisions)) },
+			collect: func(s *sample, add adder) { add(float64(s.counts.Decisions)) },
 		},
 		several(prometheus.CounterValue, "state_changes_total", "Number of times the manager has entered each state.", "state", func(s *sample, add adder) {
 			for _, state := range ha.States() {
@@ -83,7 +83,7 @@ func families() []family {
 		}),
 		{
 			name: "actions_total", help: "Number of actions that the manager has performed on the server and the store, by result.", kind: prometheus.CounterValue, labels: []string{"action", "result"},
-			tell: func(s *sample, add adder) {
+			collect: func(s *sample, add adder) {
 				for kind, a := range s.counts.Actions {
 					add(float64(a.Done), kind.String(), "done")
 					add(float64(a.Failed), kind.String(), "failed")
@@ -98,15 +98,15 @@ func families() []family {
 		{name: "store_request_duration_seconds", help: "Duration of requests to the coordination store, including those that timed out.", histogram: storeRequests},
 	}
 	for i := range all {
-		if all[i].tell == nil {
-			all[i].tell = func(*sample, adder) {}
+		if all[i].collect == nil {
+			all[i].collect = func(*sample, adder) {}
 		}
 	}
 	return all
 }
 
 func gauge(name, help string, tell func(*sample) float64) family {
-	return family{name: name, help: help, kind: prometheus.GaugeValue, tell: func(s *sample, add adder) { add(tell(s)) }}
+	return family{name: name, help: help, kind: prometheus.GaugeValue, collect: func(s *sample, add adder) { add(tell(s)) }}
 }
 
 func flag(name, help string, is func(*sample) bool) family {
@@ -114,7 +114,7 @@ func flag(name, help string, is func(*sample) bool) family {
 }
 
 func ifKnown(name, help string, value func(*sample) int64) family {
-	return family{name: name, help: help, kind: prometheus.GaugeValue, tell: func(s *sample, add adder) {
+	return family{name: name, help: help, kind: prometheus.GaugeValue, collect: func(s *sample, add adder) {
 		if v := value(s); v != 0 {
 			add(float64(v))
 		}
@@ -122,13 +122,13 @@ func ifKnown(name, help string, value func(*sample) int64) family {
 }
 
 func several(kind prometheus.ValueType, name, help, label string, tell func(*sample, adder)) family {
-	return family{name: name, help: help, kind: kind, labels: []string{label}, tell: tell}
+	return family{name: name, help: help, kind: kind, labels: []string{label}, collect: tell}
 }
 
 // ofCluster omits a metric until the node has read the records.
 func ofCluster(f family) family {
-	tell := f.tell
-	f.tell = func(s *sample, add adder) {
+	tell := f.collect
+	f.collect = func(s *sample, add adder) {
 		if s.known {
 			tell(s, add)
 		}
@@ -154,7 +154,7 @@ func collectAlarms(s *sample, add adder) {
 	}
 }
 
-func tellRole(s *sample, add adder) {
+func collectRole(s *sample, add adder) {
 	for r := ha.RoleUnknown; ; r++ {
 		name, err := r.MarshalText()
 		if err != nil {
@@ -164,13 +164,13 @@ func tellRole(s *sample, add adder) {
 	}
 }
 
-func tellState(s *sample, add adder) {
+func collectState(s *sample, add adder) {
 	for _, state := range ha.States() {
 		add(number(s.local.State == state), state.String())
 	}
 }
 
-func tellPhases(s *sample, add adder) {
+func collectPhases(s *sample, add adder) {
 	if p := s.local.Phases; p.Total() > 0 {
 		add(p.Detected.Seconds(), "detected")
 		add(p.Decided.Seconds(), "decided")

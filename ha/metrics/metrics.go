@@ -62,7 +62,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s.cluster, s.known = c.node.Cluster()
 	for i := range c.all {
 		f := &c.all[i]
-		f.tell(&s, func(value float64, labels ...string) {
+		f.collect(&s, func(value float64, labels ...string) {
 			out <- prometheus.MustNewConstMetric(f.desc, f.kind, value, labels...)
 		})
 		if f.histogram != nil {

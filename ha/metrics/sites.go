@@ -31,7 +31,7 @@ type siteCollector struct {
 type siteFamily struct {
 	name, help string
 	labels     []string
-	tell       func(s *sdr.Status, add adder)
+	collect    func(s *sdr.Status, add adder)
 	desc       *prometheus.Desc
 }
 
@@ -50,7 +50,7 @@ func (c *siteCollector) Collect(out chan<- prometheus.Metric) {
 	}
 	for i := range c.all {
 		f := &c.all[i]
-		f.tell(&s, func(value float64, labels ...string) {
+		f.collect(&s, func(value float64, labels ...string) {
 			out <- prometheus.MustNewConstMetric(f.desc, prometheus.GaugeValue, value, labels...)
 		})
 	}
@@ -59,14 +59,14 @@ func (c *siteCollector) Collect(out chan<- prometheus.Metric) {
 // siteFamilies are all metrics of two sites. docs/sdr.md has this table.
 func siteFamilies() []siteFamily {
 	one := func(name, help string, tell func(*sdr.Status) (float64, bool)) siteFamily {
-		return siteFamily{name: name, help: help, tell: func(s *sdr.Status, add adder) {
+		return siteFamily{name: name, help: help, collect: func(s *sdr.Status, add adder) {
 			if value, known := tell(s); known {
 				add(value)
 			}
 		}}
 	}
 	each := func(name, help string, tell func(*sdr.Seen) (float64, bool)) siteFamily {
-		return siteFamily{name: name, help: help, labels: []string{"cluster"}, tell: func(s *sdr.Status, add adder) {
+		return siteFamily{name: name, help: help, labels: []string{"cluster"}, collect: func(s *sdr.Status, add adder) {
 			for i := range s.Sites {
 				if value, known := tell(&s.Sites[i]); known {
 					add(value, s.Sites[i].Cluster)

@@ -90,10 +90,10 @@ func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, 
 	if seconds < 1 {
 		return 0, fmt.Errorf("watchdog: arm %s: within %v: %w", d.path, within, ErrTooShort)
 	}
-	if err := inTime(ctx); err != nil {
+	if err := withTimeout(ctx); err != nil {
 		return 0, fmt.Errorf("watchdog: arm %s: %w", d.path, err)
 	}
-	d.endFeeding()
+	d.stopFeeding()
 	if d.h == nil {
 		h, err := d.open(d.path)
 		if err != nil {
@@ -103,7 +103,7 @@ func (d *Device) Arm(ctx context.Context, within time.Duration) (time.Duration, 
 	}
 	span, err := d.set(seconds)
 	if err == nil {
-		err = inTime(ctx) // the caller is no longer waiting
+		err = withTimeout(ctx) // the caller is no longer waiting
 	}
 	if err != nil {
 		return 0, errors.Join(fmt.Errorf("watchdog: arm %s: %w", d.path, err), d.disarm())
@@ -135,7 +135,7 @@ func (d *Device) Feed(ctx context.Context) error {
 	case d.h == nil || d.stop != nil:
 		return ErrNotArmed
 	}
-	if err := inTime(ctx); err != nil {
+	if err := withTimeout(ctx); err != nil {
 		return fmt.Errorf("watchdog: feed %s: %w", d.path, err)
 	}
 	if err := d.h.KeepAlive(); err != nil {
@@ -144,9 +144,9 @@ func (d *Device) Feed(ctx context.Context) error {
 	return nil
 }
 
-// inTime compares the deadline with the clock, because the context's timer may not have fired yet
-// in a process that was frozen.
-func inTime(ctx context.Context) error {
+// withTimeout compares the deadline with the clock, because the context's timer may not have fired
+// yet in a process that was frozen.
+func withTimeout(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (d *Device) Disarm(ctx context.Context) error {
 	case d.h == nil && !d.active():
 		return nil // opening it would arm it
 	}
-	if err := inTime(ctx); err != nil {
+	if err := withTimeout(ctx); err != nil {
 		return fmt.Errorf("watchdog: disarm %s: %w", d.path, err)
 	}
 	if err := d.disarm(); err != nil {
@@ -189,7 +189,7 @@ func (d *Device) disarm() error {
 		d.h = h
 	}
 	if d.describes("nowayout") == "1" {
-		return d.feedOn()
+		return d.keepFeeding()
 	}
 	if _, err := d.h.Write([]byte("V")); err != nil { // "magic close": otherwise the timer keeps running
 		return err
@@ -198,14 +198,14 @@ func (d *Device) disarm() error {
 	d.h = nil
 	if err == nil && d.active() { // nowayout is in effect, although the device does not report it
 		if d.h, err = d.open(d.path); err == nil {
-			err = d.feedOn()
+			err = d.keepFeeding()
 		}
 	}
 	return err
 }
 
-// feedOn feeds the open device until endFeeding.
-func (d *Device) feedOn() error {
+// keepFeeding feeds the open device until stopFeeding.
+func (d *Device) keepFeeding() error {
 	seconds, err := d.h.Timeout()
 	if err == nil {
 		err = d.h.KeepAlive()
@@ -230,8 +230,8 @@ func (d *Device) feedOn() error {
 	return nil
 }
 
-// endFeeding stops the feeding that feedOn started, and leaves the device open.
-func (d *Device) endFeeding() {
+// stopFeeding stops the feeding that keepFeeding started, and leaves the device open.
+func (d *Device) stopFeeding() {
 	if d.stop != nil {
 		close(d.stop)
 		d.stopped.Wait()
@@ -244,7 +244,7 @@ func (d *Device) endFeeding() {
 func (d *Device) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.endFeeding()
+	d.stopFeeding()
 	d.closed = true
 	if d.h == nil {
 		return nil

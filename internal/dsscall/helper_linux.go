@@ -94,7 +94,7 @@ func StartHelper(ctx context.Context, command Command, s Settings, timeout time.
 		s.LogFD, theirs[fdLog-fdControl] = -1, file
 	}
 	h.control, theirs[0], err = socketPair(syscall.SOCK_STREAM)
-	awake := newVigil()
+	awake := newSpinners()
 	for i := 0; i < s.Threads && err == nil; i++ {
 		var end *os.File
 		c := &channel{}
@@ -114,10 +114,10 @@ func StartHelper(ctx context.Context, command Command, s Settings, timeout time.
 		}
 	}
 	if err != nil {
-		h.letGo()
+		h.release()
 		return nil, err
 	}
-	if err := h.greet(ctx, s); err != nil {
+	if err := h.handshake(ctx, s); err != nil {
 		h.Close()
 		return nil, err
 	}
@@ -130,8 +130,8 @@ func (h *Helper) start(command Command, files []*os.File) error {
 	h.cmd.ExtraFiles = files
 	// A separate process group keeps terminal signals away from the helper.
 	h.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	said := &tail{}
-	h.cmd.Stderr = said
+	output := &tail{}
+	h.cmd.Stderr = output
 	h.cmd.WaitDelay = time.Second // a process started by the library could keep stderr open
 	if err := h.cmd.Start(); err != nil {
 		return fmt.Errorf("dsscall: start the helper %s: %w", command.Path, err)
@@ -144,14 +144,14 @@ func (h *Helper) start(command Command, files []*os.File) error {
 	go func() {
 		defer h.drains.Done()
 		_ = h.cmd.Wait() // ProcessState has more detail
-		h.err = fmt.Errorf("%w: %s%s", ErrGone, h.cmd.ProcessState, said)
+		h.err = fmt.Errorf("%w: %s%s", ErrGone, h.cmd.ProcessState, output)
 		close(h.lost)
 	}()
 	return nil
 }
 
-// greet sends the settings and reads the helper's response.
-func (h *Helper) greet(ctx context.Context, s Settings) error {
+// handshake sends the settings and reads the helper's response.
+func (h *Helper) handshake(ctx context.Context, s Settings) error {
 	stop := context.AfterFunc(ctx, func() { _ = h.control.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	err := json.NewEncoder(h.control).Encode(s)
@@ -199,12 +199,12 @@ func (h *Helper) Close() error {
 			<-h.free.tokens
 		}
 		h.drains.Wait()
-		h.letGo()
+		h.release()
 	})
 	return nil
 }
 
-func (h *Helper) letGo() {
+func (h *Helper) release() {
 	for _, c := range h.all {
 		c.f.Close()
 	}
@@ -371,11 +371,11 @@ func (ch *channel) sleep(ctx context.Context, deadline time.Time) error {
 // killed.
 func (h *Helper) drain(ch *channel, free *stack, c Call) {
 	defer h.drains.Done()
-	patience := max(h.timeout, time.Second)
-	r, _, err := ch.read(context.Background(), time.Now().Add(patience))
+	timeout := max(h.timeout, time.Second)
+	r, _, err := ch.read(context.Background(), time.Now().Add(timeout))
 	if err == nil && c.Op == OpOpen && !r.Failed {
 		// Close the handle, which no caller will receive.
-		_, err = h.exchange(context.Background(), ch, Call{Op: OpClose, Handle: int32(r.N)}, time.Now().Add(patience))
+		_, err = h.exchange(context.Background(), ch, Call{Op: OpClose, Handle: int32(r.N)}, time.Now().Add(timeout))
 	}
 	if err != nil {
 		h.kill()

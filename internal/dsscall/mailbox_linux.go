@@ -30,21 +30,21 @@ func (b box) word(at int) *atomic.Uint32 { return (*atomic.Uint32)(unsafe.Pointe
 // mailbox is one end of a channel. Requests and responses alternate.
 type mailbox struct {
 	in, out box
-	bell    io.ReadWriter // a byte written here wakes a sleeping reader
-	awake   *vigil
+	wakeup  io.ReadWriter // a byte written here wakes a sleeping reader
+	awake   *spinners
 	taken   uint32 // number of the last message from in
 	called  bool   // a wake-up was requested and has not arrived yet
 	skip    int    // number of waits that skip spinning
-	vain    int    // backoff for skip after unsuccessful spins
+	misses  int    // backoff for skip after unsuccessful spins
 }
 
 // newMailbox creates one end of a channel from its two boxes. The first box holds requests.
-func newMailbox(memory []byte, helper bool, bell io.ReadWriter, awake *vigil) mailbox {
+func newMailbox(memory []byte, helper bool, bell io.ReadWriter, awake *spinners) mailbox {
 	requests, answers := box(memory[:boxBytes]), box(memory[boxBytes:2*boxBytes])
 	if helper {
-		return mailbox{in: requests, out: answers, bell: bell, awake: awake}
+		return mailbox{in: requests, out: answers, wakeup: bell, awake: awake}
 	}
-	return mailbox{in: answers, out: requests, bell: bell, awake: awake}
+	return mailbox{in: answers, out: requests, wakeup: bell, awake: awake}
 }
 
 // room returns an empty slice to which the caller appends the next message.
@@ -57,7 +57,7 @@ func (m *mailbox) send(b []byte) error {
 	if m.out.word(boxAsleep).Swap(0) == 0 {
 		return nil
 	}
-	_, err := m.bell.Write([]byte{1})
+	_, err := m.wakeup.Write([]byte{1})
 	return err
 }
 
@@ -66,12 +66,12 @@ func (m *mailbox) wasTaken() bool {
 	return m.out.word(boxTaken).Load() == m.out.word(boxNumber).Load()
 }
 
-func (m *mailbox) isThere() bool { return m.in.word(boxNumber).Load() != m.taken }
+func (m *mailbox) hasMessage() bool { return m.in.word(boxNumber).Load() != m.taken }
 
 // watch spins briefly while waiting for a message. If spinning keeps failing, because calls are
 // slow or all processors are busy, it backs off to one attempt in maxSkip.
 func (m *mailbox) watch() bool {
-	if m.isThere() {
+	if m.hasMessage() {
 		return true
 	}
 	if m.skip > 0 {
@@ -82,18 +82,18 @@ func (m *mailbox) watch() bool {
 		return false
 	}
 	defer m.awake.leave()
-	for begin := time.Now(); time.Since(begin) < maxVigil; {
+	for begin := time.Now(); time.Since(begin) < maxSpin; {
 		for range 2000 { // a microsecond or two
-			if m.isThere() {
-				m.vain = 0
+			if m.hasMessage() {
+				m.misses = 0
 				return true
 			}
 		}
 		// The other end may be waiting for this processor.
 		_, _, _ = syscall.RawSyscall(syscall.SYS_SCHED_YIELD, 0, 0, 0)
 	}
-	m.vain = min(2*m.vain+1, maxSkip)
-	m.skip = m.vain
+	m.misses = min(2*m.misses+1, maxSkip)
+	m.skip = m.misses
 	return false
 }
 
@@ -107,17 +107,17 @@ func (m *mailbox) sleep() error {
 			// Use Swap rather than Store: under the race detector a load may be reordered before a
 			// store, and a message that has just arrived would never be noticed.
 			asleep.Swap(1)
-			if m.isThere() && asleep.CompareAndSwap(1, 0) {
+			if m.hasMessage() && asleep.CompareAndSwap(1, 0) {
 				return nil
 			}
 			m.called = true
 		}
 		var b [1]byte
-		if _, err := m.bell.Read(b[:]); err != nil {
+		if _, err := m.wakeup.Read(b[:]); err != nil {
 			return err
 		}
 		m.called = false
-		if m.isThere() {
+		if m.hasMessage() {
 			return nil
 		}
 	}
@@ -132,27 +132,27 @@ func (m *mailbox) take() []byte {
 	return m.in[boxHead : boxHead+size]
 }
 
-// maxVigil is the maximum time spent spinning. Sleeping and waking costs about 10 us, which is less
+// maxSpin is the maximum time spent spinning. Sleeping and waking costs about 10 us, which is less
 // than 15 % of any longer call.
-const maxVigil = 80 * time.Microsecond
+const maxSpin = 80 * time.Microsecond
 
 const maxSkip = 63
 
-// vigil counts the spinning threads of a process. They may occupy at most half of the processors,
+// spinners counts the spinning threads of a process. They may occupy at most half of the processors,
 // so that the threads they wait for can run.
-type vigil struct {
+type spinners struct {
 	count atomic.Int32
-	most  int32
+	limit int32
 }
 
-func newVigil() *vigil { return &vigil{most: int32(runtime.GOMAXPROCS(0) / 2)} }
+func newSpinners() *spinners { return &spinners{limit: int32(runtime.GOMAXPROCS(0) / 2)} }
 
-func (v *vigil) enter() bool {
-	if v.count.Add(1) <= v.most {
+func (v *spinners) enter() bool {
+	if v.count.Add(1) <= v.limit {
 		return true
 	}
 	v.count.Add(-1)
 	return false
 }
 
-func (v *vigil) leave() { v.count.Add(-1) }
+func (v *spinners) leave() { v.count.Add(-1) }

@@ -25,7 +25,7 @@ func mailboxes(t *testing.T, most int32) (*mailbox, *os.File) {
 	}
 	t.Cleanup(func() { bell.Close() })
 	memory := sharedMemory(t)
-	a, b := newMailbox(memory, false, bell, &vigil{most: most}), newMailbox(memory, true, end, &vigil{most: most})
+	a, b := newMailbox(memory, false, bell, &spinners{limit: most}), newMailbox(memory, true, end, &spinners{limit: most})
 	served := make(chan struct{})
 	t.Cleanup(func() { bell.Close(); <-served; end.Close() })
 	go func() {
@@ -72,7 +72,7 @@ func TestMessageForWhoFallsAsleep(t *testing.T) {
 		t.Fatal(err)
 	}
 	memory := sharedMemory(t)
-	ours, theirs := newMailbox(memory, false, bell, &vigil{}), newMailbox(memory, true, end, &vigil{})
+	ours, theirs := newMailbox(memory, false, bell, &spinners{}), newMailbox(memory, true, end, &spinners{})
 	const messages = 30000
 	var over atomic.Bool
 	var other sync.WaitGroup
@@ -84,7 +84,7 @@ func TestMessageForWhoFallsAsleep(t *testing.T) {
 	}()
 	other.Go(func() {
 		for i := range messages {
-			for !theirs.isThere() {
+			for !theirs.hasMessage() {
 				if over.Load() {
 					return
 				}
@@ -92,7 +92,7 @@ func TestMessageForWhoFallsAsleep(t *testing.T) {
 			}
 			theirs.take()
 			for range i * 7 % 400 { // up to 8 us later
-				_ = theirs.isThere()
+				_ = theirs.hasMessage()
 			}
 			if err := theirs.send(append(theirs.room(), 'a')); err != nil {
 				t.Error(err)
@@ -114,8 +114,8 @@ func TestMessageForWhoFallsAsleep(t *testing.T) {
 // TestMailbox: every message arrives once, whether its reader is awake, asleep, or
 // about to fall asleep, and also when sleep is cut off and taken up again.
 func TestMailbox(t *testing.T) {
-	for _, most := range []int32{0, 1} {
-		ours, bell := mailboxes(t, most)
+	for _, limit := range []int32{0, 1} {
+		ours, bell := mailboxes(t, limit)
 		cuts := 0
 		for i := range 5000 {
 			text := fmt.Sprint(i)
@@ -158,7 +158,7 @@ func sleepUntil(t *testing.T, m *mailbox, bell *os.File, limit time.Time) bool {
 
 // TestVigilHasRoomForWork: not all processors wait.
 func TestVigilHasRoomForWork(t *testing.T) {
-	v := &vigil{most: 2}
+	v := &spinners{limit: 2}
 	for i, want := range []bool{true, true, false, false} {
 		if got := v.enter(); got != want {
 			t.Errorf("number %d waits awake: %v, want %v", i+1, got, want)

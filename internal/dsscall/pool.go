@@ -116,7 +116,7 @@ func (p *Pool) Call(ctx context.Context, c Call) (Result, error) {
 	select {
 	case p.jobs <- j:
 	case <-late:
-		return Result{}, timeUp(ctx) // all threads were busy
+		return Result{}, timedOut(ctx) // all threads were busy
 	case <-ctx.Done():
 		return Result{}, ctx.Err()
 	case <-p.closing:
@@ -125,7 +125,7 @@ func (p *Pool) Call(ctx context.Context, c Call) (Result, error) {
 	select {
 	case <-j.done:
 	case <-late:
-		return Result{}, &LostError{timeUp(ctx)}
+		return Result{}, &LostError{timedOut(ctx)}
 	case <-ctx.Done():
 		return Result{}, &LostError{ctx.Err()}
 	}
@@ -140,8 +140,8 @@ func (p *Pool) Call(ctx context.Context, c Call) (Result, error) {
 	return r, nil
 }
 
-// timeUp returns the error for a timeout, preferring the context's if both have expired.
-func timeUp(ctx context.Context) error {
+// timedOut returns the error for a timeout, preferring the context's if both have expired.
+func timedOut(ctx context.Context) error {
 	if d, ok := ctx.Deadline(); ok && !time.Now().Before(d) {
 		return context.DeadlineExceeded
 	}

@@ -63,7 +63,7 @@ func Serve(load func(Settings) (Library, string, error)) error {
 	if err := json.NewEncoder(control).Encode(hello); err != nil || hello.Problem != "" {
 		return err
 	}
-	awake := newVigil()
+	awake := newSpinners()
 	for i := range s.Threads {
 		slot, boxes := share(memory, s, i)
 		bell := os.NewFile(uintptr(fdChannels+i), "bell")
@@ -99,7 +99,7 @@ func serveChannel(mail mailbox, slot []byte, lib Library, server *watch) {
 			r = s.do(c)
 		}
 		if !connected { // a successful call implies a connection
-			server.look()
+			server.check()
 			connected = !r.Failed
 		}
 		if mail.send(appendAnswer(mail.room(), r)) != nil {

@@ -57,9 +57,9 @@ func (w *watch) wait() {
 
 const refusal = 10 * time.Millisecond
 
-// look registers the sockets that a call has connected. A socket that the library closes is removed
+// check registers the sockets that a call has connected. A socket that the library closes is removed
 // from the epoll set automatically.
-func (w *watch) look() {
+func (w *watch) check() {
 	entries, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
 		return

@@ -18,8 +18,8 @@ import (
 
 const (
 	admissionInterval = 3 * time.Second // from the end of one login to the next
-	secondOpinion     = time.Second     // how long the first login fails before the second starts
-	admissionPatience = 4 * time.Second // how long the first fails before the server counts as closed
+	secondLoginDelay  = time.Second     // how long the first login fails before the second starts
+	admissionTimeout  = 4 * time.Second // how long the first fails before the server counts as closed
 )
 
 // Admission checks that a server admits new sessions. The engines observe over a session
@@ -59,7 +59,7 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 	first, second := &logins[0], &logins[1]
 	for i := range logins {
 		l := &logins[i]
-		if l == second && !first.failsFor(now, secondOpinion) {
+		if l == second && !first.failsFor(now, secondLoginDelay) {
 			l.failing = time.Time{}
 			break
 		}
@@ -75,12 +75,12 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 			a.mu.Lock()
 			defer a.mu.Unlock()
 			l.pending, l.ended, l.err = false, now.Add(time.Since(began)), err
-			if !keepsAllOut(err) {
+			if !rejectsAllLogins(err) {
 				l.failing, l.err = time.Time{}, nil
 			}
 		})
 	}
-	if !first.failsFor(now, admissionPatience) || !second.failsFor(now, secondOpinion) {
+	if !first.failsFor(now, admissionTimeout) || !second.failsFor(now, secondLoginDelay) {
 		return nil
 	}
 	return cmp.Or(first.err, errors.New("a login gets no answer"))
@@ -90,9 +90,9 @@ func (a *Admission) Check(now time.Time, server int, run func(func(context.Conte
 // connections at none of its addresses.
 var ErrUnreachable = errors.New("cannot connect to the server")
 
-// keepsAllOut reports whether a failed login shows that no client could log in. A full
+// rejectsAllLogins reports whether a failed login shows that no client could log in. A full
 // server, a refused role and an error in the manager's own process do not.
-func keepsAllOut(err error) bool {
+func rejectsAllLogins(err error) bool {
 	const tooManyClients = "53300"
 	var answer *pgconn.PgError
 	if !errors.As(err, &answer) {

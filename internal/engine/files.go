@@ -115,7 +115,7 @@ func ReadLog(path string, begin int64) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	const most = 64 << 10
-	text, err := io.ReadAll(io.NewSectionReader(f, begin, most))
+	const limit = 64 << 10
+	text, err := io.ReadAll(io.NewSectionReader(f, begin, limit))
 	return string(text), err
 }

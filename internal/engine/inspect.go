@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	inspectEvery   = 1500 * time.Millisecond
-	inspectTimeout = 5 * time.Second
+	inspectInterval = 1500 * time.Millisecond
+	inspectTimeout  = 5 * time.Second
 	// inspectValid is how long a result is reported when later inspections fail.
 	inspectValid = time.Minute
 
@@ -92,7 +92,7 @@ func (in *Inspector) Apply(pid int, o *ha.Observation, run func(func(context.Con
 		o.WaitingCommit = in.result.WaitingCommit
 	}
 	// A waiting commit is checked again at once, so that it is reported only once after it ends.
-	if in.running || (o.WaitingCommit == "" && time.Since(in.began) < inspectEvery) {
+	if in.running || (o.WaitingCommit == "" && time.Since(in.began) < inspectInterval) {
 		return
 	}
 	in.running, in.began = true, time.Now()

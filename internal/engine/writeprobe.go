@@ -37,11 +37,11 @@ type WriteProbe[C comparable] struct {
 	keep func() bool // stops the callback that closes conn with the engine
 
 	mu    sync.Mutex
-	asked *question // the pending check, or nil
+	asked *pendingWrite // the pending check, or nil
 }
 
-// question is a check in progress.
-type question struct {
+// pendingWrite is a check in progress.
+type pendingWrite struct {
 	began  time.Time
 	done   chan struct{}
 	err    error // valid once done is closed
@@ -69,7 +69,7 @@ func (w *WriteProbe[C]) Check(ctx context.Context) (ha.ProbeVerdict, string) {
 		return ha.ProbeDead, fmt.Sprintf("no answer for %v", time.Since(q.began).Round(100*time.Millisecond))
 	}
 	if q.err != nil {
-		return judgeWrite(q.err)
+		return classifyWrite(q.err)
 	}
 	took := time.Since(q.began)
 	detail := fmt.Sprintf("%s in %v", q.detail, took.Round(100*time.Microsecond))
@@ -80,13 +80,13 @@ func (w *WriteProbe[C]) Check(ctx context.Context) (ha.ProbeVerdict, string) {
 }
 
 // ask runs the check on a goroutine that the engine waits for when it is closed.
-func (w *WriteProbe[C]) ask() *question {
+func (w *WriteProbe[C]) ask() *pendingWrite {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.asked != nil {
 		return w.asked
 	}
-	q := &question{began: time.Now(), done: make(chan struct{})}
+	q := &pendingWrite{began: time.Now(), done: make(chan struct{})}
 	w.asked = q
 	w.Workers.Go(func() {
 		q.detail, q.err = w.write(w.Life)
@@ -133,9 +133,9 @@ func (w *WriteProbe[C]) writeOnce(ctx context.Context) (detail string, err error
 // a file system that has become read-only. It is unrelated to the session's privileges.
 var ErrUnwritable = errors.New("no file can be made")
 
-// judgeWrite converts an error to a verdict. An error that does not prove that the server cannot
+// classifyWrite converts an error to a verdict. An error that does not prove that the server cannot
 // write yields unknown, because it must not trigger a failover.
-func judgeWrite(err error) (ha.ProbeVerdict, string) {
+func classifyWrite(err error) (ha.ProbeVerdict, string) {
 	var answer *pgconn.PgError
 	if !errors.As(err, &answer) {
 		return ha.ProbeUnknown, err.Error()

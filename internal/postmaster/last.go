@@ -22,30 +22,30 @@ type Last struct {
 
 // sighting is a server that was seen running.
 type sighting struct {
-	pid   int
-	born  uint64
-	dir   os.FileInfo // nil if it could not be inspected
-	until uint64      // when it was last known to be running, in ticks since boot
+	pid     int
+	started uint64
+	dir     os.FileInfo // nil if it could not be inspected
+	until   uint64      // when it was last known to be running, in ticks since boot
 }
 
-func (s sighting) lives() bool {
+func (s sighting) alive() bool {
 	if !Alive(s.pid) {
 		return false
 	}
-	began, err := born(s.pid)
-	return err != nil || began == s.born
+	began, err := startTime(s.pid)
+	return err != nil || began == s.started
 }
 
 // Saw records that process pid is the server running in dir.
 func (l *Last) Saw(pid int, dir os.FileInfo) {
-	began, err := born(pid)
+	began, err := startTime(pid)
 	if err != nil {
 		return // the process has exited
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.mu.seen = slices.DeleteFunc(l.mu.seen, func(s sighting) bool { return s.pid == pid || s.dir != nil && os.SameFile(s.dir, dir) })
-	l.mu.seen = append(l.mu.seen, sighting{pid: pid, born: began, dir: dir, until: uptime()})
+	l.mu.seen = append(l.mu.seen, sighting{pid: pid, started: began, dir: dir, until: uptime()})
 }
 
 // Blind finds the server of a data directory that is inaccessible because its disk no longer
@@ -59,7 +59,7 @@ func (l *Last) Blind(why error, programs ...string) (pid int, others []int, err 
 	}
 	s := l.mu.seen[len(l.mu.seen)-1]
 	others, err = ProcessesIn(s.dir, programs...)
-	if s.lives() { // the others are probably its children, and are checked once it has exited
+	if s.alive() { // the others are probably its children, and are checked once it has exited
 		pid, err = s.pid, nil
 	}
 	if err != nil {
@@ -81,7 +81,7 @@ func (l *Last) Astray(dir os.FileInfo, programs ...string) ([]int, error) {
 			kept = append(kept, s) // a scan of dir finds this one
 			continue
 		}
-		lives := s.lives()
+		lives := s.alive()
 		if lives {
 			heads = append(heads, s.pid)
 			s.until = uptime()
@@ -112,7 +112,7 @@ func (s sighting) children(lives bool, programs []string) ([]int, error) {
 	}
 	pids, err := ProcessesIn(s.dir, programs...)
 	return slices.DeleteFunc(pids, func(pid int) bool {
-		began, err := born(pid)
+		began, err := startTime(pid)
 		return pid == s.pid || err != nil || !lives && began > s.until
 	}), err
 }
@@ -127,7 +127,7 @@ func (l *Last) Record() string {
 		return ""
 	}
 	s := l.mu.seen[len(l.mu.seen)-1]
-	return fmt.Sprintf("%d %d %s\n", s.pid, s.born, boot)
+	return fmt.Sprintf("%d %d %s\n", s.pid, s.started, boot)
 }
 
 // Recall loads the output of Record. It ignores a server that has exited since, or that ran before
@@ -135,7 +135,7 @@ func (l *Last) Record() string {
 func (l *Last) Recall(record string) {
 	var s sighting
 	var boot string
-	if _, err := fmt.Sscan(record, &s.pid, &s.born, &boot); err != nil || boot == "" || boot != bootID() || !s.lives() {
+	if _, err := fmt.Sscan(record, &s.pid, &s.started, &boot); err != nil || boot == "" || boot != bootID() || !s.alive() {
 		return
 	}
 	if dir, err := workingDir(s.pid); err == nil {

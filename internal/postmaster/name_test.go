@@ -11,13 +11,13 @@ import (
 )
 
 func TestStandbyName(t *testing.T) {
-	const most = 61
-	long := strings.Repeat("a", most)
-	if got := postmaster.StandbyName(long, most); got != long {
+	const limit = 61
+	long := strings.Repeat("a", limit)
+	if got := postmaster.StandbyName(long, limit); got != long {
 		t.Errorf("a name that fits became %q", got)
 	}
-	a, b := postmaster.StandbyName(long+"/m1", most), postmaster.StandbyName(long+"/m2", most)
-	if len(a) != most || len(b) != most || a == b || !strings.HasPrefix(long, a[:most-17]) {
+	a, b := postmaster.StandbyName(long+"/m1", limit), postmaster.StandbyName(long+"/m2", limit)
+	if len(a) != limit || len(b) != limit || a == b || !strings.HasPrefix(long, a[:limit-17]) {
 		t.Errorf("%q, %q", a, b)
 	}
 }

@@ -38,15 +38,15 @@ func (w Watcher) Notify(ctx, until context.Context) <-chan struct{} {
 			}
 		}
 		var also sync.WaitGroup
-		also.Go(func() { w.passOn(ctx, changed) })
+		also.Go(func() { w.forward(ctx, changed) })
 		w.watch(ctx, running, changed)
 		also.Wait()
 	}()
 	return poke
 }
 
-// passOn calls changed for each signal on Also.
-func (w Watcher) passOn(ctx context.Context, changed func()) {
+// forward calls changed for each signal on Also.
+func (w Watcher) forward(ctx context.Context, changed func()) {
 	for {
 		select {
 		case <-ctx.Done():

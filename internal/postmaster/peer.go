@@ -8,24 +8,24 @@ import (
 	"time"
 )
 
-// keepAsking is how long a session with another member stays open after a query. A node sends
+// sessionLifetime is how long a session with another member stays open after a query. A node sends
 // queries in bursts that may be days apart.
-const keepAsking = 10 * time.Second
+const sessionLifetime = 10 * time.Second
 
 // PeerSession queries other members' servers over at most one session. C is a pointer to the
 // session.
 type PeerSession[C comparable] struct {
-	hangUp func(C)
-	sem    chan struct{} // guards the fields below
-	peer   string
-	conn   C
-	bye    *time.Timer // closes the idle session
+	closeConn func(C)
+	sem       chan struct{} // guards the fields below
+	peer      string
+	conn      C
+	expiry    *time.Timer // closes the idle session
 }
 
-// NewPeerSession creates a PeerSession. hangUp must close a session without waiting for the peer,
+// NewPeerSession creates a PeerSession. closeConn must close a session without waiting for the peer,
 // which may be unresponsive.
 func NewPeerSession[C comparable](hangUp func(C)) *PeerSession[C] {
-	return &PeerSession[C]{hangUp: hangUp, sem: make(chan struct{}, 1)}
+	return &PeerSession[C]{closeConn: hangUp, sem: make(chan struct{}, 1)}
 }
 
 // Ask queries a peer over the existing session, or over a new one from connect. ask returns either
@@ -38,8 +38,8 @@ func (p *PeerSession[C]) Ask(ctx context.Context, peer string, connect func(cont
 		return ctx.Err()
 	}
 	defer func() { <-p.sem }()
-	if p.bye != nil {
-		p.bye.Stop()
+	if p.expiry != nil {
+		p.expiry.Stop()
 	}
 	if p.peer != peer {
 		p.drop()
@@ -56,7 +56,7 @@ func (p *PeerSession[C]) Ask(ctx context.Context, peer string, connect func(cont
 		}
 		wrong, err := ask(ctx, p.conn)
 		if err == nil {
-			p.bye = time.AfterFunc(keepAsking, p.leave)
+			p.expiry = time.AfterFunc(sessionLifetime, p.leave)
 			return wrong
 		}
 		p.drop()
@@ -73,7 +73,7 @@ func (p *PeerSession[C]) there() bool {
 
 func (p *PeerSession[C]) drop() {
 	if p.there() {
-		p.hangUp(p.conn)
+		p.closeConn(p.conn)
 	}
 	var none C
 	p.conn = none
@@ -93,8 +93,8 @@ func (p *PeerSession[C]) leave() {
 func (p *PeerSession[C]) Close() {
 	p.sem <- struct{}{}
 	defer func() { <-p.sem }()
-	if p.bye != nil {
-		p.bye.Stop()
+	if p.expiry != nil {
+		p.expiry.Stop()
 	}
 	p.drop()
 }

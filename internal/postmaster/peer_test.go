@@ -66,9 +66,9 @@ func TestPeerSession(t *testing.T) {
 		expect("another peer", "m2", nil, false, true)
 		p.lines[1].broken = true
 		expect("an old session that is broken", "m2", nil, false, false, true)
-		time.Sleep(keepAsking - time.Second)
+		time.Sleep(sessionLifetime - time.Second)
 		expect("within the time", "m2", nil, false, false, true)
-		time.Sleep(keepAsking + time.Second)
+		time.Sleep(sessionLifetime + time.Second)
 		synctest.Wait()
 		if p.lines[2].up.Load() {
 			t.Error("the session is kept for ever")

@@ -55,8 +55,8 @@ func (c *Child) Reap(name string) (ended bool, err error) {
 	return c.mu.ended, c.mu.err
 }
 
-// pollOften is the polling interval for a process whose exit the kernel cannot report.
-const pollOften = 50 * time.Millisecond
+// pollInterval is the polling interval for a process whose exit the kernel cannot report.
+const pollInterval = 50 * time.Millisecond
 
 // pollGone implements WaitGone by polling.
 func pollGone(ctx context.Context, every time.Duration, alive func() bool) error {

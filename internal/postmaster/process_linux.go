@@ -113,9 +113,9 @@ func readStat(pid int) (state byte, rest []string, err error) {
 	return fields[0][0], fields[1:], nil
 }
 
-// born returns the start time of a process, in ticks since boot. Together with the PID, it
+// startTime returns the start time of a process, in ticks since boot. Together with the PID, it
 // identifies the process until the next reboot.
-func born(pid int) (uint64, error) {
+func startTime(pid int) (uint64, error) {
 	_, rest, err := readStat(pid)
 	if err != nil {
 		return 0, err
@@ -188,14 +188,14 @@ func SignalThread(pid, tid int, sig syscall.Signal) error {
 // WaitGone returns nil once process pid has exited. It waits on a pidfd in the runtime's poller,
 // without occupying a thread.
 func WaitGone(ctx context.Context, pid int) error {
-	return waitGone(ctx, pid, 0, pollOften, func() bool { return Alive(pid) })
+	return waitGone(ctx, pid, 0, pollInterval, func() bool { return Alive(pid) })
 }
 
 // WaitThreadGone returns nil once a thread of process pid has exited. Kernels before 6.9 provide no
 // notification, so there it polls five times a second.
 func WaitThreadGone(ctx context.Context, pid, tid int) error {
 	const pidfdThread = syscall.O_EXCL
-	return waitGone(ctx, tid, pidfdThread, 4*pollOften, func() bool {
+	return waitGone(ctx, tid, pidfdThread, 4*pollInterval, func() bool {
 		_, err := os.Lstat(procPath(pid, "task/"+strconv.Itoa(tid)))
 		return !errors.Is(err, fs.ErrNotExist)
 	})
@@ -223,10 +223,10 @@ func waitGone(ctx context.Context, id int, flags uintptr, every time.Duration, a
 		_ = f.SetReadDeadline(time.Unix(1, 0)) // fails only if the file is closed and the wait is over
 	})
 	defer stop()
-	told := false // a thread may remain visible briefly after the notification
+	reported := false // a thread may remain visible briefly after the notification
 	err = conn.Read(func(uintptr) bool {
-		done := told || !alive()
-		told = true
+		done := reported || !alive()
+		reported = true
 		return done
 	})
 	switch {

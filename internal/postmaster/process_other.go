@@ -30,10 +30,10 @@ func Alive(pid int) bool {
 	return err == nil || errors.Is(err, syscall.EPERM)
 }
 
-// born returns 0 on this platform, relying on PIDs not being reused quickly.
-func born(int) (uint64, error) { return 0, nil }
+// startTime returns 0 on this platform, relying on PIDs not being reused quickly.
+func startTime(int) (uint64, error) { return 0, nil }
 
-// uptime returns 0, to match born.
+// uptime returns 0, to match startTime.
 func uptime() uint64 { return 0 }
 
 // workingDir is unsupported on this platform.
@@ -50,7 +50,7 @@ func EndsAreTold() bool { return false }
 
 // WaitGone returns nil once process pid has exited.
 func WaitGone(ctx context.Context, pid int) error {
-	return pollGone(ctx, pollOften, func() bool { return Alive(pid) })
+	return pollGone(ctx, pollInterval, func() bool { return Alive(pid) })
 }
 
 // WaitThreadGone returns immediately, because no threads are found on this platform.

@@ -155,7 +155,7 @@ func (s *Stream) Silence() time.Duration {
 	return max(time.Since(s.mu.sign), 1)
 }
 
-func (s *Stream) tell() {
+func (s *Stream) notify() {
 	select {
 	case s.ends <- struct{}{}:
 	default:
@@ -172,7 +172,7 @@ func (s *Stream) awaitEnd(ctx context.Context, r Receiver) {
 		s.ended()
 	}
 	s.mu.Unlock()
-	s.tell()
+	s.notify()
 }
 
 // awaitSilence sends a notification when nothing has arrived for too long. It queries only the
@@ -194,7 +194,7 @@ func (s *Stream) awaitSilence(ctx context.Context, r Receiver, due *time.Timer) 
 		speaks := streams && s.note(asked.Add(-silent))
 		s.mu.Unlock()
 		if !speaks {
-			s.tell()
+			s.notify()
 		}
 	}
 }

@@ -132,15 +132,15 @@ func byLockFile(pid int, dir os.FileInfo, programs []string) Place {
 	if err != nil {
 		return Unseen
 	}
-	told := dataDirOf(strings.Split(string(bytes.TrimRight(args, "\x00")), "\x00"))
-	if !filepath.IsAbs(told) {
+	reported := dataDirOf(strings.Split(string(bytes.TrimRight(args, "\x00")), "\x00"))
+	if !filepath.IsAbs(reported) {
 		return Unseen
 	}
-	there, err := os.Stat(told)
+	there, err := os.Stat(reported)
 	if err != nil {
 		return Unseen
 	}
-	lock, err := os.ReadFile(filepath.Join(told, "postmaster.pid"))
+	lock, err := os.ReadFile(filepath.Join(reported, "postmaster.pid"))
 	if first, _, _ := strings.Cut(string(lock), "\n"); err != nil || strings.TrimSpace(first) != strconv.Itoa(pid) {
 		return Unseen
 	}

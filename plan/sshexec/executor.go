@@ -175,7 +175,7 @@ func (m *machine) session(ctx context.Context) (*ssh.Session, error) {
 	}
 	if old := m.current(); old != nil {
 		s, err := m.awaitSession(ctx, old)
-		if err == nil || ctx.Err() != nil || isRefusal(err) {
+		if err == nil || ctx.Err() != nil || isRejection(err) {
 			return s, err
 		}
 		m.drop(old)
@@ -194,8 +194,8 @@ func (m *machine) session(ctx context.Context) (*ssh.Session, error) {
 	return client.NewSession()
 }
 
-// isRefusal reports whether the server declined a session. Its other sessions are unaffected.
-func isRefusal(err error) bool {
+// isRejection reports whether the server declined a session. Its other sessions are unaffected.
+func isRejection(err error) bool {
 	var refused *ssh.OpenChannelError
 	return errors.As(err, &refused)
 }
@@ -211,7 +211,7 @@ func (m *machine) awaitSession(ctx context.Context, client *ssh.Client) (*ssh.Se
 		if m.sessions.Load() > 0 {
 			busy = time.Now()
 		}
-		if !isRefusal(err) || time.Since(busy) > m.e.login.Timeout {
+		if !isRejection(err) || time.Since(busy) > m.e.login.Timeout {
 			return s, err
 		}
 		select {

@@ -143,7 +143,7 @@ func (s *server) serve(c net.Conn, config *ssh.ServerConfig) {
 	})
 	var open atomic.Int32
 	for ch := range channels {
-		if most := s.maxSessions.Load(); most > 0 && open.Load() >= most {
+		if limit := s.maxSessions.Load(); limit > 0 && open.Load() >= limit {
 			_ = ch.Reject(ssh.Prohibited, "open failed")
 			select {
 			case s.refusals <- struct{}{}:

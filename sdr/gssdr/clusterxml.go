@@ -74,12 +74,12 @@ func (r *reading) xml(text []byte) (cluster device, devices []device, ok bool) {
 	all, at, err := readDevices(r.text)
 	if err != nil {
 		typed := plaintext.Typed(r.text)
-		mended, _, again := readDevices(typed)
+		repaired, _, again := readDevices(typed)
 		if again != nil {
 			r.add(value{at: at}, "invalid XML: "+err.Error(), "")
 			return cluster, nil, false
 		}
-		all, r.text = mended, typed
+		all, r.text = repaired, typed
 	}
 	return all[0], all[1:], true
 }
@@ -92,15 +92,15 @@ func (r *reading) device(all []device) (device, bool) {
 			with = main
 		}
 	}
-	const mend = "put " + paramLocalMap + ", " + paramRemoteMap + " and " + paramRemotePort + " into the DEVICE that has " + paramData
+	const fix = "put " + paramLocalMap + ", " + paramRemoteMap + " and " + paramRemotePort + " into the DEVICE that has " + paramData
 	if len(with) == 0 {
-		r.add(value{field: paramLocalMap, at: -1}, "no DEVICE has this parameter", mend)
+		r.add(value{field: paramLocalMap, at: -1}, "no DEVICE has this parameter", fix)
 		return device{}, false
 	}
 	for _, d := range with[1:] {
 		for _, name := range []string{paramLocalMap, paramRemoteMap, paramRemotePort, paramPort} {
 			if tidy(d.get(name).text) != tidy(with[0].get(name).text) {
-				r.add(d.get(name), "another DEVICE has a different value", mend+", and only there")
+				r.add(d.get(name), "another DEVICE has a different value", fix+", and only there")
 				return device{}, false
 			}
 		}

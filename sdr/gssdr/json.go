@@ -63,7 +63,7 @@ var errDeep = errors.New("nested too deeply")
 
 // Common additions that are not valid JSON.
 var (
-	remarks   = regexp.MustCompile("(?m)^[ \t]*(//|#|```).*$") // read-only
+	comments  = regexp.MustCompile("(?m)^[ \t]*(//|#|```).*$") // read-only
 	lastComma = regexp.MustCompile(`,(\s*[}\]])`)              // read-only
 )
 
@@ -73,10 +73,10 @@ func (r *reading) json() (jsonNode, bool) {
 	root, at, err := parseJSON(r.text)
 	if err != nil {
 		// Every significant character keeps its line and column.
-		typed := lastComma.ReplaceAllString(remarks.ReplaceAllString(plaintext.Typed(r.text), ""), " $1")
-		if mended, _, again := parseJSON(typed); again == nil {
+		typed := lastComma.ReplaceAllString(comments.ReplaceAllString(plaintext.Typed(r.text), ""), " $1")
+		if repaired, _, again := parseJSON(typed); again == nil {
 			r.text = typed
-			return mended, true
+			return repaired, true
 		}
 		r.add(value{at: at}, "invalid JSON: "+err.Error(), "the mistake may be before this position")
 		return root, false

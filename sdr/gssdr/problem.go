@@ -75,14 +75,14 @@ type value struct {
 // maxProblems limits the problems listed. More would not help, and each costs a scan of the text.
 const maxProblems = 50
 
-func (r *reading) add(v value, what, mend string) {
+func (r *reading) add(v value, what, fix string) {
 	if len(r.found) > maxProblems {
 		return
 	}
 	if len(r.found) == maxProblems {
-		v, what, mend = value{at: -1}, "too many problems", "fix the ones above first"
+		v, what, fix = value{at: -1}, "too many problems", "fix the ones above first"
 	}
-	p := Problem{File: r.file, Field: v.field, Got: v.text, What: what, Mend: mend}
+	p := Problem{File: r.file, Field: v.field, Got: v.text, What: what, Mend: fix}
 	if v.at >= 0 && r.text != "" {
 		p.Line, p.Column = plaintext.Position(r.text, v.at)
 	}

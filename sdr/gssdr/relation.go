@@ -123,14 +123,14 @@ func (r *reading) port(v value) uint16 {
 	if err == nil && n > 0 && n <= MaxPort {
 		return uint16(n)
 	}
-	mend := "write the port for SQL clients, 1 to " + strconv.Itoa(MaxPort)
+	fix := "write the port for SQL clients, 1 to " + strconv.Itoa(MaxPort)
 	switch {
 	case text == "":
-		r.add(v, "the port is missing", mend)
+		r.add(v, "the port is missing", fix)
 	case err != nil && strings.Trim(text, "0123456789") != "":
-		r.add(v, "not a valid port", mend)
+		r.add(v, "not a valid port", fix)
 	default:
-		r.add(v, "a server cannot use this port together with the five above it", mend)
+		r.add(v, "a server cannot use this port together with the five above it", fix)
 	}
 	return 0
 }

@@ -34,7 +34,7 @@ func (w work) fence(ctx context.Context, _ func(plan.Advance)) error {
 			return err
 		}
 		spec := ha.FollowSpec{Source: src, Force: true, Hold: canHold(&st), Reason: fenceReason}
-		err = w.order(ctx, func(st *ha.ClusterStatus) bool { return w.isFenced(ctx, st) }, func() error {
+		err = w.submit(ctx, func(st *ha.ClusterStatus) bool { return w.isFenced(ctx, st) }, func() error {
 			_, err := w.admin.FollowCluster(ctx, spec)
 			return err
 		})

@@ -33,7 +33,7 @@ func (s *Site) Learn(ctx context.Context, other *Site) (bool, error) {
 		return false, nil
 	}
 	there := stateOf(&theirs, time.Now())
-	if !told(&there) {
+	if !hasAddresses(&there) {
 		return false, nil
 	}
 	return s.learn(ctx, ha.Source{Cluster: other.cluster, Addresses: there.Addresses()})
@@ -50,9 +50,9 @@ func known(st *ha.ClusterStatus) *ha.Source {
 	return nil
 }
 
-// told reports whether all running members have published their addresses. Members that have just
-// started have not.
-func told(st *sdr.State) bool {
+// hasAddresses reports whether all running members have published their addresses. Members that
+// have just started have not.
+func hasAddresses(st *sdr.State) bool {
 	return len(st.Addresses()) > 0 && !slices.ContainsFunc(st.Members, func(m sdr.Member) bool { return m.Seen && m.Address == "" })
 }
 

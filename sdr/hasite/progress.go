@@ -31,9 +31,9 @@ type progress struct {
 const (
 	// lockTTL is how soon another program can resume a task after this one was killed.
 	lockTTL = 10 * time.Second
-	// lockPatience is slightly longer, so that an immediate resume succeeds on the first call.
-	lockPatience = lockTTL + 3*time.Second
-	saveLimit    = 15 * time.Second
+	// lockTimeout is slightly longer, so that an immediate resume succeeds on the first call.
+	lockTimeout = lockTTL + 3*time.Second
+	saveTimeout = 15 * time.Second
 )
 
 // holder identifies the process that is running a task.
@@ -52,7 +52,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	if err != nil {
 		return nil, fmt.Errorf("hasite: lock: %w", err)
 	}
-	asked, cancel := context.WithTimeout(ctx, saveLimit)
+	asked, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 	lease, err := p.store.Grant(asked, lockTTL)
 	if err != nil {
@@ -67,7 +67,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 	unlock := func() error {
 		stop()
 		<-ended
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveLimit)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 		defer cancel()
 		return p.store.Revoke(ctx, lease)
 	}
@@ -84,7 +84,7 @@ func (p *progress) Lock(ctx context.Context) (func() error, error) {
 
 // acquire takes the lock, waiting for the lease of a dead holder to expire.
 func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
-	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	for u := range p.store.Watch(ctx, txn.If[0].Key) {
 		if u.Err != nil {
@@ -106,7 +106,7 @@ func (p *progress) acquire(ctx context.Context, txn dcs.Txn) (dcs.Revision, erro
 			return at, err
 		}
 	}
-	again, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveLimit)
+	again, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
 	defer cancel()
 	last, err := p.store.Load(again, txn.If[0].Key)
 	if err != nil {
@@ -143,7 +143,7 @@ func (p *progress) keep(ctx context.Context, lease dcs.LeaseID) {
 
 // Load implements [plan.Store].
 func (p *progress) Load(ctx context.Context) (plan.Progress, error) {
-	ctx, cancel := context.WithTimeout(ctx, saveLimit)
+	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 	key := p.prefix + "progress"
 	all, err := p.store.Load(ctx, key)
@@ -168,10 +168,10 @@ func (p *progress) Save(ctx context.Context, now plan.Progress) error {
 	lock := p.lock
 	p.mu.Unlock()
 	txn := dcs.Txn{If: []dcs.Cond{{Key: p.prefix + "lock", Modified: lock}}, Then: []dcs.Op{{Key: p.prefix + "progress", Value: text}}}
-	ctx, cancel := context.WithTimeout(ctx, saveLimit)
+	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 	for {
-		one, cancel := context.WithTimeout(ctx, saveLimit/3)
+		one, cancel := context.WithTimeout(ctx, saveTimeout/3)
 		_, err = p.store.Commit(one, txn)
 		cancel()
 		if !errors.Is(err, dcs.ErrUnavailable) || ctx.Err() != nil {

@@ -35,8 +35,8 @@ func New(store dcs.Store, cluster, actor string) *Site {
 	return &Site{store: store, cluster: cluster, actor: actor, run: rand.Text(), admin: ha.NewAdmin(store, cluster, actor)}
 }
 
-// lookLimit is the timeout for reading the store. After it, the site counts as unreachable.
-const lookLimit = 5 * time.Second
+// readTimeout is the timeout for reading the store. After it, the site counts as unreachable.
+const readTimeout = 5 * time.Second
 
 // Name implements [sdr.Site].
 func (s *Site) Name() string { return s.cluster }
@@ -56,7 +56,7 @@ func (s *Site) Look(ctx context.Context) (sdr.State, error) {
 }
 
 func (s *Site) status(ctx context.Context) (ha.ClusterStatus, error) {
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	st, err := s.admin.Status(ctx)
 	switch {

@@ -23,9 +23,9 @@ const settleTime = 15 * time.Second
 type work struct {
 	*Site
 	other sdr.Site
-	// told is set once the other site's current servers have been recorded. A member that joins a
-	// moment later must not make the step fail.
-	told *atomic.Bool
+	// recorded is set once the other site's current servers have been recorded. A member that joins
+	// a moment later must not make the step fail.
+	recorded *atomic.Bool
 }
 
 // Steps implements [sdr.Site].
@@ -40,29 +40,29 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	switch p {
 	case sdr.PartOffer:
 		return step("know the partner", "record "+there+" as the partner of "+s.cluster, w.offer,
-			w.proof(there+" is the partner", func(st sdr.State) bool { return st.Role == sdr.RolePrimary && st.Partner == there }, w.knows),
+			w.postcondition(there+" is the partner", func(st sdr.State) bool { return st.Role == sdr.RolePrimary && st.Partner == there }, w.knows),
 			undo("forget the partner", w.dissolve)), nil
 	case sdr.PartJoin:
 		return step("join", "make "+s.cluster+" a standby of "+there+"; members with different data make a full copy", w.join, w.follows(),
 			undo("stop replication to "+s.cluster+" and keep it read-only", w.leave)), nil
 	case sdr.PartYield:
-		return step("yield", "stop writes on "+s.cluster+" and make it follow "+there+" from the end of its own WAL", w.yield, w.closed(),
-			undo("resume writes on "+s.cluster, w.back)), nil
+		return step("yield", "stop writes on "+s.cluster+" and make it follow "+there+" from the end of its own WAL", w.yield, w.writesStopped(),
+			undo("resume writes on "+s.cluster, w.resumeWrites)), nil
 	case sdr.PartFence:
 		return step("fence", "stop writes on all servers of "+s.cluster, w.fence, w.fenced(),
-			undo("resume writes on "+s.cluster, w.back)), nil
+			undo("resume writes on "+s.cluster, w.resumeWrites)), nil
 	case sdr.PartTake:
-		return step("take over", "promote "+s.cluster+" as soon as it has all WAL of "+there, w.take, w.opened()), nil
+		return step("take over", "promote "+s.cluster+" as soon as it has all WAL of "+there, w.take, w.acceptsWrites()), nil
 	case sdr.PartSeize:
-		return step("take over", "promote "+s.cluster+" with the WAL that it has received", w.seize, w.opened()), nil
+		return step("take over", "promote "+s.cluster+" with the WAL that it has received", w.seize, w.acceptsWrites()), nil
 	case sdr.PartFollow:
 		return step("follow", "wait until "+s.cluster+" streams from "+there, w.follow, w.follows()), nil
 	case sdr.PartDissolve:
 		return step("forget the partner", "remove the partner record of "+s.cluster, w.revoking(w.dissolve),
-			w.proof("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }, w.revoked), undo("record "+there+" as the partner again", w.offer)), nil
+			w.postcondition("there is no partner", func(st sdr.State) bool { return st.Role == sdr.RoleAlone }, w.revoked), undo("record "+there+" as the partner again", w.offer)), nil
 	case sdr.PartLeave:
 		return step("leave", "stop replication to "+s.cluster+" and keep it read-only", w.revoking(w.leave),
-			w.proof("the site has no replication source", func(st sdr.State) bool {
+			w.postcondition("the site has no replication source", func(st sdr.State) bool {
 				return (st.Role == sdr.RoleAlone || st.Role == sdr.RoleOld) && !st.Writable
 			}, w.revoked),
 			undo("make "+s.cluster+" follow "+there+" again", w.join)), nil
@@ -70,9 +70,9 @@ func (s *Site) Steps(p sdr.Part, other sdr.Site) ([]plan.Step, error) {
 	return nil, nil // the task made no temporary changes
 }
 
-// proof returns a check on the site's state that gives the managers time to report. Each function
-// in also is a further condition, and returns what is missing.
-func (w work) proof(what string, holds func(sdr.State) bool, also ...func(context.Context, sdr.State) string) plan.Check {
+// postcondition returns a check on the site's state that gives the managers time to report. Each
+// function in also is a further condition, and returns what is missing.
+func (w work) postcondition(what string, holds func(sdr.State) bool, also ...func(context.Context, sdr.State) string) plan.Check {
 	return plan.Check{What: what, Within: settleTime, Look: plan.Holds{What: "status of " + w.cluster, Ask: func(ctx context.Context) (string, error) {
 		st, err := w.Look(ctx)
 		if err != nil {
@@ -94,7 +94,7 @@ func (w work) proof(what string, holds func(sdr.State) bool, also ...func(contex
 // or that site is unreachable.
 func (w work) knows(ctx context.Context, st sdr.State) string {
 	there, err := w.other.Look(ctx)
-	if err != nil || w.told.Load() || len(st.Unknown(there)) == 0 {
+	if err != nil || w.recorded.Load() || len(st.Unknown(there)) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%s does not know the servers of %s at %v", w.cluster, w.other.Name(), st.Unknown(there))
@@ -103,19 +103,19 @@ func (w work) knows(ctx context.Context, st sdr.State) string {
 // learn records the other site's current servers before this cluster starts to depend on them.
 // Errors are ignored, because the recorded addresses may be sufficient.
 func (w work) learn(ctx context.Context) {
-	if there, err := w.other.Look(ctx); err == nil && told(&there) {
+	if there, err := w.other.Look(ctx); err == nil && hasAddresses(&there) {
 		_, _ = w.Site.learn(ctx, ha.Source{Cluster: w.other.Name(), Addresses: there.Addresses()})
 	}
 }
 
-func (w work) closed() plan.Check {
-	return w.proof("no server accepts writes", func(st sdr.State) bool {
+func (w work) writesStopped() plan.Check {
+	return w.postcondition("no server accepts writes", func(st sdr.State) bool {
 		return !st.Writable && (st.Role == sdr.RoleYielded || st.Role == sdr.RoleStandby) && st.Partner == w.other.Name()
 	})
 }
 
-func (w work) opened() plan.Check {
-	return w.proof("it accepts writes", func(st sdr.State) bool {
+func (w work) acceptsWrites() plan.Check {
+	return w.postcondition("it accepts writes", func(st sdr.State) bool {
 		return st.Writable && (st.Role == sdr.RolePrimary || st.Role == sdr.RoleAlone)
 	})
 }
@@ -126,16 +126,16 @@ func (w work) follows() plan.Check {
 		if err != nil {
 			return "", err
 		}
-		if _, _, why := whole(&st, w.other.Name()); why != "" {
+		if _, _, why := countStreaming(&st, w.other.Name()); why != "" {
 			return why, nil
 		}
 		return w.knows(ctx, stateOf(&st, time.Now())), nil
 	}}}
 }
 
-// whole counts the running members that stream the other cluster's WAL. why describes what is
-// missing, or is empty.
-func whole(st *ha.ClusterStatus, source string) (have, of int, why string) {
+// countStreaming counts the running members that stream the other cluster's WAL. why describes what
+// is missing, or is empty.
+func countStreaming(st *ha.ClusterStatus, source string) (have, of int, why string) {
 	var timeline uint32 // of the main standby
 	for _, m := range st.Members {
 		if m.Name == st.Primary {
@@ -194,11 +194,11 @@ func (w work) source(ctx context.Context) (ha.Source, error) {
 	}
 }
 
-// order submits a request unless its goal is already met. If an earlier run submitted it, order
+// submit submits a request unless its goal is already met. If an earlier run submitted it, submit
 // waits for it to finish. If the cluster meanwhile discovers that its partner was promoted, it may
 // reject a request meant for a primary cluster, and the request is submitted once more. An
 // unreachable store fails immediately, because the operator may have to proceed without the site.
-func (w work) order(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
+func (w work) submit(ctx context.Context, done func(*ha.ClusterStatus) bool, give func() error) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
 	}
@@ -224,9 +224,9 @@ func (w work) order(ctx context.Context, done func(*ha.ClusterStatus) bool, give
 	return fmt.Errorf("hasite: %s: %w", w.cluster, context.Cause(ctx))
 }
 
-// led waits until the cluster has a leader that can carry out a request. There is briefly none
-// after the leader has failed. If none appears, the request itself reports that.
-func (w work) led(ctx context.Context) {
+// awaitLeader waits until the cluster has a leader that can carry out a request. There is briefly
+// none after the leader has failed. If none appears, the request itself reports that.
+func (w work) awaitLeader(ctx context.Context) {
 	late, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
 	for st := range w.admin.Watch(late) {
@@ -241,8 +241,8 @@ func (w work) promote(ctx context.Context, done func(*ha.ClusterStatus) bool, gi
 	if _, err := w.status(ctx); err != nil {
 		return err
 	}
-	w.led(ctx)
-	return w.order(ctx, done, give)
+	w.awaitLeader(ctx)
+	return w.submit(ctx, done, give)
 }
 
 const reason = "disaster recovery between sites"
@@ -252,12 +252,12 @@ func (w work) offer(ctx context.Context, _ func(plan.Advance)) error {
 	if err != nil {
 		return err
 	}
-	w.told.Store(true)
+	w.recorded.Store(true)
 	return w.admin.SetPartner(ctx, ha.PartnerSpec{Partner: &src, Reason: reason})
 }
 
 func (w work) dissolve(ctx context.Context, _ func(plan.Advance)) error {
-	return w.order(ctx, func(st *ha.ClusterStatus) bool { return st.Partner == nil },
+	return w.submit(ctx, func(st *ha.ClusterStatus) bool { return st.Partner == nil },
 		func() error { return w.admin.SetPartner(ctx, ha.PartnerSpec{Reason: reason}) })
 }
 
@@ -266,7 +266,7 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 	if err != nil {
 		return err
 	}
-	err = w.order(ctx, func(st *ha.ClusterStatus) bool {
+	err = w.submit(ctx, func(st *ha.ClusterStatus) bool {
 		f := st.Source
 		return f != nil && !f.KeepWrites && f.Cluster == src.Cluster && same(f.Addresses, src.Addresses)
 	}, func() error {
@@ -276,7 +276,7 @@ func (w work) join(ctx context.Context, say func(plan.Advance)) error {
 	if err != nil {
 		return err
 	}
-	return w.awaitWhole(ctx, say)
+	return w.awaitStreaming(ctx, say)
 }
 
 // follow completes a switchover at the old primary site. Once the other site has taken over with
@@ -291,22 +291,22 @@ func (w work) follow(ctx context.Context, say func(plan.Advance)) error {
 			return err
 		}
 	}
-	return w.awaitWhole(ctx, say)
+	return w.awaitStreaming(ctx, say)
 }
 
-// awaitWhole waits until all running members are streaming, however long their copies take, and
+// awaitStreaming waits until all running members are streaming, however long their copies take, and
 // reports how many are.
-func (w work) awaitWhole(ctx context.Context, say func(plan.Advance)) error {
+func (w work) awaitStreaming(ctx context.Context, say func(plan.Advance)) error {
 	if _, err := w.status(ctx); err != nil {
 		return err
 	}
 	w.learn(ctx)
-	w.told.Store(true)
+	w.recorded.Store(true)
 	watch, cancel := context.WithCancel(ctx)
 	defer cancel()
 	told := -1
 	for st := range w.admin.Watch(watch) {
-		have, of, why := whole(&st, w.other.Name())
+		have, of, why := countStreaming(&st, w.other.Name())
 		if why == "" {
 			return nil
 		}
@@ -324,16 +324,16 @@ func (w work) yield(ctx context.Context, _ func(plan.Advance)) error {
 	if err != nil {
 		return err
 	}
-	w.led(ctx)
-	return w.order(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && st.Source.Cluster == src.Cluster }, func() error {
+	w.awaitLeader(ctx)
+	return w.submit(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && st.Source.Cluster == src.Cluster }, func() error {
 		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: src, KeepWrites: true, Reason: reason})
 		return err
 	})
 }
 
-// back makes a cluster that has stepped down the primary again. The other cluster has already
-// rejected the switchover.
-func (w work) back(ctx context.Context, _ func(plan.Advance)) error {
+// resumeWrites makes a cluster that has stepped down the primary again. The other cluster has
+// already rejected the switchover.
+func (w work) resumeWrites(ctx context.Context, _ func(plan.Advance)) error {
 	st, err := w.Look(ctx)
 	if err != nil {
 		return err
@@ -347,7 +347,7 @@ func (w work) back(ctx context.Context, _ func(plan.Advance)) error {
 // isPromoted waits for the end of a request that an earlier run may have made, and reports whether
 // the cluster has been promoted. Its primary may not have reported that it accepts writes yet.
 func (w work) isPromoted(ctx context.Context) (promoted bool, err error) {
-	err = w.order(ctx, func(st *ha.ClusterStatus) bool {
+	err = w.submit(ctx, func(st *ha.ClusterStatus) bool {
 		promoted = st.Source == nil && st.Reign.Cause == causePromoted
 		return true
 	}, nil)
@@ -397,7 +397,7 @@ func (w work) seize(ctx context.Context, _ func(plan.Advance)) error {
 }
 
 func (w work) leave(ctx context.Context, _ func(plan.Advance)) error {
-	return w.order(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && len(st.Source.Addresses) == 0 }, func() error {
+	return w.submit(ctx, func(st *ha.ClusterStatus) bool { return st.Source != nil && len(st.Source.Addresses) == 0 }, func() error {
 		_, err := w.admin.FollowCluster(ctx, ha.FollowSpec{Source: ha.Source{Cluster: w.other.Name()}, Hold: true, Reason: reason})
 		return err
 	})

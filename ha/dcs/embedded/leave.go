@@ -21,8 +21,8 @@ import (
 func (n *node) request(s os.Signal) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.wish = s; s == signalStay {
-		n.wish = nil
+	if n.requested = s; s == signalStay {
+		n.requested = nil
 	}
 	wake(n.asked)
 }
@@ -33,11 +33,11 @@ func (n *node) setStopping(stopping bool) {
 	n.stopping = stopping
 }
 
-// leaveWhenAsked ends the node once it was asked to and the majority can spare it.
-func (n *node) leaveWhenAsked(ctx context.Context) {
+// leaveOnRequest ends the node once it was asked to and the majority can spare it.
+func (n *node) leaveOnRequest(ctx context.Context) {
 	for ; ctx.Err() == nil; pause(ctx, retryInterval/2+rand.N(retryInterval)) {
 		n.mu.Lock()
-		wish, s := n.wish, n.server
+		wish, s := n.requested, n.server
 		n.mu.Unlock()
 		if wish == nil {
 			pauseUnless(ctx, time.Hour, n.asked)
@@ -70,7 +70,7 @@ func (n *node) leaveWhenAsked(ctx context.Context) {
 func (n *node) handOver(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
 	to := successor(n.self.Name, r)
 	if to == nil {
-		return refusal{errors.New("no other voter is healthy")}
+		return rejection{errors.New("no other voter is healthy")}
 	}
 	id, err := types.IDFromString(to.ID)
 	if err != nil {

@@ -149,11 +149,11 @@ func (n *node) lead(ctx context.Context, s *etcdserver.EtcdServer, r *control.Re
 		n.log.Info("defragmenting", zap.String("member", node.Name), zap.Int64("size", node.Size), zap.Int64("inUse", node.SizeInUse))
 		return n.client.Defragment(ctx, node.Peer)
 	}
-	return n.relieveFullStore(ctx, s, r)
+	return n.reclaimSpace(ctx, s, r)
 }
 
-// relieveFullStore lifts etcd's alarm of a full store once all nodes are well below the quota.
-func (n *node) relieveFullStore(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
+// reclaimSpace lifts etcd's alarm of a full store once all nodes are well below the quota.
+func (n *node) reclaimSpace(ctx context.Context, s *etcdserver.EtcdServer, r *control.Report) error {
 	alarms := s.Alarms()
 	i := slices.IndexFunc(alarms, func(a *pb.AlarmMember) bool { return a.GetAlarm() == pb.AlarmType_NOSPACE })
 	if i < 0 {

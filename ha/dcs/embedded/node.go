@@ -43,7 +43,7 @@ type node struct {
 	log    *zap.Logger
 	client *control.Client
 	exit   context.CancelFunc // ends run
-	asked  chan struct{}      // wakes leaveWhenAsked
+	asked  chan struct{}      // wakes leaveOnRequest
 	joined chan struct{}      // wakes maintain
 
 	changes    sync.Mutex   // serializes membership changes, starts and recoveries
@@ -62,7 +62,7 @@ type node struct {
 	warnings     []string
 	lastRead     time.Time
 	lastSnapshot time.Time
-	wish         os.Signal // signalLeave, signalRestart or nil
+	requested    os.Signal // signalLeave, signalRestart or nil
 	stopping     bool
 }
 
@@ -101,7 +101,7 @@ func (n *node) run(ctx context.Context) error {
 		return err
 	}
 	workers.Go(func() { n.serve(ctx, listener) })
-	workers.Go(func() { n.leaveWhenAsked(ctx) })
+	workers.Go(func() { n.leaveOnRequest(ctx) })
 
 	e, err := n.start(ctx)
 	if e == nil {
@@ -301,7 +301,7 @@ func (n *node) status() control.Node {
 	st := control.Node{
 		Peer: n.self, Cluster: n.cfg.Cluster, Peers: n.cfg.Peers, Role: control.RoleWaiting, Problem: n.problem, Warnings: n.warnings,
 		HasData: n.hasData, StoreID: n.id.StoreID, ID: n.id.ID, Epoch: n.id.Epoch, Generation: n.id.Generation, Members: n.id.Members,
-		Leaving: n.wish == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
+		Leaving: n.requested == signalLeave, Stopping: n.stopping, LastSnapshot: n.lastSnapshot,
 	}
 	s, lastRead := n.server, n.lastRead
 	n.mu.Unlock()

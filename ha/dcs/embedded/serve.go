@@ -24,8 +24,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/embedded/control"
 )
 
-// refusal is the error of a request that changed nothing.
-type refusal struct{ error }
+// rejection is the error of a request that changed nothing.
+type rejection struct{ error }
 
 // serve answers on the control port until ctx ends.
 func (n *node) serve(ctx context.Context, l net.Listener) {
@@ -60,7 +60,7 @@ func (n *node) routes() http.Handler {
 				body, err = f(r.Context(), body)
 			}
 			switch {
-			case errors.As(err, new(refusal)):
+			case errors.As(err, new(rejection)):
 				http.Error(w, err.Error(), http.StatusConflict)
 			case err != nil:
 				http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -79,7 +79,7 @@ func (n *node) routes() http.Handler {
 		if s := n.running(); s != nil {
 			return nil, s.Defragment()
 		}
-		return nil, refusal{errors.New("etcd is not running")}
+		return nil, rejection{errors.New("etcd is not running")}
 	})
 	handle("POST "+control.PathJoin, small, n.asLeader(n.admit))
 	handle("POST "+control.PathRemove, small, n.asLeader(n.dismiss))
@@ -103,7 +103,7 @@ func (n *node) asLeader(change func(context.Context, *etcdserver.EtcdServer, []b
 		n.changes.Lock()
 		defer n.changes.Unlock()
 		if self := n.status(); !self.Healthy || self.Role != control.RoleLeader {
-			return nil, refusal{errors.New("it is not the leader")}
+			return nil, rejection{errors.New("it is not the leader")}
 		}
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
@@ -118,11 +118,11 @@ func (n *node) asLeader(change func(context.Context, *etcdserver.EtcdServer, []b
 func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte) error {
 	var peer control.Peer
 	if err := errors.Join(json.Unmarshal(body, &peer), peer.Validate()); err != nil {
-		return refusal{err}
+		return rejection{err}
 	}
 	// A node that this one cannot reach would never catch up, and must not evict a member.
 	if joiner := n.client.Status(ctx, peer); joiner.Role != control.RoleWaiting {
-		return refusal{fmt.Errorf("no node waits at %s: %s %s", peer.ControlAddress(), joiner.Role, joiner.Problem)}
+		return rejection{fmt.Errorf("no node waits at %s: %s %s", peer.ControlAddress(), joiner.Role, joiner.Problem)}
 	}
 	// A starting etcd fails if the membership differs from the one in its reply.
 	for n.admitted.Name != peer.Name && time.Since(n.admittedAt) < healthyFor && n.client.Status(ctx, n.admitted).Role == control.RoleWaiting {
@@ -151,7 +151,7 @@ func (n *node) admit(ctx context.Context, s *etcdserver.EtcdServer, body []byte)
 func (n *node) dismiss(ctx context.Context, s *etcdserver.EtcdServer, body []byte) error {
 	var name string
 	if err := json.Unmarshal(body, &name); err != nil {
-		return refusal{err}
+		return rejection{err}
 	}
 	for _, m := range n.status().Members {
 		if m.Name == name {
@@ -165,7 +165,7 @@ func (n *node) dismiss(ctx context.Context, s *etcdserver.EtcdServer, body []byt
 // Any other would rejoin at once, and two hosts with one name would evict each other forever.
 func (n *node) remove(ctx context.Context, s *etcdserver.EtcdServer, m control.Member) error {
 	if st := n.client.Status(ctx, m.Peer); st.ID == m.ID && st.Role != control.RoleWaiting && !st.Leaving {
-		return refusal{fmt.Errorf("%s is running at %s: stop that member first", m.Name, m.ClientAddress())}
+		return rejection{fmt.Errorf("%s is running at %s: stop that member first", m.Name, m.ClientAddress())}
 	}
 	id, err := types.IDFromString(m.ID)
 	if err != nil {
@@ -173,7 +173,7 @@ func (n *node) remove(ctx context.Context, s *etcdserver.EtcdServer, m control.M
 	}
 	if id == s.MemberID() {
 		report := n.inspect(ctx)
-		return errors.Join(refusal{fmt.Errorf("%s was the store's leader: try again", m.Name)}, n.handOver(ctx, s, &report))
+		return errors.Join(rejection{fmt.Errorf("%s was the store's leader: try again", m.Name)}, n.handOver(ctx, s, &report))
 	}
 	n.log.Info("removing a member", zap.String("member", m.Name), zap.String("id", m.ID))
 	_, err = s.RemoveMember(ctx, uint64(id))

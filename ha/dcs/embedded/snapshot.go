@@ -43,7 +43,7 @@ func (n *node) snapshot(s *etcdserver.EtcdServer) ([]byte, error) {
 			return nil, err
 		}
 	} else if !n.status().HasData {
-		return nil, refusal{errors.New("it has no data")}
+		return nil, rejection{errors.New("it has no data")}
 	} else if file, err := os.ReadFile(datadir.ToBackendFileName(n.dir.data())); err != nil {
 		return nil, err
 	} else {
@@ -100,7 +100,7 @@ func (n *node) snapshotIfDue(s *etcdserver.EtcdServer) error {
 func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	report := n.inspect(ctx)
 	if report.Leader != "" {
-		return refusal{fmt.Errorf("the store has a majority, and %s leads it", report.Leader)}
+		return rejection{fmt.Errorf("the store has a majority, and %s leads it", report.Leader)}
 	}
 	n.changes.Lock()
 	defer n.changes.Unlock()
@@ -111,7 +111,7 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 		}
 	}
 	if err := control.VerifySnapshot(data); err != nil {
-		return refusal{err}
+		return rejection{err}
 	}
 	work := n.dir.path("recovery")
 	if err := errors.Join(os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
@@ -124,7 +124,7 @@ func (n *node) recoverStore(ctx context.Context, data []byte) error {
 	}
 	restorer := snapshot.NewV3(n.log.Named("etcd").WithOptions(zap.IncreaseLevel(zap.WarnLevel)))
 	if _, err := restorer.Status(source); err != nil {
-		return refusal{fmt.Errorf("the data is damaged: %s", strings.TrimSpace(err.Error()))}
+		return rejection{fmt.Errorf("the data is damaged: %s", strings.TrimSpace(err.Error()))}
 	}
 	err = restorer.Restore(snapshot.RestoreConfig{
 		SnapshotPath: source, OutputDataDir: target, Name: n.self.Name, PeerURLs: []string{raftURL(n.self)},

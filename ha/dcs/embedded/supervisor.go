@@ -60,7 +60,7 @@ type supervisor struct {
 	logOffset int64 // where its output begins
 	started   time.Time
 	known     int // the process whose fingerprint was checked
-	answered  time.Time
+	responded time.Time
 	lastError string
 
 	renewed      time.Time // when the certificate files were last read
@@ -182,7 +182,7 @@ func (s *supervisor) check(ctx context.Context) error {
 		return s.spawn()
 	}
 	if pid != s.known {
-		s.known, s.answered = pid, time.Now()
+		s.known, s.responded = pid, time.Now()
 		if pid != s.child {
 			s.adopt(pid, fingerprint)
 		}
@@ -197,8 +197,8 @@ func (s *supervisor) check(ctx context.Context) error {
 	}
 	s.update(status)
 	if status.Problem != control.NoAnswer {
-		s.answered = time.Now()
-	} else if time.Since(s.answered) > hungAfter {
+		s.responded = time.Now()
+	} else if time.Since(s.responded) > hungAfter {
 		return errors.Join(fmt.Errorf("it did not answer for %v and was killed", hungAfter), syscall.Kill(pid, syscall.SIGKILL))
 	}
 	s.avoidPrimary(ctx, &status)

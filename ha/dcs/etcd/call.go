@@ -26,20 +26,20 @@ import (
 type repeatable bool
 
 const (
-	once   repeatable = false
-	anyway repeatable = true
+	once       repeatable = false
+	regardless repeatable = true
 )
 
 // do runs one request, and retries it as long as that is safe and may help. attempt records in the
 // verdict whether it may have been executed.
-func (s *Store) do(ctx context.Context, op string, again repeatable, attempt func(ctx context.Context, v *verdict) error) error {
+func (s *Store) do(ctx context.Context, op string, again repeatable, attempt func(ctx context.Context, v *callError) error) error {
 	if err := ctx.Err(); err != nil {
 		return &dcs.UnavailableError{Op: op, Cause: err}
 	}
 	joined, leave := s.join(ctx)
 	defer leave()
-	v := &verdict{}
-	pauses := newPauses()
+	v := &callError{}
+	pauses := newBackoff()
 	for tries := 1; ; tries++ {
 		if s.life.Err() == nil {
 			if v.err = attempt(joined, v); v.err == nil {
@@ -50,7 +50,7 @@ func (s *Store) do(ctx context.Context, op string, again repeatable, attempt fun
 		}
 		c := classify(v.err)
 		switch {
-		case c != lost && c != refused, v.mayHave && again == once, tries >= s.attempts(), joined.Err() != nil, !pause(joined, pauses):
+		case c != lost && c != refused, v.uncertain && again == once, tries >= s.attempts(), joined.Err() != nil, !pause(joined, pauses):
 			v.closed = s.life.Err() != nil
 			return v.explain(ctx, op)
 		}
@@ -78,7 +78,7 @@ func (s *Store) join(ctx context.Context) (context.Context, func()) {
 // although the caller's context is still live (the request may have been executed, and the library
 // would even repeat transactions), and when new tokens do not help.
 func (s *Store) unary(ctx context.Context, op string, again repeatable, call func(context.Context, ...grpc.CallOption) error) error {
-	return s.do(ctx, op, again, func(ctx context.Context, v *verdict) error {
+	return s.do(ctx, op, again, func(ctx context.Context, v *callError) error {
 		ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 		defer cancel()
 		var to peer.Peer
@@ -90,7 +90,7 @@ func (s *Store) unary(ctx context.Context, op string, again repeatable, call fun
 			}
 			// gRPC fills in the peer when the request gets a stream on a connection. Without a
 			// peer, the request was never sent.
-			v.mayHave = v.mayHave || (to.Addr != nil && classify(err) == lost)
+			v.uncertain = v.uncertain || (to.Addr != nil && classify(err) == lost)
 			if oldToken(err) {
 				tokens++
 			}
@@ -114,9 +114,9 @@ func oldToken(err error) bool {
 	return errors.Is(is, rpctypes.ErrInvalidAuthToken) || errors.Is(is, rpctypes.ErrAuthOldRevision) || errors.Is(is, rpctypes.ErrUserEmpty)
 }
 
-// newPauses returns the backoff between attempts. It starts short, grows to at most two seconds,
+// newBackoff returns the backoff between attempts. It starts short, grows to at most two seconds,
 // never gives up, and has jitter so that members do not all retry at the same moment.
-func newPauses() *backoff.ExponentialBackOff {
+func newBackoff() *backoff.ExponentialBackOff {
 	b := backoff.NewExponentialBackOff()
 	b.InitialInterval = 25 * time.Millisecond
 	b.Multiplier = 2

@@ -172,7 +172,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	if err := s.check(ctx, cfg.Scope); err != nil {
 		return nil, fmt.Errorf("etcd: open %s: %w", strings.Join(cfg.Endpoints, ", "), errors.Join(err, s.Close()))
 	}
-	s.warnOfOld(ctx, cfg.Logger)
+	s.warnIfOld(ctx, cfg.Logger)
 	return s, nil
 }
 
@@ -180,7 +180,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 // inside gRPC, which would hide the reason for a connection failure.
 func (s *Store) check(ctx context.Context, scope string) error {
 	var last error
-	for pauses := newPauses(); ; {
+	for pauses := newBackoff(); ; {
 		_, err := s.kv.Range(clientv3.WithRequireLeader(ctx), s.rangeOf(scope+"open/"))
 		if err == nil {
 			return nil
@@ -189,7 +189,7 @@ func (s *Store) check(ctx context.Context, scope string) error {
 			last = err
 		}
 		if c := classify(err); c == denied || c == invalid || !pause(ctx, pauses) {
-			return (&verdict{err: last}).explain(ctx, "open")
+			return (&callError{err: last}).explain(ctx, "open")
 		}
 	}
 }

@@ -28,7 +28,7 @@ func Dial(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.workers.Go(func() { s.warnOfOld(s.life, cfg.Logger) })
+	s.workers.Go(func() { s.warnIfOld(s.life, cfg.Logger) })
 	return s, nil
 }
 

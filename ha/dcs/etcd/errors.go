@@ -102,15 +102,15 @@ func code(err error) codes.Code {
 	return status.FromContextError(err).Code()
 }
 
-// verdict is the outcome of a request across all attempts.
-type verdict struct {
-	err     error // of the last attempt
-	mayHave bool  // an attempt may have been executed, or may be later
-	closed  bool  // the store or its client was closed
+// callError is the outcome of a request across all attempts.
+type callError struct {
+	err       error // of the last attempt
+	uncertain bool  // an attempt may have been executed, or may be later
+	closed    bool  // the store or its client was closed
 }
 
 // explain converts the verdict to an error of package dcs. ctx is the caller's context.
-func (v *verdict) explain(ctx context.Context, op string) error {
+func (v *callError) explain(ctx context.Context, op string) error {
 	text := rpctypes.ErrorDesc(v.err)
 	cause := v.err
 	ended := ctx.Err()
@@ -126,7 +126,7 @@ func (v *verdict) explain(ctx context.Context, op string) error {
 		return fmt.Errorf("dcs: %s: %w", op, dcs.ErrLeaseNotFound)
 	case c == denied && !overdue:
 		return fmt.Errorf("dcs: %s: %w: %w", op, dcs.ErrDenied, v.err)
-	case v.closed && v.mayHave:
+	case v.closed && v.uncertain:
 		cause = dcs.ErrClosed
 	case v.closed:
 		return fmt.Errorf("dcs: %s: %w", op, dcs.ErrClosed)
@@ -139,5 +139,5 @@ func (v *verdict) explain(ctx context.Context, op string) error {
 	case ended != nil:
 		cause = ended
 	}
-	return &dcs.UnavailableError{Op: op, MayHave: v.mayHave, Cause: cause}
+	return &dcs.UnavailableError{Op: op, MayHave: v.uncertain, Cause: cause}
 }

@@ -22,7 +22,7 @@ import (
 // calls. If the lease has expired but etcd has not yet removed its entries, the response arrives
 // after they are removed.
 func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
-	err := s.do(ctx, "keepalive", anyway, func(ctx context.Context, v *verdict) error {
+	err := s.do(ctx, "keepalive", regardless, func(ctx context.Context, v *callError) error {
 		return s.renew(ctx, id, v)
 	})
 	if errors.Is(err, dcs.ErrLeaseNotFound) {
@@ -33,7 +33,7 @@ func (s *Store) KeepAlive(ctx context.Context, id dcs.LeaseID) error {
 
 // renew sends one renewal. An idle stream may have broken unnoticed, so it tries the other idle
 // streams and then a new one.
-func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *verdict) error {
+func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *callError) error {
 	for tokens := 0; ; {
 		r := s.renewals.take()
 		used := r != nil
@@ -55,7 +55,7 @@ func (s *Store) renew(ctx context.Context, id dcs.LeaseID, v *verdict) error {
 		case err == nil:
 			return nil
 		}
-		v.mayHave = v.mayHave || classify(err) == lost
+		v.uncertain = v.uncertain || classify(err) == lost
 		if oldToken(err) {
 			tokens++
 		}

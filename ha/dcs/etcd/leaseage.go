@@ -20,7 +20,7 @@ var _ dcs.LeaseAger = (*Store)(nil)
 // age restarts at zero.
 func (s *Store) LeaseAge(ctx context.Context, id dcs.LeaseID) (time.Duration, error) {
 	var resp *pb.LeaseTimeToLiveResponse
-	err := s.do(ctx, "lease age", anyway, func(ctx context.Context, _ *verdict) (err error) {
+	err := s.do(ctx, "lease age", regardless, func(ctx context.Context, _ *callError) (err error) {
 		resp, err = s.leases.LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: int64(id)}, grpc.WaitForReady(true))
 		return err
 	})

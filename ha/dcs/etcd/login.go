@@ -58,7 +58,7 @@ type loginConn struct {
 var _ grpc.ClientConnInterface = (*loginConn)(nil)
 
 func newLoginConn(life context.Context, conn grpc.ClientConnInterface, user string, password func() Secret) *loginConn {
-	l := &loginConn{conn: conn, user: user, password: password, life: life, backoff: newPauses()}
+	l := &loginConn{conn: conn, user: user, password: password, life: life, backoff: newBackoff()}
 	l.backoff.InitialInterval, l.backoff.MaxInterval = 250*time.Millisecond, maxLoginBackoff
 	l.backoff.Reset()
 	return l

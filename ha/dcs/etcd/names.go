@@ -25,7 +25,7 @@ func (s *Store) Names(ctx context.Context, prefix string) ([]string, error) {
 	whole := s.prefix + prefix
 	for key, end := s.span(prefix); ; {
 		var resp *pb.RangeResponse
-		err := s.unary(ctx, "names", anyway, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
+		err := s.unary(ctx, "names", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
 			resp, err = s.kv.Range(ctx, &pb.RangeRequest{Key: key, RangeEnd: end, Limit: 1, KeysOnly: true}, opts...)
 			return err
 		})

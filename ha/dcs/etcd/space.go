@@ -88,7 +88,7 @@ func (s *Store) checkSpace(ctx context.Context) (space dcs.Space, err error) {
 	}
 	for i := range requests {
 		var resp *pb.StatusResponse
-		err := s.unary(ctx, "space", anyway, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
+		err := s.unary(ctx, "space", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
 			resp, err = pb.NewMaintenanceClient(s.conn).Status(ctx, &pb.StatusRequest{}, opts...)
 			return err
 		})
@@ -119,7 +119,7 @@ func (s *Store) checkSpace(ctx context.Context) (space dcs.Space, err error) {
 // checkAlarms is for etcd releases that show their status only to root.
 func (s *Store) checkAlarms(ctx context.Context) (dcs.Space, error) {
 	var resp *pb.AlarmResponse
-	err := s.unary(ctx, "space", anyway, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
+	err := s.unary(ctx, "space", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
 		resp, err = pb.NewMaintenanceClient(s.conn).Alarm(ctx, &pb.AlarmRequest{Action: pb.AlarmRequest_GET}, opts...)
 		return err
 	})

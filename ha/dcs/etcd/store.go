@@ -91,7 +91,7 @@ func (s *Store) Close() error {
 // Load is described at dcs.Store.
 func (s *Store) Load(ctx context.Context, prefix string) (dcs.Snapshot, error) {
 	var resp *pb.RangeResponse
-	err := s.unary(ctx, "load", anyway, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
+	err := s.unary(ctx, "load", regardless, func(ctx context.Context, opts ...grpc.CallOption) (err error) {
 		resp, err = s.kv.Range(ctx, s.rangeOf(prefix), opts...)
 		return err
 	})
@@ -248,7 +248,7 @@ func (s *Store) Grant(ctx context.Context, ttl time.Duration) (dcs.LeaseID, erro
 
 // Revoke is described at dcs.Store.
 func (s *Store) Revoke(ctx context.Context, id dcs.LeaseID) error {
-	err := s.unary(ctx, "revoke", anyway, func(ctx context.Context, opts ...grpc.CallOption) error {
+	err := s.unary(ctx, "revoke", regardless, func(ctx context.Context, opts ...grpc.CallOption) error {
 		_, err := s.leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: int64(id)}, opts...)
 		return err
 	})

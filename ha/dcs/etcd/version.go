@@ -12,10 +12,10 @@ import (
 	"google.golang.org/grpc"
 )
 
-// oldestGood is the first patch release of each minor version without the bugs that affect fencing:
+// minVersion is the first patch release of each minor version without the bugs that affect fencing:
 // stale linearizable reads (issue 20418), confirmed renewals of revoked leases (pull request
 // 20615), deletions missed by a watch (19249), and leases that expired early (issue 15247).
-var oldestGood = map[[2]int]int{{3, 4}: 42, {3, 5}: 28, {3, 6}: 9} // read-only
+var minVersion = map[[2]int]int{{3, 4}: 42, {3, 5}: 28, {3, 6}: 9} // read-only
 
 // isOld reports whether this etcd version has one of those bugs.
 func isOld(version string) bool {
@@ -23,13 +23,13 @@ func isOld(version string) bool {
 	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil {
 		return false
 	}
-	good, known := oldestGood[[2]int{major, minor}]
+	good, known := minVersion[[2]int{major, minor}]
 	return known && patch < good || major < 3 || major == 3 && minor < 4
 }
 
-// warnOfOld logs a warning if the server is too old, once there is a connection. It costs one
+// warnIfOld logs a warning if the server is too old, once there is a connection. It costs one
 // request, and nothing else depends on the result.
-func (s *Store) warnOfOld(ctx context.Context, log *zap.Logger) {
+func (s *Store) warnIfOld(ctx context.Context, log *zap.Logger) {
 	if log == nil {
 		return
 	}

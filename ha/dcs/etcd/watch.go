@@ -21,10 +21,11 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// firstPatience is the initial timeout for a watch's load and for its subscription to events. It is
-// short because, if one etcd member hangs, the next attempt probably reaches another. All members
-// may be slow, so the timeout doubles after each round over the members, at most three times.
-const firstPatience = 500 * time.Millisecond
+// firstEventTimeout is the initial timeout for a watch's load and for its subscription to events.
+// It is short because, if one etcd member hangs, the next attempt probably reaches another. All
+// members may be slow, so the timeout doubles after each round over the members, at most three
+// times.
+const firstEventTimeout = 500 * time.Millisecond
 
 // Watch is described at dcs.Store. It loads the entries once and then applies events. If the event
 // stream ends (lost connection, compaction, lost leader), it loads them again.
@@ -46,24 +47,24 @@ func (w *watch) run(ctx context.Context) {
 	defer close(w.out)
 	joined, leave := w.store.join(ctx)
 	defer leave()
-	pauses, failures := newPauses(), 0
+	pauses, failures := newBackoff(), 0
 	for joined.Err() == nil {
 		began := time.Now()
 		rounds := failures / w.store.attempts()
-		followed, err := w.follow(joined, firstPatience<<min(rounds, 3))
+		followed, err := w.follow(joined, firstEventTimeout<<min(rounds, 3))
 		switch {
 		case joined.Err() != nil:
 		case followed:
 			// The watch worked until now, so it will probably recover immediately. Report an error
 			// only if that fails.
 			failures = 0
-			if time.Since(began) > pulseQuiet {
+			if time.Since(began) > livenessIdle {
 				pauses.Reset()
 			}
 			pause(joined, pauses)
 		default:
 			if rounds > 0 || code(err) != codes.DeadlineExceeded {
-				w.fail((&verdict{err: err}).explain(ctx, "watch"))
+				w.fail((&callError{err: err}).explain(ctx, "watch"))
 			}
 			failures++
 			pause(joined, pauses)
@@ -77,10 +78,10 @@ func (w *watch) run(ctx context.Context) {
 
 // follow loads the entries and delivers changes until something fails. It reports whether it
 // reached the point of waiting for changes.
-func (w *watch) follow(ctx context.Context, patience time.Duration) (followed bool, err error) {
+func (w *watch) follow(ctx context.Context, timeout time.Duration) (followed bool, err error) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel() // closes the stream
-	life := newPulse(patience, cancel)
+	life := newLivenessCheck(timeout, cancel)
 	defer func() {
 		if life.stop() && err != nil && classify(err) == lost {
 			err = status.Error(codes.DeadlineExceeded, "no response in time: "+err.Error())

@@ -120,13 +120,13 @@ func Diff(members []Member) []Difference {
 	return found
 }
 
-type sameness struct {
+type equality struct {
 	all      bool // all members have the same value
 	repeated bool // two members set the same value
 }
 
-func valuesOf(name string, members []Member) ([]string, sameness) {
-	same := sameness{all: true}
+func valuesOf(name string, members []Member) ([]string, equality) {
+	same := equality{all: true}
 	p, typed := ParamByName(name)
 	var values []string
 	seen := map[any]bool{}

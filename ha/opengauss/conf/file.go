@@ -62,7 +62,7 @@ func Parse(name, text string) *File {
 func parseLine(text string) line {
 	s, ok, err := scan(text)
 	if err != nil {
-		err = errors.New(err.Error() + unseen(text))
+		err = errors.New(err.Error() + invisible(text))
 	}
 	return line{text: text, setting: s, active: ok, err: err}
 }

@@ -95,7 +95,7 @@ func (h *HBA) Err() error {
 	var errs []error
 	for i, l := range h.lines {
 		if l.err != nil {
-			errs = append(errs, &SyntaxError{h.name, i + 1, strings.TrimRight(l.text, "\r\n"), l.err.Error() + unseen(l.text)})
+			errs = append(errs, &SyntaxError{h.name, i + 1, strings.TrimRight(l.text, "\r\n"), l.err.Error() + invisible(l.text)})
 		}
 	}
 	if len(h.Rules()) == 0 && errs == nil {

@@ -69,7 +69,7 @@ func (l *linter) setting(s Setting, ln *line) {
 	case l.release != l.release.Like():
 		l.add(s.File, s.Line, s.Name, ReasonUnlisted, fmt.Sprintf("no release up to %s knows it; %s is newer than these tables", release.Latest(), l.release))
 	default:
-		l.add(s.File, s.Line, s.Name, ReasonUnknown, "no release knows it"+unseen(ln.text))
+		l.add(s.File, s.Line, s.Name, ReasonUnknown, "no release knows it"+invisible(ln.text))
 	}
 	l.value(s, ln)
 	if last := l.last[lower]; last != s {
@@ -100,13 +100,13 @@ func (l *linter) value(s Setting, ln *line) {
 		l.add(s.File, s.Line, s.Name, ReasonUnlisted, fmt.Sprintf("%s; %s is newer than these tables", trimInvalid(err), l.release))
 		return
 	}
-	l.add(s.File, s.Line, s.Name, ReasonValue, trimInvalid(err)+unseen(ln.text))
+	l.add(s.File, s.Line, s.Name, ReasonValue, trimInvalid(err)+invisible(ln.text))
 }
 
-// unseen describes invisible characters in an invalid line, such as a byte order mark from Windows
-// or no-break spaces from a web page. The server treats every byte from 0x80 up as a letter
+// invisible describes invisible characters in an invalid line, such as a byte order mark from
+// Windows or no-break spaces from a web page. The server treats every byte from 0x80 up as a letter
 // (guc-file.l).
-func unseen(line string) string {
+func invisible(line string) string {
 	if plaintext.IsWide(line) {
 		return ": the file is saved as UTF-16, want UTF-8"
 	}

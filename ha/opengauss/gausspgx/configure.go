@@ -123,7 +123,7 @@ func (h *hook) build(r io.Reader, w io.Writer) *pgproto3.Frontend {
 		if ok {
 			r = &replayReader{head: s.replay, r: r}
 			if s.scram {
-				r = &verdictReader{r: r, user: s.user}
+				r = &authResultReader{r: r, user: s.user}
 			}
 			return h.buildFrontend(r, &startupFilter{w: w})
 		}

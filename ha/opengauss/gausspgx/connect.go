@@ -24,7 +24,7 @@ import (
 // Errors never include the connection string, because a malformed one may contain a password
 // anywhere.
 func ParseConfig(connString string) (*pgx.ConnConfig, error) {
-	connString, err := understand(connString)
+	connString, err := parseURL(connString)
 	if err != nil {
 		return nil, err
 	}

@@ -74,4 +74,4 @@ func (c *Cache) Len() int { return len(c.c.mu.entries) }
 func NewStartupFilter(w io.Writer) io.Writer { return &startupFilter{w: w} }
 
 // NewVerdictReader lets tests read a SCRAM exchange as pgx does.
-func NewVerdictReader(r io.Reader, user string) io.Reader { return &verdictReader{r: r, user: user} }
+func NewVerdictReader(r io.Reader, user string) io.Reader { return &authResultReader{r: r, user: user} }

@@ -111,16 +111,16 @@ func FuzzHandshake(f *testing.F) {
 	for _, name := range []string{"sha256.protocol-3.51", "sha256.protocol-3.0", "md5.protocol-3.51",
 		"sha256.wrong-password.protocol-3.51", "connect-to-pending-node"} {
 		_, packets := readCapture(f, name+".hex.tsv")
-		var said []byte
+		var output []byte
 		for _, p := range packets {
 			if !p.fromClient {
-				said = append(said, p.bytes...)
+				output = append(output, p.bytes...)
 			}
 		}
-		f.Add(said, false)
-		f.Add(said, true)
+		f.Add(output, false)
+		f.Add(output, true)
 	}
-	f.Fuzz(func(t *testing.T, said []byte, proof bool) {
+	f.Fuzz(func(t *testing.T, output []byte, proof bool) {
 		cfg, err := pgconn.ParseConfig("host=h user=tester password=" + testPassword + " dbname=postgres")
 		if err != nil {
 			t.Fatal(err)
@@ -128,7 +128,7 @@ func FuzzHandshake(f *testing.F) {
 		if err := gausspgx.Configure(cfg, gausspgx.Options{ServerProof: proof, MaxIterations: 10000}); err != nil {
 			t.Fatal(err)
 		}
-		conn := &tape{in: bytes.NewReader(said)}
+		conn := &tape{in: bytes.NewReader(output)}
 		got, err := cfg.AfterNetConnect(t.Context(), cfg, conn)
 		if got == nil {
 			t.Fatal("no connection: pgx would have nothing to close")

@@ -32,12 +32,12 @@ const protocol3 = 3 << 16
 
 // States of a handshake, as they appear in errors.
 const (
-	whileTLS       = "negotiating TLS"
-	whileStarting  = "sending the startup message"
-	whileRequest   = "waiting for the authentication request"
-	whileAnswering = "sending the answer to the authentication request"
-	whileVerdict   = "waiting for the verdict on the password"
-	whileReady     = "waiting for the session to become ready"
+	whileTLS        = "negotiating TLS"
+	whileStarting   = "sending the startup message"
+	whileRequest    = "waiting for the authentication request"
+	whileAnswering  = "sending the answer to the authentication request"
+	whileAuthResult = "waiting for the verdict on the password"
+	whileReady      = "waiting for the session to become ready"
 )
 
 // handshake is one startup exchange, from the startup message to ReadyForQuery or to the first
@@ -135,7 +135,7 @@ func (h *handshake) request(body []byte) (done bool, err error) {
 	}
 	if h.state != whileRequest {
 		// Answering a second request would give any peer another password-derived response.
-		if c.method == MethodTrust && h.state == whileVerdict {
+		if c.method == MethodTrust && h.state == whileAuthResult {
 			h.state = whileReady
 			return false, nil
 		}
@@ -168,7 +168,7 @@ func (h *handshake) request(body []byte) (done bool, err error) {
 	if err := h.send(packet); err != nil {
 		return false, err
 	}
-	h.state = whileVerdict
+	h.state = whileAuthResult
 	return false, nil
 }
 
@@ -241,16 +241,16 @@ func (h *handshake) refused(body []byte) error {
 	}
 	var msg pgproto3.ErrorResponse
 	if err := msg.Decode(body); err != nil {
-		if h.state != whileVerdict {
+		if h.state != whileAuthResult {
 			return nil // pgx reports the error
 		}
 		return &ChallengeError{Problem: "malformed error message from the server"}
 	}
 	answer := pgconn.ErrorResponseToPgError(&msg)
-	if h.state == whileVerdict && msg.Code == invalidPassword {
+	if h.state == whileAuthResult && msg.Code == invalidPassword {
 		return &WrongPasswordError{User: h.cfg.User, Method: h.answered, Err: answer}
 	}
-	return refusal(answer)
+	return rejection(answer)
 }
 
 // receive reads one message and saves it for pgx. body is valid until the next call.

@@ -15,7 +15,7 @@ import (
 // ParsePoolConfig is pgxpool.ParseConfig for openGauss. connString may also contain pool parameters
 // such as pool_max_conns. It sets AfterConnect to register openGauss's types.
 func ParsePoolConfig(connString string) (*pgxpool.Config, error) {
-	connString, err := understand(connString)
+	connString, err := parseURL(connString)
 	if err != nil {
 		return nil, err
 	}

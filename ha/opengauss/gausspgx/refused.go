@@ -23,9 +23,9 @@ func (e *RefusedError) Error() string { return "gausspgx: " + e.Err.Error() + ":
 // Unwrap returns the server's error.
 func (e *RefusedError) Unwrap() error { return e.Err }
 
-// refusals maps openGauss's messages to advice. The messages are from the sources of release 7.0
+// rejections maps openGauss's messages to advice. The messages are from the sources of release 7.0
 // (ProcessStartupPacket in postmaster.cpp, ClientAuthentication in auth.cpp, and hba.cpp).
-var refusals = [...]struct{ text, advice string }{ // read-only
+var rejections = [...]struct{ text, advice string }{ // read-only
 	{"the local listen ip and port is not for the gsql client", "this is the port for replication and tools; the client port is one below it"},
 	{"Normal user is not allowed to use HA channel", "this is the port for replication and tools; the client port is one below it"},
 	{"Forbid remote connection with initial user", "the initial user can connect only from the server's machine: create another user (CREATE USER)"},
@@ -37,9 +37,9 @@ var refusals = [...]struct{ text, advice string }{ // read-only
 	{"unsupported frontend protocol", "openGauss speaks protocol 3.51: is a proxy changing the startup message?"},
 }
 
-// refusal adds advice to a server's error. It returns nil if there is no advice.
-func refusal(err *pgconn.PgError) error {
-	for _, r := range refusals {
+// rejection adds advice to a server's error. It returns nil if there is no advice.
+func rejection(err *pgconn.PgError) error {
+	for _, r := range rejections {
 		if strings.Contains(err.Message, r.text) {
 			return &RefusedError{Advice: r.advice, Err: err}
 		}

@@ -38,11 +38,11 @@ var (
 // read-only
 var loginInside = regexp.MustCompile(`(?i)://[^/]*:.*@|\bpassword=`)
 
-// understand rewrites a connection string so that pgx reads it as intended. pgx treats any string
+// parseURL rewrites a connection string so that pgx reads it as intended. pgx treats any string
 // without one of its two schemes as keywords and values, and would send another driver's URL,
 // including its password, to the default server as a parameter name. In a URL, pgx ends the
 // password at the first @ and would look up a host name that starts with the rest.
-func understand(connString string) (string, error) {
+func parseURL(connString string) (string, error) {
 	text := strings.TrimSpace(connString)
 	scheme, rest, ok := strings.Cut(text, "://")
 	if !ok || strings.ContainsAny(scheme, "= \t\r\n'") {

@@ -271,8 +271,8 @@ func TestNothingIsLost(t *testing.T) {
 	notice := func(text string) string {
 		return string([]byte{'N', 0, 0, 0, byte(4 + 1 + len(text) + 2)}) + "M" + text + "\x00\x00"
 	}
-	said := notice("first") + "R\x00\x00\x00\x08\x00\x00\x00\x00" + "Z\x00\x00\x00\x05I" + notice("second")
-	conn := &tape{in: bytes.NewReader([]byte(said))}
+	output := notice("first") + "R\x00\x00\x00\x08\x00\x00\x00\x00" + "Z\x00\x00\x00\x05I" + notice("second")
+	conn := &tape{in: bytes.NewReader([]byte(output))}
 	if _, err := cfg.AfterNetConnect(t.Context(), &cfg.Config, conn); err != nil {
 		t.Fatal(err)
 	}

@@ -25,10 +25,10 @@ import (
 	"github.com/gausskit/gausskit/internal/plaintext"
 )
 
-// stretching is the PBKDF2 iteration count. Anyone who can connect to a node sees its
+// kdfIterations is the PBKDF2 iteration count. Anyone who can connect to a node sees its
 // certificate and can test guesses of the secret against it. Changing the count, the
 // salt or the names below would lock out the nodes of earlier releases.
-const stretching = 100_000
+const kdfIterations = 100_000
 
 // Credentials are the certificate authority, the certificate and the private key of a node or client, in PEM.
 type Credentials struct{ CA, Cert, Key []byte }
@@ -45,7 +45,7 @@ func (c *Config) Credentials() (Credentials, error) {
 	if n := utf8.RuneCountInString(string(c.Secret)); n < MinSecret && !allLoopback(c.Peers) {
 		return Credentials{}, fmt.Errorf("the store's secret must have at least %d characters", MinSecret)
 	}
-	seed, err := pbkdf2.Key(sha256.New, string(c.Secret), []byte("gausskit store "+c.Cluster), stretching, ed25519.SeedSize)
+	seed, err := pbkdf2.Key(sha256.New, string(c.Secret), []byte("gausskit store "+c.Cluster), kdfIterations, ed25519.SeedSize)
 	if err != nil {
 		return Credentials{}, fmt.Errorf("cannot derive the store's certificates: %w", err)
 	}

@@ -189,7 +189,7 @@ func TestEditorLosesNoChange(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := edition{p: &p, store: l.store, admin: admin}
+	e := settingsEdit{p: &p, store: l.store, admin: admin}
 	if err := e.fromText(t.Context(), file); err != nil {
 		t.Fatal(err)
 	}

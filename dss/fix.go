@@ -10,17 +10,17 @@ import "strings"
 // exact duplicate lines. It returns the problems that it fixed; [Inst.Lint] reports the rest.
 // Included files are not changed.
 func (c *Inst) Mend(t Target) Problems {
-	var mended Problems
+	var repaired Problems
 	for _, p := range c.Lint(t) {
-		if p.File == c.name && p.Line > 0 && c.mend(p, t) {
-			mended = append(mended, p)
+		if p.File == c.name && p.Line > 0 && c.suggestFix(p, t) {
+			repaired = append(repaired, p)
 		}
 	}
-	return mended
+	return repaired
 }
 
-// mend fixes one problem in a line and reports whether it succeeded.
-func (c *Inst) mend(p Problem, t Target) bool {
+// suggestFix fixes one problem in a line and reports whether it succeeded.
+func (c *Inst) suggestFix(p Problem, t Target) bool {
 	i := p.Line - 1
 	if !c.lines[i].active {
 		return true // already fixed along with another problem

@@ -14,23 +14,23 @@ import (
 // invalidPassword is the SQLSTATE of a refused password, in both databases.
 const invalidPassword = "28P01"
 
-// verdictReader passes the messages of a SCRAM exchange to pgx one at a time. If the server rejects
-// the password, it ends the exchange with the same error as the other methods, so that a program
-// can test for one error with either database.
-type verdictReader struct {
+// authResultReader passes the messages of a SCRAM exchange to pgx one at a time. If the server
+// rejects the password, it ends the exchange with the same error as the other methods, so that a
+// program can test for one error with either database.
+type authResultReader struct {
 	r     io.Reader
 	user  string
 	ready []byte // unread part of the current message
 	err   error  // returned after that message
-	over  bool   // the password was accepted, or the exchange is not recognized
+	done  bool   // the password was accepted, or the exchange is not recognized
 }
 
-func (v *verdictReader) Read(p []byte) (int, error) {
+func (v *authResultReader) Read(p []byte) (int, error) {
 	if len(v.ready) == 0 {
 		if v.err != nil {
 			return 0, v.err
 		}
-		if v.over {
+		if v.done {
 			return v.r.Read(p)
 		}
 		v.next()
@@ -44,7 +44,7 @@ func (v *verdictReader) Read(p []byte) (int, error) {
 }
 
 // next reads one complete message.
-func (v *verdictReader) next() {
+func (v *authResultReader) next() {
 	var header [5]byte
 	n, err := io.ReadFull(v.r, header[:])
 	v.ready = header[:n]
@@ -54,7 +54,7 @@ func (v *verdictReader) next() {
 	}
 	size := int64(binary.BigEndian.Uint32(header[1:])) - 4
 	if size < 0 || size > maxMessage {
-		v.over = true // pgx reports the invalid message
+		v.done = true // pgx reports the invalid message
 		return
 	}
 	body := make([]byte, size)
@@ -65,9 +65,9 @@ func (v *verdictReader) next() {
 	}
 	switch header[0] {
 	case 'R': // an authentication request, or 0 for "accepted"
-		v.over = size >= 4 && binary.BigEndian.Uint32(body) == 0
+		v.done = size >= 4 && binary.BigEndian.Uint32(body) == 0
 	case 'E':
-		v.over = true
+		v.done = true
 		var msg pgproto3.ErrorResponse
 		if msg.Decode(body) == nil && msg.Code == invalidPassword {
 			v.ready, v.err = nil, &refusedSCRAM{

@@ -25,12 +25,12 @@ func TestMend(t *testing.T) {
 	} {
 		c := dss.ParseInst("f", test.text)
 		before := c.Lint(now)
-		mended := c.Mend(now)
+		repaired := c.Mend(now)
 		if c.String() != test.want {
 			t.Errorf("%s: %q, want %q", test.name, c, test.want)
 		}
-		if after := c.Lint(now).Fatal(); len(after) > len(before)-len(mended) {
-			t.Errorf("%s: mended %v, and %v are left of %v", test.name, mended, after, before)
+		if after := c.Lint(now).Fatal(); len(after) > len(before)-len(repaired) {
+			t.Errorf("%s: mended %v, and %v are left of %v", test.name, repaired, after, before)
 		}
 		if again := c.Mend(now); len(again) > 0 {
 			t.Errorf("%s: mended twice: %v", test.name, again)
@@ -64,8 +64,8 @@ func FuzzMend(f *testing.F) {
 	f.Add("DISK_TYPE=vtable\n_SHM_KEY=2\n_shm_key = 2\nDSS_NODES_LIST=, 0:1.2.3.4:1611")
 	f.Fuzz(func(t *testing.T, text string) {
 		c := dss.ParseInst("f", text)
-		mended := c.Mend(now)
-		if len(mended) == 0 && c.String() != text {
+		repaired := c.Mend(now)
+		if len(repaired) == 0 && c.String() != text {
 			t.Fatalf("%q became %q for no reason", text, c)
 		}
 		again := dss.ParseInst("f", c.String())

@@ -33,7 +33,7 @@ import (
 // The error lists what could not be inspected on each node, and the result holds everything else.
 // The argument is not modified.
 func Look(ctx context.Context, exec plan.Executor, in Input) (Input, error) {
-	l := looker{ctx: ctx, exec: exec, began: time.Now()}
+	l := inspector{ctx: ctx, exec: exec, began: time.Now()}
 	out := in
 	out.Sites = slices.Clone(in.Sites)
 	var errs []error
@@ -52,13 +52,13 @@ func Look(ctx context.Context, exec plan.Executor, in Input) (Input, error) {
 	return out, errors.Join(errs...)
 }
 
-type looker struct {
+type inspector struct {
 	ctx   context.Context
 	exec  plan.Executor
 	began time.Time // the instant to which all clocks are adjusted
 }
 
-func (l looker) node(n *Node) error {
+func (l inspector) node(n *Node) error {
 	facts := Facts{}
 	if n.Facts != nil {
 		facts = *n.Facts
@@ -66,12 +66,12 @@ func (l looker) node(n *Node) error {
 	sent := time.Now()
 	files := []string{"inst", dssFile(n, "dss_inst.ini"), "vgs", dssFile(n, "dss_vg_conf.ini"), "postgres", dataFile(n, "postgresql.conf"),
 		"hba", dataFile(n, "pg_hba.conf"), "opts", dataFile(n, "postmaster.opts"), "simulation", n.Env["CM_CONFIG_PATH"]}
-	said, err := l.ask(n, lookMachine, files...)
+	output, err := l.run(n, machineScript, files...)
 	if err != nil {
 		return err
 	}
 	answered := time.Now()
-	errs := []error{said.machine(&facts), said.files(n)}
+	errs := []error{output.machine(&facts), output.files(n)}
 	facts.clock(l.began, sent, answered)
 	var paths []string
 	if n.VGs.Given() {
@@ -80,9 +80,9 @@ func (l looker) node(n *Node) error {
 		}
 	}
 	if n.Inst.Given() || len(paths) > 0 {
-		said, err := l.ask(n, lookVolumes, append([]string{socketDir(n)}, paths...)...)
+		output, err := l.run(n, volumesScript, append([]string{socketDir(n)}, paths...)...)
 		if err == nil {
-			err = said.volumes(&facts)
+			err = output.volumes(&facts)
 		}
 		errs = append(errs, err)
 	}
@@ -114,15 +114,15 @@ func dataFile(n *Node, name string) string {
 	return path.Join(n.DataDir, name)
 }
 
-// ask runs a script on a node's machine.
-func (l looker) ask(n *Node, script string, args ...string) (answer, error) {
+// run runs a script on a node's machine.
+func (l inspector) run(n *Node, script string, args ...string) (answer, error) {
 	env := []string{"LC_ALL=C"}
 	for _, name := range slices.Sorted(maps.Keys(n.Env)) {
 		if name != "LC_ALL" {
 			env = append(env, name+"="+n.Env[name])
 		}
 	}
-	result, err := l.exec.Run(l.ctx, n.Host, plan.Command{Args: append([]string{"/bin/sh", "-c", lookTools + script, "look"}, args...), Env: env})
+	result, err := l.exec.Run(l.ctx, n.Host, plan.Command{Args: append([]string{"/bin/sh", "-c", toolsScript + script, "look"}, args...), Env: env})
 	if err != nil {
 		return nil, err
 	}

@@ -32,8 +32,9 @@ func (f *orderFlags) add(cmd *cobra.Command, limit time.Duration) {
 	cmd.Flags().DurationVar(&f.limit, "timeout", limit, "how long to wait for the operation; 0 waits forever")
 }
 
-// gives sets up cmd to plan, confirm and run the operation that order builds from the arguments.
-func (p *program) gives(cmd *cobra.Command, limit time.Duration, order func(args []string, reason string) (ha.Order, error)) *cobra.Command {
+// requestCommand sets up cmd to plan, confirm and run the operation that order builds from the
+// arguments.
+func (p *program) requestCommand(cmd *cobra.Command, limit time.Duration, order func(args []string, reason string) (ha.Order, error)) *cobra.Command {
 	var f orderFlags
 	f.add(cmd, limit)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -49,7 +50,7 @@ func (p *program) gives(cmd *cobra.Command, limit time.Duration, order func(args
 			if err != nil {
 				return err
 			}
-			return p.carryOut(ctx, admin, p.planner(admin, o), f)
+			return p.execute(ctx, admin, p.planner(admin, o), f)
 		})
 	}
 	return cmd
@@ -64,14 +65,14 @@ type planner func(context.Context) (ha.Plan, error)
 
 func (p *program) planner(admin *ha.Admin, o ha.Order) planner {
 	return func(ctx context.Context) (ha.Plan, error) {
-		ctx, cancel := context.WithTimeout(ctx, readLimit)
+		ctx, cancel := context.WithTimeout(ctx, readTimeout)
 		defer cancel()
 		return admin.Plan(ctx, o)
 	}
 }
 
-// carryOut shows an operation's plan, asks for confirmation, and waits for the result.
-func (p *program) carryOut(ctx context.Context, admin *ha.Admin, planned planner, f orderFlags) error {
+// execute shows an operation's plan, asks for confirmation, and waits for the result.
+func (p *program) execute(ctx context.Context, admin *ha.Admin, planned planner, f orderFlags) error {
 	var seen ha.Plan
 	for try := 0; ; try++ {
 		plan, err := planned(ctx)
@@ -81,7 +82,7 @@ func (p *program) carryOut(ctx context.Context, admin *ha.Admin, planned planner
 		if f.dryRun {
 			return p.showPlan(plan)
 		}
-		if plan.Refused == "" && !sameForPeople(&seen, &plan) {
+		if plan.Refused == "" && !samePlanText(&seen, &plan) {
 			writePlan(p, p.errOut, &plan)
 			if !f.yes {
 				if err := p.confirm("Go ahead?"); err != nil {
@@ -98,8 +99,8 @@ func (p *program) carryOut(ctx context.Context, admin *ha.Admin, planned planner
 	}
 }
 
-// sameForPeople reports whether a confirmation of one plan also covers the other.
-func sameForPeople(a, b *ha.Plan) bool {
+// samePlanText reports whether a confirmation of one plan also covers the other.
+func samePlanText(a, b *ha.Plan) bool {
 	return a.Order.Kind == b.Order.Kind && a.Primary == b.Primary && a.Target == b.Target && a.Risk == b.Risk && reflect.DeepEqual(a.Steps, b.Steps)
 }
 
@@ -163,7 +164,7 @@ func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limi
 	told := make(chan struct{})
 	go func() {
 		defer close(told)
-		p.tellProgress(admin.Watch(watch))
+		p.printProgress(admin.Watch(watch))
 	}()
 	answer, err := admin.Apply(ctx, plan)
 	end()
@@ -171,8 +172,8 @@ func (p *program) apply(ctx context.Context, admin *ha.Admin, plan ha.Plan, limi
 	return answer, err
 }
 
-// tellProgress prints the members' changes until the channel is closed.
-func (p *program) tellProgress(statuses <-chan ha.ClusterStatus) {
+// printProgress prints the members' changes until the channel is closed.
+func (p *program) printProgress(statuses <-chan ha.ClusterStatus) {
 	begin, last := time.Now(), (*ha.ClusterStatus)(nil)
 	for s := range statuses {
 		for _, text := range changes(last, &s) {
@@ -264,8 +265,8 @@ func count(least, most int, what string) cobra.PositionalArgs {
 	}
 }
 
-// reasoned prompts for a missing reason, if standard input is a terminal.
-func (p *program) reasoned(reason, question string) (string, error) {
+// withReason prompts for a missing reason, if standard input is a terminal.
+func (p *program) withReason(reason, question string) (string, error) {
 	if reason != "" || !p.screen.in {
 		return reason, nil
 	}

@@ -32,7 +32,7 @@ func (p *program) runModeCommand() *cobra.Command {
 	}
 	cmd.Flags().StringSliceVar(&stopped, "stopped", nil, "`members` whose managers are down and whose servers you know to be stopped")
 	cmd.Flags().BoolVar(&force, "force", false, "allow a member with less WAL than another, or replace the one that runs alone; this loses writes")
-	return p.gives(cmd, 0, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, 0, func(args []string, reason string) (ha.Order, error) {
 		spec := ha.RunModeSpec{Force: force, Reason: reason, Stopped: membersOf(stopped)}
 		if err := spec.Mode.UnmarshalText([]byte(args[0])); err != nil {
 			return ha.Order{}, usage(fmt.Errorf("run mode %q: want minority or normal", args[0]))
@@ -67,7 +67,7 @@ func (p *program) groupCommand() *cobra.Command {
 	cmd.Flags().IntVar(&change.Node, "node", 0, "node `number` in the group, 1 to 255; required for join")
 	cmd.Flags().StringVar(&change.Address, "address", "", "`IP:port` on which the joining node listens for DCF traffic")
 	cmd.Flags().StringVar(&role, "role", "", "new role: passive or logger with join, passive or follower with role")
-	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		kinds := map[string]ha.ChangeKind{"join": ha.NodeJoins, "leave": ha.NodeLeaves, "role": ha.NodeRole}
 		change.Kind, change.Member = kinds[args[0]], ha.MemberID(member)
 		if change.Kind == 0 {
@@ -92,7 +92,7 @@ func (p *program) takeOverCommand() *cobra.Command {
 		Args:    count(1, 1, "the name of the other manager"),
 	}
 	cmd.Flags().StringSliceVar(&without, "without", nil, "`members` to continue without; you must ensure that their servers accept no writes")
-	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		spec.Manager, spec.Without, spec.Reason = args[0], membersOf(without), reason
 		return spec.Order(), nil
 	})
@@ -109,7 +109,7 @@ func (p *program) followCommand() *cobra.Command {
 		Args:    count(2, 17, "a cluster and the addresses of its servers"),
 	}
 	cmd.Flags().BoolVar(&spec.Force, "force", false, "follow even if the other cluster is already writable, unreachable or far behind; data that it lacks is discarded")
-	return p.gives(cmd, changeLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		spec.Source, spec.Reason = ha.Source{Cluster: args[0], Addresses: args[1:]}, reason
 		if err := spec.Source.Validate(); err != nil {
 			return ha.Order{}, usage(err)
@@ -129,7 +129,7 @@ func (p *program) partnerCommand() *cobra.Command {
 		Args:    count(0, 17, "a cluster and the addresses of its servers, or --none"),
 	}
 	cmd.Flags().BoolVar(&none, "none", false, "remove the registered partner")
-	return p.gives(cmd, 0, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, 0, func(args []string, reason string) (ha.Order, error) {
 		spec := ha.PartnerSpec{Reason: reason}
 		if none != (len(args) == 0) {
 			return ha.Order{}, usage(errors.New("want a cluster and the addresses of its servers, or --none"))
@@ -157,7 +157,7 @@ func (p *program) promoteClusterCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&spec.SourceStopped, "source-stopped", false, "confirm that no server of the source cluster accepts writes or will do so later")
 	cmd.Flags().StringVar(&upTo, "up-to", "", "wait for the source cluster's WAL up to this `LSN`, which follow-cluster printed")
 	cmd.Flags().BoolVar(&spec.Force, "force", false, "promote regardless of the source cluster's state and of missing WAL")
-	return p.gives(cmd, changeLimit, func(_ []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, changeTimeout, func(_ []string, reason string) (ha.Order, error) {
 		spec.Reason = reason
 		if upTo != "" {
 			var err error
@@ -170,13 +170,13 @@ func (p *program) promoteClusterCommand() *cobra.Command {
 }
 
 func (p *program) forgetCommand() *cobra.Command {
-	return p.gives(&cobra.Command{
+	return p.requestCommand(&cobra.Command{
 		Use:   "forget CLUSTER",
 		Short: "Delete a cluster's records from the store; servers and data are kept",
 		Long: "Delete a cluster's records from the store, so that a new cluster can use its name. Servers and data are not\n" +
 			"touched. To prevent mistakes, the name is required even if --cluster or a configuration file provides it.",
 		Args: count(1, 1, "the cluster's name"),
-	}, changeLimit, func(args []string, reason string) (ha.Order, error) {
+	}, changeTimeout, func(args []string, reason string) (ha.Order, error) {
 		p.options.cluster = cmp.Or(p.options.cluster, args[0])
 		return ha.Order{Kind: ha.OrderForget, Confirm: args[0], Reason: reason}, nil
 	})

@@ -13,12 +13,12 @@ import (
 // watch therefore requests progress, and moves to another member if there is no response. That
 // takes at most five seconds, the default lease duration.
 const (
-	pulseQuiet  = 3 * time.Second // silence after which a watch requests progress
-	pulseAnswer = 2 * time.Second // timeout for the response
+	livenessIdle    = 3 * time.Second // silence after which a watch requests progress
+	livenessTimeout = 2 * time.Second // timeout for the response
 )
 
-// pulse calls dead if the peer does not respond. It needs no goroutine.
-type pulse struct {
+// livenessCheck calls dead if the peer does not respond. It needs no goroutine.
+type livenessCheck struct {
 	dead func()
 
 	mu struct {
@@ -30,9 +30,9 @@ type pulse struct {
 	}
 }
 
-// newPulse returns a pulse that waits up to patience for the first response.
-func newPulse(patience time.Duration, dead func()) *pulse {
-	p := &pulse{dead: dead}
+// newLivenessCheck returns a pulse that waits up to patience for the first response.
+func newLivenessCheck(patience time.Duration, dead func()) *livenessCheck {
+	p := &livenessCheck{dead: dead}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.mu.timer = time.AfterFunc(patience, p.fire)
@@ -40,18 +40,18 @@ func newPulse(patience time.Duration, dead func()) *pulse {
 }
 
 // beat is called for every message. After a period of silence the timer's goroutine calls ask.
-func (p *pulse) beat(ask func()) {
+func (p *livenessCheck) beat(ask func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.mu.stopped || p.mu.died {
 		return
 	}
 	p.mu.ask = ask
-	p.mu.timer.Reset(pulseQuiet)
+	p.mu.timer.Reset(livenessIdle)
 }
 
 // stop stops the pulse and reports whether it had called dead.
-func (p *pulse) stop() bool {
+func (p *livenessCheck) stop() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.mu.stopped = true
@@ -60,14 +60,14 @@ func (p *pulse) stop() bool {
 }
 
 // fire is called by the timer.
-func (p *pulse) fire() {
+func (p *livenessCheck) fire() {
 	if act := p.next(); act != nil {
 		act()
 	}
 }
 
 // next returns the action to take when the timer fires.
-func (p *pulse) next() func() {
+func (p *livenessCheck) next() func() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch ask := p.mu.ask; {
@@ -78,7 +78,7 @@ func (p *pulse) next() func() {
 		return p.dead
 	default:
 		p.mu.ask = nil
-		p.mu.timer.Reset(pulseAnswer)
+		p.mu.timer.Reset(livenessTimeout)
 		return ask
 	}
 }

@@ -27,7 +27,7 @@ func (p *program) reinitCommand() *cobra.Command {
 		Args:  count(1, 1, "one member"),
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "proceed even if too few other members have its confirmed writes; move data of another database aside")
-	return p.gives(cmd, ha.DefaultReinitOrder, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, ha.DefaultReinitOrder, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderReinit, Member: m, Force: force, Reason: reason}, err
 	})
@@ -42,7 +42,7 @@ func (p *program) removeCommand() *cobra.Command {
 		Args:  count(1, 1, "one member"),
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "remove even a required synchronous standby or the last primary; its writes may be lost")
-	return p.alsoRemovesVote(p.gives(cmd, readLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.alsoRemovesVote(p.requestCommand(cmd, readTimeout, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		return ha.Order{Kind: ha.OrderRemove, Member: m, Force: force, Reason: reason}, err
 	}))
@@ -61,7 +61,7 @@ func (p *program) downtimeCommand() *cobra.Command {
 	cmd.Flags().StringVar(&until, "until", "", "`time` at which it ends automatically: "+whenHelp)
 	cmd.Flags().BoolVar(&end, "end", false, "end the downtime")
 	cmd.Flags().BoolVar(&force, "force", false, "proceed even if commits block without this member, or replace an existing downtime")
-	return p.gives(cmd, readLimit, func(args []string, reason string) (ha.Order, error) {
+	return p.requestCommand(cmd, readTimeout, func(args []string, reason string) (ha.Order, error) {
 		m, err := memberOf(args)
 		if end && (until != "" || force) {
 			err = usage(errors.New("--end cannot be combined with --until or --force"))
@@ -69,7 +69,7 @@ func (p *program) downtimeCommand() *cobra.Command {
 		if end || err != nil {
 			return ha.Order{Kind: ha.OrderEndDowntime, Member: m, Reason: reason}, err
 		}
-		if reason, err = p.reasoned(reason, "Reason: "); err != nil {
+		if reason, err = p.withReason(reason, "Reason: "); err != nil {
 			return ha.Order{}, err
 		}
 		when, err := parseOptionalWhen(until, time.Now())
@@ -110,7 +110,7 @@ func (p *program) restartCommand() *cobra.Command {
 					return p.restartPending(ctx, admin, primary, f)
 				}
 				for _, m := range members {
-					if err := p.carryOut(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: m, Force: true, Primary: primary, Reason: f.reason}), f); err != nil {
+					if err := p.execute(ctx, admin, p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: m, Force: true, Primary: primary, Reason: f.reason}), f); err != nil {
 						return err
 					}
 				}
@@ -152,7 +152,7 @@ func (p *program) restartPending(ctx context.Context, admin *ha.Admin, primary b
 			fmt.Fprintf(p.errOut, "Servers to restart, in this order: %s\n", names(next))
 		}
 		order := p.planner(admin, ha.Order{Kind: ha.OrderRestart, Member: next[0], Primary: primary, Reason: f.reason})
-		if err := p.carryOut(ctx, admin, order, f); err != nil || f.dryRun {
+		if err := p.execute(ctx, admin, order, f); err != nil || f.dryRun {
 			return err // the plans of the others depend on this one
 		}
 	}

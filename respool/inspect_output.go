@@ -20,10 +20,10 @@ import (
 // The scripts that [Look] runs. Each output line has a name and a value. The value is
 // Base64-encoded because files and paths may contain any bytes.
 const (
-	lookTools = `say() { printf '%s ' "$1"; base64 | tr -d '\n'; echo; }
+	toolsScript = `say() { printf '%s ' "$1"; base64 | tr -d '\n'; echo; }
 word() { printf '%s' "$2" | say "$1"; }
 `
-	lookMachine = `word clock "$(date +%s.%N)"
+	machineScript = `word clock "$(date +%s.%N)"
 while [ $# -gt 1 ]; do
 	if [ -z "$2" ] || [ ! -e "$2" ]; then :
 	elif [ -f "$2" ] && [ -r "$2" ]; then say "$1" <"$2"
@@ -48,7 +48,7 @@ fi
 `
 	// The location of a disk's identity depends on its driver. The size is always in 512-byte
 	// sectors, regardless of the disk's sector size.
-	lookVolumes = `case $(stat -L -f -c %T -- "$1" 2>/dev/null) in
+	volumesScript = `case $(stat -L -f -c %T -- "$1" 2>/dev/null) in
 nfs*|smb*|cifs|afs|ceph|lustre|gpfs|ocfs2|gfs*|9p|v9fs) word network "$1" ;;
 esac
 shift

@@ -26,9 +26,9 @@ func TestPulse(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
 				events := make(chan event, 10)
-				tell := func(what string) { events <- event{what, time.Since(start)} }
-				p := newPulse(time.Second, func() { tell("dead") })
-				ask := func() { tell("ask") }
+				report := func(what string) { events <- event{what, time.Since(start)} }
+				p := newLivenessCheck(time.Second, func() { report("dead") })
+				ask := func() { report("ask") }
 				if c.answers >= 0 {
 					p.beat(ask)
 				}

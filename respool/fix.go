@@ -30,27 +30,27 @@ func Mend(in Input) (Input, []Finding) {
 		site := &out.Sites[i]
 		site.Nodes, site.Commands = slices.Clone(site.Nodes), slices.Clone(site.Commands)
 		for j := range site.Nodes {
-			mendNode(&site.Nodes[j], in.Release, *site)
+			fixNode(&site.Nodes[j], in.Release, *site)
 		}
-		mendCommands(site, in.Release)
+		fixCommands(site, in.Release)
 	}
 	left := map[Finding]bool{}
 	for _, f := range Lint(out).Findings {
 		f.Line = 0
 		left[f] = true
 	}
-	var mended []Finding
+	var repaired []Finding
 	for _, f := range before.Findings {
 		g := f
 		g.Line = 0
 		if !left[g] {
-			mended = append(mended, f)
+			repaired = append(repaired, f)
 		}
 	}
-	return out, mended
+	return out, repaired
 }
 
-func mendNode(n *Node, r release.Release, site Site) {
+func fixNode(n *Node, r release.Release, site Site) {
 	test := site.Test != nil && *site.Test
 	var inst *dss.Inst
 	if n.Inst.Given() {
@@ -58,18 +58,18 @@ func mendNode(n *Node, r release.Release, site Site) {
 		inst.Mend(dss.Target{Release: r, TestBuild: test, Debug: test, Home: n.DSSHome})
 	}
 	if n.Postgres.Given() {
-		mendPostgres(n, r, inst)
+		fixPostgres(n, r, inst)
 	}
 	if inst != nil {
-		mendRunMode(inst, n, r)
+		fixRunMode(inst, n, r)
 		n.Inst.Text = inst.String()
 	}
-	n.Init = mendInit(n.Init)
+	n.Init = fixInit(n.Init)
 }
 
-// mendPostgres fixes postgresql.conf, and moves misplaced content from it to pg_hba.conf and the
+// fixPostgres fixes postgresql.conf, and moves misplaced content from it to pg_hba.conf and the
 // run mode.
-func mendPostgres(n *Node, r release.Release, inst *dss.Inst) {
+func fixPostgres(n *Node, r release.Release, inst *dss.Inst) {
 	var rules []conf.HBARule
 	var kept strings.Builder
 	whole := conf.Parse(n.Postgres.Path, n.Postgres.Text)
@@ -90,9 +90,9 @@ func mendPostgres(n *Node, r release.Release, inst *dss.Inst) {
 		kept.WriteString(text)
 	}
 	f := conf.Parse(n.Postgres.Path, kept.String())
-	mendDual(n, f, r)
+	fixDual(n, f, r)
 	init := parseInit(n.Init).settings(r)
-	mendSettings(f, init, r, inst)
+	fixSettings(f, init, r, inst)
 	n.Postgres.Text = f.String()
 	if len(rules) == 0 {
 		return
@@ -116,8 +116,8 @@ func joined(err error) []error {
 	return []error{err}
 }
 
-// mendDual moves the meaning of cluster_run_mode to the release's equivalent.
-func mendDual(n *Node, f *conf.File, r release.Release) {
+// fixDual moves the meaning of cluster_run_mode to the release's equivalent.
+func fixDual(n *Node, f *conf.File, r release.Release) {
 	s, ok := f.Get("cluster_run_mode")
 	if !ok || conf.Known("cluster_run_mode").Has(r) {
 		return
@@ -141,8 +141,8 @@ func mendDual(n *Node, f *conf.File, r release.Release) {
 	}
 }
 
-// mendSettings fixes parameters that have only one valid value.
-func mendSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.Inst) {
+// fixSettings fixes parameters that have only one valid value.
+func fixSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.Inst) {
 	var names []string
 	for s := range f.Settings() {
 		if is, _ := s.IsInclude(); !is {
@@ -188,11 +188,11 @@ func mendSettings(f *conf.File, init dms.Settings, r release.Release, inst *dss.
 			set(dms.ParamInstanceID, strconv.Itoa(id))
 		}
 	}
-	mendInst(value, inst, r, set)
+	fixInst(value, inst, r, set)
 }
 
-// mendInst makes the database's parameters consistent with dss_inst.ini.
-func mendInst(value func(string) string, inst *dss.Inst, r release.Release, set func(string, string)) {
+// fixInst makes the database's parameters consistent with dss_inst.ini.
+func fixInst(value func(string) string, inst *dss.Inst, r release.Release, set func(string, string)) {
 	if inst == nil {
 		return
 	}
@@ -209,8 +209,8 @@ func mendInst(value func(string) string, inst *dss.Inst, r release.Release, set 
 	}
 }
 
-// mendRunMode makes the DSS run mode match that of the databases.
-func mendRunMode(inst *dss.Inst, n *Node, r release.Release) {
+// fixRunMode makes the DSS run mode match that of the databases.
+func fixRunMode(inst *dss.Inst, n *Node, r release.Release) {
 	const name = "CLUSTER_RUN_MODE"
 	s, _ := conf.Parse(n.Postgres.Path, n.Postgres.Text).Get(dms.ParamDisasterMode)
 	if s.Value != string(Dorado) || n.RunMode != runPrimary && n.RunMode != runStandby || !dss.ParamReleases(name).Has(r) {
@@ -227,8 +227,8 @@ func boolOf(text string) (value, ok bool) {
 	return err == nil && v.Bool(), err == nil
 }
 
-// mendInit corrects a misspelled program name.
-func mendInit(line string) string {
+// fixInit corrects a misspelled program name.
+func fixInit(line string) string {
 	words, err := splitWords(line)
 	if err != nil || len(words) == 0 || strings.HasPrefix(words[0], "-") {
 		return line
@@ -239,8 +239,8 @@ func mendInit(line string) string {
 	return line
 }
 
-// mendCommands removes the options that the release's tools reject.
-func mendCommands(site *Site, r release.Release) {
+// fixCommands removes the options that the release's tools reject.
+func fixCommands(site *Site, r release.Release) {
 	bad := map[int]bool{}
 	for _, f := range Lint(Input{Release: r, Sites: []Site{*site}}).Of(RuleCommands) {
 		bad[f.Line-1] = true
@@ -252,7 +252,7 @@ func mendCommands(site *Site, r release.Release) {
 			continue
 		}
 		if bad[i] {
-			words = mendWords(words, r, site, started)
+			words = fixWords(words, r, site, started)
 			site.Commands[i] = quoteWords(words)
 		}
 		if dir, ok := (command{args: words}).flag("-D"); ok && (words[0] == "gaussdb" || len(words) > 1 && words[1] == "start") {
@@ -261,7 +261,7 @@ func mendCommands(site *Site, r release.Release) {
 	}
 }
 
-func mendWords(words []string, r release.Release, site *Site, started map[string]bool) []string {
+func fixWords(words []string, r release.Release, site *Site, started map[string]bool) []string {
 	if like := alike(words[0]); like != "" {
 		words[0] = like
 	}
@@ -286,13 +286,13 @@ func mendWords(words []string, r release.Release, site *Site, started map[string
 			drop(o, false) // they come from postgresql.conf
 		}
 	case words[0] == "gs_ctl" && slices.Contains(words, "start"):
-		words = mendStart(words, r, site, started)
+		words = fixStart(words, r, site, started)
 	}
 	return words
 }
 
-// mendStart rewrites a start command so that each node is started once, in its cluster's mode.
-func mendStart(words []string, r release.Release, site *Site, started map[string]bool) []string {
+// fixStart rewrites a start command so that each node is started once, in its cluster's mode.
+func fixStart(words []string, r release.Release, site *Site, started map[string]bool) []string {
 	c := command{args: words}
 	dir, _ := c.flag("-D")
 	if started[dir] {
