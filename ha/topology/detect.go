@@ -22,6 +22,8 @@ func (k Kind) greets() bool { return k == MySQL || k == MariaDB }
 
 type greetingKey struct{}
 
+var errNoDatabase = errors.New("the service on this port is not a supported database")
+
 // detect probes a server of unknown kind. The order of the drivers avoids failed handshakes, for
 // which MySQL blocks a host: MySQL's driver only listens at first, and openGauss's driver can also
 // log in to PostgreSQL.
@@ -42,10 +44,13 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 		}
 	}
 	if listener != nil {
-		var greeted atomic.Bool
+		var greeted atomic.Value
 		m, err := listener.Probe(context.WithValue(ctx, greetingKey{}, &greeted), address)
-		if err == nil || (greeted.Load() && FailureOf(err) != Foreign) {
+		switch isMySQL, spoke := greeted.Load().(bool); {
+		case err == nil, isMySQL:
 			return m, err
+		case spoke:
+			return Member{}, &ProbeError{Foreign, errNoDatabase}
 		}
 		drivers = append(drivers, listener)
 	}
@@ -59,24 +64,36 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 			return m, err
 		}
 	}
-	return Member{}, &ProbeError{Foreign, errors.New("the service on this port is not a supported database")}
+	return Member{}, &ProbeError{Foreign, errNoDatabase}
 }
 
-// awaitGreeting fails unless the server speaks first, if the context comes from detect.
+// awaitGreeting fails unless the server sends MySQL's greeting, if the context comes from detect. If the
+// server speaks first, it records whether that was such a greeting.
 func awaitGreeting(ctx context.Context, conn net.Conn) (net.Conn, error) {
-	greeted, ok := ctx.Value(greetingKey{}).(*atomic.Bool)
+	greeted, ok := ctx.Value(greetingKey{}).(*atomic.Value)
 	if !ok {
 		return conn, nil
 	}
 	reader := bufio.NewReaderSize(conn, 16)
 	err := conn.SetReadDeadline(time.Now().Add(greetingWait))
+	var head []byte
 	if err == nil {
-		_, err = reader.Peek(1)
+		head, err = reader.Peek(5)
+	}
+	// MySQL sends a short packet with number 0: its protocol version or an error. PostgreSQL speaks
+	// first only with an error, if it cannot fork.
+	switch {
+	case err != nil:
+	case head[2] == 0 && head[3] == 0 && (head[4] == 10 || head[4] == 0xff):
+		greeted.Store(true)
+	default:
+		if err = errNoDatabase; head[0] != 'E' {
+			greeted.Store(false)
+		}
 	}
 	if err = errors.Join(err, conn.SetReadDeadline(time.Time{})); err != nil {
 		return nil, &ProbeError{Foreign, errors.Join(err, conn.Close())}
 	}
-	greeted.Store(true)
 	return &peekedConn{conn, reader}, nil
 }
 

@@ -53,7 +53,7 @@ const (
 const (
 	DeadIntermediate        Code = "dead-intermediate" // down, and the replicas that are up have lost it
 	UnreachableIntermediate Code = "unreachable-intermediate"
-	BrokenCascade           Code = "broken-cascade" // an intermediate is up, and none of its replicas is replicating
+	BrokenCascade           Code = "broken-cascade" // an intermediate is up, and none of its replicas receives from it
 	DeadReplica             Code = "dead-replica"
 	ReplicaNotReceiving     Code = "replica-not-receiving"
 	ReplicaNotApplying      Code = "replica-not-applying"

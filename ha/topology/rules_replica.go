@@ -17,7 +17,7 @@ func replicaRules() []rule {
 		{UnreachableIntermediate, Warning, "A replica with replicas does not answer, but they do not confirm that it is down.",
 			"Check its load, and the network between it and this host.",
 			"UnreachableIntermediateMasterWithLaggingReplicas UnreachableIntermediateMaster", unreachableIntermediate},
-		{BrokenCascade, Warning, "A replica is up, but none of its own replicas is replicating.",
+		{BrokenCascade, Warning, "A replica is up, but none of its own replicas receives from it.",
 			"Read the logs of its replicas, or move them to another parent.",
 			"AllIntermediateMasterReplicasFailingToConnectOrDead AllIntermediateMasterReplicasNotReplicating", brokenCascade},
 		{DeadReplica, Warning, "A replica, or a server that a member lists, is down.",
@@ -72,10 +72,14 @@ func unreachableIntermediate(n *node) finding {
 }
 
 func brokenCascade(n *node) finding {
-	if n.primary || !n.Up() || n.up == 0 || !n.noneReplicates() {
+	if n.primary || !n.Up() || n.up == 0 {
 		return finding{}
 	}
-	return found("The server has %s, and none is replicating.", count(len(n.children), "replica")).with(n.children...).named(n.witnesses == n.up)
+	// Another parent would not help a replica that receives but does not apply.
+	if n.receiving > 0 || !n.noneReplicates() {
+		return finding{}
+	}
+	return found("The server has %s, and none receives from it.", count(len(n.children), "replica")).with(n.children...).named(n.witnesses == n.up)
 }
 
 func deadReplica(n *node) finding {

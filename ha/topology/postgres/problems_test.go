@@ -71,8 +71,11 @@ func TestReplicationProblems(t *testing.T) {
 	l.expect()
 
 	c1.SQL("SELECT pg_wal_replay_pause()")
-	l.expect("replica-not-applying c1", "broken-cascade s1")
+	l.expect("replica-not-applying c1")
 	c1.SQL("SELECT pg_wal_replay_resume()")
+	c1.Set("primary_slot_name", "missing")
+	l.expect("replica-not-receiving c1", "broken-cascade s1", "inactive-slot s1")
+	c1.Set("primary_slot_name", "c1")
 
 	// A query that holds a lock blocks replay.
 	c1.Set("max_standby_streaming_delay", "-1")

@@ -215,8 +215,8 @@ func (p *Pool) explain(ctx context.Context, err error, cfg *pgconn.Config, seen 
 	case ctx.Err() != nil || !seen.answered.Load():
 		failure = topology.Unreachable
 	}
-	if failure == topology.Denied && cfg.Password == "" {
-		cause = fmt.Errorf("%w; no password for user %s was found in PGPASSWORD, or for %s:%d in %s", cause, cfg.User, cfg.Host, cfg.Port, passwordFile())
+	if failure == topology.Denied && cfg.Password == "" && strings.Contains(cause.Error(), "password") {
+		cause = fmt.Errorf("no password for user %s: PGPASSWORD is not set, and no line of %s matches %s:%d:%s:%[1]s", cfg.User, passwordFile(), cfg.Host, cfg.Port, cfg.Database)
 	}
 	return &topology.ProbeError{Failure: failure, Err: cause}
 }
