@@ -69,7 +69,7 @@ func TestLengthLimitsOfFiles(t *testing.T) {
 	}
 }
 
-func TestParametersAtTheEdgeFitTogether(t *testing.T) {
+func TestBoundaryParametersAreConsistent(t *testing.T) {
 	s := good(t)
 	maps.Copy(s, dcf.Settings{
 		"dcf_mem_pool_init_size": "64", "dcf_mem_pool_max_size": "64",

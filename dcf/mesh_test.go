@@ -34,7 +34,7 @@ func mustSettings(t testing.TB, m dcf.Mesh) []dcf.NodeSettings {
 	return nodes
 }
 
-func TestMeshSettingsAndBack(t *testing.T) {
+func TestMeshSettingsRoundTrip(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 2))
 		m := mesh(3 + rng.IntN(8))
@@ -69,7 +69,7 @@ func TestMeshSettingsAndBack(t *testing.T) {
 	}
 }
 
-func TestMeshReportsEverything(t *testing.T) {
+func TestMeshReportsAllProblems(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(*dcf.Mesh)

@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// TestNoProblemIsNoError: a list that is empty says so, also where it was taken for
+// TestEmptyProblemsGiveNilError: a list that is empty says so, also where it was taken for
 // an error.
-func TestNoProblemIsNoError(t *testing.T) {
+func TestEmptyProblemsGiveNilError(t *testing.T) {
 	none := dcf.Problems(nil)
 	if err := none.Err(); err != nil {
 		t.Errorf("Err: %v", err)

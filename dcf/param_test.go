@@ -30,7 +30,7 @@ func pgSettings(t *testing.T) map[string][]string {
 	return m
 }
 
-func TestParamsAreThoseOfARealServer(t *testing.T) {
+func TestParamsMatchARealServer(t *testing.T) {
 	server := pgSettings(t)
 	var names []string
 	for p := range dcf.Params() {
@@ -67,9 +67,9 @@ func TestParamsAreThoseOfARealServer(t *testing.T) {
 	}
 }
 
-// TestParamsAreThoseOfTheLibrary compares with what libdcf answered. Its own
+// TestParamsMatchTheLibrary compares with what libdcf answered. Its own
 // ranges are a little wider than the server's in two places.
-func TestParamsAreThoseOfTheLibrary(t *testing.T) {
+func TestParamsMatchTheLibrary(t *testing.T) {
 	byLibrary := map[string]dcf.Param{}
 	for p := range dcf.Params() {
 		if p.Library != "" {

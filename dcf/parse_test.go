@@ -77,7 +77,7 @@ func node(id int) dcf.Node {
 	return dcf.Node{ID: id, Addr: addr, Role: dcf.RoleFollower}
 }
 
-func TestRealValuesPrintBackByteForByte(t *testing.T) {
+func TestRealValuesRoundTripExactly(t *testing.T) {
 	for name, text := range realValues(t) {
 		c := mustParse(t, text)
 		if got := c.String(); got != text {
@@ -125,7 +125,7 @@ func TestArticleIsCanonical(t *testing.T) {
 	}
 }
 
-func TestAChangeLeavesTheRestOfTheTextAlone(t *testing.T) {
+func TestChangePreservesTheRemainingText(t *testing.T) {
 	const text = "[\n  {\"zone\": {\"a\" : 1}, \"node_id\": 1, \"stream_id\": 1,\n   \"ip\": \"::0001\", \"port\": 5, \"role\": \"leader\"} ,\n" +
 		"  {\"stream_id\": 1, \"node_id\": 2, \"ip\": \"::2\", \"port\": 5, \"role\": \"FOLLOWER\", \"weight\": 1}\n]\n"
 	tests := []struct {
@@ -300,7 +300,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestParseReportsEverythingAtOnce(t *testing.T) {
+func TestParseReportsAllProblems(t *testing.T) {
 	text := `[{"stream_id":0,"node_id":"1","ip":"db1","port":70000,"role":"BOSS","Group":1},7,{"node_id":2.5,"ip":"10.0.0.2","ip":"x"}]`
 	_, err := dcf.Parse(text)
 	want := `dcf: invalid value: offset 14: element 0: stream_id: "0": stream is not between 1 and 63 (stream-range); ` +
@@ -366,7 +366,7 @@ func TestCheckAcrossNodes(t *testing.T) {
 	}
 }
 
-func TestCheckPointsIntoTheText(t *testing.T) {
+func TestCheckReportsOffsets(t *testing.T) {
 	text := " [ " + element("node_id", "1") + " ,\n" + element("node_id", "2") + "," + element("node_id", "1") + "]"
 	for _, p := range mustParse(t, text).Check() {
 		switch p.Reason {

@@ -95,7 +95,7 @@ func TestParseServerIsAsLenientAsTheLibrary(t *testing.T) {
 	}
 }
 
-func TestParseServerRefuses(t *testing.T) {
+func TestParseServerErrors(t *testing.T) {
 	one := func(key, value string) string { return "[" + element(key, value) + "]" }
 	tests := []struct {
 		text string

@@ -51,7 +51,7 @@ func TestInfoIsReadToTheLastField(t *testing.T) {
 	}
 }
 
-func TestStreamInfoRefuses(t *testing.T) {
+func TestStreamInfoErrors(t *testing.T) {
 	good := samples(t, "stream-info.leader.json")["stream-info.leader.json"]
 	for name, text := range map[string]string{
 		"no JSON": "x", "an array": "[]", "no role": strings.Replace(good, `"role":"LEADER","term"`, `"term"`, 1),
@@ -73,7 +73,7 @@ func TestStreamInfoRefuses(t *testing.T) {
 	}
 }
 
-func TestClusterInfoRefuses(t *testing.T) {
+func TestClusterInfoErrors(t *testing.T) {
 	for _, text := range []string{"", "[]", "{}", `{"local_node_id":1}`, `{"local_node_id":1,"stream_list":[{}]}`,
 		`{"local_node_id":"1","stream_list":[]}`, `{"local_node_id":1,"stream_list":[],"more":2}`} {
 		if c, err := dcf.ParseClusterInfo(text); !errors.Is(err, dcf.ErrInvalid) {

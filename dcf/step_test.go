@@ -64,8 +64,8 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// TestStepsLeadWhereTheyShould applies the steps between random groups.
-func TestStepsLeadWhereTheyShould(t *testing.T) {
+// TestStepsReachTheTarget applies the steps between random groups.
+func TestStepsReachTheTarget(t *testing.T) {
 	complete := 0
 	for seed := range uint64(2000) {
 		rng := rand.New(rand.NewPCG(seed, 3))
@@ -118,7 +118,7 @@ func TestStepsLeadWhereTheyShould(t *testing.T) {
 	}
 }
 
-func TestStepsKeepToTheServersLimit(t *testing.T) {
+func TestStepsRespectTheServerLimit(t *testing.T) {
 	group := func(first int) dcf.Config {
 		var nodes []dcf.Node
 		for id := first; id < first+8; id++ {
@@ -131,7 +131,7 @@ func TestStepsKeepToTheServersLimit(t *testing.T) {
 	}
 }
 
-func TestChangeJSONIsWhatTheLibraryAccepted(t *testing.T) {
+func TestChangeJSONMatchesTheLibrary(t *testing.T) {
 	n := node(4)
 	n.Group, n.Priority = 1, 9
 	s := dcf.Step{Kind: dcf.StepChange, Node: n, Group: true, Priority: true}

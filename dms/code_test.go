@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// TestCodesAreThoseOfTheLibrary compares with the numbers in dms_error.h.
-func TestCodesAreThoseOfTheLibrary(t *testing.T) {
+// TestCodesMatchTheLibrary compares with the numbers in dms_error.h.
+func TestCodesMatchTheLibrary(t *testing.T) {
 	text, err := os.ReadFile("testdata/error-codes.tsv")
 	if err != nil {
 		t.Fatal(err)

@@ -107,7 +107,7 @@ func TestDamagedControl(t *testing.T) {
 	}
 }
 
-func TestBackupCountsWhenTheFileIsDamaged(t *testing.T) {
+func TestBackupIsUsedForADamagedFile(t *testing.T) {
 	bad := control(0, 2, 0)
 	bad[8]++
 	one, two := control(0, 2, 0), control(1, 2, 0)

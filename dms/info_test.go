@@ -51,7 +51,7 @@ func TestInfoInTheMiddleOfASwitchover(t *testing.T) {
 	}
 }
 
-func TestFactsThatDoNotApplyAreNotWritten(t *testing.T) {
+func TestInapplicableFactsAreOmitted(t *testing.T) {
 	if got := (dms.Info{}).Facts(); len(got) != 3 {
 		t.Errorf("no reform: %v", got)
 	}

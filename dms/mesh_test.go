@@ -43,7 +43,7 @@ func by(ps dms.Problems) string {
 	return strings.Join(all, "\n")
 }
 
-func TestMeshSettingsAndBack(t *testing.T) {
+func TestMeshSettingsRoundTrip(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 5))
 		m := mesh(1 + rng.IntN(9))
@@ -88,7 +88,7 @@ func TestMeshSettings(t *testing.T) {
 	}
 }
 
-func TestMeshSaysEverythingThatIsWrong(t *testing.T) {
+func TestMeshListsAllProblems(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(*dms.Mesh)

@@ -90,9 +90,9 @@ func TestParamsOfReleases(t *testing.T) {
 	}
 }
 
-// TestParamsAreThoseOfAServer compares the newest release with pg_settings of a
+// TestParamsMatchAServer compares the newest release with pg_settings of a
 // running server.
-func TestParamsAreThoseOfAServer(t *testing.T) {
+func TestParamsMatchAServer(t *testing.T) {
 	f, err := os.Open("testdata/pg_settings.csv")
 	if err != nil {
 		t.Fatal(err)

@@ -61,7 +61,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParseReportsAllProblemsAtTheirPlaces(t *testing.T) {
+func TestParseReportsAllProblemsWithOffsets(t *testing.T) {
 	many := urlOf(65).Instances
 	for i := range many {
 		many[i].ID = 0
@@ -179,7 +179,7 @@ func TestURLAsText(t *testing.T) {
 	}
 }
 
-func TestCheckFindsWhatIsWrongBetweenEntries(t *testing.T) {
+func TestCheckFindsConflictsBetweenEntries(t *testing.T) {
 	for _, tt := range []struct {
 		name, text string
 		release    dms.Release

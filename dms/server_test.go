@@ -22,7 +22,7 @@ func reading(r dms.Reading) string {
 	return strings.Join(parts, " ")
 }
 
-func TestServerReadsWhatItWants(t *testing.T) {
+func TestServerParsesLeniently(t *testing.T) {
 	long := strings.Repeat("9", 70)
 	for _, tt := range []struct {
 		name, text string

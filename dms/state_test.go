@@ -56,7 +56,7 @@ func roundTrip[E word, P wordPointer[E]](t *testing.T, n int) {
 	}
 }
 
-func TestEnumerationsReadWhatTheyWrite(t *testing.T) {
+func TestEnumerationsRoundTrip(t *testing.T) {
 	roundTrip[dms.Role](t, 3)
 	roundTrip[dms.Status](t, 4)
 	roundTrip[dms.MemberStatus](t, 3)
@@ -72,9 +72,9 @@ func TestEnumerationsReadWhatTheyWrite(t *testing.T) {
 	roundTrip[dms.ReformType](t, 19)
 }
 
-// TestEnumerationsAreThoseOfTheLibrary compares with the enumerations of
+// TestEnumerationsMatchTheLibrary compares with the enumerations of
 // version 179, as a compiler sees them.
-func TestEnumerationsAreThoseOfTheLibrary(t *testing.T) {
+func TestEnumerationsMatchTheLibrary(t *testing.T) {
 	text, err := os.ReadFile("testdata/enums.txt")
 	if err != nil {
 		t.Fatal(err)

@@ -169,9 +169,9 @@ func TestEditsQueue(t *testing.T) {
 	}
 }
 
-// TestEditsDoNotLoseEachOther: many editors at once, each with a parameter of
+// TestConcurrentEditsAreNotLost: many editors at once, each with a parameter of
 // its own.
-func TestEditsDoNotLoseEachOther(t *testing.T) {
+func TestConcurrentEditsAreNotLost(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "dss_inst.ini")
 	if err := os.WriteFile(path, []byte("# shared\n"), 0o600); err != nil {
 		t.Fatal(err)

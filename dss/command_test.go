@@ -91,7 +91,7 @@ func says(t *testing.T, command string) string {
 	return ""
 }
 
-func TestCommandsGiveTypedResults(t *testing.T) {
+func TestCommandsReturnTypedResults(t *testing.T) {
 	t.Setenv("SECRET", "s3cr3t")
 	cmd := newStandIn(t, map[string]string{
 		"getstatus": says(t, "getstatus"), "lsvg": says(t, "lsvg -t d"), "ls": says(t, "ls -p +data"), "getcfg": says(t, "getcfg -n LSNR_PATH"),
@@ -162,7 +162,7 @@ func TestCommandsGiveTypedResults(t *testing.T) {
 		"PATH=" + cmd.Home + "/bin:/usr/bin:/bin"})
 }
 
-func TestCommandsThatFail(t *testing.T) {
+func TestFailingCommands(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{
 		"getstatus": "exit 255", "lsvg": says(t, "lsvg") + "exit 255", "ls": says(t, "ls -p +data/none"), "getcfg": says(t, "getcfg -n NOSUCH"),
 		"setcfg": says(t, "setcfg -n INST_ID -v 3"), "kickh": says(t, "kickh -i 0"), "reghl": "echo Begin to register.\nexit 141",
@@ -224,7 +224,7 @@ func TestCommandsThatFail(t *testing.T) {
 	}
 }
 
-func TestSwitchThatDidNotHappen(t *testing.T) {
+func TestFailedMasterSwitch(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{
 		"switch": "printf 'Switch completed. Current status:\\n  Local instance: 0\\n  Master instance: 1\\n  Server status: open, READONLY\\n'",
 	})
@@ -233,7 +233,7 @@ func TestSwitchThatDidNotHappen(t *testing.T) {
 	}
 }
 
-// TestSecretIsNotRepeated: dsscmd prints a secret even when it fails.
+// TestSecretIsNotEchoed: dsscmd prints a secret even when it fails.
 // TestVerbsOfReleases: a command that the release lacks is not run, and one that dsscmd
 // turns out to lack says the same.
 func TestVerbsOfReleases(t *testing.T) {
@@ -267,7 +267,7 @@ func TestVerbsOfReleases(t *testing.T) {
 
 func second(_ any, err error) error { return err }
 
-func TestSecretIsNotRepeated(t *testing.T) {
+func TestSecretIsNotEchoed(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{
 		"getcfg": "echo 'Failed to get cfg, name is SSL_PWD_CIPHERTEXT, value is s3cr3t.'\necho ' detail reason [2400] : Invalid DSS parameter: x'\nexit 255",
 	})
@@ -276,7 +276,7 @@ func TestSecretIsNotRepeated(t *testing.T) {
 	}
 }
 
-func TestCommandsEndWithTheContext(t *testing.T) {
+func TestCommandsStopWhenCanceled(t *testing.T) {
 	cmd := newStandIn(t, map[string]string{"reghl": "echo $$ > \"$DSS_HOME/pid\"; sleep 600", "getstatus": "sleep 600"})
 	cmd.Timeout = 50 * time.Millisecond
 	if _, err := cmd.Status(t.Context()); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, dss.ErrUncertain) {
@@ -316,7 +316,7 @@ func TestCmdOfRootRunsAsOwner(t *testing.T) {
 	}
 }
 
-func TestCmdChecksItself(t *testing.T) {
+func TestCmdValidation(t *testing.T) {
 	for _, test := range []struct {
 		cmd  dss.Cmd
 		want int

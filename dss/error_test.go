@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-func TestCodesAreThoseOfTheHeader(t *testing.T) {
+func TestCodesMatchTheHeader(t *testing.T) {
 	n := 0
 	for line := range strings.Lines(read(t, "error-codes.tsv")) {
 		number, name, _ := strings.Cut(strings.TrimSpace(line), "\t")

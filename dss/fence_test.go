@@ -45,9 +45,9 @@ func TestFence(t *testing.T) {
 	check(t, "calls", cmd.calls(), []string{"kickh -i 1", "inq_reg -i 1", "inq -t reg"})
 }
 
-// TestFenceTriesAgain: what kickh passed over without a word is kicked again
+// TestFenceRetries: what kickh passed over without a word is kicked again
 // until it is seen to be gone.
-func TestFenceTriesAgain(t *testing.T) {
+func TestFenceRetries(t *testing.T) {
 	for name, verbs := range map[string]map[string]string{
 		"registered for a while":      {"kickh": kicks, "inq_reg": after(2, registered, gone), "inq": clean},
 		"a further volume":            {"kickh": kicks, "inq_reg": gone, "inq": after(2, table+"echo '/dev/a 5 0 0'\necho '/dev/b 5 0 0,1'\n"+end, clean)},
@@ -65,7 +65,7 @@ func TestFenceTriesAgain(t *testing.T) {
 	}
 }
 
-func TestFenceThatCannotBeProven(t *testing.T) {
+func TestUnverifiableFence(t *testing.T) {
 	for name, test := range map[string]struct {
 		verbs  map[string]string
 		opts   dss.FenceOptions

@@ -259,8 +259,8 @@ func TestSetcfgIsStricterThanTheFile(t *testing.T) {
 	}
 }
 
-// TestSecretsStayOut: the ciphertext of the key's password is in no message.
-func TestSecretsStayOut(t *testing.T) {
+// TestSecretsAreOmitted: the ciphertext of the key's password is in no message.
+func TestSecretsAreOmitted(t *testing.T) {
 	secret := "s3cr3t\x01" + strings.Repeat("s3cr3t", 400)
 	c := dss.ParseInst("f", "SSL_PWD_CIPHERTEXT="+secret+"\nSSL_PWD_PLAINTEXT="+secret+"\n")
 	broken := dss.ParseInst("f", strings.Repeat("SSL_PWD_CIPHERTEXT s3cr3t==\nSSL_PWD_CIPHERTEXT\ts3cr3t\nSSL_PWD_CIPHERTEXT:s3cr3t=\ns3cr3t\x00\n", 2))

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestCallsAreDoneByTheProgram runs, repeats and takes back a step that a function
+// TestCallsRunInTheProgram runs, repeats and takes back a step that a function
 // does, and wants what it says of its progress reported.
-func TestCallsAreDoneByTheProgram(t *testing.T) {
+func TestCallsRunInTheProgram(t *testing.T) {
 	var on bool
 	var calls int
 	set := func(to bool) func(context.Context, func(plan.Advance)) error {

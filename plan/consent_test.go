@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestConsentTellsTheFacts: the question has what is known when it is asked, the plan
+// TestConsentShowsTheFacts: the question has what is known when it is asked, the plan
 // stays the same, and a plan that is done says so in its record.
-func TestConsentTellsTheFacts(t *testing.T) {
+func TestConsentShowsTheFacts(t *testing.T) {
 	lost := "1 MB would be lost"
 	p := plan.Plan{Name: "give up", Steps: []plan.Step{
 		{Name: "consent", Do: []plan.Op{plan.Consent{Question: "go on?", Facts: func(context.Context) (string, error) { return lost, nil }}}},

@@ -78,9 +78,9 @@ func TestStepsRunTogether(t *testing.T) {
 	}
 }
 
-// TestFailureAmongMany: nothing is cut off, nothing new begins, everything that failed is
+// TestFailureAmongConcurrentSteps: nothing is cut off, nothing new begins, everything that failed is
 // told, and the next run does what is left.
-func TestFailureAmongMany(t *testing.T) {
+func TestFailureAmongConcurrentSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, store := &hall{bad: "n"}, new(plan.MemoryStore)
 		r := &plan.Runner{Plan: builds(6), Exec: h, Store: store, Parallel: 3}

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-func TestRunMakesWhatThePlanSays(t *testing.T) {
+func TestRunExecutesThePlan(t *testing.T) {
 	got := want(t)
 	for _, line := range []string{
 		"drwxr-x--- log", "-rw------- data/a b's.ini: x = 'y'\nTEXT\n$HOME `id` \\\n", "-rw-r--r-- data/empty: \n",
@@ -73,7 +73,7 @@ func TestInterruptedAtEveryCall(t *testing.T) {
 	})
 }
 
-func TestUndoTakesBackTheLastFirst(t *testing.T) {
+func TestUndoRunsInReverseOrder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	p := sample(t, dir)
@@ -102,8 +102,8 @@ func TestUndoTakesBackTheLastFirst(t *testing.T) {
 	}
 }
 
-// TestUndoKeepsWhatWasThere: what was there before the plan is not the plan's.
-func TestUndoKeepsWhatWasThere(t *testing.T) {
+// TestUndoKeepsPreexistingState: what was there before the plan is not the plan's.
+func TestUndoKeepsPreexistingState(t *testing.T) {
 	dir := t.TempDir()
 	p := sample(t, dir)
 	for _, d := range []string{"data", "log"} {
@@ -128,7 +128,7 @@ func TestUndoKeepsWhatWasThere(t *testing.T) {
 	}
 }
 
-func TestRunStopsWhereItMust(t *testing.T) {
+func TestRunStopsAtFailures(t *testing.T) {
 	t.Parallel()
 	no := func(context.Context, string) (bool, error) { return false, nil }
 	tests := []struct {

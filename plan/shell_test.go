@@ -79,9 +79,9 @@ func shells(t *testing.T) []string {
 	return found
 }
 
-// TestScriptDoesTheSame runs the script of a plan and compares what it makes
+// TestScriptMatchesTheRunner runs the script of a plan and compares what it makes
 // with what a runner makes; a second run finds all done.
-func TestScriptDoesTheSame(t *testing.T) {
+func TestScriptMatchesTheRunner(t *testing.T) {
 	t.Parallel()
 	whole := want(t)
 	for _, shell := range shells(t) {
@@ -103,8 +103,8 @@ func TestScriptDoesTheSame(t *testing.T) {
 	}
 }
 
-// TestScriptGoesOn lets a program of each step fail once.
-func TestScriptGoesOn(t *testing.T) {
+// TestScriptResumes lets a program of each step fail once.
+func TestScriptResumes(t *testing.T) {
 	t.Parallel()
 	whole := want(t)
 	for _, broken := range []string{"make-db", "serve", "count"} {
@@ -143,7 +143,7 @@ func TestScriptGoesOn(t *testing.T) {
 	}
 }
 
-func TestScriptNeedsTheSecretAndAYes(t *testing.T) {
+func TestScriptNeedsTheSecretAndConfirmation(t *testing.T) {
 	dir := t.TempDir()
 	run := script(t, sample(t, dir), "sh")
 	if out, err := run("GAUSSKIT_SECRET_first_password="); err == nil || !strings.Contains(out, "name the file that holds the secret first-password") {

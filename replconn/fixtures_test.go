@@ -91,7 +91,7 @@ func realTexts(t testing.TB) map[string]replconn.Slot {
 	return texts
 }
 
-func TestRealValuesPrintBackByteForByte(t *testing.T) {
+func TestRealValuesRoundTripExactly(t *testing.T) {
 	for text, slot := range realTexts(t) {
 		v, err := replconn.Parse(text)
 		if err != nil {

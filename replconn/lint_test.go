@@ -14,7 +14,7 @@ import (
 const full = "localhost=10.0.0.1 localport=5433 localheartbeatport=5437 localservice=5436 " +
 	"remotehost=10.0.0.2 remoteport=5433 remoteheartbeatport=5437 remoteservice=5436"
 
-func TestLintSaysWhoWouldReadWhatDifferently(t *testing.T) {
+func TestLintReportsParserDisagreements(t *testing.T) {
 	own1, own2, cross := replconn.Own(1), replconn.Own(2), replconn.CrossCluster(1)
 	edit := func(old, new string) string { return strings.Replace(full, old, new, 1) }
 	for _, tt := range []struct {

@@ -86,7 +86,7 @@ func TestMeshWritesEveryKindOfLink(t *testing.T) {
 	}
 }
 
-func TestMeshRefusesWhatCannotWork(t *testing.T) {
+func TestMeshRejectsInvalidTopologies(t *testing.T) {
 	many := replconn.Mesh{}
 	for i := range 10 {
 		many.Members = append(many.Members, replconn.Member{Name: fmt.Sprint(i), Endpoint: endpoint(t, fmt.Sprintf("10.0.0.%d", i+1), 5432)})
@@ -335,7 +335,7 @@ func randomHost(rng *rand.Rand, i int) replconn.Host {
 	return h
 }
 
-func TestRandomMeshComesBackFromItsSettings(t *testing.T) {
+func TestRandomMeshRoundTrips(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	kinds := make(map[string]int)
 	for range 500 {

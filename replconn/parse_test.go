@@ -67,7 +67,7 @@ func TestParseReadsEveryField(t *testing.T) {
 	}
 }
 
-func TestParseIsOpenAboutBlanksAndOrder(t *testing.T) {
+func TestParseAcceptsAnySpacingAndOrder(t *testing.T) {
 	want := replconn.ValueOf(baseChannel(t))
 	for _, text := range []string{
 		base,
@@ -95,7 +95,7 @@ func TestParseIsOpenAboutBlanksAndOrder(t *testing.T) {
 	}
 }
 
-func TestParseReportsEveryProblemWithItsPlace(t *testing.T) {
+func TestParseReportsEveryProblemWithItsOffset(t *testing.T) {
 	type p = replconn.Problem
 	const pad = len(base) + 1 // where appended text begins
 	long := strings.Repeat("a", 64)
@@ -236,7 +236,7 @@ func TestSlotsParseAndPrint(t *testing.T) {
 	}
 }
 
-func TestValueTextRefusesWhatDoesNotReadBack(t *testing.T) {
+func TestValueTextRejectsValuesThatDoNotRoundTrip(t *testing.T) {
 	good := baseChannel(t)
 	for name, edit := range map[string]func(*replconn.Channel){
 		"no host":         func(c *replconn.Channel) { c.Local.Host = replconn.Host{} },

@@ -101,7 +101,7 @@ func roundTrip[T any](t *testing.T, in T, out *T) {
 	}
 }
 
-func TestSettingsFindRoom(t *testing.T) {
+func TestSettingsFindFreeSlots(t *testing.T) {
 	var s replconn.Settings
 	for n := 1; n <= replconn.SlotsPerKind; n++ {
 		slot, ok := s.Free(false)

@@ -20,7 +20,7 @@ func serverWith(edit func(*replconn.ServerChannel)) []replconn.ServerChannel {
 	return []replconn.ServerChannel{c}
 }
 
-func TestServerScannerKeepsItsManners(t *testing.T) {
+func TestServerScannerQuirks(t *testing.T) {
 	type c = replconn.ServerChannel
 	same := []c{serverBase}
 	long := strings.Repeat("h", 80)

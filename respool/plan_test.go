@@ -135,10 +135,10 @@ func otherPairs(t *testing.T) (old, stream plan.Plan) {
 	return old, stream
 }
 
-// TestRunsAndGoesOn runs each plan in memory; then cuts runs before, in the
+// TestRunsAndResumes runs each plan in memory; then cuts runs before, in the
 // middle of and after the effect of their calls, goes on with another runner, and
 // wants the same in the end.
-func TestRunsAndGoesOn(t *testing.T) {
+func TestRunsAndResumes(t *testing.T) {
 	longtest.Skip(t, "each plan is cut at each call, and gone on with")
 	t.Parallel()
 	for name, p := range plans(t, "/srv/x") {

@@ -211,9 +211,9 @@ func mustFind(t *testing.T, in respool.Input, wanted []string) {
 	}
 }
 
-// TestMendLeavesTheRestAlone: what is not wrong stays byte for byte, and mending
+// TestMendPreservesOtherLines: what is not wrong stays byte for byte, and mending
 // twice is mending once.
-func TestMendLeavesTheRestAlone(t *testing.T) {
+func TestMendPreservesOtherLines(t *testing.T) {
 	clean := input(pool("/srv/x"))
 	out, repaired := respool.Mend(clean)
 	if len(repaired) > 0 || print(out) != print(clean) {

@@ -337,8 +337,8 @@ func sharedAt(site int, lock string) change {
 	return all(gucAt(site, "xlog_file_path", "/srv/shared"), gucAt(site, "xlog_lock_file_path", lock))
 }
 
-// TestIncludesAreNotPassedOver: what an included file says is not known.
-func TestIncludesAreNotPassedOver(t *testing.T) {
+// TestIncludesAreNotIgnored: what an included file says is not known.
+func TestIncludesAreNotIgnored(t *testing.T) {
 	in := input(pool("/srv/x"))
 	in.Sites[0].Nodes[0].Postgres.Text += "include 'more.conf'\n"
 	for _, u := range respool.Lint(in).Unjudged {

@@ -89,9 +89,9 @@ func (j job) runner(t testing.TB, p *process) *plan.Runner {
 	return r
 }
 
-// TestKilledTasksGoOn kills the program at each of its deeds: before, in and after each
+// TestKilledTasksResume kills the program at each of its deeds: before, in and after each
 // step, and before and after each record. Another one goes on, and comes to the same end.
-func TestKilledTasksGoOn(t *testing.T) {
+func TestKilledTasksResume(t *testing.T) {
 	for _, j := range jobs() {
 		t.Run(j.name, func(t *testing.T) {
 			at := 1
@@ -119,10 +119,10 @@ func TestKilledTasksGoOn(t *testing.T) {
 	}
 }
 
-// TestTheWayBack kills the program, or lets all that it does fail, at each of its deeds, and
+// TestUndoOfTasks kills the program, or lets all that it does fail, at each of its deeds, and
 // takes the task back: the sites are as they were, or one of them has taken over, and then
 // the task can go on.
-func TestTheWayBack(t *testing.T) {
+func TestUndoOfTasks(t *testing.T) {
 	for _, j := range jobs() {
 		t.Run(j.name, func(t *testing.T) {
 			for _, fails := range []bool{false, true} {

@@ -63,9 +63,9 @@ func FuzzParseToken(f *testing.F) {
 	})
 }
 
-// TestEachSiteItsOwnProgram switches over by two programs, of which each reaches one site,
+// TestSeparateProgramPerSite switches over by two programs, of which each reaches one site,
 // and people who pass on tokens.
-func TestEachSiteItsOwnProgram(t *testing.T) {
+func TestSeparateProgramPerSite(t *testing.T) {
 	w := related(t)
 	n, s := (&process{world: w}).sites()
 	token := func(of sdr.Site) sdr.Token {

@@ -119,9 +119,9 @@ func (l *lab) program(s screen, typed string, out, errOut io.Writer) *program {
 	}
 }
 
-// TestMistakesAreUsage: a wrong command line says what is wrong and where to read on, and
+// TestInvalidArgumentsAreUsageErrors: a wrong command line says what is wrong and where to read on, and
 // has a code of its own.
-func TestMistakesAreUsage(t *testing.T) {
+func TestInvalidArgumentsAreUsageErrors(t *testing.T) {
 	l := newLab(t)
 	for args, want := range map[string]string{
 		"lst":                       `unknown command "lst"; did you mean lint or list?`,

@@ -25,7 +25,7 @@ func write(t *testing.T, path, text string) string {
 	return path
 }
 
-func TestLintFindsWhatIsWrong(t *testing.T) {
+func TestLintReportsProblems(t *testing.T) {
 	l, dir := newLab(t), t.TempDir()
 	server := func(name, text string) string { return write(t, filepath.Join(dir, name, "postgresql.conf"), text) }
 	channel := func(here, there string) string {
@@ -76,7 +76,7 @@ func images(t *testing.T) []string {
 	return paths
 }
 
-func TestVolumesAreLookedInto(t *testing.T) {
+func TestVolumeCommands(t *testing.T) {
 	l, volumes := newLab(t), images(t)
 	run := func(args ...string) answer {
 		return l.run(append([]string{"volume", "--volume", volumes[0], "--volume", volumes[1]}, args...)...)

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestSwitchoverThatEndsWithTheOldPrimary: the only standby's manager has just died, so the old
+// TestFailedSwitchoverKeepsTheOldPrimary: the only standby's manager has just died, so the old
 // primary hands over and then takes over again.
-func TestSwitchoverThatEndsWithTheOldPrimary(t *testing.T) {
+func TestFailedSwitchoverKeepsTheOldPrimary(t *testing.T) {
 	longtest.Skip(t, "the primary waits for the target")
 	l := newLab(t, "m1", "m2")
 	ended, cancel := context.WithCancel(t.Context())

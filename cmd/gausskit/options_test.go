@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// TestClusterIsFound: by flags, variables or a member's file; a flag counts for more than
+// TestClusterDiscovery: by flags, variables or a member's file; a flag counts for more than
 // a variable, and that for more than the file.
-func TestClusterIsFound(t *testing.T) {
+func TestClusterDiscovery(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)

@@ -180,9 +180,9 @@ func TestSDRWithoutTheOtherSite(t *testing.T) {
 	}
 }
 
-// TestSDRWhileAStoreIsAway: the site whose store answers is shown, whichever it is, and no
+// TestSDRWithAnUnreachableStore: the site whose store answers is shown, whichever it is, and no
 // task takes the other one for stopped.
-func TestSDRWhileAStoreIsAway(t *testing.T) {
+func TestSDRWithAnUnreachableStore(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 	l.away = southStore

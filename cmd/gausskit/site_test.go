@@ -52,9 +52,9 @@ func (l *lab) follows() {
 	l.t.Fatalf("%s follows nobody:\n%v", l.env["GAUSSKIT_CLUSTER"], l.run("status"))
 }
 
-// TestSitesChangePlaces does what docs/second-site.md says, with the command alone: planned,
+// TestSitesSwapRoles does what docs/second-site.md says, with the command alone: planned,
 // and after the loss of a site.
-func TestSitesChangePlaces(t *testing.T) {
+func TestSitesSwapRoles(t *testing.T) {
 	north := newLab(t, "m1", "m2")
 	south := north.secondSite("south", "s1", "s2")
 	south.run("status").wants(t, exitDone, "south: standby cluster of orders, main standby s", "0 B of WAL behind orders")

@@ -44,9 +44,9 @@ func (l *lab) follow(s screen, until string, args ...string) string {
 	return all.String()
 }
 
-// TestWatchTellsChanges: a line for each change where nobody looks, and a screen that is
+// TestWatchPrintsChanges: a line for each change where nobody looks, and a screen that is
 // left as it was found where somebody does.
-func TestWatchTellsChanges(t *testing.T) {
+func TestWatchPrintsChanges(t *testing.T) {
 	l := newLab(t)
 	l.records(night())
 	l.follow(screen{}, "alarm: "+l.status().Alarms()[0])
@@ -70,8 +70,8 @@ func TestWatchTellsChanges(t *testing.T) {
 	}
 }
 
-// TestWatchSaysWhatIsOld: while the store does not answer, what is shown may be wrong.
-func TestWatchSaysWhatIsOld(t *testing.T) {
+// TestWatchMarksStaleData: while the store does not answer, what is shown may be wrong.
+func TestWatchMarksStaleData(t *testing.T) {
 	l := newLab(t)
 	l.records(night())
 	p := l.program(screen{}, "", io.Discard, io.Discard)

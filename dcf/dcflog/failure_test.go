@@ -129,10 +129,10 @@ func (l *ledger) awaitCount(t testing.TB, n int) {
 	}
 }
 
-// TestNothingAcknowledgedIsLost kills the leader, then the next one, lets the last
+// TestNoAcknowledgedWriteIsLost kills the leader, then the next one, lets the last
 // node decide alone, brings the others back, and returns to normal mode, all while
 // others write.
-func TestNothingAcknowledgedIsLost(t *testing.T) {
+func TestNoAcknowledgedWriteIsLost(t *testing.T) {
 	l := &ledger{acked: map[string]uint64{}, lost: map[string]bool{}}
 	all := processes(t, groupOf(t, 3))
 	launchAll(t, all)

@@ -70,7 +70,7 @@ func library(t testing.TB, id int) string {
 	if shared.skip != "" {
 		t.Skip(shared.skip)
 	}
-	longtest.Skip(t, "groups take seconds for an election", "TestGroup", "TestEachWriteHasTheOutcomeThatTheLogHas")
+	longtest.Skip(t, "groups take seconds for an election", "TestGroup", "TestWriteOutcomesMatchTheLog")
 	path := filepath.Join(shared.dir, fmt.Sprintf("libdcf-%d.so", id))
 	if _, err := os.Stat(path); err == nil {
 		return path

@@ -11,10 +11,10 @@ import (
 	"github.com/gausskit/gausskit/dcf/dcflog"
 )
 
-// TestEachWriteHasTheOutcomeThatTheLogHas plays random logs: entries of this node and
+// TestWriteOutcomesMatchTheLog plays random logs: entries of this node and
 // of others, told before and after their places are known, and places that nobody is
 // told of. In the end no write may be open, and each outcome must be the log's.
-func TestEachWriteHasTheOutcomeThatTheLogHas(t *testing.T) {
+func TestWriteOutcomesMatchTheLog(t *testing.T) {
 	for seed := range uint64(2000) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		ws := dcflog.NewWrites()
@@ -61,7 +61,7 @@ func TestEachWriteHasTheOutcomeThatTheLogHas(t *testing.T) {
 	}
 }
 
-func TestForgottenWritesAreNotEndedTwice(t *testing.T) {
+func TestAbandonedWritesCompleteOnlyOnce(t *testing.T) {
 	ws := dcflog.NewWrites()
 	a, b := ws.Begin(), ws.Begin()
 	ws.Placed(a, 1)

@@ -162,7 +162,7 @@ func TestErrors(t *testing.T) {
 	workers.Wait()
 }
 
-func TestWhatIsNoLibrary(t *testing.T) {
+func TestOpenRejectsOtherFiles(t *testing.T) {
 	if !clib.Enabled {
 		t.Skip("built without cgo")
 	}

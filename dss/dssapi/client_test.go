@@ -157,9 +157,9 @@ func TestReadWriteSeek(t *testing.T) {
 	})
 }
 
-// TestRefusedBeforeTheLibrary is about calls that the library takes and should
+// TestInvalidCallsDoNotReachTheLibrary is about calls that the library takes and should
 // not: it would write to another place, or say that all went well.
-func TestRefusedBeforeTheLibrary(t *testing.T) {
+func TestInvalidCallsDoNotReachTheLibrary(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		ctx := t.Context()
 		create(t, c, dir+"/f", random(1024))

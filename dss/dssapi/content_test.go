@@ -101,9 +101,9 @@ func TestWritesIntoGapsAreRead(t *testing.T) {
 	})
 }
 
-// TestWritersBehindTheEnd has many who make one file longer, by two names and by the one
+// TestWritesBeyondTheEnd has many who make one file longer, by two names and by the one
 // that it had before: zeros that one needs must not cover what another has written.
-func TestWritersBehindTheEnd(t *testing.T) {
+func TestWritesBeyondTheEnd(t *testing.T) {
 	bothWays(t, func(t *testing.T, c *dss.Client, dir string) {
 		const writers, blocks = 16, 20
 		create(t, c, dir+"/old", nil)

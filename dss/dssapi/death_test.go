@@ -69,11 +69,11 @@ var calls = map[string]func(ctx context.Context, c *dss.Client, dir string, f *d
 
 func second(_ any, err error) error { return err }
 
-// TestFirstCallAfterTheServersDeath is about a process with the library in it. The
+// TestFirstCallAfterAServerCrash is about a process with the library in it. The
 // library says of most changes that they went well; they must count as uncertain, and
 // what only looks as cut off. The next call ends the process without a word of Go: the
 // rule that the helper is for.
-func TestFirstCallAfterTheServersDeath(t *testing.T) {
+func TestFirstCallAfterAServerCrash(t *testing.T) {
 	server, cfg := newServer(t)
 	type victim struct {
 		cmd *exec.Cmd
@@ -153,9 +153,9 @@ func prepare(ctx context.Context, c *dss.Client, dir string) (*dss.File, error) 
 	return f, err
 }
 
-// TestChangesAfterARestartHappen kills and starts the server while its clients are
+// TestChangesApplyAfterARestart kills and starts the server while its clients are
 // quiet. Whoever then hears that a change went well finds it.
-func TestChangesAfterARestartHappen(t *testing.T) {
+func TestChangesApplyAfterARestart(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Threads = 1
 	c := withHelper(t, cfg)
@@ -189,8 +189,8 @@ func TestChangesAfterARestartHappen(t *testing.T) {
 	}
 }
 
-// TestWritesWithoutAServerEnd has one that needs room: the library asks for it for ever.
-func TestWritesWithoutAServerEnd(t *testing.T) {
+// TestWritesWithoutAServerDoNotHang has one that needs room: the library asks for it for ever.
+func TestWritesWithoutAServerDoNotHang(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Threads = 1 // another one would have to connect before it can write
 	c := withHelper(t, cfg)

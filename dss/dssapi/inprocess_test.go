@@ -121,7 +121,7 @@ func TestOlderLibraryLacksOneCall(t *testing.T) {
 	check(t, f.Truncate(t.Context(), 1<<20))
 }
 
-func TestOpenSaysWhy(t *testing.T) {
+func TestOpenReportsTheCause(t *testing.T) {
 	good := config(t)
 	for _, test := range []struct {
 		want string

@@ -20,11 +20,11 @@ import (
 
 var update = flag.Bool("update", false, "write testdata anew, from the library that the test runs on")
 
-// TestMannersOfTheLibrary compares what libdssapi does, without this package around it,
+// TestLibraryQuirks compares what libdssapi does, without this package around it,
 // with what was recorded from real ones: that of the sources of June 2026, and that of
 // 7.0.0-RC2. The stand-ins must do the same: a test on them is worth as much as they are
 // alike.
-func TestMannersOfTheLibrary(t *testing.T) {
+func TestLibraryQuirks(t *testing.T) {
 	if shared.stub.Library == "" {
 		server, cfg := newServer(t)
 		testManners(t, server, cfg, "manners.txt", "manners-release.txt")

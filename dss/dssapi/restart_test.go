@@ -143,7 +143,7 @@ func (w *writer) verify(ctx context.Context) error {
 	return nil
 }
 
-func TestOpenFilesAreOpenedAgain(t *testing.T) {
+func TestOpenFilesAreReopened(t *testing.T) {
 	server, cfg := newServer(t)
 	c := withHelper(t, cfg)
 	ctx := t.Context()
@@ -189,8 +189,8 @@ func nextSecond(t *testing.T, c *dss.Client) {
 	waitFor(t, func() bool { return now().After(first) })
 }
 
-// TestCutOffChangesAreUncertain kills the server while it holds requests.
-func TestCutOffChangesAreUncertain(t *testing.T) {
+// TestInterruptedChangesAreUncertain kills the server while it holds requests.
+func TestInterruptedChangesAreUncertain(t *testing.T) {
 	server, cfg := newServer(t)
 	cfg.Threads = 2
 	c := withHelper(t, cfg)
@@ -288,7 +288,7 @@ func TestStuckHelpersAreReplaced(t *testing.T) {
 	waitFor(t, func() bool { _, err := c.Stat(t.Context(), "+data"); return err == nil })
 }
 
-func TestStandbyErrorsMean(t *testing.T) {
+func TestStandbyErrorsAreClassified(t *testing.T) {
 	cfg := newStandby(t)
 	c := withHelper(t, cfg)
 	_, err := c.Stat(t.Context(), "+data/no")
@@ -315,9 +315,9 @@ func TestStandbyErrorsMean(t *testing.T) {
 	}
 }
 
-// TestStandbysKnowOldLengths has a file that became longer elsewhere. Zeros for what this
+// TestStandbysHaveStaleLengths has a file that became longer elsewhere. Zeros for what this
 // instance takes for a gap would cover what was written there.
-func TestStandbysKnowOldLengths(t *testing.T) {
+func TestStandbysHaveStaleLengths(t *testing.T) {
 	cfg := newStandby(t)
 	ctx := t.Context()
 	a, b := withHelper(t, cfg), withHelper(t, cfg)
@@ -336,7 +336,7 @@ func TestStandbysKnowOldLengths(t *testing.T) {
 	wantContent(t, f, want)
 }
 
-func TestCloseLeavesNothing(t *testing.T) {
+func TestCloseLeaksNothing(t *testing.T) {
 	for _, way := range []struct {
 		name string
 		open func(context.Context, dss.ClientConfig) (*dss.Client, error)

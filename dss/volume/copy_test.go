@@ -79,8 +79,8 @@ func TestCopyOut(t *testing.T) {
 	}
 }
 
-// TestCopyOutOfDamage: the rest is copied, and the error names what is not.
-func TestCopyOutOfDamage(t *testing.T) {
+// TestCopyOutOfADamagedVolume: the rest is copied, and the error names what is not.
+func TestCopyOutOfADamagedVolume(t *testing.T) {
 	img := writeImage(groupSpec{name: "data", volumes: []int64{50}, tree: []item{file("a", "A"), file("b", "B"), file("c", "C")}})
 	vol, off := img.at(img.paths["b"], sizeTable)
 	img.change(vol, off, sizeTable, false, func(b []byte) { b[300]++ })
@@ -91,8 +91,8 @@ func TestCopyOutOfDamage(t *testing.T) {
 	}
 }
 
-// TestCopyOutEnds leaves no half of a file when its context ends.
-func TestCopyOutEnds(t *testing.T) {
+// TestCopyOutTerminates leaves no half of a file when its context ends.
+func TestCopyOutTerminates(t *testing.T) {
 	g := writeImage(groupSpec{name: "data", volumes: []int64{50}, tree: []item{file("a", "A")}}).open(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	why := errors.New("the operator has had enough")

@@ -386,7 +386,7 @@ func (f failing) ReadAt(p []byte, off int64) (int, error) {
 	return f.ReaderAt.ReadAt(p, off)
 }
 
-func TestReadErrorsSayWhere(t *testing.T) {
+func TestReadErrorsHaveLocations(t *testing.T) {
 	img := writeImage(sample())
 	data := idAt(img.space[idAt(img.space[idAt(img.nodeBytes(img.paths["one"]), nodeEntry)], spaceIDs)], spaceIDs)
 	vol, off := img.at(data, img.au)

@@ -38,7 +38,7 @@ func sample() groupSpec {
 	}
 }
 
-func TestSampleIsSound(t *testing.T) {
+func TestSampleHasNoFindings(t *testing.T) {
 	g := writeImage(sample()).open(t)
 	list, done := check(t, g)
 	for _, f := range list {

@@ -89,7 +89,7 @@ func content(it item, page int64) []byte {
 	return data
 }
 
-func TestWhatWasWrittenIsRead(t *testing.T) {
+func TestWrittenFilesReadBack(t *testing.T) {
 	for seed := range uint64(8) {
 		r := rand.New(rand.NewPCG(seed, 5))
 		spec := groupSpec{name: "prop", au: minAU + int64(r.IntN(3))<<20, software: uint32(r.IntN(4)), page: pageSize / 2 << r.IntN(3)}

@@ -71,8 +71,8 @@ func TestPendingRedo(t *testing.T) {
 	}
 }
 
-// TestTornRedoIsNoRedo damages a batch: a server takes it as never written.
-func TestTornRedoIsNoRedo(t *testing.T) {
+// TestTornRedoIsIgnored damages a batch: a server takes it as never written.
+func TestTornRedoIsIgnored(t *testing.T) {
 	spec := sample()
 	spec.pending = pendingSample()
 	whole := writeImage(spec)

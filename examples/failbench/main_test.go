@@ -129,7 +129,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestPatroniIsLeftOutWhereItIsMissing(t *testing.T) {
+func TestMissingPatroniIsSkipped(t *testing.T) {
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
 		t.Skipf("no real servers: %v", err)
 	}

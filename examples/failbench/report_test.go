@@ -106,7 +106,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestQuorumModeDiffersInQuorumAlone(t *testing.T) {
+func TestQuorumModeChangesOnlyTheQuorumSetting(t *testing.T) {
 	lease, quorum := settingsOf(modeLease, time.Second), settingsOf(modeQuorum, time.Second)
 	if !quorum.Durability.Quorum || lease.Durability.Quorum {
 		t.Errorf("lease %+v, quorum %+v", lease.Durability, quorum.Durability)

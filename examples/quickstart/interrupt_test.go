@@ -276,8 +276,8 @@ func TestInterruptWithAFrozenManager(t *testing.T) {
 	}
 }
 
-// TestReaderGoesAway: quickstart | head.
-func TestReaderGoesAway(t *testing.T) {
+// TestOutputPipeIsClosed: quickstart | head.
+func TestOutputPipeIsClosed(t *testing.T) {
 	t.Parallel()
 	p := startProgram(t, "-engine=sim", "-ttl=1s")
 	p.lines(8)

@@ -145,7 +145,7 @@ const (
 	transfer
 )
 
-func TestLocksAsCMGivesThem(t *testing.T) {
+func TestLocksBehaveAsInCM(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002, 6003)
 	one.admit(6001, 6002)
@@ -252,9 +252,9 @@ func TestListsReachTheClients(t *testing.T) {
 	}
 }
 
-// TestCutOffFromTheStore: nobody is told that a lock is free by an agent that
+// TestStoreIsUnreachable: nobody is told that a lock is free by an agent that
 // does not know; heartbeats go on.
-func TestCutOffFromTheStore(t *testing.T) {
+func TestStoreIsUnreachable(t *testing.T) {
 	store := newStore(t)
 	one, two := newHost(t, store, 6001), newHost(t, store, 6002)
 	one.admit(6001, 6002)
@@ -336,7 +336,7 @@ func TestSilentClientsAreDropped(t *testing.T) {
 	expect(t, loud, owner, 0, cmagent.CodeNoOwner, 0)
 }
 
-func TestAgentThatEndsSaysSo(t *testing.T) {
+func TestAgentAnnouncesItsShutdown(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001)
 	c := h.dial(6001)
@@ -358,7 +358,7 @@ func TestAgentThatEndsSaysSo(t *testing.T) {
 	}
 }
 
-func TestWhoIsNotServed(t *testing.T) {
+func TestRejectedClients(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	for _, x := range []struct {
 		resource string
@@ -430,7 +430,7 @@ func TestOneAgentPerSocket(t *testing.T) {
 	}
 }
 
-func TestConfigIsChecked(t *testing.T) {
+func TestConfigIsValidated(t *testing.T) {
 	for _, cfg := range []cmagent.Config{
 		{},
 		{Path: "/x", AnswerLimit: time.Minute, Instances: []cmagent.Local{{ID: 1}}},
@@ -442,9 +442,9 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-// TestQuestionsOfBefore: the library sends what it was asked without a link before
+// TestStaleRequests: the library sends what it was asked without a link before
 // it says who it is. Nobody may take an answer to that for another.
-func TestQuestionsOfBefore(t *testing.T) {
+func TestStaleRequests(t *testing.T) {
 	h := newHost(t, newStore(t), 6001)
 	h.admit(6001, 6002)
 	if code, err := h.group.Lock(t.Context(), cmagent.LockReformer, 6002); code != cmagent.CodeDone {

@@ -135,7 +135,7 @@ func TestRepeatedTransfersWriteNothing(t *testing.T) {
 	}
 }
 
-func TestWrongRecordsAreRefused(t *testing.T) {
+func TestInvalidRecordsAreRejected(t *testing.T) {
 	store := newStore(t)
 	g, err := cmagent.NewGroup(store, "c", "dss")
 	if err != nil {

@@ -54,9 +54,9 @@ func TestSimFailover(t *testing.T) {
 	}
 }
 
-// TestSimRewrittenMeanwhile: the kernel hands the primary over while an instance
+// TestSimFileIsRewrittenConcurrently: the kernel hands the primary over while an instance
 // joins. Both changes are in the file, and nobody gets an error.
-func TestSimRewrittenMeanwhile(t *testing.T) {
+func TestSimFileIsRewrittenConcurrently(t *testing.T) {
 	f := simFile(t, "REFORMER_ID = 0\nBITMAP_ONLINE = 3\n")
 	rewrites := 0
 	join := func(s *cmagent.SimState) error {
@@ -85,7 +85,7 @@ func TestSimRewrittenMeanwhile(t *testing.T) {
 	}
 }
 
-func TestSimFilesThatAreWrong(t *testing.T) {
+func TestInvalidSimFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                     "REFORMER_ID is missing",
 		"REFORMER_ID = 0\n":                    "BITMAP_ONLINE is missing",

@@ -87,7 +87,7 @@ type server struct {
 
 func newServer(t *testing.T) *server {
 	t.Helper()
-	longtest.Skip(t, "guards are waited for", "TestForsakenServerIsEndedInTime", "TestLateCallsDoNothing")
+	longtest.Skip(t, "guards are waited for", "TestAbandonedServerIsKilledInTime", "TestLateCallsDoNothing")
 	s := &server{dir: filepath.Join(t.TempDir(), "data"), end: make(chan error, 1)}
 	program := filepath.Join(t.TempDir(), "postgres")
 	sleep, err := exec.LookPath("sleep")
@@ -183,7 +183,7 @@ func (s *server) lives(t *testing.T) {
 	}
 }
 
-func TestForsakenServerIsEndedInTime(t *testing.T) {
+func TestAbandonedServerIsKilledInTime(t *testing.T) {
 	s := newServer(t)
 	g := s.open(t)
 	began, within, err := arm(g)
@@ -229,9 +229,9 @@ func TestFrozenManager(t *testing.T) {
 	_ = manager.Wait()
 }
 
-// TestGuardIsHeldUp: it hears too late that it was fed in time. The server is ended all the
+// TestGuardIsDelayed: it hears too late that it was fed in time. The server is ended all the
 // same, and the manager learns that.
-func TestGuardIsHeldUp(t *testing.T) {
+func TestGuardIsDelayed(t *testing.T) {
 	s := newServer(t)
 	g := s.open(t)
 	if _, _, err := arm(g); err != nil {
@@ -280,8 +280,8 @@ func TestNextManagerTakesTheGuardOver(t *testing.T) {
 	}
 }
 
-// TestDisarmedGuardHasEnded when Disarm returns, also the one that a killed manager left.
-func TestDisarmedGuardHasEnded(t *testing.T) {
+// TestDisarmedGuardExits when Disarm returns, also the one that a killed manager left.
+func TestDisarmedGuardExits(t *testing.T) {
 	s := newServer(t)
 	for range 10 {
 		manager := s.manage(t)
@@ -381,7 +381,7 @@ func TestLateCallsDoNothing(t *testing.T) {
 	}
 }
 
-func TestConfigIsChecked(t *testing.T) {
+func TestConfigIsValidated(t *testing.T) {
 	_, err := guard.New(guard.Config{DataDir: "data", RunDir: "/" + strings.Repeat("x", 120)})
 	for _, word := range []string{"Helper is missing", `DataDir "data"`, "too long"} {
 		if err == nil || !strings.Contains(err.Error(), word) {

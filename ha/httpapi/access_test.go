@@ -115,8 +115,8 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// TestErrorsOfPaths: what there is not, and what is there for other methods.
-func TestErrorsOfPaths(t *testing.T) {
+// TestPathErrors: what there is not, and what is there for other methods.
+func TestPathErrors(t *testing.T) {
 	inLab(t, 1, nil, func(l *lab) {
 		for _, c := range []struct {
 			method, path string
@@ -140,8 +140,8 @@ func TestErrorsOfPaths(t *testing.T) {
 	})
 }
 
-// TestRateOfRequests: one client that asks too much does not keep another from asking.
-func TestRateOfRequests(t *testing.T) {
+// TestRequestRateLimit: one client that asks too much does not keep another from asking.
+func TestRequestRateLimit(t *testing.T) {
 	inLab(t, 1, nil, func(l *lab) {
 		refused := 0
 		for range 400 {

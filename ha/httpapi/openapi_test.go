@@ -114,8 +114,8 @@ func TestDescriptionHasAllPaths(t *testing.T) {
 	}
 }
 
-// TestAnswersAreAsDescribed asks for everything that a member can be asked for.
-func TestAnswersAreAsDescribed(t *testing.T) {
+// TestResponsesMatchTheDescription asks for everything that a member can be asked for.
+func TestResponsesMatchTheDescription(t *testing.T) {
 	doc := readDescription(t)
 	inLab(t, 3, nil, func(l *lab) {
 		primary := l.status().Primary

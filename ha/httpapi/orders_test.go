@@ -57,8 +57,8 @@ func TestSwitchoverByHTTP(t *testing.T) {
 	})
 }
 
-// TestRefusedOrder: the answer has the reason for each member.
-func TestRefusedOrder(t *testing.T) {
+// TestRejectedRequest: the answer has the reason for each member.
+func TestRejectedRequest(t *testing.T) {
 	inLab(t, 2, nil, func(l *lab) {
 		primary := l.status().Primary
 		var e httpapi.Error
@@ -72,9 +72,9 @@ func TestRefusedOrder(t *testing.T) {
 	})
 }
 
-// TestLongOrder: what takes longer than the caller is kept waiting goes on, and its answer
+// TestLongRunningRequest: what takes longer than the caller is kept waiting goes on, and its answer
 // can be had later.
-func TestLongOrder(t *testing.T) {
+func TestLongRunningRequest(t *testing.T) {
 	inLab(t, 2, func(c *httpapi.Config) { c.OrderWait = time.Millisecond }, func(l *lab) {
 		var result httpapi.OrderResult
 		primary := l.status().Primary

@@ -39,9 +39,9 @@ func memberHandler(t *testing.T) *httpapi.Handler {
 	return api
 }
 
-// TestMembersAskEachOther over a real connection: who is known gets the manager's answer,
+// TestMembersQueryEachOther over a real connection: who is known gets the manager's answer,
 // nobody else gets one, and a token does not follow a redirect.
-func TestMembersAskEachOther(t *testing.T) {
+func TestMembersQueryEachOther(t *testing.T) {
 	http1 := httptest.NewServer(memberHandler(t))
 	defer http1.Close()
 	elsewhere := httptest.NewServer(http.RedirectHandler(http1.URL+"/api/v1/member/pledge", http.StatusTemporaryRedirect))

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/httpapi"
 )
 
-func TestDryRunOfAnOrderReturnsItsPlan(t *testing.T) {
+func TestDryRunReturnsThePlan(t *testing.T) {
 	inLab(t, 3, nil, func(l *lab) {
 		before, to := l.status(), l.standby()
 		var plan ha.Plan

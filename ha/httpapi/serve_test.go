@@ -192,8 +192,8 @@ func TestEvents(t *testing.T) {
 	t.Logf("ended in %v", time.Since(begin))
 }
 
-// TestEventsWhileTheStoreIsAway: the last status comes again, and says that it is old.
-func TestEventsWhileTheStoreIsAway(t *testing.T) {
+// TestEventsWithAnUnreachableStore: the last status comes again, and says that it is old.
+func TestEventsWithAnUnreachableStore(t *testing.T) {
 	s := serve(t, nil)
 	unreachable := false
 	for e := range s.events(t) {
@@ -217,9 +217,9 @@ func TestEventsWhileTheStoreIsAway(t *testing.T) {
 	t.Error("the stream has ended")
 }
 
-// TestListenersAreFew: those beyond the limit are told so, and a place is free again when
+// TestListenerLimit: those beyond the limit are told so, and a place is free again when
 // one has gone.
-func TestListenersAreFew(t *testing.T) {
+func TestListenerLimit(t *testing.T) {
 	s := serve(t, nil)
 	ctx, leave := context.WithCancel(t.Context())
 	open := func(ctx context.Context) int {
@@ -250,9 +250,9 @@ func TestListenersAreFew(t *testing.T) {
 	}
 }
 
-// TestConnectionsAreFew: clients that open connections and say nothing leave room for the
+// TestConnectionLimit: clients that open connections and say nothing leave room for the
 // load balancer, and for the rest of the member's process.
-func TestConnectionsAreFew(t *testing.T) {
+func TestConnectionLimit(t *testing.T) {
 	s := serve(t, nil)
 	address := strings.TrimPrefix(s.url, "http://")
 	var all []net.Conn

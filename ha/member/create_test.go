@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 )
 
-func TestMemberWithACopyProgramCreatesNoDatabaseUnasked(t *testing.T) {
+func TestMemberWithACopyProgramCreatesNoDatabaseByDefault(t *testing.T) {
 	for _, test := range []struct {
 		copy           []string
 		create, noInit bool

@@ -67,9 +67,9 @@ func (launcher) Launch(context.Context, control.Config, *zap.Logger) (control.Pr
 	return nil, errors.New("launched")
 }
 
-// TestLostStoreSectionFoundsNoCluster: a member of a real cluster whose file lost its store
+// TestMissingStoreSectionCreatesNoCluster: a member of a real cluster whose file lost its store
 // must not start a store of its own.
-func TestLostStoreSectionFoundsNoCluster(t *testing.T) {
+func TestMissingStoreSectionCreatesNoCluster(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // for the server's user
 		t.Fatal(err)

@@ -55,8 +55,8 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-// TestAsPeopleSaveThem: one file in many forms is one configuration.
-func TestAsPeopleSaveThem(t *testing.T) {
+// TestEncodingsAndLineEndings: one file in many forms is one configuration.
+func TestEncodingsAndLineEndings(t *testing.T) {
 	text := sampleText(t)
 	want, err := member.Parse("a", []byte(text))
 	if err != nil {
@@ -119,8 +119,8 @@ func shown(t *testing.T, c member.Config) string {
 	return string(text)
 }
 
-// TestWrittenAndRead: a program that makes configurations writes what Load reads.
-func TestWrittenAndRead(t *testing.T) {
+// TestConfigRoundTrip: a program that makes configurations writes what Load reads.
+func TestConfigRoundTrip(t *testing.T) {
 	for _, file := range []string{sample, "testdata/complete.yaml"} {
 		want, err := member.Load(file)
 		if err != nil {
@@ -137,8 +137,8 @@ func TestWrittenAndRead(t *testing.T) {
 	}
 }
 
-// TestAllProblemsAtOnce: each with its place, and the name that was meant.
-func TestAllProblemsAtOnce(t *testing.T) {
+// TestAllProblemsAreReported: each with its place, and the name that was meant.
+func TestAllProblemsAreReported(t *testing.T) {
 	_, err := member.Parse("m1.yaml", []byte(`cluster: Or ders
 name: m1
 adress: 10.0.0.11:5432
@@ -315,7 +315,7 @@ func TestSecretsStayHidden(t *testing.T) {
 	}
 }
 
-func TestSecretsThatEverybodyReads(t *testing.T) {
+func TestWorldReadableSecrets(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "secret")
 	text := strings.Replace(sampleText(t), "/etc/gausskit/replication", file, 1)
 	for mode, warnings := range map[os.FileMode]int{0o600: 0, 0o640: 0, 0o644: 1} {

@@ -24,9 +24,9 @@ import (
 	"github.com/gausskit/gausskit/ha/member"
 )
 
-// TestReloadCutsNothingOff: clients of all kinds ask all the time while the configuration
+// TestReloadInterruptsNothing: clients of all kinds ask all the time while the configuration
 // is read again and again, and each gets its answer.
-func TestReloadCutsNothingOff(t *testing.T) {
+func TestReloadInterruptsNothing(t *testing.T) {
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
 	m, err := member.Start(t.Context(), cfg)

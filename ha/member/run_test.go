@@ -99,9 +99,9 @@ func read(at, path string) string {
 	return string(text)
 }
 
-// TestStoreIsAway: the member starts, answers, takes a new configuration and ends while
+// TestStartWithAnUnreachableStore: the member starts, answers, takes a new configuration and ends while
 // etcd is away.
-func TestStoreIsAway(t *testing.T) {
+func TestStartWithAnUnreachableStore(t *testing.T) {
 	longtest.Skip(t, "it waits for a store that is away")
 	cfg := newConfig(t)
 	cfg.HTTP.OpenRead = true
@@ -293,8 +293,8 @@ func TestSetupOfOpenGauss(t *testing.T) {
 	must(t, err)
 }
 
-// TestHooksSayNo: by their exit code, or when they do not end.
-func TestHooksSayNo(t *testing.T) {
+// TestHooksVeto: by their exit code, or when they do not end.
+func TestHooksVeto(t *testing.T) {
 	for name, tt := range map[string]struct {
 		script string
 		limit  time.Duration
@@ -319,8 +319,8 @@ func TestHooksSayNo(t *testing.T) {
 	}
 }
 
-// TestServeTriesAgain: an address that is taken is served as soon as it is free.
-func TestServeTriesAgain(t *testing.T) {
+// TestServeRetries: an address that is taken is served as soon as it is free.
+func TestServeRetries(t *testing.T) {
 	cfg := newConfig(t)
 	taken, err := net.Listen("tcp", cfg.HTTP.Listen)
 	must(t, err)

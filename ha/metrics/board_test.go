@@ -27,9 +27,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestBoardHasAnswers: a real Prometheus reads three members, and has an answer to each
+// TestDashboardQueriesReturnData: a real Prometheus reads three members, and has an answer to each
 // question of the board, but for those about what has gone wrong.
-func TestBoardHasAnswers(t *testing.T) {
+func TestDashboardQueriesReturnData(t *testing.T) {
 	longtest.Skip(t, "Prometheus collects for some seconds")
 	program, err := exec.LookPath("prometheus")
 	if err != nil {

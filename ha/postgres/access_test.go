@@ -20,9 +20,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestClientsGetIn: rules for clients, and the role and the database that they use, are
+// TestClientsCanConnect: rules for clients, and the role and the database that they use, are
 // there at the first start of a cluster.
-func TestClientsGetIn(t *testing.T) {
+func TestClientsCanConnect(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newMember(t, tempDir(t), "m1")
@@ -112,8 +112,8 @@ func TestAccessChangesUnderWrites(t *testing.T) {
 	must(t, w.failed)
 }
 
-// TestSetupThatFails leaves no data behind.
-func TestSetupThatFails(t *testing.T) {
+// TestFailingSetup leaves no data behind.
+func TestFailingSetup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newMember(t, tempDir(t), "m1")
@@ -151,9 +151,9 @@ func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 	run(sql+"\n", "postgres", "--single", "-D", m.cfg.DataDir, "postgres")
 }
 
-// TestAdoptedDatabaseTakesMembers: nobody has made the role by which members come in,
+// TestAdoptedDatabaseAdmitsMembers: nobody has made the role by which members come in,
 // or one without the rights.
-func TestAdoptedDatabaseTakesMembers(t *testing.T) {
+func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
 	needPostgres(t)
 	for name, before := range map[string]string{"no role": "SELECT 1", "without rights": "CREATE ROLE gausskit PASSWORD 'p:a\\ss''wo rd'",
 		"password as releases before 14 store it": "SET password_encryption = md5; CREATE ROLE gausskit PASSWORD 'p:a\\ss''wo rd'"} {
@@ -179,9 +179,9 @@ func TestAdoptedDatabaseTakesMembers(t *testing.T) {
 	}
 }
 
-// TestRoleOfTheMembersIsLocked, or expires, while the database runs: what streams goes on,
+// TestReplicationRoleIsLocked, or expires, while the database runs: what streams goes on,
 // and nobody comes back.
-func TestRoleOfTheMembersIsLocked(t *testing.T) {
+func TestReplicationRoleIsLocked(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, change := range []string{"VALID UNTIL '2020-01-01'", "NOLOGIN", "CONNECTION LIMIT 0"} {
 		a.exec(ctx, t, "ALTER ROLE gausskit "+change, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
@@ -206,9 +206,9 @@ func TestRoleOfTheMembersIsLocked(t *testing.T) {
 	a.exec(ctx, t, "CREATE TABLE confirmed (x int)")
 }
 
-// TestMemberThatIsTurnedAwaySaysWhatToDo: the role is missing on a server that another
+// TestRejectedMemberGivesAdvice: the role is missing on a server that another
 // program manages.
-func TestMemberThatIsTurnedAwaySaysWhatToDo(t *testing.T) {
+func TestRejectedMemberGivesAdvice(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -54,9 +54,9 @@ func (m *member) runByHand(ctx context.Context, t testing.TB) {
 	})
 }
 
-// TestStreamingStandbyIsNotMovedToARefusal: another manager's standby streams under its own
+// TestStreamIsKeptIfAReconnectWouldFail: another manager's standby streams under its own
 // role, and the primary does not admit the members' role yet.
-func TestStreamingStandbyIsNotMovedToARefusal(t *testing.T) {
+func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	primary := newMember(t, tempDir(t), "m1")

@@ -75,9 +75,9 @@ func (m *member) fill(ctx context.Context, t testing.TB, key string, n int) {
 	}
 }
 
-// TestLogThatALostPrimaryHadNotArchived reaches the archive before the data follow
+// TestUnarchivedWALOfALostPrimary reaches the archive before the data follow
 // another server, are rewound or copied, also when the archive comes back later.
-func TestLogThatALostPrimaryHadNotArchived(t *testing.T) {
+func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		diverged bool // it has log that its heir lacks
@@ -127,9 +127,9 @@ func TestLogThatALostPrimaryHadNotArchived(t *testing.T) {
 	}
 }
 
-// TestLogThatWentWithAPrimary: the machine never comes back. Its heir has the log,
+// TestWALOfADestroyedPrimaryIsArchived: the machine never comes back. Its heir has the log,
 // and gives the archive what it finds missing.
-func TestLogThatWentWithAPrimary(t *testing.T) {
+func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
 	ctx := testContext(t)
 	needPostgres(t)
 	base := tempDir(t)
@@ -202,9 +202,9 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 	}
 }
 
-// TestLogThatOnlyALibraryArchives: the server has to do it, before its data follow
+// TestWALIsArchivedThroughALibrary: the server has to do it, before its data follow
 // another one, or later as a primary.
-func TestLogThatOnlyALibraryArchives(t *testing.T) {
+func TestWALIsArchivedThroughALibrary(t *testing.T) {
 	needPostgres(t)
 	bin, err := postgres.FindBinaries(t.Context())
 	must(t, err)
@@ -244,9 +244,9 @@ func TestLogThatOnlyALibraryArchives(t *testing.T) {
 	}
 }
 
-// TestOldSegmentsArePutAsideWithoutACopy: an archive that was away for a day leaves more
+// TestOldSegmentsAreMovedToTheBacklog: an archive that was away for a day leaves more
 // than there may be room for twice. What the server still reads stays where it is.
-func TestOldSegmentsArePutAsideWithoutACopy(t *testing.T) {
+func TestOldSegmentsAreMovedToTheBacklog(t *testing.T) {
 	needPostgres(t)
 	base := tempDir(t)
 	m := newMember(t, base, "m1")

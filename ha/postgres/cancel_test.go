@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestWhatEndsTheWaitForStandbys shows what docs/modes.md says of the server: a timeout of the
+// TestInterruptedWaitForStandbys shows what docs/modes.md says of the server: a timeout of the
 // statement leaves a commit waiting, and a cancelled one is answered as if it were confirmed.
-func TestWhatEndsTheWaitForStandbys(t *testing.T) {
+func TestInterruptedWaitForStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")

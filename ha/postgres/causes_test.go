@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestReasonOfAFailedStart stands in the error, wherever the server logs it.
-func TestReasonOfAFailedStart(t *testing.T) {
+// TestFailedStartReportsTheCause stands in the error, wherever the server logs it.
+func TestFailedStartReportsTheCause(t *testing.T) {
 	needPostgres(t)
 	for name, parameters := range map[string]map[string]string{
 		"standard error": {},
@@ -92,8 +92,8 @@ func TestDamagedControlFile(t *testing.T) {
 	}
 }
 
-// TestWayThatIsClosed: New says so, and not a server two minutes later.
-func TestWayThatIsClosed(t *testing.T) {
+// TestUnreachableUpstream: New says so, and not a server two minutes later.
+func TestUnreachableUpstream(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
 		t.Skip("only root can run the server as somebody else")
@@ -128,9 +128,9 @@ func TestUnsoundReleases(t *testing.T) {
 	}
 }
 
-// TestArchiveIsNotAskedAllTheTime: a standby that waits runs restore_command once in
+// TestArchiveIsNotPolledContinuously: a standby that waits runs restore_command once in
 // each interval.
-func TestArchiveIsNotAskedAllTheTime(t *testing.T) {
+func TestArchiveIsNotPolledContinuously(t *testing.T) {
 	needPostgres(t)
 	for name, set := range map[string]func(*testing.T, *member){
 		"parameter": func(_ *testing.T, m *member) { m.cfg.Parameters["restore_command"] = "/bin/false" },

@@ -63,25 +63,25 @@ const testPassword = postgres.Secret(`p:a\ss'wo rd`)
 // the time, a failover, what people meet first, and one case of each fault from the field
 // that takes a few seconds at most.
 func everyday() []string {
-	const law = "TestEngineKeepsTheContract/"
+	const law = "TestEngineConformance/"
 	return []string{
 		law + "StandbyFollowsItsUpstream", law + "PromotionBringsTheSyncSet", law + "AcknowledgedSurvivesKill", law + "RejoinLosesOnlyTheDivergedTail",
-		"TestManagerThatRestartsTakesOver", "TestOccupiedPort", "TestDataTheServerWouldRefuse", "TestServerThatDiesTellsWhy", "TestWriteProbe", "TestSecretsStaySecret",
+		"TestManagerThatRestartsTakesOver", "TestOccupiedPort", "TestDataThatTheServerWouldReject", "TestServerExitReportsTheCause", "TestWriteProbe", "TestSecretsStaySecret",
 		// Processes and sessions.
-		"TestServerWhoseDirectoryMoved", "TestServerThatCannotBeLookedAt", "TestNobodyElsesFunctionsAreCalled", "TestSettingsOfOthersDoNotMatter",
-		"TestFullServerAnswers", "TestDatabaseThatNobodyNeeds/DROP_DATABASE_postgres_WITH_(FORCE)", "TestEnvironmentIsNotForUs", "TestPasswordsWithAnyCharacters/x²",
+		"TestServerWhoseDirectoryMoved", "TestServerThatCannotBeInspected", "TestUserFunctionsAreNotCalled", "TestUserSettingsDoNotAffectTheEngine",
+		"TestFullServerCountsAsResponsive", "TestDatabasePostgresIsDropped/DROP_DATABASE_postgres_WITH_(FORCE)", "TestLibpqEnvironmentIsIgnored", "TestPasswordsWithAnyCharacters/x²",
 		// Promotions and the archive.
-		"TestPromotionThatIsCutShortLeavesDataThatStart", "TestReadersDoNotHoldUpAPromotion/lock", "TestRestoreKeepsItsTarget",
-		"TestArchiveRestoresToAnyMoment/restore_command_false", "TestLogThatALostPrimaryHadNotArchived/followed",
+		"TestInterruptedPromotionLeavesStartableData", "TestReadersDoNotDelayAPromotion/lock", "TestRestoreKeepsItsTarget",
+		"TestArchiveRestoresToAnyMoment/restore_command_false", "TestUnarchivedWALOfALostPrimary/followed",
 		// Members that come back.
-		"TestStandbyGetsRoomForItsLog", "TestReplayThatIsHeldUp", "TestLogThatIsGoneIsCopied", "TestSlotThatWasIdleForTooLong", "TestCopyCutShortWithATablespace",
-		"TestDirectoryThatIsAFileSystem", "TestReleaseOfTheData", "TestIdleSlotsAreBounded", "TestStandbyCanCopyLogicalSlots",
+		"TestStandbyLimitsAreRaisedForItsWAL", "TestBlockedReplay", "TestRemovedWALCausesACopy", "TestSlotThatWasIdleForTooLong", "TestInterruptedCopyWithATablespace",
+		"TestDataDirectoryIsAMountPoint", "TestBinariesMatchTheDataVersion", "TestIdleSlotsAreBounded", "TestStandbyCanCopyLogicalSlots",
 		// Messages, defaults and files.
-		"TestReasonOfAFailedStart", "TestMissingTablespaceDirectoryIsNamed", "TestDamagedControlFile", "TestArchiveIsNotAskedAllTheTime",
-		"TestGroupReadsAllFiles", "TestKeyStaysClosedToTheGroup",
-		"TestStandbysOfAPrimaryThatCannotBeAskedFallSilent", "TestCopyOutlivesADiskThatStalls", "TestStopDoesNotWaitForAClientThatHangs",
+		"TestFailedStartReportsTheCause", "TestMissingTablespaceDirectoryIsNamed", "TestDamagedControlFile", "TestArchiveIsNotPolledContinuously",
+		"TestGroupReadsAllFiles", "TestKeyIsNotGroupReadable",
+		"TestStandbysOfAPrimaryThatCannotBeAskedFallSilent", "TestCopySurvivesAStalledDisk", "TestStopDoesNotWaitForAClientThatHangs",
 		// The first hour.
-		"TestClientsGetIn", "TestAdoptedDatabaseTakesMembers", "TestDirectoryWithOtherFiles", "TestWayThatIsClosed",
+		"TestClientsCanConnect", "TestAdoptedDatabaseAdmitsMembers", "TestDirectoryWithOtherFiles", "TestUnreachableUpstream",
 	}
 }
 

@@ -118,10 +118,10 @@ func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts
 	return hosts, admin
 }
 
-// TestOneMemberTakesWrites: a primary of quorum mode is cut off from the store and from its
+// TestOneMemberAcceptsWrites: a primary of quorum mode is cut off from the store and from its
 // standbys, and accepts clients whom it can confirm nothing. At each moment one member at
 // most is the one for load balancers and for jobs.
-func TestOneMemberTakesWrites(t *testing.T) {
+func TestOneMemberAcceptsWrites(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
 	before, err := admin.Status(ctx)
@@ -175,10 +175,10 @@ func TestOneMemberTakesWrites(t *testing.T) {
 	}
 }
 
-// TestOneMemberTakesWritesAfterForce: the primary and one of its standbys are cut off from the
+// TestOneMemberAcceptsWritesAfterForce: the primary and one of its standbys are cut off from the
 // store, and an operator forces a failover to the third. The old one still gets its commits
 // confirmed, and sees its successor's server.
-func TestOneMemberTakesWritesAfterForce(t *testing.T) {
+func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
 	var before ha.ClusterStatus

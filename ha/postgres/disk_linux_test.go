@@ -38,9 +38,9 @@ func TestStopOnAReadOnlyDisk(t *testing.T) {
 	}
 }
 
-// TestPrimaryOnADiskThatDoesNotAnswerIsReplaced: nothing in its data directory can be looked
+// TestPrimaryOnAHungDiskIsReplaced: nothing in its data directory can be looked
 // at any more, and its server still answers from memory.
-func TestPrimaryOnADiskThatDoesNotAnswerIsReplaced(t *testing.T) {
+func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

@@ -27,13 +27,13 @@ func (m *member) background(ctx context.Context, t testing.TB, kind string) int 
 	return pid
 }
 
-// TestSetThatASessionShowsIsNotBelieved: whether commits wait at all is told by
+// TestSyncSetOfASessionIsNotTrusted: whether commits wait at all is told by
 // the checkpointer, which stands still here. All sessions show the new set, and
 // the server goes on to acknowledge alone. A SetSync whose session is cut, or
 // whose time is over, says that it does not know; and neither the same engine
 // nor another one takes the set for being in force the next time, until the
 // checkpointer has answered.
-func TestSetThatASessionShowsIsNotBelieved(t *testing.T) {
+func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	ctx, m := newPrimary(t)
 	checkpointer := m.background(ctx, t, "checkpointer")
 	must(t, syscall.Kill(checkpointer, syscall.SIGSTOP))
@@ -89,10 +89,10 @@ func TestSetThatASessionShowsIsNotBelieved(t *testing.T) {
 	}
 }
 
-// TestDetachedThroughTheBackDoor: what is not an order of the machine does not
+// TestStandbyIsDetachedManually: what is not an order of the machine does not
 // make a detached standby listen: a follow that was given up before, a server
 // that is started by hand or reads its configuration again, another manager.
-func TestDetachedThroughTheBackDoor(t *testing.T) {
+func TestStandbyIsDetachedManually(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	must(t, primary.Write(ctx, "heard"))
@@ -144,9 +144,9 @@ func TestDetachedThroughTheBackDoor(t *testing.T) {
 	must(t, primary.Write(ctx, "heard again"))
 }
 
-// TestServerBehindAnotherDoor: for some work an administrator has started a standby where
+// TestServerOnTheWrongAddress: for some work an administrator has started a standby where
 // nobody else finds it, and left it so. As primary it would have no clients and no standbys.
-func TestServerBehindAnotherDoor(t *testing.T) {
+func TestServerOnTheWrongAddress(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, options := range [][]string{{"-p", strconv.Itoa(freePort(t))}, {"-c", "listen_addresses="}} {
 		must(t, b.engine.Stop(ctx, ha.StopFast))

@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-func TestEngineKeepsTheContract(t *testing.T) {
+func TestEngineConformance(t *testing.T) {
 	needPostgres(t)
 	hatest.TestEngine(t, newCluster)
 }

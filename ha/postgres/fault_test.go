@@ -119,9 +119,9 @@ func crashedPair(ctx context.Context, t testing.TB) (old, heir *member) {
 	return old, heir
 }
 
-// TestPromotedHasTheSlots: a member whose word the first write waits for finds its
+// TestPromotedServerHasTheSlots: a member whose word the first write waits for finds its
 // slot on the new primary.
-func TestPromotedHasTheSlots(t *testing.T) {
+func TestPromotedServerHasTheSlots(t *testing.T) {
 	ctx, a, b := newPair(t)
 	must(t, a.engine.Stop(ctx, ha.StopFast))
 	must(t, b.engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m1", "m-3"}}}))
@@ -149,7 +149,7 @@ func TestManagerThatRestartsTakesOver(t *testing.T) {
 	}
 }
 
-func TestStalePidFileIsNotBelieved(t *testing.T) {
+func TestStalePidFileIsIgnored(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -185,7 +185,7 @@ func TestStalePidFileIsNotBelieved(t *testing.T) {
 	}
 }
 
-func TestOrphansAreEnded(t *testing.T) {
+func TestOrphanedProcessesAreKilled(t *testing.T) {
 	ctx, m := newPrimary(t)
 	busy := func() {
 		conn, err := m.connect(ctx)
@@ -223,7 +223,7 @@ func TestOrphansAreEnded(t *testing.T) {
 	}
 }
 
-func TestStandbyPromotedBehindTheManagersBackAcknowledgesNothing(t *testing.T) {
+func TestManuallyPromotedStandbyAcknowledgesNothing(t *testing.T) {
 	ctx, _, standby := newPair(t)
 	if got := standby.ask(ctx, t, "SELECT pg_promote()::text"); got != "true" {
 		t.Fatal(got)
@@ -266,9 +266,9 @@ func TestRejoinCopiesWhatCannotBeRewound(t *testing.T) {
 	}
 }
 
-// TestInterruptedCopyLeavesAMark kills nothing: its context ends while
+// TestInterruptedCopyLeavesAMarker kills nothing: its context ends while
 // pg_basebackup runs.
-func TestInterruptedCopyLeavesAMark(t *testing.T) {
+func TestInterruptedCopyLeavesAMarker(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -321,10 +321,10 @@ func TestOlderReleasesRestartToFollow(t *testing.T) {
 	}
 }
 
-// TestPromotionsApartGetTimelinesApart: two members that are promoted without
+// TestSeparatePromotionsGetDistinctTimelines: two members that are promoted without
 // knowing of each other must not write different logs of the same timeline:
 // the second could follow the first and nobody would see that they differ.
-func TestPromotionsApartGetTimelinesApart(t *testing.T) {
+func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -359,9 +359,9 @@ func TestPromotionsApartGetTimelinesApart(t *testing.T) {
 	}
 }
 
-// TestRejoinAfterAPromotionThatCameToNothing: a standby has heard of a promotion, and
+// TestRejoinAfterAnAbandonedPromotion: a standby has heard of a promotion, and
 // has no log of it. The next primary begins another timeline at the same place.
-func TestRejoinAfterAPromotionThatCameToNothing(t *testing.T) {
+func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -395,7 +395,7 @@ func TestRejoinAfterAPromotionThatCameToNothing(t *testing.T) {
 	})
 }
 
-func TestSlotsComeAndGo(t *testing.T) {
+func TestSlotsAreCreatedAndDropped(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -434,15 +434,15 @@ func TestSlotsComeAndGo(t *testing.T) {
 	}
 }
 
-func TestPendingRestartShows(t *testing.T) {
+func TestPendingRestartIsReported(t *testing.T) {
 	ctx, m := newPrimary(t)
 	m.exec(ctx, t, "ALTER SYSTEM SET max_locks_per_transaction = 128", "SELECT pg_reload_conf()")
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).PendingRestart })
 }
 
-// TestFrozenUpstreamIsNoReasonToHang: everything that asks an upstream is
+// TestFrozenUpstreamDoesNotBlockOperations: everything that asks an upstream is
 // bounded by its context.
-func TestFrozenUpstreamIsNoReasonToHang(t *testing.T) {
+func TestFrozenUpstreamDoesNotBlockOperations(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
 	must(t, heir.Freeze())
@@ -507,7 +507,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	}
 }
 
-func TestServerThatDiesTellsWhy(t *testing.T) {
+func TestServerExitReportsTheCause(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")

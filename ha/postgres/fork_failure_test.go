@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestRefusalBeforeTheQuestion: a server that cannot start a process for a session has
+// TestForkFailureBeforeTheStartupMessage: a server that cannot start a process for a session has
 // closed the connection before the client has sent anything.
-func TestRefusalBeforeTheQuestion(t *testing.T) {
+func TestForkFailureBeforeTheStartupMessage(t *testing.T) {
 	l, err := net.Listen("unix", filepath.Join(tempDir(t), "s"))
 	must(t, err)
 	defer l.Close()

@@ -58,9 +58,9 @@ func TestGroupReadsTheFilesOfAPromotion(t *testing.T) {
 	}
 }
 
-// TestKeyStaysClosedToTheGroup: a server does not start with a key of its own that its group
+// TestKeyIsNotGroupReadable: a server does not start with a key of its own that its group
 // may read, also where the group reads all other files.
-func TestKeyStaysClosedToTheGroup(t *testing.T) {
+func TestKeyIsNotGroupReadable(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -77,7 +77,7 @@ func TestMissingBinaries(t *testing.T) {
 	}
 }
 
-func TestBinariesOfSomethingElse(t *testing.T) {
+func TestBinariesOfAnotherProduct(t *testing.T) {
 	cfg := config("m1", filepath.Join(t.TempDir(), "m1"), 5432)
 	cfg.BinDir = tempDir(t)
 	for _, name := range []string{"postgres", "initdb", "pg_basebackup", "pg_controldata", "pg_rewind"} {
@@ -162,7 +162,7 @@ func TestDataOfAnotherClusterIsNotReplaced(t *testing.T) {
 	}
 }
 
-func TestDataTheServerWouldRefuse(t *testing.T) {
+func TestDataThatTheServerWouldReject(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -243,8 +243,8 @@ func TestCopyNeedsThePassword(t *testing.T) {
 	m.streams(ctx, t)
 }
 
-// TestServerRunsAsTheUserAskedFor when the tests run as root.
-func TestServerRunsAsTheUserAskedFor(t *testing.T) {
+// TestServerRunsAsTheConfiguredUser when the tests run as root.
+func TestServerRunsAsTheConfiguredUser(t *testing.T) {
 	needPostgres(t)
 	cfg := config("m1", filepath.Join(tempDir(t), "m1"), freePort(t))
 	if os.Getuid() != 0 {

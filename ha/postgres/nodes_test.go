@@ -37,11 +37,11 @@ func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, 
 	})
 }
 
-// TestWritesWaitForMembersThatAreNotThere: a cluster whose settings ask for
+// TestWritesWaitForAbsentMembers: a cluster whose settings ask for
 // more confirmations than it has members leads, and acknowledges nothing: not
 // after a while, and not after a restart of the server. It begins to, with the
 // write that waits, when the member comes that was missing.
-func TestWritesWaitForMembersThatAreNotThere(t *testing.T) {
+func TestWritesWaitForAbsentMembers(t *testing.T) {
 	needPostgres(t)
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -111,9 +111,9 @@ func TestWritesWaitForMembersThatAreNotThere(t *testing.T) {
 	}
 }
 
-// TestPrimaryThatTurnsStandbysAway: somebody has changed the members' password, and the
+// TestPrimaryThatRejectsStandbys: somebody has changed the members' password, and the
 // streams end. No other primary would take them, so this one stays until that is mended.
-func TestPrimaryThatTurnsStandbysAway(t *testing.T) {
+func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

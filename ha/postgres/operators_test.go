@@ -40,9 +40,9 @@ func (m *member) lock(ctx context.Context, t testing.TB, tables string) *pgx.Con
 	return conn
 }
 
-// TestFaultThatACopyWouldMeetCostsNoData: a standby does not start for a reason that has
+// TestEnvironmentFaultDoesNotTriggerACopy: a standby does not start for a reason that has
 // nothing to do with its data.
-func TestFaultThatACopyWouldMeetCostsNoData(t *testing.T) {
+func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	must(t, standby.engine.Stop(ctx, ha.StopKill))
 	own := filepath.Join(standby.cfg.DataDir, "own")
@@ -60,9 +60,9 @@ func TestFaultThatACopyWouldMeetCostsNoData(t *testing.T) {
 	}
 }
 
-// TestRewindWaitsForAPlace: after a failover all clients come at once, and pg_rewind is one
+// TestRewindWaitsForAFreeConnection: after a failover all clients come at once, and pg_rewind is one
 // more. The database postgres is not there either.
-func TestRewindWaitsForAPlace(t *testing.T) {
+func TestRewindWaitsForAFreeConnection(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
 	own := filepath.Join(old.cfg.DataDir, "base", "own")
@@ -106,9 +106,9 @@ func TestRewindWaitsForAPlace(t *testing.T) {
 	old.certified(t)
 }
 
-// TestLineThatNobodyCanRead: somebody has misspelled a setting, and nothing that the
+// TestInvalidConfigurationLine: somebody has misspelled a setting, and nothing that the
 // server reads from any file comes into force any more.
-func TestLineThatNobodyCanRead(t *testing.T) {
+func TestInvalidConfigurationLine(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, m := range []*member{a, b} {
 		m.addLine(t, "postgresql.conf", "max_conections = 300")
@@ -265,9 +265,9 @@ func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	}
 }
 
-// TestUpstreamWithoutPlaceForASlot: other programs have all replication slots of the
+// TestUpstreamWithoutAFreeSlot: other programs have all replication slots of the
 // primary. The standby streams without one, and a copy that would fail costs no data.
-func TestUpstreamWithoutPlaceForASlot(t *testing.T) {
+func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -287,9 +287,9 @@ func TestUpstreamWithoutPlaceForASlot(t *testing.T) {
 	}
 }
 
-// TestCopyKeepsWhatIsTheMembersOwn: the place that its data directory is linked to, and
+// TestCopyPreservesTheMembersCertificate: the place that its data directory is linked to, and
 // its certificate.
-func TestCopyKeepsWhatIsTheMembersOwn(t *testing.T) {
+func TestCopyPreservesTheMembersCertificate(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -323,8 +323,8 @@ func (m *member) certified(t testing.TB) {
 	}
 }
 
-// TestLogIsTurnedWhileItIsWritten: a server may run for years.
-func TestLogIsTurnedWhileItIsWritten(t *testing.T) {
+// TestLogIsRotatedWhileItIsWritten: a server may run for years.
+func TestLogIsRotatedWhileItIsWritten(t *testing.T) {
 	ctx, m := newPrimary(t)
 	say := func(word string) {
 		m.exec(ctx, t, "DO $$ BEGIN RAISE WARNING '"+word+"'; END $$")
@@ -342,8 +342,8 @@ func TestLogIsTurnedWhileItIsWritten(t *testing.T) {
 	}
 }
 
-// TestMachineThatSortsInAnotherWay: the operating system of one member was upgraded.
-func TestMachineThatSortsInAnotherWay(t *testing.T) {
+// TestCollationVersionMismatch: the operating system of one member was upgraded.
+func TestCollationVersionMismatch(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -359,9 +359,9 @@ func TestMachineThatSortsInAnotherWay(t *testing.T) {
 	})
 }
 
-// TestStandbyThatCouldNotComeBack: somebody has changed the members' password on the
+// TestStandbyThatCouldNotReconnect: somebody has changed the members' password on the
 // primary. What streams goes on, until the next failover.
-func TestStandbyThatCouldNotComeBack(t *testing.T) {
+func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	ctx, a, b := newPair(t)
 	a.exec(ctx, t, "ALTER ROLE gausskit PASSWORD 'changed'")
 	b.engine.Knock(ctx, a.Upstream())

@@ -124,9 +124,9 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	}
 }
 
-// TestParametersKeepTheDuty: a standby goes on following whom it follows, as patient as
+// TestParametersPreserveTheRoleSettings: a standby goes on following whom it follows, as patient as
 // it was told to be.
-func TestParametersKeepTheDuty(t *testing.T) {
+func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

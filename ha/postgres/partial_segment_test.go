@@ -59,9 +59,9 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 	return standby, next
 }
 
-// TestOnlyHollowSegmentsAreRemoved cuts the first segment of a timeline off everywhere: it is
+// TestOnlyPartialSegmentsAreRemoved cuts the first segment of a timeline off everywhere: it is
 // removed when it lacks something of the timeline before, and kept when it has all of that.
-func TestOnlyHollowSegmentsAreRemoved(t *testing.T) {
+func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 	ctx := testContext(t)
 	_, next := hollow(ctx, t)
 	segment := next.ask(ctx, t, "SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
@@ -100,9 +100,9 @@ func TestOnlyHollowSegmentsAreRemoved(t *testing.T) {
 	}
 }
 
-// TestHalfReceivedTimeline: a standby that was cut off while it began to receive a new timeline
+// TestPartiallyReceivedTimeline: a standby that was cut off while it began to receive a new timeline
 // loses nothing of what it had, whatever happens to it next.
-func TestHalfReceivedTimeline(t *testing.T) {
+func TestPartiallyReceivedTimeline(t *testing.T) {
 	for name, happens := range map[string]func(ctx context.Context, t *testing.T, standby, next *member){
 		"it is promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {
 			started, err := standby.pid()

@@ -80,9 +80,9 @@ func TestAskPeer(t *testing.T) {
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 }
 
-// TestAskPeerThatIsMute: a server that accepts connections and says nothing
+// TestAskPeerThatDoesNotRespond: a server that accepts connections and says nothing
 // costs one connection at a time, and no more than the time given.
-func TestAskPeerThatIsMute(t *testing.T) {
+func TestAskPeerThatDoesNotRespond(t *testing.T) {
 	needPostgres(t)
 	m := newCopy(t, tempDir(t), "m1")
 	mute := testkit.NewMute(t)

@@ -24,9 +24,9 @@ func wantMode(t testing.TB, path string, want fs.FileMode) {
 	}
 }
 
-// TestSurplusPermissionsAreRemoved: a volume comes back writable for the group, as it does
+// TestExcessPermissionsAreRemoved: a volume comes back writable for the group, as it does
 // with fsGroup in Kubernetes, or for all users.
-func TestSurplusPermissionsAreRemoved(t *testing.T) {
+func TestExcessPermissionsAreRemoved(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -40,10 +40,10 @@ func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (ol
 	return old, heir
 }
 
-// TestPromotionThatIsCutShortLeavesDataThatStart: the server ends before it has
+// TestInterruptedPromotionLeavesStartableData: the server ends before it has
 // begun its new timeline. What was written to make it leave numbers out must not
 // keep it from its own log, whoever wrote it.
-func TestPromotionThatIsCutShortLeavesDataThatStart(t *testing.T) {
+func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)
 	must(t, heir.engine.Close())
@@ -75,9 +75,9 @@ func TestPromotionThatIsCutShortLeavesDataThatStart(t *testing.T) {
 	}
 }
 
-// TestReadersDoNotHoldUpAPromotion: replay would wait for them as long as
+// TestReadersDoNotDelayAPromotion: replay would wait for them as long as
 // max_standby_streaming_delay says.
-func TestReadersDoNotHoldUpAPromotion(t *testing.T) {
+func TestReadersDoNotDelayAPromotion(t *testing.T) {
 	for name, c := range map[string]struct{ read, write string }{
 		"lock":     {"BEGIN; SELECT count(*) FROM rows", "TRUNCATE rows"},
 		"snapshot": {"BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM rows", "DELETE FROM rows; VACUUM rows"},

@@ -34,7 +34,7 @@ func forked(ctx context.Context, t *testing.T) (old, standby *member) {
 	return old, standby
 }
 
-func TestDetachEndsReceiverThatWaits(t *testing.T) {
+func TestDetachTerminatesAnIdleReceiver(t *testing.T) {
 	ctx := testContext(t)
 	_, standby := forked(ctx, t)
 	must(t, standby.engine.Detach(ctx))
@@ -43,7 +43,7 @@ func TestDetachEndsReceiverThatWaits(t *testing.T) {
 	}
 }
 
-func TestFollowLeavesOldUpstreamThatWaits(t *testing.T) {
+func TestFollowLeavesAnIdleUpstream(t *testing.T) {
 	ctx := testContext(t)
 	old, standby := forked(ctx, t)
 	if release() < 13 {

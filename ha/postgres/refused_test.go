@@ -17,10 +17,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryThatTurnsItsManagerAwayStays: clients write, and the manager's session has
+// TestPrimaryThatRejectsItsManagerIsKept: clients write, and the manager's session has
 // ended and gets no successor. That moves no primary, and stops no server, also when the
 // manager is started again meanwhile.
-func TestPrimaryThatTurnsItsManagerAwayStays(t *testing.T) {
+func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 	const end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'"
 	for name, refuse := range map[string]func(context.Context, *testing.T, *host){
 		"superusers have all places": func(ctx context.Context, t *testing.T, h *host) {

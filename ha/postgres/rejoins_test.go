@@ -21,9 +21,9 @@ func (m *member) restart(ctx context.Context, t testing.TB) {
 	m.start(ctx, t)
 }
 
-// TestStandbyGetsRoomForItsLog: an operator gives the primary more connections, which
+// TestStandbyLimitsAreRaisedForItsWAL: an operator gives the primary more connections, which
 // the standbys' files do not have.
-func TestStandbyGetsRoomForItsLog(t *testing.T) {
+func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	if o := standby.observe(ctx, t); o.Unfit != "" {
 		t.Errorf("a standby that is well: %q", o.Unfit)
@@ -64,8 +64,8 @@ func (m *member) has(ctx context.Context, t testing.TB, key string) {
 	})
 }
 
-// TestReplayThatIsHeldUp is told, whoever holds it up.
-func TestReplayThatIsHeldUp(t *testing.T) {
+// TestBlockedReplay is told, whoever holds it up.
+func TestBlockedReplay(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("PostgreSQL 12 waits to the end of a delay that it has begun, also when there is none any more")
@@ -138,8 +138,8 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 	}
 }
 
-// TestLogThatIsGoneIsCopied: the upstream has removed the log that a standby needs next.
-func TestLogThatIsGoneIsCopied(t *testing.T) {
+// TestRemovedWALCausesACopy: the upstream has removed the log that a standby needs next.
+func TestRemovedWALCausesACopy(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("slots keep all log before PostgreSQL 13")
@@ -205,9 +205,9 @@ func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	}
 }
 
-// TestLogThatIsGoneAfterARewind: the old primary has to be rewound, and its successor has
+// TestRemovedWALAfterARewind: the old primary has to be rewound, and its successor has
 // removed the log from where the two parted.
-func TestLogThatIsGoneAfterARewind(t *testing.T) {
+func TestRemovedWALAfterARewind(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("slots keep all log before PostgreSQL 13")
@@ -233,9 +233,9 @@ func TestLogThatIsGoneAfterARewind(t *testing.T) {
 	old.streams(ctx, t)
 }
 
-// TestCopyOutlivesADiskThatStalls: the upstream gives the copy's second connection more
+// TestCopySurvivesAStalledDisk: the upstream gives the copy's second connection more
 // time than a standby's.
-func TestCopyOutlivesADiskThatStalls(t *testing.T) {
+func TestCopySurvivesAStalledDisk(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -258,9 +258,9 @@ func TestCopyOutlivesADiskThatStalls(t *testing.T) {
 	empty.streams(ctx, t)
 }
 
-// TestDirectoryThatIsAFileSystem: an empty lost+found is no reason against a database,
+// TestDataDirectoryIsAMountPoint: an empty lost+found is no reason against a database,
 // and one with something in it is told at once.
-func TestDirectoryThatIsAFileSystem(t *testing.T) {
+func TestDataDirectoryIsAMountPoint(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

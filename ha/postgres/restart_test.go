@@ -14,10 +14,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestOrderedRestartWaitsForTheCheckpoint: the last checkpoint of a standby takes many
+// TestRequestedRestartWaitsForTheCheckpoint: the last checkpoint of a standby takes many
 // times StopLimit, because its checkpointer stands still. Its server is stopped in order
 // all the same: the next start finds it shut down, and not interrupted.
-func TestOrderedRestartWaitsForTheCheckpoint(t *testing.T) {
+func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base, store := tempDir(t), memory.New()

@@ -33,9 +33,9 @@ func (m *member) execIn(ctx context.Context, t testing.TB, database string, stat
 	}
 }
 
-// TestNobodyElsesFunctionsAreCalled: a role without rights makes functions that fit
+// TestUserFunctionsAreNotCalled: a role without rights makes functions that fit
 // the calls of the engine's statements better than the server's own.
-func TestNobodyElsesFunctionsAreCalled(t *testing.T) {
+func TestUserFunctionsAreNotCalled(t *testing.T) {
 	ctx, primary, _ := newPair(t)
 	primary.exec(ctx, t, "GRANT CREATE ON SCHEMA public TO PUBLIC", "CREATE ROLE mallory LOGIN",
 		"CREATE TABLE public.caught (who text)", "GRANT ALL ON public.caught TO PUBLIC", "SET ROLE mallory",
@@ -59,9 +59,9 @@ func TestNobodyElsesFunctionsAreCalled(t *testing.T) {
 	}
 }
 
-// TestSettingsOfOthersDoNotMatter: settings of the file, of the role and of the database
+// TestUserSettingsDoNotAffectTheEngine: settings of the file, of the role and of the database
 // with which the engine's statements would fail, or mean something else.
-func TestSettingsOfOthersDoNotMatter(t *testing.T) {
+func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -101,8 +101,8 @@ func TestSettingsOfOthersDoNotMatter(t *testing.T) {
 	primary.streams(ctx, t)
 }
 
-// TestFullServerAnswers: clients that log in as the superuser have taken all places.
-func TestFullServerAnswers(t *testing.T) {
+// TestFullServerCountsAsResponsive: clients that log in as the superuser have taken all places.
+func TestFullServerCountsAsResponsive(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	primary.engine = primary.newEngine() // a manager that was started again has no session yet
 	for {
@@ -128,9 +128,9 @@ func TestFullServerAnswers(t *testing.T) {
 	must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
 }
 
-// TestDatabaseThatNobodyNeeds: the database postgres is dropped, or lets nobody in. The
+// TestDatabasePostgresIsDropped: the database postgres is dropped, or lets nobody in. The
 // engine goes on through another one, and is in nobody's way there.
-func TestDatabaseThatNobodyNeeds(t *testing.T) {
+func TestDatabasePostgresIsDropped(t *testing.T) {
 	for _, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
 		t.Run(how, func(t *testing.T) {
 			needPostgres(t)
@@ -163,8 +163,8 @@ func TestDatabaseThatNobodyNeeds(t *testing.T) {
 	}
 }
 
-// TestEnvironmentIsNotForUs: variables that are set for psql.
-func TestEnvironmentIsNotForUs(t *testing.T) {
+// TestLibpqEnvironmentIsIgnored: variables that are set for psql.
+func TestLibpqEnvironmentIsIgnored(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSlotOnALongWay: whoever needs more than a second to come in at the upstream gets a slot.
-func TestSlotOnALongWay(t *testing.T) {
+// TestSlotOverASlowLink: whoever needs more than a second to come in at the upstream gets a slot.
+func TestSlotOverASlowLink(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)

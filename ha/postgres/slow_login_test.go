@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSlowDoor: on a busy machine a new session takes longer than a manager waits for an
+// TestSlowLogin: on a busy machine a new session takes longer than a manager waits for an
 // answer. Its looks get one all the same, as soon as the session is there.
-func TestSlowDoor(t *testing.T) {
+func TestSlowLogin(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	m := newCopy(t, tempDir(t), "m1")

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryGetsMoreRoom: an operator raises settings on the primary only and restarts it,
+// TestPrimaryRaisesItsLimits: an operator raises settings on the primary only and restarts it,
 // and then it is lost. Its standbys have been given the same meanwhile, and one takes over.
-func TestPrimaryGetsMoreRoom(t *testing.T) {
+func TestPrimaryRaisesItsLimits(t *testing.T) {
 	for _, setting := range []string{"max_connections = 60", "max_locks_per_transaction = 200"} {
 		t.Run(setting, func(t *testing.T) {
 			ctx := testContext(t)
@@ -53,9 +53,9 @@ func TestPrimaryGetsMoreRoom(t *testing.T) {
 	}
 }
 
-// TestMemberThatWasAwayForTooLong: the WAL that it needs is gone upstream. Its node copies
+// TestMemberThatWasDownForTooLong: the WAL that it needs is gone upstream. Its node copies
 // the data anew, and nobody has to order that.
-func TestMemberThatWasAwayForTooLong(t *testing.T) {
+func TestMemberThatWasDownForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
 		t.Skip("slots keep all WAL before PostgreSQL 13")

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestEndOfTheStreamIsTold at once, and only to who listens.
-func TestEndOfTheStreamIsTold(t *testing.T) {
+// TestEndOfTheStreamIsReported at once, and only to who listens.
+func TestEndOfTheStreamIsReported(t *testing.T) {
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
 		t.Skip("this kernel does not tell of the end of a process")
@@ -51,9 +51,9 @@ func TestEndOfTheStreamIsTold(t *testing.T) {
 	}
 }
 
-// TestSilenceOfTheStreamIsTold when it has lasted for as long as the standby was told to be
+// TestSilentStreamIsReported when it has lasted for as long as the standby was told to be
 // patient, and not while the upstream only idles.
-func TestSilenceOfTheStreamIsTold(t *testing.T) {
+func TestSilentStreamIsReported(t *testing.T) {
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
 		t.Skip("this kernel does not tell of the end of a process")

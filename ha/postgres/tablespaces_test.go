@@ -15,14 +15,14 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// elsewhereVar tells the second half of TestCopyCutShortWithATablespace its part:
+// elsewhereVar tells the second half of TestInterruptedCopyWithATablespace its part:
 // upstream's address, base directory and the tablespace's directory.
 const elsewhereVar = "GAUSSKIT_TEST_ELSEWHERE"
 
-// TestCopyCutShortWithATablespace: the standby's machine has a volume of its own where
+// TestInterruptedCopyWithATablespace: the standby's machine has a volume of its own where
 // the primary has a tablespace. A copy that ended half-way has left files there. The
 // other machine is another view of the file systems.
-func TestCopyCutShortWithATablespace(t *testing.T) {
+func TestInterruptedCopyWithATablespace(t *testing.T) {
 	needPostgres(t)
 	if part := os.Getenv(elsewhereVar); part != "" {
 		copyElsewhere(t, strings.Split(part, "\n"))
@@ -107,8 +107,8 @@ func fakeRelease(t *testing.T, version string) string {
 	return dir
 }
 
-// TestReleaseOfTheData decides which programs run when several are installed.
-func TestReleaseOfTheData(t *testing.T) {
+// TestBinariesMatchTheDataVersion decides which programs run when several are installed.
+func TestBinariesMatchTheDataVersion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	real, err := postgres.FindBinaries(ctx)

@@ -22,10 +22,10 @@ import (
 // lookEnv tells a copy of this test program to look at the server of another one.
 const lookEnv = "GAUSSKIT_TEST_LOOK"
 
-// TestServerThatCannotBeLookedAt: the kernel tells where a process works only to
+// TestServerThatCannotBeInspected: the kernel tells where a process works only to
 // who has its user and group, or CAP_SYS_PTRACE, which root in a container has
 // not. A server is seen all the same, a stop ends it, and a start works.
-func TestServerThatCannotBeLookedAt(t *testing.T) {
+func TestServerThatCannotBeInspected(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
 		t.Skip("only root can become somebody who must not look")
@@ -50,7 +50,7 @@ func TestServerThatCannotBeLookedAt(t *testing.T) {
 			must(t, err)
 			data, err := os.Stat(m.cfg.DataDir)
 			must(t, err)
-			cmd := exec.CommandContext(ctx, program, "-test.run=^TestLookAtTheServerOfAnother$", "-test.v")
+			cmd := exec.CommandContext(ctx, program, "-test.run=^TestServerOfAnotherUser$", "-test.v")
 			cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d:%s", lookEnv, m.cfg.Port, m.cfg.DataDir))
 			cmd.Dir = "/"
 			log, err := os.CreateTemp(t.TempDir(), "log")
@@ -87,9 +87,9 @@ func runWithoutTrace(cmd *exec.Cmd) error {
 	return <-done
 }
 
-// TestLookAtTheServerOfAnother is the part of TestServerThatCannotBeLookedAt that
+// TestServerOfAnotherUser is the part of TestServerThatCannotBeInspected that
 // runs as somebody else.
-func TestLookAtTheServerOfAnother(t *testing.T) {
+func TestServerOfAnotherUser(t *testing.T) {
 	told := os.Getenv(lookEnv)
 	if told == "" {
 		t.Skip("part of another test")

@@ -14,11 +14,11 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestMarkerOfNewDataIsNotBelievedAlone: a marker that came back, as after a
+// TestNewDataMarkerIsNotTrustedAlone: a marker that came back, as after a
 // machine's crash before its removal was durable, or that stayed because
 // somebody has started the server by hand, does not make data worthless that
 // has been served.
-func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
+func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 	needPostgres(t)
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {

@@ -178,8 +178,8 @@ type stale struct{ context.Context }
 
 func (stale) Err() error { return nil }
 
-// TestArmThatFails leaves the device stopped.
-func TestArmThatFails(t *testing.T) {
+// TestFailedArm leaves the device stopped.
+func TestFailedArm(t *testing.T) {
 	cases := map[string]struct {
 		within time.Duration
 		set    func(*dog)

@@ -59,7 +59,7 @@ func TestWriteDoesNotFollowLinks(t *testing.T) {
 	alone(t, dir)
 }
 
-func TestWriteThatFailsLeavesNothing(t *testing.T) {
+func TestFailedWriteLeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
 	if err := os.Mkdir(path, 0o700); err != nil { // cannot be replaced by a file

@@ -94,7 +94,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-func TestOpenSaysWhy(t *testing.T) {
+func TestOpenReportsTheCause(t *testing.T) {
 	for _, name := range []string{"", "a\x00b", filepath.Join(t.TempDir(), "libnone.so")} {
 		lib, err := clib.Open(name)
 		if err == nil || lib != nil || !strings.HasPrefix(err.Error(), "clib: open library") {

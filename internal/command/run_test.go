@@ -56,8 +56,8 @@ func TestRunReportsTheStatus(t *testing.T) {
 	}
 }
 
-// TestContextEndsTheWholeGroup: what the program has started dies with it.
-func TestContextEndsTheWholeGroup(t *testing.T) {
+// TestCancelKillsTheProcessGroup: what the program has started dies with it.
+func TestCancelKillsTheProcessGroup(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "pid")
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)

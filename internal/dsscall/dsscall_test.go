@@ -136,7 +136,7 @@ func TestMain(m *testing.M) {
 // and is killed.
 const envProgram = "GAUSSKIT_TEST_PROGRAM"
 
-func TestHelperEndsWithItsProgram(t *testing.T) {
+func TestHelperExitsWithItsProgram(t *testing.T) {
 	program := exec.CommandContext(t.Context(), os.Args[0])
 	program.Env = append(os.Environ(), envProgram+"=1")
 	out, err := program.StdoutPipe()
@@ -223,7 +223,7 @@ func TestReadsAreAligned(t *testing.T) {
 	}
 }
 
-func TestAnswersReachTheirCallers(t *testing.T) {
+func TestResponsesReachTheirCallers(t *testing.T) {
 	for name, caller := range callers(t, 4, time.Minute) {
 		var workers sync.WaitGroup
 		for i := range 64 {
@@ -275,7 +275,7 @@ func TestPoolKeepsItsThreads(t *testing.T) {
 	}
 }
 
-func TestCallsEndInTime(t *testing.T) {
+func TestCallsTimeOut(t *testing.T) {
 	for name, caller := range callers(t, 2, 50*time.Millisecond) {
 		var lost *dsscall.LostError
 		_, err := caller.Call(t.Context(), dsscall.Call{Op: dsscall.OpMkdir})
@@ -362,7 +362,7 @@ func TestNotBegun(t *testing.T) {
 	}
 }
 
-func TestHelperSaysWhyItEnded(t *testing.T) {
+func TestHelperReportsWhyItExited(t *testing.T) {
 	h := startHelper(t, 2, time.Minute)
 	_, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpUnlink})
 	var lost *dsscall.LostError
@@ -392,7 +392,7 @@ func TestHelperThatCannotServe(t *testing.T) {
 	}
 }
 
-func TestCloseWhileCalled(t *testing.T) {
+func TestCloseDuringCalls(t *testing.T) {
 	h, err := dsscall.StartHelper(t.Context(), dsscall.Command{Path: "/proc/self/exe"}, settings(3), time.Minute, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -63,10 +63,10 @@ func sharedMemory(t *testing.T) []byte {
 	return memory
 }
 
-// TestMessageForWhoFallsAsleep: answers come within the few microseconds in which
+// TestMessageWakesASleepingReader: answers come within the few microseconds in which
 // their reader falls asleep. With a plain store there, one in 50,000 is never heard
 // of with the race detector.
-func TestMessageForWhoFallsAsleep(t *testing.T) {
+func TestMessageWakesASleepingReader(t *testing.T) {
 	bell, end, err := socketPair(syscall.SOCK_STREAM)
 	if err != nil {
 		t.Fatal(err)
@@ -156,8 +156,8 @@ func sleepUntil(t *testing.T, m *mailbox, bell *os.File, limit time.Time) bool {
 	return err == nil
 }
 
-// TestVigilHasRoomForWork: not all processors wait.
-func TestVigilHasRoomForWork(t *testing.T) {
+// TestSpinningLeavesProcessorsForWork: not all processors wait.
+func TestSpinningLeavesProcessorsForWork(t *testing.T) {
 	v := &spinners{limit: 2}
 	for i, want := range []bool{true, true, false, false} {
 		if got := v.enter(); got != want {

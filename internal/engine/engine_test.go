@@ -76,8 +76,8 @@ func TestEntries(t *testing.T) {
 	want(file, true, ha.DataForeign, 0)
 }
 
-// TestBirthOfEarlierMarkers reads what both engines have always written.
-func TestBirthOfEarlierMarkers(t *testing.T) {
+// TestMarkersOfEarlierReleases reads what both engines have always written.
+func TestMarkersOfEarlierReleases(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "unserved")
 	for text, want := range map[string]engine.Birth{
 		`{"systemId":"7290","checkpoint":"0/2000028","timeline":1}` + "\n": {SystemID: "7290", Checkpoint: 0x2000028, Timeline: 1},
@@ -98,7 +98,7 @@ func TestBirthOfEarlierMarkers(t *testing.T) {
 	}
 }
 
-func TestPollTellsWhatItWaitedFor(t *testing.T) {
+func TestPollErrorNamesTheCondition(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	tries := 0
 	err := engine.Poll(ctx, time.Microsecond, "the server", func() (bool, error) {

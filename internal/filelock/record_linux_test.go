@@ -50,9 +50,9 @@ func program(path string) *exec.Cmd {
 	return cmd
 }
 
-// TestRecordKeepsOthersOut: a lock of ours and one of a program that takes F_SETLK
+// TestRecordLockIsExclusive: a lock of ours and one of a program that takes F_SETLK
 // keep each other out, also when we have closed another descriptor of the file.
-func TestRecordKeepsOthersOut(t *testing.T) {
+func TestRecordLockIsExclusive(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	first, second := open(t, path), open(t, path)
 	if err := filelock.WaitRecord(t.Context(), first); err != nil {

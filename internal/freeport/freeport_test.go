@@ -35,8 +35,8 @@ func TestMain(m *testing.M) {
 	_, _ = os.Stdin.Read(make([]byte, 1)) // it ends
 }
 
-// TestEachPortIsGivenOnce: within a process, to two processes, and with those beside it.
-func TestEachPortIsGivenOnce(t *testing.T) {
+// TestEachPortIsReturnedOnce: within a process, to two processes, and with those beside it.
+func TestEachPortIsReturnedOnce(t *testing.T) {
 	const n = 1500 // by chance, hundreds of them would be the same
 	seen := map[int]string{}
 	take := func(who string, port int) {

@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
-// TestWatchEndsWhatHangsOnly lets a program write for an hour, a file each four
+// TestWatchCancelsOnlyHungWork lets a program write for an hour, a file each four
 // minutes, and then hang.
-func TestWatchEndsWhatHangsOnly(t *testing.T) {
+func TestWatchCancelsOnlyHungWork(t *testing.T) {
 	const quiet = 10 * time.Minute
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

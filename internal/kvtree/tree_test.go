@@ -36,7 +36,7 @@ func keys(s dcs.Snapshot) []string {
 	return names
 }
 
-func TestLeaseEndsAtItsDeadlineAndNotBefore(t *testing.T) {
+func TestLeaseExpiresExactlyAtItsDeadline(t *testing.T) {
 	tree := kvtree.New(kvtree.Options{})
 	id, err := tree.Grant(5*time.Second, time.Second)
 	if err != nil {
@@ -87,7 +87,7 @@ func TestSweepDelaysEntriesNotTheAnswer(t *testing.T) {
 	}
 }
 
-func TestKeepAliveStartsTheTimeAgain(t *testing.T) {
+func TestKeepAliveResetsTheDeadline(t *testing.T) {
 	tree := kvtree.New(kvtree.Options{})
 	first, _ := tree.Grant(2*time.Second, 0)
 	second, _ := tree.Grant(3*time.Second, 0)

@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/internal/monotime"
 )
 
-func TestNeverGoesBack(t *testing.T) {
+func TestClockIsMonotonic(t *testing.T) {
 	c := monotime.Start()
 	last := c.Since()
 	for range 100_000 {

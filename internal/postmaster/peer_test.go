@@ -81,9 +81,9 @@ func TestPeerSession(t *testing.T) {
 	})
 }
 
-// TestPeerSessionEndsAsItIsAsked: a timer that fires while the session is in use,
+// TestPeerSessionClosesDuringAQuery: a timer that fires while the session is in use,
 // or is just about to be, is no second user of it.
-func TestPeerSessionEndsAsItIsAsked(t *testing.T) {
+func TestPeerSessionClosesDuringAQuery(t *testing.T) {
 	var p phone
 	s := NewPeerSession(func(l *line) { l.up.Store(false) })
 	var all sync.WaitGroup

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-func TestAStopPushesInFront(t *testing.T) {
+func TestStopPreemptsOtherOperations(t *testing.T) {
 	g := postmaster.NewGate()
 	ctx, leave, err := g.Enter(t.Context())
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestEndOfAThread is waited for while its process goes on.
-func TestEndOfAThread(t *testing.T) {
+// TestThreadExit is waited for while its process goes on.
+func TestThreadExit(t *testing.T) {
 	tids, leave := make(chan int), make(chan struct{})
 	var live func()
 	live = func() {

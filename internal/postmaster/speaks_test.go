@@ -68,9 +68,9 @@ func closedPort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// TestEndOfAReceiverThatSaysNothing: how long its upstream had been silent is asked when it
+// TestExitOfASilentReceiver: how long its upstream had been silent is asked when it
 // has ended.
-func TestEndOfAReceiverThatSaysNothing(t *testing.T) {
+func TestExitOfASilentReceiver(t *testing.T) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	life, end := context.WithCancel(t.Context())

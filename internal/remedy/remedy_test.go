@@ -87,7 +87,7 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 	}
 }
 
-func TestTextHasNoMarks(t *testing.T) {
+func TestTextHasNoMarkup(t *testing.T) {
 	do, pages := Remedy{Do: "see [Reasons](#reasons), and [that](dcf.md#x)"}.Text()
 	if do != "see Reasons, and that" || strings.Join(pages, " ") != site+"alarms.md#reasons "+site+"dcf.md#x" {
 		t.Errorf("%q %q", do, pages)

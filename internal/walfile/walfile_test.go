@@ -111,7 +111,7 @@ func TestMissingAndRecycledSegments(t *testing.T) {
 	}
 }
 
-func TestRecordThatACrashCutOffIsNoDamage(t *testing.T) {
+func TestRecordTruncatedByACrashIsNotDamage(t *testing.T) {
 	dir, b := t.TempDir(), waltest.New(walfile.PostgreSQL)
 	from := b.Commit(0)
 	b.Abandon()

@@ -89,8 +89,8 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// TestManyAtOnce: a machine takes no more than a few programs over one connection.
-func TestManyAtOnce(t *testing.T) {
+// TestManyConcurrentCommands: a machine takes no more than a few programs over one connection.
+func TestManyConcurrentCommands(t *testing.T) {
 	s, c := start(t)
 	e := open(t, c)
 	var all sync.WaitGroup
@@ -145,7 +145,7 @@ func TestSilentMachine(t *testing.T) {
 	}
 }
 
-func TestContextEndsTheProgram(t *testing.T) {
+func TestCancelStopsTheProgram(t *testing.T) {
 	s, c := start(t)
 	e := open(t, c)
 	file := filepath.Join(t.TempDir(), "begun")

@@ -37,8 +37,8 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// TestStepsGoUp: a task can be gone on with only when each step has its own number.
-func TestStepsGoUp(t *testing.T) {
+// TestStepNumbersIncrease: a task can be gone on with only when each step has its own number.
+func TestStepNumbersIncrease(t *testing.T) {
 	files := map[string]bool{}
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
 		for _, task := range gssdr.Tasks() {

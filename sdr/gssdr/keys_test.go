@@ -73,7 +73,7 @@ func TestRealLogin(t *testing.T) {
 	}
 }
 
-func TestLoginsComeBack(t *testing.T) {
+func TestLoginsRoundTrip(t *testing.T) {
 	check := func(n uint8) bool {
 		k, err := gssdr.NewKeys(rand.Reader)
 		if err != nil {

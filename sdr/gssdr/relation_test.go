@@ -61,8 +61,8 @@ func TestXML(t *testing.T) {
 	}
 }
 
-// TestWhatEditorsMake: files as people save and paste them say the same.
-func TestWhatEditorsMake(t *testing.T) {
+// TestFilesSavedByEditors: files as people save and paste them say the same.
+func TestFilesSavedByEditors(t *testing.T) {
 	utf16File := func(s string) string {
 		b := []byte("\xff\xfe")
 		for _, u := range utf16.Encode([]rune(s)) {
@@ -177,8 +177,8 @@ func relation(local, remote int) gssdr.Relation {
 	return gssdr.Relation{Local: gssdr.Cluster{Port: 26000, Nodes: nodes(local, "10.0.0.1")}, Remote: gssdr.Cluster{Port: 26000, Nodes: nodes(remote, "10.1.0.1")}}
 }
 
-// TestRelationsComeBack: whatever relation is valid is read back from each of its forms.
-func TestRelationsComeBack(t *testing.T) {
+// TestRelationsRoundTrip: whatever relation is valid is read back from each of its forms.
+func TestRelationsRoundTrip(t *testing.T) {
 	make6 := func(b [16]byte) netip.Addr { b[0], b[1] = 0xfd, b[1]&0x0f; return netip.AddrFrom16(b) }
 	make4 := func(b [16]byte) netip.Addr { return netip.AddrFrom4([4]byte{10, b[1], b[2], b[3]}) }
 	valid := 0
@@ -228,8 +228,8 @@ func TestRelationsComeBack(t *testing.T) {
 	}
 }
 
-// TestLargeFilesEndQuickly: below the limit nothing grows with the square of the size.
-func TestLargeFilesEndQuickly(t *testing.T) {
+// TestLargeFilesAreHandledQuickly: below the limit nothing grows with the square of the size.
+func TestLargeFilesAreHandledQuickly(t *testing.T) {
 	bad := `{"ip": "x", "dataIp": "y"},`
 	text := `{"remoteClusterConf": {"port": 1, "shards": [[` + strings.TrimSuffix(strings.Repeat(bad, (gssdr.MaxInput-300)/len(bad)), ",") + `]]}, "localClusterConf": {"port": 1, "shards": []}}`
 	var in *gssdr.InputError

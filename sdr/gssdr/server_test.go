@@ -62,7 +62,7 @@ func TestConnectLikeGsSDR(t *testing.T) {
 	}
 }
 
-func TestConnectKeepsWhatItDoesNotKnow(t *testing.T) {
+func TestConnectKeepsUnknownFields(t *testing.T) {
 	const inside = "localhost=fd00::1 localport=26001 localheartbeatport=26005 localservice=26004 remotehost=fd00::2 remoteport=26001 remoteheartbeatport=26005 remoteservice=26004"
 	r, err := gssdr.ParseJSON("", []byte(`{"localClusterConf": {"port": 26000, "shards": [[{"ip": "fd00::1", "dataIp": "fd01::1"}, {"ip": "fd00::2", "dataIp": "fd01::2"}]]},
 		"remoteClusterConf": {"port": 26000, "shards": [[{"ip": "fd00::3", "dataIp": "fd01::3"}]]}}`))

@@ -31,9 +31,9 @@ func (away) Watch(ctx context.Context, _ string) <-chan dcs.Update {
 	return out
 }
 
-// TestNoOrderToAStoreThatIsAway: a task that goes on while the store of a site is away says so,
+// TestNoRequestToAnUnreachableStore: a task that goes on while the store of a site is away says so,
 // and waits for nobody.
-func TestNoOrderToAStoreThatIsAway(t *testing.T) {
+func TestNoRequestToAnUnreachableStore(t *testing.T) {
 	longtest.Skip(t, "it waits for a store that is away")
 	there := sdr.Token{State: sdr.State{Cluster: "south", Members: []sdr.Member{{Name: "s1", Address: "s1:5432"}}}}
 	site := hasite.New(away{memory.New()}, "north", "test")

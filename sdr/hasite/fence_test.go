@@ -26,9 +26,9 @@ func (l *lab) await(c *cluster, holds func(ha.ClusterStatus) bool) {
 	}
 }
 
-// TestFenceGivesNoSource: a cluster with a source rewinds itself to it, so the old site gets one
+// TestFenceSetsNoSource: a cluster with a source rewinds itself to it, so the old site gets one
 // only from a return that the operator has confirmed.
-func TestFenceGivesNoSource(t *testing.T) {
+func TestFenceSetsNoSource(t *testing.T) {
 	for name, before := range map[string]func(*lab){
 		"a running site": func(*lab) {},
 		"a site that has yielded": func(l *lab) {
@@ -38,7 +38,7 @@ func TestFenceGivesNoSource(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			longtest.Skip(t, "two clusters change places", "TestFenceGivesNoSource/a_running_site")
+			longtest.Skip(t, "two clusters change places", "TestFenceSetsNoSource/a_running_site")
 			t.Parallel()
 			l, _ := related(t)
 			before(l)
@@ -151,8 +151,8 @@ func TestResumeDoesNotWait(t *testing.T) {
 	l.wants("south", "north")
 }
 
-// TestSourceThatDoesNotAnswer: the refusal must not claim that the source has no primary.
-func TestSourceThatDoesNotAnswer(t *testing.T) {
+// TestUnresponsiveSource: the refusal must not claim that the source has no primary.
+func TestUnresponsiveSource(t *testing.T) {
 	longtest.Skip(t, "the primary waits for the source")
 	t.Parallel()
 	l := &lab{TB: t, servers: hatest.NewServers()}

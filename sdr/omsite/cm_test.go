@@ -34,9 +34,9 @@ func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	}
 }
 
-// TestQueryOfCMThatFails: whichever "cm_ctl query" fails, CM does not count as stopped for it. The
+// TestFailingCMQuery: whichever "cm_ctl query" fails, CM does not count as stopped for it. The
 // task says what cm_ctl has said, or asks again, and ends as it would have.
-func TestQueryOfCMThatFails(t *testing.T) {
+func TestFailingCMQuery(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {
 		whole := begin.copy(t)

@@ -406,8 +406,8 @@ func (h *fakeHost) dualSQL(w *fake, text string) (r plan.Result) {
 	return r
 }
 
-// TestDualChangesPlaces goes through the life of a dual cluster, and looks at what it is.
-func TestDualChangesPlaces(t *testing.T) {
+// TestDualClustersSwapRoles goes through the life of a dual cluster, and looks at what it is.
+func TestDualClustersSwapRoles(t *testing.T) {
 	t.Parallel()
 	for _, storage := range []gssdr.Storage{gssdr.Dorado, gssdr.Stream} {
 		w := newDual(t, storage, true)
@@ -454,9 +454,9 @@ func TestDualChangesPlaces(t *testing.T) {
 	}
 }
 
-// TestDualWithoutTheEnd: a site is not promoted that has not applied the last record, and the old
+// TestDualWithoutTheEndOfTheWAL: a site is not promoted that has not applied the last record, and the old
 // primary comes back.
-func TestDualWithoutTheEnd(t *testing.T) {
+func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Stream, false)
 	w.run(start)
@@ -489,9 +489,9 @@ func TestDualWithoutTheEnd(t *testing.T) {
 	}
 }
 
-// TestDualStopsInOrder: a cluster that was not stopped in order is started and stopped again, and
+// TestDualStopsCleanly: a cluster that was not stopped in order is started and stopped again, and
 // when that does not help either, the old primary comes back.
-func TestDualStopsInOrder(t *testing.T) {
+func TestDualStopsCleanly(t *testing.T) {
 	t.Parallel()
 	begin := newDual(t, gssdr.Dorado, true)
 	begin.run(start)

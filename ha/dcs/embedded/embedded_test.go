@@ -340,7 +340,7 @@ func TestAtMostFiveVote(t *testing.T) {
 	c.healthy(5)
 }
 
-func TestStoppingNeverTakesTheMajority(t *testing.T) {
+func TestStoppingPreservesTheMajority(t *testing.T) {
 	c := startCluster(t, 3)
 	var both sync.WaitGroup
 	for _, p := range c.processes[:2] {

@@ -196,9 +196,9 @@ func TestTransactionIsSentOnce(t *testing.T) {
 	t.Logf("etcd's client sent the same transaction %d times", f.calls.Load())
 }
 
-// TestRefusedIsTriedAgain: what etcd refuses for now is certain not to have
+// TestRejectedRequestIsRetried: what etcd refuses for now is certain not to have
 // happened, so it may be sent again, to another member.
-func TestRefusedIsTriedAgain(t *testing.T) {
+func TestRejectedRequestIsRetried(t *testing.T) {
 	f, client := fake(t)
 	store := etcd.New(client, "c1")
 	defer store.Close()
@@ -209,9 +209,9 @@ func TestRefusedIsTriedAgain(t *testing.T) {
 	}
 }
 
-// TestRefusedTokensEnd: a server that refuses every token is not asked a hundred
+// TestRejectedTokensAreRetriedOnlyAFewTimes: a server that refuses every token is not asked a hundred
 // times, as etcd's client would.
-func TestRefusedTokensEnd(t *testing.T) {
+func TestRejectedTokensAreRetriedOnlyAFewTimes(t *testing.T) {
 	f, client := fake(t)
 	store := etcd.New(client, "c1")
 	defer store.Close()

@@ -20,7 +20,7 @@ func TestOldServersAreKnown(t *testing.T) {
 	}
 }
 
-func TestServersLimitForMessagesIsNoOutage(t *testing.T) {
+func TestMessageSizeLimitIsNotAnOutage(t *testing.T) {
 	err := status.Error(codes.ResourceExhausted, "grpc: received message larger than max (3145728 vs. 2097152)")
 	if c := classify(err); c != invalid {
 		t.Errorf("class %d", c)

@@ -26,7 +26,7 @@ func put(t testing.TB, s *memory.Store, key string, lease dcs.LeaseID) {
 	}
 }
 
-func TestLeaseEndsToTheNanosecond(t *testing.T) {
+func TestLeaseExpiresExactly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := memory.New()
 		updates := s.Watch(t.Context(), "")
@@ -52,7 +52,7 @@ func TestLeaseEndsToTheNanosecond(t *testing.T) {
 	})
 }
 
-func TestClosedStoreSaysSo(t *testing.T) {
+func TestClosedStoreReturnsAnError(t *testing.T) {
 	s := memory.New()
 	id, err := s.Grant(t.Context(), time.Second)
 	if err != nil {

@@ -155,8 +155,8 @@ func TestEditWaitsForTheLock(t *testing.T) {
 	}
 }
 
-// TestEditsAtTheSameTime: none is lost.
-func TestEditsAtTheSameTime(t *testing.T) {
+// TestConcurrentEdits: none is lost.
+func TestConcurrentEdits(t *testing.T) {
 	path := put(t, t.TempDir(), "postgresql.conf", "")
 	var wg sync.WaitGroup
 	for i := range 8 {

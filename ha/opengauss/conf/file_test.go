@@ -34,7 +34,7 @@ func confFiles(t testing.TB) []string {
 	return slices.DeleteFunc(files, func(f string) bool { return strings.Contains(f, "hba") })
 }
 
-func TestSamplesStayAsTheyAre(t *testing.T) {
+func TestSamplesRoundTrip(t *testing.T) {
 	for _, path := range confFiles(t) {
 		text := read(t, filepath.Base(path))
 		f := conf.Parse(path, text)

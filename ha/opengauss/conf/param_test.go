@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// TestParamsAreThoseOfARealServer compares the table with pg_settings.
-func TestParamsAreThoseOfARealServer(t *testing.T) {
+// TestParamsMatchARealServer compares the table with pg_settings.
+func TestParamsMatchARealServer(t *testing.T) {
 	rows, err := csv.NewReader(strings.NewReader(read(t, "pg_settings.csv"))).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-func TestValuesThatTheServerRefuses(t *testing.T) {
+func TestValuesThatTheServerRejects(t *testing.T) {
 	for _, c := range [][2]string{
 		{"wal_sender_timeout", "6 sec"}, {"wal_sender_timeout", "6S"}, {"wal_sender_timeout", "1MB"}, {"wal_sender_timeout", "-1"}, {"wal_sender_timeout", ""},
 		{"wal_sender_timeout", "100d"}, {"wal_sender_timeout", "99999999999999999999"}, {"wal_sender_timeout", "106751991167301d"}, {"wal_sender_timeout", "1.5s"},
@@ -181,9 +181,9 @@ func TestKnown(t *testing.T) {
 	}
 }
 
-// TestKnownHasWhatAServerHas compares the names with those that a server of
+// TestKnownNamesMatchAServer compares the names with those that a server of
 // 7.0.0-RC2 shows, which was built without HTAP.
-func TestKnownHasWhatAServerHas(t *testing.T) {
+func TestKnownNamesMatchAServer(t *testing.T) {
 	text, err := os.ReadFile("testdata/pg_settings.names")
 	if err != nil {
 		t.Fatal(err)
@@ -304,9 +304,9 @@ func TestDiff(t *testing.T) {
 	}
 }
 
-// TestWhatCannotBeSeenIsNamed: Windows puts a mark in front of a file, and web pages and
+// TestInvisibleCharactersAreNamed: Windows puts a mark in front of a file, and web pages and
 // word processors have blanks and quotes of their own. No server starts with them.
-func TestWhatCannotBeSeenIsNamed(t *testing.T) {
+func TestInvisibleCharactersAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"port =\u00a05432\n":                        "no-break blank (U+00A0)",
 		"port = 5432\u00a0\n":                       "no-break blank (U+00A0)",
@@ -331,8 +331,8 @@ func TestWhatCannotBeSeenIsNamed(t *testing.T) {
 	}
 }
 
-// TestWhatCannotBeSeenInOtherFiles: in rules for clients, and in a file that PowerShell has written.
-func TestWhatCannotBeSeenInOtherFiles(t *testing.T) {
+// TestInvisibleCharactersInOtherFiles: in rules for clients, and in a file that PowerShell has written.
+func TestInvisibleCharactersInOtherFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"host all\u00a0all 10.0.0.0/8 sha256\n":    "character 9 is a no-break blank (U+00A0)",
 		"\ufeff# rules\r\nlocal all all trust\r\n": "character 1 is a byte-order mark (U+FEFF)",

@@ -328,10 +328,10 @@ func TestVerifiedTLS(t *testing.T) {
 	}
 }
 
-// TestRefusalsHaveAdvice: what openGauss alone says comes with what to do, as the
+// TestRejectionsHaveAdvice: what openGauss alone says comes with what to do, as the
 // server's error all the same; and a server that refuses leads on to the next
 // host.
-func TestRefusalsHaveAdvice(t *testing.T) {
+func TestRejectionsHaveAdvice(t *testing.T) {
 	for _, c := range []struct{ state, text, advice string }{
 		{"0A000", "the local listen ip and port is not for the gsql client", "one below"},
 		{"28000", "Forbid remote connection with initial user.", "CREATE USER"},

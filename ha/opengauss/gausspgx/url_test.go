@@ -91,9 +91,9 @@ func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 	}
 }
 
-// TestNoPasswordMakesAnotherHost: whichever three odd characters a password has, its URL
+// TestPasswordCannotChangeTheHost: whichever three odd characters a password has, its URL
 // leads to the host that it names, or is refused.
-func TestNoPasswordMakesAnotherHost(t *testing.T) {
+func TestPasswordCannotChangeTheHost(t *testing.T) {
 	odd := []string{"", "@", "/", "?", "#", ":", "=", "&", ","}
 	for i := range len(odd) * len(odd) * len(odd) {
 		a, b, c := odd[i%len(odd)], odd[i/len(odd)%len(odd)], odd[i/len(odd)/len(odd)]

@@ -186,9 +186,9 @@ func TestTargetSessionAttrs(t *testing.T) {
 	}
 }
 
-// TestWrongPasswordAsksNoOtherHost: each attempt counts towards the locking of
+// TestWrongPasswordTriesNoOtherHost: each attempt counts towards the locking of
 // the account, on every member. A cut connection is another matter.
-func TestWrongPasswordAsksNoOtherHost(t *testing.T) {
+func TestWrongPasswordTriesNoOtherHost(t *testing.T) {
 	for _, test := range []struct {
 		first behaviour
 		next  int

@@ -164,9 +164,9 @@ func TestRevokedPermission(t *testing.T) {
 	untilValue(t, updates, "a", "1")
 }
 
-// TestChangedUsersDisturbNobody changes users while a store works: etcd then
+// TestUserChangesDoNotAffectClients changes users while a store works: etcd then
 // refuses requests made with the older revision of its user table.
-func TestChangedUsersDisturbNobody(t *testing.T) {
+func TestUserChangesDoNotAffectClients(t *testing.T) {
 	t.Parallel()
 	s := server(t)
 	withUsers(t, s)

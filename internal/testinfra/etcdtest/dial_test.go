@@ -60,7 +60,7 @@ func TestDialConnectsWhenItCan(t *testing.T) {
 	}
 }
 
-func TestDialSaysWhatItCannotWaitFor(t *testing.T) {
+func TestDialReportsPermanentErrors(t *testing.T) {
 	if _, err := etcd.Dial(etcd.Config{Endpoints: []string{"etcd1.example"}}); !errors.Is(err, dcs.ErrInvalid) {
 		t.Errorf("an address without a port: %v", err)
 	}

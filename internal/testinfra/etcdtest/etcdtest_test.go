@@ -164,7 +164,7 @@ func untilError(t testing.TB, updates <-chan dcs.Update) error {
 	return until(t, updates, "an error", func(u dcs.Update) bool { return u.Err != nil }).Err
 }
 
-func TestStoreKeepsTheContract(t *testing.T) {
+func TestStoreConformance(t *testing.T) {
 	s := server(t)
 	c := client(t, s)
 	var n atomic.Int32
@@ -175,7 +175,7 @@ func TestStoreKeepsTheContract(t *testing.T) {
 	})
 }
 
-func TestClusterKeepsTheContract(t *testing.T) {
+func TestClusterConformance(t *testing.T) {
 	longtest.Skip(t, "each law once more, on three servers")
 	cluster, err := etcdtest.StartCluster(bounded(t, patience), t.TempDir(), 3)
 	if err != nil {

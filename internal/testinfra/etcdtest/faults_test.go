@@ -130,9 +130,9 @@ func TestSlowStoreWorks(t *testing.T) {
 	untilValue(t, updates, "a", "1")
 }
 
-// TestCallsEndWithTheirContext freezes the network under every method: none may
+// TestCallsStopWhenCanceled freezes the network under every method: none may
 // wait longer than its context, and each must be right about what it knows.
-func TestCallsEndWithTheirContext(t *testing.T) {
+func TestCallsStopWhenCanceled(t *testing.T) {
 	t.Parallel()
 	p, store := proxied(t, server(t))
 	id := grant(t, store, time.Minute)
@@ -154,8 +154,8 @@ func TestCallsEndWithTheirContext(t *testing.T) {
 	}
 }
 
-// TestUnsentIsCertain cuts the network: what finds no connection was never sent.
-func TestUnsentIsCertain(t *testing.T) {
+// TestUnsentRequestHasACertainOutcome cuts the network: what finds no connection was never sent.
+func TestUnsentRequestHasACertainOutcome(t *testing.T) {
 	t.Parallel()
 	s := server(t)
 	p, store := proxied(t, s)
@@ -307,9 +307,9 @@ func TestHealedConnectionComesBackSoon(t *testing.T) {
 	}
 }
 
-// TestFrozenMemberIsLeft freezes one member of three: it keeps its connections
+// TestClientLeavesAFrozenMember freezes one member of three: it keeps its connections
 // and says nothing. Requests and watches must go on with the others.
-func TestFrozenMemberIsLeft(t *testing.T) {
+func TestClientLeavesAFrozenMember(t *testing.T) {
 	t.Parallel()
 	cluster, err := etcdtest.StartCluster(bounded(t, patience), t.TempDir(), 3)
 	if err != nil {

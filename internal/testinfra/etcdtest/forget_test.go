@@ -20,9 +20,9 @@ import (
 // unlisted hides that a store can list names.
 type unlisted struct{ dcs.Store }
 
-// TestNamesAreThoseOfWhatStandsThere: the requests for each name find what reading
+// TestNamesListsExistingClusters: the requests for each name find what reading
 // everything finds.
-func TestNamesAreThoseOfWhatStandsThere(t *testing.T) {
+func TestNamesListsExistingClusters(t *testing.T) {
 	s := server(t)
 	for _, prefix := range []string{"", "/gk"} {
 		store, ctx := open(t, etcd.Config{Endpoints: s.Endpoints(), Prefix: prefix}), bounded(t, patience)

@@ -18,9 +18,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestInstalledServerKeepsTheContract: the other tests have the newest server in this
+// TestInstalledServerConformance: the other tests have the newest server in this
 // program, users have that of their distribution. Debian 12 has 3.4.
-func TestInstalledServerKeepsTheContract(t *testing.T) {
+func TestInstalledServerConformance(t *testing.T) {
 	longtest.Skip(t, "each law once more, on an installed etcd")
 	clients := installed(t)
 	var n atomic.Int32

@@ -19,7 +19,7 @@ import (
 
 func contains(err error, text string) bool { return strings.Contains(err.Error(), text) }
 
-func TestLeaseRevokedBehindOnesBack(t *testing.T) {
+func TestLeaseRevokedExternally(t *testing.T) {
 	t.Parallel()
 	s := server(t)
 	store := direct(t, s)
@@ -42,7 +42,7 @@ func TestLeaseRevokedBehindOnesBack(t *testing.T) {
 	}
 }
 
-func TestKeyDeletedBehindOnesBack(t *testing.T) {
+func TestKeyDeletedExternally(t *testing.T) {
 	t.Parallel()
 	s := server(t)
 	store := open(t, etcd.Config{Endpoints: s.Endpoints(), Prefix: "c1"})

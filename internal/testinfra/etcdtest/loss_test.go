@@ -51,8 +51,8 @@ func TestLateness(t *testing.T) {
 	}
 }
 
-// TestLossLosesNothing: what is sent arrives whole and in order, and later.
-func TestLossLosesNothing(t *testing.T) {
+// TestPacketLossLosesNoData: what is sent arrives whole and in order, and later.
+func TestPacketLossLosesNoData(t *testing.T) {
 	echo, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -153,9 +153,9 @@ func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
 	}
 }
 
-// TestQuietStoreIsNotTakenForDead: a watch on an etcd that nobody writes to gets
+// TestIdleStoreIsNotConsideredDead: a watch on an etcd that nobody writes to gets
 // answers to its questions, and does not load everything again.
-func TestQuietStoreIsNotTakenForDead(t *testing.T) {
+func TestIdleStoreIsNotConsideredDead(t *testing.T) {
 	s := server(t)
 	c, count := countedClient(t, s, "", "")
 	store := etcd.New(c, "c1")

@@ -143,9 +143,9 @@ func TestSwitchoverOfClusters(t *testing.T) {
 	p.Eventually("rows", func() bool { return strings.TrimSpace(p.Ask(a[1], "select count(*) from t").Text) == "2" })
 }
 
-// TestWhoLetsMainStandbysIn: the method of the first line for replication counts for all of
+// TestMainStandbyAuthentication: the method of the first line for replication counts for all of
 // them, and its address and user do not.
-func TestWhoLetsMainStandbysIn(t *testing.T) {
+func TestMainStandbyAuthentication(t *testing.T) {
 	t.Parallel()
 	p, s := related(t)
 	primary, main := p.Members[0], s.Members[0]

@@ -228,9 +228,9 @@ func (l *lab) shows(i int, rows ...string) {
 	l.t.Logf("m%d has %v", i+1, rows)
 }
 
-// TestMembersOnHostsOfTheirOwn makes a cluster with an address for each member: a
+// TestMembersOnSeparateHosts makes a cluster with an address for each member: a
 // password at the first start, copies, a rewind without a copy, a cascade standby.
-func TestMembersOnHostsOfTheirOwn(t *testing.T) {
+func TestMembersOnSeparateHosts(t *testing.T) {
 	longtest.Skip(t, "real servers take their time")
 	for _, kind := range []string{"postgres", "opengauss"} {
 		t.Run(kind, func(t *testing.T) {

@@ -37,7 +37,7 @@ func patroniHoles() []Hole {
 		{
 			Name: "a stale member of the store makes a healthy primary believe that another leads", Source: "patroni pull request 3318",
 			Bugs:  []string{"old records take the grant away from its holder", "log taken from a holder that only old records know"},
-			Tests: []string{"TestFaultyStores", "TestStoreKeepsTheContract"},
+			Tests: []string{"TestFaultyStores", "TestStoreConformance"},
 		},
 		{
 			Name: "a new primary acts on what it remembers of an earlier reign", Source: "patroni pull request 2803",
@@ -60,7 +60,7 @@ func patroniHoles() []Hole {
 			Name: "a watch that was cancelled leaves old records in use", Source: "patroni 4.0.7",
 			Bugs:  []string{"grant not read again before the promotion", "log taken from a holder that only old records know"},
 			Why:   "a watch goes on until its user ends it, each snapshot is whole, and what counts is read linearizably",
-			Tests: []string{"TestErrorDoesNotHideASnapshot", "TestFaultyStores", "TestStoreKeepsTheContract"},
+			Tests: []string{"TestErrorDoesNotHideASnapshot", "TestFaultyStores", "TestStoreConformance"},
 		},
 		{
 			Name: "two members of one name are two primaries", Source: "patroni 3.0.4",
@@ -146,7 +146,7 @@ func vitessHoles() []Hole {
 		{
 			Name: "no failover while the store of any one cell is down", Source: "vitess, audit on a branch",
 			Why:   "there is one store, which bears the loss of a minority of its members; no decision asks another one",
-			Tests: []string{"TestClusterKeepsTheContract"},
+			Tests: []string{"TestClusterConformance"},
 		},
 		{
 			Name: "recovery is wedged for good when a former primary stays writable", Source: "vitess#20078",
@@ -212,7 +212,7 @@ func ham4dbHoles() []Hole {
 			Name: "calls during a recovery have no deadline, so a half-open connection holds everything up", Source: "HAM4DB",
 			Bugs:  []string{"stop not escalated"},
 			Why:   "every action has a time limit, and stops, renewals and the store have lanes of their own",
-			Tests: []string{"TestDecideKeepsItsRules", "TestFrozenUpstreamIsNoReasonToHang"},
+			Tests: []string{"TestDecideKeepsItsRules", "TestFrozenUpstreamDoesNotBlockOperations"},
 		},
 		{
 			Name: "connections to agents and databases are neither encrypted nor authenticated", Source: "HAM4DB",

@@ -53,7 +53,7 @@ func operatorHoles() []Hole {
 			Name: "the one monitor is a single point of failure", Source: "pg_auto_failover#867, #702, #295, #130 and #501, citus#5650",
 			Bugs:  []string{"primary that relies on its standbys stops for its lease"},
 			Why:   "no node is special: each decides for its own member, the store is replicated, and in quorum mode writes go on without it",
-			Tests: []string{"TestQuorumOutlivesEveryAnswer", "TestClusterKeepsTheContract"},
+			Tests: []string{"TestQuorumOutlivesEveryAnswer", "TestClusterConformance"},
 		},
 		{
 			Name: "an isolated primary takes writes while its slow shutdown goes on", Source: "cloudnative-pg#11280",
@@ -214,7 +214,7 @@ func buildingHoles() []Hole {
 		{
 			Name: "a campaign that waits dies with its token", Source: "etcd#17623",
 			Why:   "no request waits for anybody, and a refused token is renewed",
-			Tests: []string{"TestExpiredTokenIsRenewed", "TestRefusedTokensEnd"},
+			Tests: []string{"TestExpiredTokenIsRenewed", "TestRejectedTokensAreRetriedOnlyAFewTimes"},
 		},
 		{
 			Name: "notices of leadership are dropped or come twice", Source: "hashicorp/raft#384, hashicorp/raft#426",

@@ -95,7 +95,7 @@ func TestBugsApply(t *testing.T) {
 	}
 }
 
-func TestApplyWantsTheOldTextOnce(t *testing.T) {
+func TestApplyRequiresAUniqueMatch(t *testing.T) {
 	e := mutation.Edit{File: "f.go", Old: "a", New: "b"}
 	for source, want := range map[string]bool{"": false, "a": true, "xax": true, "aa": false} {
 		got, err := e.Apply(source)

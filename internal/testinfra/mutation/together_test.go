@@ -97,9 +97,9 @@ func TestBuildTogether(t *testing.T) {
 	}
 }
 
-// TestBuildTogetherSaysWhatIsWrong: a bug whose text is not there, and one that
+// TestBuildTogetherReportsErrors: a bug whose text is not there, and one that
 // does not parse, are named.
-func TestBuildTogetherSaysWhatIsWrong(t *testing.T) {
+func TestBuildTogetherReportsErrors(t *testing.T) {
 	here := t.TempDir()
 	if err := os.WriteFile(filepath.Join(here, "main.go"), []byte(healthy), 0o600); err != nil {
 		t.Fatal(err)

@@ -29,9 +29,9 @@ func TestHistoryOfAnAncestor(t *testing.T) {
 	}
 }
 
-// TestPlaceholdersAreReadByOthers: programs such as Barman read each history file of an
+// TestPlaceholdersAreReadableByBackupTools: programs such as Barman read each history file of an
 // archive, and want lines of three fields with tabs between them.
-func TestPlaceholdersAreReadByOthers(t *testing.T) {
+func TestPlaceholdersAreReadableByBackupTools(t *testing.T) {
 	line := regexp.MustCompile(`^[1-9][0-9]*\t[0-9A-F]+/[0-9A-F]+\t[^\t\n]+\n$`)
 	if !line.MatchString(pgdata.Placeholder) {
 		t.Errorf("%q", pgdata.Placeholder)

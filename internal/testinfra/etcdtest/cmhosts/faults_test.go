@@ -99,10 +99,10 @@ func TestAgentIsKilled(t *testing.T) {
 	one.expect("0 6002", "owner", lock)
 }
 
-// TestQuestionsOfBefore: what was asked without an agent, and given up, still goes
+// TestStaleRequests: what was asked without an agent, and given up, still goes
 // out when there is one. Its answer would be taken for that to the next question:
 // "somebody is the owner" for "the lock is yours".
-func TestQuestionsOfBefore(t *testing.T) {
+func TestStaleRequests(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	host, other := s.host(t, 0), s.host(t, 1)
@@ -124,9 +124,9 @@ func TestQuestionsOfBefore(t *testing.T) {
 	one.expect("1", "lock", lock)
 }
 
-// TestCutOffFromEtcd: the side without etcd learns nothing, and never that a lock
+// TestEtcdIsUnreachable: the side without etcd learns nothing, and never that a lock
 // is free; the other goes on.
-func TestCutOffFromEtcd(t *testing.T) {
+func TestEtcdIsUnreachable(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	host, other := s.host(t, 0), s.host(t, 1)

@@ -14,10 +14,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestStoreIsAway: in fail-safe mode writes go on for longer than a lease lives while etcd is
+// TestStartWithAnUnreachableStore: in fail-safe mode writes go on for longer than a lease lives while etcd is
 // away. When one more member does not answer they end before its last word does, and they
 // come back with etcd.
-func TestStoreIsAway(t *testing.T) {
+func TestStartWithAnUnreachableStore(t *testing.T) {
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")
 	s.eventually("a primary that has named its successors", func() bool {

@@ -213,8 +213,8 @@ func TestSwitchoverByAClick(t *testing.T) {
 	}
 }
 
-// TestTroubleIsSeen: a member that is gone, and a pause with a text that looks like HTML.
-func TestTroubleIsSeen(t *testing.T) {
+// TestProblemsAreShown: a member that is gone, and a pause with a text that looks like HTML.
+func TestProblemsAreShown(t *testing.T) {
 	longtest.Skip(t, "a browser and a cluster of its own")
 	c := newCluster(t)
 	b := open(t, serve(t, c))

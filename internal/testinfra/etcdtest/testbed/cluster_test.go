@@ -267,9 +267,9 @@ func TestFrozenManagerDecidesNothing(t *testing.T) {
 	t.Run("postgres", func(t *testing.T) { play(t, needPostgres(t)) })
 }
 
-// TestManagersTellOfTheStore: each says since when etcd is away, and in quorum
+// TestManagersReportStoreOutages: each says since when etcd is away, and in quorum
 // mode nobody does anything about it.
-func TestManagersTellOfTheStore(t *testing.T) {
+func TestManagersReportStoreOutages(t *testing.T) {
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin, func(set *ha.Settings) { set.Durability.Quorum = true })
 		p := s.primary()
@@ -322,7 +322,7 @@ func TestLoyalClientStays(t *testing.T) {
 	t.Run("postgres", func(t *testing.T) { play(t, needPostgres(t)) })
 }
 
-func TestClusterLivesThroughOutages(t *testing.T) {
+func TestClusterSurvivesOutages(t *testing.T) {
 	s := newScene(t, postgres.Binaries{})
 	start := s.StopEtcd()
 	if err := s.Admin.Pause(withLimit(t, 200*time.Millisecond), "etcd is away"); err == nil {

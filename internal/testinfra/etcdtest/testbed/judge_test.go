@@ -44,7 +44,7 @@ func TestBehindBacks(t *testing.T) {
 	}
 }
 
-func TestLedgerTellsEachLossOnce(t *testing.T) {
+func TestLedgerReportsEachLossOnce(t *testing.T) {
 	l := testbed.NewLedger()
 	for _, c := range []struct {
 		acked int64 // one more row
@@ -69,7 +69,7 @@ func TestLedgerTellsEachLossOnce(t *testing.T) {
 	}
 }
 
-func TestLedgerFindsWhatComesBack(t *testing.T) {
+func TestLedgerFindsRowsThatReappear(t *testing.T) {
 	l := testbed.NewLedger()
 	for n := range int64(4) {
 		l.Acknowledged(testbed.Ack{N: n})
@@ -128,7 +128,7 @@ func TestWatcherCountsCertainOverlapsOnly(t *testing.T) {
 	}
 }
 
-func TestWatcherTellsChanges(t *testing.T) {
+func TestWatcherReportsChanges(t *testing.T) {
 	var told []bool
 	w := &testbed.Watcher{Changed: func(_ ha.MemberID, writable bool) { told = append(told, writable) }}
 	for i, p := range []testbed.Probe{{}, {Writable: true, Run: "a"}, {Writable: true, Run: "a"}, {Writable: true, Run: "b"}, {}, {}} {

@@ -77,8 +77,8 @@ func TestRegisterHistories(t *testing.T) {
 	}
 }
 
-// TestManyOpenWritesAreNoBurden: left to the checker, each would double its work.
-func TestManyOpenWritesAreNoBurden(t *testing.T) {
+// TestManyUnknownWritesAreCheckedQuickly: left to the checker, each would double its work.
+func TestManyUnknownWritesAreCheckedQuickly(t *testing.T) {
 	var history []access
 	for i := range int64(400) {
 		at := time.Duration(10 * i)

@@ -140,9 +140,9 @@ func TestCalm(t *testing.T) {
 	}
 }
 
-// TestNoCalmWithoutPatience: the same pauses move the primary of a cluster that
+// TestCalmFailsWithShortTimeouts: the same pauses move the primary of a cluster that
 // is set to notice them, so TestCalm can fail.
-func TestNoCalmWithoutPatience(t *testing.T) {
+func TestCalmFailsWithShortTimeouts(t *testing.T) {
 	t.Parallel()
 	set := calmSettings(true)
 	set.SuspectAfter = 700 * time.Millisecond

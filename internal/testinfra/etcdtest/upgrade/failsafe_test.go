@@ -71,10 +71,10 @@ func (s *site) witnesses() *acks {
 	return a
 }
 
-// TestFailSafeBesideTheReleased: a manager of the released version cannot be asked. So fail-safe
+// TestFailSafeWithReleasedManagers: a manager of the released version cannot be asked. So fail-safe
 // mode is not switched on while there is one; and when one comes back later, a primary does not
 // outlive its lease, and no two members acknowledge writes beside each other.
-func TestFailSafeBesideTheReleased(t *testing.T) {
+func TestFailSafeWithReleasedManagers(t *testing.T) {
 	longtest.Skip(t, "the first release is built, and etcd is away for two leases")
 	bin, err := postgres.FindBinaries(t.Context())
 	if err != nil {
