@@ -42,6 +42,7 @@ type Config struct {
 // Driver implements [topology.Lifecycle] and [topology.Reconnector].
 type Driver struct {
 	config Config
+	probes sync.WaitGroup
 
 	mu      sync.Mutex
 	servers map[string]*server // by address; nil after Close
@@ -58,6 +59,8 @@ type server struct {
 	idle  []*session
 	used  time.Time
 	facts slowFacts
+	// cancelProbe ends the probe that may outlive its caller; nil if there is none.
+	cancelProbe context.CancelFunc
 }
 
 const (
@@ -74,7 +77,7 @@ func New(config Config) *Driver {
 // Kinds returns MySQL and MariaDB.
 func (d *Driver) Kinds() []topology.Kind { return []topology.Kind{topology.MySQL, topology.MariaDB} }
 
-// Close closes the idle sessions. Calls in progress close their own.
+// Close closes the idle sessions and ends the background probes. Operations close their own sessions.
 func (d *Driver) Close() error {
 	d.mu.Lock()
 	servers := d.servers
@@ -82,7 +85,11 @@ func (d *Driver) Close() error {
 	d.mu.Unlock()
 	for _, s := range servers {
 		closeAll(s.idle)
+		if s.cancelProbe != nil {
+			s.cancelProbe()
+		}
 	}
+	d.probes.Wait()
 	return nil
 }
 

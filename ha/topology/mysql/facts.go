@@ -90,11 +90,7 @@ func (f *slowFacts) readStartup(ctx context.Context, s *session) error {
 // readPurged finds the start of MariaDB's oldest binary log, for which it has no variable. If that
 // fails, the previous value stays.
 func (d *Driver) readPurged(ctx context.Context, address string, r *reading, f *slowFacts) {
-	timeout := binlogTimeout
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/2)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, binlogTimeout)
 	defer cancel()
 	err := d.use(ctx, address, func(s *session) error {
 		files, err := s.query(ctx, "SHOW BINARY LOGS")

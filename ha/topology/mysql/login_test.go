@@ -4,12 +4,14 @@
 package mysql_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
 	"github.com/gausskit/gausskit/ha/topology/mysql"
@@ -70,6 +72,20 @@ func TestMistakesChangeNothingAndRevealNoPassword(t *testing.T) {
 		config.Replication.Password = mysqltest.Password
 		must(b.t, newDriver(b.t, config).Follow(b.ctx, b.member(0), b.member(1)))
 		b.expect("")
+	})
+}
+
+func TestProbeThatTimesOutKeepsItsSession(t *testing.T) {
+	eachLong(t, mysqltest.Options{}, func(b *bed) {
+		s, d := b.Servers[0], newDriver(b.t, configFor(mysqltest.Reader))
+		s.Freeze()
+		ctx, cancel := context.WithTimeout(b.ctx, 100*time.Millisecond)
+		defer cancel()
+		if _, err := d.Probe(ctx, s.Address); topology.FailureOf(err) != topology.Unreachable {
+			b.t.Errorf("probe of a frozen server: %v", err)
+		}
+		s.Thaw()
+		s.Await("SELECT COUNT(*) > 0 FROM information_schema.processlist WHERE user = 'reader' AND command = 'Sleep' AND time >= 2", "1")
 	})
 }
 

@@ -5,9 +5,11 @@ package mysql
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/gausskit/gausskit/ha/topology"
 )
@@ -45,30 +47,74 @@ func show(what, names string) string {
 
 const waitingForAck = "Waiting for semi-sync ACK"
 
-// Probe reads the server at address.
+// lingerTimeout is how long a probe may go on after its caller has given up.
+const lingerTimeout = 10 * time.Second
+
+// answeredKey is the context key of a flag that a session sets when the server answers.
+type answeredKey struct{}
+
+// Probe reads the server at address. When ctx is done it returns, but one probe per address finishes
+// in the background. Cancelling it would close its session, and on an overloaded server every later
+// probe would then time out during the login.
 func (d *Driver) Probe(ctx context.Context, address string) (topology.Member, error) {
-	var m topology.Member
-	err := d.use(ctx, address, func(s *session) error {
-		before := s.answers
+	if err := ctx.Err(); err != nil {
+		return topology.Member{}, err
+	}
+	var answered atomic.Bool
+	m, err := d.linger(context.WithValue(ctx, answeredKey{}, &answered), address)
+	if err == nil {
+		return m, nil
+	}
+	if ctx.Err() != nil && answered.Load() {
+		err = &topology.ProbeError{Failure: topology.Unavailable, Err: errors.New("the server answers too slowly")}
+	}
+	return topology.Member{}, err
+}
+
+func (d *Driver) linger(ctx context.Context, address string) (topology.Member, error) {
+	type result struct {
+		member topology.Member
+		err    error
+	}
+	var done chan result
+	d.withServer(address, func(srv *server) {
+		if srv.cancelProbe != nil {
+			return
+		}
+		patient, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		done, srv.cancelProbe = make(chan result, 1), cancel
+		d.probes.Go(func() {
+			defer cancel()
+			defer context.AfterFunc(ctx, func() { time.AfterFunc(lingerTimeout, cancel) })()
+			m, err := d.probe(patient, address)
+			d.withServer(address, func(srv *server) { srv.cancelProbe = nil })
+			done <- result{m, err}
+		})
+	})
+	if done == nil {
+		return d.probe(ctx, address)
+	}
+	select {
+	case r := <-done:
+		return r.member, r.err
+	case <-ctx.Done():
+		return topology.Member{}, ctx.Err()
+	}
+}
+
+func (d *Driver) probe(ctx context.Context, address string) (m topology.Member, err error) {
+	err = d.use(ctx, address, func(s *session) error {
 		r, err := d.read(ctx, s)
 		if err == nil {
 			m, err = r.member(s.account)
 			m.Address, m.Started = address, s.started
 		}
-		switch {
-		case err == nil:
-			return nil
-		case !s.broken:
+		if err != nil && !s.broken {
 			return &topology.ProbeError{Failure: topology.Unavailable, Err: err}
-		case s.answers > before && ctx.Err() != nil:
-			return &topology.ProbeError{Failure: topology.Unavailable, Err: fmt.Errorf("the server answers too slowly: %w", err)}
 		}
 		return classify(err)
 	})
-	if err != nil {
-		return topology.Member{}, err
-	}
-	return m, nil
+	return m, err
 }
 
 // optional notes a missing privilege, and returns all other errors.

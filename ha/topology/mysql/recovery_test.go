@@ -6,8 +6,10 @@ package mysql_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"flag"
 	"fmt"
+	"sync/atomic"
 	"testing"
 
 	"github.com/gausskit/gausskit/ha/topology/topologytest"
@@ -77,5 +79,51 @@ func TestRandomFaults(t *testing.T) {
 	}
 	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
 		recoverytest.RandomFaults(t, labOf(t, mysqltest.NewCluster(t, f, threeReplicas())), *faults)
+	})
+}
+
+// TestMonitorKeepsPrimaryThatOnlyItCannotReach lets the monitor make the replicas reconnect, which
+// they can.
+func TestMonitorKeepsPrimaryThatOnlyItCannotReach(t *testing.T) {
+	longtest.Skip(t, "runs four servers of each flavor")
+	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
+		o := threeReplicas()
+		o.Proxied = true
+		c := mysqltest.NewCluster(t, f, o)
+		lab, primary := labOf(t, c), c.Servers[0]
+		var idle atomic.Bool
+		write := lab.Write
+		lab.Write = func(ctx context.Context, address string, id int64) error {
+			if idle.Load() {
+				return errors.New("idle")
+			}
+			return write(ctx, address, id)
+		}
+		l := recoverytest.New(t, lab)
+		newest := primary.Value("SELECT MAX(id) FROM information_schema.processlist")
+		idle.Store(true)
+		primary.Cut(mysqltest.Clients)
+		primary.Await("SELECT COUNT(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%' AND time >= 2 AND id > "+newest, "3")
+		primary.Cut(mysqltest.Nothing)
+		idle.Store(false)
+		if now := l.Settle().Primary; now != primary.Address {
+			t.Errorf("the primary has changed to %s", now)
+		}
+	})
+}
+
+// TestMonitorAppliesRelayLogsBeforeWrites kills a primary whose last acknowledged writes exist only in
+// relay logs.
+func TestMonitorAppliesRelayLogsBeforeWrites(t *testing.T) {
+	longtest.Skip(t, "runs four servers of each flavor")
+	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
+		c := mysqltest.NewCluster(t, f, threeReplicas())
+		l, primary := recoverytest.New(t, labOf(t, c)), c.Servers[0]
+		for _, s := range c.Servers[1:] {
+			s.Exec("STOP REPLICA SQL_THREAD")
+		}
+		primary.Await("SELECT COUNT(*) > 50 + "+primary.Value(countRows)+" FROM app.ledger", "1")
+		l.LosePrimary(l.Kill, l.Start)
+		l.Settle()
 	})
 }

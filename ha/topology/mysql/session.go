@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	client "github.com/go-sql-driver/mysql"
@@ -67,7 +68,6 @@ type session struct {
 	account string // quoted for GRANT
 	thread  string // CONNECTION_ID()
 	started time.Time
-	answers int // statements that the server has answered
 	broken  bool
 }
 
@@ -192,7 +192,9 @@ func (s *session) query(ctx context.Context, statement string) (result []row, er
 			s.broken = true
 			return
 		}
-		s.answers++
+		if answered, ok := ctx.Value(answeredKey{}).(*atomic.Bool); ok {
+			answered.Store(true)
+		}
 	}()
 	rows, err := s.QueryContext(ctx, statement, nil)
 	if err != nil {

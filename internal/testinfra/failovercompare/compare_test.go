@@ -1,0 +1,136 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package failovercompare
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+)
+
+var orchestrator = flag.String("orchestrator", "", "path of Orchestrator's binary; without it, only gausskit is measured")
+
+// contestant is a manager with the replica settings that it runs with.
+type contestant struct {
+	name string
+	// start returns when the manager is ready to recover.
+	start    func(*testing.B, *mysqltest.Cluster) (stop func())
+	replicas []string // statements
+}
+
+func contestants() []contestant {
+	advised := []string{"SET GLOBAL replica_net_timeout=4", "CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=2, SOURCE_CONNECT_RETRY=1, SOURCE_RETRY_COUNT=86400"}
+	return []contestant{
+		{"gausskit-defaults", startMonitor, nil},
+		{"gausskit-advised", startMonitor, []string{"CHANGE REPLICATION SOURCE TO SOURCE_HEARTBEAT_PERIOD=0.2, SOURCE_CONNECT_RETRY=1"}},
+		{"orchestrator-defaults", startOrchestrator(nil), nil},
+		{"orchestrator-advised", startOrchestrator(nil), advised},
+		{"orchestrator-advised-poll-1s", startOrchestrator(map[string]any{"InstancePollSeconds": 1}), advised},
+	}
+}
+
+// BenchmarkFailover reports the time from a fault to the first acknowledged write on another server,
+// and the acknowledged rows that this server lacks. Run it with -benchtime 3x or more.
+func BenchmarkFailover(b *testing.B) {
+	c := mysqltest.NewCluster(b, mysqltest.MySQL, mysqltest.Options{Parents: []int{0, 0}, SlowHeartbeat: true, Arguments: []string{"--report-host=127.0.0.1"}})
+	for _, who := range contestants() {
+		for _, fault := range []struct {
+			name   string
+			inject func(*mysqltest.Server)
+		}{{"killed", (*mysqltest.Server).Kill}, {"silent", (*mysqltest.Server).Freeze}} {
+			b.Run(who.name+"/"+fault.name, func(b *testing.B) {
+				if strings.HasPrefix(who.name, "orchestrator") && *orchestrator == "" {
+					b.Skip("set -orchestrator")
+				}
+				var outages []float64
+				var lost int
+				var load float64
+				for b.Loop() {
+					outage, missing := trial(b, c, who, fault.inject)
+					outages, lost, load = append(outages, outage.Seconds()), lost+missing, max(load, loadAverage())
+				}
+				slices.Sort(outages)
+				b.ReportMetric(0, "ns/op")
+				b.ReportMetric(outages[0], "min-s")
+				b.ReportMetric(outages[len(outages)/2], "median-s")
+				b.ReportMetric(outages[len(outages)-1], "max-s")
+				b.ReportMetric(float64(lost), "rows-lost")
+				b.ReportMetric(load, "load")
+			})
+		}
+	}
+}
+
+func loadAverage() float64 {
+	text, _ := os.ReadFile("/proc/loadavg") // 0 on other systems
+	first, _, _ := strings.Cut(string(text), " ")
+	load, _ := strconv.ParseFloat(first, 64)
+	return load
+}
+
+func trial(b *testing.B, c *mysqltest.Cluster, who contestant, inject func(*mysqltest.Server)) (outage time.Duration, lost int) {
+	c.Reset()
+	for _, replica := range c.Servers[1:] {
+		replica.Exec(slices.Concat([]string{"STOP REPLICA"}, who.replicas, []string{"START REPLICA"})...)
+	}
+	defer who.start(b, c)()
+
+	ctx, stop := context.WithTimeout(b.Context(), 3*time.Minute)
+	defer stop()
+	var (
+		clients      sync.WaitGroup
+		lastID       atomic.Int64
+		mu           sync.Mutex
+		acknowledged []int64
+		successor    *mysqltest.Server
+		resumed      time.Time
+	)
+	// Two clients write to the primary, and one waits for each replica to accept writes.
+	for _, s := range append([]*mysqltest.Server{c.Servers[0]}, c.Servers...) {
+		db := mysqltest.Open(b, s.Address, mysqltest.Application)
+		clients.Go(func() {
+			for tick := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-tick {
+				id := lastID.Add(1)
+				if _, err := db.ExecContext(ctx, fmt.Sprintf("INSERT INTO app.ledger VALUES (%d)", id)); err != nil {
+					continue
+				}
+				mu.Lock()
+				acknowledged = append(acknowledged, id)
+				if s != c.Servers[0] && successor == nil {
+					successor, resumed = s, time.Now()
+					stop()
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	<-time.After(2*time.Second + rand.N(5*time.Second)) // at any phase of the polling cycle
+	failed := time.Now()
+	inject(c.Servers[0])
+	clients.Wait()
+	if successor == nil || resumed.Before(failed) || len(acknowledged) < 2 {
+		b.Fatalf("no failover after the fault; %d rows were acknowledged", len(acknowledged))
+	}
+	rows, err := successor.Rows(b.Context())
+	if err != nil {
+		b.Fatal(err)
+	}
+	for _, id := range acknowledged {
+		if _, found := slices.BinarySearch(rows, id); !found {
+			lost++
+		}
+	}
+	return resumed.Sub(failed), lost
+}
