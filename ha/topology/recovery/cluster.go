@@ -174,7 +174,7 @@ func (s *State) trackSecondPrimary(now topology.Snapshot, m, primary *topology.M
 	case known && m.Writable:
 		// It has acknowledged nothing new only if it still waits for replicas that it does not have.
 		former.Fenced = false
-		former.NoLoss = former.NoLoss && m.Sync.Strict() && m.Sync.Connected < m.Sync.Required
+		former.NoLoss = former.NoLoss && m.Sync.Strict() && stillConnected(now, m) < m.Sync.Required
 		s.Former[m.Address] = former
 	case known:
 	case leftBehind && followers(now, m) == 0 && followers(now, primary) > 0:
@@ -182,6 +182,22 @@ func (s *State) trackSecondPrimary(now topology.Snapshot, m, primary *topology.M
 	case isPrimary(primary):
 		s.Strays = with(s.Strays, m.Address)
 	}
+}
+
+// stillConnected returns how many replicas may acknowledge the commits of a former primary. MySQL and
+// MariaDB keep counting a replica that has left until they next send to it.
+func stillConnected(now topology.Snapshot, m *topology.Member) int {
+	if m.Binlog == nil {
+		return m.Sync.Connected
+	}
+	listed := 0
+	for _, d := range m.Downstreams {
+		left := func(r topology.Member) bool {
+			return d.Name != "" && r.Name == d.Name && r.Up() && r.Parent != m.Address
+		}
+		listed += count(!slices.ContainsFunc(now.Members, left))
+	}
+	return min(listed, m.Sync.Connected)
 }
 
 // successor returns the member that has evidently taken the place of the recorded primary, or nil.
