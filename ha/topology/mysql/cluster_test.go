@@ -69,7 +69,7 @@ func (b *bed) namesMissingRights() {
 	}
 	b.Servers[0].Exec(`CREATE USER newcomer IDENTIFIED BY 'it''s a "\\secret'`)
 	var granted []string
-	for range 3 { // one privilege can reveal the need for another
+	for range 10 { // one privilege can reveal the need for another
 		b.Sync(b.Servers[0], b.Servers[1])
 		m, err := newDriver(b.t, config).Probe(b.ctx, b.Servers[1].Address)
 		must(b.t, err)
@@ -96,6 +96,7 @@ func (b *bed) switchesOver() {
 	must(b.t, b.driver.WaitApplied(b.ctx, b.member(1), old.Received))
 	b.promote(1, old, 0)
 	b.insert(1, 6, 10)
+	b.Sync(b.Servers[1], b.Servers[0])
 	must(b.t, b.driver.Follow(b.ctx, b.member(2), b.member(0)))
 	b.insert(1, 11, 12)
 	b.Servers[2].Await(countRows, "12")
