@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/layout"
 )
 
-// TestTestingPage: docs/testing.md has each target of the Makefile, and no other, and
-// the variables that it names are read somewhere.
+// TestTestingPage: docs/testing.md lists exactly the targets of the Makefile, and each variable
+// that it names is used.
 func TestTestingPage(t *testing.T) {
 	page, err := os.ReadFile("docs/testing.md")
 	if err != nil {
@@ -59,7 +59,7 @@ func TestArbitersOnPages(t *testing.T) {
 			continue
 		}
 		for _, m := range regexp.MustCompile(`(?m)^type (\w+Arbiter) struct`).FindAllSubmatch(f.Src, -1) {
-			if name := string(m[1]); name != "databaseArbiter" { // what two of them have in common
+			if name := string(m[1]); name != "databaseArbiter" { // code that two of them share
 				there = append(there, name)
 			}
 		}
@@ -75,8 +75,7 @@ func TestArbitersOnPages(t *testing.T) {
 	}
 }
 
-// TestFilesOnPages: docs/architecture.md has a subject for each file of package ha, and one
-// only.
+// TestFilesOnPages: docs/architecture.md assigns each file of package ha to exactly one subject.
 func TestFilesOnPages(t *testing.T) {
 	page, err := os.ReadFile("docs/architecture.md")
 	if err != nil {

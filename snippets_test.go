@@ -24,7 +24,7 @@ import (
 	"testing"
 )
 
-// known are variables that examples on pages use without declaring them.
+// known declares the variables that examples on pages use without declaring them.
 const known = `
 	ctx context.Context
 	err error
@@ -40,12 +40,12 @@ const known = `
 	locals []cmagent.Instance
 `
 
-// harmless are errors of a piece of a program that the whole would not have. A variable
-// that is not declared has no type, so nothing is said of what is done with it.
+// harmless matches errors that a fragment has but a whole program would not. An undeclared variable
+// has no type, so its uses are not checked.
 var harmless = regexp.MustCompile(`^(undefined: [a-z]\w*$|declared and not used|missing return|no new variables|".*" imported and not used|.* is not used|.*\(no value\) used as)`) // read-only
 
-// TestExamplesOnPagesCompile checks the types of all Go examples on pages: what they call
-// is there, with these parameters, fields and results.
+// TestExamplesOnPagesCompile type-checks all Go examples on pages, including their parameters,
+// fields and results.
 func TestExamplesOnPagesCompile(t *testing.T) {
 	packages, err := exportedPackages()
 	if err != nil {
@@ -71,7 +71,7 @@ func TestExamplesOnPagesCompile(t *testing.T) {
 	}
 }
 
-// exports are the compiled packages of the module and what they need.
+// exports holds the compiled packages of the module and their dependencies.
 type exports struct {
 	files  map[string]string // by import path
 	byName map[string]string // import path by the name that examples use
@@ -79,7 +79,7 @@ type exports struct {
 
 var exportedPackages = sync.OnceValues(func() (*exports, error) {
 	args := []string{"list", "-export", "-deps", "-json=ImportPath,Name,Export"}
-	for _, f := range parseTree().files { // what lint has compiled already, and nothing that nobody can import
+	for _, f := range parseTree().files { // only packages that lint has already compiled and that users can import
 		if dir := "./" + f.Dir(); !f.IsTest() && !f.IsMain() && !strings.Contains(dir+"/", "/internal/") && !slices.Contains(args, dir) {
 			args = append(args, dir)
 		}
@@ -118,7 +118,7 @@ func (e *exports) importer(fset *token.FileSet) types.Importer {
 	})
 }
 
-// check returns what is wrong with an example: a program, declarations, or statements.
+// check returns the errors in an example, which is a program, declarations or statements.
 func (e *exports) check(example string) []error {
 	head, whole := "package main\n", strings.HasPrefix(example, "package ")
 	if whole {
@@ -169,7 +169,7 @@ func (e *exports) check(example string) []error {
 	return found
 }
 
-// TestExamplesAreChecked: what the check of examples finds, and what it leaves alone.
+// TestExamplesAreChecked: what the check of examples reports, and what it ignores.
 func TestExamplesAreChecked(t *testing.T) {
 	packages, err := exportedPackages()
 	if err != nil {
@@ -193,8 +193,8 @@ func TestExamplesAreChecked(t *testing.T) {
 	}
 }
 
-// TestNamesOnPages: what pages call `ha.Config`, `Config.Watchdog` or `opengauss.New` is
-// there. A name without its package can be of any package of the module.
+// TestNamesOnPages: names on pages, such as `ha.Config`, `Config.Watchdog` or `opengauss.New`, must
+// exist. A name without a package may belong to any package of the module.
 func TestNamesOnPages(t *testing.T) {
 	packages, err := exportedPackages()
 	if err != nil {

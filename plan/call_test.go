@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// TestCallsRunInTheProgram runs, repeats and takes back a step that a function
-// does, and wants what it says of its progress reported.
+// TestCallsRunInTheProgram runs, repeats and undoes a step that is a function, and checks that its
+// progress is reported.
 func TestCallsRunInTheProgram(t *testing.T) {
 	var on bool
 	var calls int

@@ -12,14 +12,15 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// printer is a world in which every program fails and prints the same.
+// printer is an executor on which every program fails with the same output.
 type printer struct{ out, err string }
 
 func (p printer) Run(context.Context, string, plan.Command) (plan.Result, error) {
 	return plan.Result{Exit: 1, Stdout: []byte(p.out), Stderr: []byte(p.err)}, nil
 }
 
-// TestFailureNamesTheReason: programs that make a database end with what they removed.
+// TestFailureNamesTheReason: programs that create a database end their output with cleanup
+// messages.
 func TestFailureNamesTheReason(t *testing.T) {
 	for want, program := range map[string]printer{
 		"no such option -x": {err: "usage: make\n\nno such option -x\n"},

@@ -40,7 +40,7 @@ func ExampleRunner() {
 	err = r.Run(context.Background())
 	fmt.Println(err, errors.Is(err, plan.ErrRefused))
 
-	// Later, in another process, somebody says yes.
+	// Later, in another process, the operator confirms.
 	r.Confirm = func(context.Context, string) (bool, error) { return true, nil }
 	fmt.Println(r.Run(context.Background()))
 	// Output:

@@ -16,9 +16,8 @@ import (
 
 var errCut = errors.New("connection lost")
 
-// memory is an executor whose one machine is in memory: files by path, and the
-// programs of the sample plan. It fails at a call: before, in the middle of, or
-// after its effect.
+// memory is an executor with one in-memory machine, which has files by path and the programs of the
+// sample plan. It can fail before, during or after the effect of a call.
 type memory struct {
 	files  map[string]string // directories end in a slash
 	calls  int
@@ -26,12 +25,12 @@ type memory struct {
 	when   moment
 }
 
-// moment says when a call is cut.
+// moment is the point at which a call is interrupted.
 type moment int
 
 const (
 	before moment = iota
-	midway        // make-db leaves half of what it makes
+	midway        // make-db leaves half of its output
 	after
 )
 
@@ -56,7 +55,7 @@ func (m *memory) has(path string) bool {
 	return false
 }
 
-// run does what a program, or a function of the shell, would.
+// run imitates a program or a shell function.
 func (m *memory) run(args []string, stdin string) (int, string) {
 	name := args[0]
 	if name == "sh" {

@@ -17,7 +17,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// hall is an executor on which each program takes a second. It knows who was in it at once.
+// hall is an executor on which each program takes a second. It records which programs ran
+// concurrently.
 type hall struct {
 	mu   sync.Mutex
 	in   int
@@ -44,7 +45,8 @@ func (h *hall) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 	return plan.Result{}, nil
 }
 
-// builds is a step alone, n that may run together, and one that needs them all.
+// builds returns a plan with one step, then n concurrent steps, and then one that depends on all of
+// them.
 func builds(n int) plan.Plan {
 	do := []plan.Op{plan.Run{Args: []string{"build"}}}
 	p := plan.Plan{Name: "build", Steps: []plan.Step{{Name: "stop", Host: "all", Do: do}}}
@@ -78,8 +80,8 @@ func TestStepsRunTogether(t *testing.T) {
 	}
 }
 
-// TestFailureAmongConcurrentSteps: nothing is cut off, nothing new begins, everything that failed is
-// told, and the next run does what is left.
+// TestFailureAmongConcurrentSteps: running steps finish, no new step starts, every failure is
+// reported, and the next run does the rest.
 func TestFailureAmongConcurrentSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, store := &hall{bad: "n"}, new(plan.MemoryStore)

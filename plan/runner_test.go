@@ -31,11 +31,10 @@ func TestRunExecutesThePlan(t *testing.T) {
 	}
 }
 
-// TestInterruptedAtEveryCall cuts a run at every call of the executor, before, in
-// the middle of and after its effect, goes on with another runner that has
-// nothing but the store, and wants the same in the end.
+// TestInterruptedAtEveryCall interrupts a run before, during and after each call of the executor,
+// resumes it with another runner that shares only the store, and expects the same result.
 func TestInterruptedAtEveryCall(t *testing.T) {
-	// A run that goes on waits for what was begun: in a bubble, no time.
+	// A resumed run waits for started work, which takes no time in a synctest bubble.
 	synctest.Test(t, func(t *testing.T) {
 		p := sampleAt("/srv/x")
 		whole := &memory{files: map[string]string{}}
@@ -102,7 +101,7 @@ func TestUndoRunsInReverseOrder(t *testing.T) {
 	}
 }
 
-// TestUndoKeepsPreexistingState: what was there before the plan is not the plan's.
+// TestUndoKeepsPreexistingState: the plan does not undo what existed before it ran.
 func TestUndoKeepsPreexistingState(t *testing.T) {
 	dir := t.TempDir()
 	p := sample(t, dir)
@@ -231,7 +230,7 @@ func TestNobodyElse(t *testing.T) {
 	}
 }
 
-// spy keeps all that an executor is told, without what comes on standard input.
+// spy records all commands that an executor receives, without their standard input.
 type spy struct {
 	plan.Local
 	told strings.Builder
@@ -245,7 +244,7 @@ func (s *spy) Run(ctx context.Context, host string, c plan.Command) (plan.Result
 func TestSecretsStaySecret(t *testing.T) {
 	dir := t.TempDir()
 	p := sample(t, dir)
-	// A program that gives the secret away when it fails.
+	// A program that prints the secret when it fails.
 	p.Steps[5].Do = []plan.Op{plan.Run{Args: []string{"sh", "-c", "read x; echo \"bad password $x\" >&2; exit 1"}, Secret: "first-password"}}
 	store := plan.FileStore{Path: filepath.Join(dir, "progress")}
 	r := runner(p, store)
@@ -325,7 +324,7 @@ func FuzzParseProgress(f *testing.F) {
 		}
 		out, err := json.Marshal(p)
 		if err != nil {
-			return // a time outside of what JSON can write
+			return // a time that JSON cannot encode
 		}
 		again, err := plan.ParseProgress(out)
 		if err != nil || again.Fingerprint != p.Fingerprint || len(again.Steps) != len(p.Steps) {

@@ -40,7 +40,7 @@ func TestPrintedPlan(t *testing.T) {
 	golden(t, "sample.sh.golden", rest)
 }
 
-// script writes a plan's script and gives a function that runs it.
+// script writes a plan's script and returns a function that runs it.
 func script(t *testing.T, p plan.Plan, shell string) func(env ...string) (string, error) {
 	t.Helper()
 	text, err := p.Shell()
@@ -79,8 +79,8 @@ func shells(t *testing.T) []string {
 	return found
 }
 
-// TestScriptMatchesTheRunner runs the script of a plan and compares what it makes
-// with what a runner makes; a second run finds all done.
+// TestScriptMatchesTheRunner compares the result of a plan's script with that of a runner. A second
+// run finds every step done.
 func TestScriptMatchesTheRunner(t *testing.T) {
 	t.Parallel()
 	whole := want(t)
@@ -103,7 +103,7 @@ func TestScriptMatchesTheRunner(t *testing.T) {
 	}
 }
 
-// TestScriptResumes lets a program of each step fail once.
+// TestScriptResumes makes one program of each step fail once.
 func TestScriptResumes(t *testing.T) {
 	t.Parallel()
 	whole := want(t)
@@ -173,7 +173,7 @@ func TestCheckFindsEverything(t *testing.T) {
 	}
 }
 
-// FuzzQuote has a shell read what Quote writes.
+// FuzzQuote checks that a shell reads back what Quote writes.
 func FuzzQuote(f *testing.F) {
 	for _, s := range []string{"", "a", "it's", "$HOME `id` \\", "a\nb", "*", "~", "-n", "é"} {
 		f.Add(s)

@@ -17,8 +17,8 @@ import (
 
 const password = "Gauss@1234"
 
-// programs are what the sample plan runs. "make-db" is not to be run twice:
-// like gs_initdb it wants an empty directory, and half of its work can be there.
+// programs holds the programs of the sample plan. "make-db" must not run twice: like gs_initdb it
+// needs an empty directory, and it can leave partial results.
 var programs = map[string]string{
 	"make-db": `#!/bin/sh
 set -eu
@@ -42,7 +42,7 @@ echo once >>"$1"
 `,
 }
 
-// sample gives a plan that has every kind of operation and check, below dir.
+// sample returns a plan below dir with every kind of operation and check.
 func sample(t testing.TB, dir string) plan.Plan {
 	t.Helper()
 	bin := filepath.Join(dir, "bin")
@@ -105,8 +105,7 @@ func sampleAt(dir string) plan.Plan {
 	}
 }
 
-// runner runs a plan as an operator would who says yes: on this machine, or with
-// another executor.
+// runner returns a runner that confirms every question, on this machine or with another executor.
 func runner(p plan.Plan, store plan.Store, other ...plan.Executor) *plan.Runner {
 	var exec plan.Executor = plan.Local{AnyHost: true}
 	if len(other) > 0 {
@@ -119,7 +118,7 @@ func runner(p plan.Plan, store plan.Store, other ...plan.Executor) *plan.Runner 
 	}
 }
 
-// tree gives every file below dir with its permissions and content.
+// tree returns every file below dir with its permissions and content.
 func tree(t testing.TB, dir string) string {
 	t.Helper()
 	var b strings.Builder
@@ -152,7 +151,7 @@ func tree(t testing.TB, dir string) string {
 	return b.String()
 }
 
-// want gives the tree that the sample plan makes.
+// want returns the tree that the sample plan creates.
 func want(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// told is a site that says what the test tells it.
+// told is a site that reports the state that the test sets.
 type told struct {
 	sdr.State
 	unseen bool
@@ -39,8 +39,8 @@ func pair() (n, s *told) {
 		&told{State: sdr.State{Cluster: "south", Partner: "north", Role: sdr.RoleStandby, End: 1000, Applied: 1000}}
 }
 
-// TestMeasures: how far a standby is behind in time is known to the beat of the looks, and
-// a target that is missed is an alarm.
+// TestMeasures: a standby's lag in time is accurate to the polling interval, and a missed target
+// raises an alarm.
 func TestMeasures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()
@@ -63,7 +63,7 @@ func TestMeasures(t *testing.T) {
 		if st = beat(4); st.RPO.Time != 8*time.Second || len(st.Alarms) != 1 || len(remedy.For(st.Alarms[0])) == 0 || !strings.HasPrefix(st.Alarms[0], "RPO is 800 B, 8s, and its target is 5s") {
 			t.Errorf("after 8 s: %+v", st)
 		}
-		s.End = n.End - 100 // it has caught up, but for the last second
+		s.End = n.End - 100 // it has caught up except for the last second
 		if st = beat(1); st.RPO.Bytes != 200 || st.RPO.Time != 2*time.Second || st.RTO.Bytes != 700 {
 			t.Errorf("caught up: %+v", st)
 		}
@@ -78,9 +78,9 @@ func TestMeasures(t *testing.T) {
 	})
 }
 
-// TestWhatAFailoverLoses: clients write all the time, what the sites tell is late, and the
-// standby falls behind and catches up. Whenever the primary site is lost, all writes of
-// before the status's Safe are at the other one, however old that status is.
+// TestWhatAFailoverLoses: clients write continuously, the sites report late, and the standby falls
+// behind and catches up. Whenever the primary site is lost, the other site has all writes from
+// before the status's Safe, however old that status is.
 func TestWhatAFailoverLoses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for seed := range uint64(10) {
@@ -126,8 +126,7 @@ func TestWhatAFailoverLoses(t *testing.T) {
 	})
 }
 
-// TestLongTracks: a standby that is far behind is measured as far as it is, and the memory
-// for that has an end.
+// TestLongTracks: a large lag is measured correctly, with bounded memory.
 func TestLongTracks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()
@@ -174,7 +173,7 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
-// TestWatchEnds with its context, and gives the first status at once.
+// TestWatchEnds: Watch stops with its context, and delivers the first status immediately.
 func TestWatchEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, s := pair()

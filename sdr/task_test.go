@@ -15,17 +15,17 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// tooMany is more than a task has moments.
+// tooMany exceeds the number of crash points in any task.
 const tooMany = 200
 
-// job is a task from a beginning to an end.
+// job is a task with its initial and final state.
 type job struct {
 	name  string
 	begin func(testing.TB) *world
 	make  func(p *process) (sdr.Task, error)
-	end   string // of the sites, when nothing has gone wrong
-	// undone is where the way back may lead, besides the beginning: data that were
-	// replaced do not come back. A task that has ended is not taken back.
+	end   string // the sites' state after a successful run
+	// undone lists the states besides the initial one that an undo may reach, because replaced data
+	// cannot be restored. A finished task is not undone.
 	undone string
 }
 
@@ -89,8 +89,8 @@ func (j job) runner(t testing.TB, p *process) *plan.Runner {
 	return r
 }
 
-// TestKilledTasksResume kills the program at each of its deeds: before, in and after each
-// step, and before and after each record. Another one goes on, and comes to the same end.
+// TestKilledTasksResume kills the program before, during and after each step, and before and after
+// each save. Another program resumes and reaches the same result.
 func TestKilledTasksResume(t *testing.T) {
 	for _, j := range jobs() {
 		t.Run(j.name, func(t *testing.T) {
@@ -119,9 +119,8 @@ func TestKilledTasksResume(t *testing.T) {
 	}
 }
 
-// TestUndoOfTasks kills the program, or lets all that it does fail, at each of its deeds, and
-// takes the task back: the sites are as they were, or one of them has taken over, and then
-// the task can go on.
+// TestUndoOfTasks kills the program, or makes all its actions fail, at each point, and then undoes
+// the task. Either the sites are restored, or one has taken over and the task can be resumed.
 func TestUndoOfTasks(t *testing.T) {
 	for _, j := range jobs() {
 		t.Run(j.name, func(t *testing.T) {
@@ -160,7 +159,7 @@ func TestUndoOfTasks(t *testing.T) {
 	}
 }
 
-// TestNothingIsLostBySwitchover: each row that a client was told is written is there after.
+// TestNothingIsLostBySwitchover: every acknowledged row exists afterwards.
 func TestNothingIsLostBySwitchover(t *testing.T) {
 	w := related(t)
 	j := jobs()[1]
@@ -177,7 +176,7 @@ func TestNothingIsLostBySwitchover(t *testing.T) {
 	}
 }
 
-// TestStandbySiteCannotTakeOver: the primary one is not stopped for nothing.
+// TestStandbySiteCannotTakeOver: the primary site is not stopped needlessly.
 func TestStandbySiteCannotTakeOver(t *testing.T) {
 	for name, make := range map[string]func(n, s sdr.Site) (sdr.Task, error){
 		"switchover": func(n, s sdr.Site) (sdr.Task, error) { return sdr.Switchover(n, s) },
@@ -193,8 +192,8 @@ func TestStandbySiteCannotTakeOver(t *testing.T) {
 	}
 }
 
-// TestASiteIsLostInATask: the other goes on where that is safe, or waits, and a failover is
-// possible at any moment; when the site is back nobody is confused.
+// TestASiteIsLostInATask: the other site continues if that is safe and waits otherwise, and a
+// failover is possible at any point. The roles are consistent when the lost site returns.
 func TestASiteIsLostInATask(t *testing.T) {
 	j := jobs()[1]
 	finished := 0
@@ -232,8 +231,8 @@ func TestASiteIsLostInATask(t *testing.T) {
 	}
 }
 
-// TestOneTaskAtATime: two programs do not work on the same sites, and another task does not
-// begin on top of one that was broken off.
+// TestOneTaskAtATime: two programs cannot work on the same sites, and a new task cannot start while
+// another is unfinished.
 func TestOneTaskAtATime(t *testing.T) {
 	w := related(t)
 	j := jobs()[1]

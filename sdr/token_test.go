@@ -25,7 +25,7 @@ func TestToken(t *testing.T) {
 	if !strings.HasPrefix(text, want) {
 		t.Errorf("%s\nwant\n%s", text, want)
 	}
-	// As a mail program would break it.
+	// Wrapped as a mail program would wrap it.
 	back, err := sdr.ParseToken("\n  " + strings.ReplaceAll(text, " ", "\r\n ") + "\n")
 	if err != nil || !reflect.DeepEqual(back, full) {
 		t.Errorf("%+v: %v", back, err)
@@ -63,8 +63,8 @@ func FuzzParseToken(f *testing.F) {
 	})
 }
 
-// TestSeparateProgramPerSite switches over by two programs, of which each reaches one site,
-// and people who pass on tokens.
+// TestSeparateProgramPerSite switches over with two programs that each reach one site, and
+// operators who pass tokens.
 func TestSeparateProgramPerSite(t *testing.T) {
 	w := related(t)
 	n, s := (&process{world: w}).sites()
@@ -79,7 +79,7 @@ func TestSeparateProgramPerSite(t *testing.T) {
 		}
 		return back
 	}
-	// The program at the first site yields and gives its token; the other one takes over.
+	// The first site's program steps down and prints its token, and the other site takes over.
 	here, err := sdr.Switchover(n, token(s))
 	if err != nil {
 		t.Fatal(err)
@@ -102,8 +102,8 @@ func TestSeparateProgramPerSite(t *testing.T) {
 		t.Fatalf("%v\n%s", err, w.now())
 	}
 
-	// Back again, and the other side says no: what was yielded is taken back only with a
-	// token that has its word.
+	// Switch back, but the other site declines. The step-down can be undone only with a token that
+	// contains the rejection.
 	back, err := sdr.Switchover(s, token(n))
 	if err != nil {
 		t.Fatal(err)

@@ -17,16 +17,16 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// world has two simulated clusters and their clients, who write wherever they are let.
+// world has two simulated clusters, and clients that write wherever writes are accepted.
 type world struct {
 	testing.TB
 	mu       sync.Mutex
 	clusters map[string]*cluster
 	rows     int
-	risk     bool // of two databases, which the operator has confirmed
+	risk     bool // the operator has accepted the risk of two diverging databases
 }
 
-// cluster is one as it lasts, whatever becomes of programs.
+// cluster is the persistent state of a cluster, which outlives the programs.
 type cluster struct {
 	role    sdr.Role
 	partner string
@@ -45,12 +45,12 @@ var (
 	errBroken = errors.New("broken")
 )
 
-// process is a program that works on the sites. It can be killed at any of its deeds.
+// process is a program that works on the sites. It can be killed at any of its actions.
 type process struct {
 	*world
 	deeds  int
 	killAt int // at which deed; 0 for never
-	failAt int // which deed fails, as all after it do until the process has ended
+	failAt int // the first action that fails; all later ones of the process fail too
 }
 
 func newWorld(t testing.TB) *world {
@@ -70,8 +70,8 @@ func related(t testing.TB) *world {
 	return w
 }
 
-// passes is called at each moment at which something can be seen: clients write, and the
-// standby gets what there was before.
+// passes is called at each observable point: clients write, and the standby receives the earlier
+// WAL.
 func (w *world) passes() {
 	writable := map[string]int{}
 	for name, c := range w.clusters {
@@ -101,7 +101,7 @@ func (w *world) String() string {
 	return text
 }
 
-// deed does something in two halves, between which the process can be killed.
+// deed performs an action in two halves, between which the process can be killed.
 func (p *process) deed(halves ...func()) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -120,7 +120,7 @@ func (p *process) deed(halves ...func()) error {
 	return nil
 }
 
-// site is a cluster in the hands of a process.
+// site is a cluster as one process operates it.
 type site struct {
 	*process
 	name string
@@ -176,7 +176,7 @@ func (s site) lostNow() bool {
 	return s.it().lost
 }
 
-// step makes one that is done when the site has a role and writes as it says.
+// step creates a step that is done when the site has the given role and writability.
 func (s site) step(p sdr.Part, done func(*cluster) bool, undo []plan.Op, halves ...func(*cluster)) []plan.Step {
 	return []plan.Step{{
 		Name: string(p), Undo: undo, Do: []plan.Op{s.call(string(p), halves...)},
@@ -282,7 +282,7 @@ func (r record) Save(ctx context.Context, p plan.Progress) error {
 	}
 	fail := r.failAt
 	defer func() { r.process.failAt = fail }()
-	r.process.failAt = 0 // the record can be written, whatever is wrong with the servers
+	r.process.failAt = 0 // the progress can be saved regardless of the servers' state
 	if err := r.deed(); err != nil {
 		return err
 	}

@@ -19,8 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// lab is a cluster of simulated servers in this process, and what the program finds
-// around it.
+// lab is a cluster of simulated servers in this process, with the program's environment.
 type lab struct {
 	t       *testing.T
 	store   *memory.Store
@@ -29,7 +28,7 @@ type lab struct {
 	env     map[string]string
 }
 
-// openStore is what a command closes while the test goes on with it.
+// openStore wraps a store so that a command's Close does not affect the test.
 type openStore struct{ *memory.Store }
 
 func (openStore) Close() error { return nil }
@@ -65,7 +64,7 @@ func newLab(t *testing.T, members ...ha.MemberID) *lab {
 	return l
 }
 
-// eventually waits until the cluster is as the test needs it.
+// eventually waits until the cluster meets a condition.
 func (l *lab) eventually(good func(*ha.ClusterStatus) bool) ha.ClusterStatus {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
@@ -81,7 +80,7 @@ func (l *lab) eventually(good func(*ha.ClusterStatus) bool) ha.ClusterStatus {
 	return last
 }
 
-// answer is what a command line gives.
+// answer is the result of a command line.
 type answer struct {
 	code        exitCode
 	out, errOut string
@@ -95,7 +94,7 @@ func (l *lab) run(args ...string) answer {
 	return l.start(l.t.Context(), screen{}, "", args...)
 }
 
-// answer gives a command line as a person does, who then types these lines.
+// answer runs a command line interactively, with the given lines as typed input.
 func (l *lab) answer(typed string, args ...string) answer {
 	l.t.Helper()
 	return l.start(l.t.Context(), screen{in: true}, typed, args...)
@@ -119,8 +118,8 @@ func (l *lab) program(s screen, typed string, out, errOut io.Writer) *program {
 	}
 }
 
-// TestInvalidArgumentsAreUsageErrors: a wrong command line says what is wrong and where to read on, and
-// has a code of its own.
+// TestInvalidArgumentsAreUsageErrors: an invalid command line gets its own exit code, the problem
+// and a pointer to the help.
 func TestInvalidArgumentsAreUsageErrors(t *testing.T) {
 	l := newLab(t)
 	for args, want := range map[string]string{

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// mainVariable makes the test program the command, which the demo starts as its members.
+// mainVariable makes the test binary act as the command, which the demo starts for its members.
 const mainVariable = "GAUSSKIT_TEST_MAIN"
 
 // TestDemo runs what the demo suggests, and checks that Ctrl-C leaves nothing behind.

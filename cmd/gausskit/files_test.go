@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// write makes a file and gives its path.
+// write creates a file and returns its path.
 func write(t *testing.T, path, text string) string {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -94,7 +94,7 @@ func TestVolumeCommands(t *testing.T) {
 		t.Errorf("%v: %q, %q", err, whole, got.out)
 	}
 
-	// On a host the configuration of DSS says where the groups are.
+	// On a host, the DSS configuration gives the location of the groups.
 	home := t.TempDir()
 	write(t, filepath.Join(home, "cfg", "dss_vg_conf.ini"), "data:"+volumes[0]+"\nlog:/dev/nothing\n")
 	l.env["DSS_HOME"] = home

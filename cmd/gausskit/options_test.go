@@ -12,8 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// TestClusterDiscovery: by flags, variables or a member's file; a flag counts for more than
-// a variable, and that for more than the file.
+// TestClusterDiscovery: flags override environment variables, which override the member file.
 func TestClusterDiscovery(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string) string {
@@ -24,7 +23,7 @@ func TestClusterDiscovery(t *testing.T) {
 		return path
 	}
 	small := file("small.yaml", "cluster: orders\nstore:\n  endpoints: [10.0.0.1:2379, 10.0.0.2:2379]\n  prefix: /mine\n")
-	// A mistake that is none of ours does not keep anybody from looking.
+	// An unrelated mistake in the file does not prevent read-only commands.
 	broken := file("broken.yaml", "cluster: orders\nstore: {endpoints: [10.0.0.1:2379]}\nlog: {level: loud}\nnonsense: 1\n")
 	for _, test := range []struct {
 		name, args string

@@ -32,13 +32,13 @@ func TestMain(m *testing.M) {
 	if os.Getenv(mainVariable) != "" {
 		main() // exits
 	}
-	time.Local = time.UTC // what people read has their clock's times
+	time.Local = time.UTC // the output shows local times
 	os.Exit(m.Run())
 }
 
 const page = "../../docs/command.md"
 
-// block compares got with what stands between two marks of the page, or writes it there.
+// block compares got with the text between two markers in the page, or writes it there.
 func block(t *testing.T, mark, got string) {
 	t.Helper()
 	text, err := os.ReadFile(page)
@@ -61,7 +61,7 @@ func block(t *testing.T, mark, got string) {
 	}
 }
 
-// TestPageHasTheCommands: each command, as it explains itself, and each exit code.
+// TestPageHasTheCommands: the page has each command's help and each exit code.
 func TestPageHasTheCommands(t *testing.T) {
 	p := program{env: func(string) string { return "" }}
 	root := p.root()
@@ -98,8 +98,7 @@ func TestPageHasTheCommands(t *testing.T) {
 	block(t, "codes", b.String())
 }
 
-// records puts a cluster into the store as its managers leave it, at a time that does not
-// pass. There are no managers.
+// records stores a cluster's records as its managers would, at a fixed time. No managers run.
 func (l *lab) records(records map[string]any) {
 	l.t.Helper()
 	keys := ha.KeysOf("orders")
@@ -121,7 +120,7 @@ func (l *lab) records(records map[string]any) {
 	}
 }
 
-// night is a cluster of three members, one of which somebody has to look at.
+// night is a cluster of three members, one of which needs attention.
 func night() map[string]any {
 	at := func(hour, minute int) int64 { return time.Date(2026, 12, 24, hour, minute, 7, 0, time.UTC).UnixNano() }
 	standby := func(address string) ha.MemberStatus {
@@ -156,7 +155,7 @@ func night() map[string]any {
 	}
 }
 
-// shown is what a person sees of a command line on a terminal, without colours.
+// shown returns the terminal output of a command line, without colors.
 func (l *lab) shown(width int, args ...string) string {
 	l.t.Helper()
 	var screenful bytes.Buffer
@@ -166,7 +165,7 @@ func (l *lab) shown(width int, args ...string) string {
 	return screenful.String()
 }
 
-// TestPageShowsRealOutput: the examples of the page are what the program says.
+// TestPageShowsRealOutput: the page's examples match the program's output.
 func TestPageShowsRealOutput(t *testing.T) {
 	l := newLab(t)
 	l.records(night())
@@ -181,8 +180,8 @@ func TestPageShowsRealOutput(t *testing.T) {
 	}
 }
 
-// TestScreens compares what people see with golden files: at 80 columns, and with names
-// and texts that somebody else has written.
+// TestScreens compares the output with golden files, at 80 columns and with untrusted names and
+// texts.
 func TestScreens(t *testing.T) {
 	wild := night()
 	wild["pause"] = ha.Pause{Reason: "look \x1b[2J here\nsecond line", By: "bo\rb", Wall: time.Date(2026, 12, 24, 3, 0, 0, 0, time.UTC).UnixNano()}

@@ -23,12 +23,12 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// twoSites are two clusters of simulated servers, each with a store of its own, the second
-// one founded as a copy of the first.
+// twoSites holds two clusters of simulated servers, each with its own store. The second is created
+// as a copy of the first.
 type twoSites struct {
 	*lab
 	stores map[string]*memory.Store // by the address of etcd
-	away   string                   // the address of one that does not answer
+	away   string                   // the address of an unreachable store
 	north  []*ha.Node
 }
 
@@ -74,7 +74,7 @@ func (l *twoSites) found(cluster, address string, source *ha.Source) (nodes []*h
 	return nodes
 }
 
-// sdr runs "gausskit sdr" on the side of a cluster, with somebody who types.
+// sdr runs "gausskit sdr" at one cluster, with typed input.
 func (l *twoSites) sdr(typed, args string) answer {
 	l.t.Helper()
 	var out, errOut strings.Builder
@@ -91,7 +91,7 @@ func (l *twoSites) sdr(typed, args string) answer {
 
 const toSouth = " --partner south --partner-etcd " + southStore
 
-// until asks again and again, until the answer has a text.
+// until repeats a command until its output contains a text.
 func (l *twoSites) until(text, args string) answer {
 	l.t.Helper()
 	var a answer
@@ -104,7 +104,7 @@ func (l *twoSites) until(text, args string) answer {
 	return a
 }
 
-// TestSDR goes through the life of a relation as an operator who knows gs_sdr.
+// TestSDR runs through the lifecycle of a relation, as an operator who knows gs_sdr would.
 func TestSDR(t *testing.T) {
 	l := newSites(t)
 	a := l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -158,8 +158,8 @@ func TestSDR(t *testing.T) {
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
 }
 
-// TestSDRWithoutTheOtherSite: the risk is named before anything happens, and the site that
-// was away comes back by the word that made the relation.
+// TestSDRWithoutTheOtherSite: the risk is shown before anything changes, and the lost site rejoins
+// with the same command that created the relation.
 func TestSDRWithoutTheOtherSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -180,8 +180,8 @@ func TestSDRWithoutTheOtherSite(t *testing.T) {
 	}
 }
 
-// TestSDRWithAnUnreachableStore: the site whose store answers is shown, whichever it is, and no
-// task takes the other one for stopped.
+// TestSDRWithAnUnreachableStore: the reachable site is shown, and no task assumes that the other
+// one is stopped.
 func TestSDRWithAnUnreachableStore(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)
@@ -205,7 +205,7 @@ func TestSDRWithAnUnreachableStore(t *testing.T) {
 	}
 }
 
-// heard is what a program has written so far.
+// heard holds a program's output so far.
 type heard struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -223,8 +223,8 @@ func (h *heard) String() string {
 	return h.text.String()
 }
 
-// TestSDRWithAProgramForEachSite: neither program sees the other one's store, and people
-// carry tokens between them.
+// TestSDRWithAProgramForEachSite: neither program reaches the other site's store, and operators
+// pass tokens between them.
 func TestSDRWithAProgramForEachSite(t *testing.T) {
 	l := newSites(t)
 	l.until("'hadr_cluster_stat': 'archive', ", "query"+toSouth)

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// away is an executor whose machines do not answer. It keeps what it was told.
+// away is an executor whose machines are unreachable. It records the commands that it receives.
 type away struct {
 	mu   sync.Mutex
 	told []string
@@ -54,8 +54,8 @@ func (l *lab) tools(exec plan.Executor, args ...string) answer {
 	return answer{exitCode(code), out.String(), errOut.String()}
 }
 
-// TestToolSites: the clusters of two XML files are asked where the files say, and one that
-// does not answer is never taken for one that is stopped.
+// TestToolSites: each cluster is queried at the addresses in its XML file, and an unreachable one
+// never counts as stopped.
 func TestToolSites(t *testing.T) {
 	l := newLab(t)
 	north, south := clusterFiles(t)
@@ -77,7 +77,7 @@ func TestToolSites(t *testing.T) {
 	}
 }
 
-// TestSitesWithTheSameNames: the names of a file count within its cluster only.
+// TestSitesWithTheSameNames: the names in a file apply only within its cluster.
 func TestSitesWithTheSameNames(t *testing.T) {
 	l := newLab(t)
 	north, south := clusterFiles(t)
@@ -114,7 +114,7 @@ func dualFiles(t *testing.T) (north, south string) {
 	return north, south
 }
 
-// TestDualSites: clusters on shared storage are spoken of in gs_ddr's words.
+// TestDualSites: the output for clusters on shared storage uses gs_ddr's terms.
 func TestDualSites(t *testing.T) {
 	l := newLab(t)
 	north, south := dualFiles(t)

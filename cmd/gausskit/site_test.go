@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// secondSite is a cluster with a store of its own that follows the one of the lab.
+// secondSite is a cluster with its own store that follows the lab's cluster.
 func (l *lab) secondSite(name string, members ...ha.MemberID) *lab {
 	l.t.Helper()
 	s := &lab{t: l.t, store: memory.New(), servers: l.servers, nodes: map[ha.MemberID]*ha.Node{}}
@@ -39,7 +39,7 @@ func (l *lab) secondSite(name string, members ...ha.MemberID) *lab {
 	return s
 }
 
-// follows waits until the cluster receives what another one writes.
+// follows waits until the cluster receives another cluster's writes.
 func (l *lab) follows() {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
@@ -52,7 +52,7 @@ func (l *lab) follows() {
 	l.t.Fatalf("%s follows nobody:\n%v", l.env["GAUSSKIT_CLUSTER"], l.run("status"))
 }
 
-// TestSitesSwapRoles does what docs/second-site.md says, with the command alone: planned,
+// TestSitesSwapRoles follows docs/second-site.md using only the command, for a planned switchover
 // and after the loss of a site.
 func TestSitesSwapRoles(t *testing.T) {
 	north := newLab(t, "m1", "m2")

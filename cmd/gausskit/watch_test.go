@@ -44,8 +44,8 @@ func (l *lab) follow(s screen, until string, args ...string) string {
 	return all.String()
 }
 
-// TestWatchPrintsChanges: a line for each change where nobody looks, and a screen that is
-// left as it was found where somebody does.
+// TestWatchPrintsChanges: without a terminal, each change is one line. On a terminal, the screen is
+// restored afterwards.
 func TestWatchPrintsChanges(t *testing.T) {
 	l := newLab(t)
 	l.records(night())
@@ -70,7 +70,7 @@ func TestWatchPrintsChanges(t *testing.T) {
 	}
 }
 
-// TestWatchMarksStaleData: while the store does not answer, what is shown may be wrong.
+// TestWatchMarksStaleData: while the store is unreachable, the output may be outdated.
 func TestWatchMarksStaleData(t *testing.T) {
 	l := newLab(t)
 	l.records(night())

@@ -20,8 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestClientsCanConnect: rules for clients, and the role and the database that they use, are
-// there at the first start of a cluster.
+// TestClientsCanConnect: the client rules, role and database exist at a cluster's first start.
 func TestClientsCanConnect(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -52,7 +51,7 @@ func TestClientsCanConnect(t *testing.T) {
 	_, err = conn.Exec(ctx, "CREATE TABLE t (x int)")
 	must(t, errors.Join(err, conn.Close(ctx)))
 
-	// A rule that is given later holds without a restart of the server.
+	// A rule that is added later applies without a server restart.
 	m.cfg.Access = append(m.cfg.Access, "host postgres app 127.0.0.1/32 scram-sha-256")
 	must(t, m.engine.Close())
 	m.engine = m.newEngine()
@@ -63,8 +62,8 @@ func TestClientsCanConnect(t *testing.T) {
 	})
 }
 
-// TestAccessChangesUnderWrites: a new client gets in while a session writes on, and rules
-// that the server cannot read change nothing.
+// TestAccessChangesUnderWrites: a new client can connect while a session keeps writing, and invalid
+// rules change nothing.
 func TestAccessChangesUnderWrites(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -127,7 +126,7 @@ func TestFailingSetup(t *testing.T) {
 	}
 }
 
-// byInitdb makes a database as an administrator does, and carries out a statement there.
+// byInitdb creates a database as an administrator would, and runs a statement in it.
 func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)
@@ -151,8 +150,7 @@ func (m *member) byInitdb(ctx context.Context, t testing.TB, sql string) {
 	run(sql+"\n", "postgres", "--single", "-D", m.cfg.DataDir, "postgres")
 }
 
-// TestAdoptedDatabaseAdmitsMembers: nobody has made the role by which members come in,
-// or one without the rights.
+// TestAdoptedDatabaseAdmitsMembers: the replication role is missing or lacks privileges.
 func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
 	needPostgres(t)
 	for name, before := range map[string]string{"no role": "SELECT 1", "without rights": "CREATE ROLE gausskit PASSWORD 'p:a\\ss''wo rd'",
@@ -179,8 +177,8 @@ func TestAdoptedDatabaseAdmitsMembers(t *testing.T) {
 	}
 }
 
-// TestReplicationRoleIsLocked, or expires, while the database runs: what streams goes on,
-// and nobody comes back.
+// TestReplicationRoleIsLocked: the role is locked or expires while the database runs. Existing
+// streams continue, but no standby can reconnect.
 func TestReplicationRoleIsLocked(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, change := range []string{"VALID UNTIL '2020-01-01'", "NOLOGIN", "CONNECTION LIMIT 0"} {
@@ -192,7 +190,7 @@ func TestReplicationRoleIsLocked(t *testing.T) {
 			return b.observe(ctx, t).Streaming
 		})
 	}
-	// A site's tool exchanges pg_hba.conf: not even the manager could come back.
+	// A site's tool replaces pg_hba.conf, so that not even the manager could reconnect.
 	must(t, os.WriteFile(filepath.Join(a.cfg.DataDir, "pg_hba.conf"), []byte("local all all reject\n"), 0o600))
 	pid, err := a.pid()
 	must(t, err)
@@ -217,7 +215,7 @@ func TestRejectedMemberGivesAdvice(t *testing.T) {
 	must(t, primary.engine.Stop(ctx, ha.StopFast))
 	primary.byHand(ctx, t)
 	eventually(ctx, t, func() bool { return primary.observe(ctx, t).Answers })
-	primary.execIn(ctx, t, "template1", "DROP OWNED BY gausskit") // rights are given in both databases, one after the other
+	primary.execIn(ctx, t, "template1", "DROP OWNED BY gausskit") // privileges are granted in both databases, one after the other
 	primary.exec(ctx, t, "DROP OWNED BY gausskit", "DROP ROLE gausskit")
 	err := standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()})
 	if err == nil || !strings.Contains(err.Error(), "CREATE ROLE gausskit LOGIN REPLICATION") || !strings.Contains(err.Error(), "GRANT EXECUTE ON FUNCTION pg_catalog.pg_ls_dir") {
@@ -225,7 +223,7 @@ func TestRejectedMemberGivesAdvice(t *testing.T) {
 	}
 }
 
-// TestPasswordsWithAnyCharacters: server and libpq normalise what is not ASCII.
+// TestPasswordsWithAnyCharacters: the server and libpq normalize non-ASCII characters.
 func TestPasswordsWithAnyCharacters(t *testing.T) {
 	ctx := testContext(t)
 	base := tempDir(t)
@@ -250,7 +248,7 @@ func TestPasswordsWithAnyCharacters(t *testing.T) {
 	}
 }
 
-// TestGroupReadsAllFiles of a database that was made so, on all members.
+// TestGroupReadsAllFiles: a database created with group access keeps it on all members.
 func TestGroupReadsAllFiles(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -265,7 +263,7 @@ func TestGroupReadsAllFiles(t *testing.T) {
 	for _, m := range []*member{primary, standby} {
 		must(t, filepath.WalkDir(m.cfg.DataDir, func(path string, entry os.DirEntry, err error) error {
 			if err != nil {
-				return nil // a file that was there a moment ago
+				return nil // the file was removed meanwhile
 			}
 			info, err := entry.Info()
 			if err == nil && info.Mode().Perm()&0o040 == 0 && entry.Name() != "postmaster.opts" {

@@ -17,7 +17,7 @@ import (
 
 func shortHangLimit(c *ha.Config) { c.Settings.HangLimit = 3 * time.Second }
 
-// TestHungPostmaster: open sessions and replication go on, but no client can connect.
+// TestHungPostmaster: open sessions and replication continue, but no client can connect.
 func TestHungPostmaster(t *testing.T) {
 	hang := func(t *testing.T, h *host) (replaced func() bool) {
 		pid := h.signalPostmaster(t, syscall.SIGSTOP)
@@ -51,7 +51,7 @@ func TestHungPostmaster(t *testing.T) {
 	})
 }
 
-// TestLoginsThatDoNotCloseTheServer: each lasts for longer than it takes to give up a hung one.
+// TestLoginsThatDoNotCloseTheServer: each condition lasts longer than the timeout for a hung login.
 func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 	for name, trouble := range map[string]func(context.Context, *testing.T, *member){
 		"slow": func(ctx context.Context, t *testing.T, m *member) {
@@ -91,8 +91,8 @@ func TestLoginsThatDoNotCloseTheServer(t *testing.T) {
 	}
 }
 
-// TestStalledStandbysRestartForAnElection: the primary got more connections than the
-// standbys have, and is lost before they are rejoined.
+// TestStalledStandbysRestartForAnElection: max_connections was raised on the primary only, and the
+// primary is lost before the standbys are restarted.
 func TestStalledStandbysRestartForAnElection(t *testing.T) {
 	if release() < 14 {
 		t.Skip("standbys before PostgreSQL 14 shut down instead of pausing")
@@ -111,8 +111,8 @@ func TestStalledStandbysRestartForAnElection(t *testing.T) {
 	must(t, next.Write(c.ctx, "b"))
 }
 
-// TestRejoinOfAHungStandby: its postmaster hangs and its receiver is gone, so the manager
-// rejoins it before it finds out why.
+// TestRejoinOfAHungStandby: its postmaster hangs and its receiver has exited, so the manager
+// rejoins it before it knows the cause.
 func TestRejoinOfAHungStandby(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	pid := standby.signalPostmaster(t, syscall.SIGSTOP)

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestRunningServerIsSetUp: a server that was started by hand is adopted with asynchronous
-// replication, and a member with an empty directory joins it.
+// TestRunningServerIsSetUp: a manually started server is adopted with asynchronous replication, and
+// a member with an empty directory joins it.
 func TestRunningServerIsSetUp(t *testing.T) {
 	needPostgres(t)
 	for _, set := range []string{"", `"pg3.example"`, "*"} {
@@ -77,8 +77,8 @@ func TestStreamIsKeptIfAReconnectWouldFail(t *testing.T) {
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Upstream == "m1" })
 }
 
-// TestQuorumModeOnARunningCluster: the standbys connected in lease mode, in which they ask an
-// idle primary for a sign of life too rarely for quorum mode.
+// TestQuorumModeOnARunningCluster: the standbys connected in lease mode, in which they ping an idle
+// primary too rarely for quorum mode.
 func TestQuorumModeOnARunningCluster(t *testing.T) {
 	c := newQuorumCluster(t, func(c *ha.Config) {
 		c.Settings.Durability.Quorum, c.Settings.SuspectAfter = false, 1500*time.Millisecond

@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
-// archive is a directory that servers archive to with the command of PostgreSQL's
-// manual, which refuses what is there already.
+// archive is an archive directory with the command from PostgreSQL's manual, which rejects existing
+// files.
 type archive struct{ dir string }
 
 func newArchive(t testing.TB, base string) archive {
@@ -29,7 +29,7 @@ func newArchive(t testing.TB, base string) archive {
 	return a
 }
 
-// use makes a member archive, and fetch from the archive if it may.
+// use enables archiving on a member and, optionally, restoring from the archive.
 func (a archive) use(m *member, fetch bool) {
 	m.t.Helper()
 	m.cfg.Parameters["archive_mode"] = "on"
@@ -40,7 +40,7 @@ func (a archive) use(m *member, fetch bool) {
 	m.engine = m.newEngine()
 }
 
-// away makes the archive refuse everything for a while.
+// away makes the archive reject everything for a while.
 func (a archive) away(t testing.TB) (back func()) {
 	t.Helper()
 	file := filepath.Join(a.dir, "away")
@@ -55,7 +55,7 @@ func (a archive) has(names ...string) bool {
 	})
 }
 
-// waiting lists what a member's archiver has still to do.
+// waiting lists the files that a member's archiver has not archived yet.
 func (m *member) waiting(t testing.TB) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(m.cfg.DataDir, "pg_wal", "archive_status", "*.ready"))
@@ -66,7 +66,7 @@ func (m *member) waiting(t testing.TB) []string {
 	return files
 }
 
-// fill writes a row and ends the segment, n times.
+// fill writes a row and switches the segment, n times.
 func (m *member) fill(ctx context.Context, t testing.TB, key string, n int) {
 	t.Helper()
 	for i := range n {
@@ -75,12 +75,12 @@ func (m *member) fill(ctx context.Context, t testing.TB, key string, n int) {
 	}
 }
 
-// TestUnarchivedWALOfALostPrimary reaches the archive before the data follow
-// another server, are rewound or copied, also when the archive comes back later.
+// TestUnarchivedWALOfALostPrimary: the WAL is archived before the data follows another server, is
+// rewound or is replaced, even if the archive returns only later.
 func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 	for _, c := range []struct {
 		name     string
-		diverged bool // it has log that its heir lacks
+		diverged bool // it has WAL that its successor lacks
 		fetch    bool // the members have a restore_command
 		copied   bool
 		late     bool // the archive comes back after the rejoin
@@ -127,8 +127,8 @@ func TestUnarchivedWALOfALostPrimary(t *testing.T) {
 	}
 }
 
-// TestWALOfADestroyedPrimaryIsArchived: the machine never comes back. Its heir has the log,
-// and gives the archive what it finds missing.
+// TestWALOfADestroyedPrimaryIsArchived: the machine never returns. Its successor has the WAL and
+// archives what is missing.
 func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
 	ctx := testContext(t)
 	needPostgres(t)
@@ -153,9 +153,9 @@ func TestWALOfADestroyedPrimaryIsArchived(t *testing.T) {
 	})
 }
 
-// TestPlaceholdersThatWereNeverArchived: older versions of the engine left them out.
-// They get into the archive when the primary's manager is replaced by a newer one,
-// and when a standby that has them from such a primary is promoted.
+// TestPlaceholdersThatWereNeverArchived: older versions of the engine did not archive them. They
+// are archived when the primary's manager is upgraded, and when a standby that received them from
+// such a primary is promoted.
 func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 	needPostgres(t)
 	for _, fetch := range []bool{true, false} {
@@ -202,8 +202,8 @@ func TestPlaceholdersThatWereNeverArchived(t *testing.T) {
 	}
 }
 
-// TestWALIsArchivedThroughALibrary: the server has to do it, before its data follow
-// another one, or later as a primary.
+// TestWALIsArchivedThroughALibrary: the server itself must archive it, before its data follows
+// another server or later as a primary.
 func TestWALIsArchivedThroughALibrary(t *testing.T) {
 	needPostgres(t)
 	bin, err := postgres.FindBinaries(t.Context())
@@ -244,8 +244,8 @@ func TestWALIsArchivedThroughALibrary(t *testing.T) {
 	}
 }
 
-// TestOldSegmentsAreMovedToTheBacklog: an archive that was away for a day leaves more
-// than there may be room for twice. What the server still reads stays where it is.
+// TestOldSegmentsAreMovedToTheBacklog: after a day without an archive, there may be no space for a
+// second copy of the WAL. Segments that the server still reads stay in place.
 func TestOldSegmentsAreMovedToTheBacklog(t *testing.T) {
 	needPostgres(t)
 	base := tempDir(t)

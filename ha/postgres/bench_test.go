@@ -10,12 +10,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The benchmarks measure what a failover and a switchover are made of, on real
-// servers:
+// The benchmarks measure the phases of a failover and a switchover, on real servers:
 //
 //	go test -run '^$' -bench . -benchtime 5x ./ha/postgres
 //
-// They run in memory where there is enough; TMPDIR names a directory on disk.
+// They use a memory file system if it is large enough. Set TMPDIR to use a disk.
 
 func benchPair(b *testing.B) (ctx context.Context, primary, standby *member) {
 	b.Helper()
@@ -55,14 +54,14 @@ func BenchmarkObserveStopped(b *testing.B) {
 	}
 }
 
-// BenchmarkSwitchover stops the primary, promotes the standby and lets the old
-// primary follow it; the parts are reported one by one.
+// BenchmarkSwitchover stops the primary, promotes the standby and makes the old primary follow it.
+// Each phase is reported separately.
 func BenchmarkSwitchover(b *testing.B) {
 	ctx, primary, standby := benchPair(b)
 	var stop, promote, follow stopwatch
 	for b.Loop() {
 		must(b, primary.Write(ctx, rowKey()))
-		eventually(ctx, b, func() bool { // as a manager would, not to lose the end of the log
+		eventually(ctx, b, func() bool { // as a manager would, so that the end of the WAL is not lost
 			o := primary.observe(ctx, b)
 			return len(o.Receivers) == 1 && o.Receivers[0].Streaming && o.Receivers[0].Flushed == o.LSN
 		})
@@ -76,7 +75,8 @@ func BenchmarkSwitchover(b *testing.B) {
 	follow.report(b, "follow-ms/op")
 }
 
-// BenchmarkRestartAfterKill is from kill -9 of the postmaster to writable.
+// BenchmarkRestartAfterKill measures the time from killing the postmaster until the server is
+// writable.
 func BenchmarkRestartAfterKill(b *testing.B) {
 	ctx, primary, _ := benchPair(b)
 	for b.Loop() {
@@ -85,8 +85,8 @@ func BenchmarkRestartAfterKill(b *testing.B) {
 	}
 }
 
-// BenchmarkRejoinByRewind is the Rejoin of a crashed primary that has a row
-// more than its heir, until it streams.
+// BenchmarkRejoinByRewind measures the Rejoin of a crashed primary that has one row more than its
+// successor, until it streams.
 func BenchmarkRejoinByRewind(b *testing.B) {
 	ctx, old, heir := benchPair(b)
 	var rejoin stopwatch
@@ -105,8 +105,8 @@ func BenchmarkRejoinByRewind(b *testing.B) {
 	rejoin.report(b, "rejoin-ms/op")
 }
 
-// BenchmarkClone is the Rejoin of an empty directory, until it streams; the
-// database is an empty one of 24 MB.
+// BenchmarkClone measures the Rejoin of an empty directory until it streams, for an empty database
+// of 24 MB.
 func BenchmarkClone(b *testing.B) {
 	ctx, primary, standby := benchPair(b)
 	var clone stopwatch

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestInterruptedWaitForStandbys shows what docs/modes.md says of the server: a timeout of the
-// statement leaves a commit waiting, and a cancelled one is answered as if it were confirmed.
+// TestInterruptedWaitForStandbys verifies the statement in docs/modes.md: a statement timeout
+// leaves a commit waiting, and a canceled commit returns as if it were confirmed.
 func TestInterruptedWaitForStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -36,7 +36,7 @@ func newFamily(t *testing.T, n int) *family {
 	t.Helper()
 	needPostgres(t)
 	store := memory.New()
-	ctx, cancel := context.WithTimeout(context.Background(), 4*limit) // it waits for leases and patience several times
+	ctx, cancel := context.WithTimeout(context.Background(), 4*limit) // it waits for several leases and timeouts
 	t.Cleanup(cancel)
 	f := &family{
 		T: t, ctx: ctx, store: store, admin: ha.NewAdmin(store, familyName, "test"),
@@ -77,7 +77,7 @@ func (f *family) start(name ha.MemberID, tags ha.Tags) {
 	f.nodes[name] = n
 }
 
-// abandon ends a member's node without ceremony.
+// abandon stops a member's node without a graceful shutdown.
 func (f *family) abandon(name ha.MemberID) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -87,7 +87,7 @@ func (f *family) abandon(name ha.MemberID) {
 	delete(f.nodes, name)
 }
 
-// kill loses a machine: the node ends at once, and the server by kill -9.
+// kill imitates the loss of a machine: the node stops immediately, and the server is killed.
 func (f *family) kill(name ha.MemberID) {
 	f.Helper()
 	f.abandon(name)
@@ -146,7 +146,7 @@ func (f *family) arrives(from, at ha.MemberID) {
 	})
 }
 
-// slot reports whether a member keeps a slot for another, and whether it is used.
+// slot reports whether a member has a slot for another, and whether it is active.
 func (f *family) slot(on, of ha.MemberID) string {
 	f.Helper()
 	name := "gausskit_" + strings.ReplaceAll(string(of), "-", "_d")
@@ -164,7 +164,7 @@ func TestCascadeStandby(t *testing.T) {
 	}
 	f.streams("m-2", "m-1")
 	f.streams("m-4", "m-2")
-	confirms := func() bool { // m-3 could not take over, so it confirms only where nobody else can
+	confirms := func() bool { // m-3 cannot take over, so it is synchronous only if no other standby is
 		r := f.status().Rules
 		return len(r) == 1 && slices.Equal(r[0].Members, []ha.MemberID{"m-2"})
 	}
@@ -200,7 +200,7 @@ func TestCascadeStandby(t *testing.T) {
 	f.arrives("m-2", "m-4")
 
 	f.kill("m-3")
-	f.kill("m-2") // nobody is left but the cascade standby
+	f.kill("m-2") // only the cascade standby remains
 	f.until("it says that it is not promoted", func() bool {
 		s := f.status()
 		return s.Primary == "" && slices.ContainsFunc(s.Alarms(), func(a string) bool {

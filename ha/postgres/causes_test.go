@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestFailedStartReportsTheCause stands in the error, wherever the server logs it.
+// TestFailedStartReportsTheCause: the error has the cause, wherever the server logs it.
 func TestFailedStartReportsTheCause(t *testing.T) {
 	needPostgres(t)
 	for name, parameters := range map[string]map[string]string{
@@ -62,13 +62,13 @@ func TestMissingTablespaceDirectoryIsNamed(t *testing.T) {
 	must(t, os.Rename(space, space+".gone")) // the standby's machine has none
 	wal, err := filepath.Glob(filepath.Join(primary.cfg.DataDir, "pg_wal", "0*"))
 	must(t, err)
-	for _, f := range wal { // it has received the log, and not applied it
+	for _, f := range wal { // it has received the WAL but not applied it
 		text, err := os.ReadFile(f)
 		must(t, err)
 		must(t, os.WriteFile(filepath.Join(standby.cfg.DataDir, "pg_wal", filepath.Base(f)), text, 0o666))
 		must(t, os.Chmod(filepath.Join(standby.cfg.DataDir, "pg_wal", filepath.Base(f)), 0o666))
 	}
-	eventually(ctx, t, func() bool { // it may let somebody in before it comes to that part of its log
+	eventually(ctx, t, func() bool { // it may accept connections before it reaches that part of its WAL
 		err = standby.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby})
 		return err != nil
 	})
@@ -77,7 +77,7 @@ func TestMissingTablespaceDirectoryIsNamed(t *testing.T) {
 	}
 }
 
-// TestDamagedControlFile is no database of somebody else.
+// TestDamagedControlFile: the data is not mistaken for another cluster's.
 func TestDamagedControlFile(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -92,7 +92,7 @@ func TestDamagedControlFile(t *testing.T) {
 	}
 }
 
-// TestUnreachableUpstream: New says so, and not a server two minutes later.
+// TestUnreachableUpstream: New reports an inaccessible path, instead of a server two minutes later.
 func TestUnreachableUpstream(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
@@ -128,8 +128,7 @@ func TestUnsoundReleases(t *testing.T) {
 	}
 }
 
-// TestArchiveIsNotPolledContinuously: a standby that waits runs restore_command once in
-// each interval.
+// TestArchiveIsNotPolledContinuously: a waiting standby runs restore_command once per interval.
 func TestArchiveIsNotPolledContinuously(t *testing.T) {
 	needPostgres(t)
 	for name, set := range map[string]func(*testing.T, *member){

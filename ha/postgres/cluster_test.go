@@ -29,11 +29,11 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// limit bounds every wait of these tests.
+// limit is the timeout for every wait in these tests.
 const limit = 90 * time.Second
 
-// template is a stopped, empty database that members are copied from: initdb
-// takes longer than most tests.
+// template is a stopped, empty database from which members are copied, because initdb takes longer
+// than most tests.
 type template struct {
 	once sync.Once
 	base string
@@ -59,9 +59,9 @@ func TestMain(m *testing.M) {
 
 const testPassword = postgres.Secret(`p:a\ss'wo rd`)
 
-// everyday are the tests of real servers that "make test" runs, too: what members do all
-// the time, a failover, what people meet first, and one case of each fault from the field
-// that takes a few seconds at most.
+// everyday lists the tests with real servers that "make test" also runs: routine operations, a
+// failover, a new user's first steps, and one case of each known fault that takes at most a few
+// seconds.
 func everyday() []string {
 	const law = "TestEngineConformance/"
 	return []string{
@@ -94,7 +94,7 @@ func needPostgres(t testing.TB) {
 	}
 }
 
-// release is that of the servers under test: those in $PATH, or else the newest ones.
+// release returns the major version of the servers under test: those in $PATH, or else the newest.
 func release() int {
 	b, err := postgres.FindBinaries(context.Background())
 	if err != nil {
@@ -103,8 +103,8 @@ func release() int {
 	return b.Major
 }
 
-// tempDir makes a directory that the server's user can enter, and whose name is
-// short enough for Unix sockets.
+// tempDir creates a directory that the server's user can enter, with a path short enough for Unix
+// sockets.
 func tempDir(t testing.TB) string {
 	t.Helper()
 	dir, err := makeDir()
@@ -119,8 +119,8 @@ func tempDir(t testing.TB) string {
 	return dir
 }
 
-// makeDir prefers a file system in memory that is large enough: most of the
-// time of these tests goes into copies of small files.
+// makeDir prefers a sufficiently large memory file system, because these tests spend most of their
+// time copying small files.
 func makeDir() (string, error) {
 	const memory, enough = "/dev/shm", 1 << 30
 	var fs syscall.Statfs_t
@@ -157,7 +157,7 @@ func (s *template) prepare(t testing.TB) string {
 	return filepath.Join(s.base, "data")
 }
 
-// fill makes the table of the tests.
+// fill creates the table for the tests.
 func (*template) fill(ctx context.Context, e *postgres.Engine) error {
 	if err := e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		return err
@@ -170,7 +170,7 @@ func (*template) fill(ctx context.Context, e *postgres.Engine) error {
 	return errors.Join(err, conn.Close(ctx))
 }
 
-// config is that of a member whose server is as quick as it can be.
+// config returns a member's configuration, tuned for speed.
 func config(m ha.MemberID, dir string, port int) postgres.Config {
 	keep, size := "wal_keep_size", "32MB"
 	if release() < 13 {
@@ -179,7 +179,7 @@ func config(m ha.MemberID, dir string, port int) postgres.Config {
 	return postgres.Config{
 		Member: m, DataDir: dir, Port: port,
 		Replication: postgres.Replication{Password: testPassword},
-		// Servers are killed here, machines are not: what the kernel has is safe.
+		// Only processes are killed here, so data that has reached the kernel is safe.
 		Parameters: map[string]string{
 			"shared_buffers": "16MB", "max_connections": "20", "fsync": "off",
 			"min_wal_size": "2MB", "max_wal_size": "64MB", keep: size, "autovacuum": "off",
@@ -219,7 +219,7 @@ type member struct {
 	frozen []int
 }
 
-// newMember makes an engine and no data.
+// newMember creates an engine without data.
 func newMember(t testing.TB, base string, name ha.MemberID) *member {
 	t.Helper()
 	m := &member{t: t, cfg: config(name, filepath.Join(base, string(name)), freePort(t))}
@@ -258,7 +258,7 @@ func (m *member) newEngine() *postgres.Engine {
 	return e
 }
 
-// newCopy makes a member with a copy of the template.
+// newCopy creates a member with a copy of the template.
 func newCopy(t testing.TB, base string, name ha.MemberID) *member {
 	t.Helper()
 	from := shared.prepare(t)
@@ -320,7 +320,7 @@ func (m *member) Has(ctx context.Context, key string) (found bool, err error) {
 	return found, err
 }
 
-// pid is the postmaster's, by its pid file.
+// pid returns the postmaster's PID from the pid file.
 func (m *member) pid() (int, error) {
 	text, err := os.ReadFile(filepath.Join(m.cfg.DataDir, "postmaster.pid"))
 	if err != nil {
@@ -338,7 +338,7 @@ func (m *member) Kill() error {
 	return syscall.Kill(pid, syscall.SIGKILL)
 }
 
-// Freeze stops all processes of the server as a hung machine would.
+// Freeze suspends all processes of the server, to imitate a hung machine.
 func (m *member) Freeze() error {
 	pids, err := m.processes()
 	if err != nil {
@@ -386,7 +386,7 @@ func (m *member) Wipe() error {
 	return os.RemoveAll(m.cfg.DataDir)
 }
 
-// ownerOf is the user id that a file belongs to.
+// ownerOf returns the user ID of a file's owner.
 func ownerOf(info os.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }
 
 // stopwatch adds up the time of a part of a benchmark.
@@ -402,5 +402,5 @@ func (s *stopwatch) report(b *testing.B, unit string) {
 	b.ReportMetric(float64(s.total.Microseconds())/1000/float64(b.N), unit)
 }
 
-// rowKey makes a key that no row has.
+// rowKey returns an unused row key.
 func rowKey() string { return rand.Text() }

@@ -20,8 +20,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// host is a member with its manager, that can be cut off from the store and from the other
-// members. Clients still reach it.
+// host is a member with its manager. It can be cut off from the store and the other members while
+// clients still reach it.
 type host struct {
 	*member
 	node  *ha.Node
@@ -35,7 +35,7 @@ func (h *host) cutOff() {
 	h.way.sever()
 }
 
-// hostStore is the store as a host sees it, which hears nothing when it is cut off.
+// hostStore is a host's view of the store, which is silent while the host is cut off.
 type hostStore struct{ *testkit.Severed }
 
 func (s hostStore) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
@@ -55,7 +55,7 @@ func (s hostStore) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	return heard
 }
 
-// hostEngine cannot ask others when its host is cut off.
+// hostEngine cannot query other members while its host is cut off.
 type hostEngine struct {
 	*postgres.Engine
 	off *atomic.Bool
@@ -69,8 +69,8 @@ func (e hostEngine) AskPeer(ctx context.Context, up ha.Upstream) error {
 	return e.Engine.AskPeer(ctx, up)
 }
 
-// newHosts starts a cluster of three, with changes of each configuration, and waits until
-// it is whole.
+// newHosts starts a cluster of three, applies changes to each configuration, and waits until it is
+// healthy.
 func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts map[ha.MemberID]*host, admin *ha.Admin) {
 	t.Helper()
 	needPostgres(t)
@@ -118,9 +118,9 @@ func newHosts(ctx context.Context, t *testing.T, change func(*ha.Config)) (hosts
 	return hosts, admin
 }
 
-// TestOneMemberAcceptsWrites: a primary of quorum mode is cut off from the store and from its
-// standbys, and accepts clients whom it can confirm nothing. At each moment one member at
-// most is the one for load balancers and for jobs.
+// TestOneMemberAcceptsWrites: a primary in quorum mode is cut off from the store and its standbys,
+// and accepts clients whose commits it cannot confirm. At most one member at a time reports itself
+// as writable to load balancers and jobs.
 func TestOneMemberAcceptsWrites(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
@@ -161,7 +161,7 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 			}
 		}
 		if o := old.observe(ctx, t); heir != nil && o.Writable {
-			both++ // the server of the old one has not heard of it
+			both++ // the old primary's server has not noticed
 		}
 	}
 	if both == 0 {
@@ -175,9 +175,9 @@ func TestOneMemberAcceptsWrites(t *testing.T) {
 	}
 }
 
-// TestOneMemberAcceptsWritesAfterForce: the primary and one of its standbys are cut off from the
-// store, and an operator forces a failover to the third. The old one still gets its commits
-// confirmed, and sees its successor's server.
+// TestOneMemberAcceptsWritesAfterForce: the primary and one standby are cut off from the store, and
+// an operator forces a failover to the third member. The old primary's commits are still confirmed,
+// and it can reach its successor's server.
 func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(c *ha.Config) { c.Settings.Durability.Quorum = true })
@@ -216,7 +216,7 @@ func TestOneMemberAcceptsWritesAfterForce(t *testing.T) {
 }
 
 // TestConfirmedRowsOutliveSynchronousReplication: K is set to 0 while a standby lacks a row that
-// the other one has confirmed. It is far within MaxLag, and is not promoted.
+// the other has confirmed. The standby is well within MaxLag, but is not promoted.
 func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 	ctx := testContext(t)
 	hosts, admin := newHosts(ctx, t, func(*ha.Config) {})
@@ -246,9 +246,9 @@ func TestConfirmedRowsOutliveSynchronousReplication(t *testing.T) {
 	whole.has(ctx, t, "confirmed")
 }
 
-// TestVetoLeavesStandbysAlone: the fencing service that a hook asks is away when the primary
-// is lost. The standbys go on, the status says why there is no primary, and there is one as
-// soon as the service is back.
+// TestVetoLeavesStandbysAlone: the fencing service that a hook calls is down when the primary is
+// lost. The standbys keep running, the status explains why there is no primary, and one is promoted
+// as soon as the service returns.
 func TestVetoLeavesStandbysAlone(t *testing.T) {
 	ctx := testContext(t)
 	var away atomic.Bool
@@ -300,8 +300,8 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 	})
 }
 
-// TestPausedStandbysAreElectedLast: somebody has paused the replay of a standby and forgot
-// it. Others go first, and when there are none it is promoted all the same.
+// TestPausedStandbysAreElectedLast: an operator has left a standby's replay paused. Other standbys
+// are preferred, but it is promoted if there are none.
 func TestPausedStandbysAreElectedLast(t *testing.T) {
 	for _, all := range []bool{false, true} {
 		t.Run(fmt.Sprintf("all %v", all), func(t *testing.T) {

@@ -20,12 +20,12 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestStopOnAReadOnlyDisk: the kernel makes a file system read-only when its disk fails.
-// The server is gone, whatever of its files can be removed.
+// TestStopOnAReadOnlyDisk: the kernel remounts a file system read-only when its disk fails. The
+// server counts as stopped even if its files cannot be removed.
 func TestStopOnAReadOnlyDisk(t *testing.T) {
 	ctx, m := newPrimary(t)
 	m.observe(ctx, t)
-	// A mount of its own, which the server does not write through.
+	// A separate mount, which the server does not write through.
 	dir := m.cfg.DataDir
 	if err := syscall.Mount(dir, dir, "", syscall.MS_BIND, ""); err != nil {
 		t.Skipf("cannot mount here: %v", err)
@@ -38,8 +38,8 @@ func TestStopOnAReadOnlyDisk(t *testing.T) {
 	}
 }
 
-// TestPrimaryOnAHungDiskIsReplaced: nothing in its data directory can be looked
-// at any more, and its server still answers from memory.
+// TestPrimaryOnAHungDiskIsReplaced: its data directory is inaccessible, but its server still
+// responds from memory.
 func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -61,7 +61,7 @@ func TestPrimaryOnAHungDiskIsReplaced(t *testing.T) {
 	must(t, err)
 	away := old.cfg.DataDir + ".away"
 	must(t, os.Rename(old.cfg.DataDir, away))
-	must(t, os.Symlink(old.cfg.DataDir, old.cfg.DataDir)) // which is an error for whoever looks
+	must(t, os.Symlink(old.cfg.DataDir, old.cfg.DataDir)) // which makes every access fail
 	defer func() {
 		must(t, os.Remove(old.cfg.DataDir))
 		must(t, os.Rename(away, old.cfg.DataDir))
@@ -113,8 +113,8 @@ func TestVolumeThatIsNotMounted(t *testing.T) {
 	}
 }
 
-// TestServerWhoseVolumeIsElsewhere: the volume is unmounted while its server runs, or another
-// one is mounted over it. The server goes on, and no second one is started.
+// TestServerWhoseVolumeIsElsewhere: the volume is unmounted or mounted over while its server runs.
+// The server keeps running, and no second one is started.
 func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 	needPostgres(t)
 	for _, how := range []string{"unmounted", "mounted over"} {
@@ -166,7 +166,7 @@ func TestServerWhoseVolumeIsElsewhere(t *testing.T) {
 	}
 }
 
-// TestCopyWithoutSpaceForASecondOne: the disk is large enough for the database once.
+// TestCopyWithoutSpaceForASecondOne: the disk has space for only one copy of the database.
 func TestCopyWithoutSpaceForASecondOne(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -185,7 +185,7 @@ func TestCopyWithoutSpaceForASecondOne(t *testing.T) {
 	b.streams(ctx, t)
 }
 
-// TestUpstreamWithADamagedPage: nobody has read the page for a long time, and a copy does.
+// TestUpstreamWithADamagedPage: the page has not been read for a long time, until a copy reads it.
 func TestUpstreamWithADamagedPage(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

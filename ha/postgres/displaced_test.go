@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestServerWhoseDirectoryMoved: a server goes on when its directory gets another
-// name, and accepts writes. It counts as running until its process is gone, also
-// for a manager that comes later, and whatever lies in the directory's place.
+// TestServerWhoseDirectoryMoved: a server keeps running and accepting writes when its directory is
+// renamed. It counts as running until its process exits, even for a later manager and regardless of
+// what is at the old path.
 func TestServerWhoseDirectoryMoved(t *testing.T) {
 	needPostgres(t)
 	for name, place := range map[string]func(*testing.T, string){
@@ -55,8 +55,8 @@ func TestServerWhoseDirectoryMoved(t *testing.T) {
 	}
 }
 
-// TestPrimaryWhoseDirectoryMovedIsReplacedOnce: the node gives the grant up only
-// when the old server is gone, and the member comes back with a copy.
+// TestPrimaryWhoseDirectoryMovedIsReplacedOnce: the node releases the grant only after the old
+// server has exited, and the member rejoins with a full copy.
 func TestPrimaryWhoseDirectoryMovedIsReplacedOnce(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -70,7 +70,7 @@ func TestPrimaryWhoseDirectoryMovedIsReplacedOnce(t *testing.T) {
 	must(t, err)
 	must(t, os.Rename(old.cfg.DataDir, old.cfg.DataDir+".old"))
 	eventually(ctx, t, func() bool {
-		alive := postmaster.Alive(pid) // before the other one is looked at
+		alive := postmaster.Alive(pid) // before the other one is checked
 		writable := heir.observe(ctx, t).Writable
 		if alive && writable && postmaster.Alive(pid) {
 			t.Fatal("two servers accept writes")

@@ -27,12 +27,10 @@ func (m *member) background(ctx context.Context, t testing.TB, kind string) int 
 	return pid
 }
 
-// TestSyncSetOfASessionIsNotTrusted: whether commits wait at all is told by
-// the checkpointer, which stands still here. All sessions show the new set, and
-// the server goes on to acknowledge alone. A SetSync whose session is cut, or
-// whose time is over, says that it does not know; and neither the same engine
-// nor another one takes the set for being in force the next time, until the
-// checkpointer has answered.
+// TestSyncSetOfASessionIsNotTrusted: the checkpointer, which is suspended here, publishes whether
+// commits wait at all. All sessions show the new set, but the server keeps acknowledging commits
+// alone. A SetSync that loses its session or times out reports an uncertain outcome. Until the
+// checkpointer responds, no engine considers the set to be in effect.
 func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	ctx, m := newPrimary(t)
 	checkpointer := m.background(ctx, t, "checkpointer")
@@ -40,7 +38,7 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	t.Cleanup(func() { _ = syscall.Kill(checkpointer, syscall.SIGCONT) }) // it may be gone
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
 
-	// The connection is cut after everything was sent.
+	// The connection is cut after the request was sent.
 	done := make(chan error, 1)
 	go func() { done <- m.engine.SetSync(ctx, set) }()
 	const cut = "SELECT coalesce(bool_or(pg_terminate_backend(pid)), false)::text FROM pg_stat_activity WHERE query = 'CHECKPOINT' AND state = 'active'"
@@ -60,7 +58,7 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 		}
 	}
 	shows()
-	must(t, m.Write(ctx, "acknowledged alone")) // that is why it must not be believed
+	must(t, m.Write(ctx, "acknowledged alone")) // which is why it must not be trusted
 
 	for name, e := range map[string]*postgres.Engine{"the same engine": m.engine, "another manager": m.newEngine()} {
 		calls := map[string]func(context.Context) error{
@@ -89,9 +87,8 @@ func TestSyncSetOfASessionIsNotTrusted(t *testing.T) {
 	}
 }
 
-// TestStandbyIsDetachedManually: what is not an order of the machine does not
-// make a detached standby listen: a follow that was given up before, a server
-// that is started by hand or reads its configuration again, another manager.
+// TestStandbyIsDetachedManually: only the state machine can make a detached standby stream again.
+// An abandoned follow, a manual start, a reload and a new manager do not.
 func TestStandbyIsDetachedManually(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	must(t, primary.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
@@ -144,8 +141,8 @@ func TestStandbyIsDetachedManually(t *testing.T) {
 	must(t, primary.Write(ctx, "heard again"))
 }
 
-// TestServerOnTheWrongAddress: for some work an administrator has started a standby where
-// nobody else finds it, and left it so. As primary it would have no clients and no standbys.
+// TestServerOnTheWrongAddress: an administrator has started a standby on another address for
+// maintenance, and left it running. As primary it would have no clients and no standbys.
 func TestServerOnTheWrongAddress(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, options := range [][]string{{"-p", strconv.Itoa(freePort(t))}, {"-c", "listen_addresses="}} {

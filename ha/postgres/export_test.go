@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
-// What the tests of the pure parts need.
+// Exports for the tests of pure functions.
 type (
 	Param = param
 )
@@ -29,13 +29,13 @@ var (
 	ReceiverOf     = receiverOf
 )
 
-// ReloadsConninfo says what the table has for a release.
+// ReloadsConninfo returns the capability table's entry for a major version.
 func ReloadsConninfo(major int) (bool, error) {
 	c, err := capabilitiesOf(major)
 	return c.conninfoReload, err
 }
 
-// AsRelease makes the engine treat its server as one of another release.
+// AsRelease makes the engine treat its server as another major version.
 func (e *Engine) AsRelease(major int) error {
 	c, err := capabilitiesOf(major)
 	c.keepSize = e.programs.caps().keepSize // settings that the server must know
@@ -44,21 +44,21 @@ func (e *Engine) AsRelease(major int) error {
 	return err
 }
 
-// ParamOf makes one parameter of a connection string.
+// ParamOf returns one parameter of a connection string.
 func ParamOf(key, value string) Param { return param{key, value} }
 
-// BoundSlots drops the slots that hold more log than that.
+// BoundSlots drops the slots that retain more WAL than limit.
 func (e *Engine) BoundSlots(ctx context.Context, limit int64) error {
 	return e.slots.dropOversized(ctx, limit)
 }
 
-// PutAside keeps a file for the archive.
+// PutAside moves a file to the archive backlog.
 func (e *Engine) PutAside(name, needed string) error { return e.archive.AddToBacklog(name, needed) }
 
-// TurnLog puts the server's log aside when it is longer than that.
+// TurnLog rotates the server's log if it is larger than limit.
 func (e *Engine) TurnLog(limit int64) error { return e.dir.RotateLog(limit) }
 
-// Knock looks after this member's slot at its upstream, as it does once a minute.
+// Knock checks this member's slot on its upstream, as the engine does once per minute.
 func (e *Engine) Knock(ctx context.Context, up ha.Upstream) {
 	e.slots.isLost(ctx, up, e.slots.nameAt(up))
 }

@@ -44,7 +44,7 @@ func (m *member) follow(ctx context.Context, t testing.TB, up *member) {
 	t.Helper()
 	must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up.Upstream()}))
 	m.streams(ctx, t)
-	eventually(ctx, t, func() bool { // the primary says so a moment later
+	eventually(ctx, t, func() bool { // the primary reports this a moment later
 		o := up.observe(ctx, t)
 		return o.Role != ha.RolePrimary || slices.ContainsFunc(o.Receivers, func(r ha.Receiver) bool { return r.Member == m.cfg.Member && r.Streaming })
 	})
@@ -119,7 +119,7 @@ func crashedPair(ctx context.Context, t testing.TB) (old, heir *member) {
 	return old, heir
 }
 
-// TestPromotedServerHasTheSlots: a member whose word the first write waits for finds its
+// TestPromotedServerHasTheSlots: a synchronous standby, which the first write waits for, finds its
 // slot on the new primary.
 func TestPromotedServerHasTheSlots(t *testing.T) {
 	ctx, a, b := newPair(t)
@@ -190,7 +190,7 @@ func TestOrphanedProcessesAreKilled(t *testing.T) {
 	busy := func() {
 		conn, err := m.connect(ctx)
 		must(t, err)
-		// A session that does not look up keeps its process alive for a while.
+		// A busy session keeps its process running for a while.
 		_, err = conn.Exec(ctx, "CREATE TEMP TABLE IF NOT EXISTS x (y int)")
 		must(t, err)
 		pid := strconv.Itoa(int(conn.PgConn().PID()))
@@ -266,8 +266,8 @@ func TestRejoinCopiesWhatCannotBeRewound(t *testing.T) {
 	}
 }
 
-// TestInterruptedCopyLeavesAMarker kills nothing: its context ends while
-// pg_basebackup runs.
+// TestInterruptedCopyLeavesAMarker cancels the context while pg_basebackup runs, without killing
+// any process.
 func TestInterruptedCopyLeavesAMarker(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -285,7 +285,7 @@ func TestInterruptedCopyLeavesAMarker(t *testing.T) {
 			}
 			break
 		}
-		must(t, empty.engine.Stop(ctx, ha.StopImmediate)) // it was quicker than this test: again
+		must(t, empty.engine.Stop(ctx, ha.StopImmediate)) // the copy finished too quickly; retry
 		must(t, empty.Wipe())
 	}
 	if o := empty.observe(ctx, t); o.Data != ha.DataBroken || o.Running {
@@ -298,8 +298,8 @@ func TestInterruptedCopyLeavesAMarker(t *testing.T) {
 	empty.streams(ctx, t)
 }
 
-// TestOlderReleasesRestartToFollow runs the way of PostgreSQL 12, which needs a
-// restart for primary_conninfo, on whatever server there is.
+// TestOlderReleasesRestartToFollow tests the PostgreSQL 12 procedure, which restarts to change
+// primary_conninfo, on any server version.
 func TestOlderReleasesRestartToFollow(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -321,9 +321,9 @@ func TestOlderReleasesRestartToFollow(t *testing.T) {
 	}
 }
 
-// TestSeparatePromotionsGetDistinctTimelines: two members that are promoted without
-// knowing of each other must not write different logs of the same timeline:
-// the second could follow the first and nobody would see that they differ.
+// TestSeparatePromotionsGetDistinctTimelines: two members that are promoted independently must not
+// write different WAL on the same timeline. Otherwise the second could follow the first, and the
+// divergence would go unnoticed.
 func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -359,8 +359,8 @@ func TestSeparatePromotionsGetDistinctTimelines(t *testing.T) {
 	}
 }
 
-// TestRejoinAfterAnAbandonedPromotion: a standby has heard of a promotion, and
-// has no log of it. The next primary begins another timeline at the same place.
+// TestRejoinAfterAnAbandonedPromotion: a standby has learned of a promotion but has none of its
+// WAL. The next primary starts another timeline at the same position.
 func TestRejoinAfterAnAbandonedPromotion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -401,7 +401,7 @@ func TestSlotsAreCreatedAndDropped(t *testing.T) {
 	base := tempDir(t)
 	a, b, c := newCopy(t, base, "m-1"), newCopy(t, base, "m-2"), newCopy(t, base, "m-3")
 	const slots = "SELECT coalesce(string_agg(slot_name, ',' ORDER BY slot_name), '') FROM pg_replication_slots"
-	// The upstream is down when it is followed: the slot comes later.
+	// The upstream is down when it is set, so the slot is created later.
 	must(t, c.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: a.Upstream()}))
 	a.start(ctx, t)
 	b.follow(ctx, t, a)
@@ -411,7 +411,7 @@ func TestSlotsAreCreatedAndDropped(t *testing.T) {
 	must(t, c.engine.Follow(ctx, b.Upstream()))
 	c.streams(ctx, t)
 	eventually(ctx, t, func() bool { return a.ask(ctx, t, slots) == "gausskit_m_d2" })
-	// An upstream that is down when it is left gives the slot up when it is back.
+	// If the former upstream is down, the slot is dropped when it returns.
 	must(t, b.engine.Stop(ctx, ha.StopFast))
 	must(t, c.engine.Follow(ctx, a.Upstream()))
 	c.streams(ctx, t)
@@ -422,7 +422,7 @@ func TestSlotsAreCreatedAndDropped(t *testing.T) {
 	must(t, c.engine.Follow(ctx, b.Upstream()))
 	c.streams(ctx, t)
 	eventually(ctx, t, func() bool { return b.ask(ctx, t, slots) == "gausskit_m_d3" && a.ask(ctx, t, slots) == "gausskit_m_d2" })
-	// A switchover: the old primary gives up the slots of its standbys.
+	// In a switchover, the old primary drops the slots of its standbys.
 	must(t, a.engine.Stop(ctx, ha.StopFast))
 	must(t, b.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 	a.follow(ctx, t, b)
@@ -440,8 +440,7 @@ func TestPendingRestartIsReported(t *testing.T) {
 	eventually(ctx, t, func() bool { return m.observe(ctx, t).PendingRestart })
 }
 
-// TestFrozenUpstreamDoesNotBlockOperations: everything that asks an upstream is
-// bounded by its context.
+// TestFrozenUpstreamDoesNotBlockOperations: every request to an upstream is limited by its context.
 func TestFrozenUpstreamDoesNotBlockOperations(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
@@ -457,7 +456,7 @@ func TestFrozenUpstreamDoesNotBlockOperations(t *testing.T) {
 	}
 }
 
-// TestSecretsStaySecret looks for the password wherever others could.
+// TestSecretsStaySecret searches for the password everywhere that other users could see it.
 func TestSecretsStaySecret(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -526,8 +525,8 @@ func TestServerExitReportsTheCause(t *testing.T) {
 	}
 }
 
-// TestFastStopOfAFrozenServerIsUncertain: a fast stop gives up with its
-// context and says so.
+// TestFastStopOfAFrozenServerIsUncertain: a fast stop gives up when its context expires, and
+// reports an uncertain outcome.
 func TestFastStopOfAFrozenServerIsUncertain(t *testing.T) {
 	ctx, m := newPrimary(t)
 	must(t, m.Freeze())

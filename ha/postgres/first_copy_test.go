@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestFirstCopyFromABackup: a member without data is made from a backup, and takes what
-// was written since from its upstream. What is no copy of that database is thrown away.
+// TestFirstCopyFromABackup: a member without data is created from a backup, and fetches the newer
+// WAL from its upstream. A backup of another database is discarded.
 func TestFirstCopyFromABackup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

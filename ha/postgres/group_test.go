@@ -19,14 +19,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// openToGroup gives stopped data the modes of initdb --allow-group-access.
+// openToGroup sets the modes of initdb --allow-group-access on stopped data.
 func (m *member) openToGroup(t testing.TB) {
 	t.Helper()
 	must(t, exec.Command("chmod", "-R", "g+rX", m.cfg.DataDir).Run())
 }
 
-// TestGroupReadsTheFilesOfAPromotion: the histories of timelines that were left out, and
-// what the archiver is told about them.
+// TestGroupReadsTheFilesOfAPromotion: this includes the placeholders of skipped timelines and their
+// archive status files.
 func TestGroupReadsTheFilesOfAPromotion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -58,8 +58,8 @@ func TestGroupReadsTheFilesOfAPromotion(t *testing.T) {
 	}
 }
 
-// TestKeyIsNotGroupReadable: a server does not start with a key of its own that its group
-// may read, also where the group reads all other files.
+// TestKeyIsNotGroupReadable: a server does not start if its key is group-readable, even if the
+// group can read all other files.
 func TestKeyIsNotGroupReadable(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

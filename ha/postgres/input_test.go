@@ -216,7 +216,7 @@ func TestMembersCannotFollowThemselves(t *testing.T) {
 	}
 }
 
-// TestCopyNeedsThePassword: a member that has no password says what to do.
+// TestCopyNeedsThePassword: a member without a password gives advice.
 func TestCopyNeedsThePassword(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -243,7 +243,7 @@ func TestCopyNeedsThePassword(t *testing.T) {
 	m.streams(ctx, t)
 }
 
-// TestServerRunsAsTheConfiguredUser when the tests run as root.
+// TestServerRunsAsTheConfiguredUser applies only if the tests run as root.
 func TestServerRunsAsTheConfiguredUser(t *testing.T) {
 	needPostgres(t)
 	cfg := config("m1", filepath.Join(tempDir(t), "m1"), freePort(t))

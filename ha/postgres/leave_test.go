@@ -13,9 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/guard"
 )
 
-// TestManagerIsReplaced: the managers of three members are replaced one after the other,
-// the primary's too, while one session writes. It notices nothing, and the standbys and
-// the primary have the parameters that the new managers bring along.
+// TestManagerIsReplaced: the managers of all three members are replaced in turn while one session
+// writes. The session is not affected, and all servers get the new managers' parameters.
 func TestManagerIsReplaced(t *testing.T) {
 	needPostgres(t)
 	for name, durability := range map[string]ha.Durability{"lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {

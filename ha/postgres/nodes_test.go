@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// manage starts a node over a member's engine; it is closed with the test.
+// manage starts a node for a member's engine, and closes it when the test ends.
 func (m *member) manage(ctx context.Context, t testing.TB, store dcs.Store, d ha.Durability) {
 	t.Helper()
 	m.manageWith(ctx, t, store, ha.Settings{TTL: 2 * time.Second, Durability: d})
@@ -37,10 +37,9 @@ func (m *member) manageWith(ctx context.Context, t testing.TB, store dcs.Store, 
 	})
 }
 
-// TestWritesWaitForAbsentMembers: a cluster whose settings ask for
-// more confirmations than it has members leads, and acknowledges nothing: not
-// after a while, and not after a restart of the server. It begins to, with the
-// write that waits, when the member comes that was missing.
+// TestWritesWaitForAbsentMembers: a cluster that requires more confirmations than it has members
+// elects a primary but acknowledges nothing, even after a while or after a server restart. The
+// waiting write completes when the missing member joins.
 func TestWritesWaitForAbsentMembers(t *testing.T) {
 	needPostgres(t)
 	for _, quorum := range []bool{false, true} {
@@ -67,8 +66,8 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 				must(t, err)
 				return s.Term
 			}
-			// waits writes in vain for so long, within one term: a primary that was
-			// killed may come back for a moment and be outvoted then.
+			// waits checks that a write blocks for the given time within one term. A killed primary
+			// may return briefly and then lose an election.
 			waits := func(key string, d time.Duration) {
 				t.Helper()
 				for n := 0; ; n++ {
@@ -111,8 +110,8 @@ func TestWritesWaitForAbsentMembers(t *testing.T) {
 	}
 }
 
-// TestPrimaryThatRejectsStandbys: somebody has changed the members' password, and the
-// streams end. No other primary would take them, so this one stays until that is mended.
+// TestPrimaryThatRejectsStandbys: the replication password was changed, and the streams break. Any
+// other primary would also reject them, so this one stays until the password is fixed.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What operators, their tools and their machines do to servers that run.
+// Tests for interference by operators, tools and machines with running servers.
 
 func (m *member) addLine(t testing.TB, file, line string) {
 	t.Helper()
@@ -30,7 +30,7 @@ func (m *member) addLine(t testing.TB, file, line string) {
 	must(t, errors.Join(err, f.Close()))
 }
 
-// lock is a transaction that somebody has forgotten.
+// lock opens a transaction and leaves it open.
 func (m *member) lock(ctx context.Context, t testing.TB, tables string) *pgx.Conn {
 	t.Helper()
 	conn, err := m.connect(ctx)
@@ -40,8 +40,8 @@ func (m *member) lock(ctx context.Context, t testing.TB, tables string) *pgx.Con
 	return conn
 }
 
-// TestEnvironmentFaultDoesNotTriggerACopy: a standby does not start for a reason that has
-// nothing to do with its data.
+// TestEnvironmentFaultDoesNotTriggerACopy: a standby fails to start for a reason unrelated to its
+// data.
 func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	must(t, standby.engine.Stop(ctx, ha.StopKill))
@@ -60,8 +60,8 @@ func TestEnvironmentFaultDoesNotTriggerACopy(t *testing.T) {
 	}
 }
 
-// TestRewindWaitsForAFreeConnection: after a failover all clients come at once, and pg_rewind is one
-// more. The database postgres is not there either.
+// TestRewindWaitsForAFreeConnection: after a failover all clients reconnect at once, and pg_rewind
+// competes with them. The database postgres is also missing.
 func TestRewindWaitsForAFreeConnection(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := crashedPair(ctx, t)
@@ -106,8 +106,8 @@ func TestRewindWaitsForAFreeConnection(t *testing.T) {
 	old.certified(t)
 }
 
-// TestInvalidConfigurationLine: somebody has misspelled a setting, and nothing that the
-// server reads from any file comes into force any more.
+// TestInvalidConfigurationLine: a misspelled setting makes the server ignore all its configuration
+// files.
 func TestInvalidConfigurationLine(t *testing.T) {
 	ctx, a, b := newPair(t)
 	for _, m := range []*member{a, b} {
@@ -128,7 +128,7 @@ func TestInvalidConfigurationLine(t *testing.T) {
 	}
 }
 
-// TestAlterSystemOnAStandby: it wins over the engine's files.
+// TestAlterSystemOnAStandby: it overrides the engine's files.
 func TestAlterSystemOnAStandby(t *testing.T) {
 	ctx, a, b := newPair(t)
 	if release() < 13 {
@@ -145,8 +145,8 @@ func TestAlterSystemOnAStandby(t *testing.T) {
 	}
 }
 
-// TestAlterSystemOnAPrimary: somebody lets writes go on without standbys, and the rule is
-// that they wait. The engine restores the set by itself, and so does a start.
+// TestAlterSystemOnAPrimary: an operator disables synchronous replication although the cluster
+// requires it. The engine restores the set, and so does a start.
 func TestAlterSystemOnAPrimary(t *testing.T) {
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}
@@ -185,8 +185,7 @@ func TestServerThatWaitsForItsLastClient(t *testing.T) {
 	b.streams(ctx, t)
 }
 
-// TestHealthyServerThatSeemsToHang: what keeps new sessions out says nothing of those
-// that are in.
+// TestHealthyServerThatSeemsToHang: rejecting new sessions says nothing about the existing ones.
 func TestHealthyServerThatSeemsToHang(t *testing.T) {
 	ctx, m := newPrimary(t)
 	m.observe(ctx, t)
@@ -207,7 +206,7 @@ func TestHealthyServerThatSeemsToHang(t *testing.T) {
 	if out, err := limit.CombinedOutput(); err != nil {
 		t.Skipf("cannot limit processes here: %v: %s", err, out)
 	}
-	m.engine = m.newEngine() // a manager that was started again has no session yet
+	m.engine = m.newEngine() // a restarted manager has no session yet
 	if o := m.observe(ctx, t); !o.Answers || !o.Writable || !strings.Contains(o.Problem, "could not fork") {
 		t.Errorf("without a process for a session: %+v", o)
 	}
@@ -240,7 +239,7 @@ func TestStopDoesNotWaitForTheArchive(t *testing.T) {
 	}
 }
 
-// TestPromotionDoesNotWaitForTheArchive: the object store went away with the primary.
+// TestPromotionDoesNotWaitForTheArchive: the object store failed together with the primary.
 func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -265,8 +264,8 @@ func TestPromotionDoesNotWaitForTheArchive(t *testing.T) {
 	}
 }
 
-// TestUpstreamWithoutAFreeSlot: other programs have all replication slots of the
-// primary. The standby streams without one, and a copy that would fail costs no data.
+// TestUpstreamWithoutAFreeSlot: other programs use all replication slots of the primary. The
+// standby streams without one, and no data is discarded for a copy that would fail.
 func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -287,8 +286,8 @@ func TestUpstreamWithoutAFreeSlot(t *testing.T) {
 	}
 }
 
-// TestCopyPreservesTheMembersCertificate: the place that its data directory is linked to, and
-// its certificate.
+// TestCopyPreservesTheMembersCertificate: a copy keeps the target of the data directory's link, and
+// the member's certificate.
 func TestCopyPreservesTheMembersCertificate(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -310,7 +309,7 @@ func TestCopyPreservesTheMembersCertificate(t *testing.T) {
 	b.certified(t)
 }
 
-// certify gives a server a file in the place of its certificate, which is its own.
+// certify installs a member-specific file as the server's certificate.
 func (m *member) certify(t testing.TB) {
 	t.Helper()
 	must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "server.crt"), []byte(m.cfg.Member), 0o644))
@@ -359,8 +358,8 @@ func TestCollationVersionMismatch(t *testing.T) {
 	})
 }
 
-// TestStandbyThatCouldNotReconnect: somebody has changed the members' password on the
-// primary. What streams goes on, until the next failover.
+// TestStandbyThatCouldNotReconnect: the replication password was changed on the primary. Existing
+// streams continue until the next failover.
 func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	ctx, a, b := newPair(t)
 	a.exec(ctx, t, "ALTER ROLE gausskit PASSWORD 'changed'")
@@ -380,8 +379,8 @@ func TestStandbyThatCouldNotReconnect(t *testing.T) {
 	})
 }
 
-// TestMemberFromABackup: an operator has restored a backup in the place of a new member's
-// data. It lacks all log, and nothing else is copied.
+// TestMemberFromABackup: an operator has restored a backup as a new member's data. It lacks all
+// WAL, and nothing else is copied.
 func TestMemberFromABackup(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// with are the member's parameters and others; an empty value takes one away.
+// with returns the member's parameters with changes. An empty value removes a parameter.
 func (m *member) with(others map[string]string) map[string]string {
 	all := maps.Clone(m.cfg.Parameters)
 	maps.Copy(all, others)
@@ -62,8 +62,8 @@ func (w *writer) end() {
 	<-w.done
 }
 
-// TestParametersChangeUnderWrites: one session writes on while the server's parameters
-// change, and what cannot be is refused and changes nothing.
+// TestParametersChangeUnderWrites: one session keeps writing while the server's parameters change.
+// Invalid parameters are rejected and change nothing.
 func TestParametersChangeUnderWrites(t *testing.T) {
 	ctx, m := newPrimary(t)
 	set := ha.SyncSet{}
@@ -113,7 +113,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	if now, err := m.pid(); err != nil || now != pid || w.failed != nil || w.count == 0 || w.pause > 3*time.Second {
 		t.Errorf("server %d, was %d: %v; %d writes, longest pause %v, %v", now, pid, err, w.count, w.pause, w.failed)
 	}
-	// A restart brings the rest, and the engine's next change of the file keeps all.
+	// A restart applies the rest, and the engine's next rewrite of the file keeps all of them.
 	m.restart(ctx, t)
 	must(t, m.engine.SetSync(ctx, set))
 	if got := m.ask(ctx, t, "SELECT current_setting('max_connections') || ' ' || current_setting('work_mem')"); got != "30 7MB" {
@@ -124,8 +124,7 @@ func TestParametersChangeUnderWrites(t *testing.T) {
 	}
 }
 
-// TestParametersPreserveTheRoleSettings: a standby goes on following whom it follows, as patient as
-// it was told to be.
+// TestParametersPreserveTheRoleSettings: a standby keeps its upstream and its receiver timeout.
 func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -152,7 +151,7 @@ func TestParametersPreserveTheRoleSettings(t *testing.T) {
 	must(t, primary.Write(ctx, "after it"))
 	standby.has(ctx, t, "after it")
 
-	// A server that is down, and one that is not there yet, get them at their start.
+	// A stopped server, and one without data, get them at their start.
 	must(t, standby.engine.Stop(ctx, ha.StopFast))
 	waiting, err := standby.engine.SetParameters(ctx, standby.with(map[string]string{"work_mem": "9MB", "shared_buffers": "17MB"}))
 	if err != nil || waiting != nil {
@@ -183,9 +182,9 @@ func TestParametersOfAnotherManagersServer(t *testing.T) {
 	}
 }
 
-// TestCapacityRisesAndFalls raises and lowers max_connections of three members, in the
-// order that the cluster's status gives: no standby becomes unfit, no term ends, and no
-// write that was acknowledged is lost. The other order is refused.
+// TestCapacityRisesAndFalls raises and lowers max_connections on three members, in the order that
+// the cluster's status recommends. No standby becomes unfit, no term ends, and no acknowledged
+// write is lost. The reverse order is rejected.
 func TestCapacityRisesAndFalls(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -193,7 +192,7 @@ func TestCapacityRisesAndFalls(t *testing.T) {
 	members := map[ha.MemberID]*member{}
 	for _, name := range []ha.MemberID{"m1", "m2", "m3"} {
 		members[name] = newCopy(t, base, name).withFsync()
-		members[name].manageWith(ctx, t, store, ha.Settings{ // nobody is to be elected, however busy the machine is
+		members[name].manageWith(ctx, t, store, ha.Settings{ // no election must occur, however busy the machine is
 			TTL: 20 * time.Second, SuspectAfter: 8 * time.Second, RestartLimit: time.Minute, Durability: ha.Durability{K: 1, Quorum: true},
 		})
 	}
@@ -211,7 +210,7 @@ func TestCapacityRisesAndFalls(t *testing.T) {
 	began := status()
 	primary := members[began.Primary]
 
-	// Watch every word that any member publishes.
+	// Watch every status that any member publishes.
 	watch, stop := context.WithCancel(ctx)
 	unfit := make(chan string, 1)
 	go func() {

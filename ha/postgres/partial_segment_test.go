@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// hollow makes a standby that has all of a primary that is lost, and then began to receive
-// the timeline of the next one, which is lost as well after the first 128 kB: that is what a
-// sender sends at once. The file is made by hand, because a receiver cannot be held there.
+// hollow creates a standby that has all WAL of a lost primary and has started to receive the next
+// primary's timeline. That primary is also lost after the first 128 kB, which is what a sender
+// sends at once. The file is written manually, because a receiver cannot be stopped at that point.
 func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 	t.Helper()
 	needPostgres(t)
@@ -45,7 +45,7 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 		t.Fatalf("the timeline does not begin in a segment that the standby has: %s, %v", segment, err)
 	}
 	for _, name := range []string{segment, "00000002.history"} {
-		aside := filepath.Join(base, name) // the server looks for them, and must not find one half made
+		aside := filepath.Join(base, name) // the server looks for them, and must not find an incomplete one
 		if out, err := exec.CommandContext(ctx, "cp", "-p", wal(next, name), aside).CombinedOutput(); err != nil {
 			t.Fatalf("cp: %v: %s", err, out)
 		}
@@ -59,8 +59,8 @@ func hollow(ctx context.Context, t testing.TB) (standby, next *member) {
 	return standby, next
 }
 
-// TestOnlyPartialSegmentsAreRemoved cuts the first segment of a timeline off everywhere: it is
-// removed when it lacks something of the timeline before, and kept when it has all of that.
+// TestOnlyPartialSegmentsAreRemoved truncates the first segment of a timeline at every position.
+// The segment is removed if it lacks WAL of the previous timeline, and kept otherwise.
 func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 	ctx := testContext(t)
 	_, next := hollow(ctx, t)
@@ -78,14 +78,14 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 		t.Fatalf("the timeline begins %d bytes into its segment", part)
 	}
 	const page = 8 << 10
-	used := make([]byte, len(whole)) // each page is that of another place
+	used := make([]byte, len(whole)) // each page has the address of another position
 	for at := 0; at < len(used); at += page {
 		copy(used[at:at+page], whole[(at+page)%(part/page*page):])
 	}
 	for _, cut := range []int{0, 1, 23, page, 100<<10 + 7, part - page, part - 60, part, part + 1, len(whole)} {
 		for what, rest := range map[string][]byte{"zeros": make([]byte, len(whole)), "an old segment": used} {
 			if what != "zeros" && cut%page != 0 {
-				continue // a receiver leaves such a page only where it has begun none
+				continue // a receiver leaves such a page only where it has not started one
 			}
 			for _, tail := range []bool{false, true} {
 				must(t, os.WriteFile(path, append(append([]byte(nil), whole[:cut]...), rest[cut:]...), 0o600))
@@ -100,8 +100,8 @@ func TestOnlyPartialSegmentsAreRemoved(t *testing.T) {
 	}
 }
 
-// TestPartiallyReceivedTimeline: a standby that was cut off while it began to receive a new timeline
-// loses nothing of what it had, whatever happens to it next.
+// TestPartiallyReceivedTimeline: a standby that was disconnected at the start of a new timeline
+// loses none of its WAL, whatever happens next.
 func TestPartiallyReceivedTimeline(t *testing.T) {
 	for name, happens := range map[string]func(ctx context.Context, t *testing.T, standby, next *member){
 		"it is promoted": func(ctx context.Context, t *testing.T, standby, _ *member) {

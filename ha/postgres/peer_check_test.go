@@ -32,7 +32,7 @@ func asks(t testing.TB, e *postgres.Engine, up ha.Upstream, within time.Duration
 	return err
 }
 
-// TestAskPeer: who answers lives, and nobody else.
+// TestAskPeer: a server counts as running only if it responds.
 func TestAskPeer(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -63,12 +63,12 @@ func TestAskPeer(t *testing.T) {
 	must(t, asks(t, s.engine, m.Upstream(), limit))
 	eventually(ctx, t, func() bool { return m.ask(ctx, t, fmt.Sprintf(sessionsOf, "gausskit:ask")) == "1" })
 
-	// Its own restart breaks the session; the next question makes another.
+	// A restart breaks the session, and the next query opens another.
 	must(t, m.engine.Stop(ctx, ha.StopFast))
 	m.start(ctx, t)
 	must(t, asks(t, s.engine, m.Upstream(), limit))
 
-	// Rules that keep the session out are an answer.
+	// A rejection by pg_hba.conf counts as a response.
 	m.ask(ctx, t, "SELECT pg_terminate_backend(pid)::text FROM pg_stat_activity WHERE application_name = 'gausskit:ask'")
 	hba := filepath.Join(m.cfg.DataDir, "pg_hba.conf")
 	text, err := os.ReadFile(hba)
@@ -80,8 +80,8 @@ func TestAskPeer(t *testing.T) {
 	m.ask(ctx, t, "SELECT pg_reload_conf()::text")
 }
 
-// TestAskPeerThatDoesNotRespond: a server that accepts connections and says nothing
-// costs one connection at a time, and no more than the time given.
+// TestAskPeerThatDoesNotRespond: a server that accepts connections but never responds costs one
+// connection at a time, and no more than the timeout.
 func TestAskPeerThatDoesNotRespond(t *testing.T) {
 	needPostgres(t)
 	m := newCopy(t, tempDir(t), "m1")
@@ -98,8 +98,8 @@ func TestAskPeerThatDoesNotRespond(t *testing.T) {
 	}
 }
 
-// TestAskRefusal: only a server that turns its standbys away has refused, not one that lets
-// them in, stands still, starts, stops or is gone. What the members' data say is so for all.
+// TestAskRefusal: only a server that rejects its standbys counts as refusing, not one that admits
+// them, hangs, starts, stops or is down. A cause in the replicated data applies to all members.
 func TestAskRefusal(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

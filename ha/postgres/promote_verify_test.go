@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPromotionIsVerified: what lies between the applied and the elected position decides.
+// TestPromotionIsVerified: the result depends on the WAL between the applied and the elected
+// position.
 func TestPromotionIsVerified(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// heirOf makes a standby that has applied a row of a primary that is lost.
+// heirOf creates a standby that has applied a row from a lost primary.
 func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (old, heir *member) {
 	t.Helper()
 	needPostgres(t)
@@ -40,9 +40,9 @@ func heirOf(ctx context.Context, t testing.TB, parameters map[string]string) (ol
 	return old, heir
 }
 
-// TestInterruptedPromotionLeavesStartableData: the server ends before it has
-// begun its new timeline. What was written to make it leave numbers out must not
-// keep it from its own log, whoever wrote it.
+// TestInterruptedPromotionLeavesStartableData: the server exits before it has started its new
+// timeline. The placeholders for skipped timelines must not keep it from reading its own WAL,
+// whichever manager wrote them.
 func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)
@@ -53,7 +53,7 @@ func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	must(t, old.engine.Stop(ctx, ha.StopKill))
 	must(t, heir.engine.Detach(ctx))
 	startup := heir.background(ctx, t, "startup")
-	must(t, syscall.Kill(startup, syscall.SIGSTOP)) // it does not hear of the promotion
+	must(t, syscall.Kill(startup, syscall.SIGSTOP)) // it does not receive the promotion signal
 	short, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)
@@ -75,8 +75,7 @@ func TestInterruptedPromotionLeavesStartableData(t *testing.T) {
 	}
 }
 
-// TestReadersDoNotDelayAPromotion: replay would wait for them as long as
-// max_standby_streaming_delay says.
+// TestReadersDoNotDelayAPromotion: replay would wait for them for max_standby_streaming_delay.
 func TestReadersDoNotDelayAPromotion(t *testing.T) {
 	for name, c := range map[string]struct{ read, write string }{
 		"lock":     {"BEGIN; SELECT count(*) FROM rows", "TRUNCATE rows"},
@@ -115,7 +114,7 @@ func TestReadersDoNotDelayAPromotion(t *testing.T) {
 	}
 }
 
-// run sends statements one by one: some want a transaction of their own.
+// run sends statements one by one, because some need their own transaction.
 func run(ctx context.Context, conn *pgx.Conn, sql string) error {
 	for _, s := range strings.Split(sql, "; ") {
 		if _, err := conn.Exec(ctx, s); err != nil {
@@ -125,8 +124,8 @@ func run(ctx context.Context, conn *pgx.Conn, sql string) error {
 	return nil
 }
 
-// TestCopyHasTheHistoryOfAllTimelines: pg_basebackup brings only the newest, and a
-// standby that was away for longer asks its upstream for each one since its own.
+// TestCopyHasTheHistoryOfAllTimelines: pg_basebackup copies only the newest, but a standby that was
+// down for longer requests each one since its own from its upstream.
 func TestCopyHasTheHistoryOfAllTimelines(t *testing.T) {
 	ctx := testContext(t)
 	old, heir := heirOf(ctx, t, nil)

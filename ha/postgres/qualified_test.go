@@ -13,13 +13,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// plainEngine stands for an older release, which knows no qualified names.
+// plainEngine imitates an older release without qualified names.
 type plainEngine struct{ hostEngine }
 
 func (plainEngine) QualifiesNames() bool { return false }
 
-// TestQualifiedNamesInARollingUpgrade replaces one manager at a time, there and back. After
-// each step both standbys count, under the name that both sides support.
+// TestQualifiedNamesInARollingUpgrade replaces one manager at a time, in an upgrade and a
+// downgrade. After each step both standbys count, under the name that both sides support.
 func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 	upgraded := map[ha.MemberID]bool{}
 	c := newQuorumCluster(t, func(cfg *ha.Config) {
@@ -51,8 +51,8 @@ func TestQualifiedNamesInARollingUpgrade(t *testing.T) {
 	}
 }
 
-// TestClientThatCountsAsAMemberIsReported: with plain names the server counts other
-// clients, too. The engine does not, and says that commits are not confirmed.
+// TestClientThatCountsAsAMemberIsReported: with plain names the server also counts other clients.
+// The engine does not, and reports that commits are unconfirmed.
 func TestClientThatCountsAsAMemberIsReported(t *testing.T) {
 	needPostgres(t)
 	ctx, base := testContext(t), tempDir(t)

@@ -55,7 +55,7 @@ func newQuorumCluster(t *testing.T, change func(*ha.Config)) *quorumCluster {
 
 func (c *quorumCluster) status() ha.ClusterStatus { return statusOf(c.t, c.admin) }
 
-// within waits for a condition, for less than the whole test may take.
+// within waits for a condition, with a shorter timeout than the whole test.
 func within(t *testing.T, timeout time.Duration, what string, ok func() bool) {
 	t.Helper()
 	tick, end := time.NewTicker(20*time.Millisecond), time.After(timeout)
@@ -128,7 +128,7 @@ func (m *member) replicationClient(ctx context.Context, t testing.TB, name, prog
 	cmd := m.command(ctx, t, program, append(args, "-d", m.engine.ConnString("postgres")+" application_name="+name)...)
 	must(t, cmd.Start())
 	return func() {
-		_ = cmd.Process.Kill() // it may have ended with its server
+		_ = cmd.Process.Kill() // it may have exited with its server
 		_ = cmd.Wait()
 	}
 }
@@ -251,7 +251,7 @@ func TestOverwrittenFilesKeepCommitsWaiting(t *testing.T) {
 			m.overwrite(t, change.file, change.text)
 			m.signalPostmaster(t, syscall.SIGHUP)
 			eventually(ctx, t, func() bool { return loaded() != before })
-			_, _ = conn.Exec(ctx, "CHECKPOINT") // the checkpointer tells sessions whether to wait
+			_, _ = conn.Exec(ctx, "CHECKPOINT") // the checkpointer publishes whether sessions must wait
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			if _, err := conn.Exec(short, "INSERT INTO rows VALUES ('alone')"); err == nil {
@@ -366,8 +366,8 @@ func TestFilesAreOverwrittenOnAllMembers(t *testing.T) {
 	must(t, c.hosts[c.status().Primary].Write(c.ctx, "after the failover"))
 }
 
-// TestLongReceiverTimeout: with it the standbys ask an idle primary for a sign of life
-// less often than quorum mode expects.
+// TestLongReceiverTimeout: with it, the standbys ping an idle primary less often than quorum mode
+// expects.
 func TestLongReceiverTimeout(t *testing.T) {
 	c := newQuorumCluster(t, nil)
 	for _, h := range c.standbys {

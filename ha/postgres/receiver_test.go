@@ -11,9 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// forked is a standby that has received more than its upstream, which was
-// promoted meanwhile, has: its receiver meets the end of the timeline and then
-// waits. The old primary still runs.
+// forked returns a standby that has received more WAL than its newly promoted upstream. Its
+// receiver reaches the end of the timeline and then waits. The old primary is still running.
 func forked(ctx context.Context, t *testing.T) (old, standby *member) {
 	t.Helper()
 	needPostgres(t)

@@ -31,14 +31,13 @@ func (m *member) receive(ctx context.Context, t *testing.T, dir string) (pid int
 	}
 	must(t, cmd.Start())
 	return cmd.Process.Pid, func() {
-		_ = cmd.Process.Signal(syscall.SIGINT) // it may have ended with its server
+		_ = cmd.Process.Signal(syscall.SIGINT) // it may have exited with its server
 		_ = cmd.Wait()
 	}
 }
 
-// TestArchiveByStreaming: pg_receivewal fetches the history of each timeline that it
-// follows, and of no number that was left out. A restore finds its way when it is told the
-// timeline, or when it is given the other files.
+// TestArchiveByStreaming: pg_receivewal fetches the history of each timeline that it follows, but
+// not of skipped ones. A restore works if it is given the timeline or the missing files.
 func TestArchiveByStreaming(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -81,8 +80,8 @@ func TestArchiveByStreaming(t *testing.T) {
 	}
 }
 
-// TestProgramsMayStall: a backup, a subscriber or an archive takes nothing for some seconds,
-// because of its disk or of a large transaction. The timeout for members is not for them.
+// TestProgramsMayStall: a backup, subscriber or archiver may read nothing for several seconds,
+// because of its disk or a large transaction. The timeout for members must not apply to it.
 func TestProgramsMayStall(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	a := newArchive(t, filepath.Dir(primary.cfg.DataDir))

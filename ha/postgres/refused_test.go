@@ -17,9 +17,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryThatRejectsItsManagerIsKept: clients write, and the manager's session has
-// ended and gets no successor. That moves no primary, and stops no server, also when the
-// manager is started again meanwhile.
+// TestPrimaryThatRejectsItsManagerIsKept: clients keep writing, but the manager has lost its
+// session and cannot open another. This causes no failover and stops no server, even if the manager
+// restarts meanwhile.
 func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 	const end = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'gausskit:manager'"
 	for name, refuse := range map[string]func(context.Context, *testing.T, *host){
@@ -35,7 +35,7 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 					return
 				default:
 					full = true
-					must(t, run(ctx, clients[0], end)) // and the next client takes its place
+					must(t, run(ctx, clients[0], end)) // and the next client takes its connection slot
 				}
 			}
 		},
@@ -89,9 +89,9 @@ func TestPrimaryThatRejectsItsManagerIsKept(t *testing.T) {
 	}
 }
 
-// TestStandbysOfAPrimaryThatCannotBeAskedFallSilent: what was seen of them before is no sign that
-// they still follow it. They may have elected another, and it would call itself the one for
-// writes for ever.
+// TestStandbysOfAPrimaryThatCannotBeAskedFallSilent: an earlier observation does not prove that
+// they still follow it. They may have elected another primary, and this one would report itself as
+// writable forever.
 func TestStandbysOfAPrimaryThatCannotBeAskedFallSilent(t *testing.T) {
 	ctx, primary, _ := newPair(t)
 	var before ha.Observation

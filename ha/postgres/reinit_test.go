@@ -88,8 +88,8 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 	}
 }
 
-// TestReinitKeepsForeignData: what is not the cluster's may be the only copy of something
-// else. It is replaced only with force, and moved instead of deleted.
+// TestReinitKeepsForeignData: foreign data may be the only copy of another database. It is replaced
+// only with force, and is moved instead of deleted.
 func TestReinitKeepsForeignData(t *testing.T) {
 	f := newFamily(t, 3)
 	f.startAll()

@@ -14,15 +14,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// restart starts a primary anew, by the engine.
+// restart restarts a primary through the engine.
 func (m *member) restart(ctx context.Context, t testing.TB) {
 	t.Helper()
 	must(t, m.engine.Stop(ctx, ha.StopFast))
 	m.start(ctx, t)
 }
 
-// TestStandbyLimitsAreRaisedForItsWAL: an operator gives the primary more connections, which
-// the standbys' files do not have.
+// TestStandbyLimitsAreRaisedForItsWAL: an operator raises max_connections on the primary but not in
+// the standbys' files.
 func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
 	ctx, primary, standby := newPair(t)
 	if o := standby.observe(ctx, t); o.Unfit != "" {
@@ -55,7 +55,7 @@ func TestStandbyLimitsAreRaisedForItsWAL(t *testing.T) {
 	must(t, standby.Write(ctx, "promoted"))
 }
 
-// has waits until a row has come.
+// has waits until a row has arrived.
 func (m *member) has(ctx context.Context, t testing.TB, key string) {
 	t.Helper()
 	eventually(ctx, t, func() bool {
@@ -64,7 +64,7 @@ func (m *member) has(ctx context.Context, t testing.TB, key string) {
 	})
 }
 
-// TestBlockedReplay is told, whoever holds it up.
+// TestBlockedReplay: blocked replay is reported, whatever the cause.
 func TestBlockedReplay(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -89,8 +89,8 @@ func TestBlockedReplay(t *testing.T) {
 	if o := late.observe(ctx, t); o.Unfit != "recovery_min_apply_delay is 1h" || !o.Streaming {
 		t.Errorf("delayed: %+v", o)
 	}
-	// What the delayed one has received it reads first after a restart: that is no
-	// reason to do anything, and a rejoin does not take it for the end of its log.
+	// After a restart, the delayed standby first replays the WAL that it has received. That needs
+	// no action, and a rejoin does not mistake it for the end of the WAL.
 	must(t, primary.Write(ctx, "later"))
 	end := primary.observe(ctx, t).LSN
 	eventually(ctx, t, func() bool { return late.observe(ctx, t).LSN >= end })
@@ -108,8 +108,8 @@ func TestBlockedReplay(t *testing.T) {
 	}
 }
 
-// TestRejoinWaitsForTheReplay: a former primary has crashed with much log to read.
-// Half-way its position looks like that of a member which lacks nothing.
+// TestRejoinWaitsForTheReplay: a former primary has crashed with much WAL to replay. Partway
+// through, its position looks like that of a member that has not diverged.
 func TestRejoinWaitsForTheReplay(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -128,7 +128,7 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 	must(t, heir.engine.Detach(ctx))
 	must(t, old.Write(ctx, "lost"))
 	must(t, old.engine.Stop(ctx, ha.StopKill))
-	eventually(ctx, t, func() bool { return heir.observe(ctx, t).Answers }) // PostgreSQL 12 starts again to be detached
+	eventually(ctx, t, func() bool { return heir.observe(ctx, t).Answers }) // PostgreSQL 12 restarts in order to detach
 	must(t, heir.engine.Promote(ctx, ha.PromoteSpec{Term: 2}))
 	must(t, heir.Write(ctx, "new"))
 	must(t, old.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: heir.Upstream(), NoCopy: true}))
@@ -138,7 +138,7 @@ func TestRejoinWaitsForTheReplay(t *testing.T) {
 	}
 }
 
-// TestRemovedWALCausesACopy: the upstream has removed the log that a standby needs next.
+// TestRemovedWALCausesACopy: the upstream has removed the WAL that a standby needs next.
 func TestRemovedWALCausesACopy(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -171,14 +171,15 @@ func TestRemovedWALCausesACopy(t *testing.T) {
 	must(t, standby.engine.Rejoin(ctx, spec))
 	standby.has(ctx, t, "after")
 	standby.streams(ctx, t)
-	// Not before: a receiver that asks for removed log takes its new slot back to there.
+	// Not earlier, because a receiver that requests removed WAL moves its new slot back to that
+	// position.
 	if got := primary.ask(ctx, t, lost); got == "lost" {
 		t.Error("a slot without its log is kept")
 	}
 }
 
-// TestSlotThatWasIdleForTooLong: from PostgreSQL 18 on the upstream can end such slots, and
-// lets nobody in with one. All WAL is there, and nothing is copied.
+// TestSlotThatWasIdleForTooLong: from PostgreSQL 18, the upstream can invalidate idle slots and
+// rejects connections that use one. All WAL still exists, so nothing is copied.
 func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 18 {
@@ -205,8 +206,8 @@ func TestSlotThatWasIdleForTooLong(t *testing.T) {
 	}
 }
 
-// TestRemovedWALAfterARewind: the old primary has to be rewound, and its successor has
-// removed the log from where the two parted.
+// TestRemovedWALAfterARewind: the old primary must be rewound, but its successor has removed the
+// WAL from the point of divergence.
 func TestRemovedWALAfterARewind(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -233,8 +234,8 @@ func TestRemovedWALAfterARewind(t *testing.T) {
 	old.streams(ctx, t)
 }
 
-// TestCopySurvivesAStalledDisk: the upstream gives the copy's second connection more
-// time than a standby's.
+// TestCopySurvivesAStalledDisk: the upstream gives the copy's second connection a longer timeout
+// than a standby's.
 func TestCopySurvivesAStalledDisk(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -253,13 +254,13 @@ func TestCopySurvivesAStalledDisk(t *testing.T) {
 		if receiver != 0 {
 			freeze(t, receiver, 3*time.Second)
 		}
-		must(t, <-done) // where it was too quick to be stalled: again
+		must(t, <-done) // retry if the copy finished before it could be stalled
 	}
 	empty.streams(ctx, t)
 }
 
-// TestDataDirectoryIsAMountPoint: an empty lost+found is no reason against a database,
-// and one with something in it is told at once.
+// TestDataDirectoryIsAMountPoint: an empty lost+found does not prevent a database, and a non-empty
+// one is reported immediately.
 func TestDataDirectoryIsAMountPoint(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -286,7 +287,7 @@ func TestDataDirectoryIsAMountPoint(t *testing.T) {
 	}
 }
 
-// TestDirectoryWithOtherFiles is named with what is in it.
+// TestDirectoryWithOtherFiles: the error names the directory and its content.
 func TestDirectoryWithOtherFiles(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -307,7 +308,7 @@ func TestDirectoryWithOtherFiles(t *testing.T) {
 	}
 }
 
-// TestIdleSlotsAreBounded where the server has no setting for it, as PostgreSQL 12.
+// TestIdleSlotsAreBounded covers servers without a setting for it, such as PostgreSQL 12.
 func TestIdleSlotsAreBounded(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -334,7 +335,7 @@ func TestIdleSlotsAreBounded(t *testing.T) {
 	must(t, standby.engine.BoundSlots(ctx, 1))
 }
 
-// TestStandbyCanCopyLogicalSlots from PostgreSQL 17 on: it logs in to a database then.
+// TestStandbyCanCopyLogicalSlots: from PostgreSQL 17, a standby logs in to a database for this.
 func TestStandbyCanCopyLogicalSlots(t *testing.T) {
 	needPostgres(t)
 	if release() < 14 {

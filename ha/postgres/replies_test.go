@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestPrimaryKnowsHowLongStandbysAreSilent: the server shows a standby as streaming that tells
-// nothing any more. On an idle one, too, a standby tells something once in a second.
+// TestPrimaryKnowsHowLongStandbysAreSilent: the server shows a standby as streaming even after it
+// has stopped replying. Even with an idle primary, a standby replies once per second.
 func TestPrimaryKnowsHowLongStandbysAreSilent(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestRequestedRestartWaitsForTheCheckpoint: the last checkpoint of a standby takes many
-// times StopLimit, because its checkpointer stands still. Its server is stopped in order
-// all the same: the next start finds it shut down, and not interrupted.
+// TestRequestedRestartWaitsForTheCheckpoint: a standby's shutdown checkpoint takes many times
+// StopLimit, because its checkpointer is suspended. The server is still stopped cleanly, as the
+// next start confirms.
 func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

@@ -19,10 +19,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestArchiveRestoresToAnyMoment: after a manager has crashed, a primary was lost, a
-// promotion was cut short and the roles were changed again, one backup and the
-// archive give back the database as it was at the end, at a time between two
-// failovers, and at a named point.
+// TestArchiveRestoresToAnyMoment: after a manager crash, a lost primary, an interrupted promotion
+// and another role change, one backup and the archive restore the database to its final state, to a
+// time between two failovers, and to a named point.
 func TestArchiveRestoresToAnyMoment(t *testing.T) {
 	for _, fetch := range []bool{true, false} { // whether the members have a restore_command
 		t.Run(fmt.Sprintf("restore_command %v", fetch), func(t *testing.T) {
@@ -52,7 +51,7 @@ func TestArchiveRestoresToAnyMoment(t *testing.T) {
 			between := m2.ask(ctx, t, "SELECT clock_timestamp()::text")
 			must(t, m2.Write(ctx, "d"))
 
-			// The next one is lost, too, and its heir while it is being promoted.
+			// The next primary is also lost, and so is its successor during the promotion.
 			m2.lose(ctx, t, m1)
 			must(t, m1.engine.Detach(ctx))
 			must(t, syscall.Kill(m1.background(ctx, t, "startup"), syscall.SIGSTOP))
@@ -97,7 +96,7 @@ func TestArchiveRestoresToAnyMoment(t *testing.T) {
 	}
 }
 
-// lose ends a primary without warning once its standby has everything.
+// lose kills a primary once its standby has all WAL.
 func (m *member) lose(ctx context.Context, t testing.TB, heir *member) {
 	t.Helper()
 	end := m.observe(ctx, t).LSN
@@ -105,7 +104,7 @@ func (m *member) lose(ctx context.Context, t testing.TB, heir *member) {
 	must(t, m.engine.Stop(ctx, ha.StopKill))
 }
 
-// backup makes a base backup that needs the archive.
+// backup creates a base backup that needs the archive.
 func (m *member) backup(ctx context.Context, t testing.TB, dir string) string {
 	t.Helper()
 	bin, err := postgres.FindBinaries(ctx)
@@ -128,10 +127,10 @@ func (m *member) backup(ctx context.Context, t testing.TB, dir string) string {
 	return dir
 }
 
-// restore is what a server needs to fetch from the archive.
+// restore returns the settings for restoring from the archive.
 func (a archive) restore() string { return fmt.Sprintf("restore_command = 'cp %s/%%f %%p'\n", a.dir) }
 
-// restored prepares a restore as people and backup programs do.
+// restored prepares a restore as operators and backup programs do.
 func restored(t testing.TB, base string, name ha.MemberID, backup, settings string) *member {
 	t.Helper()
 	r := newMember(t, base, name)
@@ -152,8 +151,8 @@ func restored(t testing.TB, base string, name ha.MemberID, backup, settings stri
 	return r
 }
 
-// TestRestoreKeepsItsTarget: data that somebody restores to the moment before a
-// mistake does not go on to the mistake when it is started as a member.
+// TestRestoreKeepsItsTarget: data that is being restored to the moment before a mistake does not
+// replay that mistake when it is started as a member.
 func TestRestoreKeepsItsTarget(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -184,7 +183,7 @@ func TestRestoreKeepsItsTarget(t *testing.T) {
 		}
 		signals(signal, "recovery.signal")
 	}
-	// So is a restore along the timeline of the backup, when others have left it.
+	// The same applies to a restore along the backup's timeline after others have left it.
 	auto := filepath.Join(r.cfg.DataDir, "postgresql.auto.conf")
 	settings, err := os.ReadFile(auto)
 	must(t, err)

@@ -106,8 +106,8 @@ func TestCopySavesWALOfDamagedData(t *testing.T) {
 	}
 }
 
-// TestUnexplainedCommitsWaitForAnOperator: a cluster in synchronous mode was started on stale
-// data, and the member with the rest comes later.
+// TestUnexplainedCommitsWaitForAnOperator: a cluster in synchronous mode was started on stale data,
+// and the member with the newer data joins later.
 func TestUnexplainedCommitsWaitForAnOperator(t *testing.T) {
 	ctx := testContext(t)
 	old, next := divergedBy(ctx, t, 25)

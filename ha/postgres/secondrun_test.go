@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestSecondRunWithNewData: the data directory was deleted, and the store remembers
-// its database. The message says so and names the way out, and that works.
+// TestSecondRunWithNewData: the data directory was deleted, but the store remembers its database.
+// The message explains this and gives a remedy that works.
 func TestSecondRunWithNewData(t *testing.T) {
 	needPostgres(t)
 	ctx, store := testContext(t), memory.New()
@@ -35,7 +35,7 @@ func TestSecondRunWithNewData(t *testing.T) {
 
 	n = start()
 	why := "no member has the cluster's database " + first.SystemID
-	eventually(ctx, t, func() bool { // before, the member has not looked yet
+	eventually(ctx, t, func() bool { // until then, the member has not checked
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		_, err = admin.AwaitPrimary(short)

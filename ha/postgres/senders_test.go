@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestStopDoesNotWaitForAClientThatHangs: a program that receives changes has stopped
-// reading, and without a timeout its sender would wait for ever. The standby gets
-// everything, and the client's slot stays where it was.
+// TestStopDoesNotWaitForAClientThatHangs: a subscriber has stopped reading, and without a timeout
+// its sender would wait forever. The standby receives all WAL, and the client's slot keeps its
+// position.
 func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -45,7 +45,7 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	must(t, reader.Process.Signal(syscall.SIGSTOP))
 	conn, err := primary.connect(ctx)
 	must(t, err)
-	// More than fits between the sender and its client.
+	// More than the buffers between the sender and its client hold.
 	must(t, run(ctx, conn, "INSERT INTO rows SELECT repeat('x', 1000) || i FROM generate_series(1, 20000) i; INSERT INTO rows VALUES ('last')"))
 	must(t, conn.Close(ctx))
 	must(t, primary.engine.Stop(ctx, ha.StopFast))
@@ -62,8 +62,8 @@ func TestStopDoesNotWaitForAClientThatHangs(t *testing.T) {
 	}
 }
 
-// TestStopDoesNotWaitForAStandbyThatHangs: without a timeout, for which the programs that
-// receive changes ask, its sender would wait for ever. The other standby gets everything.
+// TestStopDoesNotWaitForAStandbyThatHangs: with the timeout disabled, as subscribers often require,
+// its sender would wait forever. The other standby receives all WAL.
 func TestStopDoesNotWaitForAStandbyThatHangs(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

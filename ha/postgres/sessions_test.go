@@ -33,8 +33,8 @@ func (m *member) execIn(ctx context.Context, t testing.TB, database string, stat
 	}
 }
 
-// TestUserFunctionsAreNotCalled: a role without rights makes functions that fit
-// the calls of the engine's statements better than the server's own.
+// TestUserFunctionsAreNotCalled: an unprivileged role creates functions that match the engine's
+// calls better than the built-in ones.
 func TestUserFunctionsAreNotCalled(t *testing.T) {
 	ctx, primary, _ := newPair(t)
 	primary.exec(ctx, t, "GRANT CREATE ON SCHEMA public TO PUBLIC", "CREATE ROLE mallory LOGIN",
@@ -59,8 +59,8 @@ func TestUserFunctionsAreNotCalled(t *testing.T) {
 	}
 }
 
-// TestUserSettingsDoNotAffectTheEngine: settings of the file, of the role and of the database
-// with which the engine's statements would fail, or mean something else.
+// TestUserSettingsDoNotAffectTheEngine: file, role and database settings that would make the
+// engine's statements fail or change their meaning.
 func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -88,7 +88,7 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 			t.Errorf("%s: %+v", m.cfg.Member, o)
 		}
 	}
-	// A role without rights would not see who receives. The timeout ends receivers, too.
+	// An unprivileged role would not see the receivers. The timeout also terminates receivers.
 	eventually(ctx, t, func() bool {
 		o := primary.observe(ctx, t)
 		return len(o.Receivers) == 1 && o.Receivers[0].Member == "m2"
@@ -101,10 +101,10 @@ func TestUserSettingsDoNotAffectTheEngine(t *testing.T) {
 	primary.streams(ctx, t)
 }
 
-// TestFullServerCountsAsResponsive: clients that log in as the superuser have taken all places.
+// TestFullServerCountsAsResponsive: superuser clients have taken all connection slots.
 func TestFullServerCountsAsResponsive(t *testing.T) {
 	ctx, primary, standby := newPair(t)
-	primary.engine = primary.newEngine() // a manager that was started again has no session yet
+	primary.engine = primary.newEngine() // a restarted manager has no session yet
 	for {
 		conn, err := primary.connect(ctx)
 		if err != nil {
@@ -128,8 +128,8 @@ func TestFullServerCountsAsResponsive(t *testing.T) {
 	must(t, standby.engine.AskPeer(ctx, primary.Upstream()))
 }
 
-// TestDatabasePostgresIsDropped: the database postgres is dropped, or lets nobody in. The
-// engine goes on through another one, and is in nobody's way there.
+// TestDatabasePostgresIsDropped: the database postgres is dropped or rejects connections. The
+// engine uses another database, without blocking other users of it.
 func TestDatabasePostgresIsDropped(t *testing.T) {
 	for _, how := range []string{"DROP DATABASE postgres WITH (FORCE)", "ALTER DATABASE postgres ALLOW_CONNECTIONS false"} {
 		t.Run(how, func(t *testing.T) {
@@ -163,7 +163,7 @@ func TestDatabasePostgresIsDropped(t *testing.T) {
 	}
 }
 
-// TestLibpqEnvironmentIsIgnored: variables that are set for psql.
+// TestLibpqEnvironmentIsIgnored: the variables are meant for psql.
 func TestLibpqEnvironmentIsIgnored(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)

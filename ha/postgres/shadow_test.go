@@ -27,8 +27,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// byHand is three servers that another program has set up and looks after: this
-// test, with PostgreSQL's own tools and names of its own.
+// byHand is three servers that another program has set up and manages: this test, with PostgreSQL's
+// own tools and its own names.
 type byHand struct {
 	testing.TB
 	bin, base string
@@ -135,7 +135,7 @@ func (h *byHand) follow(m, up ha.MemberID) {
 	h.conf(m, "primary_conninfo", fmt.Sprintf("host=127.0.0.1 port=%d user=postgres application_name=node%s", h.ports[up], m[1:]))
 }
 
-// copy makes a standby with a fresh copy of another server's data.
+// copy creates a standby from a fresh copy of another server's data.
 func (h *byHand) copy(m, up ha.MemberID) {
 	h.Helper()
 	if err := os.RemoveAll(h.data(m)); err != nil {
@@ -163,7 +163,7 @@ func (h *byHand) sql(m ha.MemberID, text string) {
 	}
 }
 
-// switchOver makes another server the primary in order.
+// switchOver makes another server the primary, after a clean shutdown.
 func (h *byHand) switchOver(from, to ha.MemberID) {
 	h.Helper()
 	h.run("pg_ctl", "-D", h.data(from), "-m", "fast", "-w", "stop")
@@ -185,7 +185,7 @@ func (h *byHand) switchOver(from, to ha.MemberID) {
 	}
 }
 
-// kill ends a server as kill -9 does.
+// kill kills a server with SIGKILL.
 func (h *byHand) kill(m ha.MemberID) {
 	h.Helper()
 	text, err := os.ReadFile(filepath.Join(h.data(m), "postmaster.pid"))
@@ -202,7 +202,7 @@ func (h *byHand) kill(m ha.MemberID) {
 	}
 }
 
-// writing is a client that writes rows to whoever takes them.
+// writing is a client that writes rows to whichever server accepts them.
 type writing struct {
 	mu     sync.Mutex
 	keys   []string
@@ -261,7 +261,7 @@ func (w *writing) acked(key string) {
 	w.gap, w.last = max(w.gap, time.Since(w.last)), time.Now()
 }
 
-// mark begins a new measurement and returns the longest gap of the one before.
+// mark starts a new measurement and returns the longest gap of the previous one.
 func (w *writing) mark() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -276,7 +276,7 @@ func (w *writing) count() int {
 	return len(w.keys)
 }
 
-// lookOn starts a node in shadow mode beside each server.
+// lookOn starts a node in shadow mode next to each server.
 func (h *byHand) lookOn(t *testing.T) *ha.Admin {
 	t.Helper()
 	store := memory.New()
@@ -308,9 +308,9 @@ func (h *byHand) lookOn(t *testing.T) *ha.Admin {
 	return ha.NewAdmin(store, "c1", "test")
 }
 
-// TestShadowBesideAnotherManager: nodes look on while this test manages three
-// servers by hand, say what they would do, do nothing, and take over in one
-// step. The longest gap of the writer while they do is in the log of -v.
+// TestShadowBesideAnotherManager: while this test manages three servers manually, the nodes observe
+// them, report what they would do, change nothing, and finally take over in one step. -v logs the
+// writer's longest gap during the takeover.
 func TestShadowBesideAnotherManager(t *testing.T) {
 	h := setUpByHand(t)
 	admin := h.lookOn(t)
@@ -348,7 +348,7 @@ func TestShadowBesideAnotherManager(t *testing.T) {
 	await("look at m1 and its standbys", streaming("m1", 2))
 
 	h.switchOver("m1", "m2")
-	entry("m2 became primary after m1: ") // that we would have done nothing, when the servers were quick
+	entry("m2 became primary after m1: ") // or that no action was needed, if the servers were fast
 	await("look at m2 and its standbys", streaming("m2", 2))
 
 	h.kill("m2")

@@ -37,8 +37,8 @@ func (m *member) zeroWAL(t testing.TB, timeline uint32, at ha.LSN) {
 	must(t, errors.Join(err, f.Close()))
 }
 
-// blockReplay holds up the replay of a standby with a reader, as a long report does, so that it
-// confirms WAL without applying it. A promotion ends the reader.
+// blockReplay blocks a standby's replay with a reader, as a long report would, so that it confirms
+// WAL without applying it. A promotion terminates the reader.
 func (m *member) blockReplay(ctx context.Context, t testing.TB, primary *member) {
 	t.Helper()
 	primary.exec(ctx, t, "CREATE TABLE report ()")
@@ -53,7 +53,7 @@ func (m *member) blockReplay(ctx context.Context, t testing.TB, primary *member)
 	primary.exec(ctx, t, "DROP TABLE report", "CREATE TABLE filler AS SELECT repeat('x', 1000) FROM generate_series(1, 700)")
 }
 
-// crashWith kills a server and ends its manager, which gets no time to start it again.
+// crashWith kills a server and stops its manager before it can restart the server.
 func (m *member) crashWith(ctx context.Context, t testing.TB, node *ha.Node) {
 	t.Helper()
 	must(t, m.Freeze())

@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// client writes to whichever server of two sites lets it, as an application would, and
-// knows what it was told is written, and when.
+// client writes to whichever server of two sites accepts writes, as an application would, and
+// records each acknowledgement with its time.
 type client struct {
 	stop   context.CancelFunc
 	ended  sync.WaitGroup
@@ -58,7 +58,7 @@ func startClient(ctx context.Context, sites ...*site) *client {
 	return c
 }
 
-// pause gives the longest time without a write since the last call.
+// pause returns the longest time without a write since the last call.
 func (c *client) pause() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,7 +78,7 @@ func (c *client) end() {
 	c.ended.Wait()
 }
 
-// lost gives when the rows were acknowledged that a server does not have.
+// lost returns the acknowledgement times of the rows that a server lacks.
 func (c *client) lost(ctx context.Context, t testing.TB, m *member) (when []time.Time) {
 	t.Helper()
 	has := " " + m.ask(ctx, t, "SELECT string_agg(key, ' ') FROM rows") + " "
@@ -93,8 +93,8 @@ func (c *client) lost(ctx context.Context, t testing.TB, m *member) (when []time
 	return when
 }
 
-// stallReceiver keeps WAL from arriving at a standby until its source is gone; what is on
-// the way is lost with it, as it would be on a long line.
+// stallReceiver keeps WAL from reaching a standby until its source is lost. WAL in transit is lost
+// too, as on a long-distance link.
 func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	t.Helper()
 	pid := m.background(ctx, t, "walreceiver")
@@ -107,9 +107,9 @@ func (m *member) stallReceiver(ctx context.Context, t testing.TB) (end func()) {
 	return end
 }
 
-// lookAtWriters looks at two sites while clients write, and says how long the managers of the
-// first one needed to tell a position: a busy machine can keep all of them from their word on
-// how old that is at most.
+// lookAtWriters observes two sites while clients write, and returns how long the first site's
+// managers took to report a position. On a busy machine, they can all exceed their stated maximum
+// age.
 func lookAtWriters(first *site, s *hasite.Site, m *sdr.Monitor) (st sdr.Status, late time.Duration) {
 	first.Helper()
 	asked := time.Now()
@@ -122,7 +122,7 @@ func lookAtWriters(first *site, s *hasite.Site, m *sdr.Monitor) (st sdr.Status, 
 	return m.Look(first.ctx), time.Since(asked)
 }
 
-// perform does a task as an operator who says yes, and gives what was asked.
+// perform runs a task, confirms every question, and returns the questions.
 func perform(t testing.TB) func(sdr.Task, error) string {
 	return func(task sdr.Task, err error) (asked string) {
 		t.Helper()
@@ -144,9 +144,9 @@ func runTask(t testing.TB, task sdr.Task) (asked string) {
 	return asked
 }
 
-// TestSiteTasks: two clusters of three real servers each, from the beginning of their
-// relation to its end, while a client writes. A switchover loses nothing, and a failover at
-// most what the status showed before.
+// TestSiteTasks: two clusters of three real servers each run through the lifecycle of a relation
+// while a client writes. A switchover loses nothing, and a failover loses at most what the status
+// showed.
 func TestSiteTasks(t *testing.T) {
 	a := newSite(t, "north", 3, nil)
 	a.start("m-1")
@@ -189,7 +189,7 @@ func TestSiteTasks(t *testing.T) {
 		t.Errorf("two switchovers lost %d of %d rows", len(lost), len(w.acked))
 	}
 
-	// The first site burns while clients write and the line to the other one stands still.
+	// The first site is destroyed while clients write and the link to the other site is stalled.
 	a.until("all has arrived", func() bool { return monitor.Look(a.ctx).RPO.Bytes == 0 })
 	thaw := b.members[b.follows("")].stallReceiver(b.ctx, t)
 	w = startClient(t.Context(), a)
@@ -215,7 +215,7 @@ func TestSiteTasks(t *testing.T) {
 		t.Errorf("of the WAL up to %v only that up to %v is there, and the RPO was %v", told, has, before.RPO)
 	}
 
-	// It comes back and accepts no writes for long, and then it follows.
+	// It returns, soon stops accepting writes, and then follows.
 	for name := range a.members {
 		a.start(name)
 	}
@@ -290,8 +290,8 @@ func TestFencedSiteKeepsItsWrites(t *testing.T) {
 	b.reaches(a)
 }
 
-// TestStartReplacesADatabase: a cluster with a database of its own becomes the copy of
-// another one when the operator says yes, on all members.
+// TestStartReplacesADatabase: once the operator confirms, all members of a cluster with its own
+// database become a copy of another cluster.
 func TestStartReplacesADatabase(t *testing.T) {
 	base := tempDir(t) // which goes last
 	a, b := newSite(t, "north", 2, nil), newSite(t, "south", 2, nil)

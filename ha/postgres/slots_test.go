@@ -15,7 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSlotOverASlowLink: whoever needs more than a second to come in at the upstream gets a slot.
+// TestSlotOverASlowLink: a member that needs more than a second to connect to its upstream still
+// gets a slot.
 func TestSlotOverASlowLink(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -28,24 +29,24 @@ func TestSlotOverASlowLink(t *testing.T) {
 	eventually(ctx, t, func() bool { return a.ask(ctx, t, "SELECT count(*)::text FROM pg_replication_slots") == "1" })
 }
 
-// longWay passes connections on to an address, each after a while.
+// longWay forwards connections to an address, each after a delay.
 func longWay(t testing.TB, to string, after time.Duration) (address string) {
 	t.Helper()
 	return newWay(t, to, after).address
 }
 
-// way passes connections on to another address, until it is cut.
+// way forwards connections to another address until it is cut.
 type way struct {
 	address string
 	cut     atomic.Bool
 	conns   sync.Map // of those that are open
 }
 
-// sever ends all connections and lets nobody pass any more.
+// sever closes all connections and rejects new ones.
 func (w *way) sever() {
 	w.cut.Store(true)
 	w.conns.Range(func(conn, _ any) bool {
-		_ = conn.(net.Conn).Close() // its other side may have done so
+		_ = conn.(net.Conn).Close() // the peer may have closed it already
 		return true
 	})
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSlowLogin: on a busy machine a new session takes longer than a manager waits for an
-// answer. Its looks get one all the same, as soon as the session is there.
+// TestSlowLogin: on a busy machine, opening a session takes longer than a manager waits for a
+// response. Observations still succeed once the session is open.
 func TestSlowLogin(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -38,8 +38,8 @@ func TestSlowLogin(t *testing.T) {
 	}
 	eventually(ctx, t, func() bool { return look().Answers })
 
-	// A question that takes too long does not cost the session either. The engine may have
-	// others for a while, for what it does in the background.
+	// A slow query does not close the session either. The engine may briefly have other sessions
+	// for background work.
 	sessions := func() []string {
 		return strings.Fields(m.ask(ctx, t, "SELECT coalesce(string_agg(pid::text, ' '), '') FROM pg_stat_activity WHERE application_name = 'gausskit:manager'"))
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// logReceiver finds the child of a pg_basebackup into dir that receives the log.
+// logReceiver finds the child of a pg_basebackup into dir that receives the WAL.
 func logReceiver(t testing.TB, dir string) int {
 	t.Helper()
 	stats, err := filepath.Glob("/proc/[0-9]*/stat")
@@ -43,7 +43,7 @@ func logReceiver(t testing.TB, dir string) int {
 	return 0
 }
 
-// freeze stops a process for a while, as a disk does that stalls.
+// freeze suspends a process for a while, to imitate a stalled disk.
 func freeze(t testing.TB, pid int, d time.Duration) {
 	t.Helper()
 	must(t, syscall.Kill(pid, syscall.SIGSTOP))

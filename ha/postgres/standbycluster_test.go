@@ -69,8 +69,8 @@ func (s *site) asSource() ha.Source {
 	return src
 }
 
-// follows waits until the site is a whole standby cluster, with this main standby
-// if one is named, and returns who that is.
+// follows waits until the site is a healthy standby cluster, with the named main standby if one is
+// given, and returns its main standby.
 func (s *site) follows(main ha.MemberID) ha.MemberID {
 	s.Helper()
 	var now ha.MemberID
@@ -97,7 +97,7 @@ func (s *site) primary() ha.MemberID {
 	return st.Primary
 }
 
-// reaches writes a row here and waits for it on all living members there.
+// reaches writes a row here and waits for it on all running members there.
 func (s *site) reaches(there *site) {
 	s.Helper()
 	key := rowKey()
@@ -110,9 +110,9 @@ func (s *site) reaches(there *site) {
 	}
 }
 
-// TestStandbyCluster: two clusters of real servers, one the standby cluster of the
-// other, through the loss of the main standby, a switchover of the source's
-// primary, and a planned switchover of the clusters there and back.
+// TestStandbyCluster: one cluster of real servers is the standby cluster of another, through the
+// loss of the main standby, a switchover within the source, and a planned switchover of the
+// clusters in both directions.
 func TestStandbyCluster(t *testing.T) {
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
@@ -153,7 +153,7 @@ func TestStandbyCluster(t *testing.T) {
 	b.until("no alarm is left", func() bool { return len(b.status().Alarms()) == 0 })
 }
 
-// move is a planned switchover of two clusters while somebody writes.
+// move performs a planned switchover of two clusters while a client writes.
 func move(t *testing.T, from, to *site) {
 	t.Helper()
 	var acked []string

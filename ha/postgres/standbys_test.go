@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryRaisesItsLimits: an operator raises settings on the primary only and restarts it,
-// and then it is lost. Its standbys have been given the same meanwhile, and one takes over.
+// TestPrimaryRaisesItsLimits: an operator raises settings on the primary only and restarts it, and
+// then it is lost. Its standbys have raised theirs in the meantime, and one takes over.
 func TestPrimaryRaisesItsLimits(t *testing.T) {
 	for _, setting := range []string{"max_connections = 60", "max_locks_per_transaction = 200"} {
 		t.Run(setting, func(t *testing.T) {
@@ -53,8 +53,8 @@ func TestPrimaryRaisesItsLimits(t *testing.T) {
 	}
 }
 
-// TestMemberThatWasDownForTooLong: the WAL that it needs is gone upstream. Its node copies
-// the data anew, and nobody has to order that.
+// TestMemberThatWasDownForTooLong: the upstream has removed the WAL that it needs. Its node makes a
+// full copy automatically.
 func TestMemberThatWasDownForTooLong(t *testing.T) {
 	needPostgres(t)
 	if release() < 13 {
@@ -83,8 +83,8 @@ func TestMemberThatWasDownForTooLong(t *testing.T) {
 	away.streams(ctx, t)
 }
 
-// TestDeadProbeWithoutASuccessor: a primary whose probe is dead goes on while nobody may take
-// over, because somebody works on the standbys, or because they lack too much WAL.
+// TestDeadProbeWithoutASuccessor: a primary with a failing probe keeps running while no standby can
+// take over, because the standbys are in maintenance or lack too much WAL.
 func TestDeadProbeWithoutASuccessor(t *testing.T) {
 	for name, hinder := range map[string]func(context.Context, *testing.T, *ha.Admin, *host, *host) (end func()){
 		"downtime": func(ctx context.Context, t *testing.T, admin *ha.Admin, _, standby *host) func() {
@@ -121,7 +121,7 @@ func TestDeadProbeWithoutASuccessor(t *testing.T) {
 					ends = append(ends, hinder(ctx, t, admin, primary, h))
 				}
 			}
-			<-time.After(time.Second) // the status of the standbys is a second old at most
+			<-time.After(time.Second) // the standbys' status is at most one second old
 			dead.Store(before.Primary)
 			for began := time.Now(); time.Since(began) < 12*time.Second; <-time.After(50 * time.Millisecond) {
 				must(t, primary.Write(ctx, rowKey()))

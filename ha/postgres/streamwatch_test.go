@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestEndOfTheStreamIsReported at once, and only to who listens.
+// TestEndOfTheStreamIsReported: it is reported immediately, and only to listeners.
 func TestEndOfTheStreamIsReported(t *testing.T) {
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
@@ -51,8 +51,8 @@ func TestEndOfTheStreamIsReported(t *testing.T) {
 	}
 }
 
-// TestSilentStreamIsReported when it has lasted for as long as the standby was told to be
-// patient, and not while the upstream only idles.
+// TestSilentStreamIsReported: silence is reported after the standby's timeout, but not while the
+// upstream is merely idle.
 func TestSilentStreamIsReported(t *testing.T) {
 	needPostgres(t)
 	if !postmaster.EndsAreTold() {
@@ -62,7 +62,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	primary, standby := newCopy(t, base, "m1"), newCopy(t, base, "m2")
 	primary.start(ctx, t)
 	standby.follow(ctx, t, primary)
-	const patience = 2 * time.Second // it asks after half of that, and a busy machine answers late
+	const patience = 2 * time.Second // it pings after half of that, and a busy machine responds late
 	up := primary.engine.Upstream()
 	up.Patience = patience
 	must(t, standby.engine.Follow(ctx, up))
@@ -70,7 +70,7 @@ func TestSilentStreamIsReported(t *testing.T) {
 	eventually(ctx, t, func() bool { o := standby.observe(ctx, t); return o.Streaming && o.Alarm == patience })
 	idle := time.NewTimer(3 * patience)
 	defer idle.Stop()
-	for told := true; told; { // what went before the stream may be told of yet
+	for told := true; told; { // events from before the stream may still be reported
 		select {
 		case <-poke:
 			if o := standby.observe(ctx, t); !o.Streaming || o.Silent >= patience {

@@ -30,8 +30,8 @@ func (s *site) superseded(by *site) {
 }
 
 // TestSupersededCluster: the second site is promoted while the first has no power. The first
-// one comes back, sees that, and keeps its data until it is ordered to follow. Then it is
-// promoted by force while the second one works: that one's primary sees it, and stops.
+// returns, detects this, and keeps its data until it is told to follow. It is then promoted by
+// force while the second is running, whose primary detects that and stops.
 func TestSupersededCluster(t *testing.T) {
 	a := newSite(t, "north", 2, nil)
 	a.start("m-1")
@@ -43,7 +43,7 @@ func TestSupersededCluster(t *testing.T) {
 	b.start("m-2")
 	b.follows("")
 	partner := b.asSource()
-	known := partner // the record lacks the server that is to be promoted: its standby leads there
+	known := partner // the record lacks the server that will be promoted, but its standby points to it
 	known.Addresses = slices.DeleteFunc(slices.Clone(partner.Addresses), func(at string) bool { return at == b.members[b.status().Source.Main].Upstream().Address })
 	must(t, a.admin.SetPartner(a.ctx, ha.PartnerSpec{Partner: &known, Reason: "two sites"}))
 	a.until("a partner that was seen", func() bool {

@@ -15,13 +15,13 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// elsewhereVar tells the second half of TestInterruptedCopyWithATablespace its part:
-// upstream's address, base directory and the tablespace's directory.
+// elsewhereVar passes the upstream's address, the base directory and the tablespace directory to
+// the second half of TestInterruptedCopyWithATablespace.
 const elsewhereVar = "GAUSSKIT_TEST_ELSEWHERE"
 
-// TestInterruptedCopyWithATablespace: the standby's machine has a volume of its own where
-// the primary has a tablespace. A copy that ended half-way has left files there. The
-// other machine is another view of the file systems.
+// TestInterruptedCopyWithATablespace: the standby's machine has its own volume at the path of the
+// primary's tablespace, and an interrupted copy has left files there. A separate view of the file
+// systems imitates that machine.
 func TestInterruptedCopyWithATablespace(t *testing.T) {
 	needPostgres(t)
 	if part := os.Getenv(elsewhereVar); part != "" {
@@ -40,7 +40,7 @@ func TestInterruptedCopyWithATablespace(t *testing.T) {
 	primary.exec(ctx, t, "CREATE TABLESPACE s LOCATION '"+space+"'",
 		"CREATE TABLE big TABLESPACE s AS SELECT i, repeat(md5(i::text), 30) FROM generate_series(1, 100000) i")
 
-	// On the primary's own machine there is no place for it, and nothing is touched.
+	// On the primary's own machine the directory is in use, and nothing is modified.
 	beside := newMember(t, base, "m3")
 	if err := beside.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}); err == nil || !strings.Contains(err.Error(), primary.cfg.DataDir) {
 		t.Errorf("beside the primary: %v", err)
@@ -57,7 +57,7 @@ func TestInterruptedCopyWithATablespace(t *testing.T) {
 	}
 }
 
-// makeSpace makes a directory for a tablespace, which belongs to the server's user.
+// makeSpace creates a tablespace directory that belongs to the server's user.
 func (m *member) makeSpace(t testing.TB, dir string) {
 	t.Helper()
 	must(t, os.Mkdir(dir, 0o700))
@@ -96,7 +96,7 @@ func copyElsewhere(t *testing.T, part []string) {
 	}
 }
 
-// fakeRelease makes programs of another release, the first in $PATH.
+// fakeRelease creates programs of another major version, first in $PATH.
 func fakeRelease(t *testing.T, version string) string {
 	t.Helper()
 	dir := tempDir(t)
@@ -107,7 +107,7 @@ func fakeRelease(t *testing.T, version string) string {
 	return dir
 }
 
-// TestBinariesMatchTheDataVersion decides which programs run when several are installed.
+// TestBinariesMatchTheDataVersion: the data selects the programs if several versions are installed.
 func TestBinariesMatchTheDataVersion(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -126,7 +126,7 @@ func TestBinariesMatchTheDataVersion(t *testing.T) {
 		t.Errorf("for data of release %d: %+v", real.Major, b)
 	}
 	primary.start(ctx, t)
-	// A member without data learns from the upstream which release it is to run.
+	// A member without data uses the upstream's major version.
 	standby := newMember(t, base, "m2")
 	must(t, standby.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: primary.Upstream()}))
 	standby.streams(ctx, t)

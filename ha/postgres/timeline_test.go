@@ -145,8 +145,8 @@ func TestForeignTimelineAheadOfAStandby(t *testing.T) {
 	}
 }
 
-// TestPromotionSkipsForeignTimelines: copies have taken the number of the next promotion
-// and the one after it. The former primary is rewound to the new one.
+// TestPromotionSkipsForeignTimelines: restored copies have used the next two timeline IDs. The
+// former primary is rewound to the new one.
 func TestPromotionSkipsForeignTimelines(t *testing.T) {
 	p := newArchivingPair(t, "")
 	p.restoreElsewhere("r1", "00000002.history")

@@ -19,12 +19,12 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// lookEnv tells a copy of this test program to look at the server of another one.
+// lookEnv makes a copy of this test program inspect another copy's server.
 const lookEnv = "GAUSSKIT_TEST_LOOK"
 
-// TestServerThatCannotBeInspected: the kernel tells where a process works only to
-// who has its user and group, or CAP_SYS_PTRACE, which root in a container has
-// not. A server is seen all the same, a stop ends it, and a start works.
+// TestServerThatCannotBeInspected: the kernel reveals a process's working directory only to the
+// same user and group, or with CAP_SYS_PTRACE, which root lacks in a container. The server is still
+// detected, and can be stopped and started.
 func TestServerThatCannotBeInspected(t *testing.T) {
 	needPostgres(t)
 	if os.Getuid() != 0 {
@@ -71,8 +71,8 @@ func TestServerThatCannotBeInspected(t *testing.T) {
 	}
 }
 
-// runWithoutTrace runs a program as root without CAP_SYS_PTRACE: a thread gives it
-// up for all that it starts, and ends.
+// runWithoutTrace runs a program as root without CAP_SYS_PTRACE. A thread drops the capability for
+// its children and then exits.
 func runWithoutTrace(cmd *exec.Cmd) error {
 	const dropFromBounding, tracing = 24, 19 // PR_CAPBSET_DROP, CAP_SYS_PTRACE
 	done := make(chan error, 1)
@@ -87,8 +87,7 @@ func runWithoutTrace(cmd *exec.Cmd) error {
 	return <-done
 }
 
-// TestServerOfAnotherUser is the part of TestServerThatCannotBeInspected that
-// runs as somebody else.
+// TestServerOfAnotherUser is the part of TestServerThatCannotBeInspected that runs as another user.
 func TestServerOfAnotherUser(t *testing.T) {
 	told := os.Getenv(lookEnv)
 	if told == "" {

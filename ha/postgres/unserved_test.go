@@ -14,10 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// TestNewDataMarkerIsNotTrustedAlone: a marker that came back, as after a
-// machine's crash before its removal was durable, or that stayed because
-// somebody has started the server by hand, does not make data worthless that
-// has been served.
+// TestNewDataMarkerIsNotTrustedAlone: the marker may reappear after a machine crash, or remain
+// because the server was started manually. That must not make data disposable that clients may have
+// written to.
 func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 	needPostgres(t)
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
@@ -42,8 +41,8 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 			if o := m.observe(ctx, t); o.Unserved {
 				t.Errorf("stopped: %+v", o)
 			}
-			// Recovered as a standby, data that was killed before its first
-			// checkpoint would look like new; the marker goes before.
+			// After recovery as a standby, data that crashed before its first checkpoint would look
+			// new, so the marker is removed first.
 			must(t, m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			if o := m.observe(ctx, t); o.Unserved {
 				t.Errorf("recovered: %+v", o)
@@ -61,8 +60,8 @@ func TestNewDataMarkerIsNotTrustedAlone(t *testing.T) {
 	}
 }
 
-// TestInterruptedInit: what a manager has left that was killed while it made a
-// database is not worth more than nothing, to Init and to Rejoin.
+// TestInterruptedInit: Init and Rejoin treat the remains of a manager that was killed during
+// initialization as no data.
 func TestInterruptedInit(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
@@ -92,7 +91,7 @@ func TestInterruptedInit(t *testing.T) {
 			if err := <-done; !ha.Uncertain(err) {
 				t.Errorf("interrupted: %v", err)
 			}
-			// One that is killed cannot clear up.
+			// A killed manager cannot clean up.
 			must(t, os.MkdirAll(filepath.Join(m.cfg.DataDir, "global"), 0o700))
 			must(t, os.WriteFile(filepath.Join(m.cfg.DataDir, "PG_VERSION"), []byte("15\n"), 0o600))
 			must(t, os.WriteFile(saved, mark, 0o600))

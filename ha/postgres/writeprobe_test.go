@@ -31,20 +31,20 @@ func wantVerdict(t testing.TB, p ha.Probe, limit time.Duration, want ha.ProbeVer
 	}
 }
 
-// TestWriteProbe on what a server is in its life.
+// TestWriteProbe checks the probe in each state of a server.
 func TestWriteProbe(t *testing.T) {
 	needPostgres(t)
 	ctx := testContext(t)
 	base := tempDir(t)
 	m, s := newCopy(t, base, "m1"), newCopy(t, base, "m2")
-	usual := postgres.WriteProbeConfig{Slow: limit} // a busy machine is not slow here
+	usual := postgres.WriteProbeConfig{Slow: limit} // a busy machine must not count as slow
 	p := m.engine.WriteProbe(usual)
 	if p.Name != "write" || p.Limit <= 0 || p.Uses != 0 {
 		t.Errorf("%+v", p)
 	}
 	wantVerdict(t, p, limit, ha.ProbeUnknown, "does not run")
 	m.start(ctx, t)
-	least := ha.LSN(1 << 40) // the server itself writes now and then
+	least := ha.LSN(1 << 40) // the server itself writes occasionally
 	for range 5 {
 		before := m.observe(ctx, t).LSN
 		wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
@@ -54,7 +54,7 @@ func TestWriteProbe(t *testing.T) {
 		t.Errorf("a check writes %d bytes of log", least)
 	}
 
-	// No standby is there to confirm: clients wait, the probe does not.
+	// Without a standby to confirm, clients wait but the probe does not.
 	must(t, m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m2"}}))
 	soon, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
@@ -76,8 +76,8 @@ func TestWriteProbe(t *testing.T) {
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "commit")
 }
 
-// TestWriteProbeOfAFrozenServer: dead in time, with one connection however
-// often it looks, and well as soon as the server is.
+// TestWriteProbeOfAFrozenServer: the probe reports dead in time, uses one connection however often
+// it runs, and reports healthy as soon as the server resumes.
 func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	ctx, m := newPrimary(t)
 	p := m.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit})
@@ -96,7 +96,7 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	if got := m.ask(ctx, t, fmt.Sprintf(sessionsOf, "gausskit:probe")); got != "1" {
 		t.Errorf("%s sessions of the probe", got)
 	}
-	// Frozen again, and nobody thaws it before the engine is closed.
+	// The server is frozen again and stays frozen until the engine is closed.
 	must(t, m.Freeze())
 	wantVerdict(t, p, 200*time.Millisecond, ha.ProbeDead, "no answer for")
 	must(t, m.engine.Close())
@@ -105,8 +105,8 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	m.engine = m.newEngine()
 }
 
-// TestWriteProbeOfAFullDisk: a directory in which nothing can be made stands
-// for a disk on which there is no room. The server answers questions all along.
+// TestWriteProbeOfAFullDisk: an unwritable directory imitates a full disk. The server keeps
+// answering queries.
 func TestWriteProbeOfAFullDisk(t *testing.T) {
 	ctx, m := newPrimary(t)
 	p := m.engine.WriteProbe(postgres.WriteProbeConfig{Slow: limit})

@@ -48,7 +48,7 @@ func TestRun(t *testing.T) {
 	} {
 		got, err := e.Run(t.Context(), s.address, tt.command)
 		if tt.want.Exit == 127 {
-			got.Stderr = nil // each system says it in its own way
+			got.Stderr = nil // the message depends on the system
 		}
 		if err != nil || got.Exit != tt.want.Exit || string(got.Stdout) != string(tt.want.Stdout) || string(got.Stderr) != string(tt.want.Stderr) {
 			t.Errorf("%q: %d, %q, %q, %v", tt.command.Args, got.Exit, got.Stdout, got.Stderr, err)
@@ -65,7 +65,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestPlan runs steps on two machines at once, through a runner as users do.
+// TestPlan runs steps on two machines concurrently, through a runner.
 func TestPlan(t *testing.T) {
 	s1, c1 := start(t)
 	s2, c2 := start(t)
@@ -73,8 +73,8 @@ func TestPlan(t *testing.T) {
 	dir := t.TempDir()
 	p := plan.Plan{Name: "meet"}
 	for i, host := range []string{s1.address, "omm@" + s2.address} {
-		// Each waits for what the other one makes. It looks for its own, too: a step whose checks
-		// hold before it has begun is left out.
+		// Each step waits for the other's file. It also checks for its own, because a step whose
+		// checks already pass is skipped.
 		mine, other := filepath.Join(dir, string(rune('a'+i))), filepath.Join(dir, string(rune('b'-i)))
 		p.Steps = append(p.Steps, plan.Step{Name: host, Host: host, Together: i > 0,
 			Do: []plan.Op{plan.File{Path: mine, Perm: 0o600}},
@@ -89,7 +89,7 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// TestManyConcurrentCommands: a machine takes no more than a few programs over one connection.
+// TestManyConcurrentCommands: a machine runs only a few programs per connection.
 func TestManyConcurrentCommands(t *testing.T) {
 	s, c := start(t)
 	e := open(t, c)
@@ -126,7 +126,7 @@ func TestBrokenConnection(t *testing.T) {
 	if r, err := e.Run(t.Context(), s.address, sleep); !errors.Is(err, sshexec.ErrBroken) {
 		t.Errorf("cut while it ran: %+v, %v", r, err)
 	}
-	// What had not begun is simply done over a new connection.
+	// A command that had not started is retried over a new connection.
 	if _, err := e.Run(t.Context(), s.address, plan.Command{Args: []string{"true"}}); err != nil {
 		t.Error(err)
 	}
@@ -135,7 +135,7 @@ func TestBrokenConnection(t *testing.T) {
 	}
 }
 
-// TestSilentMachine: a connection on which nobody answers ends, although nothing closes it.
+// TestSilentMachine: an unresponsive connection is dropped, although nothing closes it.
 func TestSilentMachine(t *testing.T) {
 	s, c := start(t)
 	c.KeepAlive = 50 * time.Millisecond
@@ -162,7 +162,7 @@ func TestCancelStopsTheProgram(t *testing.T) {
 	}
 }
 
-// TestWrongMachine: who is not known gets nothing, whatever keys it shows.
+// TestWrongMachine: an unknown host receives nothing, whatever keys it presents.
 func TestWrongMachine(t *testing.T) {
 	s, c := start(t)
 	other, _ := start(t)

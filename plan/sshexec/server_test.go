@@ -24,12 +24,12 @@ import (
 	"github.com/gausskit/gausskit/plan/sshexec"
 )
 
-// server is an SSH server on this machine that runs what it is asked to in a shell.
+// server is a local SSH server that runs commands in a shell.
 type server struct {
 	address string
 	host    ssh.PublicKey
 	logins  atomic.Int32
-	deaf    atomic.Bool // answers no question whether it is there
+	deaf    atomic.Bool // ignores keepalive requests
 
 	authority   ssh.PublicKey // that has signed its certificate
 	maxSessions atomic.Int32  // 0: any number
@@ -40,7 +40,7 @@ type server struct {
 	commands []string
 }
 
-// newKey makes a key and writes it into a file.
+// newKey generates a key and writes it to a file.
 func newKey(t *testing.T, dir string) (ssh.Signer, string) {
 	t.Helper()
 	_, private, err := ed25519.GenerateKey(rand.Reader)
@@ -62,7 +62,8 @@ func newKey(t *testing.T, dir string) (ssh.Signer, string) {
 	return signer, file
 }
 
-// start starts a server that lets one key in, and ends it with the test. config reaches it.
+// start starts a server that accepts one key, and stops it when the test ends. config connects to
+// it.
 func start(t *testing.T) (*server, sshexec.Config) {
 	t.Helper()
 	dir := t.TempDir()
@@ -137,7 +138,7 @@ func (s *server) serve(c net.Conn, config *ssh.ServerConfig) {
 	all.Go(func() {
 		for r := range requests {
 			if r.WantReply && !s.deaf.Load() {
-				_ = r.Reply(false, nil) // as sshd does: an answer is an answer
+				_ = r.Reply(false, nil) // as with sshd, any reply counts
 			}
 		}
 	})

@@ -37,7 +37,7 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// TestStepNumbersIncrease: a task can be gone on with only when each step has its own number.
+// TestStepNumbersIncrease: a task can be resumed only if each step has its own number.
 func TestStepNumbersIncrease(t *testing.T) {
 	files := map[string]bool{}
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
@@ -159,8 +159,8 @@ func TestLock(t *testing.T) {
 	}
 }
 
-// TestFirstValueWins: a second start finds what the first one set, and must not take it
-// for what was there before.
+// TestFirstValueWins: a second start sees the values from the first, and must not record them as
+// the original values.
 func TestFirstValueWins(t *testing.T) {
 	const run = "cd7eef1a2c1f11ee92b208002716c96f"
 	id, _ := gssdr.ParseTraceID(run)

@@ -59,8 +59,8 @@ func TestKnownLogin(t *testing.T) {
 	}
 }
 
-// TestRealLogin takes rows that a server had, without its key files: they are of the
-// length and form that Seal gives, and known to be of other keys.
+// TestRealLogin uses rows from a real server, without its key files. They have the length and form
+// that Seal produces, and are recognized as encrypted with other keys.
 func TestRealLogin(t *testing.T) {
 	k := knownKeys(t)
 	for _, text := range []string{

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// TestAnswer takes what gs_sdr printed on both clusters of a relation.
+// TestAnswer parses the output of gs_sdr on both clusters of a relation.
 func TestAnswer(t *testing.T) {
 	for _, tt := range []struct {
 		file, run string
@@ -62,7 +62,7 @@ result:
 	}
 }
 
-// TestSeen: what the tool says of a cluster on which the word in the file is no longer true.
+// TestSeen: the tool's output for a cluster whose status file is outdated.
 func TestSeen(t *testing.T) {
 	for _, tt := range []struct {
 		seen gssdr.Seen

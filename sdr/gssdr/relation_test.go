@@ -61,7 +61,7 @@ func TestXML(t *testing.T) {
 	}
 }
 
-// TestFilesSavedByEditors: files as people save and paste them say the same.
+// TestFilesSavedByEditors: files give the same result regardless of how they were saved or pasted.
 func TestFilesSavedByEditors(t *testing.T) {
 	utf16File := func(s string) string {
 		b := []byte("\xff\xfe")
@@ -103,7 +103,7 @@ func TestFilesSavedByEditors(t *testing.T) {
 	}
 }
 
-// TestAllAtOnce: one look at the messages is enough to mend a file.
+// TestAllAtOnce: one run reports every problem of a file.
 func TestAllAtOnce(t *testing.T) {
 	for name, tt := range map[string]struct {
 		parse func(string, []byte) (gssdr.Relation, error)
@@ -164,7 +164,7 @@ func TestAllAtOnce(t *testing.T) {
 	}
 }
 
-// relation makes one with a number of nodes in each cluster.
+// relation returns a relation with the given number of nodes in each cluster.
 func relation(local, remote int) gssdr.Relation {
 	nodes := func(n int, first string) (all []gssdr.Node) {
 		a := netip.MustParseAddr(first)
@@ -177,7 +177,7 @@ func relation(local, remote int) gssdr.Relation {
 	return gssdr.Relation{Local: gssdr.Cluster{Port: 26000, Nodes: nodes(local, "10.0.0.1")}, Remote: gssdr.Cluster{Port: 26000, Nodes: nodes(remote, "10.1.0.1")}}
 }
 
-// TestRelationsRoundTrip: whatever relation is valid is read back from each of its forms.
+// TestRelationsRoundTrip: every valid relation can be read back from each of its formats.
 func TestRelationsRoundTrip(t *testing.T) {
 	make6 := func(b [16]byte) netip.Addr { b[0], b[1] = 0xfd, b[1]&0x0f; return netip.AddrFrom16(b) }
 	make4 := func(b [16]byte) netip.Addr { return netip.AddrFrom4([4]byte{10, b[1], b[2], b[3]}) }
@@ -228,7 +228,7 @@ func TestRelationsRoundTrip(t *testing.T) {
 	}
 }
 
-// TestLargeFilesAreHandledQuickly: below the limit nothing grows with the square of the size.
+// TestLargeFilesAreHandledQuickly: below the size limit, no work is quadratic.
 func TestLargeFilesAreHandledQuickly(t *testing.T) {
 	bad := `{"ip": "x", "dataIp": "y"},`
 	text := `{"remoteClusterConf": {"port": 1, "shards": [[` + strings.TrimSuffix(strings.Repeat(bad, (gssdr.MaxInput-300)/len(bad)), ",") + `]]}, "localClusterConf": {"port": 1, "shards": []}}`

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// TestConnectMakesTheMesh: a cluster that the tools have installed gets the settings that
-// the mesh of both clusters has, for each server and each tool, and loses them again.
+// TestConnectMakesTheMesh: a cluster installed by the tools gets the settings of the two-cluster
+// mesh, for each server and each tool, and they can be removed again.
 func TestConnectMakesTheMesh(t *testing.T) {
 	for _, tool := range []gssdr.Tool{gssdr.SDR, gssdr.DDR} {
 		for local := 1; local <= 4; local++ {
@@ -49,7 +49,7 @@ func TestConnectMakesTheMesh(t *testing.T) {
 	}
 }
 
-// TestConnectLikeGsSDR takes an entry that gs_sdr made.
+// TestConnectLikeGsSDR compares with an entry that gs_sdr created.
 func TestConnectLikeGsSDR(t *testing.T) {
 	theirs := strings.TrimSpace(golden(t, "replconninfo_hadr.txt"))
 	before, _, _ := strings.Cut(theirs, " iscascade")
@@ -108,7 +108,7 @@ func TestConnectRefuses(t *testing.T) {
 	}
 }
 
-// TestHBA goes through the life of a relation.
+// TestHBA runs through the lifecycle of a relation.
 func TestHBA(t *testing.T) {
 	const (
 		first   = "local   all             all                                     trust\n"

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// away is a store that does not answer.
+// away is an unreachable store.
 type away struct{ *memory.Store }
 
 func (away) Load(context.Context, string) (dcs.Snapshot, error) {
@@ -31,8 +31,8 @@ func (away) Watch(ctx context.Context, _ string) <-chan dcs.Update {
 	return out
 }
 
-// TestNoRequestToAnUnreachableStore: a task that goes on while the store of a site is away says so,
-// and waits for nobody.
+// TestNoRequestToAnUnreachableStore: a task that resumes while a site's store is unreachable
+// reports that instead of waiting.
 func TestNoRequestToAnUnreachableStore(t *testing.T) {
 	longtest.Skip(t, "it waits for a store that is away")
 	there := sdr.Token{State: sdr.State{Cluster: "south", Members: []sdr.Member{{Name: "s1", Address: "s1:5432"}}}}

@@ -15,8 +15,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// Two clusters, each with a store of its own, become a primary and a standby site and change
-// places.
+// Two clusters, each with its own store, become a primary and a standby site and then swap roles.
 func Example() {
 	ctx := context.Background()
 	servers := hatest.NewServers()

@@ -115,7 +115,7 @@ func TestLossOfADeadSite(t *testing.T) {
 	}
 }
 
-// TestResumeDoesNotWait: the store knows that no request is under way, and writes are blocked.
+// TestResumeDoesNotWait: the store shows that no request is in progress, and writes are blocked.
 func TestResumeDoesNotWait(t *testing.T) {
 	longtest.Skip(t, "two clusters change places")
 	t.Parallel()

@@ -15,14 +15,14 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// abandon ends the manager of a member at once, and leaves the server as it is.
+// abandon stops a member's manager immediately and leaves its server running.
 func (l *lab) abandon(c *cluster, name ha.MemberID) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	_ = c.nodes[slices.Index(c.names, name)].Close(ended) // it says that it was not waited for
+	_ = c.nodes[slices.Index(c.names, name)].Close(ended) // it reports that the shutdown was not graceful
 }
 
-// again starts the manager of a member anew.
+// again restarts a member's manager.
 func (l *lab) again(c *cluster, name ha.MemberID) {
 	l.Helper()
 	s := l.servers.Server(name)
@@ -33,7 +33,7 @@ func (l *lab) again(c *cluster, name ha.MemberID) {
 	c.nodes[slices.Index(c.names, name)] = n
 }
 
-// related gives two clusters in a relation, and the primary of the first.
+// related returns two clusters in a relation, and the primary of the first.
 func related(t *testing.T) (*lab, ha.MemberID) {
 	l := newLab(t)
 	l.run(sdr.Start(l.north, l.south))
@@ -62,8 +62,8 @@ func (l *lab) returns(old, now *cluster) {
 	l.wants(now.Name(), old.Name())
 }
 
-// TestFailoverOfHalfASite: what can be reached of the old site is fenced, what cannot is
-// named before anything happens, and refused when it comes back.
+// TestFailoverOfHalfASite: the reachable part of the old site is fenced. The rest is named before
+// anything changes, and is rejected when it returns.
 func TestFailoverOfHalfASite(t *testing.T) {
 	t.Run("the primary's machine is lost", func(t *testing.T) {
 		t.Parallel()
@@ -106,7 +106,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		l, primary := related(t)
 		l.abandon(l.north, primary)
 		if err := l.servers.Server(primary).Twin().Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
-			t.Fatal(err) // by hand, or by a unit that was not disabled
+			t.Fatal(err) // manually, or by a unit that was not disabled
 		}
 		task, err := sdr.Failover(l.south, l.north)
 		if err != nil {
@@ -116,7 +116,7 @@ func TestFailoverOfHalfASite(t *testing.T) {
 		r.Poll = 20 * time.Millisecond
 		asked := ""
 		r.Confirm = func(_ context.Context, q string) (bool, error) { asked += q; return true, nil }
-		for l.seen(l.north, primary) { // until its session has ended nobody knows
+		for l.seen(l.north, primary) { // unknown until its session has expired
 			<-time.After(10 * time.Millisecond)
 		}
 		if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "was not fenced; stop it manually") {

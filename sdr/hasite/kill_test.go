@@ -17,8 +17,8 @@ import (
 
 var errKilled = errors.New("killed")
 
-// killed is a program that dies at a moment of its task: before or after it writes its
-// record, or somewhere in a step. Orders that it has given are carried out all the same.
+// killed is a program that dies at some point of its task: before or after it saves its progress,
+// or within a step. Requests that it has submitted are still executed.
 type killed struct {
 	plan.Store
 	mu      sync.Mutex
@@ -28,7 +28,7 @@ type killed struct {
 	kill    context.CancelCauseFunc
 }
 
-// passes counts a moment, and reports whether the program still lives.
+// passes counts a crash point, and reports whether the program is still running.
 func (k *killed) passes() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -56,7 +56,7 @@ func (k *killed) Save(ctx context.Context, p plan.Progress) error {
 	return nil
 }
 
-// does is called when an operation begins: the program dies a little later.
+// does is called when an operation starts. The program dies shortly afterwards.
 func (k *killed) does() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -70,8 +70,8 @@ func (k *killed) does() {
 	})
 }
 
-// try does a task in a program that is killed at a moment; it reports false when the task
-// was done before.
+// try runs a task in a program that is killed at a given point. It reports false if the task
+// finished first.
 func (l *lab) try(at int) func(sdr.Task, error) bool {
 	return func(task sdr.Task, err error) bool {
 		l.Helper()
@@ -102,9 +102,9 @@ func (l *lab) tryOne(at int, task sdr.Task, err error) bool {
 	return err != nil
 }
 
-// TestKilledOverClusters: the program of each task is killed at each of its moments, and
-// another one goes on or takes the task back, while clients write. Never do both sites
-// accept writes, and a switchover loses nothing.
+// TestKilledOverClusters: each task is killed at each crash point, and another program resumes or
+// undoes it while clients write. Both sites never accept writes at once, and a switchover loses
+// nothing.
 func TestKilledOverClusters(t *testing.T) {
 	step, most := 1, 100
 	if testing.Short() {
@@ -138,7 +138,7 @@ func TestKilledOverClusters(t *testing.T) {
 			if left, err := sdr.Unfinished(t.Context(), from, to); err != nil {
 				t.Fatal(err)
 			} else if left == nil && l.writable(to) {
-				from, to = to, from // it was killed when all was done and on record
+				from, to = to, from // it was killed after everything was done and recorded
 				continue
 			}
 			task, err := sdr.Switchover(from, to)

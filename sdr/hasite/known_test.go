@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/sdr"
 )
 
-// replace puts new members with servers of their own in the place of all that a cluster has,
-// one after the other, as it happens to one that lives for years.
+// replace replaces all members of a cluster with new ones, one at a time, as happens over the
+// years.
 func (l *lab) replace(c *cluster) {
 	l.Helper()
 	old := slices.Clone(c.names)
@@ -61,7 +61,7 @@ func (l *lab) until(what string, is func() bool) {
 	}
 }
 
-// learns lets both sites learn of each other, as their members do.
+// learns makes both sites record each other's servers, as their members do.
 func (l *lab) learns(want bool) {
 	l.Helper()
 	for _, pair := range [][2]*cluster{{l.north, l.south}, {l.south, l.north}} {
@@ -71,8 +71,8 @@ func (l *lab) learns(want bool) {
 	}
 }
 
-// TestServersAreReplaced: no server is where it was when the relation began, and the sites
-// find each other all the same.
+// TestServersAreReplaced: all servers have changed since the relation began, and the sites still
+// find each other.
 func TestServersAreReplaced(t *testing.T) {
 	t.Run("by their members", func(t *testing.T) {
 		t.Parallel()

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// TestLockOfAnEarlierRun: a program that was killed in a container has the host and the
-// process number of the next run, which waits for the lock's lease all the same.
+// TestLockOfAnEarlierRun: a program that was killed in a container has the same host and PID as the
+// next run, which must still wait for the lock's lease.
 func TestLockOfAnEarlierRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := memory.New()

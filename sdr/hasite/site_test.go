@@ -37,7 +37,7 @@ type cluster struct {
 	nodes []*ha.Node
 }
 
-// newLab starts both clusters; the second is founded as a copy of the first.
+// newLab starts both clusters. The second is created as a copy of the first.
 func newLab(t testing.TB) *lab {
 	l := &lab{TB: t, servers: hatest.NewServers()}
 	l.north = l.start("north", nil)
@@ -49,7 +49,7 @@ func newLab(t testing.TB) *lab {
 		for st := range c.admin.Watch(t.Context()) {
 			silent := func(m ha.MemberReport) bool { return m.Status.Address == "" }
 			if len(st.Members) == len(c.names) && !slices.ContainsFunc(st.Members, silent) && (c == l.north || st.Source != nil) && len(st.Alarms()) == 0 {
-				break // who comes later is not known to the other site, and who is not up yet is an alarm
+				break // a later member would be unknown to the other site, and one that is not up yet raises an alarm
 			}
 		}
 	}
@@ -93,7 +93,7 @@ func (l *lab) start(name string, source *ha.Source) *cluster {
 	return c
 }
 
-// run does a task as an operator who says yes, and gives the questions.
+// run runs a task, confirms every question, and returns the questions.
 func (l *lab) run(task sdr.Task, err error) []string {
 	l.Helper()
 	if err != nil {
@@ -107,7 +107,7 @@ func (l *lab) run(task sdr.Task, err error) []string {
 	ctx, cancel := context.WithTimeout(l.Context(), 3*time.Minute)
 	defer cancel()
 	err = r.Run(ctx)
-	for errors.Is(err, plan.ErrBusy) && ctx.Err() == nil { // its lock ran out on a busy machine: an operator gives the command again
+	for errors.Is(err, plan.ErrBusy) && ctx.Err() == nil { // its lock expired on a busy machine, so repeat the command as an operator would
 		err = r.Run(ctx)
 	}
 	if err != nil {
@@ -123,7 +123,7 @@ func (l *lab) run(task sdr.Task, err error) []string {
 	return asked
 }
 
-// writer writes wherever it is let, as clients do, until it is stopped.
+// writer writes to whichever site accepts writes, until it is stopped.
 type writer struct {
 	stop  context.CancelFunc
 	ended sync.WaitGroup
@@ -175,14 +175,14 @@ func (l *lab) there() *cluster {
 	return l.south
 }
 
-// end stops the writer and gives what it was told is written.
+// end stops the writer and returns the acknowledged rows.
 func (w *writer) end() []string {
 	w.stop()
 	w.ended.Wait()
 	return w.acked
 }
 
-// has wants rows on the primary of a cluster.
+// has checks that rows exist on a cluster's primary.
 func (l *lab) has(c *cluster, rows []string) {
 	l.Helper()
 	st, err := c.admin.AwaitPrimary(l.Context())
@@ -201,7 +201,7 @@ func (l *lab) has(c *cluster, rows []string) {
 	}
 }
 
-// wants looks at both sites, until they are what they have to be.
+// wants waits until both sites have the expected roles.
 func (l *lab) wants(primary, standby string) sdr.Status {
 	l.Helper()
 	ctx, cancel := context.WithTimeout(l.Context(), 20*time.Second)
@@ -217,8 +217,8 @@ func (l *lab) wants(primary, standby string) sdr.Status {
 	return st
 }
 
-// TestLife is that of a relation: start, switchover there and back, failover, return, stop,
-// while clients write.
+// TestLife runs through the lifecycle of a relation while clients write: start, switchover in both
+// directions, failover, return and stop.
 func TestLife(t *testing.T) {
 	l := newLab(t)
 	if asked := l.run(sdr.Start(l.north, l.south)); len(asked) != 0 {
@@ -263,8 +263,7 @@ func TestLife(t *testing.T) {
 	}
 }
 
-// TestStartReplacesData: a cluster that works for itself becomes the copy of another one,
-// when the operator says yes.
+// TestStartReplacesData: a standalone cluster becomes a copy of another once the operator confirms.
 func TestStartReplacesData(t *testing.T) {
 	l := &lab{TB: t, servers: hatest.NewServers()}
 	l.north, l.south = l.start("north", nil), l.start("south", nil)
@@ -293,7 +292,7 @@ func TestStartReplacesData(t *testing.T) {
 	l.has(l.south, w.end())
 }
 
-// TestForget: what a task leaves in the store goes with the cluster.
+// TestForget: a task's records in the store are removed with the cluster.
 func TestForget(t *testing.T) {
 	l := newLab(t)
 	l.run(sdr.Start(l.north, l.south))

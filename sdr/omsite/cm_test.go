@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// onManaged runs a test on each kind of two clusters of CM, in a relation and with clients.
+// onManaged runs a test on each kind of CM-managed cluster pair, in a relation and with clients.
 func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	for name, build := range map[string]func(*testing.T) *fake{
 		"streaming": func(t *testing.T) *fake {
@@ -34,8 +34,8 @@ func onManaged(t *testing.T, test func(*testing.T, *fake)) {
 	}
 }
 
-// TestFailingCMQuery: whichever "cm_ctl query" fails, CM does not count as stopped for it. The
-// task says what cm_ctl has said, or asks again, and ends as it would have.
+// TestFailingCMQuery: a failed "cm_ctl query" never makes CM count as stopped. The task reports
+// cm_ctl's error or retries, and has the same result.
 func TestFailingCMQuery(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {
@@ -82,8 +82,8 @@ func TestCMWithoutAMajority(t *testing.T) {
 	})
 }
 
-// TestFailoverOfCMWithADeadMachine: what is left of the old primary site is fenced, whichever
-// machine is lost.
+// TestFailoverOfCMWithADeadMachine: the rest of the old primary site is fenced, whichever machine
+// is lost.
 func TestFailoverOfCMWithADeadMachine(t *testing.T) {
 	t.Parallel()
 	onManaged(t, func(t *testing.T, begin *fake) {
@@ -105,8 +105,8 @@ func TestFailoverOfCMWithADeadMachine(t *testing.T) {
 	})
 }
 
-// TestKilledBetweenTwoFiles: where one step writes two things, the second is not forgotten for the
-// first.
+// TestKilledBetweenTwoFiles: if a step writes two files, the second is written even after a crash
+// between them.
 func TestKilledBetweenTwoFiles(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {
@@ -151,7 +151,7 @@ func TestKilledBetweenTwoFiles(t *testing.T) {
 	}
 }
 
-// TestCMThatCannotBeStopped: nobody is promoted while CM may start the old primary again.
+// TestCMThatCannotBeStopped: no server is promoted while CM could restart the old primary.
 func TestCMThatCannotBeStopped(t *testing.T) {
 	t.Parallel()
 	for _, headless := range []bool{false, true} {

@@ -71,7 +71,7 @@ func onKinds(t *testing.T, kinds []siteKind, test func(*testing.T, *fake)) {
 func (w *fake) powerOff(names ...string) {
 	w.silent = map[string]bool{}
 	for _, h := range w.hosts {
-		h.dss.mute = false // the start of the relation has got past that
+		h.dss.mute = false // only the start of the relation needs it
 	}
 	for _, name := range names {
 		h := w.hosts[name]
@@ -175,7 +175,7 @@ func TestFailoverToCMWithoutAMajority(t *testing.T) {
 	})
 }
 
-// TestMachineLostAfterTheQuestion: the operator has not accepted that its server may go on.
+// TestMachineLostAfterTheQuestion: the operator has not accepted that its server may keep running.
 func TestMachineLostAfterTheQuestion(t *testing.T) {
 	onKinds(t, siteKinds, func(t *testing.T, w *fake) {
 		r := w.runner(failover)
@@ -276,7 +276,8 @@ func TestCMRefusesToStart(t *testing.T) {
 	})
 }
 
-// TestFilesAreInPlaceBeforeTheStart: servers read the run mode, and CM its maintenance file, only then.
+// TestFilesAreInPlaceBeforeTheStart: servers read the run mode, and CM its maintenance file, only
+// at startup.
 func TestFilesAreInPlaceBeforeTheStart(t *testing.T) {
 	onKinds(t, siteKinds[:2], func(t *testing.T, w *fake) {
 		const forCM = "/app/bin/" + maintenanceFile

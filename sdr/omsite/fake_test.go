@@ -20,36 +20,35 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// fake is machines with openGauss in memory, for what is to be tried hundreds of times: a
-// process that is killed at any command. What it does is what the simulated servers do on
-// which the same tasks run in TestRoundTrip. Replication takes no time here.
+// fake simulates openGauss machines in memory, for tests that kill a process at each of hundreds of
+// commands. It behaves like the simulated servers on which TestRoundTrip runs the same tasks.
+// Replication is instantaneous.
 type fake struct {
 	t     *testing.T
 	hosts map[string]*fakeHost
 	now   int           // seconds
-	poll  time.Duration // between two looks at what is waited for
+	poll  time.Duration // the polling interval
 	count int           // commands
-	// stop ends the process that gives the commands: at a command, before it is carried out
-	// or after.
+	// stop kills the calling process before or after a given command.
 	stop   func(count int, args []string) (before, after bool)
 	cancel func(error)
 	dead   bool
-	// fail makes a command end with an error on its machine, once.
+	// fail makes one command fail on its machine.
 	fail func(args []string) bool
 
-	array   *fakeArray         // of clusters on shared storage; else nil
+	array   *fakeArray         // for clusters on shared storage; otherwise nil
 	cm      map[string]*fakeCM // by site; nil without CM
 	gone    string             // a machine that does not answer
-	clients bool               // one writes wherever it can, before each command
+	clients bool               // a client writes wherever it can before each command
 	acked   []string           // what it was told is there
 	single  bool               // no two servers may accept writes
 
-	// before runs in front of each command, and can answer in its place.
+	// before runs before each command, and can answer in its place.
 	before func(h *fakeHost, args []string) (plan.Result, bool)
 	silent map[string]bool // machines that drop packets: ssh gives up after TCP's timeout
 	waited time.Duration   // for those
 
-	mu sync.Mutex // the lock of a long task is renewed beside its commands
+	mu sync.Mutex // the lock of a long task is renewed concurrently with its commands
 }
 
 // fakeHost is a machine with one server.
@@ -58,7 +57,7 @@ type fakeHost struct {
 	node  *Node
 	files map[string]string
 	ages  map[string]int // of locks: when they were touched
-	gucs  int            // calls of gs_guc: some come while the server reads its file
+	gucs  int            // counts the calls of gs_guc, some of which coincide with a reload
 	dss   fakeDSS        // on shared storage
 	fakeServer
 }
@@ -178,7 +177,7 @@ func (h *fakeHost) do(w *fake, c plan.Command) plan.Result {
 	}
 }
 
-// shell knows the scripts of this package.
+// shell imitates the scripts of this package.
 func (h *fakeHost) shell(w *fake, script string, args []string, stdin string) plan.Result {
 	if script == findCM {
 		if w.cm == nil {

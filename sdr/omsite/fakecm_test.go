@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// fakeCM runs the servers of a site as CM is said to: in the mode that it has read when it was
-// started. Its exit status is always 0.
+// fakeCM runs a site's servers as CM is documented to: in the mode that it read when it started.
+// Its exit status is always 0.
 type fakeCM struct {
 	runs                 bool
 	headless             bool // its agents run, and no cm_server has a majority
@@ -22,7 +22,7 @@ type fakeCM struct {
 
 func newCM() *fakeCM { return &fakeCM{runs: true, store: "0", server: "0", agent: "0"} }
 
-// turn starts or stops CM's programs, which a file on each node does.
+// turn starts or stops CM's programs, through a file on each node.
 func (m *fakeCM) turn(w *fake, site string, on bool) {
 	m.runs, m.headless = on, m.headless && on
 	for _, h := range w.at(site) {
@@ -32,7 +32,7 @@ func (m *fakeCM) turn(w *fake, site string, on bool) {
 	}
 }
 
-// mayStop complains of a stop that CM would undo.
+// mayStop fails the test for a stop that CM would undo.
 func (h *fakeHost) mayStop(w *fake) {
 	if cm := w.cm[h.site]; cm != nil && cm.runs {
 		w.t.Errorf("gs_ctl stops %s, which CM starts again", h.node.Name)
@@ -91,8 +91,8 @@ func (m *fakeCM) list(w *fake, site, name, value string) (r plan.Result) {
 	return r
 }
 
-// elect starts what does not run, and gives one server the lead. Where the three places
-// contradict each other, nobody gets it.
+// elect starts the stopped servers and elects a leader. If the three mode settings disagree, it
+// elects none.
 func (m *fakeCM) elect(w *fake, all []*fakeHost) {
 	one, others := modePrimary, modeStandby
 	if m.agent == "2" {

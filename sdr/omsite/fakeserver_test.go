@@ -27,7 +27,7 @@ type fakeServer struct {
 	detail     string
 	slots      []string
 	job        plan.Result
-	copies     int // full builds: what differs was not enough
+	copies     int // full builds, where an incremental one was not enough
 }
 
 const (
@@ -43,13 +43,13 @@ func hasPrefix(long, short []string) bool {
 	return len(long) >= len(short) && slices.Equal(long[:len(short)], short)
 }
 
-// replicate gives each standby what its upstream has.
+// replicate copies each upstream's WAL to its standbys.
 func (w *fake) replicate() {
 	if w.array != nil {
 		w.replicateDual()
 		return
 	}
-	for range 3 { // a cascade standby is two behind the primary
+	for range 3 { // a cascade standby is two hops from the primary
 		for _, h := range w.hosts {
 			h.upstream, h.detail = nil, "Disconnected"
 			if !h.runs || h.role == rolePrimary || h.role == rolePending {
@@ -77,7 +77,7 @@ func (w *fake) replicate() {
 	}
 }
 
-// feeds reports whether h is where a standby gets its WAL.
+// feeds reports whether h is a standby's upstream.
 func (h *fakeHost) feeds(to *fakeHost) bool {
 	if to.role != roleMain {
 		cascades := to.role == roleCascade && (h.role == roleMain || (h.role == roleStandby && to.node.Cascade))
@@ -93,7 +93,7 @@ func (h *fakeHost) admits() bool {
 	return rule.Method != "reject"
 }
 
-// write is a client that takes any server that lets it.
+// write is a client that writes to any server that accepts it.
 func (w *fake) write() {
 	var all []string
 	for _, h := range w.hosts {
@@ -157,7 +157,7 @@ func (h *fakeHost) gsCtl(w *fake, args []string) plan.Result {
 func (h *fakeHost) build(w *fake, mode string, quiet bool) plan.Result {
 	for _, from := range w.hosts {
 		if from.runs && from.role == rolePrimary && from.site != h.site {
-			// An incremental one reads as the system's user, which a line has to allow.
+			// An incremental build connects as the operating system user, which a rule must allow.
 			if from.system != h.system || !strings.Contains(strings.Join(strings.Fields(from.files[from.node.Dir+"/"+hbaFile]), " "), "host all omm "+h.node.Address+"/32 trust") {
 				h.copies++
 			}
@@ -170,7 +170,7 @@ func (h *fakeHost) build(w *fake, mode string, quiet bool) plan.Result {
 	return plan.Result{Exit: 1, Stdout: []byte("could not connect to server.\n")}
 }
 
-// gsql knows the statements of this package.
+// gsql imitates the statements of this package.
 func (h *fakeHost) gsql(w *fake, text string) (r plan.Result) {
 	row := func(values ...any) {
 		r.Stdout = append(r.Stdout, strings.ReplaceAll(fmt.Sprintln(append([]any{mark}, values...)...), " ", "|")...)

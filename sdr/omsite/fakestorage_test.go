@@ -20,27 +20,27 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// fakeArray is what makes clusters of fake machines dual ones: the servers of a site share
-// data and log, and an array may copy the log from one site to the other.
+// fakeArray turns fake clusters into dual clusters: the servers of a site share data and WAL, and
+// an array may replicate the WAL to the other site.
 type fakeArray struct {
 	storage gssdr.Storage
 	copies  bool   // it does so
-	from    string // the site whose log can be written
-	hasty   int    // so often CM stops a primary too late: another server has begun to take over
+	from    string // the site whose WAL volume is writable
+	hasty   int    // how many times CM stops a primary too late, after another server has started to take over
 }
 
-// fakeDSS is what is on a machine besides its database.
+// fakeDSS is the state of a machine apart from its database.
 type fakeDSS struct {
 	serves  bool
 	alone   bool   // it maintains the volumes
 	mode    string // with which the database was started
-	mute    bool   // the log ends with a file: a main standby that streams lets nobody log in
+	mute    bool   // the WAL ends at a segment boundary, so a streaming main standby rejects logins
 	control string // state in the control file, the same for all of a site
 }
 
 const dualInst = "/dss/cfg/dss_inst.ini"
 
-// newDual makes two clusters on shared storage.
+// newDual creates two clusters on shared storage.
 func newDual(t *testing.T, storage gssdr.Storage, hasCM bool) *fake {
 	w := newFake(t)
 	w.array = &fakeArray{storage: storage}
@@ -67,7 +67,7 @@ func (w *fake) at(site string) (all []*fakeHost) {
 	return all
 }
 
-// share gives what a server has written to those of its site.
+// share makes a server's writes visible to the other servers of its site.
 func (w *fake) share(from *fakeHost) {
 	for _, h := range w.at(from.site) {
 		h.wal, h.system, h.slots, h.dss.control = slices.Clone(from.wal), from.system, slices.Clone(from.slots), from.dss.control
@@ -76,7 +76,7 @@ func (w *fake) share(from *fakeHost) {
 
 func (w *fake) canWrite(site string) bool { return !w.array.copies || w.array.from == site }
 
-// replicateDual elects a leader for each site, and brings the log to the other one.
+// replicateDual elects a leader for each site, and replicates the WAL to the other site.
 func (w *fake) replicateDual() {
 	for _, site := range []string{"north", "south"} {
 		lead := false
@@ -128,21 +128,20 @@ func (w *fake) replicateDual() {
 	}
 }
 
-// hears reports whether a server does not hang up on an address at once: any line tells of it that
-// does not reject.
+// hears reports whether a server accepts connections from an address, which takes any rule for it
+// other than reject.
 func (h *fakeHost) hears(from *fakeHost) bool {
 	return slices.ContainsFunc(conf.ParseHBA(hbaFile, h.files["/data/"+hbaFile]).Rules(), func(r conf.HBARule) bool {
 		return r.Method != "reject" && r.Address.Text == from.node.Address+"/32"
 	})
 }
 
-// isMute reports whether the servers of a site wait for a main standby that would have to be
-// started again.
+// isMute reports whether a site's servers are waiting for a main standby that needs a restart.
 func (w *fake) isMute(site string) bool {
 	return slices.ContainsFunc(w.at(site), func(h *fakeHost) bool { return h.dss.mute && h.upstream != nil })
 }
 
-// begins is what a server does that becomes the primary.
+// begins makes a server the primary.
 func (w *fake) begins(h *fakeHost) {
 	if !w.canWrite(h.site) {
 		w.t.Errorf("%s becomes the primary, and the log of %s is read-only", h.node.Name, h.site)
@@ -151,7 +150,7 @@ func (w *fake) begins(h *fakeHost) {
 	w.share(h)
 }
 
-// confirm is an operator who does at the array's console what a question asks for.
+// confirm imitates an operator who performs the requested action in the array's console.
 func (w *fake) confirm(_ context.Context, question string) (bool, error) {
 	_, rest, _ := strings.Cut(question, "WAL volume of ")
 	site := strings.FieldsFunc(rest, func(r rune) bool { return r == ' ' || r == ',' || r == ')' })
@@ -254,7 +253,8 @@ func (h *fakeHost) dsscmd(w *fake, args []string) plan.Result {
 	return plan.Result{}
 }
 
-// quit stops a database. In order, its last record is a checkpoint, which main standbys get.
+// quit stops a database. After a clean shutdown its last record is a checkpoint, which main
+// standbys receive.
 func (h *fakeHost) quit(w *fake, inOrder bool) {
 	if h.runs && inOrder && h.role == rolePrimary {
 		h.wal, h.dss.control = append(h.wal, "checkpoint"), "shut down"
@@ -295,7 +295,7 @@ func (h *fakeHost) dualCtl(w *fake, args []string) plan.Result {
 				for _, other := range w.at(h.site) {
 					other.dss.mute = true
 				}
-				h.gsGuc([]string{"-c", "ha_module_debug"}) // the other one's file comes with the data
+				h.gsGuc([]string{"-c", "ha_module_debug"}) // the build also copies the other site's file
 				return plan.Result{}
 			}
 		}
@@ -406,7 +406,7 @@ func (h *fakeHost) dualSQL(w *fake, text string) (r plan.Result) {
 	return r
 }
 
-// TestDualClustersSwapRoles goes through the life of a dual cluster, and looks at what it is.
+// TestDualClustersSwapRoles runs through the lifecycle of a dual cluster and checks its state.
 func TestDualClustersSwapRoles(t *testing.T) {
 	t.Parallel()
 	for _, storage := range []gssdr.Storage{gssdr.Dorado, gssdr.Stream} {
@@ -454,8 +454,8 @@ func TestDualClustersSwapRoles(t *testing.T) {
 	}
 }
 
-// TestDualWithoutTheEndOfTheWAL: a site is not promoted that has not applied the last record, and the old
-// primary comes back.
+// TestDualWithoutTheEndOfTheWAL: a site that has not applied the last record is not promoted, and
+// the old primary is restored.
 func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Stream, false)
@@ -463,7 +463,7 @@ func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	before := w.ends()
 	main, conf := w.hosts["s1"].files, w.hosts["s1"].files["/data/"+confFile]
 	w.stop = func(_ int, args []string) (bool, bool) {
-		if slices.Contains(args, "stop") { // the connection is gone at the last moment
+		if slices.Contains(args, "stop") { // the connection breaks at the last moment
 			main["/data/"+confFile] = strings.ReplaceAll(conf, "remotehost=", "remotehost=no")
 		}
 		return false, false
@@ -489,8 +489,8 @@ func TestDualWithoutTheEndOfTheWAL(t *testing.T) {
 	}
 }
 
-// TestDualStopsCleanly: a cluster that was not stopped in order is started and stopped again, and
-// when that does not help either, the old primary comes back.
+// TestDualStopsCleanly: a cluster that did not shut down cleanly is started and stopped again. If
+// that also fails, the old primary is restored.
 func TestDualStopsCleanly(t *testing.T) {
 	t.Parallel()
 	begin := newDual(t, gssdr.Dorado, true)
@@ -516,7 +516,7 @@ func TestDualStopsCleanly(t *testing.T) {
 	}
 }
 
-// TestDualFailoverWithADeadMachine: what is left of the old primary site is fenced.
+// TestDualFailoverWithADeadMachine: the rest of the old primary site is fenced.
 func TestDualFailoverWithADeadMachine(t *testing.T) {
 	t.Parallel()
 	w := newDual(t, gssdr.Dorado, true)
@@ -533,8 +533,8 @@ func TestDualFailoverWithADeadMachine(t *testing.T) {
 	}
 }
 
-// TestCheckpointIn reads what pg_controldata prints, of the present release and of one with a
-// part for each instance.
+// TestCheckpointIn parses the output of pg_controldata, for the current release and for one with a
+// section per instance.
 func TestCheckpointIn(t *testing.T) {
 	const part = "pg_control data\n\nDatabase cluster state:               %s\nLatest checkpoint location:           %s\nPrior checkpoint location:            0/1\n"
 	for text, want := range map[string]string{

@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/gssdr"
 )
 
-// newFake makes two clusters of two: each has a primary and a standby.
+// newFake creates two clusters, each with a primary and a standby.
 func newFake(t *testing.T) *fake {
 	w := &fake{t: t, hosts: map[string]*fakeHost{}, poll: time.Millisecond}
 	for i, name := range []string{"n1", "n2", "s1", "s2"} {
@@ -41,7 +41,7 @@ func newFake(t *testing.T) *fake {
 	return w
 }
 
-// copy gives the same world to another run.
+// copy returns a copy of the world for another run.
 func (w *fake) copy(t *testing.T) *fake {
 	c := &fake{t: t, hosts: map[string]*fakeHost{}, now: w.now, poll: w.poll, clients: w.clients, single: w.single, acked: slices.Clone(w.acked)}
 	for name, h := range w.hosts {
@@ -64,7 +64,7 @@ func (w *fake) copy(t *testing.T) *fake {
 	return c
 }
 
-// sites gives both clusters as another process sees them.
+// sites returns both clusters as another process sees them.
 func (w *fake) sites() (north, south *Site) {
 	make := func(name string) *Site {
 		c := Config{Name: name, Partner: map[string]string{"north": "south", "south": "north"}[name], HasCM: w.cm != nil, Port: 26000, Exec: w, Patience: 20 * time.Second, Poll: w.poll, Env: []string{"GAUSSHOME=/app", "PGHOST=/run"},
@@ -86,7 +86,7 @@ func (w *fake) sites() (north, south *Site) {
 	return make("north"), make("south")
 }
 
-// task is one of package sdr on these sites.
+// task creates a task of package sdr on these sites.
 type task func(north, south *Site) (sdr.Task, error)
 
 func start(n, s *Site) (sdr.Task, error)      { return sdr.Start(n, s) }
@@ -94,7 +94,7 @@ func switchover(n, s *Site) (sdr.Task, error) { return sdr.Switchover(n, s) }
 func failover(n, s *Site) (sdr.Task, error)   { return sdr.Failover(s, n) }
 func stop(n, s *Site) (sdr.Task, error)       { return sdr.Stop(n, s) }
 
-// runner is what runs it, with an operator who agrees to all.
+// runner returns a runner for the task that confirms every question.
 func (w *fake) runner(do task) *plan.Runner {
 	w.t.Helper()
 	task, err := do(w.sites())
@@ -114,9 +114,9 @@ func (w *fake) run(do task) {
 	}
 }
 
-// ends says how a world looks when all is done: what servers are and what their files say.
-// Only how often a record was written, which server led, where the WAL was then, what was
-// refused, and what a new login looks like, may differ.
+// ends describes the final state of a world: the servers' roles and their files. It omits what may
+// legitimately differ: the save count, which server led, the WAL position, the rejected position,
+// and the encrypted form of a new login.
 func (w *fake) ends() string {
 	w.replicate()
 	var b strings.Builder
@@ -128,7 +128,7 @@ func (w *fake) ends() string {
 			if strings.Contains(file, recordDir) || strings.HasPrefix(file, "/app/bin/hadr.key") { // keys stay
 				continue
 			}
-			if file == dualInst { // without the line it is the same
+			if file == dualInst { // equivalent to a missing line
 				text = strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), clusterMode+"="+string(runPrimary)+"\n", "")
 			}
 			fmt.Fprintf(&b, "  %s: %s\n", file, strings.ReplaceAll(text, "\n", "\n    "))
@@ -156,7 +156,7 @@ func (w *fake) ends() string {
 	return b.String()
 }
 
-// differ gives the lines that only one of two texts has.
+// differ returns the lines that occur in only one of two texts.
 func differ(got, want string) string {
 	var b strings.Builder
 	for _, x := range [][3]string{{"got  ", got, want}, {"want ", want, got}} {
@@ -169,7 +169,7 @@ func differ(got, want string) string {
 	return b.String()
 }
 
-// missing counts what clients were told is there and the primary has not.
+// missing counts the acknowledged rows that the primary lacks.
 func (w *fake) missing() (n int) {
 	for _, h := range w.hosts {
 		if h.runs && h.role == rolePrimary {
@@ -186,8 +186,8 @@ func (w *fake) missing() (n int) {
 
 var everyCommand = flag.Bool("every-command", false, "TestKilled and TestTakenBack try each command of a task, not one of so many")
 
-// simulate runs a test with a copy of a world on a simulated clock. A number then means the same
-// command on a slow machine, too: the renewal of a lock is a command.
+// simulate runs a test on a copy of a world with a simulated clock. Renewing a lock is also a
+// command, so this keeps the command numbers stable on a slow machine.
 func (w *fake) simulate(t *testing.T, test func(*testing.T, *fake)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := w.copy(t)
@@ -196,8 +196,8 @@ func (w *fake) simulate(t *testing.T, test func(*testing.T, *fake)) {
 	})
 }
 
-// TestKilled ends the process at each command of each task, before the command is carried
-// out and after it, and lets another process go on: everything ends as if nothing had been.
+// TestKilled kills the process before and after each command of each task, and resumes in another
+// process. The result must equal that of an uninterrupted run.
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	begin := newFake(t)
@@ -214,7 +214,7 @@ func TestKilled(t *testing.T) {
 		from  *fake
 		do    task
 		every int // one command of so many
-		loss  int // rows that may be missing: those of the moment in which the old primary is stopped
+		loss  int // rows that may be missing: those written while the old primary is being stopped
 	}
 	all := []killed{
 		{"start", begin, start, 37, 0},
@@ -293,9 +293,8 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// TestTakenBack lets each command fail once on its machine, and takes back what was done:
-// the clusters are as they were. Where a site has taken over already, that is refused, and
-// going on ends well.
+// TestTakenBack makes each command fail once and then undoes the task, which must restore both
+// clusters. If a site has already taken over, the undo is rejected and resuming succeeds.
 func TestTakenBack(t *testing.T) {
 	t.Parallel()
 	begin := newFake(t)
@@ -338,7 +337,7 @@ func TestTakenBack(t *testing.T) {
 					w := from.copy(t)
 					failed := ""
 					w.fail = func(args []string) bool {
-						// The first time it is the stop of a server, which is always taken back.
+						// The first case is the stop of a server, which can always be undone.
 						if w.count != at && (at > 0 || !slices.Contains(args, "stop")) {
 							return false
 						}
@@ -389,8 +388,7 @@ func TestTakenBack(t *testing.T) {
 	}
 }
 
-// TestClusterOfCM: whoever forgets to say that CM runs a cluster is told so before a server is
-// stopped.
+// TestClusterOfCM: a missing HasCM setting is reported before any server is stopped.
 func TestClusterOfCM(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
@@ -408,8 +406,8 @@ func TestClusterOfCM(t *testing.T) {
 	}
 }
 
-// TestRelationOfGsSdr: a relation of which only gs_sdr's files tell is known, gone on with and
-// ended, and what is left is what that tool leaves.
+// TestRelationOfGsSdr: a relation that exists only in gs_sdr's files is detected, continued and
+// ended, and the remaining files match those that the tool would leave.
 func TestRelationOfGsSdr(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)
@@ -448,7 +446,7 @@ func TestRelationOfGsSdr(t *testing.T) {
 	}
 }
 
-// TestReturnCopiesWhatDiffers: the old primary site comes back without a copy of everything.
+// TestReturnCopiesWhatDiffers: the old primary site rejoins without a full copy.
 func TestReturnCopiesWhatDiffers(t *testing.T) {
 	t.Parallel()
 	w := newFake(t)

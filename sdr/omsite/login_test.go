@@ -5,7 +5,8 @@ package omsite
 
 import "testing"
 
-// TestCovers: real main standbys were tried: listening at 127.0.0.13 alone, with 0.0.0.0, one does not reach itself.
+// TestCovers is based on real main standbys: one that listens only on 127.0.0.13 cannot connect to
+// itself at 0.0.0.0.
 func TestCovers(t *testing.T) {
 	for _, x := range []struct {
 		listens, address string

@@ -19,8 +19,8 @@ import (
 // server runs a statement on a server.
 type server func(statement string) regions.Output
 
-// writer writes rows, one after the other, to whichever server takes them, and keeps those
-// that were acknowledged.
+// writer writes rows sequentially to whichever server accepts them, and records the acknowledged
+// ones.
 type writer struct {
 	acked []int
 	stop  context.CancelFunc
@@ -31,7 +31,7 @@ type writer struct {
 	longest time.Duration // without one
 }
 
-// gap gives the longest time without a write since it was asked last.
+// gap returns the longest time without a write since the last call.
 func (x *writer) gap() time.Duration {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -69,7 +69,7 @@ func write(servers []server) *writer {
 	return x
 }
 
-// end stops writing and gives how many acknowledged rows a server lacks.
+// end stops writing and returns the number of acknowledged rows that a server lacks.
 func (x *writer) end(ask server) (acked, missing int) {
 	x.stop()
 	<-x.done
@@ -95,13 +95,13 @@ func (w *world) servers() (all []server) {
 	return all
 }
 
-// TestRoundTrip goes through the life of a relation, while somebody writes.
+// TestRoundTrip runs through the lifecycle of a relation while a client writes.
 func TestRoundTrip(t *testing.T) {
 	longtest.Skip(t, "openGauss's tools run some thousand times")
 	t.Parallel()
 	w := newWorld(t)
 	if w == nil {
-		return // it has run in a network of its own
+		return // the test has run in its own network
 	}
 	is := func(want ...string) {
 		t.Helper()

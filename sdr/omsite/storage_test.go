@@ -30,7 +30,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/omsite"
 )
 
-// storageSite is a cluster of real servers that share a storage: plain files of this machine.
+// storageSite is a cluster of real servers whose shared storage is plain files on this machine.
 type storageSite struct {
 	t     *testing.T
 	dir   string
@@ -42,7 +42,7 @@ type storageSite struct {
 // storageNode is one of its hosts.
 type storageNode struct {
 	respool.Member
-	enter string // the beginning of a command line there
+	enter string // the prefix of a command line on that host
 	id    int
 	home  string // GAUSSHOME
 	run   string // PGHOST
@@ -54,8 +54,8 @@ const (
 	storageSize = 12 << 30 // of a sparse file
 )
 
-// newStorageSite gives a cluster that was never part of a relation. To make one takes minutes, so
-// it is kept in $GAUSSKIT_TEST_POOL; each test has a copy.
+// newStorageSite returns a cluster that was never part of a relation. Creating one takes minutes,
+// so it is cached in $GAUSSKIT_TEST_POOL and each test gets a copy.
 func newStorageSite(t *testing.T, base, name string, hosts []*hostlab.Host, key int) *storageSite {
 	t.Helper()
 	who, err := user.Lookup("nobody")
@@ -88,7 +88,7 @@ func newStorageSite(t *testing.T, base, name string, hosts []*hostlab.Host, key 
 	kept := s.dir + ".made"
 	if _, err := os.Stat(kept); err != nil {
 		s.make(there{"": hosts[0].Enter() + enter})
-		s.copy(s.dir, kept+".part") // a sparse copy is a seventh of what was written
+		s.copy(s.dir, kept+".part") // a sparse copy is one seventh of the size
 		s.must("mv", "-T", kept+".part", kept)
 	}
 	t.Cleanup(func() { s.must("rm", "-rf", s.dir) })
@@ -117,7 +117,7 @@ func (s *storageSite) copy(from, to string) {
 	s.must("cp", "-a", "--sparse=always", from, to)
 }
 
-// open makes a directory that all users can write.
+// open creates a world-writable directory.
 func (s *storageSite) open(dir string) string {
 	s.t.Helper()
 	if err := errors.Join(os.MkdirAll(dir, 0o777), os.Chmod(dir, 0o777)); err != nil {
@@ -126,7 +126,7 @@ func (s *storageSite) open(dir string) string {
 	return dir
 }
 
-// make carries out respool's plan, on one host.
+// make runs respool's plan on one host.
 func (s *storageSite) make(exec plan.Executor) {
 	s.t.Helper()
 	s.must("rm", "-rf", s.dir)
@@ -150,8 +150,8 @@ func (s *storageSite) make(exec plan.Executor) {
 	}
 }
 
-// configure gives a member the address of its host, and an installation of its own: CM's agent
-// has its socket there.
+// configure gives a member its host's address and its own installation, which holds the socket of
+// CM's agent.
 func (s *storageSite) configure(i int) {
 	s.t.Helper()
 	m, n := s.pool.Members[i], &s.nodes[i]
@@ -182,7 +182,7 @@ func (s *storageSite) configure(i int) {
 	})
 }
 
-// edit changes a file, which keeps its owner.
+// edit changes a file and preserves its owner.
 func (s *storageSite) edit(name string, change func(name, text string) (string, error)) {
 	s.t.Helper()
 	text, err := os.ReadFile(name)
@@ -222,7 +222,7 @@ func (s *storageSite) ask(i int, text string) regions.Output {
 	return regions.Output{Text: strings.TrimSpace(string(r.Stdout) + string(r.Stderr)), Exit: r.Exit}
 }
 
-// servers are those of both sites, for a writer.
+// servers returns the servers of both sites, for a writer.
 func (s *storageSite) servers() (all []server) {
 	for i := range s.nodes {
 		all = append(all, func(text string) regions.Output { return s.ask(i, text) })
@@ -230,7 +230,7 @@ func (s *storageSite) servers() (all []server) {
 	return all
 }
 
-// begins has CM start a cluster that is in no relation.
+// begins makes CM start a cluster that is in no relation.
 func (s *storageSite) begins() {
 	s.t.Helper()
 	s.cm = newRealCM(s)
@@ -247,11 +247,11 @@ func (s *storageSite) begins() {
 	}
 }
 
-// TestStorage goes through the life of two clusters on shared storage, one of which streams from
-// the other, while somebody writes. CM runs their servers.
+// TestStorage runs through the lifecycle of two CM-managed clusters on shared storage, one of which
+// streams from the other, while a client writes.
 func TestStorage(t *testing.T) { testStorage(t, true) }
 
-// TestStorageWithoutCM is the same where CM runs no server.
+// TestStorageWithoutCM is the same test with servers that CM does not manage.
 func TestStorageWithoutCM(t *testing.T) { testStorage(t, false) }
 
 func testStorage(t *testing.T, hasCM bool) {
@@ -262,7 +262,7 @@ func testStorage(t *testing.T, hasCM bool) {
 	}
 	lan := hostlab.New(t, 4)
 	if lan == nil {
-		return // it has run in a network of its own
+		return // the test has run in its own network
 	}
 	base = filepath.Join(base, "storage")
 	north, south := newStorageSite(t, base, "north", lan.Hosts[:2], 61), newStorageSite(t, base, "south", lan.Hosts[2:], 62)
@@ -274,7 +274,7 @@ func testStorage(t *testing.T, hasCM bool) {
 	is := func(s *omsite.Site, want string) {
 		t.Helper()
 		st, err := s.Look(t.Context())
-		var members []string // who leads is for them to decide
+		var members []string // the servers elect their own leader
 		for _, m := range st.Members {
 			members = append(members, cmp.Or(m.Role, m.State))
 		}

@@ -24,13 +24,12 @@ import (
 	"github.com/gausskit/gausskit/plan"
 )
 
-// realCM runs the real servers of a site as CM does it: its agents start what does not run, with
-// the run mode that they have read, and cm_ctl stops all nodes at the same time, whatever the mode
-// that it is given: gs_ctl ends the database, and SIGKILL dssserver after it.
+// realCM runs a site's real servers as CM does. Its agents start stopped servers with the run mode
+// that they have read. cm_ctl stops all nodes concurrently regardless of the requested mode: the
+// database with gs_ctl, and then dssserver with SIGKILL.
 type realCM struct {
 	there
-	// listsOnly is what stands for CM where it does not run the servers: it only tells them of
-	// each other.
+	// listsOnly replaces CM where it does not run the servers, and only provides the instance list.
 	listsOnly atomic.Bool
 
 	t     *testing.T
@@ -72,7 +71,7 @@ func newRealCM(s *storageSite) *realCM {
 	return cm
 }
 
-// logs shows what the servers of a node have said last.
+// logs prints the end of the logs of a node's servers.
 func (cm *realCM) logs(n storageNode) {
 	files, _ := filepath.Glob(filepath.Join(n.run, "*.log"))
 	for _, name := range files {
@@ -101,7 +100,7 @@ func (cm *realCM) Run(ctx context.Context, host string, c plan.Command) (plan.Re
 
 func out(text string) plan.Result { return plan.Result{Stdout: []byte(text)} }
 
-// ctl is cm_ctl, as far as sites use it.
+// ctl imitates the parts of cm_ctl that sites use.
 func (cm *realCM) ctl(ctx context.Context, args ...string) string {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
@@ -147,7 +146,7 @@ func (cm *realCM) must(err error) {
 	}
 }
 
-// gone proves that a node's servers have ended.
+// gone verifies that a node's servers have exited.
 func (cm *realCM) gone(i int, programs ...string) func(context.Context) error {
 	return func(context.Context) error {
 		for _, p := range programs {
@@ -204,7 +203,7 @@ func (cm *realCM) start() {
 	}
 }
 
-// look starts what does not run on a node, and keeps the lists.
+// look starts the stopped servers of a node, and maintains the instance lists.
 func (cm *realCM) look(ctx context.Context, i int) {
 	ending := ctx
 	ctx = context.WithoutCancel(ctx)
@@ -218,7 +217,7 @@ func (cm *realCM) look(ctx context.Context, i int) {
 		cm.must(cm.dms.Expel(ctx, member, cm.gone(i, "gaussdb")))
 	}
 	if owner, code, _ := cm.dss.Owner(ctx, cmagent.LockDSS); !storage && code == cmagent.CodeDone && owner == uint32(i) {
-		_ = cm.dss.Expel(ctx, owner, cm.gone(i, "dssserver")) // no database comes up before; it may have been started just now
+		_ = cm.dss.Expel(ctx, owner, cm.gone(i, "dssserver")) // a database needs it first, and it may have only just started
 		cm.admitStorage(ctx, i)
 	}
 	if cm.listsOnly.Load() && !(storage && database) {
@@ -246,7 +245,7 @@ func (cm *realCM) look(ctx context.Context, i int) {
 	}
 }
 
-// free starts a program that goes on by itself.
+// free starts a detached program.
 func (cm *realCM) free(ctx context.Context, n storageNode, args ...string) {
 	if ctx.Err() != nil {
 		return
@@ -260,7 +259,7 @@ func (cm *realCM) free(ctx context.Context, n storageNode, args ...string) {
 	soon(time.Second, func() bool { return len(cm.pids(n.id, args[0])) > 0 }) // the shell has ended before
 }
 
-// soon waits until something holds, and reports whether it does.
+// soon waits for a condition, and reports whether it was met.
 func soon(limit time.Duration, holds func() bool) bool {
 	const pause = 20 * time.Millisecond
 	tick, end := time.NewTicker(pause), time.After(limit)
@@ -316,7 +315,7 @@ func (cm *realCM) pids(i int, program string) (all []int) {
 	return all
 }
 
-// kill ends servers of a node, and returns when they are gone.
+// kill kills a node's servers and waits for them to exit.
 func (cm *realCM) kill(i int, programs ...string) {
 	for _, p := range programs {
 		if !soon(time.Minute, func() bool {

@@ -49,7 +49,7 @@ func withInstallation(m *testing.M) int {
 
 const password = "Secret_12"
 
-// pause is that between two looks at servers.
+// pause is the interval between two checks of the servers.
 func pause() time.Duration {
 	if isReal {
 		return 500 * time.Millisecond
@@ -72,7 +72,7 @@ func site(t *testing.T, c *regions.Cluster, exec plan.Executor) *omsite.Site {
 	return s
 }
 
-// world is two clusters, and what runs tasks on them.
+// world holds two clusters and the means to run tasks on them.
 type world struct {
 	t     *testing.T
 	p, s  *regions.Cluster
@@ -84,7 +84,7 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	hosts := []regions.Host{{Address: "127.0.0.11"}, {Address: "127.0.0.12"}, {Address: "127.0.0.13"}, {Address: "127.0.0.14"}}
 	if isReal {
-		// They see all that comes from their own machine as 127.0.0.1, and trust it.
+		// They see all local connections as coming from 127.0.0.1, and trust them.
 		lan := hostlab.New(t, len(hosts))
 		if lan == nil {
 			return nil
@@ -118,14 +118,14 @@ func (e there) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 	return plan.Local{AnyHost: true}.Run(ctx, host, c)
 }
 
-// run runs a task, with an operator who agrees to all.
+// run runs a task and confirms every question.
 func (w *world) run(task sdr.Task, err error) {
 	w.t.Helper()
 	w.ask(func(string) {}, task, err)
 }
 
-// apart starts the relation by a program for each site that does not reach the other one. The
-// main standby gets the keys by gs_ctl then.
+// apart starts the relation with a separate program for each site, neither of which reaches the
+// other. The main standby then fetches the keys with gs_ctl.
 func (w *world) apart() {
 	w.t.Helper()
 	token := func(s sdr.Site) sdr.Token {
@@ -148,7 +148,7 @@ func (w *world) apart() {
 	}
 }
 
-// ask is run with an operator who does something before he agrees.
+// ask is like run, with an action before each confirmation.
 func (w *world) ask(first func(question string), task sdr.Task, err error) {
 	w.t.Helper()
 	if err := w.runner(first, task, err).Run(w.t.Context()); err != nil {
@@ -174,7 +174,7 @@ func (w *world) runner(first func(question string), task sdr.Task, err error) *p
 	return r
 }
 
-// abort breaks a task off when a step is done, and takes it back.
+// abort interrupts a task after a given step, and undoes it.
 func (w *world) abort(step string, task sdr.Task, err error) {
 	w.t.Helper()
 	r := w.runner(func(string) {}, task, err)
@@ -194,7 +194,7 @@ func (w *world) abort(step string, task sdr.Task, err error) {
 	}
 }
 
-// stands says where a site stands, in one line.
+// stands describes a site's state in one line.
 func (w *world) stands(s sdr.Site) string {
 	w.t.Helper()
 	st, err := s.Look(w.t.Context())

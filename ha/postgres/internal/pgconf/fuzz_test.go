@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgconf"
 )
 
-// FuzzConf: what is written is read back, whatever the value.
+// FuzzConf checks that any value survives a round trip.
 func FuzzConf(f *testing.F) {
 	f.Add("work_mem", "1MB")
 	f.Add("a.b", `it's \ 'quoted' \101`)

@@ -54,7 +54,7 @@ func TestSyncNames(t *testing.T) {
 			t.Errorf("%+v became %q", bad, text)
 		}
 	}
-	// A set that nobody can confirm for must not become one that waits for nobody.
+	// A set that no standby can satisfy must not disable waiting.
 	for _, few := range []ha.SyncSet{{K: 1}, {K: 2, Members: members("a")}, {K: 3, Members: members("a", "b")}} {
 		text, err := pgconf.FormatSync(few)
 		back, err2 := pgconf.ParseSync(text)

@@ -44,7 +44,7 @@ func TestParsePidFile(t *testing.T) {
 	}
 }
 
-// TestShutServers: who says so lets nobody in, and needs not be asked.
+// TestShutServers: a server with such a status accepts no connections, and need not be queried.
 func TestShutServers(t *testing.T) {
 	for status, shut := range map[string]bool{"starting": true, "stopping": true, "ready": false, "standby": false, "": false} {
 		if (pgdata.PidFile{Status: status}).Refuses() != shut {

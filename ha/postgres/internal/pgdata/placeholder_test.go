@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres/internal/pgdata"
 )
 
-// TestHistoryOfAnAncestor: a newer timeline's history begins with that of each of its
-// ancestors; of others it says nothing.
+// TestHistoryOfAnAncestor: a timeline's history starts with that of each ancestor, and says nothing
+// about other timelines.
 func TestHistoryOfAnAncestor(t *testing.T) {
 	const first, second = "1\t0/3000000\tno recovery target specified\n", "\n4\t0/5000000\tbefore 'x'\n"
 	for tli, want := range map[uint32]string{4: first + "\n", 2: pgdata.Placeholder, 3: pgdata.Placeholder, 5: pgdata.Placeholder} {
@@ -29,14 +29,14 @@ func TestHistoryOfAnAncestor(t *testing.T) {
 	}
 }
 
-// TestPlaceholdersAreReadableByBackupTools: programs such as Barman read each history file of an
-// archive, and want lines of three fields with tabs between them.
+// TestPlaceholdersAreReadableByBackupTools: programs such as Barman read every history file in an
+// archive, and require three tab-separated fields per line.
 func TestPlaceholdersAreReadableByBackupTools(t *testing.T) {
 	line := regexp.MustCompile(`^[1-9][0-9]*\t[0-9A-F]+/[0-9A-F]+\t[^\t\n]+\n$`)
 	if !line.MatchString(pgdata.Placeholder) {
 		t.Errorf("%q", pgdata.Placeholder)
 	}
-	// 0/0 would be no end at all to the server (readTimeLineHistory in timeline.c).
+	// The server would treat 0/0 as no end (readTimeLineHistory in timeline.c).
 	if branches, err := pgdata.ParseHistory(pgdata.Placeholder); err != nil || len(branches) != 1 || branches[0].TLI != 1 || branches[0].End != 1 {
 		t.Errorf("%+v, %v", branches, err)
 	}

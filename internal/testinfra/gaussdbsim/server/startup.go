@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/sql"
 )
 
-// Numbers that stand for a protocol version in the first packet.
+// Special protocol version numbers in the first packet.
 const (
 	codeSSL    = 80877103
 	codeCancel = 80877102
@@ -30,19 +30,19 @@ const (
 // authTimeout is how long a client may take to log in.
 const authTimeout = 60 * time.Second
 
-// client is a connection that logs in.
+// client is a connection that is logging in.
 type client struct {
 	s     *Server
 	conn  net.Conn
 	rd    *bufio.Reader
-	isHA  bool // came in at a port for replication and tools
+	isHA  bool // connected to the port for replication and tools
 	local bool // Unix socket
 	tls   bool
 	minor int
 	args  map[string]string
 }
 
-// errGone ends a connection that needs no answer any more.
+// errGone ends a connection that needs no further response.
 var errGone = errors.New("connection ended")
 
 func (s *Server) serve(conn net.Conn, isHA bool) {
@@ -52,7 +52,7 @@ func (s *Server) serve(conn net.Conn, isHA bool) {
 		return
 	}
 	err := c.start()
-	unnamed := c.replicates() && c.args["user"] == "" // between these servers nobody logs in
+	unnamed := c.replicates() && c.args["user"] == "" // simulated servers do not authenticate to each other
 	if err == nil && unnamed && !c.isInternal() {
 		err = sql.Errorf("28000", "no pg_hba.conf entry for replication connection from host %q", c.peer())
 	}
@@ -79,7 +79,7 @@ func (c *client) replicates() bool {
 	return c.args["replication"] != "" && c.args["replication"] != "false"
 }
 
-// readerConn is a connection of which something has been read ahead.
+// readerConn is a connection with buffered input.
 type readerConn struct {
 	net.Conn
 	rd *bufio.Reader
@@ -93,7 +93,7 @@ func (c *client) fail(err error) {
 	}
 	b, eerr := errorMessage("FATAL", err).Encode(nil)
 	if eerr == nil {
-		_, _ = c.conn.Write(b) // nothing can be done for a client that is gone
+		_, _ = c.conn.Write(b) // the client may have disconnected
 	}
 }
 
@@ -163,7 +163,7 @@ func (c *client) startTLS() error {
 	return nil
 }
 
-// login checks state, name and password and makes the session.
+// login checks the server's state, the user name and the password, and creates the session.
 func (c *client) login() (*session, error) {
 	s := c.s
 	if err := s.dms.serves(s.ctx); err != nil {
@@ -238,9 +238,8 @@ func (c *client) authenticate(user string, tool bool) error {
 	return c.write(&pgproto3.AuthenticationOk{})
 }
 
-// countLogin reports whether an account is locked after too many wrong passwords
-// in a row (auth.cpp: ClientAuthentication; user.cpp: TryLockAccount). The
-// initial user's never is.
+// countLogin reports whether an account is locked after too many consecutive wrong passwords
+// (auth.cpp: ClientAuthentication; user.cpp: TryLockAccount). The initial user is never locked.
 func (s *Server) countLogin(user string, right bool) bool {
 	limit := s.cfg.int("failed_login_attempts")
 	s.mu.Lock()
