@@ -1,9 +1,8 @@
 // Copyright 2026 The gausskit Authors
 // SPDX-License-Identifier: Apache-2.0
 
-// The architecture as a test: what may import what, which files only decide,
-// and the habits of the house. The checks themselves, with tests that plant a
-// breach of each, are in internal/testinfra/layout.
+// The architecture as a test: allowed imports, pure files and coding rules. The checks themselves,
+// with tests that plant a violation of each, are in internal/testinfra/layout.
 
 package gausskit_test
 
@@ -20,9 +19,9 @@ import (
 
 const module = "github.com/gausskit/gausskit"
 
-// arrows says what each package may import besides the standard library.
-// Dependencies point downwards: values know nothing of ha, ha knows no database
-// and no store, only its own interfaces.
+// arrows lists what each package may import besides the standard library. Dependencies point
+// downwards: value packages do not import ha, and ha imports no database or store, only its own
+// interfaces.
 func arrows() []layout.Arrow {
 	const (
 		zap     = "go.uber.org/zap/..."
@@ -92,16 +91,17 @@ func arrows() []layout.Arrow {
 	}
 }
 
-// leaves are what packages of plain values share: texts, and nothing below them.
+// leaves lists the packages that value packages share. They only handle text and have no
+// dependencies.
 func leaves() []string { return []string{"internal/enum", "internal/guc", "internal/problem"} }
 
-// free lists folders below which imports are not restricted: nested modules,
-// whose weight no user of the SDK carries, and what users cannot import.
+// free lists the directories with unrestricted imports: nested modules, which SDK users do not
+// depend on, and code that users cannot import.
 func free() []string { return []string{"cmd", "examples", "internal", "tools"} }
 
-// values are the packages that may not import ha, directly or not: a program that
-// imports one of them compiles others of them, what is below internal, and the
-// standard library. ha itself must stay free of databases and stores.
+// values lists the packages that may not import ha, directly or indirectly. They depend only on
+// each other, on internal packages and on the standard library. ha itself must stay free of
+// databases and stores.
 func values() []string {
 	return []string{
 		"replconn", "dcf", "dms", "dss", "dss/volume", "plan", "respool", "sdr", "sdr/gssdr", "sdr/omsite",
@@ -109,20 +109,20 @@ func values() []string {
 	}
 }
 
-// pure lists the files that only compute: patterns as in path.Match. They import the
-// standard library, and leaves.
+// pure lists the files without side effects, as path.Match patterns. They import only the standard
+// library and leaves.
 func pure() []string { return []string{"replconn/*.go", "dcf/*.go", "dms/*.go"} }
 
-// decisions are the functions of package ha that decide: what a node does next, and what
-// an operator's order would do. All that they can reach is pure.
+// decisions lists the decision functions of package ha: a node's next step, and the plan for an
+// operator's request. Everything that they can reach must be pure.
 func decisions() []string { return []string{"Decide", "MakePlan"} }
 
-// asked are methods that answer yes or no and may change something all the same.
+// asked lists the methods that return a bool and may still have side effects.
 func asked() []string {
 	return []string{
-		"decider.reached",            // who asks whether a moment has come is woken when it has
+		"decider.reached",            // checking a deadline schedules a wake-up for it
 		"ClusterStatus.ActiveAlarms", // its helpers fill a list that it has created
-		// Deeds by their names, which programs use.
+		// These are actions, as their names show, and are part of the API.
 		"Resource.Free", "Resource.Give", "Resource.Seal", "Resource.Transfer",
 	}
 }
@@ -158,7 +158,7 @@ func report(t *testing.T, found []layout.Finding) {
 	}
 }
 
-// TestHabits runs the rules that look at one file at a time.
+// TestHabits runs the rules that check one file at a time.
 func TestHabits(t *testing.T) {
 	files, texts := tree(t)
 	rules := []struct {
@@ -269,8 +269,8 @@ func TestDecisionsArePure(t *testing.T) {
 	report(t, layout.PureFrom(module, "ha", files, decisions()...))
 }
 
-// TestQuestionsChangeNothing: so the order of the operands in a condition is never part of
-// the logic.
+// TestQuestionsChangeNothing: predicates have no side effects, so the order of operands in a
+// condition does not matter.
 func TestQuestionsChangeNothing(t *testing.T) {
 	files, _ := tree(t)
 	report(t, layout.Questions(module, "ha", files, asked()...))
@@ -301,8 +301,8 @@ func TestValuesCompileAlone(t *testing.T) {
 	}
 }
 
-// TestLinkedModules: which other modules a program gets with a package. Whoever adds one
-// here adds it for each user of that package.
+// TestLinkedModules lists the modules that each package links. Adding one here adds it for every
+// user of that package.
 func TestLinkedModules(t *testing.T) {
 	const zap, multierr = "go.uber.org/zap", "go.uber.org/multierr"
 	// etcd's client, without its server: only ha/dcs/embedded may link that.
