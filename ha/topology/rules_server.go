@@ -123,7 +123,7 @@ func missingRights(n *node) finding {
 	if !n.Up() || len(n.MissingRights) == 0 {
 		return finding{}
 	}
-	if n.top != n && n.top.Up() && slices.Equal(n.top.MissingRights, n.MissingRights) {
+	if first := cmp.Or(n.tree.main, n.top); first != n && first.Up() && slices.Equal(first.MissingRights, n.MissingRights) {
 		return finding{}
 	}
 	return found("The result may be incomplete without: %s", strings.Join(n.MissingRights, "; "))

@@ -36,7 +36,8 @@ const (
 	(SELECT rolsuper OR rolsystemadmin OR rolmonitoradmin FROM pg_roles WHERE rolname = current_user) AS may_monitor, current_user AS login
 FROM pg_stat_get_stream_replications(), pg_last_xlog_replay_location() r`
 
-	sendersQuery = `SELECT s.*, a.application_name FROM pg_stat_get_wal_senders() s LEFT JOIN pg_stat_activity a ON a.pid = s.pid
+	// The view pg_stat_activity omits the senders.
+	sendersQuery = `SELECT s.*, a.application_name FROM pg_stat_get_wal_senders() s LEFT JOIN pg_stat_get_activity(NULL) a ON a.pid = s.pid
 ORDER BY a.application_name, s.pid`
 )
 

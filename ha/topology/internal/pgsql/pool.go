@@ -207,6 +207,9 @@ func (p *Pool) explain(ctx context.Context, err error, cfg *pgconn.Config, seen 
 		failure, cause = topology.Foreign, errors.New("the service does not speak PostgreSQL's protocol")
 	case p.Classify != nil && p.Classify(err) != "":
 		failure, cause = p.Classify(err), lastCause(err)
+		if _, text, ok := strings.Cut(cause.Error(), "gausspgx: "); ok {
+			cause = errors.New(text)
+		}
 	case answered && (strings.HasPrefix(pg.Code, "28") || pg.Code == "3D000" || pg.Code == "42501"):
 		failure = topology.Denied
 	case answered:
