@@ -129,9 +129,10 @@ func TestProblemsOfOneServer(t *testing.T) {
 			{"ALTER USER gausskit WITH MAX_QUERIES_PER_HOUR 1", "ALTER USER gausskit WITH MAX_QUERIES_PER_HOUR 0", "unavailable-primary@0"},
 		} {
 			for _, step := range [][2]string{{c[0], c[2]}, {c[1], "no-replicas@0"}} {
-				s.Exec(step[0])
-				// Privileges are checked at login.
-				b.collector = &topology.Collector{Drivers: []topology.Driver{newDriver(b.t, configFor(mysqltest.Operator))}, Timeout: time.Minute}
+				// A restriction applies from the next login. The driver must notice by itself when it is lifted.
+				if s.Exec(step[0]); step[0] == c[0] {
+					b.collector = &topology.Collector{Drivers: []topology.Driver{newDriver(b.t, configFor(mysqltest.Operator))}, Timeout: time.Minute}
+				}
 				b.expect(step[1])
 			}
 		}

@@ -131,7 +131,9 @@ func (d *Driver) use(ctx context.Context, address string, f func(*session) error
 			}
 		}
 		err := f(s)
-		broken := s.broken
+		// A session keeps the global privileges that it started with, so a GRANT needs a new one.
+		broken := s.broken || isDenied(err)
+		s.broken = broken || (s.denied && time.Since(s.opened) > slowFactsTTL)
 		d.release(s)
 		if !reused || !broken || ctx.Err() != nil {
 			return err

@@ -68,6 +68,8 @@ type session struct {
 	account string // quoted for GRANT
 	thread  string // CONNECTION_ID()
 	started time.Time
+	opened  time.Time
+	denied  bool // a statement lacked a privilege
 	broken  bool
 }
 
@@ -89,7 +91,7 @@ func (d *Driver) connect(ctx context.Context, address string) (*session, error) 
 	if err != nil {
 		return nil, classify(err)
 	}
-	s := &session{conn: c, address: address}
+	s := &session{conn: c, address: address, opened: time.Now()}
 	if err := s.begin(ctx); err != nil {
 		s.close()
 		return nil, classify(err)
@@ -192,6 +194,7 @@ func (s *session) query(ctx context.Context, statement string) (result []row, er
 			s.broken = true
 			return
 		}
+		s.denied = s.denied || isDenied(err)
 		if answered, ok := ctx.Value(answeredKey{}).(*atomic.Bool); ok {
 			answered.Store(true)
 		}

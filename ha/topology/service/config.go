@@ -109,6 +109,8 @@ type MySQL struct {
 	OptionFiles []string `json:"optionFiles,omitempty"`
 	// StartCommand starts the server on its host, such as [sudo, systemctl, start, mysql].
 	StartCommand []string `json:"startCommand,omitempty"`
+	// RebuildCommand replaces the server's data with a copy of $GAUSSKIT_DONOR, on its host. Without it, a rebuild needs MySQL's clone plugin.
+	RebuildCommand []string `json:"rebuildCommand,omitempty"`
 }
 
 // SSH configures how programs run on the database hosts.

@@ -203,7 +203,7 @@ func (s *Service) drivers(c *Config, cluster Cluster, clusterKey string) ([]topo
 	}
 	var pg postgres.Config
 	var og opengauss.Config
-	my := mysql.Config{OptionFiles: c.MySQL.OptionFiles, StartCommand: c.MySQL.StartCommand}
+	my := mysql.Config{OptionFiles: c.MySQL.OptionFiles, StartCommand: c.MySQL.StartCommand, RebuildCommand: c.MySQL.RebuildCommand}
 	pg.Credentials, pg.Hosts = access("postgresql", c.PostgreSQL)
 	og.Credentials, og.Hosts = access("opengauss", c.OpenGauss)
 	my.Credentials, my.Hosts = access("mysql", c.MySQL.Database)
