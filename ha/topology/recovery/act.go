@@ -153,8 +153,19 @@ func (x *execution) reconnect(ctx context.Context, m topology.Member) error {
 	return ctx.Err()
 }
 
+// probePatiently repeats a probe that fails, so that one slow answer does not abort an operation.
+func (x *execution) probePatiently(ctx context.Context, m topology.Member) topology.Member {
+	const attempts = 5
+	for range attempts {
+		if m = x.Probe(ctx, m); m.Up() || m.Failure == topology.Refused || ctx.Err() != nil {
+			break
+		}
+	}
+	return m
+}
+
 func (x *execution) catchUp(ctx context.Context, m, parent topology.Member) error {
-	if parent = x.Probe(ctx, parent); !parent.Up() {
+	if parent = x.probePatiently(ctx, parent); !parent.Up() {
 		return fmt.Errorf("cannot read the position of %s: %s", parent.Address, parent.Error)
 	}
 	return x.then(x.Operator.WaitApplied(ctx, m, parent.Received), func(j *Job) {
