@@ -17,14 +17,14 @@ import (
 )
 
 // functions are shared by all scripts. start reuses the options of the last start, such as
-// the location of the configuration file. A fast shutdown waits for the standbys, or for a frozen server,
+// the location of the configuration file, but not a relative data directory. A fast shutdown waits for the standbys, or for a frozen server,
 // so it is followed by an immediate one.
 const functions = `
 running() { pg_ctl status -D "$data" >/dev/null; }
 start() {
 	running && return
 	options=
-	[ ! -f "$data/postmaster.opts" ] || options=$(sed 's/^[^"]*//' "$data/postmaster.opts")
+	[ ! -f "$data/postmaster.opts" ] || options=$(sed 's/^[^"]*//; s|"-D" "[^/"][^"]*"||' "$data/postmaster.opts")
 	pg_ctl start -D "$data" ${options:+-o "$options"} -l "$data/gausskit-start.log" -s -w -t 86400 || { tail -n 3 "$data/gausskit-start.log"; exit 1; }
 }
 stop() {

@@ -299,7 +299,7 @@ func (p *planner) regroup(old, target *topology.Member, replicas []*topology.Mem
 		available += count(rule.Admits(&topology.Member{Name: cmp.Or(p.Cluster.State.Names[old.Address], old.Name)}))
 	}
 	if available < rule.Required && rule.Strict() {
-		blocked := fmt.Sprintf("commits on %s will be blocked: they need %d synchronous replicas, and %d will follow it", target.Address, rule.Required, available)
+		blocked := fmt.Sprintf("commits on %s will be blocked: they need %d of the synchronous replicas, and %d will follow it", target.Address, rule.Required, available)
 		if p.Request.Operation == Switchover {
 			p.object("%s", blocked)
 		} else {

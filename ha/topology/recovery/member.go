@@ -89,7 +89,7 @@ func (p *planner) keepsCommits(m *topology.Member) {
 		return r.Parent == primary.Address && r.Receiving() && primary.Sync.Admits(r)
 	}
 	if left := len(p.where(acknowledges)) - 1; acknowledges(m) && left < primary.Sync.Required {
-		p.object("commits need %d synchronous replicas, and %d would remain without %s", primary.Sync.Required, left, m.Address)
+		p.object("commits need %d of the synchronous replicas, and %d would remain without %s", primary.Sync.Required, left, m.Address)
 	}
 }
 

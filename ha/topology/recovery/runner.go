@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -275,7 +276,9 @@ func (x *execution) step(ctx context.Context, s Step) error {
 	if err == nil {
 		return nil
 	}
-	err = fmt.Errorf("cannot %s: %w", s.Text, err)
+	if !strings.HasPrefix(err.Error(), "cannot ") { // the drivers name the operation themselves
+		err = fmt.Errorf("cannot %s: %w", s.Text, err)
+	}
 	if !s.Optional {
 		return err
 	}
