@@ -175,9 +175,10 @@ func TestOperations(t *testing.T, c Cluster) {
 	s.detachAndFollow(operator, primary)
 	s.rejectWrites(operator, primary, func(ctx context.Context) error { return operator.SetReadOnly(ctx, s.member(primary), true) })
 	s.rejectWrites(operator, primary, func(ctx context.Context) error { return operator.Fence(ctx, s.member(primary)) })
+	direct := append(s.childrenOf(primary), primary)
 	promoted := s.failOver(operator, primary)
 	if lifecycle, ok := operator.(topology.Lifecycle); ok && lifecycle.Supports(topology.OpRejoin, s.member(primary)) {
-		s.rejoin(lifecycle, primary, promoted)
+		s.rejoin(lifecycle, primary, promoted, direct)
 	}
 }
 
@@ -295,7 +296,7 @@ func (s *suite) failOver(operator topology.Operator, primary string) string {
 	return promoted
 }
 
-func (s *suite) rejoin(lifecycle topology.Lifecycle, former, promoted string) {
+func (s *suite) rejoin(lifecycle topology.Lifecycle, former, promoted string, direct []string) {
 	s.twice(func(ctx context.Context) error {
 		err := lifecycle.Rejoin(ctx, s.member(former), s.member(promoted))
 		if errors.Is(err, topology.ErrNeedsRebuild) {
@@ -310,7 +311,7 @@ func (s *suite) rejoin(lifecycle topology.Lifecycle, former, promoted string) {
 	s.await(func(snapshot topology.Snapshot) error {
 		// Some databases choose the parents of cascading replicas themselves.
 		for _, m := range snapshot.Members {
-			if parent := s.Parents[m.Address]; parent != "" && parent != promoted && m.Parent != "" {
+			if m.Parent != "" && !slices.Contains(direct, m.Address) {
 				s.Parents[m.Address] = m.Parent
 			}
 		}
