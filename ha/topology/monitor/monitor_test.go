@@ -327,7 +327,6 @@ func TestTwoMonitorsWithSeparateStoresAgree(t *testing.T) {
 			b.t.Cleanup(func() { other.Close() })
 			b.start(b.store)
 			pass(offset)
-			b.settings.Members = []monitor.MemberSettings{{Address: "db2", Promotion: recovery.Prefer}}
 			b.start(other)
 			b.intercept(func(ctx context.Context, _ string) error { <-time.After(50 * time.Millisecond); return ctx.Err() })
 			b.fail("db0:1", topology.Refused)
