@@ -16,6 +16,8 @@ description: |
 contents:
   - {src: dist/root/gausskit, dst: /usr/bin/gausskit, file_info: {mode: 0755}}
   - {src: packaging/systemd/gausskit-member.service, dst: /usr/lib/systemd/system/gausskit-member.service}
+  - {src: packaging/systemd/gausskit-monitor.service, dst: /usr/lib/systemd/system/gausskit-monitor.service}
+  - {src: packaging/monitor.yaml, dst: /usr/share/doc/gausskit/monitor.yaml}
   # The member's user must be able to read the secrets here, and this package does not create that
   # user.
   - {dst: /etc/gausskit, type: dir, file_info: {mode: 0755}}
