@@ -130,7 +130,7 @@ replication: {password: {file: %[6]s}, peers: [%[7]s]}
 server:
   programs: %[8]s
   parameters: {%[9]s}
-  access: [host all all samenet %[10]s, host replication dba samenet %[10]s]
+  access: [host all all 10.77.0.0/24 %[10]s, host replication dba 10.77.0.0/24 %[10]s]
 setup:
   initOptions: [%[11]s]
   roles: [{name: dba, password: {file: %[6]s}, options: [login, superuser, replication]}]
