@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/gausskit/gausskit/ha"
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
@@ -117,6 +118,23 @@ func TestOldestSegment(t *testing.T) {
 	}
 	if got, want := oldestSegment(dir, 2<<32), ha.LSN(0x1_FE00_0000); got != want {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestUnmodifiedFor(t *testing.T) {
+	dir := t.TempDir()
+	file, old := filepath.Join(dir, "segment"), time.Now().Add(-2*time.Hour)
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := unmodifiedFor(dir, time.Hour); got >= time.Hour {
+		t.Errorf("a new file: %v", got)
+	}
+	if err := os.Chtimes(file, old, old); err != nil {
+		t.Fatal(err)
+	}
+	if got := unmodifiedFor(dir, time.Hour); got != time.Hour {
+		t.Errorf("an old file: %v", got)
 	}
 }
 

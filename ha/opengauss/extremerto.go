@@ -7,6 +7,8 @@ import (
 	"context"
 	"strconv"
 	"time"
+
+	"github.com/gausskit/gausskit/ha"
 )
 
 // usesExtremeRTO reports whether the server replays WAL with extreme RTO. It returns false if the
@@ -15,6 +17,17 @@ func (c *Client) usesExtremeRTO(ctx context.Context) bool {
 	value, _ := c.Setting(ctx, "recovery_parse_workers")
 	workers, _ := strconv.Atoi(value)
 	return workers > 1
+}
+
+// observeExtremeRTO corrects the observation of a standby that seems to be reading its own WAL. With
+// extreme RTO every attempt to reconnect resets the received position, and redo does not count as
+// done (extreme_rto/page_redo.cpp: StartRequestXLogFromStream). The redo statistics keep both facts.
+func (e *Engine) observeExtremeRTO(ctx context.Context, o *ha.Observation) error {
+	redo, err := e.watch.Redo(ctx)
+	if err == nil && !redo.CaughtAt.IsZero() {
+		o.Recovering, o.LSN = false, max(o.LSN, redo.Received)
+	}
+	return err
 }
 
 // forbidExtremeRTO is forbid for extreme RTO. In that mode a standby without an upstream keeps

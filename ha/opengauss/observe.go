@@ -244,6 +244,11 @@ func (e *Engine) observeStandby(ctx context.Context, s HAState, p Position, o *h
 	}
 	o.Streaming = streams && !lock.isDeaf() // a receiver that has connected will disconnect
 	o.Recovering = r == nil && p.Received == 0 && !lock.RedoDone
+	if o.Recovering && e.watch.usesExtremeRTO(ctx) {
+		if err := e.observeExtremeRTO(ctx, o); err != nil {
+			return err
+		}
+	}
 	o.Upstream, o.Address = e.upstreamOf(lock.ConnLock)
 	if o.Address != "" && r == nil && s.State == StateNeedRepair && e.isWrongKind(ha.Upstream{Member: o.Upstream, Address: o.Address}, s.Role) {
 		o.Address = "" // not following until it is told to again

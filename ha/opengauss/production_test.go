@@ -148,6 +148,12 @@ func TestFailoverInEachRedoMode(t *testing.T) {
 				standby.Start(ctx, follow), c[0].Write(ctx, "first"))
 			detach()
 			noError(t, standby.Follow(ctx, c[0].Upstream()), c[0].Write(ctx, "second"), c[0].Kill())
+			end := c[1].awaitObservation(t, "the end of the stream", func(o ha.Observation) bool { return o.Answers && !o.Streaming }).LSN
+			for began := time.Now(); time.Since(began) < 3*time.Second; { // several attempts to reconnect
+				if o, err := standby.Observe(ctx); err != nil || (o.Answers && (o.Recovering || o.LSN < end)) {
+					t.Fatalf("without an upstream, after %v: %+v, %v", end, o, err)
+				}
+			}
 			detach()
 			for _, spec := range []ha.StartSpec{{Mode: ha.StartStandby}, follow} {
 				noError(t, standby.Stop(ctx, ha.StopKill), standby.Start(ctx, spec))

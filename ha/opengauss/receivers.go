@@ -74,7 +74,8 @@ func (e *Engine) watchStream(pid int, o *ha.Observation) {
 
 // silenceBefore returns how long the upstream had been silent when the receiver exited. That is the
 // receiver's whole timeout if the upstream is still silent now. Otherwise it is zero, because the
-// upstream closed the connection.
+// upstream closed the connection. A server that is shutting down is silent too, but it has just sent
+// its last WAL.
 func (e *Engine) silenceBefore() time.Duration {
 	allowed, err := time.ParseDuration(e.keep.wanted())
 	up, uerr := e.readUpstream()
@@ -86,7 +87,18 @@ func (e *Engine) silenceBefore() time.Duration {
 	if postmaster.Speaks(ctx, up.Address) {
 		return 0
 	}
-	return allowed
+	return unmodifiedFor(e.path(walDir), allowed)
+}
+
+// unmodifiedFor returns the time since a file in dir was last written, but at most limit.
+func unmodifiedFor(dir string, limit time.Duration) time.Duration {
+	entries, _ := os.ReadDir(dir) // without evidence the limit applies
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
+			limit = min(limit, max(time.Since(info.ModTime()), 0))
+		}
+	}
+	return limit
 }
 
 // recoveryThread reads the WAL on a standby.
