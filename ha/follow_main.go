@@ -114,6 +114,8 @@ func (d sourceArbiter) feedMain() {
 		// The upstream is a member of this cluster that will follow this one, or a server that the
 		// cluster no longer follows.
 		d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
+	default:
+		d.clearLateSuccess()
 	}
 }
 

@@ -122,6 +122,8 @@ func (d grantArbiter) dutyStandby() {
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
 	case o.Answers && up.Address != "" && (misdirected || missed):
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
+	case !misdirected:
+		d.clearLateSuccess()
 	}
 }
 

@@ -4,6 +4,7 @@
 package ha_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -30,6 +31,9 @@ func TestPatienceWithThePrimary(t *testing.T) {
 		{"the same of an earlier run of the node", func(s *ha.MemberStatus) { down(s); s.WaitFor, s.Instance = time.Hour, "earlier" }, false, suspect},
 		{"the same of one that is primary no more", func(s *ha.MemberStatus) { down(s); s.WaitFor, s.State = time.Hour, ha.StateStandby }, false, suspect},
 		{"down, by a node of an older release", down, false, suspect + limit},
+		{"stopping for a switchover", func(s *ha.MemberStatus) { s.State = ha.StateDemoting }, false, 4 * suspect},
+		{"dead during a switchover", func(s *ha.MemberStatus) { s.State = ha.StateDemoting }, true, suspect},
+		{"stopping after a fault", func(s *ha.MemberStatus) { s.State = ha.StateDemoting }, false, suspect},
 		{"restarted on order", func(s *ha.MemberStatus) { s.Restarting = true }, false, suspect + ha.DefaultRestartLimit},
 	} {
 		for _, late := range []bool{false, true} {
@@ -40,6 +44,9 @@ func TestPatienceWithThePrimary(t *testing.T) {
 			primary := c.Member("m1")
 			primary.Status.State, primary.Status.Instance = ha.StatePrimary, c.Reign.Instance
 			x.says(&primary.Status)
+			if strings.HasSuffix(x.name, "switchover") {
+				c.RequestRev, c.Request = c.Revision, ha.Request{Kind: ha.RequestSwitchover, Term: c.Reign.Term}
+			}
 			if x.dead {
 				primary.SessionRev = 0
 			}

@@ -261,3 +261,15 @@ func (d *decider) noteApplied() {
 	}
 	d.m.Applied = o.Applied
 }
+
+// switchoverGrace is the additional silence that is normal while the holder stops its server for a
+// switchover: the stream ends before the process exits, and only then can the holder release the
+// grant.
+func (d *decider) switchoverGrace(old *Member) time.Duration {
+	requested := d.c.RequestRev != 0 && d.c.Request.Kind == RequestSwitchover
+	stopping := old != nil && old.Alive() && old.Status.State == StateDemoting
+	if !requested || !stopping {
+		return 0
+	}
+	return 3 * d.set.SuspectAfter
+}

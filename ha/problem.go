@@ -42,3 +42,16 @@ func (d *decider) clearVeto() {
 	}
 	d.m.Veto, d.m.Vetoes = "", 0
 }
+
+// clearLateSuccess clears the failure of an action that has achieved its goal after all: the server
+// streams from the intended upstream. No further action follows that would clear it.
+func (d *decider) clearLateSuccess() {
+	if o := &d.in.View.Obs; !o.Answers || !o.Streaming {
+		return
+	}
+	for _, kind := range []ActionKind{ActStart, ActFollow, ActRejoin, ActDetach} {
+		if rest, ok := strings.CutPrefix(d.m.Problem, kind.String()); ok && strings.HasPrefix(rest, ": ") {
+			d.clearProblem()
+		}
+	}
+}
