@@ -394,7 +394,7 @@ func (a *Admin) await(ctx context.Context, p Plan, id string) (Answer, error) {
 		return Answer{ID: id}, err
 	}
 	if c == nil {
-		return Answer{ID: id}, fmt.Errorf("ha: %s of %s: no answer yet; it may still be carried out: %w", p.Order.Kind, a.cluster, context.Cause(ctx))
+		return Answer{ID: id}, fmt.Errorf("ha: %s of %s: no response yet; the request may still be executed: %w", p.Order.Kind, a.cluster, context.Cause(ctx))
 	}
 	ans := p.checkGoal(c, *c.answerTo(id))
 	if ans.Code == AnswerDone {

@@ -176,7 +176,7 @@ func (m *MemberReport) alarms(l *alarmList, s *ClusterStatus) {
 		l.addMember(AlarmNotStreaming, m.Name, "does not stream from the primary")
 	case m.Name == s.Primary || !s.Writable || s.primaryStale():
 	case st.Tags.Cascade:
-		l.addMember(AlarmNotStreaming, m.Name, "this cascade standby does not stream from any member: %s", st.ParentWhy)
+		l.addMember(AlarmNotStreaming, m.Name, "this cascade standby does not stream from any member: %s", st.ParentWhy.description())
 	default:
 		l.addMember(AlarmNotStreaming, m.Name, "does not stream from the primary")
 	}
@@ -221,26 +221,6 @@ func (s *ClusterStatus) candidateAlarm(l *alarmList) {
 	if len(why) > 0 && (!waiting || s.Term > 1) { // a new cluster has not lost anything yet
 		l.add(AlarmNoCandidate, "no member could take over from %s: %s", s.Primary, strings.Join(why, "; "))
 	}
-}
-
-// Description returns the reason for people. Unlike String, which is also the stored
-// form, its wording may change between releases.
-func (r Reason) Description() string {
-	switch r {
-	case ReasonDead:
-		return "its manager is not running"
-	case ReasonNoData:
-		return "it has no complete database"
-	case ReasonLeaving:
-		return "it is shutting down or rebuilding its data"
-	case ReasonNotRunning:
-		return "its server is not running"
-	case ReasonUnfit:
-		return "one of its probes has failed"
-	case ReasonObjected:
-		return "a probe of another member forbids it"
-	}
-	return r.String()
 }
 
 func (g *GroupReport) alarms(l *alarmList) {

@@ -44,7 +44,7 @@ func TestSecondManagerUnderTheSameName(t *testing.T) {
 		twin.Name, twin.Address = primary, l.servers.Server(primary).Address()
 		second := l.start(twin)
 		l.eventually(30*time.Second, "the second one complains", func() bool {
-			return strings.Contains(second.Status().Problem, "another manager runs under this member's name")
+			return strings.Contains(second.Status().Problem, "another manager is running under this member's name")
 		})
 		l.pass(time.Minute)
 		if s := l.status(); s.Term != 1 || s.Primary != primary || !s.Writable {

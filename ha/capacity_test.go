@@ -47,25 +47,25 @@ func TestRestartsHaveAnOrder(t *testing.T) {
 		refused map[ha.MemberID]string // of restarts without force; all others are possible
 	}{
 		"nothing is pending": {[]ha.MemberStatus{is(low), is(low), is(low)}, "", map[ha.MemberID]string{
-			"m1": "no changed setting waits for a restart", "m2": "no changed setting waits for a restart", "m3": "no changed setting waits for a restart"}},
+			"m1": "no changed setting requires a restart", "m2": "no changed setting requires a restart", "m3": "no changed setting requires a restart"}},
 		"nothing is known": {[]ha.MemberStatus{other(is(ha.Capacity{})), other(is(ha.Capacity{}))}, "m2 m1", nil},
 		"another setting":  {[]ha.MemberStatus{other(is(low)), other(is(low)), other(is(high))}, "m2 m3 m1", nil},
 		"a value rises": {[]ha.MemberStatus{to(low, high), to(low, high), to(low, high)}, "m2 m3 m1", map[ha.MemberID]string{
 			"m1": "m1: m2 has max_connections 100 instead of 200, as m1 would have after its restart; higher values go to the standbys first: restart m2 first"}},
 		"one standby is left": {[]ha.MemberStatus{to(low, high), is(high), to(low, high)}, "m3 m1", map[ha.MemberID]string{
-			"m1": "restart m3 first", "m2": "no changed setting waits for a restart"}},
+			"m1": "restart m3 first", "m2": "no changed setting requires a restart"}},
 		"a standby was forgotten": {[]ha.MemberStatus{to(low, high), is(high), is(low)}, "m1", map[ha.MemberID]string{
 			"m1": "m3 would have max_connections 100 instead of 200, as m1 would have after its restart; higher values go to the standbys first: change the parameters of m3, and restart it first",
-			"m2": "no changed setting waits for a restart", "m3": "no changed setting waits for a restart"}},
+			"m2": "no changed setting requires a restart", "m3": "no changed setting requires a restart"}},
 		"the primary is left": {[]ha.MemberStatus{to(low, high), is(high), is(high)}, "m1", map[ha.MemberID]string{
-			"m2": "no changed setting waits for a restart", "m3": "no changed setting waits for a restart"}},
+			"m2": "no changed setting requires a restart", "m3": "no changed setting requires a restart"}},
 		"a value falls": {[]ha.MemberStatus{to(high, low), kept(high, low), kept(high, low)}, "m1 m2 m3", map[ha.MemberID]string{
 			"m2": "m2: it would have max_connections 100 instead of 200, as m1 has; lower values go to the primary first: restart m1 first",
 			"m3": "restart m1 first"}},
 		"the primary was first, and the log is on its way": {[]ha.MemberStatus{is(low), kept(high, low), to(high, low)}, "m3", map[ha.MemberID]string{
-			"m1": "no changed setting waits for a restart"}},
+			"m1": "no changed setting requires a restart"}},
 		"the primary keeps what standbys would give up": {[]ha.MemberStatus{is(high), kept(high, low), is(high)}, "", map[ha.MemberID]string{
-			"m1": "no changed setting waits for a restart", "m2": "change the parameters of m1, and restart it first", "m3": "no changed setting waits for a restart"}},
+			"m1": "no changed setting requires a restart", "m2": "change the parameters of m1, and restart it first", "m3": "no changed setting requires a restart"}},
 		"one rises and one falls": {[]ha.MemberStatus{to(room(100, 128), high), to(room(100, 128), high), to(room(100, 128), high)}, "m2 m3 m1 m2 m3", map[ha.MemberID]string{
 			"m1": "restart m2 first"}},
 	} {

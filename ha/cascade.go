@@ -181,9 +181,9 @@ type ParentVerdict struct {
 // String returns the parent and the reason, such as "m2, preferred", followed by the former parent
 // and its fault if it has one.
 func (p ParentChoice) String() string {
-	out := string(cmp.Or(p.Parent, "nobody")) + ", " + p.Reason.String()
+	out := string(cmp.Or(p.Parent, "no parent")) + ", " + p.Reason.description()
 	if p.Former != "" && p.Fault != ParentFit {
-		out += "; " + string(p.Former) + ": " + p.Fault.String()
+		out += "; " + string(p.Former) + ": " + p.Fault.description()
 	}
 	return out
 }
@@ -432,7 +432,7 @@ func (s *ClusterStatus) Tree() string {
 			b.WriteString(", does not stream")
 		}
 		if t := &m.Status; t.ParentWhy != ParentNone && t.ParentWhy != ParentKept {
-			fmt.Fprintf(&b, " (%s)", t.ParentWhy)
+			fmt.Fprintf(&b, " (%s)", t.ParentWhy.description())
 		}
 		b.WriteString("\n")
 		for i := range s.Members {

@@ -150,7 +150,7 @@ func (d grantArbiter) noteParent(in *ParentInput, choice *ParentChoice) {
 
 // onlyCascade is the message for operators when the cluster has no primary and the only remaining
 // member is a non-promotable cascade standby.
-const onlyCascade = noElection + "the only member left is a cascade standby that may not be promoted; a forced failover to it promotes it all the same"
+const onlyCascade = noElection + "the only remaining member is a cascade standby that may not be promoted; use a forced failover to promote it anyway"
 
 // onlyCascadeLeft returns onlyCascade if it applies to the member, and "" otherwise.
 func onlyCascadeLeft(c *Cluster, name MemberID, t *Tags) string {

@@ -39,33 +39,33 @@ func TestChooseParent(t *testing.T) {
 		{name: "by name among equals", want: "m2, best standby"},
 		{name: "in the same zone", changes: []func(*ha.Cluster){inZoneOf("m2", "a"), inZoneOf("m3", "b")}, in: input{Tags: ha.Tags{Zone: "b"}}, want: "m3, best standby"},
 		{name: "with fewer others", changes: []func(*ha.Cluster){cascade("m4", "m2", ha.Tags{})}, want: "m3, best standby"},
-		{name: "the current one stays", in: input{Current: "m4", Streams: true}, want: "m4, will do"},
-		{name: "also when a better one has less to do", changes: []func(*ha.Cluster){cascade("m4", "m2", ha.Tags{})}, in: input{Current: "m2", Streams: true, Settled: true}, want: "m2, will do"},
-		{name: "the preferred one has to prove itself", in: input{Current: "m2", Tags: ha.Tags{Parent: "m3"}, Streams: true}, want: "m2, will do"},
+		{name: "the current one stays", in: input{Current: "m4", Streams: true}, want: "m4, the current parent is acceptable"},
+		{name: "also when a better one has less to do", changes: []func(*ha.Cluster){cascade("m4", "m2", ha.Tags{})}, in: input{Current: "m2", Streams: true, Settled: true}, want: "m2, the current parent is acceptable"},
+		{name: "the preferred one has to prove itself", in: input{Current: "m2", Tags: ha.Tags{Parent: "m3"}, Streams: true}, want: "m2, the current parent is acceptable"},
 		{name: "and has done so", in: input{Current: "m2", Tags: ha.Tags{Parent: "m3"}, Streams: true, Settled: true}, want: "m3, preferred"},
-		{name: "its node is gone", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2"}, want: "m3, best standby; m2: no node lives under its name"},
-		{name: "its node is gone and it feeds on", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m2, will do; m2: no node lives under its name"},
+		{name: "its node is gone", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2"}, want: "m3, best standby; m2: its manager is not running"},
+		{name: "its node is gone and it feeds on", changes: []func(*ha.Cluster){member("m2", dead)}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m2, the current parent is acceptable; m2: its manager is not running"},
 		{name: "in downtime", changes: []func(*ha.Cluster){inDowntime("m2", 0)}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m3, best standby; m2: in downtime"},
-		{name: "about to be copied", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Reinit = true })}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m3, best standby; m2: its node is ending or its data is being replaced"},
-		{name: "does not stream, for a moment", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Streaming = false })}, in: input{Current: "m2", Patient: true}, want: "m2, will do; m2: does not stream from the primary"},
+		{name: "about to be copied", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Reinit = true })}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m3, best standby; m2: it is shutting down or rebuilding its data"},
+		{name: "does not stream, for a moment", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Streaming = false })}, in: input{Current: "m2", Patient: true}, want: "m2, the current parent is acceptable; m2: does not stream from the primary"},
 		{name: "does not stream", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Streaming = false })}, in: input{Current: "m2"}, want: "m3, best standby; m2: does not stream from the primary"},
 		{name: "on an older timeline", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Timeline = 3 })}, in: input{Current: "m2"}, want: "m3, best standby; m2: not on the primary's timeline"},
 		{name: "lags", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Lags = true })}, in: input{Current: "m2"}, want: "m3, best standby; m2: too far behind"},
-		{name: "nothing comes from it", in: input{Current: "m2", Shunned: "m2"}, want: "m3, best standby; m2: nothing comes from it"},
+		{name: "nothing comes from it", in: input{Current: "m2", Shunned: "m2"}, want: "m3, best standby; m2: no WAL arrives from it"},
 		{name: "a cascade standby is no parent", changes: []func(*ha.Cluster){cascade("m2", "m3", ha.Tags{})}, in: input{Tags: ha.Tags{Parent: "m2"}}, want: "m4, best standby"},
 		{name: "nor when it is the current one", changes: []func(*ha.Cluster){cascade("m2", "m3", ha.Tags{})}, in: input{Current: "m2", Streams: true, Patient: true}, want: "m4, best standby; m2: is a cascade standby itself"},
 		{name: "the primary if there is nobody else", members: 2, want: "m1, no standby is fit"},
-		{name: "unless it is to wait", members: 2, in: input{Settings: waits}, want: "nobody, no standby is fit, waits for one"},
-		{name: "a parent that was promoted feeds on", in: input{Current: "m1", Streams: true}, want: "m1, will do; m1: is the primary"},
+		{name: "unless it is to wait", members: 2, in: input{Settings: waits}, want: "no parent, waiting for a standby that is fit"},
+		{name: "a parent that was promoted feeds on", in: input{Current: "m1", Streams: true}, want: "m1, the current parent is acceptable; m1: is the primary"},
 		{name: "until a standby has proved itself", in: input{Current: "m1", Streams: true, Settled: true}, want: "m2, best standby; m1: is the primary"},
-		{name: "without a primary nobody moves", changes: []func(*ha.Cluster){noGrant, member("m1", dead)}, in: input{Current: "m2"}, want: "m2, will do"},
-		{name: "nor before it is promoted", changes: []func(*ha.Cluster){reign(func(r *ha.Reign) { r.Promoted = false })}, in: input{Current: "m2"}, want: "m2, will do"},
-		{name: "never from one that streams from it", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Upstream = "m5" }), reign(func(r *ha.Reign) { r.Promoted = false })}, in: input{Current: "m2"}, want: "nobody, none; m2: streams from the member itself"},
+		{name: "without a primary nobody moves", changes: []func(*ha.Cluster){noGrant, member("m1", dead)}, in: input{Current: "m2"}, want: "m2, the current parent is acceptable"},
+		{name: "nor before it is promoted", changes: []func(*ha.Cluster){reign(func(r *ha.Reign) { r.Promoted = false })}, in: input{Current: "m2"}, want: "m2, the current parent is acceptable"},
+		{name: "never from one that streams from it", changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.Upstream = "m5" }), reign(func(r *ha.Reign) { r.Promoted = false })}, in: input{Current: "m2"}, want: "no parent, none; m2: streams from the member itself"},
 		{name: "nor when that one's node is gone and its server lives on", changes: []func(*ha.Cluster){member("m2", dead), of("m2", func(s *ha.MemberStatus) { s.Upstream = "m5" }), noGrant, member("m1", dead)},
-			in: input{Current: "m2", Streams: true, Patient: true}, want: "nobody, none; m2: streams from the member itself"},
+			in: input{Current: "m2", Streams: true, Patient: true}, want: "no parent, none; m2: streams from the member itself"},
 		{name: "nor by way of another", changes: []func(*ha.Cluster){member("m2", dead), member("m3", dead), of("m2", func(s *ha.MemberStatus) { s.Upstream = "m3" }), of("m3", func(s *ha.MemberStatus) { s.Upstream = "m5" })},
 			in: input{Current: "m2", Streams: true, Patient: true}, want: "m4, best standby; m2: streams from the member itself"},
-		{name: "a standby comes soon", members: 3, changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.State = ha.StateElecting })}, in: input{Patient: true}, want: "nobody, will do"},
+		{name: "a standby comes soon", members: 3, changes: []func(*ha.Cluster){of("m2", func(s *ha.MemberStatus) { s.State = ha.StateElecting })}, in: input{Patient: true}, want: "no parent, the current parent is acceptable"},
 		{name: "asked to take over", changes: []func(*ha.Cluster){asked, func(c *ha.Cluster) { c.Request.To = "m5" }}, in: input{Current: "m2", Streams: true, Tags: promotable()}, want: "m1, about to take over"},
 	}
 	for _, test := range tests {
@@ -269,12 +269,12 @@ func TestCascadeStandby(t *testing.T) {
 		l.has("m4", "a", "b", "c")
 		l.crash("m3")
 		l.eventually(time.Minute, "m4 to say that it is not promoted", func() bool {
-			return strings.Contains(strings.Join(l.status().Alarms(), "\n"), "m4: no election: the only member left is a cascade standby")
+			return strings.Contains(strings.Join(l.status().Alarms(), "\n"), "m4: no election: the only remaining member is a cascade standby")
 		})
 		if s := l.nodes["m4"].Status(); s.Writable || !strings.HasPrefix(s.Problem, "no election") {
 			t.Errorf("%+v", s)
 		}
-		if got := strings.Join(told, "\n"); !strings.HasPrefix(got, "m2, preferred") || !strings.Contains(got, "m3, best standby; m2: no node lives under its name") {
+		if got := strings.Join(told, "\n"); !strings.HasPrefix(got, "m2, preferred") || !strings.Contains(got, "m3, best standby; m2: its manager is not running") {
 			t.Errorf("told:\n%s", got)
 		}
 	})

@@ -57,7 +57,7 @@ func TestChangesAndRollBack(t *testing.T) {
 	if err != nil || len(changes) != ha.KeptChanges || changes[0].ID != 4+ha.KeptChanges+1 {
 		t.Errorf("%d changes from %d, %v", len(changes), changes[0].ID, err)
 	}
-	if err := bob.RollBack(t.Context(), 3, ""); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "change 3 is not on record; there are 21 to 36") {
+	if err := bob.RollBack(t.Context(), 3, ""); !errors.Is(err, ha.ErrRefused) || !strings.Contains(err.Error(), "change 3 is not in the history; the history has changes 21 to 36") {
 		t.Error(err)
 	}
 }
@@ -70,7 +70,7 @@ func TestRollBackIsChecked(t *testing.T) {
 	if !strings.Contains(p.Refused, "TTL 1ms: below 500ms") {
 		t.Errorf("%+v", p)
 	}
-	if p = ha.MakePlan("c1", led(1), ha.Order{Kind: ha.OrderConfig, Undo: 1}, nil); p.Refused != "change 1 is not on record" {
+	if p = ha.MakePlan("c1", led(1), ha.Order{Kind: ha.OrderConfig, Undo: 1}, nil); p.Refused != "change 1 is not in the history" {
 		t.Errorf("%+v", p)
 	}
 }

@@ -120,9 +120,9 @@ func (c *Config) Validate() error {
 	} else {
 		l := c.Fencer.Level()
 		bad(l != FenceStorage && l != FenceDevice, "Fencer: its level is %v, want storage or device", l)
-		bad(f > l && f != FenceStopped, "settings: Fencing %v: the Fencer proves %v only", f, l)
+		bad(f > l && f != FenceStopped, "settings: Fencing %v: the Fencer guarantees only %v", f, l)
 	}
-	bad((c.Pledges == nil) != (c.ManagerAddress == ""), "Pledges, ManagerAddress: want both, or neither")
+	bad((c.Pledges == nil) != (c.ManagerAddress == ""), "Pledges, ManagerAddress: set both or neither")
 	bad(len(c.ManagerAddress) > maxManagerAddress, "ManagerAddress: longer than %d bytes", maxManagerAddress)
 	errs = append(errs, validateProbes(c.Probes)...)
 	if err := c.Settings.Validate(); err != nil {
@@ -134,14 +134,14 @@ func (c *Config) Validate() error {
 	if c.Settings.Arbitration == ArbitrationDCF {
 		_, ok := c.Engine.(GroupMember)
 		bad(c.Engine != nil && !ok, "settings: Arbitration dcf: the engine does not support it")
-		bad(c.Shadow, "Shadow: not with Arbitration dcf, where the database elects; start the managers without it")
-		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: with Arbitration dcf no lease guards the writes, so nothing would feed it")
+		bad(c.Shadow, "Shadow: not allowed with Arbitration dcf, where the database elects its leader; start the managers without it")
+		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: not allowed with Arbitration dcf, where writes do not depend on a lease")
 	}
 	if c.Settings.Arbitration == ArbitrationStorage {
 		_, ok := c.Engine.(StorageMember)
 		bad(c.Engine != nil && !ok, "settings: Arbitration shared storage: the engine does not support it")
-		bad(c.Shadow, "Shadow: not with Arbitration shared storage; start the managers without it")
-		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: with Arbitration shared storage no lease guards the writes, so nothing would feed it")
+		bad(c.Shadow, "Shadow: not allowed with Arbitration shared storage; start the managers without it")
+		bad(c.Watchdog != nil && c.WatchdogMode != WatchdogOff, "Watchdog: not allowed with Arbitration shared storage, where writes do not depend on a lease")
 	}
 	if c.Source != nil {
 		_, ok := c.Engine.(SourceFinder)
@@ -149,7 +149,7 @@ func (c *Config) Validate() error {
 		bad(c.Settings.Arbitration == ArbitrationDCF, "Source: a cluster with Arbitration dcf cannot follow another one")
 		_, follows := c.Engine.(StorageFollower)
 		bad(c.Settings.Arbitration == ArbitrationStorage && !follows, "Source: a cluster with Arbitration shared storage cannot follow another one; its storage is copied instead")
-		bad(c.Shadow, "Source: not in shadow mode, where another manager decides")
+		bad(c.Shadow, "Source: not allowed in shadow mode, where another HA tool is in control")
 		if err := c.Source.Validate(); err != nil {
 			errs = append(errs, err)
 		}
@@ -288,6 +288,6 @@ func (c *Config) ignored(records *Cluster) []string {
 	_, syncs := c.Engine.(SyncSetter)
 	add(!syncs && set.Durability.K > 0, fmt.Sprintf("the cluster's Durability.K %d: this member's engine does not support synchronous replication, so writes to it wait for no standby", set.Durability.K))
 	_, asks := c.Engine.(PeerAsker)
-	add(!asks && set.AskPrimary, "the cluster's AskPrimary: this member's engine cannot ask")
+	add(!asks && set.AskPrimary, "the cluster's AskPrimary: this member's engine cannot probe other servers")
 	return out
 }

@@ -57,7 +57,7 @@ func (h *Hold) UnmarshalText(text []byte) error { return unmarshalName(h, holdTe
 func (h Hold) problem() string {
 	switch h {
 	case HoldOldPrimary, HoldSeen, HoldNoCandidate, HoldApproval, HoldOutdated:
-		return noElection + h.String()
+		return noElection + h.description()
 	}
 	return ""
 }

@@ -163,7 +163,7 @@ var (
 	// ErrAdmitted means that the server checked by a [RefusalAsker] accepted the login. Like a
 	// rejection, this proves that the server is running; the standby's own receiver is just slow to
 	// reconnect.
-	ErrAdmitted = errors.New("ha: engine: the server lets this member in")
+	ErrAdmitted = errors.New("ha: engine: the server accepts this member's login")
 	// ErrClaimed means that another process manages the data directory.
 	ErrClaimed = errors.New("ha: engine: data directory is managed by another process")
 )

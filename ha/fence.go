@@ -190,13 +190,18 @@ func (d grantArbiter) fence(is fencing) {
 		old := d.c.Reign.ToFence[m.Fences]
 		d.order(Action{Kind: ActFence, Term: m.Term, To: old, Upstream: d.upstream(d.c.Member(old)), Limit: d.set.SwitchoverLimit})
 	case is == fencingTooWeak:
-		why := "fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceLevel().String() + " was reached"
-		if m.FenceWhy != "" {
-			why += ": " + m.FenceWhy
-		}
-		d.failPromotion(why)
+		d.failPromotion(d.fencingProblem())
 		d.again()
 	}
+}
+
+// fencingProblem explains that the former primary is not fenced at the required level.
+func (d grantArbiter) fencingProblem() string {
+	why := "fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceLevel().String() + " was reached"
+	if d.m.FenceWhy != "" {
+		why += ": " + d.m.FenceWhy
+	}
+	return why
 }
 
 // fenceLevel returns the level that this term has reached.

@@ -374,7 +374,7 @@ func (d sourceArbiter) problem() string {
 	case d.keepsWrites() && d.stalled():
 		return "cannot follow " + d.c.Following.Cluster + ", which may lack writes that this cluster acknowledged; to discard them, run gausskit sdr start -m disaster_standby"
 	case s.Alien:
-		return "the servers of " + d.c.Following.Cluster + " have another database"
+		return "the servers of " + d.c.Following.Cluster + " hold a different database"
 	case s.Far.Address == "":
 		return "no server of " + d.c.Following.Cluster + " answers"
 	case s.LostSince != 0 && d.now.Sub(s.LostSince) > d.set.SwitchoverLimit:

@@ -189,14 +189,14 @@ func (d sourceArbiter) considerMain(next MemberID) {
 		t := d.c.Member(next)
 		switch {
 		case next == d.in.Self.Name:
-			d.answer(AnswerRefused, "it is the main standby already")
+			d.answer(AnswerRefused, "the target is already the main standby")
 		case (fitness{purpose: toRelieveMain, force: q.Force}).judge(d.c, t) != ReasonEligible:
-			d.answer(AnswerRefused, "no other member can be the main standby now")
+			d.answer(AnswerRefused, "no other member can become the main standby now")
 		default:
 			d.giveMain(next, false)
 		}
 	default:
-		d.answer(AnswerRefused, "this is a standby cluster already")
+		d.answer(AnswerRefused, "this is already a standby cluster")
 	}
 }
 
@@ -251,15 +251,15 @@ func (d sourceArbiter) lacks(q *Request) string {
 	need := max(q.UpTo, d.c.Following.needs(o.Timeline))
 	switch {
 	case far.Timeline > o.Timeline:
-		return fmt.Sprintf("%s is on timeline %d, and the WAL here on %d: this cluster has to follow the primary there first", far.Address, far.Timeline, o.Timeline)
+		return fmt.Sprintf("%s is on timeline %d, but this cluster's WAL is on timeline %d; this cluster must first follow the primary there", far.Address, far.Timeline, o.Timeline)
 	case o.LSN < need:
-		return fmt.Sprintf("the WAL ends at %s and has to reach %s", o.LSN, need)
+		return fmt.Sprintf("the WAL ends at %s but must reach %s", o.LSN, need)
 	case far.Timeline == o.Timeline && far.LSN > o.LSN:
-		return fmt.Sprintf("%s has WAL up to %s, and here it ends at %s", far.Address, far.LSN, o.LSN)
+		return fmt.Sprintf("%s has WAL up to %s, but this cluster's WAL ends at %s", far.Address, far.LSN, o.LSN)
 	case d.c.Following.forked(q.UpTo, o.Timeline):
-		return fmt.Sprintf("the WAL of %s ended at %s, before this cluster's own at %s: it has diverged; follow its primary first, or give its rows up by force", d.c.Following.Cluster, q.UpTo, need)
+		return fmt.Sprintf("the WAL of %s ended at %s, before this cluster's own at %s, so the two have diverged; follow its primary first, or use force to discard its writes", d.c.Following.Cluster, q.UpTo, need)
 	case q.UpTo != 0 && need.Behind(o.LSN) > logPage:
-		return fmt.Sprintf("the WAL here goes on after %s, where that of %s ended: it has diverged", need, d.c.Following.Cluster)
+		return fmt.Sprintf("this cluster's WAL continues past %s, where the WAL of %s ended, so the two have diverged", need, d.c.Following.Cluster)
 	}
 	return ""
 }
@@ -390,7 +390,7 @@ func (d sourceArbiter) takeMain() {
 func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 	s := &d.m.Source
 	if q.Kind != RequestFollow || q.Source == nil {
-		d.answer(AnswerRefused, "this is no standby cluster")
+		d.answer(AnswerRefused, "this is not a standby cluster")
 		return
 	}
 	if !d.in.Self.CanSeek {
@@ -411,7 +411,7 @@ func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 	why, o := "", &d.in.View.Obs
 	switch {
 	case s.Alien:
-		d.answer(AnswerRefused, "the servers of "+q.Source.Cluster+" have another database")
+		d.answer(AnswerRefused, "the servers of "+q.Source.Cluster+" hold a different database")
 		return
 	case q.Replace && s.Far.Address == "":
 		why = "no server of " + q.Source.Cluster + " answers or accepts the login; with openGauss, its members need this cluster in replication.otherCluster"
@@ -421,7 +421,7 @@ func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 	case s.Far.Address == "":
 		why = "no server of " + q.Source.Cluster + " answers"
 	case s.Best.Writable:
-		d.refuseForWrites(fmt.Sprintf("%s at %s accepts writes already: WAL of this cluster that it lacks would be lost; use force to accept that", q.Source.Cluster, s.Best.Address))
+		d.refuseForWrites(fmt.Sprintf("%s at %s accepts writes already, so any WAL of this cluster that it lacks would be lost; use force to accept that", q.Source.Cluster, s.Best.Address))
 		return
 	case s.Far.LSN.Behind(o.LSN) > handLag:
 		why = fmt.Sprintf("%s is %s behind", q.Source.Cluster, s.Far.LSN.Behind(o.LSN))
@@ -475,7 +475,7 @@ func (d grantArbiter) createStandbyCluster() {
 	d.seek(src.Addresses)
 	if s.Far.Address == "" || !d.storeReady() {
 		if s.LookedAt != 0 {
-			d.setProblem("no server of " + src.Cluster + " answers, and this cluster is to follow it")
+			d.setProblem("no server of " + src.Cluster + " answers; this cluster is configured to follow it")
 		}
 		return
 	}

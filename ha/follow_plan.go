@@ -16,7 +16,7 @@ import (
 func (p *Plan) planFollow(c *Cluster) {
 	o, lead := &p.Order, c.Grant.Holder
 	if o.Source == nil {
-		p.Refused = "no source is named"
+		p.Refused = "no source cluster was specified"
 		return
 	}
 	if err := o.Source.Validate(); err != nil && !(o.Hold && len(o.Source.Addresses) == 0 && validName(o.Source.Cluster)) {
@@ -29,52 +29,52 @@ func (p *Plan) planFollow(c *Cluster) {
 	name := o.Source.Cluster
 	switch {
 	case c.Settings.Arbitration == ArbitrationDCF:
-		p.Refused = "the database of this cluster elects, and follows no other cluster"
+		p.Refused = "a DCF cluster elects its own leader and cannot follow another cluster"
 	case c.Settings.Arbitration == ArbitrationStorage && c.againstTurn(o) != "":
 		p.Refused = c.againstTurn(o)
 	case c.Settings.Arbitration == ArbitrationStorage && c.FollowingRev == 0:
 		p.Steps = []string{
-			fmt.Sprintf("%s looks at the servers of %s: they must have this database, and none may accept writes", lead, name),
-			"all others stop their servers",
+			fmt.Sprintf("%s checks the servers of %s: they must hold this database, and none may accept writes", lead, name),
+			"all other members stop their servers",
 			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on", lead),
-			"all servers are started as those of a standby cluster",
+			"all servers are restarted as a standby cluster",
 		}
-		p.Risk = "no writes anywhere until " + name + " is promoted"
+		p.Risk = "neither cluster can accept writes until " + name + " is promoted"
 	case o.Hold:
 		p.planHold(c)
 	case c.FollowingRev != 0 && c.Following.Rival.Address != "" && !o.Force:
-		p.refuse("this cluster is superseded, and what it wrote that %s lacks is thrown away when it follows: use force to accept that", name)
+		p.refuse("this cluster is superseded, and following discards its writes that %s lacks; use force to accept that", name)
 	case c.FollowingRev != 0 && c.Following.held():
-		p.Steps = []string{fmt.Sprintf("the main standby looks for its upstream at %v, which is %s", o.Source.Addresses, name)}
-		p.Risk = "WAL of this cluster that " + name + " lacks is thrown away"
+		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s", o.Source.Addresses, name)}
+		p.Risk = "WAL of this cluster that " + name + " lacks is discarded"
 	case c.FollowingRev != 0:
-		p.Steps = []string{fmt.Sprintf("the main standby looks for its upstream at %v, which is %s, instead of %v", o.Source.Addresses, name, c.Following.Addresses)}
+		p.Steps = []string{fmt.Sprintf("the main standby connects to %v, which is cluster %s, instead of %v", o.Source.Addresses, name, c.Following.Addresses)}
 		p.Risk = "members with WAL that " + name + " lacks are rewound or copied"
 	case c.GrantRev == 0 && !o.Force:
-		p.Refused = "there is no primary that could stop"
+		p.Refused = "there is no primary to stop"
 	case c.GrantRev == 0:
 		p.Steps = []string{nobodyElected, "the member with the most WAL becomes main standby and streams from " + name}
 		p.Risk = "WAL of this cluster that " + name + " lacks is lost" + mayWriteOn(c)
 	default:
 		p.Steps = []string{
-			fmt.Sprintf("%s looks at the servers of %s: they must have this database, and almost all WAL", lead, name),
-			fmt.Sprintf("%s writes a checkpoint while writes go on", lead),
+			fmt.Sprintf("%s checks the servers of %s: they must hold this database, and almost all of its WAL", lead, name),
+			fmt.Sprintf("%s writes a checkpoint while writes continue", lead),
 			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on", lead),
 			fmt.Sprintf("%s becomes main standby and streams from the primary of %s as soon as there is one; the others stream from %s", lead, name, lead),
 		}
 		if o.Replace {
-			p.Steps[0] = fmt.Sprintf("%s looks at the servers of %s: one has to accept writes", lead, name)
-			p.Steps = append(p.Steps, "all members copy the data of "+name+" if that is another database")
-			p.Risk = "if " + name + " has another database, all data of this cluster are lost"
+			p.Steps[0] = fmt.Sprintf("%s checks the servers of %s: one of them must accept writes", lead, name)
+			p.Steps = append(p.Steps, "all members copy the data of "+name+" if it holds a different database")
+			p.Risk = "if " + name + " holds a different database, all data of this cluster is lost"
 			return
 		}
-		if p.Risk = "no writes anywhere until " + name + " is promoted"; o.Force {
+		if p.Risk = "neither cluster can accept writes until " + name + " is promoted"; o.Force {
 			p.Risk += "; WAL of this cluster that " + name + " lacks is lost"
 		}
 	}
 }
 
-const nobodyElected = "nobody is elected any more; a server that accepts writes is stopped by its manager as soon as that runs"
+const nobodyElected = "no more elections are held; a server that accepts writes is stopped as soon as its manager is running"
 
 // mayWriteOn returns a warning if the last primary may accept writes although the grant is free. In
 // quorum mode, or with pledges, it does so until its manager learns of the change.
@@ -82,27 +82,27 @@ func mayWriteOn(c *Cluster) string {
 	if !needsPromises(c) && (c.Reign.FailSafe == nil || c.Reign.Released) {
 		return ""
 	}
-	return fmt.Sprintf("; %s may accept writes until its manager reads of this", c.Reign.Holder)
+	return fmt.Sprintf("; %s may accept writes until its manager sees this change", c.Reign.Holder)
 }
 
 // planHold plans stopping all writes without following a source.
 func (p *Plan) planHold(c *Cluster) {
 	switch lead := c.Grant.Holder; {
 	case c.FollowingRev != 0 && c.Following.held():
-		p.Refused = "this cluster follows nobody already, and accepts no writes"
+		p.Refused = "this cluster already follows no other cluster and accepts no writes"
 	case c.FollowingRev != 0:
 		p.Steps = []string{"the main standby detaches from " + c.Following.Cluster + "; no server accepts writes"}
 	case c.GrantRev == 0 && mayWriteOn(c) != "" && !p.Order.Force:
-		p.Refused = "there is no primary that could stop" + mayWriteOn(c)
+		p.Refused = "there is no primary to stop" + mayWriteOn(c)
 	case c.GrantRev == 0:
 		p.Steps = []string{nobodyElected}
 		p.Risk = strings.TrimPrefix(mayWriteOn(c), "; ")
 	default:
 		p.Steps = []string{
-			fmt.Sprintf("%s writes a checkpoint while writes go on", lead),
-			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on, and its data stays as it is", lead),
+			fmt.Sprintf("%s writes a checkpoint while writes continue", lead),
+			fmt.Sprintf("%s shuts its server down cleanly; this cluster accepts no writes from then on, and keeps its data", lead),
 		}
-		p.Risk = "no writes anywhere until " + p.Order.Source.Cluster + " or this cluster is promoted"
+		p.Risk = "neither cluster can accept writes until " + p.Order.Source.Cluster + " or this cluster is promoted"
 	}
 }
 
@@ -113,10 +113,10 @@ func (p *Plan) planPromoteCluster(c *Cluster) {
 	storage := c.Settings.Arbitration == ArbitrationStorage
 	switch {
 	case r == nil:
-		p.Refused = "this is no standby cluster"
+		p.Refused = "this is not a standby cluster"
 		return
 	case !o.SourceStopped && !o.Force:
-		p.Refused = fmt.Sprintf("if %s still accepts writes, there are two databases: confirm that it is stopped (SourceStopped), or use force", r.Cluster)
+		p.Refused = fmt.Sprintf("if %s still accepts writes, the two clusters will diverge: confirm that it is stopped (SourceStopped), or use force", r.Cluster)
 		return
 	case r.Main == "":
 		p.Refused = "there is no main standby"
@@ -134,30 +134,30 @@ func (p *Plan) planPromoteCluster(c *Cluster) {
 		p.Loss = Loss{Kind: LossSafe}
 	}
 	if need > r.Has && !o.Force {
-		p.Steps = append(p.Steps, fmt.Sprintf("%s waits until it has all WAL up to %s, at most %v", r.Main, need, c.Settings.WithDefaults().SwitchoverLimit))
+		p.Steps = append(p.Steps, fmt.Sprintf("%s waits until it has all WAL up to %s, for at most %v", r.Main, need, c.Settings.WithDefaults().SwitchoverLimit))
 	}
 	if storage {
 		p.Steps = append(p.Steps,
-			fmt.Sprintf("%s looks once more at the servers of %s", r.Main, r.Cluster),
-			"all servers are stopped, and this cluster ceases to follow the other",
-			"they are started as those of a primary cluster; where a storage array copies the WAL, it has to be writable here by then")
+			fmt.Sprintf("%s checks the servers of %s once more", r.Main, r.Cluster),
+			"all servers are stopped, and this cluster stops following the other",
+			"the servers are restarted as a primary cluster; if a storage array replicates the WAL, the local volume must be writable by then")
 	} else {
 		p.Steps = append(p.Steps,
-			fmt.Sprintf("%s looks once more at the servers of %s, and fetches what a standby there has", r.Main, r.Cluster),
-			fmt.Sprintf("%s takes the grant of term %d, and in the same step this cluster ceases to follow the other", r.Main, c.Reign.Term+1),
+			fmt.Sprintf("%s checks the servers of %s once more, and fetches any missing WAL from a standby there", r.Main, r.Cluster),
+			fmt.Sprintf("%s acquires the leader lock for term %d, and in the same step this cluster stops following the other", r.Main, c.Reign.Term+1),
 			fmt.Sprintf("%s is promoted; the other members follow it", r.Main))
 	}
 	switch {
 	case gaveUp:
-		p.Risk = fmt.Sprintf("%s has the WAL of %s: what this cluster acknowledged after that one was promoted is lost", r.Main, r.Cluster)
+		p.Risk = fmt.Sprintf("%s has the WAL of %s: writes that this cluster acknowledged after the other was promoted are lost", r.Main, r.Cluster)
 	case p.Loss.Kind != LossSafe:
 		p.Risk = fmt.Sprintf("writes that %s acknowledged and %s has not received are lost: %s", r.Cluster, r.Main, p.Loss)
 	}
 	if r.Rival.Address != "" && !gaveUp {
-		p.Risk = joinRisk(p.Risk, fmt.Sprintf("%s was promoted in the place of this cluster: what it wrote since then is lost, and it stops when it sees this one", r.Cluster))
+		p.Risk = joinRisk(p.Risk, fmt.Sprintf("%s was promoted to replace this cluster: its writes since then are lost, and it stops when it detects this promotion", r.Cluster))
 	}
 	if o.Force && !o.SourceStopped {
-		p.Risk = joinRisk(p.Risk, fmt.Sprintf("if a server of %s accepts writes, there are two databases, and one of the two is lost", r.Cluster))
+		p.Risk = joinRisk(p.Risk, fmt.Sprintf("if a server of %s accepts writes, the two clusters will diverge, and the writes of one of them will be lost", r.Cluster))
 	}
 }
 
@@ -206,7 +206,7 @@ func (p *Plan) atOnce(c *Cluster) bool {
 func (p *Plan) planMain(c *Cluster) {
 	o := &p.Order
 	if !o.At.IsZero() {
-		p.Refused = "in a standby cluster switchovers are not scheduled: a change of the main standby interrupts no writes"
+		p.Refused = "a standby cluster does not schedule switchovers, because changing the main standby interrupts no writes"
 		return
 	}
 	for _, name := range mainOrder(c) {
@@ -216,16 +216,16 @@ func (p *Plan) planMain(c *Cluster) {
 		}
 	}
 	if p.Target == "" {
-		p.Refused = "no other member can be the main standby now"
+		p.Refused = "no other member can become the main standby now"
 		if o.To != "" && o.To == c.Grant.Holder {
 			p.Refused = string(o.To) + ": is the main standby"
 		} else if o.To != "" {
-			p.Refused = string(o.To) + ": cannot be the main standby now"
+			p.Refused = string(o.To) + ": cannot become the main standby now"
 		}
 		return
 	}
 	p.Steps = []string{
-		"the grant is given back; no server stops",
-		fmt.Sprintf("%s takes the grant of term %d and streams from %s; the others stream from it", p.Target, c.Reign.Term+1, c.Following.Cluster),
+		"the main standby releases the leader lock; no server stops",
+		fmt.Sprintf("%s acquires the leader lock for term %d and streams from %s; the other members stream from it", p.Target, c.Reign.Term+1, c.Following.Cluster),
 	}
 }

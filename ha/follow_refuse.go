@@ -23,13 +23,13 @@ func (a *Admin) RefuseHandOver(ctx context.Context, end LSN) error {
 		}
 		switch {
 		case c.FollowingRev == 0:
-			return &RefusedError{Order: OrderPromoteCluster, Why: a.cluster + " is no standby cluster: it may have been promoted"}
+			return &RefusedError{Order: OrderPromoteCluster, Why: a.cluster + " is not a standby cluster; it may have been promoted"}
 		case c.RequestRev != 0:
 			if _, err := a.waitFor(ctx, func(c *Cluster) bool { return c.RequestRev == 0 }); err != nil {
 				return err
 			}
 			if ctx.Err() != nil {
-				return fmt.Errorf("ha: refuse to take over: a %s is under way: %w", c.Request.Kind, context.Cause(ctx))
+				return fmt.Errorf("ha: refuse to take over: a %s is in progress: %w", c.Request.Kind, context.Cause(ctx))
 			}
 			continue
 		case c.Following.Refused == end:
@@ -55,5 +55,5 @@ func (f *Following) refusesHandOver(o *Order) string {
 	if o.UpTo == 0 || o.UpTo != f.Refused || o.Force {
 		return ""
 	}
-	return fmt.Sprintf("this cluster has given its word not to take over from %s at %s, which may accept writes again", f.Cluster, o.UpTo)
+	return fmt.Sprintf("this cluster has permanently rejected the switchover from %s at %s, which may accept writes again", f.Cluster, o.UpTo)
 }

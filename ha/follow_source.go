@@ -32,7 +32,7 @@ func (s *Source) Validate() error {
 		errs = append(errs, fmt.Errorf("source: Cluster %w", MemberID(s.Cluster).Validate()))
 	}
 	if len(s.Addresses) == 0 || len(s.Addresses) > maxSources {
-		errs = append(errs, fmt.Errorf("source: Addresses: %d of them, want 1 to %d", len(s.Addresses), maxSources))
+		errs = append(errs, fmt.Errorf("source: Addresses: got %d, want 1 to %d", len(s.Addresses), maxSources))
 	}
 	for i, a := range s.Addresses {
 		host, port, err := net.SplitHostPort(a)
@@ -42,7 +42,7 @@ func (s *Source) Validate() error {
 		case err != nil || host == "" || !validPort:
 			errs = append(errs, fmt.Errorf("source: Addresses: %q: want host:port", a))
 		case slices.Contains(s.Addresses[:i], a):
-			errs = append(errs, fmt.Errorf("source: Addresses: %q: named twice", a))
+			errs = append(errs, fmt.Errorf("source: Addresses: %q: listed twice", a))
 		}
 	}
 	return errors.Join(errs...)

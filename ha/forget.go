@@ -93,7 +93,7 @@ func (k Keys) salvage(s dcs.Snapshot) *Cluster {
 // leftovers reads all of the cluster's records.
 func (a *Admin) leftovers(ctx context.Context) (dcs.Snapshot, error) {
 	if !validName(a.cluster) { // an invalid name could match other clusters' keys
-		return dcs.Snapshot{}, &RefusedError{Order: OrderForget, Why: fmt.Sprintf("%q is no name of a cluster", a.cluster)}
+		return dcs.Snapshot{}, &RefusedError{Order: OrderForget, Why: fmt.Sprintf("%q is not a valid cluster name", a.cluster)}
 	}
 	s, err := a.store.Load(ctx, a.keys.all())
 	if err != nil {
@@ -126,7 +126,7 @@ func forgetPlan(k Keys, s dcs.Snapshot, o Order) Plan {
 	case len(s.Entries) == 0:
 		p.Steps, p.Refused = nil, fmt.Sprintf("the store has no cluster %q", k.cluster)
 	case p.Refused == "" && leased >= 0:
-		p.Refused = fmt.Sprintf("%s is in use until its lease ends", s.Entries[leased].Key)
+		p.Refused = fmt.Sprintf("%s is in use until its lease expires", s.Entries[leased].Key)
 	}
 	return p
 }
@@ -151,24 +151,24 @@ func (p *Plan) planForget(c *Cluster) {
 	}
 	p.Steps = []string{
 		fmt.Sprintf("delete all records of %s in the store: members (%s), settings, history up to term %d", p.Cluster, strings.Join(all, ", "), c.Reign.Term),
-		"leave the members' servers and data as they are",
+		"leave the members' servers and data unchanged",
 	}
 	if r := &c.Reign; r.Term != 0 && !r.Released {
 		p.Risk = fmt.Sprintf("%s, the last primary, did not shut down cleanly: make sure that its server is not running", r.Holder)
 	}
 	if id := c.Identity.SystemID; id != "" {
-		p.Risk = strings.TrimPrefix(fmt.Sprintf("%s; to keep the data of database %s, start %s first, and alone: the store will not know any more who has the newest", p.Risk, id, c.Reign.Holder), "; ")
+		p.Risk = strings.TrimPrefix(fmt.Sprintf("%s; to keep the data of database %s, start %s before any other member: the store will no longer know which member has the newest data", p.Risk, id, c.Reign.Holder), "; ")
 	}
 	if m := memberWithOtherDatabase(c); m != nil {
 		p.Risk += fmt.Sprintf(". To keep database %s of %s instead, move the data directory of %s away and start it last", m.Status.SystemID, m.Name, c.Reign.Holder)
 	}
 	switch {
 	case len(live) > 0:
-		p.Refused = fmt.Sprintf("managers of %s are running; close them first", strings.Join(live, ", "))
+		p.Refused = fmt.Sprintf("managers of %s are running; stop them first", strings.Join(live, ", "))
 	case c.GrantRev != 0:
-		p.Refused = string(c.Grant.Holder) + ": holds the grant until its lease runs out"
+		p.Refused = string(c.Grant.Holder) + ": holds the leader lock until its lease expires"
 	case p.Order.Confirm != p.Cluster:
-		p.Refused = fmt.Sprintf("to confirm, give the cluster's name: it is %q, not %q", p.Cluster, p.Order.Confirm)
+		p.Refused = fmt.Sprintf("to confirm, enter the cluster's name: it is %q, not %q", p.Cluster, p.Order.Confirm)
 	}
 }
 
@@ -239,7 +239,7 @@ func (a *Admin) sweep(ctx context.Context, read, gone dcs.Revision) error {
 		switch {
 		case len(old) == 0 && len(early) > 0:
 			return &RefusedError{Order: OrderForget, Failed: true, Why: fmt.Sprintf(
-				"the records are deleted, but managers that started at that moment still use them: restart that of %s", strings.Join(early, ", "))}
+				"the records were deleted, but managers that started at that moment still use them; restart the manager of %s", strings.Join(early, ", "))}
 		case len(old) == 0:
 			return nil
 		}
@@ -312,13 +312,13 @@ func (p *Plan) undo(c *Cluster) {
 		if ch := &c.Changes[i]; ch.ID == p.Order.Undo {
 			before := ch.Before
 			p.Order.Settings = &before
-			p.Steps = []string{fmt.Sprintf("put back what was before change %d of %s", ch.ID, ch.By)}
+			p.Steps = []string{fmt.Sprintf("restore the settings from before change %d of %s", ch.ID, ch.By)}
 			return
 		}
 	}
-	p.Refused = fmt.Sprintf("change %d is not on record", p.Order.Undo)
+	p.Refused = fmt.Sprintf("change %d is not in the history", p.Order.Undo)
 	if n := len(c.Changes); n > 0 {
-		p.Refused += fmt.Sprintf("; there are %d to %d", c.Changes[0].ID, c.Changes[n-1].ID)
+		p.Refused += fmt.Sprintf("; the history has changes %d to %d", c.Changes[0].ID, c.Changes[n-1].ID)
 	}
 }
 

@@ -202,8 +202,8 @@ func TestForgetMeetsANodeThatStarts(t *testing.T) {
 		member string
 		want   string
 	}{
-		{1, "m1", "close them first"}, // nothing was deleted, and the second plan sees it
-		{1, "m9", "restart that of m9"},
+		{1, "m1", "stop them first"}, // nothing was deleted, and the second plan sees it
+		{1, "m9", "restart the manager of m9"},
 		{2, "m1", ""}, // of the new cluster
 		{2, "m9", ""},
 	} {

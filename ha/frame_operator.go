@@ -190,11 +190,11 @@ func (d *decider) considerScheduled() {
 	}
 	switch {
 	case d.passed(q.NotBefore, ScheduleGrace):
-		d.endScheduled(AnswerRefused, "void: it could not be carried out within "+ScheduleGrace.String()+" of its time")
+		d.endScheduled(AnswerRefused, "expired: it could not be executed within "+ScheduleGrace.String()+" of its scheduled time")
 	case d.c.Paused():
 		d.endScheduled(AnswerRefused, "paused by "+d.c.Pause.By+": "+d.c.Pause.Reason)
 	case q.To == me:
-		d.endScheduled(AnswerDone, string(me)+" is the primary already")
+		d.endScheduled(AnswerDone, string(me)+" is already the primary")
 	case d.c.RequestRev == 0:
 		d.makeDue()
 	}

@@ -56,15 +56,15 @@ func (d *decider) considerJob() {
 	restartNotBegun := j.Step == JobSeen && q.Kind == OrderRestart
 	switch {
 	case q.Instance != d.in.Self.Instance:
-		d.reply(me, AnswerFailed, "the member's manager was restarted meanwhile")
+		d.reply(me, AnswerFailed, "the member's manager was restarted during the request")
 	case d.now >= end && restartNotBegun && !q.Force && d.arriving():
 		d.reply(me, AnswerRefused, fmt.Sprintf("for %v it has not replayed the WAL with the primary's lower settings, so a restart would change nothing", q.limit()))
 	case d.now >= end && j.Step == JobSeen:
-		d.reply(me, AnswerRefused, fmt.Sprintf("it could not begin within %v: the primary was changing, or the server was busy", q.limit()))
+		d.reply(me, AnswerRefused, fmt.Sprintf("the request could not start within %v: the primary was changing, or the server was busy", q.limit()))
 	case d.now >= end && j.Step == JobBegun && q.Kind == OrderRestart:
-		d.reply(me, AnswerFailed, fmt.Sprintf("its server did not stop within %v; it is started again as soon as it has stopped", q.limit()))
+		d.reply(me, AnswerFailed, fmt.Sprintf("its server did not stop within %v; it will be restarted as soon as it has stopped", q.limit()))
 	case d.now >= end:
-		d.reply(me, AnswerFailed, fmt.Sprintf("not done within %v", q.limit()))
+		d.reply(me, AnswerFailed, fmt.Sprintf("not completed within %v", q.limit()))
 	case d.m.State == StateFenced && !d.forcesReinit(q):
 		d.reply(me, AnswerRefused, ReasonForeign.String())
 	case q.Kind == OrderRestart:
@@ -72,7 +72,7 @@ func (d *decider) considerJob() {
 	case q.Kind == OrderReinit:
 		d.jobReinit(me)
 	default:
-		d.reply(me, AnswerRefused, "this version of the manager does not know the order")
+		d.reply(me, AnswerRefused, "this version of the manager does not support the request")
 	}
 }
 
@@ -92,9 +92,9 @@ func (d *decider) jobRestart(me *Member) {
 		d.reply(me, AnswerRefused, ReasonIsPrimary.String())
 	case m.State != StateStandby && m.State != StatePrimary:
 	case m.Job.Step != JobSeen && m.Job.As != m.State && m.Job.Why != "":
-		d.reply(me, AnswerFailed, fmt.Sprintf("its server did not start again, and the member is %s now: %s", m.State, m.Job.Why))
+		d.reply(me, AnswerFailed, fmt.Sprintf("its server did not restart, and the member's state is now %s: %s", m.State, m.Job.Why))
 	case m.Job.Step != JobSeen && m.Job.As != m.State:
-		d.reply(me, AnswerFailed, fmt.Sprintf("the member is %s now", m.State))
+		d.reply(me, AnswerFailed, fmt.Sprintf("the member's state is now %s", m.State))
 	case m.Job.Step == JobBegun && !m.Stopped:
 		d.stopForRestart(q)
 	case m.Job.Step == JobBegun:
@@ -107,7 +107,7 @@ func (d *decider) jobRestart(me *Member) {
 		d.reply(me, AnswerRefused, ReasonIsPrimary.String())
 	case !q.Force && d.fresh() && d.arriving():
 	case d.serverResponds() && !q.Force && !o.PendingRestart:
-		d.reply(me, AnswerRefused, "no changed setting waits for a restart")
+		d.reply(me, AnswerRefused, "no changed setting requires a restart")
 	case !d.engineReady() || !o.Running || !d.primaryIsSteady():
 	case d.needsCheckpoint(q):
 		d.checkpoint(q)
@@ -137,10 +137,10 @@ func (d *decider) jobReinit(me *Member) {
 	case m.Job.Why != "":
 		d.reply(me, AnswerFailed, m.Job.Why)
 	case d.outlived(me):
-		d.reply(me, AnswerFailed, "a new term began before its data was deleted: give the order again")
+		d.reply(me, AnswerFailed, "a new term began before its data was deleted; repeat the request")
 	case m.Job.Step != JobSeen || !d.primaryIsSteady():
 	case !me.Order.Force && !spared(d.c, me.Name):
-		d.reply(me, AnswerRefused, "no other standby has everything that was confirmed: it is the last copy besides the primary's")
+		d.reply(me, AnswerRefused, "no other standby has all acknowledged writes, so this is the only copy besides the primary's")
 	default:
 		m.Job.Step, m.Job.Term = JobBegun, d.c.Reign.Term
 	}
@@ -221,7 +221,7 @@ func (d *decider) stopForRestart(q *MemberOrder) {
 		d.order(Action{Kind: ActStop, Stop: StopFast, Limit: end.Sub(d.now)})
 	}
 	if o := &d.in.View.Obs; d.in.View.ObsBegan >= m.Flights[LaneStop].Begun && o.Running && !o.Answers {
-		d.setProblem(fmt.Sprintf("its server writes a checkpoint before the restart that %s has ordered", q.By))
+		d.setProblem(fmt.Sprintf("its server is writing a checkpoint before the restart that %s requested", q.By))
 	}
 }
 

@@ -55,7 +55,7 @@ func (d *decider) openSession() {
 	cond := dcs.Cond{Key: d.keys().session(s.Name)}
 	if me := d.c.Member(s.Name); me != nil && me.Alive() {
 		if me.Session.Instance != s.Instance && (s.Claim == "" || me.Session.Claim != s.Claim) {
-			d.setProblem("another manager runs under this member's name")
+			d.setProblem("another manager is running under this member's name")
 			return
 		}
 		cond.Modified = me.SessionRev

@@ -113,9 +113,9 @@ func (c *Cluster) successors() (all []Successor, why string) {
 		case !m.Known && c.Reign.FailSafe != nil && m.Name != c.Reign.Holder:
 			continue // a new member is not a candidate until it has published its status
 		case m.Status.Peer == "" && len(c.Members) > 1:
-			return nil, "the manager of " + string(m.Name) + " cannot be asked by the others"
+			return nil, "the manager of " + string(m.Name) + " cannot be contacted by the other members"
 		case s.Claim == "":
-			return nil, "nobody knows which data directory " + string(m.Name) + " has"
+			return nil, "the data directory of " + string(m.Name) + " is unknown"
 		}
 		all = append(all, s)
 	}
@@ -378,15 +378,15 @@ func (d *decider) againstPledge(q *PledgeRequest) string {
 	case q.Claim == "" || q.Claim != s.Claim:
 		return "this manager of " + string(s.Name) + " has another data directory"
 	case q.For <= 0 || time.Duration(q.For) > MaxTTL, r.FailSafe != nil && q.For > r.FailSafe.For:
-		return "it is asked for too long"
+		return "the requested period is too long"
 	case r.Term > q.Term, r.Term == q.Term && (r.Released || r.Holder != q.Holder || r.Instance != q.Instance):
 		return "term " + q.Term.String() + " of " + string(q.Holder) + " has ended"
 	case d.in.View.Closing, d.in.View.Leaving:
-		return "its manager is ending"
+		return "its manager is shutting down"
 	case d.c.GrantRev == 0 && d.c.RequestRev != 0 && d.c.Request.Kind != RequestFollow:
-		return "an operator wants another primary"
+		return "an operator has requested another primary"
 	case d.m.GrantRev != 0, d.grantMine(), d.flying(ActAcquire):
-		return "it takes the grant itself"
+		return "it is acquiring the leader lock itself"
 	case !d.in.View.ObsKnown, d.mayWrite():
 		return "its server may accept writes"
 	}

@@ -89,7 +89,7 @@ func (d grantArbiter) giveUpRequest(e elector) {
 	why := "no member may be promoted"
 	for _, v := range d.election.Verdicts {
 		if v.Member == d.c.Request.To {
-			why = string(v.Member) + ": " + v.Reason.String()
+			why = string(v.Member) + ": " + v.Reason.Description()
 		}
 	}
 	d.answer(AnswerRefused, why)
@@ -187,7 +187,7 @@ func (d grantArbiter) dutyPromoting() {
 	case !o.Running && (m.Resumed || d.begun()) && o.Role == RolePrimary:
 		d.order(Action{Kind: ActStart, Mode: StartPrimary, Term: m.Term, Sync: sync, Limit: d.set.PromoteLimit})
 	case !o.Running && m.Tries >= promotionTries, o.Answers && d.begun():
-		d.failPromotion("its server has ended in each promotion: look at its log")
+		d.failPromotion("its server exited during every promotion attempt; check the server's log")
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Limit: d.set.PromoteLimit})
 	case o.Answers && o.Recovering && m.Reached != (Reached{}) && m.Touched:

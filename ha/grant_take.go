@@ -239,7 +239,7 @@ func (d grantArbiter) recordReign(rely bool) {
 		if q.To != "" && q.To != r.Holder {
 			a.Code, a.Why = AnswerFailed, string(q.To)+" did not become primary"
 		} else if q.Kind == RequestSwitchover && r.Cause == causeFailover {
-			a.Code, a.Why = AnswerFailed, string(r.Holder)+" took over by a failover, without the end of the WAL of "+string(r.predecessor())
+			a.Code, a.Why = AnswerFailed, string(r.Holder)+" took over in a failover, without the last WAL of "+string(r.predecessor())
 		} else if q.Kind == RequestFollow {
 			a.Code, a.Why = AnswerFailed, string(r.predecessor())+" did not shut down cleanly; "+string(r.Holder)+" stays primary"
 		}

@@ -22,7 +22,7 @@ func (d groupArbiter) dutyMinority() {
 		return
 	}
 	if d.otherDatabase() {
-		d.groupProblem("was to decide alone, but now has the data of another database: order another survivor")
+		d.groupProblem("was chosen to run in minority mode, but now holds a different database; choose another survivor")
 		return
 	}
 	if !o.Running {
@@ -134,7 +134,7 @@ func (d groupArbiter) goOnAlone(r *Minority, majority bool) {
 			d.commitMinority(r, &Answer{ID: r.ID, Code: AnswerDone, Term: d.c.Reign.Term, Primary: d.in.Self.Name})
 		}
 	case majority:
-		d.groupProblem("the group has a leader although all other servers were said to be stopped: find the one that still runs")
+		d.groupProblem("the group has a leader although all other servers were declared stopped; find the one that is still running")
 	default:
 		d.setMode(RunMinority, r.Votes)
 	}
@@ -276,7 +276,7 @@ func (d groupArbiter) passTurn(r Minority, may func(*Member) bool) {
 		missing := unproven(d.c, &r)
 		switch {
 		case !d.mayCopyOver(&r, m):
-			d.groupProblem(string(m.Name) + " has data of this database that was not copied from the leader: empty its data directory if nobody needs it, and it is copied")
+			d.groupProblem(string(m.Name) + " has data of this database that was not copied from the leader; if that data is not needed, empty its data directory to start the copy")
 		case r.Step < MinorityDone && len(missing) > 0:
 			d.groupProblem("these servers are not known to be stopped: " + names(missing))
 		default:
@@ -365,7 +365,7 @@ func (d groupArbiter) dutyHeld() {
 	if r.Step == MinorityDone || r.Founding {
 		d.groupProblem("its server is kept stopped until its data has been copied from the leader")
 	} else {
-		d.groupProblem("its server is kept stopped because " + string(r.Survivor) + " decides alone")
+		d.groupProblem("its server is kept stopped because " + string(r.Survivor) + " runs in minority mode")
 	}
 	d.dropGrant()
 	if s := d.c.Member(r.Survivor); r.Step == MinorityHold && (s == nil || !s.Alive()) {
@@ -424,7 +424,7 @@ func (d groupArbiter) foundAlone(r Minority, g *Group) string {
 	case g.Majority && g.Leader != 0, d.hasCopy(d.c.Identity.SystemID) != "":
 		d.commitMinority(nil, nil)
 	case d.now < wait:
-		return "waits for other members that have the database already"
+		return "is waiting for other members that already have the database"
 	case g.Alone == 0:
 		return "cannot set up the group: it has no vote, or cannot be elected"
 	default:

@@ -62,7 +62,7 @@ func TestGroupChangePlans(t *testing.T) {
 	}{
 		"joins":                        {headed(3), join, ""},
 		"joins as logger":              {headed(3), with(join, func(c *ha.GroupChange) { c.Role = ha.GroupLogger }), ""},
-		"joins with a vote":            {headed(3), with(join, func(c *ha.GroupChange) { c.Role = ha.GroupFollower }), "cannot lead: a node joins without a vote"},
+		"joins with a vote":            {headed(3), with(join, func(c *ha.GroupChange) { c.Role = ha.GroupFollower }), "cannot lead: a node must join without a vote"},
 		"joins nowhere":                {headed(3), with(join, func(c *ha.GroupChange) { c.Address = "db9:7000" }), "settings: address \"db9:7000\""},
 		"joins under a number in use":  {headed(3), with(join, func(c *ha.GroupChange) { c.Node = 2 }), "settings: node number 2 belongs to m2"},
 		"joins under no number":        {headed(3), with(join, func(c *ha.GroupChange) { c.Node = 0 }), "settings: node 0"},
@@ -80,7 +80,7 @@ func TestGroupChangePlans(t *testing.T) {
 		"gets a vote beside dead ones": {headed(5, voteless("m5"), gone("m3"), gone("m4")), role("m5", ha.GroupFollower), ""},
 		"gets a vote too early": {headed(4, voteless("m4"), func(c *ha.Cluster) { c.Member("m4").Status.LSN = 0x100 }), role("m4", ha.GroupFollower),
 			"less log: m4 is 5242624 B of WAL behind"},
-		"becomes a logger":       {headed(3), role("m2", ha.GroupLogger), "cannot lead: m2: a node cannot become a logger"},
+		"becomes a logger":       {headed(3), role("m2", ha.GroupLogger), "cannot lead: m2: a node cannot change to or from logger"},
 		"the leader's role":      {headed(5), role("m1", ha.GroupPassive), "leader elected: m1 leads"},
 		"no leader":              {headed(3, func(c *ha.Cluster) { c.GrantRev, c.Grant = 0, ha.Grant{} }), leave("m2"), "no primary: the group has no leader"},
 		"while one is alone":     {headed(3, decides("m1", ha.MinorityRebuild)), leave("m2"), "another decides alone: m1"},

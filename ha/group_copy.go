@@ -172,7 +172,7 @@ func (d groupArbiter) setAside() {
 		d.m.forgetStop()
 		d.stop(false)
 	case !d.spareable(m.Mark):
-		d.groupProblem("its data is to be copied again, which waits until a majority without it follows the leader")
+		d.groupProblem("its data must be copied again; waiting until a majority without it follows the leader")
 	}
 }
 

@@ -196,7 +196,7 @@ func (d groupArbiter) dutyGroupStarting() {
 	}
 	switch {
 	case d.in.Self.Shadow:
-		d.setProblem("shadow mode is not for clusters whose database elects its leader: remove Shadow from the configuration")
+		d.setProblem("shadow mode does not support clusters whose database elects its leader; remove Shadow from the configuration")
 	case !d.in.Self.CanElect:
 		d.setProblem("the cluster's settings have Arbitration dcf, which this member's engine does not support")
 	case d.c.Identity.SystemID == "" && d.canFound():
@@ -280,7 +280,7 @@ func (d groupArbiter) recordElected() {
 	case own && d.grantMine():
 		return
 	case !own && r.Elected >= g.Term && !d.restored():
-		d.setProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d: waits until a majority says that it follows", g.Term, r.Holder, r.Elected))
+		d.setProblem(fmt.Sprintf("leads the group in term %d, but %s was elected in term %d; waiting for a majority to confirm that it follows this member", g.Term, r.Holder, r.Elected))
 		return
 	}
 	if !d.storeReady() || !d.leaseSure() {
@@ -377,7 +377,7 @@ func (d groupArbiter) dutyLeading() {
 		return
 	}
 	if d.in.View.Obs.Group.Mode == RunMinority {
-		d.groupProblem("runs in minority mode without an order: make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
+		d.groupProblem("runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
 	}
 	d.callOffByMajority()
 	d.rebuildRest()

@@ -49,10 +49,10 @@ func (d databaseArbiter) considerLead() {
 	case g.NoWhy != "":
 		d.answer(AnswerFailed, g.NoWhy)
 	case g.Asked && late:
-		d.answer(AnswerFailed, "the group did not elect it in time")
+		d.answer(AnswerFailed, "the group did not elect the target in time")
 	case g.Asked:
 	case q.Term != d.c.Reign.Term:
-		d.answer(AnswerRefused, "the primary has changed since the order was given")
+		d.answer(AnswerRefused, "the primary has changed since the request was submitted")
 	case reason == ReasonEligible:
 		d.askToLead()
 	case !reason.waits() || late:
@@ -155,9 +155,9 @@ func (d databaseArbiter) watchRequest() {
 	case q.To == d.in.Self.Name:
 		d.answer(AnswerRefused, refusal(q.To, ReasonIsPrimary))
 	case q.To == "":
-		d.answer(AnswerRefused, "the order names no member")
+		d.answer(AnswerRefused, "the request specifies no member")
 	case d.now >= late:
-		d.answer(AnswerRefused, fmt.Sprintf("the manager of %s did not carry it out in time", q.To))
+		d.answer(AnswerRefused, fmt.Sprintf("the manager of %s did not execute the request in time", q.To))
 	default:
 		d.at(late)
 	}

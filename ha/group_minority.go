@@ -114,7 +114,7 @@ func (d groupArbiter) holdOthers() string {
 		d.at(m.Since.Add(d.set.ElectionWait + d.set.Heartbeat + 1))
 		return "the group has a leader"
 	case g.Alone == 0:
-		d.callOff("it cannot decide alone: it has no vote, cannot be elected, or is a majority by itself")
+		d.callOff("it cannot run in minority mode: it has no vote, cannot be elected, or is a majority by itself")
 	case further != "" && !r.Force:
 		d.callOff(fmt.Sprintf("%s has more WAL", further))
 	case len(missing) == 0:
@@ -210,7 +210,7 @@ func unproven(c *Cluster, r *Minority) []MemberID {
 }
 
 // unknownNode stands for nodes of the group that belong to no member.
-const unknownNode MemberID = "a node of the group that is no member"
+const unknownNode MemberID = "a node of the group that is not a member"
 
 func names(list []MemberID) string {
 	words := make([]string, len(list))

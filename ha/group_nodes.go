@@ -72,7 +72,7 @@ func (d groupArbiter) leadRegroup() {
 	d.observeBy(d.now.Add(d.set.Heartbeat / 10)) // poll faster while a request is waiting
 	switch {
 	case r.Change.isDone(g) && !r.Asked:
-		d.endRegroup(AnswerRefused, fmt.Sprintf("the group has this change of node %d already", r.Change.Node))
+		d.endRegroup(AnswerRefused, fmt.Sprintf("the group has already applied this change of node %d", r.Change.Node))
 		return
 	case r.Change.isDone(g):
 		if m.ChangeIndex == 0 {
@@ -188,7 +188,7 @@ func (d groupArbiter) agree(r Regroup) {
 // refuseChange answers the current request without asking the group, or without asking it again.
 func (d groupArbiter) refuseChange(why string) {
 	if d.c.Regroup.Asked {
-		d.endRegroup(AnswerUncertain, "the group was asked for the change but does not show it; it is not asked again: "+why)
+		d.endRegroup(AnswerUncertain, "the change was requested from the group but has not taken effect, and will not be retried: "+why)
 	} else {
 		d.endRegroup(AnswerRefused, why)
 	}
@@ -256,7 +256,7 @@ func (d groupArbiter) lacksProof() bool {
 	return m.ChangeUnwritten != "" && m.ChangeFrom == 0 && d.fresh() && d.in.View.Obs.Group.Index <= m.ChangeIdle
 }
 
-const noProof = "no client writes and the leader's checkpoint has failed, so it is not known who takes WAL; order it again, or while clients write: "
+const noProof = "the cluster is idle and the leader's checkpoint failed, so it is unknown which members receive WAL; repeat the request, preferably while clients are writing: "
 
 // answersLater reports whether the leader delays its answer to a role change's poll until noteReady
 // has a position. The affected member reads from that answer how far the others must be.
@@ -321,7 +321,7 @@ func (d groupArbiter) stay() {
 	if r.Asked {
 		code = AnswerUncertain
 	}
-	d.endRegroup(code, "the group has lost its leader meanwhile")
+	d.endRegroup(code, "the group lost its leader during the request")
 }
 
 // tooLate answers a request that has had no visible effect in time.
@@ -329,9 +329,9 @@ func (d groupArbiter) tooLate() {
 	r, m := &d.c.Regroup, &d.m.Group
 	switch {
 	case r.Asked:
-		d.endRegroup(AnswerUncertain, fmt.Sprintf("the group was asked for the change but does not show it after %v: %s", regroupLimit, m.ChangeNo))
+		d.endRegroup(AnswerUncertain, fmt.Sprintf("the change was requested from the group but has not taken effect after %v: %s", regroupLimit, m.ChangeNo))
 	default:
-		d.endRegroup(AnswerRefused, fmt.Sprintf("nobody could carry it out within %v", regroupLimit))
+		d.endRegroup(AnswerRefused, fmt.Sprintf("no member could execute the request within %v", regroupLimit))
 	}
 }
 

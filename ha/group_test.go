@@ -74,7 +74,7 @@ func TestRunModePlans(t *testing.T) {
 		"one that there is not": {lostMajority(), ha.RunModeSpec{Survivor: "m9", Stopped: gone}, "cannot lead:m9"},
 		"a leader": {lostMajority(grouped("m1", func(s *ha.GroupStatus) { s.Role, s.Leader, s.Majority = ha.GroupFollower, 2, true })),
 			ha.RunModeSpec{Stopped: gone}, "leader elected:m1"},
-		"a node without a member":            {lostMajority(grouped("m1", func(s *ha.GroupStatus) { s.Voters = 4 })), ha.RunModeSpec{Stopped: gone}, "not known to be stopped:a node of the group that is no member"},
+		"a node without a member":            {lostMajority(grouped("m1", func(s *ha.GroupStatus) { s.Voters = 4 })), ha.RunModeSpec{Stopped: gone}, "not known to be stopped:a node of the group that is not a member"},
 		"a word on that":                     {lostMajority(grouped("m1", func(s *ha.GroupStatus) { s.Voters = 4 })), ha.RunModeSpec{Stopped: append(gone, "logger-4")}, "m1"},
 		"itself named":                       {lostMajority(), ha.RunModeSpec{Survivor: "m1", Stopped: append(gone, "m1")}, "not known to be stopped:m1"},
 		"twice":                              {lostMajority(decides("m1", ha.MinorityRebuild)), ha.RunModeSpec{}, "under way:m1"},

@@ -487,8 +487,9 @@ var ErrReplay = errors.New("ha: replay differs from the record")
 // Replay runs [Decide] on the record's input and compares the result with the recorded decision,
 // byte for byte as JSON. A custom [Policy] is not serialized, so set Input.Policy first.
 func (r *Record) Replay() error {
-	again := Decide(&r.Input)
-	now, then := reflect.ValueOf(again), reflect.ValueOf(r.Decision)
+	recorded := r.Decision
+	recorded.Why = currentWording(recorded.Why)
+	now, then := reflect.ValueOf(Decide(&r.Input)), reflect.ValueOf(recorded)
 	var differ []string
 	for i := range now.NumField() {
 		a, err := json.Marshal(now.Field(i).Interface())

@@ -101,7 +101,7 @@ func TestNameOfAnotherIsInTheLog(t *testing.T) {
 		logged(&cfg)
 		l.start(cfg)
 		l.pass(time.Minute)
-		if lines := texts(logs["m1"]); len(lines) != 1 || !strings.Contains(lines[0], "another manager runs under this member's name") {
+		if lines := texts(logs["m1"]); len(lines) != 1 || !strings.Contains(lines[0], "another manager is running under this member's name") {
 			t.Errorf("log:\n%s", strings.Join(lines, "\n"))
 		}
 	})

@@ -14,7 +14,7 @@ import (
 var (
 	// ErrUnguarded means that the node was asked to leave a primary running in lease mode, but no
 	// watchdog would stop its server when the lease expires.
-	ErrUnguarded = errors.New("ha: nothing would stop the primary when its lease ends: use a watchdog (package ha/guard) or quorum mode, or close the node")
+	ErrUnguarded = errors.New("ha: nothing would stop the primary when its lease expires: use a watchdog (package ha/guard) or quorum mode, or close the node")
 	// ErrLeave, as the cancellation cause of the context passed to [Run], requests that the server
 	// be left running.
 	ErrLeave = errors.New("ha: leave the server running")
@@ -92,7 +92,7 @@ func (n *Node) answerLeaver() int32 {
 // askedToLeave accepts a call of Leave, one at a time.
 func (n *Node) askedToLeave(l *leaver) {
 	if n.leaver != nil {
-		l.refuse <- errors.New("Leave was called already")
+		l.refuse <- errors.New("Leave was already called")
 		return
 	}
 	n.leaver, n.view.Leaving = l, true

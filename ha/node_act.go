@@ -14,7 +14,7 @@ import (
 
 // errNoAbility means that a decision requested something that the engine does not support. It
 // should not occur, because Self lists the engine's capabilities.
-var errNoAbility = errors.New("ha: the engine lacks this ability")
+var errNoAbility = errors.New("ha: the engine does not support this operation")
 
 // act executes one action and returns its outcome. Every call that a decision requests from the
 // engine, the store or a hook goes through it. known holds the records as last read.

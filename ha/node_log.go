@@ -78,11 +78,7 @@ func (n *Node) logTransition(in *Input, d *Decision) {
 func describeCandidates(table []Verdict) []string {
 	lines := make([]string, len(table))
 	for i, v := range table {
-		reason := v.Reason.String()
-		if v.Reason == ReasonDead {
-			reason = "its manager is not running"
-		}
-		lines[i] = strings.TrimSuffix(fmt.Sprintf("%s at %s: %s: %s", v.Member, v.LSN, reason, v.Why), ": ")
+		lines[i] = strings.TrimSuffix(fmt.Sprintf("%s at %s: %s: %s", v.Member, v.LSN, v.Reason.Description(), v.Why), ": ")
 	}
 	return lines
 }

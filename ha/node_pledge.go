@@ -94,14 +94,14 @@ func (n *Node) askPledge(ctx context.Context, q PledgeRequest) (why string) {
 		}
 	}()
 	if q.Address == "" {
-		return "nobody knows where its manager is"
+		return "the address of its manager is unknown"
 	}
 	a, err := n.cfg.Pledges.AskPledge(ctx, q)
 	switch {
 	case err != nil:
 		return err.Error()
 	case !a.Pledged && a.Why == "":
-		return "it does not agree"
+		return "its manager refused"
 	case !a.Pledged:
 		return a.Why
 	}

@@ -124,7 +124,7 @@ func validateProbes(probes []Probe) []error {
 			}
 		}
 		bad(p.Name == "" || len(p.Name) > 16 || strings.Trim(p.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "", "name is not 1 to 16 of a-z, 0-9 and -")
-		bad(seen[p.Name], "name is taken")
+		bad(seen[p.Name], "name is already in use")
 		bad(p.Check == nil, "Check: missing")
 		bad(p.Every < 10*time.Millisecond, "Every %v: below 10ms", p.Every)
 		bad(p.Limit < 10*time.Millisecond, "Limit %v: below 10ms", p.Limit)

@@ -103,7 +103,7 @@ func (b *notebook) open(ctx context.Context, e Engine, cluster string) error {
 	}
 	var kept keptNote
 	if err := json.Unmarshal([]byte(text), &kept); err != nil {
-		return fmt.Errorf("the note of the manager before is damaged (remove it, the file \"note\" in the run directory, and start while the store answers): %w", err)
+		return fmt.Errorf("the previous manager's marker file is damaged (remove the file \"note\" in the run directory, and start while the store is reachable): %w", err)
 	}
 	if b.mu.sure = kept.Cluster == cluster; b.mu.sure {
 		b.mu.note = kept.Note
@@ -117,7 +117,7 @@ func (b *notebook) read() Note {
 	return b.mu.note
 }
 
-var errNote = errors.New("no note can be left for the next manager")
+var errNote = errors.New("cannot write the marker file for the next manager")
 
 // keep calls the engine only when the note changes, so most nodes never write one.
 func (b *notebook) keep(ctx context.Context, note Note) error {

@@ -148,7 +148,7 @@ func TestDamagedNoteIsNamed(t *testing.T) {
 		if err := l.servers.Server("m1").KeepNote(l.Context(), `{"clus`); err != nil {
 			l.Fatal(err)
 		}
-		if _, err := ha.Start(l.Context(), l.config("m1")); err == nil || !strings.Contains(err.Error(), "note of the manager before is damaged") {
+		if _, err := ha.Start(l.Context(), l.config("m1")); err == nil || !strings.Contains(err.Error(), "previous manager's marker file is damaged") {
 			l.Fatal(err)
 		}
 		if _, err := l.servers.Server("m1").Twin().Claim(l.Context()); err != nil {

@@ -96,7 +96,7 @@ func alarmTexts(t *testing.T) []string {
 	}
 	paths = append(paths, sites...)
 	// Texts that have a name, or are put together where they are found.
-	said := []string{"could not become primary:", "no election: the only member left is a cascade standby", "is dead:", "promote:", "init:", "the server does not answer:", "it is turned away by m1:", "could not connect there again:"}
+	said := []string{"could not become primary:", "no election: the only remaining member is a cascade standby", "is dead:", "promote:", "init:", "the server does not answer:", "it is turned away by m1:", "could not connect there again:"}
 	texts := func(n ast.Node) {
 		ast.Inspect(n, func(n ast.Node) bool {
 			lit, ok := n.(*ast.BasicLit)
@@ -115,7 +115,7 @@ func alarmTexts(t *testing.T) []string {
 			return true
 		})
 	}
-	maker := regexp.MustCompile(`^([aA]larms?|problem|(group|source|successor)Problem)$`)
+	maker := regexp.MustCompile(`^([aA]larms?|problem|(set|fencing|group|source|successor)Problem|failPromotion|reportFailure|vetoRequest)$`)
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") || path == "alarm.go" {
 			continue

@@ -267,8 +267,8 @@ func TestScheduledSwitchover(t *testing.T) {
 		{name: "due, to the best", change: []func(*ha.Cluster){scheduled("", now)}, want: "due"},
 		{name: "during another order", change: []func(*ha.Cluster){scheduled("m2", now), asked}, want: "checkpoint"},
 		{name: "during a pause", change: []func(*ha.Cluster){scheduled("m2", now), paused}, want: "answer", code: ha.AnswerRefused, why: "paused by ann: moving racks"},
-		{name: "too late", change: []func(*ha.Cluster){scheduled("m2", now-int64(ha.ScheduleGrace))}, want: "answer", code: ha.AnswerRefused, why: "void: it could not be carried out"},
-		{name: "to the one that is primary now", change: []func(*ha.Cluster){scheduled("m1", now)}, want: "answer", code: ha.AnswerDone, why: "m1 is the primary already"},
+		{name: "too late", change: []func(*ha.Cluster){scheduled("m2", now-int64(ha.ScheduleGrace))}, want: "answer", code: ha.AnswerRefused, why: "expired: it could not be executed"},
+		{name: "to the one that is primary now", change: []func(*ha.Cluster){scheduled("m1", now)}, want: "answer", code: ha.AnswerDone, why: "m1 is already the primary"},
 		{name: "away from one that was primary", change: []func(*ha.Cluster){scheduled("", now+1e9), func(c *ha.Cluster) { c.Scheduled.From = "m3" }}, want: "answer", code: ha.AnswerRefused, why: "void: m3 is no longer the primary"},
 		{name: "a named one survives a change of primary", change: []func(*ha.Cluster){scheduled("m2", now), func(c *ha.Cluster) { c.Scheduled.From = "m3" }}, want: "due"},
 	} {
@@ -375,59 +375,59 @@ func TestPlansOfOperators(t *testing.T) {
 		step    string
 		risk    string
 	}{
-		{"pause until", led(3), pause, "", "that lasts until 2026-01-02T03:04:05Z", ""},
-		{"pause for ever", led(3), ha.Order{Kind: ha.OrderPause, Reason: "x"}, "", "until somebody resumes", ""},
+		{"pause until", led(3), pause, "", "lasts until 2026-01-02T03:04:05Z", ""},
+		{"pause for ever", led(3), ha.Order{Kind: ha.OrderPause, Reason: "x"}, "", "until it is resumed", ""},
 		{"pause over a schedule", led(3, scheduled("m2", at.UnixNano()-1)), pause, "", "scheduled by ann for 2026-01-02T03:04:04Z will be refused", ""},
 		{"another pause", led(3, paused), forced(pause), "", "replace the pause by ann", ""},
 		{"resume forgets failovers", led(3, paused, failedOver(0, 3)), ha.Order{Kind: ha.OrderResume}, "", "forget recent failovers", ""},
 
 		{"schedule", led(3), ha.Order{Kind: ha.OrderSwitchover, To: "m2", At: at}, "", "wait until 2026-01-02T03:04:05Z", ""},
 		{"schedule to the best", led(3), ha.Order{Kind: ha.OrderSwitchover, At: at}, "", "it is refused if m1 is no longer the primary", ""},
-		{"schedule to a dead one", led(3, gone("m2")), ha.Order{Kind: ha.OrderSwitchover, To: "m2", At: at}, "", "not possible now, and checked again at that time: m2: its manager is not running", ""},
+		{"schedule to a dead one", led(3, gone("m2")), ha.Order{Kind: ha.OrderSwitchover, To: "m2", At: at}, "", "not possible now; it will be checked again at the scheduled time: m2: its manager is not running", ""},
 		{"schedule during an order", led(3, asked), ha.Order{Kind: ha.OrderSwitchover, To: "m2", At: at}, "", "wait until", ""},
 		{"schedule to nobody", led(3), ha.Order{Kind: ha.OrderSwitchover, To: "m9", At: at}, "there is no member m9", "", ""},
 		{"schedule twice", led(3, scheduled("m3", at.UnixNano())), ha.Order{Kind: ha.OrderSwitchover, At: at}, "scheduled by ann for 2026-01-02T03:04:05Z; cancel that first", "wait", ""},
-		{"a failover has no time", led(3), ha.Order{Kind: ha.OrderFailover, At: at}, "a failover order does not take At", "m2 takes", "lost"},
-		{"a resume has no end", led(3, paused), ha.Order{Kind: ha.OrderResume, Until: at}, "a resume order does not take Until", "allow", ""},
-		{"a pause has no member", led(3), ha.Order{Kind: ha.OrderPause, Reason: "x", Member: "m1"}, "a pause order does not take Member", "stop", ""},
+		{"a failover has no time", led(3), ha.Order{Kind: ha.OrderFailover, At: at}, "a failover request does not take At", "m2 acquires", "lost"},
+		{"a resume has no end", led(3, paused), ha.Order{Kind: ha.OrderResume, Until: at}, "a resume request does not take Until", "allow", ""},
+		{"a pause has no member", led(3), ha.Order{Kind: ha.OrderPause, Reason: "x", Member: "m1"}, "a pause request does not take Member", "stop", ""},
 		{"cancel", led(3, scheduled("m2", at.UnixNano())), ha.Order{Kind: ha.OrderCancel}, "", "cancel the switchover scheduled by ann", ""},
 		{"cancel nothing", led(3), ha.Order{Kind: ha.OrderCancel}, "no switchover is scheduled", "", ""},
-		{"cancel too late", led(3, asked), ha.Order{Kind: ha.OrderCancel}, "already under way", "", ""},
+		{"cancel too late", led(3, asked), ha.Order{Kind: ha.OrderCancel}, "already in progress", "", ""},
 
-		{"approve", records(3, needs), ha.Order{Kind: ha.OrderApprove}, "", "m2 takes the grant", "at least 0 B"},
+		{"approve", records(3, needs), ha.Order{Kind: ha.OrderApprove}, "", "m2 acquires the leader lock", "at least 0 B"},
 		{"approve, nobody fit", records(3, needs, gone("m2", "m3")), ha.Order{Kind: ha.OrderApprove}, "", "no member may be promoted", "at least 0 B"},
 		{"approve what is well", led(3, needs), ha.Order{Kind: ha.OrderApprove}, "no automatic failover is waiting", "", ""},
 		{"approve what needs none", records(3), ha.Order{Kind: ha.OrderApprove}, "need no approval", "", ""},
 		{"approve twice", records(3, needs, approves(8)), ha.Order{Kind: ha.OrderApprove}, "already approved by ann", "", ""},
 		{"approve a hand-over", records(3, needs, reign(func(r *ha.Reign) { r.Released, r.Exact = true, true })), ha.Order{Kind: ha.OrderApprove}, "no automatic failover is waiting", "", ""},
 
-		{"downtime", led(3), down, "", "that lasts until 2026-01-02T03:04:05Z", ""},
+		{"downtime", led(3), down, "", "lasts until 2026-01-02T03:04:05Z", ""},
 		{"downtime of the primary", led(3), ha.Order{Kind: ha.OrderDowntime, Member: "m1", Reason: "x"}, "m1 is the primary; switch over first", "", ""},
 		{"downtime of nobody", led(3), ha.Order{Kind: ha.OrderDowntime, Member: "m9", Reason: "x"}, "there is no member m9", "", ""},
-		{"downtime of no name", led(3), ha.Order{Kind: ha.OrderDowntime, Reason: "x"}, "the order names no member", "", ""},
+		{"downtime of no name", led(3), ha.Order{Kind: ha.OrderDowntime, Reason: "x"}, "the request specifies no member", "", ""},
 		{"downtime without a reason", led(3), ha.Order{Kind: ha.OrderDowntime, Member: "m2"}, "needs a reason", "", ""},
 		{"downtime twice", led(3, inDowntime("m2", 0)), down, "already in downtime, by bob: new disks", "", ""},
-		{"downtime made longer", led(4, inDowntime("m2", 0)), forced(down), "", "that lasts until", ""},
+		{"downtime made longer", led(4, inDowntime("m2", 0)), forced(down), "", "lasts until", ""},
 		{"downtime of the last candidate", led(2), down, "", "not promoted", "no other member can take over"},
-		{"downtime that stops writes", led(3, k(2)), down, "writes would wait: 2 standbys must confirm them, and without m2 only 1 can", "not promoted", ""},
-		{"downtime that stops writes, forced", led(3, k(2)), forced(down), "", "removed from the synchronous set", "writes wait until"},
+		{"downtime that stops writes", led(3, k(2)), down, "writes would be blocked: 2 standbys must confirm them, and without m2 only 1 can", "not promoted", ""},
+		{"downtime that stops writes, forced", led(3, k(2)), forced(down), "", "removed from the synchronous set", "writes are blocked until"},
 		{"downtime beside a spare", led(4, k(2)), down, "", "removed from the synchronous set", ""},
 		{"end of a downtime", led(3, inDowntime("m2", 0)), ha.Order{Kind: ha.OrderEndDowntime, Member: "m2"}, "", "in service again", ""},
 		{"end of no downtime", led(3), ha.Order{Kind: ha.OrderEndDowntime, Member: "m2"}, "m2 is not in downtime", "in service", ""},
 		{"switchover to one in downtime", led(3, inDowntime("m2", 0)), ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, "m2: in downtime", "", ""},
-		{"switchover to the best, not in downtime", led(3, inDowntime("m2", 0)), ha.Order{Kind: ha.OrderSwitchover}, "", "m3 takes", ""},
+		{"switchover to the best, not in downtime", led(3, inDowntime("m2", 0)), ha.Order{Kind: ha.OrderSwitchover}, "", "m3 acquires", ""},
 
-		{"remove", led(3, gone("m2")), remove, "", "forget the status and the downtime of m2", ""},
+		{"remove", led(3, gone("m2")), remove, "", "delete the status and the downtime of m2", ""},
 		{"remove one that lives", led(3), remove, "m2: its manager is running", "", ""},
 		{"remove nobody", led(3), ha.Order{Kind: ha.OrderRemove, Member: "m9"}, "there is no member", "", ""},
-		{"remove no name", led(3), ha.Order{Kind: ha.OrderRemove}, "the order names no member", "", ""},
-		{"remove a dead primary whose lease runs", led(3, gone("m1")), ha.Order{Kind: ha.OrderRemove, Member: "m1"}, "m1 holds the grant", "", ""},
-		{"remove the last primary", records(3), ha.Order{Kind: ha.OrderRemove, Member: "m1"}, "it was the last primary", "forget", ""},
-		{"remove the last primary, forced", records(3), forced(ha.Order{Kind: ha.OrderRemove, Member: "m1"}), "", "forget the status and the downtime of m1", "nobody can tell any longer"},
-		{"remove one that counts", led(3, gone("m2"), rule("m1", 1, "m2", "m3")), remove, "m2: the synchronous set relies on it", "forget", ""},
-		{"remove one that counts, forced", led(3, gone("m2"), rule("m1", 1, "m2", "m3")), forced(remove), "", "forget the status and the downtime of m2", "writes may wait"},
+		{"remove no name", led(3), ha.Order{Kind: ha.OrderRemove}, "the request specifies no member", "", ""},
+		{"remove a dead primary whose lease runs", led(3, gone("m1")), ha.Order{Kind: ha.OrderRemove, Member: "m1"}, "m1 holds the leader lock", "", ""},
+		{"remove the last primary", records(3), ha.Order{Kind: ha.OrderRemove, Member: "m1"}, "it was the last primary", "delete the status", ""},
+		{"remove the last primary, forced", records(3), forced(ha.Order{Kind: ha.OrderRemove, Member: "m1"}), "", "delete the status and the downtime of m1", "can no longer be determined"},
+		{"remove one that counts", led(3, gone("m2"), rule("m1", 1, "m2", "m3")), remove, "m2: the synchronous set relies on it", "delete the status", ""},
+		{"remove one that counts, forced", led(3, gone("m2"), rule("m1", 1, "m2", "m3")), forced(remove), "", "delete the status and the downtime of m2", "writes may be blocked"},
 		{"remove one that counts, no primary", records(3, gone("m2"), rule("m1", 1, "m2", "m3")), forced(remove), "", "1 synchronous rules remain", "only m1 and m2 have are lost"},
-		{"remove one of two that confirmed", records(3, gone("m2"), rule("m1", 2, "m2", "m3")), forced(remove), "", "forget the status and the downtime of m2", "writes may wait"},
+		{"remove one of two that confirmed", records(3, gone("m2"), rule("m1", 2, "m2", "m3")), forced(remove), "", "delete the status and the downtime of m2", "writes may be blocked"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := ha.MakePlan("c1", c.records, c.order, nil)
@@ -512,7 +512,7 @@ func ExampleOrder() {
 	}
 	// Output:
 	// - stop all automatic changes of roles; a primary that cannot renew its lease still stops
-	// - that lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
+	// - lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
 }
 
 // TestPauseBringsBackWhoTurnedAway: a pause that ends an election in a quorum

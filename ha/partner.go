@@ -95,22 +95,22 @@ func (p *Plan) planPartner(c *Cluster) {
 	src := p.Order.Source
 	switch {
 	case src == nil && c.PartnerRev == 0:
-		p.Refused = "the cluster has no partner on record"
+		p.Refused = "the cluster has no partner"
 	case src == nil:
-		p.Steps = []string{fmt.Sprintf("nobody looks any more whether %s has been promoted", c.Partner.Cluster)}
-		p.Risk = "if " + c.Partner.Cluster + " is promoted while this cluster works, there are two databases, and nobody is told"
+		p.Steps = []string{fmt.Sprintf("stop checking whether %s has been promoted", c.Partner.Cluster)}
+		p.Risk = "if " + c.Partner.Cluster + " is promoted while this cluster is running, the two clusters will diverge without an alarm"
 	case src.Validate() != nil:
 		p.Refused = src.Validate().Error()
 	case c.ownAddress(src) != "":
 		p.Refused = c.ownAddress(src)
 	case c.Settings.Arbitration == ArbitrationDCF:
-		p.Refused = "the database of this cluster decides who is primary, whatever its partner does"
+		p.Refused = "a DCF cluster elects its own primary, regardless of any partner"
 	case c.FollowingRev != 0:
 		p.Refused = fmt.Sprintf("this is the standby cluster of %s, which is its partner", c.Following.Cluster)
 	case c.Settings.Arbitration == ArbitrationStorage:
-		p.Steps = []string{fmt.Sprintf("when no server here runs any more, none is started while one of %s accepts writes", src.Cluster)}
+		p.Steps = []string{fmt.Sprintf("once all servers of this cluster are stopped, none is started while a server of %s accepts writes", src.Cluster)}
 	default:
-		p.Steps = []string{fmt.Sprintf("the primary, and whoever is to be elected, look whether a server of %s was promoted in the place of this cluster; then nobody here accepts writes", src.Cluster)}
+		p.Steps = []string{fmt.Sprintf("the primary and each election winner check whether a server of %s was promoted to replace this cluster; if so, no server here accepts writes", src.Cluster)}
 	}
 }
 

@@ -77,11 +77,11 @@ func (d grantArbiter) standDown(r Reign) {
 		dcs.Cond{Key: k.following(), Modified: d.c.FollowingRev}, dcs.Cond{Key: k.partner(), Modified: d.c.PartnerRev})
 	f := Following{
 		Source: Source{Cluster: d.c.Partner.Cluster}, Rival: d.m.Source.Best, End: max(o.LSN, r.End), Timeline: o.Timeline,
-		By: string(d.in.Self.Name), Why: "it was promoted in the place of this cluster", Wall: d.in.View.Wall,
+		By: string(d.in.Self.Name), Why: "it was promoted to replace this cluster", Wall: d.in.View.Wall,
 	}
 	d.onElection(&txn)
 	if d.c.RequestRev != 0 {
-		a := d.verdict(q.ID, AnswerRefused, f.Cluster+" was promoted in the place of this cluster")
+		a := d.verdict(q.ID, AnswerRefused, f.Cluster+" was promoted to replace this cluster")
 		d.c.end(k, &txn, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev}, a)
 	}
 	txn.Then = append(txn.Then, dcs.Op{Key: k.following(), Value: encode(f)})

@@ -121,7 +121,7 @@ type Plan struct {
 }
 
 // ErrPlanStale means that the cluster has changed since the plan was created.
-var ErrPlanStale = errors.New("ha: the cluster has changed since the plan was made")
+var ErrPlanStale = errors.New("ha: the cluster has changed since the plan was created")
 
 // MakePlan determines what a request would do to a cluster. It is pure. The managers validate the
 // request again, on fresher data, when they execute it, and their result is the one that counts.
@@ -163,13 +163,13 @@ func MakePlan(name string, c *Cluster, o Order, policy Policy) Plan {
 	case OrderPartner:
 		p.planPartner(c)
 	default:
-		p.refuse("%v is not an order", o.Kind)
+		p.refuse("%v is not a valid request", o.Kind)
 	}
 	p.planShadowed(c)
 	p.checkFields()
 	needsRequestKey := o.Kind <= OrderFailover || o.Kind == OrderFollowCluster || o.Kind == OrderPromoteCluster
 	if needsRequestKey && p.Refused == "" && c.RequestRev != 0 && o.At.IsZero() {
-		p.refuse("a %s ordered by %s is already under way", c.Request.Kind, c.Request.By)
+		p.refuse("a %s requested by %s is already in progress", c.Request.Kind, c.Request.By)
 	}
 	return p
 }
@@ -201,7 +201,7 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 		return
 	}
 	if c.GrantRev == 0 {
-		p.Refused = "there is no primary to switch over from: order a failover"
+		p.Refused = "there is no primary to switch over from; request a failover"
 		return
 	}
 	q := Request{Kind: RequestSwitchover, To: p.Order.To, Force: p.Order.Force}
@@ -213,10 +213,10 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 	case reason == ReasonEligible:
 		p.choose(target)
 	case !p.Order.At.IsZero() && (reason.waits() || reason == ReasonDowntime):
-		p.Steps = []string{"not possible now, and checked again at that time: " + refusal(target, reason)}
+		p.Steps = []string{"not possible now; it will be checked again at the scheduled time: " + refusal(target, reason)}
 	case reason.waits() && reason != ReasonDead: // a dead target is refused at once
 		// The primary waits for a standby that is being copied or is catching up.
-		p.Steps = []string{fmt.Sprintf("%s waits, for at most %v, until this has passed: %s",
+		p.Steps = []string{fmt.Sprintf("%s waits up to %v for this condition to clear: %s",
 			c.Grant.Holder, c.Settings.WithDefaults().SwitchoverLimit, refusal(target, reason))}
 	default:
 		p.Refused = refusal(target, reason)
@@ -232,8 +232,8 @@ func (p *Plan) planSwitchover(c *Cluster, policy Policy) {
 	}
 	p.step("%s writes a checkpoint while writes continue", c.Grant.Holder)
 	p.step("%s shuts its server down, and writes stop", c.Grant.Holder)
-	p.step("%s releases the grant, with the end of its WAL", c.Grant.Holder)
-	p.step("%s takes the grant of term %d once it has all WAL, and is promoted; writes continue", target, c.Reign.Term+1)
+	p.step("%s releases the leader lock and records the end of its WAL", c.Grant.Holder)
+	p.step("%s acquires the leader lock for term %d once it has all WAL, and is promoted; writes resume", target, c.Reign.Term+1)
 	p.step("%s and the other members follow %s", c.Grant.Holder, target)
 }
 
@@ -258,9 +258,9 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	p.choose(target)
 	defer p.planRecovery(c)
 	if c.GrantRev != 0 {
-		p.step("%s stops its server at once if its manager is running; if not, its lease has to expire", c.Grant.Holder)
+		p.step("%s stops its server immediately if its manager is running; otherwise its lease must expire first", c.Grant.Holder)
 	}
-	p.step("%s takes the grant of term %d and is promoted", target, c.nextTerm(q.Force))
+	p.step("%s acquires the leader lock for term %d and is promoted", target, c.nextTerm(q.Force))
 	p.step("the other members follow it; those that have diverged are rewound or copied")
 	if m := c.Member(target); m != nil && (asynchronous(c.Rules) || p.Order.Force) {
 		if lost := shared(&c.Reign, m).Behind(lastKnown(c)); lost > 0 || asynchronous(c.Rules) {
@@ -269,7 +269,7 @@ func (p *Plan) planFailover(c *Cluster, policy Policy) {
 	}
 	p.planLogicalSlots(c, target)
 	if m := c.Member(target); m != nil && !c.listed(m.Name, m.Session.Claim) {
-		p.risk("%s has not named %s as a successor, and may go on accepting writes: make sure that its server is not running", c.Reign.Holder, target)
+		p.risk("%s has not named %s as a successor, and may still be accepting writes: make sure that its server is not running", c.Reign.Holder, target)
 	}
 	if m := c.Member(target); m != nil && m.Status.Tags.Cascade && p.Order.Force {
 		const what = "is a cascade standby, which never confirms writes: it may lack writes that other members have"
@@ -282,7 +282,7 @@ func (p *Plan) planConfig(c *Cluster) {
 		return
 	}
 	if p.Order.Settings == nil {
-		p.Refused = "the order has no settings"
+		p.Refused = "the request contains no settings"
 		return
 	}
 	if err := p.Order.Settings.Validate(); err != nil {
@@ -297,7 +297,7 @@ func (p *Plan) planConfig(c *Cluster) {
 	if next.FailSafe && !old.FailSafe && len(c.Members) > 1 {
 		for i := range c.Members {
 			if m := &c.Members[i]; m.Status.Peer == "" {
-				p.refuse("FailSafe: the manager of %s cannot be asked by the others, or is of an older release, which could not read the settings any more: update it, or give it an address", m.Name)
+				p.refuse("FailSafe: the manager of %s cannot be contacted by the other members, or is an older release that could no longer read the settings; give it an address, or upgrade it", m.Name)
 				return
 			}
 		}
@@ -307,7 +307,7 @@ func (p *Plan) planConfig(c *Cluster) {
 	case next.Durability.K < old.Durability.K:
 		p.Risk = "writes are acknowledged with fewer copies than before"
 	case next.Durability.Degrade > 0 && old.Durability.Degrade == 0:
-		p.Risk = "writes are acknowledged with fewer copies while standbys are missing, in the end with none"
+		p.Risk = "writes are acknowledged with fewer copies while standbys are missing, and eventually with none"
 	}
 	if next.Fencing < old.Fencing {
 		p.risk("it is less certain that a former primary is fenced before another is promoted")
@@ -317,18 +317,16 @@ func (p *Plan) planConfig(c *Cluster) {
 // refusal explains why target cannot take over or, if it is empty, why no member can.
 func refusal(target MemberID, r Reason) string {
 	switch {
-	case target != "" && r == ReasonDead:
-		return string(target) + ": its manager is not running"
 	case target != "" && r == ReasonIsPrimary:
 		return string(target) + " is the primary"
 	case target != "" && r == ReasonNotThere:
 		return "there is no member " + string(target)
 	case target != "":
-		return string(target) + ": " + r.String()
+		return string(target) + ": " + r.Description()
 	case r == ReasonNotThere:
 		return "there is no other member"
 	}
-	return "no other member can take over: " + r.String()
+	return "no other member can take over: " + r.Description()
 }
 
 func (p *Plan) judgeAll(c *Cluster, view *Observation, q Request) {

@@ -43,7 +43,7 @@ func (p *Plan) planLead(c *Cluster) {
 	case reason == ReasonEligible:
 		p.choose(target)
 	case !o.At.IsZero() && (reason.waits() || reason == ReasonDowntime):
-		p.Steps = []string{"not possible now, and checked again at that time: " + refusal(target, reason)}
+		p.Steps = []string{"not possible now; it will be checked again at the scheduled time: " + refusal(target, reason)}
 	case reason == ReasonLag && o.To != "":
 		p.Steps = []string{fmt.Sprintf("%s catches up first, for at most %v", target, c.Settings.WithDefaults().SwitchoverLimit)}
 	default:
@@ -64,8 +64,8 @@ func (p *Plan) planLead(c *Cluster) {
 		return
 	}
 	p.step("%s asks the group to elect it", target)
-	p.step("the server of %s exits, as a deposed leader's does, and its manager starts it again", c.Grant.Holder)
-	p.step("%s records term %d; writes continue", target, c.Reign.Term+1)
+	p.step("the server of %s exits when it loses the leadership, and its manager restarts it", c.Grant.Holder)
+	p.step("%s records term %d; writes resume", target, c.Reign.Term+1)
 }
 
 // planRunMode plans the switch to minority mode, or the return to normal mode.
@@ -82,7 +82,7 @@ func (p *Plan) planRunMode(c *Cluster) {
 	case running && r.Founding && r.Step == MinorityHold:
 		p.block(ObstacleUnderWay, r.Survivor, "%s is creating the first database of the group", r.Survivor)
 	case p.Order.Mode == RunNormal && r.Step == MinorityHold:
-		p.Steps = []string{fmt.Sprintf("cancel the order of %s, which %s has not begun to carry out; all servers are started again", r.By, r.Survivor)}
+		p.Steps = []string{fmt.Sprintf("cancel the request of %s, which %s has not started; all servers are restarted", r.By, r.Survivor)}
 	case p.Order.Mode == RunNormal:
 		p.planReturn(c)
 	case running && (p.Order.To == "" || p.Order.To == r.Survivor):
@@ -98,23 +98,23 @@ func (p *Plan) planRunMode(c *Cluster) {
 func (p *Plan) planReturn(c *Cluster) {
 	r := &c.Minority
 	p.Target = r.Survivor
-	p.Steps = []string{"nothing has to be ordered: the managers return to normal mode by themselves, and this waits for it"}
+	p.Steps = []string{"no request is needed: the managers return to normal mode automatically, and this command waits for that"}
 	for i := range c.Members {
 		m := &c.Members[i]
 		switch {
 		case m.Name == r.Survivor:
-			p.step("%s decides alone, with %d votes", m.Name, r.Votes)
+			p.step("%s runs in minority mode, with %d votes", m.Name, r.Votes)
 		case slices.Contains(r.Rebuilt, m.Name):
 			p.step("%s has been copied from it", m.Name)
 		case !m.Alive():
-			p.step("%s; it is copied when it runs again", refusal(m.Name, ReasonDead))
+			p.step("%s; its data is copied when it runs again", refusal(m.Name, ReasonDead))
 		default:
-			p.step("%s is kept stopped until it is copied", m.Name)
+			p.step("%s is kept stopped until its data is copied", m.Name)
 		}
 	}
 	p.step("normal mode is set as soon as a majority has all WAL")
 	if c.Paused() {
-		p.step("all this waits for the end of the pause by %s", c.Pause.By)
+		p.step("these steps wait until the pause by %s ends", c.Pause.By)
 	}
 }
 
@@ -125,16 +125,16 @@ func (p *Plan) planWord(c *Cluster) {
 	var added []MemberID
 	for _, name := range o.Stopped {
 		if name == r.Survivor {
-			p.block(ObstacleHolder, name, "%s is declared stopped, but it decides alone, or is about to", name)
+			p.block(ObstacleHolder, name, "%s is declared stopped, but it runs in minority mode, or is about to", name)
 		} else if !slices.Contains(r.Stopped, name) {
 			added = append(added, name)
 		}
 	}
 	if len(added) == 0 {
-		p.block(ObstacleUnderWay, r.Survivor, "%s decides alone, or is about to (%s), on the order of %s", r.Survivor, r.Step, r.By)
+		p.block(ObstacleUnderWay, r.Survivor, "%s runs in minority mode, or is about to (%s), as requested by %s", r.Survivor, r.Step, r.By)
 		return
 	}
-	p.Steps = []string{fmt.Sprintf("record that, as you say, these servers are stopped: %s", names(added))}
+	p.Steps = []string{fmt.Sprintf("record your confirmation that these servers are stopped: %s", names(added))}
 	p.Risk = wordRisk(added)
 }
 
@@ -144,7 +144,7 @@ func (p *Plan) addsWord(c *Cluster) bool {
 }
 
 func wordRisk(list []MemberID) string {
-	return fmt.Sprintf("if the server of %s runs all the same and clients reach it, two servers acknowledge writes, and the writes of one of them are lost", names(list))
+	return fmt.Sprintf("if the server of %s is in fact running and clients reach it, two servers acknowledge writes, and the writes of one of them are lost", names(list))
 }
 
 // planMinority chooses the survivor, and shows how the others are known to be
@@ -158,7 +158,7 @@ func (p *Plan) planMinority(c *Cluster, running bool) {
 		m := &c.Members[i]
 		inMinority := running && (m.Name == r.Survivor || slices.Contains(r.Rebuilt, m.Name))
 		if st := &m.Status; m.Alive() && st.Group.Majority && st.Running && !inMinority {
-			p.block(ObstacleLeader, m.Name, "%s is connected to a leader that a majority has elected, so no member has to decide alone", m.Name)
+			p.block(ObstacleLeader, m.Name, "%s is connected to a leader that a majority has elected, so minority mode is not needed", m.Name)
 			break
 		}
 	}
@@ -175,8 +175,8 @@ func (p *Plan) planMinority(c *Cluster, running bool) {
 		return
 	}
 	p.Loss = p.survivorLoss(c, s)
-	p.step("%s is recorded as the only member that may decide alone, then set to minority mode with %d votes", s.Name, s.Status.Group.Alone)
-	p.step("writes continue, with a single copy")
+	p.step("%s is recorded as the only member that may run without a majority, then set to minority mode with %d votes", s.Name, s.Status.Group.Alone)
+	p.step("writes resume, with a single copy")
 	p.step("the other members are copied from it one at a time, as soon as their managers run")
 	p.step("when a majority has all WAL, normal mode is set; the remaining members are copied after that")
 	p.Risk = joinRisk(p.Risk, p.lossRisk(s))
@@ -188,11 +188,11 @@ func (p *Plan) planReplace(c *Cluster) {
 	old := c.Member(r.Survivor)
 	switch {
 	case !o.Force:
-		p.block(ObstacleHolder, r.Survivor, "%s decides alone, or is about to (%s), on the order of %s: only one can, and force replaces it", r.Survivor, r.Step, r.By)
+		p.block(ObstacleHolder, r.Survivor, "%s runs in minority mode, or is about to (%s), as requested by %s; only one member can, so use force to replace it", r.Survivor, r.Step, r.By)
 	case old != nil && old.Alive():
-		p.step("%s, which decides alone, stops its server", r.Survivor)
+		p.step("%s, which runs in minority mode, stops its server", r.Survivor)
 	case !slices.Contains(o.Stopped, r.Survivor):
-		p.block(ObstacleHolder, r.Survivor, "%s decides alone, and its manager is not running: declare it stopped (--stopped) if you know that its server is stopped", r.Survivor)
+		p.block(ObstacleHolder, r.Survivor, "%s runs in minority mode, and its manager is not running: declare it stopped (--stopped) if you know that its server is stopped", r.Survivor)
 	}
 	if o.Force {
 		p.Risk = fmt.Sprintf("writes that only %s has acknowledged are lost", r.Survivor)
@@ -227,10 +227,10 @@ func (p *Plan) survivor(c *Cluster) *Member {
 	case p.Order.To == "":
 		i := slices.IndexFunc(p.Verdicts, func(v Verdict) bool { return v.Reason == ReasonNotRunning })
 		if i >= 0 { // a leader's server exits when it loses the majority, and is restarted
-			p.block(ObstacleRole, p.Verdicts[i].Member, "the server of %s is not running now; order it again when it is", p.Verdicts[i].Member)
+			p.block(ObstacleRole, p.Verdicts[i].Member, "the server of %s is not running; repeat the request when it is", p.Verdicts[i].Member)
 			return nil
 		}
-		p.block(ObstacleRole, "", "no running member could decide alone")
+		p.block(ObstacleRole, "", "no running member can run in minority mode")
 	case c.Member(p.Order.To) == nil:
 		p.block(ObstacleRole, p.Order.To, "%s", refusal(p.Order.To, ReasonNotThere))
 	default:
@@ -259,23 +259,23 @@ func (p *Plan) planProofs(c *Cluster, s *Member) {
 		m := c.Member(name)
 		switch {
 		case m != nil && m.Alive():
-			p.step("%s stops its server, and reports that", name)
+			p.step("%s stops its server and confirms the stop", name)
 		case m != nil && s.Status.Group.Fencer >= FenceStorage:
 			p.step("%s is fenced by the Fencer of %s (%s)", name, s.Name, s.Status.Group.Fencer)
 		default:
-			p.block(ObstacleUnproven, name, "%s: its manager is not running and cannot say that the server is stopped: declare it stopped (--stopped) if you know that it is", name)
+			p.block(ObstacleUnproven, name, "%s: its manager is not running and cannot confirm that the server is stopped: declare it stopped (--stopped) if you know that it is", name)
 		}
 	}
 	for _, name := range o.Stopped {
 		m := c.Member(name)
 		if name == s.Name {
-			p.block(ObstacleUnproven, name, "%s is declared stopped, but it is the one that is to decide alone", name)
+			p.block(ObstacleUnproven, name, "%s is declared stopped, but it is the member that would run in minority mode", name)
 		} else if m == nil || !m.Alive() {
 			word = append(word, name)
 		}
 	}
 	if len(word) > 0 {
-		p.step("%s: stopped, as you say", names(word))
+		p.step("%s: stopped, according to your confirmation", names(word))
 		p.Risk = joinRisk(p.Risk, wordRisk(word))
 	}
 }
@@ -301,7 +301,7 @@ func (p *Plan) lossRisk(s *Member) string {
 	if p.Loss.Kind == LossSafe {
 		return ""
 	}
-	return fmt.Sprintf("acknowledged writes that %s does not have are lost: %s, because members that may have them cannot be asked", s.Name, p.Loss)
+	return fmt.Sprintf("acknowledged writes that %s does not have are lost: %s, because members that may have them are unreachable", s.Name, p.Loss)
 }
 
 // runModeTxn returns the transaction that records the survivor, or cancels that record.
@@ -366,14 +366,14 @@ func groupSpared(c *Cluster, name MemberID) bool {
 
 func noFailoverWith(a Arbitration) string {
 	if a == ArbitrationStorage {
-		return "when the primary is lost, another member takes over by itself; to replace a running one, order a switchover"
+		return "another member takes over automatically when the primary is lost; to replace a running primary, request a switchover"
 	}
 	return noFailover
 }
 
 func noLeaderWith(a Arbitration) string {
 	if a == ArbitrationStorage {
-		return "there is no primary to switch over from; another member takes over by itself"
+		return "there is no primary to switch over from; another member takes over automatically"
 	}
 	return "the group has no leader; if its majority is lost, use Admin.SetRunMode"
 }
@@ -382,7 +382,7 @@ func noLeaderWith(a Arbitration) string {
 func handSteps(c *Cluster, target MemberID) []string {
 	return []string{
 		fmt.Sprintf("%s asks the server of %s to hand over", target, c.Grant.Holder),
-		fmt.Sprintf("the server of %s becomes a standby and hands the lock of the database to %s; no data is copied", c.Grant.Holder, target),
-		fmt.Sprintf("%s records term %d; writes continue", target, c.Reign.Term+1),
+		fmt.Sprintf("the server of %s becomes a standby and passes the database's primary lock to %s; no data is copied", c.Grant.Holder, target),
+		fmt.Sprintf("%s records term %d; writes resume", target, c.Reign.Term+1),
 	}
 }

@@ -132,14 +132,14 @@ func (p *Plan) planMember(c *Cluster) {
 	case m == nil || !m.Known:
 		p.Refused = refusal(o.Member, ReasonNotThere)
 		if o.Member == "" {
-			p.Refused = "the order names no member"
+			p.Refused = "the request specifies no member"
 		}
 	case !m.Alive():
-		p.Refused = refusal(o.Member, ReasonDead) + "; start it, because it carries the order out"
+		p.Refused = refusal(o.Member, ReasonDead) + "; start it, because it executes the request"
 	case m.Status.State == StateFenced && foreignRefusal(c, m, o) != "":
 		p.Refused = foreignRefusal(c, m, o)
 	case m.given():
-		p.refuse("a %s of %s ordered by %s is already under way", m.Order.Kind, o.Member, m.Order.By)
+		p.refuse("a %s of %s requested by %s is already in progress", m.Order.Kind, o.Member, m.Order.By)
 	case o.Limit < 0 || o.Limit > MaxLimit:
 		p.refuse("limit %v: want 0 to %v", o.Limit, MaxLimit)
 	case o.Kind == OrderReinit:
@@ -163,13 +163,13 @@ func (p *Plan) planReinit(c *Cluster, primary bool) {
 		p.Refused = "there is no primary to copy from"
 		return
 	case !spare && !o.Force:
-		p.Refused = fmt.Sprintf("%s has the last copy besides %s's that the synchronous set relies on: fewer than %d other standbys stream",
+		p.Refused = fmt.Sprintf("%s has the only copy besides %s's that the synchronous set relies on: fewer than %d other standbys are streaming",
 			o.Member, holder, c.Settings.Durability.K)
 		return
 	case !spare:
-		p.Risk = fmt.Sprintf("if %s is lost before the copy is done, acknowledged writes are lost; until then writes may wait", holder)
+		p.Risk = fmt.Sprintf("if %s is lost before the copy finishes, acknowledged writes are lost; until then writes may be blocked", holder)
 	case counted(c.Rules, o.Member):
-		p.step("%s removes %s from the synchronous set; other standbys confirm all that it has", holder, o.Member)
+		p.step("%s removes %s from the synchronous set; other standbys confirm all the WAL that it has", holder, o.Member)
 	}
 	if c.Member(o.Member).Status.State == StateFenced {
 		p.step("%s moves the contents of its data directory to its run directory, and deletes nothing", o.Member)
@@ -187,24 +187,24 @@ func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	case primary && c.Settings.Arbitration != ArbitrationGrant:
 		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; switch over first"
 	case primary && !o.Primary:
-		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; its server is restarted only if the order allows that (Primary)"
+		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; its server is restarted only if the request allows that (Primary)"
 	case m.Status.State != StateStandby && m.Status.State != StatePrimary:
 		p.refuse("%s cannot be restarted in state %s", o.Member, m.Status.State)
 	case before != "" && (primary || !o.Force):
 		p.Refused = string(o.Member) + ": " + before
 	case !m.Status.PendingRestart && !o.Force && (primary || !m.Status.Configured.known()):
-		p.Refused = string(o.Member) + ": no changed setting waits for a restart"
+		p.Refused = string(o.Member) + ": no changed setting requires a restart"
 	case primary:
 		p.Risk = fmt.Sprintf("writes stop until the server is up again; if it is not up %v after its stop, another member takes over", max(set.RestartLimit, DefaultRestartLimit))
 	case counted(c.Rules, o.Member) && !confirmed(c, o.Member):
-		p.Risk = "writes wait while the server is down: too few other standbys confirm them"
+		p.Risk = "writes are blocked while the server is down, because too few other standbys can confirm them"
 	}
 	if p.Refused == "" {
 		if primary {
 			p.Steps = []string{fmt.Sprintf("%s writes a checkpoint while writes continue", o.Member)}
 		}
 		p.step("%s shuts its server down and waits for its last checkpoint, for at most %v from now", o.Member, cmp.Or(o.Limit, DefaultRestartOrder))
-		p.step("%s starts it again in the same role", o.Member)
+		p.step("%s restarts it in the same role", o.Member)
 	}
 }
 

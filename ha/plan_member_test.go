@@ -42,32 +42,32 @@ func TestPlansForMembers(t *testing.T) {
 		{name: "reinit", records: led(3), order: reinit("m2"), step: "m2 stops its server and deletes its data"},
 		{name: "reinit of a synchronous one", records: led(3, k(1), rule("m1", 1, "m2", "m3")), order: reinit("m2"), step: "m1 removes m2 from the synchronous set"},
 		{name: "reinit of the primary", records: led(3), order: reinit("m1"), refused: "m1 is the primary"},
-		{name: "reinit of nobody", records: led(3), order: reinit(""), refused: "the order names no member"},
+		{name: "reinit of nobody", records: led(3), order: reinit(""), refused: "the request specifies no member"},
 		{name: "reinit of a stranger", records: led(3), order: reinit("m9"), refused: "there is no member m9"},
 		{name: "reinit of a dead one", records: led(3, member("m2", dead)), order: reinit("m2"), refused: "m2: its manager is not running"},
-		{name: "reinit of a foreign one", records: led(3, of("m2", func(s *ha.MemberStatus) { s.State = ha.StateFenced })), order: reinit("m2"), refused: "another database"},
+		{name: "reinit of a foreign one", records: led(3, of("m2", func(s *ha.MemberStatus) { s.State = ha.StateFenced })), order: reinit("m2"), refused: "a different database"},
 		{name: "reinit without a primary", records: led(3, noGrant), order: reinit("m2"), refused: "no primary to copy from"},
-		{name: "reinit of the last copy", records: led(2, k(1), rule("m1", 1, "m2")), order: reinit("m2"), refused: "m2 has the last copy besides m1's that the synchronous set relies on"},
-		{name: "reinit when the other does not stream", records: led(3, k(1), rule("m1", 1, "m2", "m3"), of("m3", func(s *ha.MemberStatus) { s.Streaming = false })), order: reinit("m2"), refused: "last copy"},
+		{name: "reinit of the last copy", records: led(2, k(1), rule("m1", 1, "m2")), order: reinit("m2"), refused: "m2 has the only copy besides m1's that the synchronous set relies on"},
+		{name: "reinit when the other does not stream", records: led(3, k(1), rule("m1", 1, "m2", "m3"), of("m3", func(s *ha.MemberStatus) { s.Streaming = false })), order: reinit("m2"), refused: "only copy"},
 		{name: "reinit of one that no rule counts on", records: led(3, k(1), rule("m1", 1, "m3")), order: reinit("m2"), step: "m2 stops its server"},
-		{name: "reinit while the one that the rules count on is copied", records: led(3, k(1), rule("m1", 1, "m3"), of("m3", func(s *ha.MemberStatus) { s.State, s.Streaming = ha.StateRebuilding, false })), order: reinit("m2"), refused: "last copy"},
-		{name: "reinit while the one that the rules count on is gone", records: led(3, k(1), rule("m1", 1, "m3"), member("m3", dead)), order: reinit("m2"), refused: "last copy"},
-		{name: "reinit before others have what a former primary had", records: led(3, k(1), rule("m2", 1, "m1"), of("m3", func(s *ha.MemberStatus) { s.Streaming = false })), order: reinit("m2"), refused: "last copy"},
-		{name: "reinit of the last copy, forced", records: led(2, k(1), rule("m1", 1, "m2")), order: with(reinit("m2"), force), risk: "if m1 is lost before the copy is done, acknowledged writes are lost", step: "m2 stops its server"},
+		{name: "reinit while the one that the rules count on is copied", records: led(3, k(1), rule("m1", 1, "m3"), of("m3", func(s *ha.MemberStatus) { s.State, s.Streaming = ha.StateRebuilding, false })), order: reinit("m2"), refused: "only copy"},
+		{name: "reinit while the one that the rules count on is gone", records: led(3, k(1), rule("m1", 1, "m3"), member("m3", dead)), order: reinit("m2"), refused: "only copy"},
+		{name: "reinit before others have what a former primary had", records: led(3, k(1), rule("m2", 1, "m1"), of("m3", func(s *ha.MemberStatus) { s.Streaming = false })), order: reinit("m2"), refused: "only copy"},
+		{name: "reinit of the last copy, forced", records: led(2, k(1), rule("m1", 1, "m2")), order: with(reinit("m2"), force), risk: "if m1 is lost before the copy finishes, acknowledged writes are lost", step: "m2 stops its server"},
 		{name: "reinit of the primary, forced", records: led(3), order: with(reinit("m1"), force), refused: "is the primary"},
-		{name: "reinit twice", records: led(3, bidden("m2", ha.MemberOrder{Kind: ha.OrderReinit})), order: reinit("m2"), refused: "a reinit of m2 ordered by ann is already under way"},
+		{name: "reinit twice", records: led(3, bidden("m2", ha.MemberOrder{Kind: ha.OrderReinit})), order: reinit("m2"), refused: "a reinit of m2 requested by ann is already in progress"},
 		{name: "reinit after an order to a run that is gone", records: led(3, bidden("m2", ha.MemberOrder{Kind: ha.OrderReinit}), member("m2", func(m *ha.Member) { m.Session.Instance = "run9" })), order: reinit("m2"), step: "m2 stops its server"},
 		{name: "reinit beside a switchover", records: led(3, asked), order: reinit("m2"), step: "m2 stops its server"},
 		{name: "switchover beside a reinit", records: led(3, bidden("m2", ha.MemberOrder{Kind: ha.OrderReinit})), order: ha.Order{Kind: ha.OrderSwitchover, To: "m3"}, step: "m1 writes a checkpoint"},
 		{name: "limit", records: led(3), order: with(reinit("m2"), func(o *ha.Order) { o.Limit = -1 }), refused: "limit -1ns: want 0 to"},
 
 		{name: "restart", records: led(3, pending("m2")), order: restart("m2"), step: "m2 shuts its server down"},
-		{name: "restart without need", records: led(3), order: restart("m2"), refused: "m2: no changed setting waits for a restart"},
+		{name: "restart without need", records: led(3), order: restart("m2"), refused: "m2: no changed setting requires a restart"},
 		{name: "restart without need, forced", records: led(3), order: with(restart("m2"), force), step: "m2 shuts its server down"},
-		{name: "restart of the primary", records: led(3, pending("m1")), order: restart("m1"), refused: "only if the order allows that"},
-		{name: "restart of the primary, forced", records: led(3), order: with(restart("m1"), force), refused: "only if the order allows that"},
+		{name: "restart of the primary", records: led(3, pending("m1")), order: restart("m1"), refused: "only if the request allows that"},
+		{name: "restart of the primary, forced", records: led(3), order: with(restart("m1"), force), refused: "only if the request allows that"},
 		{name: "restart of the primary in place", records: led(3, pending("m1")), order: with(restart("m1"), func(o *ha.Order) { o.Primary = true }), risk: "writes stop", step: "m1 writes a checkpoint"},
-		{name: "restart of the only one that confirms", records: led(2, pending("m2"), k(1), rule("m1", 1, "m2")), order: restart("m2"), risk: "writes wait", step: "m2 shuts its server down"},
+		{name: "restart of the only one that confirms", records: led(2, pending("m2"), k(1), rule("m1", 1, "m2")), order: restart("m2"), risk: "writes are blocked", step: "m2 shuts its server down"},
 		{name: "restart of one that rebuilds", records: led(3, pending("m2"), of("m2", func(s *ha.MemberStatus) { s.State = ha.StateRebuilding })), order: restart("m2"), refused: "m2 cannot be restarted in state rebuilding"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -137,7 +137,7 @@ func TestMemberOrdersStepByStep(t *testing.T) {
 		to   ha.State
 	}{
 		{"restart", standby(restart), "stop", ha.StateStandby},
-		{"restart without need", standby(ha.MemberOrder{Kind: ha.OrderRestart}), "answer refused: no changed setting waits for a restart", ha.StateStandby},
+		{"restart without need", standby(ha.MemberOrder{Kind: ha.OrderRestart}), "answer refused: no changed setting requires a restart", ha.StateStandby},
 		{"restart that is pending", standby(ha.MemberOrder{Kind: ha.OrderRestart}, func(in *ha.Input) { in.View.Obs.PendingRestart = true }), "stop", ha.StateStandby},
 		{"restart waits for lower values of the primary", standby(ha.MemberOrder{Kind: ha.OrderRestart}, lowers), "", ha.StateStandby},
 		{"restart waited for them in vain", standby(ha.MemberOrder{Kind: ha.OrderRestart, Limit: time.Second}, lowers, at(ha.JobSeen)), "answer refused: for 1s it has not replayed the WAL", ha.StateStandby},
@@ -147,10 +147,10 @@ func TestMemberOrdersStepByStep(t *testing.T) {
 		{"restart: up again", standby(restart, at(ha.JobDone)), "answer done: ", ha.StateStandby},
 		{"restart: to be started", standby(restart, at(ha.JobDone), down), "start", ha.StateStandby},
 		{"restart: to be started, also during a pause", standby(restart, at(ha.JobDone), down, records(paused)), "start", ha.StateStandby},
-		{"restart too late", standby(ha.MemberOrder{Kind: ha.OrderRestart, Force: true, Limit: time.Second}, at(ha.JobDone), down), "answer failed: not done within 1s, start", ha.StateStandby},
-		{"restart never begun", standby(ha.MemberOrder{Kind: ha.OrderRestart, Force: true, Limit: time.Second}, at(ha.JobSeen), records(asked)), "answer refused: it could not begin within 1s", ha.StateStandby},
+		{"restart too late", standby(ha.MemberOrder{Kind: ha.OrderRestart, Force: true, Limit: time.Second}, at(ha.JobDone), down), "answer failed: not completed within 1s, start", ha.StateStandby},
+		{"restart never begun", standby(ha.MemberOrder{Kind: ha.OrderRestart, Force: true, Limit: time.Second}, at(ha.JobSeen), records(asked)), "answer refused: the request could not start within 1s", ha.StateStandby},
 		{"order to another run", standby(restart, records(member("m2", func(m *ha.Member) { m.Order.Instance = "run1" }))), "answer failed: the member's manager was restarted", ha.StateStandby},
-		{"order of a newer release", standby(ha.MemberOrder{}), "answer refused: this version of the manager does not know", ha.StateStandby},
+		{"order of a newer release", standby(ha.MemberOrder{}), "answer refused: this version of the manager does not support", ha.StateStandby},
 		{"restart of the primary", primary(restart), "answer refused: is the primary", ha.StatePrimary},
 		{"restart of the primary in place: a checkpoint first", primary(inPlace), "checkpoint", ha.StatePrimary},
 		{"restart of the primary in place", primary(inPlace, at(ha.JobSeen), func(in *ha.Input) { in.Machine.Job.Smooth = true }), "stop", ha.StatePrimary},
@@ -169,7 +169,7 @@ func TestMemberOrdersStepByStep(t *testing.T) {
 		{"reinit: no rule counts on it, and one may soon", standby(reinit, sync, at(ha.JobBegun), records(func(c *ha.Cluster) { c.Rules[0].Members = c.Rules[0].Members[1:] })), "", ha.StateStandby},
 		{"reinit: no rule counts on it", standby(reinit, sync, at(ha.JobBegun), leaves, records(func(c *ha.Cluster) { c.Rules[0].Members = c.Rules[0].Members[1:] })), "rejoin copy", ha.StateRebuilding},
 		{"reinit, forced", standby(ha.MemberOrder{Kind: ha.OrderReinit, Force: true}, sync, at(ha.JobBegun)), "rejoin copy", ha.StateRebuilding},
-		{"reinit of the last copy", standby(reinit, sync, records(of("m3", func(s *ha.MemberStatus) { s.Streaming = false }))), "answer refused: no other standby has everything", ha.StateStandby},
+		{"reinit of the last copy", standby(reinit, sync, records(of("m3", func(s *ha.MemberStatus) { s.Streaming = false }))), "answer refused: no other standby has all acknowledged writes", ha.StateStandby},
 		{"reinit waits for a switchover", standby(reinit, at(ha.JobBegun), records(asked)), "", ha.StateStandby},
 		{"reinit: another term began", standby(reinit, at(ha.JobBegun), leaves, func(in *ha.Input) { in.Machine.Job.Term-- }), "answer failed: a new term began", ha.StateStandby},
 		{"reinit: another term began, and the data is gone", standby(reinit, at(ha.JobBegun), leaves, func(in *ha.Input) { in.Machine.Job.Term--; in.View.Obs.Data = ha.DataNone }),
@@ -271,7 +271,7 @@ func TestRestartOfMembers(t *testing.T) {
 				l.pass(5 * time.Second)
 				for _, m := range []ha.MemberID{l.other(p), p} {
 					var refused *ha.RefusedError
-					if _, err := l.admin.Restart(l.Context(), m, false, m == p); !errors.As(err, &refused) || !strings.Contains(refused.Why, "no changed setting waits for a restart") {
+					if _, err := l.admin.Restart(l.Context(), m, false, m == p); !errors.As(err, &refused) || !strings.Contains(refused.Why, "no changed setting requires a restart") {
 						l.Errorf("%s: %v", m, err)
 					}
 					l.servers.Server(m).ChangeSetting()

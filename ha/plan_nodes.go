@@ -87,12 +87,12 @@ func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacl
 		block(ObstacleMode, "this cluster has no DCF group")
 		return found
 	case c.alone():
-		block(ObstacleHolder, "%s decides alone, or is about to", c.Minority.Survivor)
+		block(ObstacleHolder, "%s runs in minority mode, or is about to", c.Minority.Survivor)
 	case t.lead == nil:
 		block(ObstacleNoPrimary, "the group has no leader")
 	}
 	if c.RequestRev != 0 {
-		block(ObstacleUnderWay, "a %s ordered by %s is already under way", c.Request.Kind, c.Request.By)
+		block(ObstacleUnderWay, "a %s requested by %s is already in progress", c.Request.Kind, c.Request.By)
 	}
 	switch ch.Kind {
 	case NodeJoins:
@@ -117,7 +117,7 @@ func changeObstacles(c *Cluster, ch *GroupChange, asked string) (found []Obstacl
 			roleObstacles(c, ch, m, &t, block)
 		}
 	default:
-		block(ObstacleSettings, "%v is no change of a group: want joins, leaves or role", ch.Kind)
+		block(ObstacleSettings, "%v is not a valid change of a group: want joins, leaves or role", ch.Kind)
 	}
 	if len(found) > 0 {
 		return found
@@ -146,7 +146,7 @@ func joinObstacles(c *Cluster, ch *GroupChange, block func(ObstacleKind, string,
 	switch ch.Role {
 	case GroupPassive, GroupLogger:
 	case GroupFollower:
-		block(ObstacleRole, "a node joins without a vote: let it join as passive, and make it a follower when it has caught up")
+		block(ObstacleRole, "a node must join without a vote: add it as passive, and change it to follower when it has caught up")
 	default:
 		block(ObstacleSettings, "role %v: a node joins as passive or logger", ch.Role)
 	}
@@ -157,19 +157,19 @@ func roleObstacles(c *Cluster, ch *GroupChange, m *Member, t *tally, block func(
 	logger := st.Group.Role == GroupLogger
 	switch {
 	case ch.Role == GroupLogger || logger:
-		block(ObstacleRole, "%s: a node cannot become a logger, or cease to be one, while it is in the group: let it leave, and join again", m.Name)
+		block(ObstacleRole, "%s: a node cannot change to or from logger while it is in the group: remove it, and add it again", m.Name)
 	case ch.Role != GroupPassive && ch.Role != GroupFollower:
 		block(ObstacleSettings, "role %v: want passive or follower", ch.Role)
 	case (st.Group.Weight == 0) == (ch.Role == GroupPassive):
 		block(ObstacleRole, "%s is already %s", m.Name, ch.Role)
 	case !m.Alive():
-		block(ObstacleMissing, "%s; start it, because it carries the order out", refusal(m.Name, ReasonDead))
+		block(ObstacleMissing, "%s; start it, because it executes the request", refusal(m.Name, ReasonDead))
 	case !t.touches(m):
 		block(ObstacleNotReady, "%s: its server is not connected to the leader", m.Name)
 	case ch.Role == GroupFollower && st.LSN.Behind(lastKnown(c)) > handLag:
 		block(ObstacleBehind, "%s is %s of WAL behind, and its vote would delay writes", m.Name, st.LSN.Behind(lastKnown(c)))
 	case ch.Role == GroupPassive && t.total <= leastDCFVoters:
-		block(ObstacleMajority, "the group has %d votes, and one can be taken away only while it has more than %d", t.total, leastDCFVoters)
+		block(ObstacleMajority, "the group has %d votes, and a vote can be removed only while it has more than %d", t.total, leastDCFVoters)
 	}
 }
 
@@ -184,12 +184,12 @@ func nodeOf(c *Cluster, ch *GroupChange) int {
 // planRegroup plans adding a node, removing one, or changing its role.
 func (p *Plan) planRegroup(c *Cluster) {
 	if p.Order.Change == nil {
-		p.Refused = "the order names no change"
+		p.Refused = "the request specifies no change"
 		return
 	}
 	ch := *p.Order.Change
 	if r := &c.Regroup; r.ID != "" {
-		p.block(ObstacleUnderWay, r.Change.Member, "a change of the group (%s %s) ordered by %s is already under way", cmp.Or(r.Change.Member, "a node"), r.Change.Kind, r.By)
+		p.block(ObstacleUnderWay, r.Change.Member, "a change of the group (%s %s) requested by %s is already in progress", cmp.Or(r.Change.Member, "a node"), r.Change.Kind, r.By)
 	}
 	p.Obstacles = append(p.Obstacles, changeObstacles(c, &ch, "")...)
 	if len(p.Obstacles) > 0 {
@@ -211,13 +211,13 @@ func (p *Plan) planRegroup(c *Cluster) {
 		if m := c.Member(ch.Member); m != nil && m.Alive() {
 			p.Steps = []string{fmt.Sprintf("%s stops its server, and keeps it stopped", who)}
 		} else {
-			p.Risk = fmt.Sprintf("make sure that the server of %s is stopped: it does not learn that it was removed, and would go on asking for votes", who)
+			p.Risk = fmt.Sprintf("make sure that the server of %s is stopped: it is not notified of its removal, and would keep requesting votes", who)
 		}
 		p.step("%s removes node %d from the group", c.Grant.Holder, ch.Node)
 	case NodeRole:
 		p.Steps = []string{fmt.Sprintf("%s asks the group to make it %s", who, ch.Role)}
 	}
-	p.step("it is done when a majority has the change; %d of %d votes are connected to the leader then", live, total)
+	p.step("the change is complete when a majority has applied it; %d of %d votes are then connected to the leader", live, total)
 	if old := t.live - (t.total/2 + 1); live == total/2+1 && old > 0 {
 		p.risk("writes stop as soon as one more vote is lost")
 	}

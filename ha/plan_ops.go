@@ -55,7 +55,7 @@ func (p *Plan) checkFields() {
 		not = "Confirm"
 	}
 	if not != "" && p.Refused == "" {
-		p.refuse("a %s order does not take %s", o.Kind, not)
+		p.refuse("a %s request does not take %s", o.Kind, not)
 	}
 }
 
@@ -83,8 +83,8 @@ func untilText(t time.Time, otherwise string) string {
 
 func (p *Plan) planPause(c *Cluster) {
 	p.Steps = []string{
-		"stop all automatic changes of roles; a primary that cannot renew its lease still stops",
-		"that lasts " + untilText(p.Order.Until, "until somebody resumes"),
+		"stop all automatic role changes; a primary that cannot renew its lease still stops",
+		"the pause lasts " + untilText(p.Order.Until, "until it is resumed"),
 	}
 	switch {
 	case p.Order.Reason == "":
@@ -100,7 +100,7 @@ func (p *Plan) planPause(c *Cluster) {
 }
 
 func (p *Plan) planResume(c *Cluster) {
-	p.Steps = []string{"allow automatic changes of roles again"}
+	p.Steps = []string{"allow automatic role changes again"}
 	if c.FailoversRev != 0 {
 		p.step("forget recent failovers: FailoverLimit counts from now, and cool-downs end")
 	}
@@ -111,7 +111,7 @@ func (p *Plan) planResume(c *Cluster) {
 
 // planSchedule plans a scheduled switchover.
 func (p *Plan) planSchedule(c *Cluster) {
-	p.Steps = append([]string{fmt.Sprintf("wait until %s; the primary then carries it out, at most %v late, or refuses it with its reasons",
+	p.Steps = append([]string{fmt.Sprintf("wait until %s; the primary then executes the switchover, at most %v late, or refuses it and records why",
 		p.Order.At.UTC().Format(time.RFC3339), ScheduleGrace)}, p.Steps...)
 	if p.Order.To == "" {
 		p.step("it is refused if %s is no longer the primary by then", c.Grant.Holder)
@@ -128,7 +128,7 @@ func (p *Plan) planCancel(c *Cluster) {
 		p.Target = q.To
 		p.Steps = []string{fmt.Sprintf("cancel the switchover scheduled by %s for %s", q.By, clockText(q.NotBefore))}
 	case c.RequestRev != 0:
-		p.refuse("the %s ordered by %s is already under way", c.Request.Kind, c.Request.By)
+		p.refuse("the %s requested by %s is already in progress", c.Request.Kind, c.Request.By)
 	default:
 		p.Refused = "no switchover is scheduled"
 	}
@@ -170,11 +170,11 @@ func (p *Plan) planApprove(c *Cluster, policy Policy) {
 	p.Verdicts, p.Target = out.Verdicts, out.Chosen
 	who := string(out.Chosen)
 	if who == "" {
-		who = "the best member, as soon as one can be promoted (now: " + out.Hold.String() + ")"
+		who = "the best member, as soon as one can be promoted (now: " + out.Hold.description() + ")"
 	}
 	p.Steps = []string{
 		fmt.Sprintf("approve the failover from %s, which begins term %d", c.Reign.Holder, c.Reign.Term+1),
-		who + " takes the grant and is promoted; the others follow",
+		who + " acquires the leader lock and is promoted; the other members follow it",
 	}
 	if asynchronous(c.Rules) {
 		p.Risk = fmt.Sprintf("acknowledged writes may be lost, at least %s of WAL", out.Behind)
@@ -189,7 +189,7 @@ func (p *Plan) planDowntime(c *Cluster) {
 	case m == nil:
 		p.Refused = refusal(o.Member, ReasonNotThere)
 		if o.Member == "" {
-			p.Refused = "the order names no member"
+			p.Refused = "the request specifies no member"
 		}
 		return
 	case o.Kind == OrderEndDowntime:
@@ -211,7 +211,7 @@ func (p *Plan) planDowntime(c *Cluster) {
 	p.Steps = []string{
 		fmt.Sprintf("%s is not promoted, and its server is not started when it is down", m.Name),
 		"its problems raise no alarms",
-		"that lasts " + untilText(o.Until, "until somebody ends it"),
+		"the downtime lasts " + untilText(o.Until, "until an operator ends it"),
 	}
 	p.downtimeRisk(c, m)
 }
@@ -238,9 +238,9 @@ func (p *Plan) downtimeRisk(c *Cluster, m *Member) {
 	}
 	switch {
 	case sync < k && !p.Order.Force:
-		p.refuse("writes would wait: %d standbys must confirm them, and without %s only %d can", k, m.Name, sync)
+		p.refuse("writes would be blocked: %d standbys must confirm them, and without %s only %d can", k, m.Name, sync)
 	case sync < k:
-		p.Risk = fmt.Sprintf("writes wait until the downtime ends: %d standbys must confirm them, and only %d can", k, sync)
+		p.Risk = fmt.Sprintf("writes are blocked until the downtime ends: %d standbys must confirm them, and only %d can", k, sync)
 	case able == 0:
 		p.Risk = "if the primary fails, no other member can take over"
 	}
@@ -254,7 +254,7 @@ func (p *Plan) planRemove(c *Cluster) {
 	m := c.Member(o.Member)
 	switch {
 	case o.Member == "":
-		p.Refused = "the order names no member"
+		p.Refused = "the request specifies no member"
 		return
 	case m == nil:
 		p.Refused = refusal(o.Member, ReasonNotThere)
@@ -263,18 +263,18 @@ func (p *Plan) planRemove(c *Cluster) {
 		p.Refused = string(m.Name) + ": its manager is running; stop it first"
 		return
 	case c.Grant.Holder == m.Name:
-		p.Refused = string(m.Name) + " holds the grant until its lease expires"
+		p.Refused = string(m.Name) + " holds the leader lock until its lease expires"
 		return
 	case c.MinorityRev != 0 && c.Minority.Survivor == m.Name && c.Minority.alone():
-		p.Refused = string(m.Name) + " decides alone; choose another survivor by force first (SetRunMode)"
+		p.Refused = string(m.Name) + " runs in minority mode; choose another survivor by force first (SetRunMode)"
 		return
 	}
-	p.Steps = []string{fmt.Sprintf("forget the status and the downtime of %s; if its manager is ever started again, it is a member like any other", m.Name)}
+	p.Steps = []string{fmt.Sprintf("delete the status and the downtime of %s; if its manager is started again, it rejoins as an ordinary member", m.Name)}
 	need, risk := "", ""
 	switch {
 	case c.Reign.Holder == m.Name && c.GrantRev == 0:
 		need = "it was the last primary, and no other member has taken over"
-		risk = "nobody can tell any longer how much a failover loses"
+		risk = "the amount that a failover loses can no longer be determined"
 	case slices.ContainsFunc(c.Rules, func(r SyncRule) bool { return slices.Contains(r.Members, m.Name) }):
 		need = "the synchronous set relies on it"
 	case !mayRun(c, m.Name, ""):
@@ -287,7 +287,7 @@ func (p *Plan) planRemove(c *Cluster) {
 		p.step("until a new primary has replaced them, a failover may lose writes, within the lag limits (MaxLag, MaxLagTime)")
 		risk = joinRisk(risk, fmt.Sprintf("writes that only %s and %s have are lost", lost[0], m.Name))
 	} else if need != "" && risk == "" {
-		risk = "until the primary has replaced the synchronous set, writes may wait, and a failover may need force"
+		risk = "until the primary has replaced the synchronous set, writes may be blocked, and a failover may need force"
 	}
 	switch {
 	case need != "" && !o.Force:

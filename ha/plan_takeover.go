@@ -22,7 +22,7 @@ func (p *Plan) planTakeOver(c *Cluster) {
 		return
 	}
 	if p.Order.Manager == "" {
-		p.block(ObstacleManager, "", "name the other manager that you have stopped for good (Manager): only you can know that")
+		p.block(ObstacleManager, "", "name the other HA tool that you have permanently stopped (Manager); gausskit cannot verify that it is stopped")
 	}
 	if s := p.Order.Settings; s != nil && s.Validate() != nil {
 		p.block(ObstacleSettings, "", "%v", s.Validate())
@@ -42,11 +42,11 @@ func (p *Plan) planTakeOver(c *Cluster) {
 		switch st := &m.Status; {
 		case slices.Contains(p.Order.Without, m.Name):
 		case !m.Alive():
-			p.block(ObstacleMissing, m.Name, "%s; name it in Without to go on all the same", refusal(m.Name, ReasonDead))
+			p.block(ObstacleMissing, m.Name, "%s; name it in Without to continue anyway", refusal(m.Name, ReasonDead))
 		case !m.Known || st.State != StateShadow || m.ShadowRev == 0 || m.Shadow.Instance != m.Session.Instance:
-			p.block(ObstacleNotReady, m.Name, "%s: its manager is not watching yet", m.Name)
+			p.block(ObstacleNotReady, m.Name, "%s: its manager has not started observing yet", m.Name)
 		case m != lead && !leads(m) && st.Running && st.Role == RolePrimary:
-			p.block(ObstacleSplit, m.Name, "%s: its server hangs, and would accept writes as soon as it goes on", m.Name)
+			p.block(ObstacleSplit, m.Name, "%s: its server is hung, and would accept writes as soon as it resumes", m.Name)
 		case lead != nil && st.SystemID != "" && st.SystemID != lead.Status.SystemID:
 			p.block(ObstacleForeign, m.Name, "%s", refusal(m.Name, ReasonForeign))
 		}
@@ -63,12 +63,12 @@ func (p *Plan) planTakeOver(c *Cluster) {
 
 // takeOverSteps lists each manager's first step.
 func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
-	p.step("%s takes the grant of term 1 and keeps its running server: nothing is stopped, started or promoted", lead.Name)
+	p.step("%s acquires the leader lock for term 1 and keeps its running server: nothing is stopped, started or promoted", lead.Name)
 	switch {
 	case lead.Shadow.Alien:
-		p.step("the synchronous set of %s names standbys that are no members: it counts as asynchronous until it is replaced", lead.Name)
+		p.step("the synchronous set of %s names standbys that are not members, so it counts as asynchronous until it is replaced", lead.Name)
 	case lead.Shadow.Sync.K > 0:
-		p.step("the synchronous set in force is recorded: %s", lead.Shadow.Sync)
+		p.step("the active synchronous set is recorded: %s", lead.Shadow.Sync)
 	}
 	for i := range c.Members {
 		m := &c.Members[i]
@@ -76,7 +76,7 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 		switch {
 		case m == lead:
 		case !m.Alive():
-			p.step("%s: nothing, its manager is not running", m.Name)
+			p.step("%s: no action, because its manager is not running", m.Name)
 		case st.Data != DataPresent:
 			p.step("%s: its data is copied from %s", m.Name, lead.Name)
 		case !st.Running && st.Role == RolePrimary:
@@ -93,7 +93,7 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 		p.step("once %d standbys stream under their member names, the synchronous set becomes %s", s.Durability.K, wantedSync(c, lead.Name, s.Durability.K))
 	}
 	if len(p.Order.Without) > 0 {
-		p.Risk = fmt.Sprintf("make sure that the servers of %v do not accept writes: the managers cannot see that", p.Order.Without)
+		p.Risk = fmt.Sprintf("make sure that the servers of %v do not accept writes: the managers cannot verify that", p.Order.Without)
 	}
 	if lead.Shadow.Sync.K > 0 && p.takesOverAsynchronous(c, lead) {
 		p.risk("replication becomes asynchronous: a failover may lose writes from then on; set Durability.K to keep it synchronous")
@@ -102,7 +102,7 @@ func (p *Plan) takeOverSteps(c *Cluster, lead *Member) {
 		p.risk("%s is tagged never to be promoted, but stays primary", lead.Name)
 	}
 	if n := lead.Shadow.Strangers; n > 0 {
-		p.risk("%d standbys of %s have no manager: they are left as they are", n, lead.Name)
+		p.risk("%d standbys of %s have no manager and are left unchanged", n, lead.Name)
 	}
 }
 
@@ -136,7 +136,7 @@ func (p *Plan) planShadowed(c *Cluster) {
 		return
 	}
 	if p.Refused == "" && c.Shadowed() {
-		p.Refused = "the cluster is in shadow mode: its managers only watch, and another manager decides"
+		p.Refused = "the cluster is in shadow mode: its managers only observe, and another HA tool is in control"
 	}
 }
 
@@ -262,5 +262,5 @@ func (a *Admin) withdraw(ctx context.Context, id string, why error) (Answer, err
 			return Answer{}, errors.Join(why, err)
 		}
 	}
-	return Answer{}, &RefusedError{Order: OrderTakeOver, Why: "no answer in time, so the order was withdrawn; nothing was changed"}
+	return Answer{}, &RefusedError{Order: OrderTakeOver, Why: "no response in time, so the request was withdrawn; nothing was changed"}
 }

@@ -58,7 +58,7 @@ func TestPlans(t *testing.T) {
 		step    string // part of one of the steps
 		risk    string
 	}{
-		{name: "switchover to the best", records: led(3, of("m3", at(0x5001))), order: ha.Order{Kind: ha.OrderSwitchover}, target: "m3", step: "m3 takes the grant of term 8"},
+		{name: "switchover to the best", records: led(3, of("m3", at(0x5001))), order: ha.Order{Kind: ha.OrderSwitchover}, target: "m3", step: "m3 acquires the leader lock for term 8"},
 		{name: "switchover to a named one", records: led(3), order: ha.Order{Kind: ha.OrderSwitchover, To: "m3"}, target: "m3", step: "m1 shuts its server down"},
 		{name: "switchover to the primary", records: led(3), order: ha.Order{Kind: ha.OrderSwitchover, To: "m1"}, target: "m1", refused: "m1 is the primary"},
 		{name: "switchover to nobody", records: led(3), order: ha.Order{Kind: ha.OrderSwitchover, To: "m9"}, target: "m9", refused: "there is no member m9"},
@@ -69,27 +69,27 @@ func TestPlans(t *testing.T) {
 			order: ha.Order{Kind: ha.OrderSwitchover}, refused: "no other member can take over: tagged never"},
 		{name: "switchover to a dead one", records: led(3, member("m2", dead)), order: ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, target: "m2", refused: "m2: its manager is not running"},
 		{name: "switchover to a foreign one", records: led(3, of("m2", func(s *ha.MemberStatus) { s.State = ha.StateFenced })),
-			order: ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, target: "m2", refused: "m2: data of another"},
-		{name: "switchover to one that lags", records: led(3, of("m1", at(0x5000+ha.LSN(2*ha.MiB)))), order: ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, target: "m2", step: "m1 waits, for at most 30s, until this has passed: m2: too far behind"},
-		{name: "switchover to one that is being filled", records: led(3, cascade), order: ha.Order{Kind: ha.OrderSwitchover}, step: "no other member can take over: no whole database"},
+			order: ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, target: "m2", refused: "m2: its data directory holds a different"},
+		{name: "switchover to one that lags", records: led(3, of("m1", at(0x5000+ha.LSN(2*ha.MiB)))), order: ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, target: "m2", step: "m1 waits up to 30s for this condition to clear: m2: too far behind"},
+		{name: "switchover to one that is being filled", records: led(3, cascade), order: ha.Order{Kind: ha.OrderSwitchover}, step: "no other member can take over: it has no complete database"},
 		{name: "switchover to one that does not stream", records: led(3, of("m2", func(s *ha.MemberStatus) { s.Streaming = false })),
 			order: ha.Order{Kind: ha.OrderSwitchover, To: "m2"}, target: "m2", step: "does not stream"},
 		{name: "switchover without a primary", records: led(3, noGrant), order: ha.Order{Kind: ha.OrderSwitchover}, refused: "there is no primary"},
-		{name: "switchover twice", records: led(3, asked), order: ha.Order{Kind: ha.OrderSwitchover}, target: "m2", refused: "a switchover ordered by ann is already under way"},
+		{name: "switchover twice", records: led(3, asked), order: ha.Order{Kind: ha.OrderSwitchover}, target: "m2", refused: "a switchover requested by ann is already in progress"},
 
-		{name: "failover to the best", records: led(3), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", step: "m1 stops its server at once", risk: "may be lost, at least 0 B"},
-		{name: "failover without a primary", records: led(3, noGrant, member("m1", dead), of("m1", at(0x6000))), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", step: "m2 takes the grant of term 8", risk: "after 0/5000 may be lost, at least 4 KiB"},
-		{name: "failover in synchronous replication", records: led(3, rule("m1", 1, "m2", "m3")), order: ha.Order{Kind: ha.OrderFailover, To: "m3"}, target: "m3", step: "m3 takes"},
+		{name: "failover to the best", records: led(3), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", step: "m1 stops its server immediately", risk: "may be lost, at least 0 B"},
+		{name: "failover without a primary", records: led(3, noGrant, member("m1", dead), of("m1", at(0x6000))), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", step: "m2 acquires the leader lock for term 8", risk: "after 0/5000 may be lost, at least 4 KiB"},
+		{name: "failover in synchronous replication", records: led(3, rule("m1", 1, "m2", "m3")), order: ha.Order{Kind: ha.OrderFailover, To: "m3"}, target: "m3", step: "m3 acquires"},
 		{name: "forced failover in synchronous replication", records: led(3, rule("m1", 1, "m2", "m3"), of("m1", at(0x5400))), order: ha.Order{Kind: ha.OrderFailover, To: "m3", Force: true}, target: "m3", risk: "at least 1 KiB"},
 		{name: "failover to a tagged one", records: led(2, of("m2", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true })), order: ha.Order{Kind: ha.OrderFailover, To: "m2"}, target: "m2", refused: "tagged"},
 		{name: "forced failover to a tagged one", records: led(2, of("m2", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true })), order: ha.Order{Kind: ha.OrderFailover, To: "m2", Force: true}, target: "m2", risk: "may be lost"},
-		{name: "failover to one without data", records: led(2, of("m2", func(s *ha.MemberStatus) { s.Data = ha.DataNone })), order: ha.Order{Kind: ha.OrderFailover, To: "m2"}, target: "m2", refused: "no whole database"},
-		{name: "failover during a switchover", records: led(3, asked), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", refused: "under way", risk: "may be lost"},
+		{name: "failover to one without data", records: led(2, of("m2", func(s *ha.MemberStatus) { s.Data = ha.DataNone })), order: ha.Order{Kind: ha.OrderFailover, To: "m2"}, target: "m2", refused: "no complete database"},
+		{name: "failover during a switchover", records: led(3, asked), order: ha.Order{Kind: ha.OrderFailover}, target: "m2", refused: "in progress", risk: "may be lost"},
 
-		{name: "pause", records: led(3), order: ha.Order{Kind: ha.OrderPause, Reason: "moving racks"}, step: "stop all automatic changes"},
+		{name: "pause", records: led(3), order: ha.Order{Kind: ha.OrderPause, Reason: "moving racks"}, step: "stop all automatic role changes"},
 		{name: "pause without a reason", records: led(3), order: ha.Order{Kind: ha.OrderPause}, refused: "needs a reason"},
 		{name: "pause twice", records: led(3, paused), order: ha.Order{Kind: ha.OrderPause, Reason: "x"}, refused: "already paused by ann: moving racks"},
-		{name: "resume", records: led(3, paused), order: ha.Order{Kind: ha.OrderResume}, step: "allow automatic changes"},
+		{name: "resume", records: led(3, paused), order: ha.Order{Kind: ha.OrderResume}, step: "allow automatic role changes"},
 		{name: "resume what is not paused", records: led(3), order: ha.Order{Kind: ha.OrderResume}, refused: "the cluster is not paused"},
 
 		{name: "config", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: 10 * time.Second}}, step: "TTL: 5s -> 10s"},
@@ -97,8 +97,8 @@ func TestPlans(t *testing.T) {
 		{name: "config, lag", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{MaxLag: ha.MiB}}, step: "MaxLag: 16 MiB -> 1 MiB"},
 		{name: "config, fewer copies", records: led(3, func(c *ha.Cluster) { c.Settings.Durability.K = 1 }), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{}}, step: "Durability.K: 1 -> 0", risk: "fewer copies"},
 		{name: "config that breaks rules", records: led(3), order: ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: time.Millisecond}}, refused: "TTL 1ms: below 500ms"},
-		{name: "config of nothing", records: led(3), order: ha.Order{Kind: ha.OrderConfig}, refused: "the order has no settings"},
-		{name: "no order", records: led(3), order: ha.Order{}, refused: "OrderKind(0) is not an order"},
+		{name: "config of nothing", records: led(3), order: ha.Order{Kind: ha.OrderConfig}, refused: "the request contains no settings"},
+		{name: "no order", records: led(3), order: ha.Order{}, refused: "OrderKind(0) is not a valid request"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			before, _ := json.Marshal(c.records)
@@ -322,7 +322,7 @@ func TestOrderWithoutAnAnswer(t *testing.T) {
 		}
 	}()
 	_, err := ha.NewAdmin(store, "c1", "ann").Switchover(ctx, "m2")
-	if !errors.Is(err, context.Canceled) || !ha.Uncertain(err) || !strings.Contains(err.Error(), "may still be carried out") {
+	if !errors.Is(err, context.Canceled) || !ha.Uncertain(err) || !strings.Contains(err.Error(), "may still be executed") {
 		t.Errorf("%v", err)
 	}
 	s, err := ha.NewAdmin(store, "c1", "ann").Status(t.Context())

@@ -147,13 +147,13 @@ func TestWhoPledges(t *testing.T) {
 	for want, change := range map[string]func(*ha.PledgeRequest, *ha.Input){
 		"this is m2 of c1":             func(q *ha.PledgeRequest, _ *ha.Input) { q.Cluster = "c2" },
 		"has another data directory":   func(q *ha.PledgeRequest, _ *ha.Input) { q.Claim = "dir of a copy" },
-		"asked for too long":           func(q *ha.PledgeRequest, _ *ha.Input) { q.For = ha.Duration(2 * time.Hour) },
+		"requested period is too long":           func(q *ha.PledgeRequest, _ *ha.Input) { q.For = ha.Duration(2 * time.Hour) },
 		"term 6 of m1 has ended":       func(q *ha.PledgeRequest, _ *ha.Input) { q.Term = 6 },
 		"term 7 of m3 has ended":       func(q *ha.PledgeRequest, _ *ha.Input) { q.Holder = "m3" },
-		"its manager is ending":        func(_ *ha.PledgeRequest, in *ha.Input) { in.View.Closing = true },
+		"its manager is shutting down":        func(_ *ha.PledgeRequest, in *ha.Input) { in.View.Closing = true },
 		"its server may accept writes": func(_ *ha.PledgeRequest, in *ha.Input) { in.View.ObsKnown = false },
-		"it takes the grant itself":    func(_ *ha.PledgeRequest, in *ha.Input) { in.Machine.GrantRev = 200 },
-		"an operator wants another primary": func(_ *ha.PledgeRequest, in *ha.Input) {
+		"it is acquiring the leader lock itself":    func(_ *ha.PledgeRequest, in *ha.Input) { in.Machine.GrantRev = 200 },
+		"an operator has requested another primary": func(_ *ha.PledgeRequest, in *ha.Input) {
 			c := in.View.Cluster
 			c.GrantRev, c.Grant = 0, ha.Grant{}
 			c.RequestRev, c.Request = 90, ha.Request{ID: "r1", Kind: ha.RequestFailover}

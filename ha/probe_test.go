@@ -66,7 +66,7 @@ func TestDeadProbeMovesThePrimary(t *testing.T) {
 		if s := l.nodes[old].Status(); !strings.Contains(s.Problem, "probe data is dead: as told") {
 			l.Errorf("status %+v", s)
 		}
-		if _, err := l.admin.Switchover(l.Context(), old); err == nil || !strings.Contains(err.Error(), "probes vetoes") {
+		if _, err := l.admin.Switchover(l.Context(), old); err == nil || !strings.Contains(err.Error(), "probes has failed") {
 			l.Errorf("switchover to it: %v", err)
 		}
 		third := l.other(old, now)
@@ -161,7 +161,7 @@ func TestProbeConfig(t *testing.T) {
 	}}
 	err := cfg.Validate()
 	for _, want := range []string{
-		`Probes: 9, at most 8`, `Probes[1] "a": name is taken`, `Probes[2] "B c": name is not 1 to 16`, `Probes[3] "d": Check: missing`,
+		`Probes: 9, at most 8`, `Probes[1] "a": name is already in use`, `Probes[2] "B c": name is not 1 to 16`, `Probes[3] "d": Check: missing`,
 		`Probes[4] "e": Every 1ms: below 10ms`, `Probes[5] "f": Uses 8`, `Probes[6] "g": Limit -1ns`,
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

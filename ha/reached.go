@@ -66,5 +66,5 @@ func (d *decider) knowsWhatItConfirmed() bool { return !d.lacksWhatItHad() || d.
 
 // shortProblem returns the message for operators.
 func shortProblem(had LSN) string {
-	return fmt.Sprintf("its server came back with less WAL than it had, which was applied until %v: it is in no election until it has followed a primary", had)
+	return fmt.Sprintf("its server restarted with less WAL than before, when it had replayed up to %v; it is excluded from elections until it has followed a primary", had)
 }

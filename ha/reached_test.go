@@ -22,7 +22,7 @@ func TestServerThatEndsInItsPromotion(t *testing.T) {
 		"it has all that it had": {func(*ha.Input) {}, true, ""},
 		"it has less": {func(in *ha.Input) {
 			in.View.Obs.Applied--
-		}, false, "its server came back with less WAL"},
+		}, false, "its server restarted with less WAL"},
 		"it has less, and nobody confirms writes": {func(in *ha.Input) {
 			in.View.Obs.Applied--
 			in.View.Cluster.Rules, in.View.Cluster.Settings.Durability.K = nil, 0
@@ -37,7 +37,7 @@ func TestServerThatEndsInItsPromotion(t *testing.T) {
 		"it has ended twice": {func(in *ha.Input) {
 			in.Machine.Tries = 2
 			in.View.Obs.Running, in.View.Obs.Answers = false, false
-		}, false, "its server has ended in each promotion"},
+		}, false, "its server exited during every promotion attempt"},
 	} {
 		in := promoting()
 		in.View.Cluster.Settings.Durability.K = 1

@@ -101,10 +101,10 @@ func (p requestProgress) bothObserved() bool {
 
 // notObserved is the reason for refusing a request while bothObserved is false.
 func notObserved(cluster string) string {
-	return "its server, or all those of " + cluster + ", do not answer"
+	return "this member's server, or every server of " + cluster + ", does not respond"
 }
 
 // sourceAcceptsWrites is the reason for refusing to promote a cluster whose source is still writable.
 func sourceAcceptsWrites(cluster, address string) string {
-	return fmt.Sprintf("%s at %s accepts writes: stop that cluster, or let it follow this one", cluster, address)
+	return fmt.Sprintf("%s at %s accepts writes: stop that cluster, or make it follow this one", cluster, address)
 }

@@ -215,7 +215,7 @@ func unreadable(err error) error {
 	case reflect.Int:
 		want = "a whole number"
 	case reflect.String, reflect.Uint8:
-		want = "a text in quotes"
+		want = "a quoted string"
 	}
 	if wrong.Field != "" {
 		want = wrong.Field + ": want " + want

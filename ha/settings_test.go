@@ -123,7 +123,7 @@ func TestSettingsJSON(t *testing.T) {
 		`{"approve":1}`:            `approve: `,
 		`{"maxLag":"16 XB"}`:       `maxLag: ha: parse bytes "16 XB"`,
 		`{"maxLag":16}`:            `maxLag: `,
-		`{"fencing":3}`:            `fencing: want a text in quotes, not a JSON number`,
+		`{"fencing":3}`:            `fencing: want a quoted string, not a JSON number`,
 		`{"approve":"yes"}`:        `approve: want true or false, not a JSON string`,
 		`{"durability":{"k":"1"}}`: `durability: k: want a whole number, not a JSON string`,
 		`{"durability":2}`:         `durability: want an object, not a JSON number`,

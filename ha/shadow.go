@@ -62,11 +62,11 @@ func (w Would) String() string {
 	case WouldSync:
 		return fmt.Sprintf("set the synchronous set of %s to %s", w.Member, w.Set)
 	case WouldFollow:
-		return fmt.Sprintf("let %s follow %s", w.Member, w.To)
+		return fmt.Sprintf("make %s follow %s", w.Member, w.To)
 	case WouldRejoin:
 		return fmt.Sprintf("rejoin %s to %s", w.Member, w.To)
 	case WouldWait:
-		return fmt.Sprintf("promote nobody (%s): %s", w.Member, w.Hold)
+		return fmt.Sprintf("promote no member (%s): %s", w.Member, w.Hold.description())
 	case WouldPromote:
 		return fmt.Sprintf("promote %s (%s)", w.Member, w.Cause)
 	}
@@ -121,7 +121,7 @@ type ShadowEntry struct {
 func (e ShadowEntry) String() string {
 	due := fmt.Sprintf("%v after %s would have been promoted", e.After.Round(100*time.Millisecond), e.Would.Member)
 	if e.Would.Kind == WouldNothing {
-		due = "we would have done nothing"
+		due = "gausskit would have done nothing"
 	}
 	switch e.Kind {
 	case ShadowChanged:
@@ -287,7 +287,7 @@ type shadowStore struct {
 // Commit refuses transactions that change anything else.
 func (s shadowStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) {
 	if !shadowTxn(s.keys, s.name, txn) {
-		return 0, fmt.Errorf("%w: change records of others", errShadow)
+		return 0, fmt.Errorf("%w: change other members' records", errShadow)
 	}
 	return s.Store.Commit(ctx, txn)
 }

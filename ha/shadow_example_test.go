@@ -51,7 +51,7 @@ func ExampleAdmin_TakeOver() {
 	answer, err := admin.TakeOver(ctx, ha.TakeOverSpec{Manager: "cm", Reason: "moved to gausskit"})
 	fmt.Println(answer.Code, err, "in term", answer.Term, "primary", answer.Primary)
 	// Output:
-	// m1 takes the grant of term 1 and keeps its running server: nothing is stopped, started or promoted
+	// m1 acquires the leader lock for term 1 and keeps its running server: nothing is stopped, started or promoted
 	// m2: reconnects to m1 under its member name; its server keeps running
 	// done <nil> in term 1 primary m1
 }

@@ -65,7 +65,7 @@ func (d grantArbiter) witnessed() bool {
 func (d grantArbiter) notNow() string {
 	t, o := &d.c.TakeOver, &d.in.View.Obs
 	if age := time.Duration(d.in.View.Wall - t.Wall); age > TakeOverLimit || age < -TakeOverLimit {
-		return fmt.Sprintf("the order is %v old by the clock of the primary's manager: check the clocks, or order it again", age.Round(time.Second))
+		return fmt.Sprintf("the request is %v old by the clock of the primary's manager; check the clocks, or repeat the request", age.Round(time.Second))
 	}
 	set := d.adoptedSettings()
 	switch {
@@ -89,7 +89,7 @@ func (d grantArbiter) notNow() string {
 		switch {
 		case m.Name == d.in.Self.Name:
 		case leads(m), m.Alive() && m.Shadow.Saw == t.ID && m.Shadow.Writes:
-			return fmt.Sprintf("split brain: %s accepts writes, too, or hangs and would accept them when it goes on", m.Name)
+			return fmt.Sprintf("split brain: %s accepts writes, too, or is hung and would accept them when it resumes", m.Name)
 		case !m.Alive() && !slices.Contains(t.Without, m.Name):
 			return refusal(m.Name, ReasonDead)
 		}

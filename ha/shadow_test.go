@@ -109,7 +109,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 			l.Fatal(err)
 		}
 		l.followedBy("m2", "m1", "m3")
-		l.entry("m2 became primary after m1: we would have done nothing")
+		l.entry("m2 became primary after m1: gausskit would have done nothing")
 
 		m2.Kill()
 		l.entry("would start the server of m2") // in place, while that may take

@@ -138,7 +138,7 @@ func (n *Node) publishStatus(now Instant) {
 		s.Problem = cannotLead + n.view.Obs.Unfit
 	}
 	if why := n.decision.Machine.Pledge.Why; why != "" && s.StoreProblem != "" {
-		s.Problem = cmp.Or(s.Problem, "stops when its lease ends, because not all members agree that it goes on: "+why)
+		s.Problem = cmp.Or(s.Problem, "stops when its lease expires, because not all members have confirmed fail-safe mode: "+why)
 	}
 	s.Watchdog = n.decision.Machine.Guard
 	s.Parent, s.ParentWhy = n.decision.Machine.Cascade.Parent, n.decision.Machine.Cascade.Why

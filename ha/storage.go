@@ -230,13 +230,13 @@ func (d storageArbiter) dutyStorageStarting() {
 	}
 	switch {
 	case d.in.Self.Shadow:
-		d.setProblem("shadow mode is not for clusters on a shared storage: remove Shadow from the configuration")
+		d.setProblem("shadow mode does not support clusters on shared storage; remove Shadow from the configuration")
 	case !d.in.Self.CanShare:
 		d.setProblem("the cluster's settings have Arbitration shared storage, which this member's engine does not support")
 	case o.Data != DataPresent:
-		d.setProblem("the data directory has no instance of the database: make it first")
+		d.setProblem("the data directory contains no database instance; create it first")
 	case o.Storage == nil:
-		d.setProblem("its database is not on a shared storage")
+		d.setProblem("its database is not on shared storage")
 	case d.c.Identity.SystemID == "" && d.in.Self.Source != nil && d.c.Reign.Term == 0:
 		grantArbiter{d.decider}.createStandbyCluster()
 	default:
@@ -367,12 +367,12 @@ func (d storageArbiter) dutyJoining() {
 	}
 	switch {
 	case d.follows() && !d.in.Self.CanFollow:
-		d.setProblem("the cluster follows another one, and this member's engine cannot start its server as one of a standby cluster")
+		d.setProblem("the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
 	case d.followsByOther():
-		d.setProblem("another tool has made the storage follow another cluster: promote it there, or forget this cluster and start its managers as a standby cluster")
+		d.setProblem("another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
 	case first && !d.lately(m.Source.LookedAt):
 	case first && m.Source.Best.Writable:
-		d.setProblem(fmt.Sprintf("%s at %s accepts writes in the place of this cluster, so no server is started here", d.c.Partner.Cluster, m.Source.Best.Address))
+		d.setProblem(fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, m.Source.Best.Address))
 	case x != nil && d.givesUp():
 		d.signOff()
 	case d.handsOff(), !d.leaseSure(), !d.engineReady():

@@ -96,12 +96,12 @@ func (d storageArbiter) foundLists() []dcs.Op {
 func (d storageArbiter) signIn(status ResourceStatus) {
 	at := d.in.View.Obs.Storage
 	if at == nil || at.Instance < 0 || at.Instance >= MaxInstances {
-		d.setProblem("its instance number at the shared storage is not known: check INST_ID in dss_inst.ini")
+		d.setProblem("its instance number on the shared storage is unknown: check INST_ID in dss_inst.ini")
 		return
 	}
 	me, n := d.in.Self.Name, uint32(at.Instance)
 	if x := d.c.DMS.Instance(n + DMSOffset); x != nil && x.Name != me {
-		d.setProblem(fmt.Sprintf("its instance number %d is that of %s: give each host its own INST_ID", n, x.Name))
+		d.setProblem(fmt.Sprintf("its instance number %d is already used by %s: give each host its own INST_ID", n, x.Name))
 		return
 	}
 	l := d.lists()

@@ -184,7 +184,7 @@ func (r *Resource) Put(x ResourceInstance) error {
 	case x.Status > ResourceOffline:
 		return fmt.Errorf("instance %d: %v: want unknown, online or offline", x.ID, x.Status)
 	case !known && len(r.Instances) >= MaxInstances:
-		return fmt.Errorf("instance %d: the list has %d instances already", x.ID, MaxInstances)
+		return fmt.Errorf("instance %d: the list already has %d instances", x.ID, MaxInstances)
 	case known:
 		x.Since = r.Instances[i].Since // Seal updates it if another field has changed
 		r.Instances[i] = x

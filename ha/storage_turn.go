@@ -186,7 +186,7 @@ func (d storageArbiter) considerTurn() {
 func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *Source) (why string, final bool) {
 	o, s := &d.in.View.Obs, &d.m.Source
 	if len(src.Addresses) == 0 {
-		return "no source is named", true
+		return "no source cluster was specified", true
 	}
 	if name := d.c.cannotFollow(); name != "" && q.Kind == RequestFollow {
 		return cannotHalt(name), true
@@ -195,9 +195,9 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 	case !progress.bothObserved():
 		return notObserved(src.Cluster), false
 	case s.Alien:
-		return "the servers of " + src.Cluster + " have another database", true
+		return "the servers of " + src.Cluster + " hold a different database", true
 	case s.Best.Writable && q.Kind == RequestFollow:
-		return fmt.Sprintf("%s at %s accepts writes: this storage has to be copied from there first", src.Cluster, s.Best.Address), true
+		return fmt.Sprintf("%s at %s accepts writes: this storage must first be copied from that cluster", src.Cluster, s.Best.Address), true
 	case q.Force:
 		return "", false
 	case s.Best.Writable:
@@ -224,7 +224,7 @@ func (c *Cluster) cannotFollow() MemberID {
 }
 
 func cannotHalt(name MemberID) string {
-	return fmt.Sprintf("the manager of %s does not run, is of an older release, or has a server that is not set up for a second cluster: it could make this a primary cluster again", name)
+	return fmt.Sprintf("the manager of %s is not running, is an older release, or has a server that is not configured for a second cluster, so it could turn this back into a primary cluster", name)
 }
 
 // agree records that all servers must stop.
@@ -245,7 +245,7 @@ func (d storageArbiter) dutyTurning() {
 	lead := d.c.DMS.Holder(LockReformer)
 	switch {
 	case lead == nil || d.gone(lead):
-		d.answer(AnswerFailed, "who led has gone before all servers were stopped")
+		d.answer(AnswerFailed, "the leader was lost before all servers were stopped")
 	case !d.chosen():
 		if d.place() != nil {
 			d.signOff()
@@ -263,13 +263,13 @@ func (d storageArbiter) endLateTurn(late Instant) {
 	name := d.unhalted()
 	if name == "" {
 		if d.reached(late) {
-			d.answer(AnswerFailed, "the database does not go on without the other members, so that it cannot be stopped in order")
+			d.answer(AnswerFailed, "the database did not continue without the other members, so it cannot be shut down cleanly")
 		}
 		return
 	}
 	m := d.c.Member(name)
 	if lost := d.c.Request.Kind == RequestFollow && (m == nil || !m.Alive()); lost || d.reached(late) {
-		d.answer(AnswerFailed, fmt.Sprintf("%s has not said that its servers are stopped", name))
+		d.answer(AnswerFailed, fmt.Sprintf("%s has not confirmed that its servers are stopped", name))
 	}
 }
 
@@ -278,7 +278,7 @@ func (d storageArbiter) turn() {
 	q, o, k, r := &d.c.Request, &d.in.View.Obs, d.keys(), d.c.Reign
 	follow := q.Kind == RequestFollow
 	if follow && !o.Clean {
-		d.answer(AnswerFailed, "its server was not stopped in order, so that nobody knows where its WAL ends: order it again")
+		d.answer(AnswerFailed, "the leader's server did not shut down cleanly, so the end of its WAL is unknown; repeat the request")
 		return
 	}
 	l := d.lists()
@@ -333,11 +333,11 @@ func (d storageArbiter) nameCause(next *Reign) {
 func (d storageArbiter) againstFounding() string {
 	switch {
 	case !d.in.Self.CanFollow || !d.in.View.Obs.Storage.Dual:
-		return "this member's engine cannot start its server as one of a standby cluster, or the server is not set up for that"
+		return "this member's engine cannot start its server in standby cluster mode, or the server is not configured for that mode"
 	case d.in.View.Obs.SystemID != d.m.Source.Far.SystemID:
-		return "the storage has another database than " + d.in.Self.Source.Cluster + ": copy it from there first"
+		return "the storage holds a different database than " + d.in.Self.Source.Cluster + ": copy it from that cluster first"
 	case len(d.c.DMS.Instances) > 0, len(d.c.DSS.Instances) > 0:
-		return "somebody has signed in at the storage already"
+		return "another member has already registered on the storage"
 	}
 	return ""
 }
@@ -358,15 +358,15 @@ func (c *Cluster) againstTurn(o *Order) string {
 	}
 	switch {
 	case !able:
-		return "the members of this cluster share a storage, which is copied by its own means; they follow no other cluster"
+		return "the members of this cluster use shared storage, which has its own replication; they cannot follow another cluster"
 	case o.Hold:
-		return "the servers of a shared storage take the WAL from where their files say, so they cannot follow nobody"
+		return "servers on shared storage read WAL from the source in their configuration files, so they cannot run without a source"
 	case o.Replace:
-		return "the managers do not copy a shared storage: copy it first, and start them with Config.Source"
+		return "the managers do not copy shared storage: copy it first, and start them with Config.Source"
 	case c.FollowingRev != 0:
 		return ""
 	case c.GrantRev == 0:
-		return "there is no primary that could stop"
+		return "there is no primary to stop"
 	case c.cannotFollow() != "":
 		return cannotHalt(c.cannotFollow())
 	}

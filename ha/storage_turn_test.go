@@ -60,7 +60,7 @@ func TestSharedStorageFollowsWithAllMembers(t *testing.T) {
 	}{
 		{"all can", true, true, "", ""},
 		{"one is of an older release", true, false, "the manager of m2", "older release"},
-		{"one is lost", false, true, "the manager of m2", "does not run"},
+		{"one is lost", false, true, "the manager of m2", "is not running"},
 	} {
 		c := &ha.Cluster{Settings: ha.Settings{Arbitration: ha.ArbitrationStorage}, SettingsRev: 1, GrantRev: 2, Grant: ha.Grant{Holder: "m1"}}
 		c.Members = []ha.Member{member("m1", true, true), member("m2", test.lives, test.can)}

@@ -20,7 +20,7 @@ func (d grantArbiter) considerRequest() {
 		if m.ReignRev == 0 {
 			return // the request may have caused this term; recording the reign answers it
 		}
-		d.answer(AnswerRefused, "it was given in an earlier term")
+		d.answer(AnswerRefused, "the request was submitted in an earlier term")
 		return
 	}
 	progress := d.trackRequest(taskHandOver)

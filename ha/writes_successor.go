@@ -89,5 +89,5 @@ func (m *Machine) successorProblem() string {
 	if m.State != StatePrimary || !m.succeeded() {
 		return ""
 	}
-	return "the server of " + string(m.Successor.Member) + " accepts writes on a later timeline: what this one still acknowledges may be lost"
+	return "the server of " + string(m.Successor.Member) + " accepts writes on a later timeline: writes that this server still acknowledges may be lost"
 }

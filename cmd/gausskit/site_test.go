@@ -58,12 +58,12 @@ func TestSitesSwapRoles(t *testing.T) {
 	north := newLab(t, "m1", "m2")
 	south := north.secondSite("south", "s1", "s2")
 	south.run("status").wants(t, exitDone, "south: standby cluster of orders, main standby s", "0 B of WAL behind orders")
-	south.run("promote-cluster", "-y").wants(t, exitRefused, "there are two databases: confirm that it is stopped (--source-stopped)")
-	south.run("promote-cluster", "-y", "--source-stopped").wants(t, exitRefused, "accepts writes: stop that cluster, or let it follow this one")
+	south.run("promote-cluster", "-y").wants(t, exitRefused, "the two clusters will diverge: confirm that it is stopped (--source-stopped)")
+	south.run("promote-cluster", "-y", "--source-stopped").wants(t, exitRefused, "accepts writes: stop that cluster, or make it follow this one")
 	south.run("promote-cluster", "-y", "--up-to", "x").wants(t, exitUsage, "--up-to")
 	north.run("follow-cluster", "south").wants(t, exitUsage, "a cluster and the addresses of its servers")
 	north.run("follow-cluster", "south", "nohost").wants(t, exitUsage, `"nohost": want host:port`)
-	north.run("follow-cluster", "south", "s1:5432", "--dry-run").wants(t, exitDone, "no writes anywhere until south is promoted")
+	north.run("follow-cluster", "south", "s1:5432", "--dry-run").wants(t, exitDone, "neither cluster can accept writes until south is promoted")
 	if s := north.status(); s.Source != nil || !s.Writable {
 		t.Fatalf("a dry run has changed the cluster: %+v", s)
 	}

@@ -9,11 +9,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The laws about data that is thrown away: which may be, and which may not.
+// Conformance tests for which data an engine may discard.
 
-// copyTakesAll: a copy that was asked for leaves nothing of the old data, not
-// even where following would have been enough, and cannot be asked for and
-// forbidden in one.
+// copyTakesAll checks that a requested copy replaces all old data, even if following would have
+// been enough, and that a rejoin cannot both require and forbid a copy.
 func copyTakesAll(l *lab) {
 	primary, standby := l.pair()
 	l.write(primary, "a")
@@ -42,7 +41,7 @@ func copyTakesAll(l *lab) {
 			l.Errorf("copy %s: a row is missing", how)
 		}
 	}
-	// What the upstream does not have is gone, and nothing is left half-way.
+	// Rows that the upstream lacks are gone, and nothing is left incomplete.
 	old, heir := standby, primary
 	l.must("stop", heir.Engine().Stop(l.ctx, ha.StopFast))
 	l.must("promote", old.Engine().Promote(l.ctx, ha.PromoteSpec{Term: 2}))
@@ -65,8 +64,8 @@ func copyTakesAll(l *lab) {
 	}
 }
 
-// newborn makes a new database at member 2, whose data is wiped for it, and
-// starts member 0 as the primary of another one.
+// newborn wipes member 2 and creates a new database there, and starts member 0 as the primary of a
+// different database.
 func (l *lab) newborn() (born, primary EngineMember) {
 	l.Helper()
 	born, primary = l.member(2), l.member(0)
@@ -84,8 +83,8 @@ func (l *lab) newborn() (born, primary EngineMember) {
 	return born, primary
 }
 
-// unservedIsReplaced: what Init has made says so until somebody could write to
-// it, and is thrown away when another database became the cluster's.
+// unservedIsReplaced checks that a database created by Init is reported as unserved until a client
+// could have written to it, and is discarded if the cluster has chosen another one.
 func unservedIsReplaced(l *lab) {
 	born, primary := l.newborn()
 	unserved := func(when string) {
@@ -99,7 +98,7 @@ func unservedIsReplaced(l *lab) {
 	if l.must("observe", err); !twin.Unserved {
 		l.Errorf("as another manager sees it: %+v", twin)
 	}
-	// It may have been a candidate before it was overtaken.
+	// It may have been a candidate before another member founded the cluster.
 	for _, how := range []ha.StopMode{ha.StopFast, ha.StopKill} {
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		l.must("detach", born.Engine().Detach(l.ctx))
@@ -117,8 +116,8 @@ func unservedIsReplaced(l *lab) {
 	}
 }
 
-// servedStays: data of another database is refused, whatever is asked, as soon
-// as somebody could have written to it: as a primary, also for a moment.
+// servedStays checks that the engine never replaces a different database that may have been written
+// to, even if it was a primary only briefly.
 func servedStays(l *lab) {
 	born, primary := l.newborn()
 	serve := []struct {
@@ -145,7 +144,7 @@ func servedStays(l *lab) {
 		if before.Unserved {
 			l.Errorf("%s and killed: %+v", s.how, before)
 		}
-		// A recovery as a standby does not make it new again.
+		// Recovery as a standby does not make it unserved again.
 		l.must("start", born.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby}))
 		l.must("stop", born.Engine().Stop(l.ctx, ha.StopFast))
 		for _, spec := range []ha.RejoinSpec{{}, {Copy: true}, {NoCopy: true}} {
@@ -161,8 +160,8 @@ func servedStays(l *lab) {
 	}
 }
 
-// noteStays: the next manager of a member reads what the last one has kept, whatever became of
-// the data meanwhile, and no copy of the data carries it to another member.
+// noteStays checks that a member's next manager reads the note that the previous one saved,
+// whatever happened to the data, and that a copy of the data does not include the note.
 func noteStays(l *lab) {
 	primary, standby := l.pair()
 	if _, ok := primary.Engine().(ha.NoteKeeper); !ok {

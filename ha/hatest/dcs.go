@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// storeLaw is one rule of the contract of dcs.Store; its name is the rule.
+// storeLaw is one conformance test of dcs.Store. Its name states the requirement.
 type storeLaw struct {
 	name  string
 	check func(storeTest)
@@ -30,7 +30,7 @@ func TestDCS(t *testing.T, open func(testing.TB) dcs.Store) {
 	testDCS(t, open, storePatience, "")
 }
 
-// testDCS checks the law with the name only, or all when that is empty.
+// testDCS runs the test named only, or all tests if only is empty.
 func testDCS(t *testing.T, open func(testing.TB) dcs.Store, patience time.Duration, only string) {
 	for _, law := range slices.Concat(transactionLaws(), concurrencyLaws(), leaseLaws(), watchLaws()) {
 		if only != "" && law.name != only {
@@ -43,21 +43,21 @@ func testDCS(t *testing.T, open func(testing.TB) dcs.Store, patience time.Durati
 	}
 }
 
-// storePatience is how long the suite waits for anything. It is generous because it is
-// reached only when a store breaks a rule.
+// storePatience is the timeout of every wait in the suite. It is generous, because only a faulty
+// store reaches it.
 const storePatience = 20 * time.Second
 
 // storeTTL is the time to live of the leases that the suite waits for.
 const storeTTL = time.Second
 
-// storeTest is a store under test with words for what the laws do.
+// storeTest is a store under test, with helpers for the conformance tests.
 type storeTest struct {
 	*testing.T
 	store    dcs.Store
 	patience time.Duration // bounds each wait
 }
 
-// bounded gives a context for one request.
+// bounded returns a context for one request.
 func (t storeTest) bounded() context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), t.patience)
@@ -74,7 +74,7 @@ func (t storeTest) load(prefix string) dcs.Snapshot {
 	return s
 }
 
-// commit must succeed.
+// commit commits a transaction that must succeed.
 func (t storeTest) commit(txn dcs.Txn) dcs.Revision {
 	t.Helper()
 	rev, err := t.store.Commit(t.bounded(), txn)
@@ -90,7 +90,7 @@ func (t storeTest) put(key, value string) dcs.Revision {
 	return t.commit(dcs.Txn{Then: []dcs.Op{opPut(key, value)}})
 }
 
-// refused demands that a transaction fails with want and changes nothing.
+// refused checks that a transaction fails with want and changes nothing.
 func (t storeTest) refused(txn dcs.Txn, want error) {
 	t.Helper()
 	before := t.load("")
@@ -102,7 +102,7 @@ func (t storeTest) refused(txn dcs.Txn, want error) {
 	t.same(t.load("").Entries, before.Entries)
 }
 
-// is demands that err wraps want.
+// is checks that err wraps want.
 func (t storeTest) is(err, want error) {
 	t.Helper()
 	if !errors.Is(err, want) {
@@ -148,8 +148,8 @@ func (t storeTest) watch(ctx context.Context, prefix string) watching {
 	return watching{storeTest: t, updates: t.store.Watch(ctx, prefix), last: new(dcs.Revision), prefix: prefix}
 }
 
-// until receives snapshots until one satisfies done, and returns it. Each is
-// checked: sorted, below the prefix, no older than the one before.
+// until receives snapshots until one satisfies done, and returns it. It checks that each is sorted,
+// stays within the prefix, and is no older than the previous one.
 func (w watching) until(what string, done func(dcs.Snapshot) bool) dcs.Snapshot {
 	w.Helper()
 	ctx := w.bounded()
@@ -177,7 +177,7 @@ func (w watching) until(what string, done func(dcs.Snapshot) bool) dcs.Snapshot 
 	}
 }
 
-// wellFormed checks what is true of every snapshot.
+// wellFormed checks the properties that every snapshot must have.
 func (t storeTest) wellFormed(s dcs.Snapshot, prefix string) {
 	t.Helper()
 	for i, e := range s.Entries {

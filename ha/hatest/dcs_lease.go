@@ -10,9 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// leaseLaws are the rules of Grant, KeepAlive and Revoke. No law demands that
-// an entry goes soon after its lease, only that it goes; waiting is done with a
-// watch, which is thereby tested as well.
+// leaseLaws are the tests of Grant, KeepAlive and Revoke. They require that an entry is deleted
+// after its lease expires, but not how soon. They wait with a watch, which tests that too.
 func leaseLaws() []storeLaw {
 	return []storeLaw{
 		{"a lease never ends early and its entries vanish with it", checkLeaseEnds},
@@ -124,7 +123,7 @@ func checkRenewal(t storeTest) {
 	}
 }
 
-// pause lets d pass: the only way to test what must not happen in the meantime.
+// pause waits for d. There is no other way to test that something does not happen.
 func (t storeTest) pause(d time.Duration) {
 	select {
 	case <-time.After(d):

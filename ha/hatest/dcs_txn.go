@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// transactionLaws are the rules of Load and Commit for one caller.
+// transactionLaws are the tests of Load and Commit with one caller.
 func transactionLaws() []storeLaw {
 	return []storeLaw{
 		{"a new store is empty", func(t storeTest) {
@@ -113,7 +113,7 @@ func checkLoadSorted(t storeTest) {
 }
 
 func checkPrefix(t storeTest) {
-	// '/'+1 is '0', and 0xff has no successor: the places where ranges go wrong.
+	// '/'+1 is '0', and 0xff has no successor. These are the edge cases of key ranges.
 	keys := []string{"a", "a/", "a/1", "a/\xff", "a/\xff\xff1", "a0", "b", "\xff", "\xff\xff"}
 	for _, k := range keys {
 		t.put(k, "x")
@@ -203,7 +203,7 @@ func checkEndedContext(t storeTest) {
 	}
 }
 
-// concurrencyLaws are the rules of Load and Commit for many callers.
+// concurrencyLaws are the tests of Load and Commit with many callers.
 func concurrencyLaws() []storeLaw {
 	return []storeLaw{
 		{"of callers that want an absent key one wins", checkOneWinner},
@@ -283,10 +283,9 @@ func checkIncrements(t storeTest) {
 	}
 }
 
-// checkLinearizable has one writer count up and readers check that they never
-// see less than what was acknowledged before they asked, nor more than what
-// was sent before they were answered. For a register that only grows that is
-// linearizability.
+// checkLinearizable has one writer increment a counter. Readers check that they never see less than
+// was acknowledged before their request, or more than was sent before their response. For a
+// register that only grows, that is linearizability.
 func checkLinearizable(t storeTest) {
 	const last = 40
 	var sent, acknowledged atomic.Int64
@@ -332,8 +331,8 @@ func checkLinearizable(t storeTest) {
 	wg.Wait()
 }
 
-// checkAtomic has a writer change two keys together, in turns together with
-// deleting both, while a reader and a watch look for a difference.
+// checkAtomic has a writer alternately change and delete two keys together, while a reader and a
+// watch check that the keys never differ.
 func checkAtomic(t storeTest) {
 	const last = 60
 	whole := func(where string, s dcs.Snapshot) {

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// watchLaws are the rules of Watch. Every snapshot a watch delivers in any law
-// is checked as well: sorted, below the prefix, no older than the last.
+// watchLaws are the tests of Watch. In addition, every snapshot in any test must be sorted, within
+// the prefix, and no older than the previous one.
 func watchLaws() []storeLaw {
 	return []storeLaw{
 		{"a watch begins with what is there", func(t storeTest) {
@@ -42,7 +42,7 @@ func watchLaws() []storeLaw {
 		}},
 		{"a slow receiver gets the last value", checkSlowReceiver},
 		{"a slow receiver delays nobody", func(t storeTest) {
-			t.store.Watch(t.bounded(), "") // nobody receives
+			t.store.Watch(t.bounded(), "") // has no receiver
 			w := t.watch(t.Context(), "")
 			for n := range 200 {
 				t.put("a", strconv.Itoa(n))
@@ -94,9 +94,8 @@ func checkWatchEqualsLoad(t storeTest) {
 	}
 }
 
-// checkSlowReceiver changes keys many times before anything is received. When
-// the store has told the watch cannot be seen from outside; that a second watch
-// knows the last value is a good sign of it.
+// checkSlowReceiver changes keys many times before it receives anything. It cannot observe when the
+// store has notified the watch, so it waits until a second watch has the last value.
 func checkSlowReceiver(t storeTest) {
 	const rounds, last = 5, 40
 	slow, quick := t.watch(t.Context(), ""), t.watch(t.Context(), "")
@@ -119,7 +118,7 @@ func checkSlowReceiver(t storeTest) {
 			return holds("k0", value(last-1))(s) && holds("k1", value(last-1))(s)
 		}
 		quick.until("both last values, quickly", both)
-		for range 20 { // on a busy machine the other watch has not run yet, and its receiver would be in time
+		for range 20 { // on a busy machine the first watch may not have run yet, so its receiver would not be slow
 			runtime.Gosched()
 		}
 		slow.until("both last values, slowly", both)

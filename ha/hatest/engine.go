@@ -106,16 +106,16 @@ func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
 }
 
 const (
-	// labLimit bounds a law; it is never waited for where the law holds. Real servers of
-	// some kinds take seconds for a start, and many times that on a busy machine.
+	// labLimit is the timeout of one conformance test; a correct engine never reaches it. Some real
+	// servers take seconds to start, and much longer on a busy machine.
 	labLimit = 15 * time.Minute
-	// hold is how long a law watches for something that must not happen.
+	// hold is how long a test watches for something that must not happen.
 	hold = 150 * time.Millisecond
 	// slack is how late a method may return after its context has ended.
 	slack = 5 * time.Second
 )
 
-// lab is a law under test on its cluster.
+// lab is one conformance test and its cluster.
 type lab struct {
 	*testing.T
 	ctx     context.Context
@@ -124,7 +124,7 @@ type lab struct {
 
 func (l *lab) member(i int) EngineMember { return l.cluster.Member(i) }
 
-// must fails the law when an action that has to work does not.
+// must fails the test if a required action fails.
 func (l *lab) must(what string, err error) {
 	l.Helper()
 	if err != nil {
@@ -139,7 +139,7 @@ func (l *lab) observe(m EngineMember) ha.Observation {
 	return o
 }
 
-// eventually waits until ok says true.
+// eventually waits until ok returns true.
 func (l *lab) eventually(what string, ok func() bool) {
 	l.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
@@ -158,7 +158,7 @@ func (l *lab) startPrimary(m EngineMember, sync ha.SyncSet) {
 	l.must("start primary", m.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 1, Sync: sync}))
 }
 
-// startStandby starts m behind up and waits until it streams.
+// startStandby starts m as a standby of up and waits until it streams.
 func (l *lab) startStandby(m, up EngineMember) {
 	l.Helper()
 	l.must("start standby", m.Engine().Start(l.ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: up.Upstream(), Term: 1}))
@@ -207,7 +207,7 @@ func (l *lab) notAcknowledged(m EngineMember, key string) {
 	}
 }
 
-// stopped checks that m's server does not run.
+// stopped checks that m's server is not running.
 func (l *lab) stopped(m EngineMember) {
 	l.Helper()
 	if o := l.observe(m); o.Running || o.Answers || o.Writable {
@@ -215,8 +215,8 @@ func (l *lab) stopped(m EngineMember) {
 	}
 }
 
-// diverge makes member 0 a crashed primary that has acknowledged a write which
-// its successor, member 1, has never seen.
+// diverge turns member 0 into a crashed primary with an acknowledged write that its successor,
+// member 1, never received.
 func (l *lab) diverge() (old, heir EngineMember) {
 	l.Helper()
 	old, heir = l.pair()
@@ -231,7 +231,7 @@ func (l *lab) diverge() (old, heir EngineMember) {
 	return old, heir
 }
 
-// healed checks that what diverge has left was rejoined.
+// healed checks that the member that diverge left behind has rejoined.
 func (l *lab) healed(old, heir EngineMember) {
 	l.Helper()
 	l.streams(old)

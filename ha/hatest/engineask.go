@@ -10,9 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// askIsASignOfLife: who asks another member's server learns that it is a primary
-// that answers, and learns it of nothing else: not of a standby, of a server that
-// stands still, of one that does not run.
+// askIsASignOfLife checks that probing another member's server succeeds only for a responding
+// primary, and fails for a standby, a hung server and a stopped one.
 func askIsASignOfLife(l *lab) {
 	primary, standby := l.pair()
 	asker, ok := standby.Engine().(ha.PeerAsker)

@@ -165,7 +165,7 @@ func detachedIsDeaf(l *lab) {
 		l.Errorf("log arrived after detach: %v, then %v", o.LSN, after.LSN)
 	}
 	l.must("follow", standby.Engine().Follow(l.ctx, primary.Upstream()))
-	l.write(primary, "c") // acknowledged by a standby that listens again
+	l.write(primary, "c") // acknowledged by a standby that is attached again
 	l.arrives(standby, "c")
 }
 
@@ -189,7 +189,7 @@ func syncSetIsInForce(l *lab) {
 	set.K = 2
 	l.must("set sync 2", setter.SetSync(l.ctx, set))
 	l.notAcknowledged(primary, "d")
-	// One that streams leaves the set, and with it one confirmation.
+	// A streaming standby leaves the set, which removes one confirmation.
 	l.must("follow", third.Engine().Follow(l.ctx, primary.Upstream()))
 	l.streams(third)
 	one := ha.SyncSet{K: 1, Members: []ha.MemberID{third.Upstream().Member}}
@@ -200,8 +200,8 @@ func syncSetIsInForce(l *lab) {
 	l.wants("set sync on a standby", l.sync(second).SetSync(l.ctx, set), ha.ErrWrongMode)
 }
 
-// interrupt runs action, ends its context when due says so, and stops the
-// server by force while action may still run.
+// interrupt runs action, cancels its context when due returns true, and kills the server while
+// action may still be running.
 func (l *lab) interrupt(m EngineMember, due func(ha.Observation) bool, action func(context.Context) error) {
 	l.Helper()
 	ctx, cancel := context.WithCancel(l.ctx)
@@ -256,7 +256,7 @@ func acknowledgedSurvivesKill(l *lab) {
 	l.startPrimary(m, ha.SyncSet{})
 	l.write(m, "a")
 	l.must("kill", m.Kill())
-	l.startPrimary(m, ha.SyncSet{}) // without a stop: what the dead one left is the engine's business
+	l.startPrimary(m, ha.SyncSet{}) // without a stop: the engine must clean up after the dead server
 	if o := l.observe(m); !o.Writable {
 		l.Errorf("restarted: %+v", o)
 	}
@@ -337,7 +337,7 @@ func interruptedRejoinShows(l *lab) {
 		err = <-done
 	}
 	switch o := l.observe(old); {
-	case err == nil: // it was quicker
+	case err == nil: // it finished first
 	case !ha.Uncertain(err):
 		l.Errorf("interrupted rejoin: %v, want an uncertain error", err)
 	case o.Data == ha.DataBroken:
@@ -419,8 +419,8 @@ func notifyTells(l *lab) {
 	defer cancel()
 	poke := n.Notify(ctx)
 	l.must("kill", m.Kill())
-	// Notices may be merged, so one must do; what it tells of may take a moment
-	// longer to be seen.
+	// Notifications may be merged, so one must be enough. The change may become visible slightly
+	// later.
 	select {
 	case <-poke:
 	case <-l.ctx.Done():

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// sourceIsFound: who looks for the servers of another cluster learns what each
-// one is, how far its WAL goes, and nothing of those that do not answer.
+// sourceIsFound checks that querying another cluster returns the role and WAL position of each
+// server that responds, and omits the others.
 func sourceIsFound(l *lab) {
 	primary, standby := l.pair()
 	finder, ok := standby.Engine().(ha.SourceFinder)

@@ -60,7 +60,7 @@ func Explorations(window int, pairs bool) []Exploration {
 	return all
 }
 
-// deviation is what happens at an event instead of nothing.
+// deviation is a fault or delay that is injected at one event.
 type deviation struct {
 	at    int // number of the event
 	fault string
@@ -74,8 +74,8 @@ func (d deviation) String() string {
 	return fmt.Sprintf("event %d comes %v late", d.at, d.delay)
 }
 
-// options are small times, so that a run is short, and a watchdog, without
-// which lease mode has its documented hole.
+// options uses short timeouts to keep runs short, and a watchdog, because lease mode without one
+// has a documented gap.
 func (x Exploration) options() Options {
 	o := Options{Members: 3, Seed: 1, WriteEvery: 300 * time.Millisecond}
 	o.Settings = ha.Settings{
@@ -146,7 +146,7 @@ func (x Exploration) plans() [][]deviation {
 	for i, a := range single {
 		for _, b := range single[i+1:] {
 			if a.at == b.at && a.delay != 0 && b.delay != 0 {
-				continue // one event, which would happen twice
+				continue // the same event would happen twice
 			}
 			if a.delay != 0 || b.delay != 0 {
 				plans = append(plans, []deviation{a, b})
@@ -156,7 +156,7 @@ func (x Exploration) plans() [][]deviation {
 	return plans
 }
 
-// try runs one plan and returns what broke, as a story.
+// try runs one plan and returns the violation, if any, as a trace.
 func (x Exploration) try(plan []deviation, seed maphash.Seed, seen map[uint64]struct{}) string {
 	c := x.play(x.options(), plan, func(c *Cluster) { seen[c.fingerprint(seed)] = struct{}{} })
 	if c.judge.broken == "" {
@@ -174,7 +174,8 @@ func (x Exploration) try(plan []deviation, seed maphash.Seed, seen map[uint64]st
 	return b.String()
 }
 
-// play settles a cluster, begins, deviates, and lets it come to rest.
+// play settles a cluster, runs the initial commands, injects the deviations, and lets the cluster
+// settle again.
 func (x Exploration) play(o Options, plan []deviation, each func(*Cluster)) *Cluster {
 	c := NewCluster(o)
 	if !c.Settle(20 * time.Second) {
@@ -200,7 +201,7 @@ func (x Exploration) play(o Options, plan []deviation, each func(*Cluster)) *Clu
 				must(d.fault)
 			case !e.strict:
 				if e.own && e.run == e.m.run {
-					e.m.suspect() // the watchdog is for such managers
+					e.m.suspect() // the watchdog exists for such managers
 				}
 				e.at += int64(d.delay)
 				c.agenda.add(e)
@@ -218,11 +219,10 @@ func (x Exploration) play(o Options, plan []deviation, each func(*Cluster)) *Clu
 	return c
 }
 
-// fingerprint is a hash of what the cluster is: who is in which state, what is
-// under way, what the records say; not when, how far the WAL is, or at which
-// revision.
+// fingerprint hashes the cluster's state: the members' states, the actions in progress and the
+// records. It ignores times, WAL positions and revisions.
 func (c *Cluster) fingerprint(seed maphash.Seed) uint64 {
-	var room [512]byte // it is taken after each event: no values in interfaces, nothing on the heap
+	var room [512]byte // runs after each event, so avoid interfaces and heap allocations
 	b := room[:0]
 	numbers := func(list ...uint64) {
 		for _, n := range list {

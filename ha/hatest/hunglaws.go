@@ -11,14 +11,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What an engine must do when a server hangs, or its manager was started again.
+// Conformance tests for a hung server and a restarted manager.
 
 func observeOfAFrozenServerReturns(l *lab) {
 	m := l.member(0)
 	l.startPrimary(m, ha.SyncSet{})
 	l.observe(m)
 	l.must("freeze", m.Freeze())
-	for range 2 { // once with what was open before, once without
+	for range 2 { // first with existing connections, then without
 		const patience = 200 * time.Millisecond
 		ctx, cancel := context.WithTimeout(l.ctx, patience)
 		began := time.Now()
@@ -39,11 +39,10 @@ func observeOfAFrozenServerReturns(l *lab) {
 	l.stopped(m)
 }
 
-// silenceShows: a standby whose upstream stands still, with all connections
-// open, says so about as soon as it was told to be patient; and while the
-// upstream lives, however idle, it does not.
+// silenceShows checks that a standby reports a hung upstream, whose connections stay open, at about
+// the configured timeout, and never reports a running upstream, however idle.
 func silenceShows(l *lab) {
-	const patience = 1200 * time.Millisecond // a standby asks after half of it, and a busy machine answers late
+	const patience = 1200 * time.Millisecond // a standby pings after half of it, and a busy machine responds late
 	primary, standby := l.pair()
 	up := primary.Upstream()
 	up.Patience = patience
@@ -68,8 +67,8 @@ func silenceShows(l *lab) {
 	l.eventually("streaming again", func() bool { return !silent() })
 }
 
-// restartedKnowsItsEnd: a standby that crashed and is started on its own says
-// Recovering as long as it shows less WAL than it has confirmed.
+// restartedKnowsItsEnd checks that a standby that crashed and is restarted without an upstream
+// reports Recovering until it shows all WAL that it has confirmed.
 func restartedKnowsItsEnd(l *lab) {
 	primary, standby := l.member(0), l.member(1)
 	l.startPrimary(primary, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.Upstream().Member}})

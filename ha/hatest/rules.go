@@ -31,8 +31,8 @@ func cond(a *ha.Action, key string) (dcs.Revision, bool) {
 	return 0, false
 }
 
-// decode reads a record that a decision writes. What cannot be read is the zero
-// value, which breaks the rules that are checked.
+// decode parses a record that a decision writes. An unreadable record yields the zero value, which
+// fails the checks.
 func decode[T any](op dcs.Op) (v T) {
 	_ = json.Unmarshal(op.Value, &v)
 	return v
@@ -108,8 +108,8 @@ func CheckDecision(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// checkIdentity: data of another database is left alone, unless it is worth
-// nothing and a copy takes its place.
+// checkIdentity checks that another database's data is left alone, unless it was never used and is
+// replaced by a copy.
 func checkIdentity(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	o := &in.View.Obs
 	if !looked(in, d) || o.SystemID == "" || c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID {
@@ -127,9 +127,9 @@ func checkIdentity(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) er
 	return fmt.Errorf("identity: the cluster's database is %s, the data is of %s", c.Identity.SystemID, o.SystemID)
 }
 
-// checkSet: a synchronous set is on record before it comes into force. One that
-// demands nobody is, too, unless replication has been asynchronous all the time,
-// and never in a quorum reign, whose holder has to be outvoted.
+// checkSet checks that a synchronous set is recorded before it takes effect. That includes an
+// asynchronous set, unless replication has always been asynchronous. A quorum term never has an
+// asynchronous set, because its holder must be outvoted.
 func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	onRecord := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {
 		return r.Primary == in.Self.Name && r.K == a.Sync.K && slices.Equal(r.Members, a.Sync.Members)
@@ -137,7 +137,7 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if a.Sync.K == 0 && c.Reign.Quorum {
 		return fmt.Errorf("Q6: replication becomes asynchronous in a quorum reign")
 	}
-	restart := a.Kind == ha.ActStart && a.Sync.K == 0 // with no rule of its own: whatever was in force
+	restart := a.Kind == ha.ActStart && a.Sync.K == 0 // it has no rule of its own, so the previous set applies
 	if !onRecord && !restart && (a.Sync.K > 0 || len(c.Rules) > 0) {
 		return fmt.Errorf("Q7: the set %v comes into force before it is on record: %v", a.Sync, c.Rules)
 	}
@@ -151,16 +151,16 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// looked reports whether what was observed is how the server is: nothing has
-// been done to it since, nor is.
+// looked reports whether the observation is current: no action on the server has run since, or is
+// running.
 func looked(in *ha.Input, d *ha.Decision) bool {
 	f := &in.Machine.Flights
 	return in.View.ObsKnown && in.View.ObsBegan >= d.Machine.ObsAfter && f[ha.LaneEngine].ID == 0 && f[ha.LaneStop].ID == 0
 }
 
-// needless says what is wrong with a member of a set that takes no WAL, takes it
-// late, or could not be the next primary, although its other members that live are
-// enough; "" when nothing is.
+// needless returns why a member should not be in a synchronous set that has enough other running
+// members: it receives no WAL, lags, or could not be the next primary. It returns "" if there is no
+// such member.
 func needless(c *ha.Cluster, set ha.SyncSet) string {
 	dry, useless, able, why := 0, 0, 0, ""
 	for _, name := range set.Members {
@@ -193,21 +193,20 @@ func needless(c *ha.Cluster, set ha.SyncSet) string {
 	return ""
 }
 
-// busy reports whether a member's data is being replaced, or its node ends.
+// busy reports whether a member's data is being replaced, or its node is shutting down.
 func busy(s ha.State) bool {
 	return s == ha.StateRebuilding || s == ha.StateStopping || s == ha.StateStopped || s == ha.StateFenced
 }
 
-// forbidden reports whether the probe of another member that lives objects to a
-// promotion of this one.
+// forbidden reports whether a probe of another running member vetoes this member's promotion.
 func forbidden(c *ha.Cluster, name ha.MemberID) bool {
 	return slices.ContainsFunc(c.Members, func(m ha.Member) bool {
 		return m.Name != name && m.SessionRev != 0 && m.Status.Health.Objects != ""
 	})
 }
 
-// checkReliance: a primary outlives its deadline only with a set in force that
-// is on record, in a reign that is on record as one of quorum.
+// checkReliance checks that a primary outlives its deadline only if its active set is recorded, and
+// its term is recorded as a quorum term.
 func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o := &d.Machine, &in.View.Obs
 	reigned := slices.ContainsFunc(in.Outcomes, func(o ha.Outcome) bool {
@@ -234,8 +233,8 @@ func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkPromise: a status stands on the one before, and promises a position
-// only after the member has turned away from the old holder.
+// checkPromise checks that a status write is conditional on the previous one, and promises a
+// position only after the member has detached from the old holder.
 func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	key := "/members/" + string(in.Self.Name)
 	op, _ := put(a, key)
@@ -258,8 +257,8 @@ func checkPromise(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAttach: no WAL is taken from the holder of a quorum reign while the
-// record may promise the contrary.
+// checkAttach checks that a member receives no WAL from the holder of a quorum term while its
+// stored status may promise otherwise.
 func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	m := &d.Machine
 	if a.Upstream.Member == "" {
@@ -271,9 +270,8 @@ func checkAttach(d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAcquire: who takes the grant from the holder of a quorum reign stands
-// on enough promises for every set that may be in force, and fails when one of
-// them is taken back.
+// checkAcquire checks that taking the grant from the holder of a quorum term relies on enough
+// promises for every set that may be active, and fails if one of them is withdrawn.
 func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	op, _ := put(a, "/state/reign")
 	next := decode[ha.Reign](op)
@@ -297,11 +295,11 @@ func checkAcquire(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 		promised[m.Name] = m.Name == in.Self.Name || (ok && rev == m.StatusRev)
 	}
 	if (c.Reign.Promoted || c.Reign.Loss.Kind == ha.LossSafe) && promised[c.Reign.Holder] {
-		return nil // docs/safety.md#no-acknowledged-write-is-lost: no set but its own can be in force, also when it was cut short as it became primary
+		return nil // docs/safety.md#no-acknowledged-write-is-lost: only its own set can be active, even if its promotion was interrupted
 	}
 	for _, r := range c.Rules {
 		if r.K == 0 {
-			continue // in a quorum reign standbys confirm, see checkSet
+			continue // in a quorum term standbys always confirm; see checkSet
 		}
 		n := 0
 		for _, name := range r.Members {

@@ -11,8 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkCascade checks what a decision has to do with cascade standbys, from the
-// tags and the records alone.
+// checkCascade checks the cascade rules on one decision, using only the tags and the records.
 func checkCascade(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	for i := range d.Actions {
 		a := &d.Actions[i]
@@ -36,7 +35,7 @@ func checkCascade(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkConfirmers: no cascade standby is in a synchronous set that comes into force.
+// checkConfirmers checks that no cascade standby is in a synchronous set that takes effect.
 func checkConfirmers(a *ha.Action, c *ha.Cluster) error {
 	for _, name := range a.Sync.Members {
 		if m := c.Member(name); m != nil && m.Status.Tags.Cascade {
@@ -46,8 +45,8 @@ func checkConfirmers(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkParent: a cascade standby follows members without the tag only, or the
-// primary, and only on records that show its own tag; others follow the holder.
+// checkParent checks that a cascade standby follows only the primary or an untagged member, based
+// on records that show its own tag, and that other members follow the holder.
 func checkParent(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	up := c.Member(a.Upstream.Member)
 	if up == nil || (a.Kind == ha.ActStart && a.Mode == ha.StartPrimary) {
@@ -71,8 +70,8 @@ func checkParent(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) erro
 	return nil
 }
 
-// feeds reports whether the WAL of a member comes from another one by what they say,
-// directly or by way of others. The holder of the grant gets none from anybody.
+// feeds reports whether, according to their statuses, a member receives WAL from another one,
+// directly or indirectly. The holder of the grant has no upstream.
 func feeds(c *ha.Cluster, holder, from ha.MemberID, to *ha.Member) bool {
 	for range c.Members {
 		if to == nil || to.Name == holder || to.Name == from {
@@ -83,8 +82,8 @@ func feeds(c *ha.Cluster, holder, from ha.MemberID, to *ha.Member) bool {
 	return false
 }
 
-// checkVoice: a cascade standby that may not be promoted says nothing that
-// counts in an election, unless a rule still counts on it.
+// checkVoice checks that a cascade standby that may not be promoted does not vote in an election,
+// unless a rule still relies on it.
 func checkVoice(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	name, t := in.Self.Name, &in.Self.Tags
 	if !voiceless(in, c) || t.Promotable || orders(c, name) {
@@ -97,8 +96,8 @@ func checkVoice(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// voiceless reports whether the member is a cascade standby on which no rule
-// counts: it judges nobody.
+// voiceless reports whether the member is a cascade standby that no rule relies on, and so has no
+// vote.
 func voiceless(in *ha.Input, c *ha.Cluster) bool {
 	name := in.Self.Name
 	return in.Self.Tags.Cascade && !ruled(c, name) && !slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {
@@ -106,20 +105,20 @@ func voiceless(in *ha.Input, c *ha.Cluster) bool {
 	})
 }
 
-// ruled reports whether a member was primary last, or wrote under a rule that is
-// on record: by force, if it may not be promoted.
+// ruled reports whether a member was the last primary, or is the primary of a recorded rule. A
+// member that may not be promoted gets there by force.
 func ruled(c *ha.Cluster, name ha.MemberID) bool {
 	return c.Reign.Holder == name || slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool { return r.Primary == name })
 }
 
-// led reports whether a member was primary last, as far as the records tell: the holder
-// of the newest term, or its predecessor while no promotion is on record.
+// led reports whether the records show a member as the last primary: the holder of the latest term,
+// or its predecessor if no promotion is recorded.
 func led(c *ha.Cluster, name ha.MemberID) bool {
 	r := &c.Reign
 	return r.Holder == name || (!r.Promoted && cmp.Or(r.Predecessor, r.Former) == name)
 }
 
-// orders reports whether a failover by force names the member.
+// orders reports whether a forced failover names the member.
 func orders(c *ha.Cluster, name ha.MemberID) bool {
 	return c.RequestRev != 0 && c.Request.Kind == ha.RequestFailover && c.Request.Force && c.Request.To == name
 }

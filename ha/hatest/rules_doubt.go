@@ -11,13 +11,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkDoubt checks V1 and V2 on one decision of a standby, by the silence that
-// it has noted itself: it doubts a holder whose node lives only after the WAL
-// has been silent for SuspectAfter, whatever it saw when it asked that one's
-// server; and when the WAL has been silent for HangLimit more, it says so as
-// soon as it can say anything. And N6: it waits for a server whose node brings it back,
-// as long as that node says, and no longer. And N7: a server that has turned the member away
-// lives.
+// checkDoubt checks V1, V2, N6 and N7 on one decision of a standby, based on the silence that the
+// standby itself has recorded.
+//
+// V1: it suspects a holder with a running node only after SuspectAfter without WAL, whatever a
+// probe of that server showed. V2: after a further HangLimit without WAL, it reports its suspicion
+// as soon as it can. N6: it waits for a server that is being restarted for as long as that server's
+// node asks, and no longer. N7: a server that has rejected the member is alive.
 func checkDoubt(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o, r := &d.Machine, &in.View.Obs, &c.Reign
 	holder := c.Member(r.Holder)
@@ -32,7 +32,7 @@ func checkDoubt(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		most += set.HangLimit
 	}
 	least := set.SuspectAfter
-	switch s := &holder.Status; { // its node knows, and may start it again
+	switch s := &holder.Status; { // its node knows, and may restart it
 	case !holder.Alive() || s.Instance != r.Instance || s.State != ha.StatePrimary:
 	case s.Restarting || (!s.Running && s.WaitFor == 0):
 		most += max(set.RestartLimit, ha.DefaultRestartLimit)
@@ -66,10 +66,10 @@ func checkDoubt(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// refusedFor is how long before the look at its own server a member was last turned away by
-// the holder's, as far as that counts: while that one's manager says that it accepts writes,
-// and no probe says otherwise; and for HangLimit after the last WAL, unless the member's own
-// server would turn the others away as well.
+// refusedFor returns how long before its latest observation a member was last rejected by the
+// holder's server. A rejection counts only while the holder's manager reports a writable server and
+// no probe disagrees. It counts for at most HangLimit after the last WAL, unless the member's own
+// server would reject the others too.
 func refusedFor(in *ha.Input, d *ha.Decision, holder *ha.Member, set *ha.Settings) time.Duration {
 	m, r, s := &d.Machine, &in.View.Cluster.Reign, &holder.Status
 	serves := holder.Alive() && s.Instance == r.Instance && s.State == ha.StatePrimary && s.Writable && s.Health.Lost == "" && s.Health.Unfit == ""

@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkFounding: who leads a group alone from its first database on has made it,
-// nobody can have written to it, and nobody else has it.
+// checkFounding checks that a member that founds a group alone has created the database, that no
+// client can have written to it, and that no other member has it.
 func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	op, ok := put(a, "/state/minority")
 	if !ok {
@@ -27,7 +27,7 @@ func checkFounding(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return checkSole(c, in.Self.Name, decode[ha.Identity](identity).SystemID)
 }
 
-// checkOnlyCopy: the founder decides alone on the only copy of the database.
+// checkOnlyCopy checks that the founder runs alone only with the only copy of the database.
 func checkOnlyCopy(in *ha.Input, c *ha.Cluster, founder ha.MemberID) error {
 	if g := in.View.Obs.Group; g == nil || (g.Majority && g.Leader != 0) {
 		return fmt.Errorf("G6: %s founds a group that has a leader", founder)

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkGroup checks one decision of a node whose database elects.
+// checkGroup checks one decision of a node whose database elects its leader.
 func checkGroup(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if c.Settings.Arbitration != ha.ArbitrationDCF || c.SettingsRev == 0 {
 		return nil
@@ -50,8 +50,8 @@ func checkGroup(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAsked: the group is asked to elect a member for a switchover that names
-// it only, not while one decides alone, and not when the member cannot lead.
+// checkAsked checks that the group is asked to elect a member only for a switchover that names it,
+// never in minority mode, and never if the member cannot lead.
 func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	q, o := &c.Request, &in.View.Obs
 	switch {
@@ -65,10 +65,9 @@ func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkElected: a reign is written by who was seen to lead, in a term of the
-// group that is newer than that on record, or for the same one again. One that is not
-// newer stands on the word of a majority, given since that record was seen: the group's
-// data was restored.
+// checkElected checks that a term is recorded by the member that was observed as leader, for a
+// newer term of the group or again for the same one. An older term means that the group's data was
+// restored, and requires a majority's confirmation from after that record was seen.
 func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	o := &in.View.Obs
 	op, _ := put(a, "/state/reign")
@@ -86,8 +85,8 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return nil
 }
 
-// followed reports whether a majority has answered the last question with a leader that
-// is this member, in its term.
+// followed reports whether a majority has answered the latest poll with this member as leader, in
+// its term.
 func followed(in *ha.Input, c *ha.Cluster) bool {
 	g, me, sum, total := in.View.Obs.Group, c.Member(in.Self.Name), 0, 0
 	for _, n := range g.Nodes {
@@ -109,8 +108,8 @@ func followed(in *ha.Input, c *ha.Cluster) bool {
 	return 2*sum > total
 }
 
-// proven reports whether a member's server is known to be stopped: by its own
-// node, and by somebody else's word only when that is gone.
+// proven reports whether a member's server is known to be stopped: its own node reports so or, only
+// if that node is gone, an operator has confirmed it.
 func proven(c *ha.Cluster, m *ha.Member) bool {
 	r := &c.Minority
 	if m.Alive() {
@@ -119,8 +118,8 @@ func proven(c *ha.Cluster, m *ha.Member) bool {
 	return slices.Contains(r.Stopped, m.Name) || slices.Contains(r.Fenced, m.Name)
 }
 
-// checkRunMode: minority mode is for the survivor on record, after the record
-// says that it may; normal mode for one that has a majority beside it.
+// checkRunMode checks that only the recorded survivor enters minority mode, once the record allows
+// it, and that normal mode is set only with a majority.
 func checkRunMode(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	r, o := &c.Minority, &in.View.Obs
 	if c.MinorityRev == 0 || r.Survivor != in.Self.Name {
@@ -143,8 +142,8 @@ func checkRunMode(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return checkMajority(in, c, 0)
 }
 
-// checkMajority: the survivor and those that were copied since, follow it and
-// have its log, are a majority.
+// checkMajority checks that the survivor and the rebuilt members that follow it and have its WAL
+// form a majority.
 func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 	r, o := &c.Minority, &in.View.Obs
 	sum, total := 0, 0
@@ -172,8 +171,8 @@ func checkMajority(in *ha.Input, c *ha.Cluster, mark ha.LSN) error {
 	return nil
 }
 
-// checkRuns: no server is started that the record keeps down, and data is
-// copied under it, not only followed with.
+// checkRuns checks that no server is started that the record keeps stopped, and that a rejoin under
+// the record is a full copy.
 func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r, me := &c.Minority, in.Self.Name
 	if c.MinorityRev == 0 || r.Survivor == me || slices.Contains(r.Rebuilt, me) || (r.Founding && r.Step == ha.MinorityHold) {
@@ -190,8 +189,8 @@ func checkRuns(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkMinority: each step of the record stands on the one before, and on what
-// it says.
+// checkMinority checks that each step of the record is conditional on the previous one, and that
+// its preconditions hold.
 func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r := &c.Minority
 	if rev, ok := cond(a, "/state/minority"); !ok || rev != c.MinorityRev || rev == 0 {
@@ -204,7 +203,7 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	next := decode[ha.Minority](op)
 	switch {
 	case next.ID != r.ID && r.Step == ha.MinorityHold && r.Before != nil && next.ID == r.Before.ID:
-		return nil // called off
+		return nil // cancelled
 	case next.ID != r.ID || next.Survivor != r.Survivor:
 		return fmt.Errorf("G1: %s takes the place of %s", next.Survivor, r.Survivor)
 	case next.Founding != r.Founding:
@@ -228,8 +227,8 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkAlone: who is to decide alone has as much log as any that lives, and all
-// others are known to be stopped, which the transaction stands on.
+// checkAlone checks that the survivor has as much WAL as any running member, that all others are
+// known to be stopped, and that the transaction is conditional on that.
 func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	r, o := &c.Minority, &in.View.Obs
 	for i := range c.Members {
@@ -251,8 +250,8 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkRoom: those that were copied have less than a majority without the
-// survivor, so that nothing is acknowledged without it.
+// checkRoom checks that the rebuilt members are no majority without the survivor, so that no write
+// is acknowledged without it.
 func checkRoom(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
 	if in.View.Obs.Group == nil {
 		return nil
@@ -274,8 +273,8 @@ func checkRoom(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
 	return nil
 }
 
-// checkGone: the record goes when nothing was begun, or nobody is left whom it
-// keeps down.
+// checkGone checks that the record is deleted only if nothing was started, or if it keeps no member
+// stopped.
 func checkGone(c *ha.Cluster) error {
 	r := &c.Minority
 	if r.Step == ha.MinorityHold && r.Before == nil {

@@ -39,127 +39,127 @@ func RuleOf(err error) (Rule, bool) {
 	return rules[i], true
 }
 
-// rules is read by people, too (docs/safety.md#the-rules): a series of codes for each
-// part of the safety argument, then the rules that have a word for their name.
+// rules is also the source of the table in docs/safety.md#the-rules. It has a series of codes for
+// each part of the safety argument, followed by the rules that have names.
 var rules = [...]Rule{ // read-only
 	// One writable server.
-	{"R1", "no two servers accept writes at the same time, and none does without the grant and a lease that has not ended, but as E1 allows"},
-	{"R2", "a term is given once; grant and reign are of the same term"},
-	{"R3", "a server is made writable only by a manager that has just read that it holds the grant"},
-	{"R4", "no server is made writable in an older term than the newest"},
+	{"R1", "two servers never accept writes at the same time, and no server does without the grant and an unexpired lease, except as E1 allows"},
+	{"R2", "each term is assigned once, and the grant and the reign have the same term"},
+	{"R3", "a manager makes its server writable only just after it has read that it holds the grant"},
+	{"R4", "no server is made writable in a term older than the latest"},
 
 	// Without the store: fail-safe mode.
 	{"E1", "a primary accepts writes without a lease only while each member that may take the grant has pledged not to become primary"},
-	{"E2", "who has pledged says no final position, takes no grant and makes no server writable before the pledge is over, also as a new run of its manager"},
-	{"E3", "only a primary changes who may take the grant while it goes by pledges, and nobody else takes it"},
+	{"E2", "until its pledge expires, a member reports no final position, takes no grant and makes no server writable, even after its manager restarts"},
+	{"E3", "in fail-safe mode only the primary changes the list of members that may take the grant, and no other member takes it"},
 
-	// Standbys that decide: quorum mode.
+	// Quorum mode.
 	{"Q1", "once a later primary accepts writes, no earlier one acknowledges any"},
-	{"Q2", "a primary goes on after its deadline only while its synchronous set is in force and on record, in a reign that is on record as one of quorum"},
-	{"Q3", "only a detached member promises a position, in a status that names the revision of its last one"},
-	{"Q4", "a member receives no WAL from the holder of a quorum reign while its own record may promise the contrary"},
-	{"Q5", "taking the grant from the holder of a quorum reign needs enough promises for every set that may be in force, and fails when one is taken back"},
-	{"Q6", "neither the record of the reign nor the set in force becomes weaker than what the manager relies on"},
-	{"Q7", "a synchronous set is on record before it comes into force"},
-	{"Q8", "a synchronous set has no member that is not streaming, lags, or could not become primary, while there are enough others"},
+	{"Q2", "a primary continues past its deadline only while its synchronous set is active and recorded, in a term that is recorded as a quorum term"},
+	{"Q3", "only a detached member promises a position, and the write is conditional on the revision of its previous status"},
+	{"Q4", "a member receives no WAL from the holder of a quorum term while its stored status may promise otherwise"},
+	{"Q5", "taking the grant from the holder of a quorum term needs enough promises for every set that may be active, and fails if one is withdrawn"},
+	{"Q6", "neither the reign record nor the active set becomes weaker than what the manager relies on"},
+	{"Q7", "a synchronous set is recorded before it takes effect"},
+	{"Q8", "while there are enough other members, a synchronous set includes none that is not streaming, lags, or could not become primary"},
 
-	// A node's own means: watchdog, probes, a second view, fencing.
-	{"W1", "a watchdog is armed and fed only if it then fires before the lease can end"},
+	// Watchdog, probes, pings of the primary, and fencing.
+	{"W1", "a watchdog is armed and fed only if it would then fire before the lease can expire"},
 	{"W2", "no server is made writable, or left writable, while a required watchdog is not armed"},
-	{"W3", "at most one member at a time says that writes are to be sent to it"},
-	{"P1", "a member takes no grant when a probe vetoes, or when its server could not become primary"},
+	{"W3", "at most one member at a time reports that clients should send their writes to it"},
+	{"P1", "a member does not take the grant if a probe vetoes it, or if its server could not become primary"},
 	{"P2", "a primary gives up the grant for a failed probe only while another member could take over"},
-	{"V1", "asking the server of a quorum reign's holder never makes a member suspect that holder earlier"},
-	{"V2", "no answer of that server keeps a member from suspecting its holder for long"},
-	{"L1", "no server is promoted below the required fencing level, and the members still to be fenced stay on record"},
+	{"V1", "pinging the server of a quorum term's holder never makes a member suspect that holder earlier"},
+	{"V2", "no response from that server delays a member's suspicion for long"},
+	{"L1", "no server is promoted below the required fencing level, and the members that must still be fenced stay recorded"},
 
-	// No primary is given up needlessly.
-	{"N1", "a primary that relies on its standbys does not stop because its lease ends"},
+	// No needless loss of a primary.
+	{"N1", "a primary that relies on its standbys does not stop because its lease expires"},
 	{"N2", "no manager gives up a grant because of records that are older than the grant"},
-	{"N3", "a member does not detach from the holder of a quorum reign when it alone suspects it and another member could judge"},
-	{"N4", "a manager that starts leaves a writable server alone whose standbys decide, as long as nothing is known against it"},
-	{"N5", "a manager that ends during a pause does not move the primary"},
-	{"N6", "no member suspects the holder of a quorum reign whose server is being restarted in place, as long as its manager lives and asks for that time"},
-	{"N7", "no member suspects the holder of a quorum reign whose server has just turned it away, as long as its manager says that it accepts writes, and for HangLimit at most, unless its own server would turn the others away as well"},
-	{"N8", "no manager gives up a server as lost that has just answered as one that accepts writes, be it with an error"},
+	{"N3", "a member does not detach from the holder of a quorum term if it alone suspects the holder and another member could judge"},
+	{"N4", "a starting manager leaves a writable server running if that server relies on its standbys and nothing speaks against it"},
+	{"N5", "a manager that shuts down during a pause does not move the primary"},
+	{"N6", "no member suspects the holder of a quorum term whose server is being restarted in place, as long as its manager is running and asks for that time"},
+	{"N7", "no member suspects the holder of a quorum term whose server has just rejected it, as long as that holder's manager reports a writable server; this lasts at most HangLimit, unless the member's own server would reject the others too"},
+	{"N8", "no manager considers a server lost that has just responded as a writable server, even if the response was an error"},
 
 	// Cascade standbys.
-	{"C1", "no cascade standby is in a synchronous set that comes into force"},
-	{"C2", "each cascade standby follows the primary or a member without the tag, on records that show its own tag, so there are no loops"},
-	{"C3", "a cascade standby that may not be promoted neither suspects a primary nor promises"},
-	{"C4", "a cascade standby that may not be promoted takes no grant in an election, unless a failover by force names it, or it was primary last"},
-	{"C6", "a cascade standby that could receive WAL soon does"},
+	{"C1", "no cascade standby is in a synchronous set that takes effect"},
+	{"C2", "each cascade standby follows the primary or an untagged member, based on records that show its own tag, so there are no cycles"},
+	{"C3", "a cascade standby that may not be promoted neither suspects a primary nor promises a position"},
+	{"C4", "a cascade standby that may not be promoted does not win an election, unless a forced failover names it or it was the last primary"},
+	{"C6", "a cascade standby that could receive WAL does so soon"},
 
 	// Shadow mode.
-	{"S1", "while another manager is in charge, a manager orders nothing of its engine but looks, and changes no records but its own"},
-	{"S2", "before the first term only the manager that the take-over names acts, and it does not stop its server while that term cannot be its own"},
-	{"S3", "the first term begins over a server that accepts writes, after every other member has said that its own does not; the set in force is put on record with it"},
-	{"S4", "a running server that is taken over is left alone"},
+	{"S1", "while another HA tool is in control, a manager only observes its server, and changes only its own records"},
+	{"S2", "before the first term, only the manager that the take-over names acts, and it does not stop its server while it cannot hold that term"},
+	{"S3", "the first term begins on a writable server, after every other member has confirmed that its own is not writable; the active synchronous set is recorded with it"},
+	{"S4", "a running server is not touched when it is taken over"},
 
-	// Databases that elect by themselves (ArbitrationDCF).
-	{"G0", "the manager orders no promotion but for a switchover that names its member, no synchronous set and no upstream: those are the database's business"},
-	{"G1", "one record names one survivor, and every step builds on it"},
-	{"G2", "the survivor decides alone only when all others are known to be stopped, and no living member has more WAL"},
-	{"G3", "no server that the record keeps down runs, except on copied data"},
-	{"G4", "nothing is acknowledged without the survivor until a majority has all WAL, and normal mode waits for that"},
-	{"G5", "the record is deleted when it keeps nobody down any more"},
-	{"G6", "a group is founded by the member that has claimed to create its database, on the only copy, and no other data of that database is replaced"},
-	{"G7", "a change of the group's nodes is on record before the group is asked, is asked for by the right member, leaves a majority in touch with the leader, and is answered truthfully; no server runs whose node is not in the group"},
-	{"G8", "whole data is replaced by a copy only when a majority without it has confirmed, since the server was stopped, that it follows the leader"},
-	{"G9", "a leader of an older term of the group acknowledges nothing that one of a newer term lacks"},
-	{"G10", "what a server has applied is in the WAL of each later leader"},
+	// Databases that elect their own leader (ArbitrationDCF).
+	{"G0", "the manager requests a promotion only for a switchover that names its member, and never sets a synchronous set or an upstream, because the database manages those"},
+	{"G1", "one record names one survivor, and every step is conditional on that record"},
+	{"G2", "the survivor enters minority mode only if all other servers are known to be stopped, and no running member has more WAL"},
+	{"G3", "a server that the record keeps stopped runs again only on copied data"},
+	{"G4", "no write is acknowledged without the survivor until a majority has all WAL, and normal mode is not set before that"},
+	{"G5", "the record is deleted when it no longer keeps any server stopped"},
+	{"G6", "a group is founded on the only copy of the data, by the member that claimed the creation of the database, and no other data of that database is replaced"},
+	{"G7", "a change of the group's nodes is recorded before it is requested, is requested by the responsible member, leaves a majority connected to the leader, and is answered truthfully; no server runs whose node is not in the group"},
+	{"G8", "intact data is replaced by a copy only after its server was stopped and a majority without it has then confirmed that it follows the leader"},
+	{"G9", "the leader of an older term of the group acknowledges nothing that the leader of a newer term lacks"},
+	{"G10", "everything that a server has applied is in the WAL of every later leader"},
 
-	// Members that share a storage (ArbitrationStorage).
-	{"M0", "the manager leaves to the database what is the database's business, as with G0"},
-	{"M1", "only a member that was seen to be stopped or fenced is removed from the list"},
-	{"M2", "a host is fenced only after it was marked on record"},
-	{"M3", "each list builds on the one before, and no version stands for two lists"},
-	{"M4", "a lock is given to nobody while its former owner may act, and a reign is that of the owner"},
-	{"M5", "each start of a server has its own place on the list"},
-	{"M6", "no reform waits for a member that is only starting, and no server that waits for a reform is given up too early"},
+	// Shared storage (ArbitrationStorage).
+	{"M0", "as in G0, the manager does nothing that the database manages itself"},
+	{"M1", "a member is removed from the list only after it was observed stopped or was fenced"},
+	{"M2", "a host is fenced only after it was marked in the store"},
+	{"M3", "each list is conditional on the previous one, and no two lists have the same version"},
+	{"M4", "a lock is not reassigned while its former owner may still act, and each term belongs to the lock's owner"},
+	{"M5", "each start of a server has its own entry in the list"},
+	{"M6", "no reform waits for a member that is only starting, and no server that waits for a reform is stopped too early"},
 	{"M7", "two servers never write to one volume"},
 
 	// Standby clusters.
 	{"F1", "no server of a standby cluster is made writable, or left writable"},
-	{"F2", "a cluster begins and ceases to follow another only by order, in the transaction that closes its WAL or gives the main standby the next term, on shared storage in the one that takes the last member off the list; without force it does not cease while a server of the source accepts writes"},
-	{"F3", "a cluster ceases to follow another only with all WAL that has to be there, unless the order is by force"},
+	{"F2", "a cluster starts or stops following another only on request, in the transaction that closes its WAL or gives the main standby the next term (on shared storage, the one that removes the last member from the list); without force it does not stop following while a server of the source accepts writes"},
+	{"F3", "a cluster stops following another only when it has all required WAL, unless the request is forced"},
 	{"F4", "only the main standby attaches to the other cluster"},
-	{"F5", "whole data is rewound or replaced only while the source has a primary"},
-	{"F6", "a cluster accepts no writes once it has seen that its partner was promoted in its place, and gives up for nothing less; its data stays as it is until an order decides"},
-	{"F7", "two clusters accept writes at the same time only where an order has accepted that risk"},
-	{"F8", "while a cluster on shared storage follows another, no database of the storage is started as one of a primary cluster"},
-	{"F9", "no server that another tool has set up for a standby cluster is taken over before the records say that this cluster is one, or was promoted in the place of its partner; until then none is promoted"},
+	{"F5", "intact data is rewound or replaced only while the source has a primary"},
+	{"F6", "a cluster accepts no writes once it has detected that its partner was promoted to replace it, and stands down for no other reason; its data is kept until a request decides"},
+	{"F7", "two clusters accept writes at the same time only if a request has accepted that risk"},
+	{"F8", "while a cluster on shared storage follows another, none of its servers is started for a primary cluster"},
+	{"F9", "a server that another tool has configured for a standby cluster is neither taken over nor promoted until the records show that this cluster is a standby cluster, or was promoted to replace its partner"},
 
 	// Data.
-	{"identity", "nothing is done with the server or the data of another database than the cluster's, except that a copy replaces new data that nobody can have written to"},
+	{"identity", "the server and data of a different database are never touched, except that a copy replaces new data that no client can have written to"},
 	{"durability", "a new primary has every row that standbys, or a majority, had confirmed"},
-	{"asynchronous loss", "what a failover loses of the other rows is within the limit, and on record"},
-	{"verdict", "a term that is on record as one without loss has lost nothing"},
-	{"survivor", "a member that decides alone without force has all rows that any living member has"},
+	{"asynchronous loss", "any other rows that a failover loses are within the limit, and the loss is recorded"},
+	{"verdict", "a term that is recorded as lossless has lost nothing"},
+	{"survivor", "a member that enters minority mode without force has all rows that any running member has"},
 	{"switchover", "a switchover loses nothing"},
-	{"reinit", "data is thrown away by order only when other members have everything that standbys had confirmed"},
-	{"agreement", "when all is well, the WAL of each follower is a part of the primary's"},
-	{"reign", "the database's elections are recorded as they were seen, and no older one follows a newer one"},
+	{"reinit", "a request discards data only if other members have everything that standbys had confirmed"},
+	{"agreement", "in a healthy cluster, each follower's WAL is a prefix of the primary's"},
+	{"reign", "the database's elections are recorded as they were observed, and an older one never follows a newer one"},
 
-	// What operators say.
-	{"tags", "no member is promoted that is tagged never to be"},
-	{"pause", "nobody takes another member's grant during a pause"},
-	{"downtime", "no member takes the grant while somebody works on it"},
+	// Operator controls.
+	{"tags", "a member that is tagged never to be promoted is never promoted"},
+	{"pause", "no member takes another member's grant during a pause"},
+	{"downtime", "no member takes the grant while it is in downtime"},
 	{"approval", "where approval is required, no automatic failover happens without it"},
-	{"flapping", "no more automatic failovers happen than the limit allows, and each is on record"},
-	{"expiry", "a pause or a downtime ends by itself when its time has come, and not earlier"},
+	{"flapping", "automatic failovers do not exceed the limit, and each is recorded"},
+	{"expiry", "a pause or a downtime ends automatically at its end time, and not earlier"},
 	{"schedule", "a scheduled switchover does not begin before its time"},
-	{"take over", "a cluster in shadow mode can be taken over when all is well"},
+	{"take over", "a healthy cluster in shadow mode can be taken over"},
 
-	// How nodes behave.
-	{"recovery", "when all faults have ended, the cluster is whole again within a bound"},
+	// Behaviour of nodes.
+	{"recovery", "once all faults have ended, the cluster is healthy again within a bounded time"},
 	{"determinism", "the same input gives the same decision"},
-	{"table", "a manager meets no trigger that its state forbids"},
-	{"duties", "a manager orders only what its state allows"},
+	{"table", "a manager never encounters a trigger that its state forbids"},
+	{"duties", "a manager requests only the actions that its state allows"},
 	{"busy", "a manager does not spin"},
-	{"records", "what managers write can be read"},
+	{"records", "every record that a manager writes can be parsed"},
 
-	// The simulation itself: what breaks one of these says nothing of the nodes.
-	{"script", "each command of a schedule can be carried out"},
-	{"model", "the simulated servers are in a state that servers can be in"},
+	// The simulation itself. A violation of these rules is not a fault of the nodes.
+	{"script", "each command of a schedule can be executed"},
+	{"model", "the simulated servers are in a state that real servers can be in"},
 }

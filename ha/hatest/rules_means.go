@@ -11,8 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkMeans checks what a decision does with the node's own means: its
-// watchdog, its probes and its fencing device.
+// checkMeans checks how a decision uses the node's watchdog, probes and fencing device.
 func checkMeans(in *ha.Input, d *ha.Decision) error {
 	for _, check := range [...]func(*ha.Input, *ha.Decision) error{checkGuard, checkHealth, checkFence} {
 		if err := check(in, d); err != nil {
@@ -22,8 +21,7 @@ func checkMeans(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// checkGuard checks W1 and W2 on one decision: from what it orders, not from
-// what it thinks.
+// checkGuard checks W1 and W2 on one decision, based on its actions and not on its memory.
 func checkGuard(in *ha.Input, d *ha.Decision) error {
 	m := &d.Machine
 	required, armed := in.Self.NeedsWatchdog, m.Guard == ha.GuardArmed && !m.GuardDoubt
@@ -55,8 +53,8 @@ func checkGuard(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// standbysDecide reports whether the records say that nothing but the promises of
-// standbys ends this node's term.
+// standbysDecide reports whether, according to the records, only the promises of standbys can end
+// this node's term.
 func standbysDecide(in *ha.Input, m *ha.Machine) bool {
 	r := &in.View.Cluster.Reign
 	return r.Quorum && !r.Released && r.Term == m.Term && r.Holder == in.Self.Name
@@ -93,8 +91,8 @@ func checkHealth(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// nobodyElse says of each other member what keeps it from being the next primary
-// for longer than a moment, "" when some member has nothing against it.
+// nobodyElse returns, for each other member, the lasting reason why it cannot be the next primary.
+// It returns "" if some member has no such reason.
 func nobodyElse(in *ha.Input, c *ha.Cluster) string {
 	var all []string
 	for i := range c.Members {
@@ -124,8 +122,7 @@ func nobodyElse(in *ha.Input, c *ha.Cluster) string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
-// within reports whether a server sees a member take its WAL, with no more than
-// so much still to send.
+// within reports whether a member streams from a server with at most the given lag.
 func within(o *ha.Observation, name ha.MemberID, most ha.Bytes) bool {
 	return slices.ContainsFunc(o.Receivers, func(r ha.Receiver) bool {
 		return r.Member == name && r.Streaming && uint64(r.Flushed)+uint64(most) >= uint64(o.LSN)
@@ -158,7 +155,7 @@ func checkFence(in *ha.Input, d *ha.Decision) error {
 		}
 		op, _ := put(a, "/state/reign")
 		next := decode[ha.Reign](op)
-		// A reign that never began hands down whom it was to fence
+		// A term whose holder was never promoted passes on the members to fence.
 		for _, old := range c.Reign.ToFence {
 			if old != in.Self.Name && !slices.Contains(next.ToFence, old) {
 				return fmt.Errorf("L1: forgets to fence %s: %+v", old, next)

@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// names reports whether a decision gives the grant back for another member.
+// names reports whether a decision releases the grant to another member.
 func names(me ha.MemberID, d *ha.Decision) bool {
 	for i := range d.Actions {
 		if op, ok := put(&d.Actions[i], "/state/reign"); ok && d.Actions[i].Kind == ha.ActRelease {
@@ -20,16 +20,15 @@ func names(me ha.MemberID, d *ha.Decision) bool {
 	return false
 }
 
-// serves reports whether the server has answered as one that accepts writes, after all that
-// was done to it.
+// serves reports whether the server was observed writable after the last action on it.
 func serves(in *ha.Input, d *ha.Decision) bool {
 	o, m := &in.View.Obs, &in.Machine
 	return in.View.ObsKnown && in.View.ObsBegan >= d.Machine.ObsAfter && m.Flights[ha.LaneEngine].ID == 0 && m.Flights[ha.LaneStop].ID == 0 &&
 		o.Running && o.Answers && o.Writable
 }
 
-// knowsOfLease reports whether records, or without them the run before, have told a node that a
-// lease decides who is primary, and not standbys.
+// knowsOfLease reports whether a node knows that the cluster is in lease mode, from the records or,
+// without them, from its previous run.
 func knowsOfLease(in *ha.Input) bool {
 	if c := in.View.Cluster; c != nil && c.Reign.Term != 0 {
 		return !c.Reign.Quorum
@@ -37,8 +36,8 @@ func knowsOfLease(in *ha.Input) bool {
 	return in.Self.Note.ByLease
 }
 
-// checkNeedless checks N1 to N5 and N8 on one decision: that no primary is given up
-// for what does not endanger anybody. Safety does not hang on them.
+// checkNeedless checks N1 to N5 and N8 on one decision: no primary is given up without need. Safety
+// does not depend on these rules.
 func checkNeedless(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, r := &d.Machine, &c.Reign
 	switch {

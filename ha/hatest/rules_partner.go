@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkPartner checks what a member does that has seen its partner promoted in the place of
-// its own cluster, and what a cluster does that is superseded: F6.
+// checkPartner checks F6: the behaviour of a member that has seen its partner promoted to replace
+// its cluster, and of a superseded cluster.
 func checkPartner(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if c.FollowingRev != 0 {
 		for i := range d.Actions {
@@ -38,8 +38,7 @@ func checkPartner(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkStandsDown checks the transaction that puts on record that the partner was promoted:
-// F6, too.
+// checkStandsDown checks F6 on the transaction that records the partner's promotion.
 func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following, c *ha.Cluster) error {
 	rev, ok := cond(a, "/state/partner")
 	switch {
@@ -53,11 +52,11 @@ func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following,
 	return nil
 }
 
-// superseded reports whether the newest look at the partner has shown a server of this
-// database that accepts writes, on a timeline that no member of this cluster can have begun.
+// superseded reports whether the latest query of the partner found a writable server of this
+// database on a timeline that this cluster cannot have created.
 func superseded(in *ha.Input, d *ha.Decision, c *ha.Cluster) bool {
 	s := &d.Machine.Source
-	follows := c.RequestRev != 0 && c.Request.Kind == ha.RequestFollow && d.From == ha.StatePrimary // it looks at that one
+	follows := c.RequestRev != 0 && c.Request.Kind == ha.RequestFollow && d.From == ha.StatePrimary // it queries that cluster instead
 	recent := s.LookedAt != 0 && in.Now.Sub(s.LookedAt) <= 2*c.Settings.WithDefaults().TTL
 	newest := max(c.Identity.Timeline+uint32(c.Reign.Term), c.Reign.Timeline)
 	return c.PartnerRev != 0 && in.Self.CanSeek && !follows && recent && s.Best.Writable && s.Best.SystemID == c.Identity.SystemID &&

@@ -45,8 +45,8 @@ func checkPledges(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// succeeds reports whether the record lets a member take the grant: a primary that goes by
-// pledges has a list of those who may, and one that came while the store was away is not on it.
+// succeeds reports whether the record allows a member to take the grant. A primary in fail-safe
+// mode lists its successors, and a member that joined during a store outage is not listed.
 func succeeds(c *ha.Cluster, s ha.Successor) bool {
 	f := c.Reign.FailSafe
 	return f == nil || slices.Contains(f.Successors, s)
@@ -56,8 +56,8 @@ func sameList(a, b *ha.FailSafe) bool {
 	return a != nil && b != nil && a.For == b.For && slices.Equal(a.Successors, b.Successors)
 }
 
-// checkWithoutLease: a primary that outlives its lease has the pledges of all successors, each
-// of them for at least the margin from now.
+// checkWithoutLease checks that a primary that outlives its lease has pledges from all successors,
+// each valid for at least the margin.
 func checkWithoutLease(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, r := &d.Machine, &c.Reign
 	stays := d.From == ha.StatePrimary && d.To == ha.StatePrimary && d.Wake > in.Now+1 && !m.Quorum

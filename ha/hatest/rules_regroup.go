@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkRegroup: the group is asked for a change that is on record as asked for,
-// by the member whose business it is, and keeps its majority.
+// checkRegroup checks that a change of the group is recorded before it is requested, is requested
+// by the responsible member, and preserves the majority.
 func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	r, o, me := &c.Regroup, &in.View.Obs, in.Self.Name
 	switch {
@@ -33,8 +33,8 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	return nil
 }
 
-// checkNodes: each step of such an order stands on the one before, and begins
-// only where the votes that live stay a majority.
+// checkNodes checks that each step of such a request is conditional on the previous one, and that
+// it starts only if the running voters remain a majority.
 func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/state/group"); !ok || rev != c.RegroupRev {
 		return fmt.Errorf("G7: the record does not stand on the one that was looked at")
@@ -75,9 +75,8 @@ func checkNodes(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkReplaced: whole data of a member of the group is replaced by a copy only
-// when a majority without it has said, since its server was stopped, that it
-// follows the leader.
+// checkReplaced checks that a member's intact data is replaced by a copy only after its server was
+// stopped and a majority without it has then confirmed that it follows the leader.
 func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	o, me := &in.View.Obs, c.Member(in.Self.Name)
 	forced := me != nil && me.OrderRev != 0 && me.Order.Kind == ha.OrderReinit && me.Order.Force
@@ -95,7 +94,7 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	for i := range c.Members {
 		m := &c.Members[i]
 		st := &m.Status.Group
-		changes := c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name // it may have a vote, and may have none
+		changes := c.Regroup.ID != "" && c.Regroup.Change.Member == m.Name // it may or may not have a vote
 		if m.Name != me.Name && !changes && m.Status.Running && st.Saw == mark && st.Term == lead.Status.Group.Term && st.Leader == lead.Status.Group.Node {
 			sum += st.Weight
 		}
@@ -106,7 +105,7 @@ func checkReplaced(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkOutside: no server runs whose node is not in the group.
+// checkOutside checks that no server runs whose node is not in the group.
 func checkOutside(in *ha.Input, c *ha.Cluster) error {
 	if me := in.Self.Name; slices.Contains(c.Regroup.Outside, me) {
 		return fmt.Errorf("G7: the server of %s is to run, and its node is not in the group", me)

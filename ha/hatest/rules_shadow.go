@@ -12,7 +12,7 @@ import (
 
 // checkShadow checks S1 to S3 on one decision.
 func checkShadow(in *ha.Input, d *ha.Decision) error {
-	c, told := in.View.Cluster, false // by the run before, that it is in charge
+	c, told := in.View.Cluster, false // by the previous run, that it is in control
 	if c == nil {
 		c, told = &ha.Cluster{}, in.Self.Note.TakenOver
 	}
@@ -45,7 +45,8 @@ func checkShadow(in *ha.Input, d *ha.Decision) error {
 	return nil
 }
 
-// checkBegin: the first term stands on the order, and on the word of all others.
+// checkBegin checks that the first term is conditional on the request, and on the confirmations of
+// all other members.
 func checkBegin(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if o := &in.View.Obs; !in.View.ObsKnown || !o.Writable || in.View.ObsBegan < in.Machine.Since {
 		return fmt.Errorf("S3: begins over a server that was not just seen to accept writes: %+v", o)

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// checkSource checks one decision of a standby cluster, and those that begin and
-// end that a cluster is one.
+// checkSource checks one decision of a standby cluster, or one that starts or stops following
+// another cluster.
 func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	for i := range d.Actions {
 		a := &d.Actions[i]
@@ -55,8 +55,8 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// ownEnd is where the WAL ended that the cluster wrote itself, 0 when it has taken
-// over that of a later primary instead.
+// ownEnd returns the end of the WAL that the cluster wrote itself, or 0 if it has since taken a
+// later primary's WAL instead.
 func ownEnd(o *ha.Observation, c *ha.Cluster) ha.LSN {
 	if f := &c.Following; f.Timeline == 0 || o.Timeline <= f.Timeline {
 		return f.End
@@ -64,8 +64,8 @@ func ownEnd(o *ha.Observation, c *ha.Cluster) ha.LSN {
 	return 0
 }
 
-// truth reports whether a rejoin takes its WAL, directly or by way of the main
-// standby, from the source's primary.
+// truth reports whether a rejoin gets its WAL from the source's primary, directly or through the
+// main standby.
 func truth(d *ha.Decision, a *ha.Action, c *ha.Cluster) bool {
 	if a.Upstream.As != "" {
 		return d.Machine.Source.Best.Writable && d.Machine.Source.Best.Address == a.Upstream.Address

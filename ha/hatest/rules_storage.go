@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkStorage checks one decision of a node whose member shares a storage.
+// checkStorage checks one decision of a node on shared storage.
 func checkStorage(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if c.Settings.Arbitration != ha.ArbitrationStorage || c.SettingsRev == 0 {
 		return nil
@@ -43,8 +43,8 @@ func checkStorage(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	return nil
 }
 
-// checkKick: a host is fenced after it is on record that nobody is told any more
-// who owns its locks, and never this node's own.
+// checkKick checks that a host is fenced only after it is marked in the store, which hides the
+// owner of its locks, and that a node never fences its own host.
 func checkKick(a *ha.Action, c *ha.Cluster) error {
 	x := c.DMS.Instance(uint32(a.Host) + ha.DMSOffset)
 	if x == nil || x.Name != a.To || !x.Fencing {
@@ -53,8 +53,8 @@ func checkKick(a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkPlace: a server is started in a place of its own on the list, by a node
-// whose session lives, after it was seen to be stopped.
+// checkPlace checks that a server is started with its own list entry, by a node with a valid
+// session, after the server was observed stopped.
 func checkPlace(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	x := c.DMS.Of(in.Self.Name)
 	switch {
@@ -82,8 +82,8 @@ func ended(in *ha.Input, k ha.ActionKind) bool {
 	return false
 }
 
-// checkLists: what is written stands on what was looked at, and nobody is dropped,
-// nor loses a lock, who may still act.
+// checkLists checks that a write is conditional on the lists that were read, and that no member
+// that may still act is removed or loses a lock.
 func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	if rev, ok := cond(a, "/resources/"+ha.ResourceDMS); !ok || rev != c.DMSRev {
 		return fmt.Errorf("M3: it does not stand on the list that was looked at")
@@ -112,9 +112,9 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 	return checkOwner(in, a, c, &next)
 }
 
-// checkDropped: by its own node after its server was seen to be stopped, or by
-// another one that has proof that its host was fenced after it was marked, and no
-// news of it since.
+// checkDropped checks that a member is removed either by its own node after its server was observed
+// stopped, or by another node that has proof that the host was fenced after it was marked, and has
+// not heard from it since.
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
 		if !looked(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
@@ -131,7 +131,7 @@ func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInst
 	return nil
 }
 
-// checkVersion: a version is never that of another list.
+// checkVersion checks that no two lists have the same version.
 func checkVersion(old, next *ha.Resource) error {
 	same := len(old.Instances) == len(next.Instances)
 	for i := 0; same && i < len(old.Instances); i++ {
@@ -143,9 +143,9 @@ func checkVersion(old, next *ha.Resource) error {
 	return nil
 }
 
-// checkOwner: the lock is given only when it has no owner, to this member, whose
-// server is on the list, in the transaction that begins its reign; and a reign is
-// that of the owner.
+// checkOwner checks that the lock is assigned only while it is free, to this member, while its
+// server is listed, in the transaction that begins its term. It also checks that a term belongs to
+// the lock's owner.
 func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) error {
 	was, is := c.DMS.Holder(ha.LockReformer), next.Holder(ha.LockReformer)
 	op, reigns := put(a, "/state/reign")
@@ -167,8 +167,8 @@ func checkOwner(in *ha.Input, a *ha.Action, c *ha.Cluster, next *ha.Resource) er
 	return nil
 }
 
-// checkAllHalted: whether a cluster on shared storage follows another changes only while no
-// server of it runs, and none is on its way.
+// checkAllHalted checks that a cluster on shared storage starts or stops following another only
+// while none of its servers is running or starting.
 func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	if op, ok := put(a, "/resources/"+ha.ResourceDMS); !ok || len(decode[ha.Resource](op).Instances) > 0 {
 		return fmt.Errorf("F8: the kind of the cluster changes while members are on the list")
@@ -176,7 +176,7 @@ func checkAllHalted(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	for i := range c.Members {
 		m := &c.Members[i]
 		if m.Name == in.Self.Name || c.FollowingRev != 0 {
-			continue // nothing that is started late is one of a primary cluster
+			continue // a late start cannot be for a primary cluster
 		}
 		if rev, ok := cond(a, "/members/"+string(m.Name)); !ok || rev != m.StatusRev || (m.Known && m.Status.Halted != c.Request.ID) {
 			return fmt.Errorf("F8: the cluster follows another, and %s has not said that its servers are stopped", m.Name)

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What a simulated server does as an [ha.Engine].
+// The [ha.Engine] of a simulated server.
 
 // Observe implements ha.Engine.
 func (v *Server) Observe(ctx context.Context) (ha.Observation, error) {
@@ -105,7 +105,7 @@ func (v *Server) Start(ctx context.Context, spec ha.StartSpec) error {
 			v.upstream = spec.Upstream
 		} else {
 			if v.standby {
-				v.beginLocked(v.timeline + 1) // a standby's data becomes a primary's by a promotion only
+				v.beginLocked(v.timeline + 1) // only a promotion turns a standby's data into a primary's
 			}
 			v.sync, v.upstream = spec.Sync, ha.Upstream{}
 		}

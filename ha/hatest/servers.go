@@ -48,14 +48,14 @@ type serverState struct {
 	set  *Servers
 	name ha.MemberID
 
-	// All below is guarded by set.mu.
+	// All fields below are guarded by set.mu.
 	data     ha.DataState
 	systemID string
 	running  bool
 	frozen   bool
-	standby  bool // what the data is: a standby's or a primary's
+	standby  bool // whether the data is a standby's or a primary's
 	clean    bool
-	unserved bool // made by Init, and never started but as a standby of nobody
+	unserved bool // created by Init, and only ever started as a standby without an upstream
 	claimed  bool
 	note     string
 	timeline uint32
@@ -66,12 +66,12 @@ type serverState struct {
 	pending  bool // a setting waits for a restart
 }
 
-// serverRow is one entry of WAL. Its ID is unique in the set, so that two
-// logs agree up to an entry if they have the same one at its place.
+// serverRow is one WAL entry. Its ID is unique in the set, so two logs agree up to an entry if they
+// have the same ID at that position.
 type serverRow struct {
 	id    uint64
 	text  string
-	begin bool // no row: a timeline begins
+	begin bool // marks the start of a timeline instead of a row
 }
 
 // rowSize is how many bytes of WAL an entry takes.
@@ -109,7 +109,7 @@ func (v *Server) Wipe() {
 	}
 }
 
-// changedLocked lets replication happen and wakes whoever waits.
+// changedLocked replicates and wakes all waiters.
 func (s *Servers) changedLocked() {
 	for again := true; again; { // once for each step of a cascade
 		again = false
@@ -132,8 +132,8 @@ func (s *Servers) receiveLocked(v *Server) bool {
 	return true
 }
 
-// serverLocked returns the server that an upstream names: by its address when it
-// is no member of the same cluster; nil for none.
+// serverLocked returns the server that an upstream names, or nil. Servers of other clusters are
+// found by address.
 func (s *Servers) serverLocked(up ha.Upstream) *Server {
 	if up.Member != "" {
 		return s.mu.byName[up.Member]
@@ -168,7 +168,7 @@ func (v *Server) prefixOf(up *Server) bool {
 	return v.timeline <= up.timeline && n <= len(up.log) && (n == 0 || v.log[n-1].id == up.log[n-1].id)
 }
 
-// beginLocked begins a timeline, which is an entry of WAL.
+// beginLocked begins a timeline, which takes one WAL entry.
 func (v *Server) beginLocked(timeline uint32) {
 	v.timeline = timeline
 	v.set.mu.nextID++

@@ -8,17 +8,16 @@ import (
 	"time"
 )
 
-// Asides are sequences that a theme met too seldom. They have luck of their
-// own, so that the schedules of all other seeds stay what they are.
+// Asides are fault sequences that the themes produce too rarely. Each has its own random source, so
+// it does not change the schedules of other seeds.
 
-// aside returns the dice of one kind of aside.
+// aside returns the random source for one kind of aside.
 func aside(seed, salt uint64) dice { return dice{seed: mix(seed ^ salt)} }
 
 func (d *dice) member(n int) string { return fmt.Sprintf("m%d", 1+d.below(n)) }
 
-// brokenHand adds, to some seeds, a switchover whose heir does not get the end
-// of the WAL because nothing of the primary's reaches the others, and the end
-// of the machine that has it.
+// brokenHand adds, to some seeds, a switchover whose target misses the end of the WAL because the
+// primary is cut off, followed by a crash of the machine that has that WAL.
 func (g *generator) brokenHand(seed uint64) {
 	d := aside(seed, 0x4a)
 	if !d.oneIn(6) {
@@ -38,9 +37,8 @@ func (g *generator) brokenHand(seed uint64) {
 	}
 }
 
-// shownSync adds, to some seeds, a change of the synchronous set that the
-// server shows and does not act on, and the primary's crash when all that was
-// to follow from it has been done.
+// shownSync adds, to some seeds, a change of the synchronous set that the server shows but does not
+// apply, and a crash of the primary once the manager has acted on it.
 func (g *generator) shownSync(seed uint64) {
 	d := aside(seed, 0x51)
 	if !d.oneIn(4) || (g.o.NoWatchdog && g.o.Settings.Durability.Quorum) {
@@ -67,9 +65,8 @@ func (g *generator) shownSync(seed uint64) {
 	g.add(at+d.between(0, 2*time.Second), "restart all")
 }
 
-// lateFollow adds, to some seeds, orders to follow a new primary that come into
-// effect when nobody counts on them any more, and the freezing of that
-// primary's manager in between.
+// lateFollow adds, to some seeds, follow actions that take effect after their timeout, while the
+// new primary's manager is frozen.
 func (g *generator) lateFollow(seed uint64) {
 	d := aside(seed, 0x1f)
 	if !d.oneIn(4) {
@@ -90,9 +87,8 @@ func (g *generator) lateFollow(seed uint64) {
 	g.add(at, "restart all")
 }
 
-// earlyReinit adds, to some seeds, a member that lags and an order to throw
-// away the data of another one, which may be the only one beside the primary
-// that has what it confirmed.
+// earlyReinit adds, to some seeds, a lagging member and a reinit of another member, which may be
+// the only standby that has the confirmed WAL.
 func (g *generator) earlyReinit(seed uint64) {
 	d := aside(seed, 0x2e)
 	if !d.oneIn(3) {
@@ -116,8 +112,8 @@ func (g *generator) earlyReinit(seed uint64) {
 	}
 }
 
-// adrift adds what goes wrong with the identity of data: founders are overtaken
-// while their servers are being made, and disks are mixed up.
+// adrift adds faults of data identity: another member founds the cluster while one is still
+// creating a database, and disks are swapped.
 func (g *generator) adrift(seed uint64) {
 	d := aside(seed, 0xad)
 	switch {
@@ -126,7 +122,7 @@ func (g *generator) adrift(seed uint64) {
 		who := d.member(g.o.Members)
 		g.add(at, "%s %s", d.pick("freeze", "freeze", "revoke", "cut-off"), who)
 		g.add(at+g.o.Settings.TTL+d.between(founding, 8*founding), "%s", d.pick("thaw all", "heal", "restart all"))
-	case !g.o.Empty && d.oneIn(16): // beside another manager not before the first term, see Exchange
+	case !g.o.Empty && d.oneIn(16): // in shadow mode only after the first term; see Exchange
 		who := d.member(g.o.Members)
 		at := d.between(2*founding, faultTime/2)
 		g.add(at, "crash %s", who)
@@ -139,8 +135,8 @@ func (g *generator) adrift(seed uint64) {
 	}
 }
 
-// greedy lets an operator of some seeds ask for more confirmations than there can
-// be, and think better of it before all is to be well.
+// greedy makes an operator, in some seeds, require more confirmations than are possible, and revert
+// that before the cluster must recover.
 func (g *generator) greedy(seed uint64) {
 	d := aside(seed, 0x6d)
 	can := g.confirmers(g.o.Members)
@@ -159,9 +155,9 @@ func (g *generator) greedy(seed uint64) {
 	g.add(at+d.between(0, 3*time.Second), "sync %d", 1+d.below(can))
 }
 
-// forgetful lets a standby of some seeds lose WAL that it has confirmed, while the primary
-// that has it, too, is away for a while: before the election, in it, or in the promotion. All
-// else is over by then, because nobody can make up for a second loss.
+// forgetful makes a standby, in some seeds, lose confirmed WAL while the primary is down: before
+// the election, during it, or during the promotion. All other faults have ended by then, because no
+// manager could survive a second loss.
 func (g *generator) forgetful(seed uint64) {
 	d := aside(seed, 0xf0)
 	if g.o.Shadow || g.o.Source || g.o.Settings.Durability.K == 0 || !d.oneIn(8) {
@@ -184,6 +180,6 @@ func (g *generator) forgetful(seed uint64) {
 	}
 }
 
-// founding is about when the first member of an empty cluster makes its
-// database: after ElectionWait.
+// founding is about when the first member of an empty cluster creates its database: after
+// ElectionWait.
 const founding = faultTime / 40

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// Stories that stand in the place of a theme in some seeds: what long runs met
-// once in a hundred thousand seeds, and what real servers did. Times and members
-// are drawn as for themes, and single faults are thrown in as there.
+// Scenarios that replace the theme in some seeds. They reproduce failures that long runs hit once
+// in a hundred thousand seeds, or that real servers showed. Times, members and additional faults
+// are random, as in themes.
 
-// story tells a story in the place of the theme, if the seed has one.
+// story adds a scenario instead of the theme, if the seed has one.
 func (g *generator) story(seed uint64, theme Theme) bool {
 	d := aside(seed, 0x1e)
 	n := d.below(90)
 	switch {
-	case theme == ThemeOps && n%18 < 6: // its moment is short
+	case theme == ThemeOps && n%18 < 6: // its window is short
 		g.lateHeir(&d)
 	case theme == ThemeTail && n%5 == 0:
 		g.earlierFork(&d)
@@ -29,7 +29,7 @@ func (g *generator) story(seed uint64, theme Theme) bool {
 	return true
 }
 
-// change is about how long it takes from a primary's crash to the next one.
+// change is about how long it takes from a primary's crash to the next primary.
 func (g *generator) change(d *dice) time.Duration {
 	if g.o.Settings.Durability.Quorum {
 		return g.o.Settings.SuspectAfter + d.between(700*time.Millisecond, 1500*time.Millisecond)
@@ -37,7 +37,7 @@ func (g *generator) change(d *dice) time.Duration {
 	return g.o.Settings.TTL + d.between(700*time.Millisecond, 1500*time.Millisecond)
 }
 
-// others are all members but one.
+// others returns all members but one.
 func (g *generator) others(one string) []string {
 	var names []string
 	for i := range g.o.Members {
@@ -48,8 +48,8 @@ func (g *generator) others(one string) []string {
 	return names
 }
 
-// earlierFork cuts a primary off from all but the client until its heir has
-// written more than it has, and has had an heir.
+// earlierFork cuts a primary off from everything but the client, until its successor has written
+// more WAL and has been replaced in turn.
 func (g *generator) earlierFork(d *dice) {
 	old := d.member(g.o.Members)
 	at := d.between(time.Second, 2*time.Second)
@@ -65,8 +65,8 @@ func (g *generator) earlierFork(d *dice) {
 	g.add(at, "heal")
 }
 
-// childLed makes a cascade standby primary by force and then lets it hand over,
-// while its former parent learns of all that late.
+// childLed promotes a cascade standby by force and then switches over from it, while its former
+// parent learns of both late.
 func (g *generator) childLed(d *dice) {
 	child := g.cascadeMember()
 	at := d.between(2*time.Second, 4*time.Second)
@@ -81,9 +81,8 @@ func (g *generator) childLed(d *dice) {
 	g.add(at, "slow-watch all 0s")
 }
 
-// lateHeir has an order to fail over to a member whose node ends, and is back,
-// with old news, just when somebody else answers that order; where failovers
-// want an approval.
+// lateHeir requests a failover to a member whose node exits, and returns with stale records just as
+// another member answers the request. Failovers need approval in this cluster.
 func (g *generator) lateHeir(d *dice) {
 	heir := d.member(g.o.Members)
 	leads := d.pick(g.others(heir)...)

@@ -11,8 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Cascade standbys in the simulation: who is one, what must never happen to
-// them, and what makes trouble for them.
+// Cascade standbys in the simulation: their tags, their rules and their faults.
 
 // WithCascades turns members of a random cluster into cascade standbys: one or two for
 // ThemeCascade, and occasionally some for other themes. It uses its own random source, so it
@@ -48,7 +47,7 @@ func WithCascades(o Options, theme Theme) Options {
 		t := tags[name]
 		t.Cascade, t.NeverPromote = true, false
 		t.Promotable = d.oneIn(3)
-		if d.oneIn(2) { // perhaps another cascade standby, or the primary: it has to stand that
+		if d.oneIn(2) { // may be another cascade standby or the primary, which it must tolerate
 			if p := ha.MemberID(fmt.Sprintf("m%d", 1+d.below(o.Members))); p != name {
 				t.Parent = p
 			}
@@ -61,8 +60,8 @@ func WithCascades(o Options, theme Theme) Options {
 	return o
 }
 
-// confirmers is k, or as many as can confirm where cascade standbys leave fewer:
-// writes that wait for more would wait for ever.
+// confirmers returns k, or the number of members that can confirm if cascade standbys leave fewer.
+// Otherwise writes would block forever.
 func (g *generator) confirmers(k int) int {
 	can := g.o.Members - 1
 	for _, t := range g.o.Tags {
@@ -73,21 +72,21 @@ func (g *generator) confirmers(k int) int {
 	return min(k, can)
 }
 
-// confirmable ends what an operator began who asked for more confirmations than
-// there can be: writes would wait for ever.
+// confirmable reverts a setting that requires more confirmations than are possible, because writes
+// would block forever.
 func (c *Cluster) confirmable() {
 	g := generator{o: c.opt}
 	if k := c.Records().Settings.Durability.K; k > 0 && k > g.confirmers(k) {
 		d := &c.set.Durability
 		if d.K = g.confirmers(k); d.K == 0 {
-			*d = ha.Durability{} // all the rest needs confirmations, and would be refused
+			*d = ha.Durability{} // the other options need confirmations, and would be rejected
 		}
 		c.Configure(c.set)
 	}
 }
 
-// tagCascades makes cascade standbys of the members in a list, each perhaps
-// with the parent that it prefers: "m4:m2,m5".
+// tagCascades tags the listed members as cascade standbys, each with an optional preferred parent:
+// "m4:m2,m5".
 func (o *Options) tagCascades(list string, promotable bool) {
 	if o.Tags == nil {
 		o.Tags = map[ha.MemberID]ha.Tags{}
@@ -104,14 +103,13 @@ func (m *member) cascade() bool { return m.c.opt.Tags[m.name].Cascade }
 // barred reports whether a member is a cascade standby that may not be promoted.
 func (m *member) barred() bool { return m.cascade() && !m.c.opt.Tags[m.name].Promotable }
 
-// follows is called when a server begins to stream, and now and then while it does: no
-// circle of servers feeds itself. The holder of the grant is none of them as soon as it
-// is promoted. When its manager is gone before that, those that have turned to it get
-// nothing until there is another holder, and a manager that is gone decides nothing;
-// whom the others may follow meanwhile is checked with their decisions (checkParent).
+// follows checks that replication has no cycle. It is called when a server starts streaming, and
+// periodically after that. The holder of the grant leaves any cycle when it is promoted. If its
+// manager dies before that, its followers receive nothing until there is a new holder. A dead
+// manager makes no decisions, and checkParent checks the decisions of the others.
 //
-// In a standby cluster whoever was its main standby for a moment may still stream
-// from a member that already follows it; that this ends is part of sourceSettled.
+// In a standby cluster, a short-lived main standby may still stream from a member that already
+// follows it. sourceSettled checks that this ends.
 func (j *judge) follows(m *member) {
 	if j.c.store.records().FollowingRev != 0 {
 		return
@@ -127,14 +125,14 @@ func (j *judge) follows(m *member) {
 	}
 }
 
-// absent reports whether nobody decides for a member's server: its manager is dead or
-// frozen, or has come back so recently that it may not have acted yet.
+// absent reports whether a member's server is unmanaged: its manager is dead or frozen, or has
+// returned so recently that it may not have acted yet.
 func (m *member) absent() bool {
 	return !m.alive || m.frozen || m.c.now-m.backAt < int64(m.c.set.StoreLimit+time.Second)
 }
 
-// counts is called when a server counts who has flushed a row: a cascade standby
-// is never asked.
+// counts is called when a server counts the standbys that have flushed a row. A cascade standby
+// must never count.
 func (j *judge) counts(m *member, sync ha.SyncSet) {
 	for _, name := range sync.Members {
 		if s := j.c.member(name); s != nil && s.cascade() {
@@ -143,8 +141,8 @@ func (j *judge) counts(m *member, sync ha.SyncSet) {
 	}
 }
 
-// fed reports whether a member streams from whom it should when all is well:
-// from the primary, and a cascade standby from a standby while there is one.
+// fed reports whether a member streams from the upstream that it should have in a healthy cluster:
+// the primary or, for a cascade standby, a standby if there is one.
 func (m *member) fed(p *member) bool {
 	up := m.stream.up
 	if !m.stream.connected || up == nil {
@@ -164,8 +162,8 @@ func (m *member) fed(p *member) bool {
 	return !up.cascade() && up.stream.connected && up.stream.up == p
 }
 
-// idle reports whether a cascade standby waits, as it is told to, because there
-// is no standby that could feed it.
+// idle reports whether a cascade standby is waiting, as configured, because no standby could be its
+// parent.
 func (m *member) idle(p *member) bool {
 	if !m.cascade() || !m.c.set.CascadeWaits {
 		return false
@@ -178,9 +176,9 @@ func (m *member) idle(p *member) bool {
 	return true
 }
 
-// cascadeTheme breaks parents: they crash, lag, are cut off from their child
-// or from the primary, are promoted, rebuilt, or worked on, while primaries
-// crash; and perhaps only cascade standbys are left.
+// cascadeTheme disrupts parents while primaries crash. Parents crash, lag, are cut off from their
+// child or the primary, or are promoted, rebuilt or put in downtime. Sometimes only cascade
+// standbys remain.
 func (g *generator) cascadeTheme() {
 	at := g.between(time.Second, 4*time.Second)
 	child, other := g.cascadeMember(), g.member()
@@ -210,7 +208,7 @@ func (g *generator) cascadeTheme() {
 			g.add(at, "reinit parent:%s force", child)
 		case 9:
 			g.add(at, "downtime parent:%s %v force", child, g.between(500*time.Millisecond, 6*time.Second))
-		case 10: // everybody but the cascade standbys
+		case 10: // all members but the cascade standbys
 			for i := range g.o.Members {
 				name := ha.MemberID(fmt.Sprintf("m%d", i+1))
 				if !g.o.Tags[name].Cascade {
@@ -220,7 +218,7 @@ func (g *generator) cascadeTheme() {
 			if g.oneIn(5) {
 				g.add(at+g.takeover(), "failover %s force", child)
 			}
-		case 11: // the child runs ahead of the parent's heir
+		case 11: // the child gets ahead of the parent's successor
 			g.add(at, "slow-log standby %v", g.between(500*time.Millisecond, 3*time.Second))
 			g.add(at, "slow-log %s %v", other, g.between(500*time.Millisecond, 3*time.Second))
 			g.add(at+g.between(0, time.Second), "crash parent:%s", child)
@@ -244,7 +242,7 @@ func (g *generator) cascadeTheme() {
 	}
 }
 
-// cascadeMember is one of the cluster's cascade standbys.
+// cascadeMember returns one of the cluster's cascade standbys.
 func (g *generator) cascadeMember() string {
 	var names []string
 	for i := range g.o.Members {
@@ -258,8 +256,7 @@ func (g *generator) cascadeMember() string {
 	return g.pick(names...)
 }
 
-// parentOf is whom a member's server is set to follow; the first standby when
-// that is nobody.
+// parentOf returns the upstream of a member's server, or the first standby if it has none.
 func (c *Cluster) parentOf(name ha.MemberID) ha.MemberID {
 	if m := c.member(name); m != nil && !m.writable() && c.member(m.db.upstream.Member) != nil {
 		return m.db.upstream.Member
@@ -267,23 +264,22 @@ func (c *Cluster) parentOf(name ha.MemberID) ha.MemberID {
 	return c.inRole(false)
 }
 
-// A cascade standby may go without WAL, while all is well but for its parent,
-// for hungry: to notice, to try another one, and to be rejoined once. It is
-// twice the RejoinAfter of random clusters; an order may make that longer, and
-// only the waiting for it, not the rest.
+// hungry is how long a cascade standby may receive no WAL when only its parent has failed. It
+// allows time to notice, to try another parent, and to rejoin once. It is twice the RejoinAfter of
+// random clusters. If a request raises RejoinAfter, only that wait grows.
 const hungry = 8 * time.Second
 
 func (c *Cluster) starving(d time.Duration) bool {
 	return d > hungry && d > hungry/2+c.Records().Settings.WithDefaults().RejoinAfter
 }
 
-// watchFeeding looks now and then whether cascade standbys are fed although
-// something fails: the rest of a run shows only that they are in the end.
+// watchFeeding periodically checks that cascade standbys receive WAL during faults. The other
+// checks show only that they do at the end of a run.
 func (c *Cluster) watchFeeding() {
 	const every = 200 * time.Millisecond
 	for _, m := range c.members {
 		if m.stream.connected {
-			c.judge.follows(m) // what was no circle then may have become one
+			c.judge.follows(m) // a cycle may have formed since
 		}
 		if !m.cascade() {
 			continue
@@ -303,16 +299,15 @@ func (c *Cluster) watchFeeding() {
 	c.after(int64(every), c.watchFeeding)
 }
 
-// undisturbed reports whether nothing is in the way of a member's manager and
-// server.
+// undisturbed reports whether no fault affects a member's manager or server.
 func (m *member) undisturbed() bool {
 	c := m.c
 	return m.up && m.alive && m.aside == nil && !m.quiet && !m.full && !m.refuses && !m.frozen && !m.db.hung && !m.copying && len(m.fates) == 0 && m.slowWatch == 0 && m.slowStore == 0 && m.slowIO <= 1 &&
 		m.slowNet == 0 && !c.store.down && c.reaches(m.i, atStore) && c.reaches(atStore, m.i) && c.now-m.backAt > int64(2*time.Second)
 }
 
-// hasFood reports whether the primary leads undisturbed, and a standby that is
-// fit to be a parent can be reached.
+// hasFood reports whether the primary is undisturbed, and a standby that is fit to be a parent is
+// reachable.
 func (m *member) hasFood(p *member) bool {
 	r := m.c.Records()
 	if !p.undisturbed() || p.machine.State != ha.StatePrimary || p.machine.ReignRev == 0 || m.c.judge.holder != string(p.name) || !r.Reign.Promoted || !m.meets(p) {

@@ -138,16 +138,16 @@ type Cluster struct {
 	requests  int
 	decisions int64
 	resets    int // by watchdogs
-	left      int // managers that left their servers
+	left      int // managers that exited and left their servers running
 	input     ha.Input
 
-	intercept func(event) bool // of an exploration: takes an event away
+	intercept func(event) bool // used by an exploration to remove an event
 
-	healed  bool // no fault may begin any more; whoever has ended starts again
+	healed  bool // no new fault may start, and exited managers are restarted
 	tracing bool
 	story   []string
 
-	restored int // how often the whole group got the data of a backup; what was on its way then is lost
+	restored int // number of restores of the whole group; each discards the messages in flight
 }
 
 // NewCluster creates a cluster and starts its members. Nothing happens until the first call to Run.
@@ -209,7 +209,7 @@ func (c *Cluster) Run(d time.Duration) {
 	c.runUntil(c.now+int64(d), nil)
 }
 
-// runUntil runs until the instant, or until done says so after an event.
+// runUntil runs until the instant, or until done returns true after an event.
 func (c *Cluster) runUntil(end int64, done func() bool) bool {
 	for len(c.agenda.heap) > 0 && c.agenda.heap[0].at <= end && c.judge.broken == "" {
 		e := c.agenda.next()
@@ -238,12 +238,12 @@ func (c *Cluster) runUntil(end int64, done func() bool) bool {
 	return false
 }
 
-// after lets do happen d nanoseconds from now.
+// after schedules do in d nanoseconds.
 func (c *Cluster) after(d int64, do func()) {
 	c.agenda.add(event{at: c.now + max(d, 0), do: do})
 }
 
-// strictly is after for what an exploration may not delay.
+// strictly is like after, for events that an exploration may not delay.
 func (c *Cluster) strictly(d int64, do func()) {
 	c.agenda.add(event{at: c.now + max(d, 0), do: do, strict: true})
 }
@@ -326,15 +326,15 @@ const (
 // reaches reports whether a message can go from one place to another now.
 func (c *Cluster) reaches(from, to int) bool { return !c.cut[from][to] }
 
-// store is the coordination store as the members see it: a tree of keys, a
-// clock of its own, and a state.
+// store is the coordination store as the members see it: a tree of keys, its own clock, and a
+// state.
 type store struct {
 	c       *Cluster
 	tree    *kvtree.Tree
 	ppm     int64
 	down    bool
 	stopped int64 // virtual time at which it went down
-	offset  int64 // time that it was down
+	offset  int64 // total time that it was down
 
 	decoded *ha.Cluster
 	ends    map[dcs.LeaseID]time.Duration // by the store's clock
@@ -343,7 +343,7 @@ type store struct {
 	dirty   bool
 
 	backup   *kvtree.Backup
-	restores int // what was sent before one does not arrive after it
+	restores int // requests sent before a restore do not arrive after it
 }
 
 // Resets returns how many machines were reset by their watchdogs.

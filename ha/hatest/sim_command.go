@@ -122,7 +122,7 @@ func (c *Cluster) Do(command string) error {
 	return nil
 }
 
-// named puts names in the place of roles.
+// named replaces roles with member names.
 func (c *Cluster) named(args []string) []string {
 	out := slices.Clone(args)
 	for i, a := range out {
@@ -143,8 +143,8 @@ func (c *Cluster) named(args []string) []string {
 	return out
 }
 
-// inRole is the first member whose server accepts writes, or does not; m1
-// when there is none.
+// inRole returns the first member whose server is, or is not, writable. It returns m1 if there is
+// none.
 func (c *Cluster) inRole(writable bool) ha.MemberID {
 	for _, m := range c.members {
 		if m.writable() == writable {
@@ -407,5 +407,5 @@ func doServe(c *Cluster, args []string) error {
 	return err
 }
 
-// notSettled begins the line of a script's story that says so.
+// notSettled begins the trace line that reports an unsettled cluster.
 const notSettled = "not settled after "

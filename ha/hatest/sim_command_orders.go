@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The commands of a script that are an operator's orders, and changes of the settings.
+// Script commands for operator requests and changes of the settings.
 
 func doFailover(c *Cluster, args []string) error {
 	force := args[0] == "force" || args[1] == "force"
@@ -99,7 +99,7 @@ func doTTL(c *Cluster, args []string) error {
 	return nil
 }
 
-// longer is what the rules allow while both settings may be in force.
+// longer returns the limit that applies while either setting may be in effect.
 func longer(a, b ha.Settings) ha.Settings {
 	if a.TTL > b.TTL {
 		return a

@@ -5,9 +5,9 @@ package hatest
 
 import "github.com/gausskit/gausskit/ha"
 
-// What people do to data directories, and whose data may be thrown away.
+// Manual changes to data directories, and the rules for discarding data.
 
-// strangeID is the system identifier of a database that no member has made.
+// strangeID is the system identifier of a database that no member has created.
 const strangeID = "7310000000000999999"
 
 // Exchange simulates mounting the wrong disk. It puts another database, which clients have written
@@ -44,9 +44,8 @@ func (c *Cluster) GiveBack(name ha.MemberID) {
 	m.db.served = served
 }
 
-// disturbed checks an order about a member's data: a database that is not the
-// cluster's may be thrown away when nobody has ever written to it, and must
-// be left alone otherwise.
+// disturbed checks an action on a member's data. A database other than the cluster's may be
+// discarded if it was never written to, and must otherwise be left alone.
 func (j *judge) disturbed(m *member, a *ha.Action) {
 	if m.aside == nil || m.db.data != ha.DataPresent {
 		return
@@ -57,7 +56,7 @@ func (j *judge) disturbed(m *member, a *ha.Action) {
 	}
 }
 
-// replaced checks what a copy is about to take the place of.
+// replaced checks the data that a copy is about to replace.
 func (j *judge) replaced(m, up *member) {
 	if m.db.data != ha.DataPresent || m.copying || m.db.systemID == up.db.systemID {
 		return

@@ -10,45 +10,44 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// record is one entry of WAL. Two logs that hold the same record hold the
-// same records before it, because timelines are given once.
+// record is one WAL entry. Two logs that share a record also share all earlier ones, because
+// timelines are unique.
 type record struct {
 	end      ha.LSN // position after the record
 	row      int32  // number of the client's row; 0 for the server's own records
 	timeline uint32
 }
 
-// database is the model of one data directory and the server on it. It has no
-// clock: whoever drives it says when things happen. It keeps to what
-// PostgreSQL does: WAL is sent only when flushed; a stopped server's position
-// is exact only after an orderly stop; a server whose WAL its upstream does
-// not have does not stream; an interrupted rejoin leaves no database.
+// database models one data directory and its server. It has no clock; the caller determines when
+// things happen. It behaves like PostgreSQL: WAL is sent only after it is flushed; a stopped
+// server's position is exact only after a clean shutdown; a server that has diverged from its
+// upstream does not stream; and an interrupted rejoin leaves no database.
 type database struct {
 	name     ha.MemberID
 	data     ha.DataState
 	systemID string
-	unserved bool // an Init made it, and no server on it could have been written to
+	unserved bool // created by Init, and never writable since
 
 	log     []record
-	flushed int // records that a crash leaves
-	control int // records that the control file vouches for
+	flushed int // records that survive a crash
+	control int // records that the control file covers
 	base    ha.LSN
 
 	running  bool
-	hung     bool   // runs and does not answer; nothing is acknowledged meanwhile
-	unfit    string // why it could not become primary: a promotion would end it; engines start it again with what its WAL needs
+	hung     bool   // running but unresponsive; it acknowledges nothing
+	unfit    string // why a promotion would terminate it; engines restart it with the settings that its WAL needs
 	role     ha.Role
 	clean    bool
 	upstream ha.Upstream
 	sync     ha.SyncSet
-	shown    *ha.SyncSet // what sessions show instead, see showSync
-	term     ha.Term     // that it became writable with
-	// alias is what a standby calls itself to its upstream, "" for its name, and
-	// alien that another program has told it whom to follow.
+	shown    *ha.SyncSet // the set that sessions show instead; see showSync
+	term     ha.Term     // in which it became writable
+	// alias is the name that a standby gives its upstream, or "" for its member name. alien is true
+	// if another program has configured its upstream.
 	alias  ha.MemberID
 	alien  bool
 	served int // counts runs of the server
-	// untaken says that another tool has set the server up as a standby cluster's.
+	// untaken is true if another tool has configured the server for a standby cluster.
 	untaken bool
 	damage  damage
 
@@ -71,7 +70,7 @@ func (db *database) lsn(records int) ha.LSN {
 	return db.log[records-1].end
 }
 
-// end is the end of the WAL that survives a crash.
+// end returns the end of the WAL that survives a crash.
 func (db *database) end() ha.LSN { return db.lsn(db.flushed) }
 
 func (db *database) timelineAt(records int) uint32 {
@@ -81,14 +80,14 @@ func (db *database) timelineAt(records int) uint32 {
 	return db.log[records-1].timeline
 }
 
-// create makes a new database in an empty directory.
+// create creates a new database in an empty directory.
 func (db *database) create(systemID string, base ha.LSN) {
 	*db = database{
 		name: db.name, served: db.served, data: ha.DataPresent, systemID: systemID, base: base, role: ha.RolePrimary, clean: true, unserved: true,
 	}
 }
 
-// copyOf makes the data a copy of another one's, as a stopped standby.
+// copyOf replaces the data with a copy of another database, as a stopped standby.
 func (db *database) copyOf(src *database) {
 	*db = database{
 		name: db.name, served: db.served, data: ha.DataPresent, systemID: src.systemID, base: src.base, role: ha.RoleStandby,
@@ -104,7 +103,7 @@ func (db *database) write(row int32, size ha.Bytes, timeline uint32) int {
 
 const ownRecord = 0x78 // bytes of a checkpoint or end-of-recovery record
 
-// start brings the server up on the data as it is.
+// start starts the server on the existing data.
 func (db *database) start(spec ha.StartSpec) error {
 	switch {
 	case db.data != ha.DataPresent:
@@ -131,14 +130,14 @@ func (db *database) start(spec ha.StartSpec) error {
 	return nil
 }
 
-// crash ends the server without warning.
+// crash kills the server.
 func (db *database) crash() {
 	db.running, db.hung, db.clean = false, false, false
 	db.log = slices.Clip(db.log[:db.flushed])
 	db.waiting = nil
 }
 
-// stop ends the server in order: the WAL is flushed and closed by a checkpoint.
+// stop shuts the server down cleanly: it flushes the WAL and writes a checkpoint.
 func (db *database) stop() {
 	if !db.running {
 		return
@@ -171,21 +170,20 @@ func (db *database) promote(spec ha.PromoteSpec, timeline uint32) error {
 	return nil
 }
 
-// beginsOf reports whether another's WAL, as far as it is flushed, begins with all
-// of this WAL: only then can this server follow it.
+// beginsOf reports whether this WAL is a prefix of another server's flushed WAL. Only then can this
+// server follow the other.
 func (db *database) beginsOf(up *database) bool {
 	n := db.flushed
 	return n == 0 || (n <= up.flushed && up.log[n-1] == db.log[n-1])
 }
 
-// receive takes WAL from upstream and flushes it. A standby's WAL has no part
-// that is not flushed.
+// receive takes WAL from the upstream and flushes it. A standby has no unflushed WAL.
 func (db *database) receive(log []record) {
 	db.log = append(db.log, log...)
 	db.flushed = len(db.log)
 }
 
-// observe is what an engine can tell.
+// observe returns what an engine can observe.
 func (db *database) observe() ha.Observation {
 	o := ha.Observation{Data: db.data, Running: db.running}
 	if db.data != ha.DataPresent {
@@ -198,7 +196,7 @@ func (db *database) observe() ha.Observation {
 	}
 	switch {
 	case db.hung:
-		o.Role = db.role // its data says so
+		o.Role = db.role // known from its data
 		o.Timeline, o.LSN = db.timelineAt(db.control), db.lsn(db.control)
 		o.Problem = "no answer"
 	case db.running:

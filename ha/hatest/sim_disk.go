@@ -40,7 +40,7 @@ func (c *Cluster) FillDisk(name ha.MemberID, full bool) {
 	}
 }
 
-// fullDisk is what a probe that writes says.
+// fullDisk is the result of a write probe on a full disk.
 var fullDisk = ha.Health{Lost: "probe write is dead: no space left", Unfit: "probe write is dead: no space left", Weak: true} // read-only
 
 // Spoil writes settings that prevent a member's server from starting. A running server is
@@ -54,8 +54,8 @@ func (c *Cluster) Spoil(name ha.MemberID, on bool) {
 
 var errSpoilt = errors.New("hatest: line 7: no such setting")
 
-// hindered says how an action of the engine fails because the disk is full, the settings are
-// spoilt, or the server has no session for it.
+// hindered returns the error of an engine action that fails because the disk is full, the
+// configuration is invalid, or the server has no free connection.
 func (m *member) hindered(a *ha.Action) error {
 	db := m.db
 	switch {
@@ -77,8 +77,7 @@ func (m *member) hindered(a *ha.Action) error {
 	return nil
 }
 
-// fullDisks fills the disk of a member of some seeds, most often the primary's, while others
-// have troubles.
+// fullDisks fills a member's disk in some seeds, usually the primary's, while other faults occur.
 func (g *generator) fullDisks(seed uint64) {
 	d := aside(seed, 0xd15c)
 	if !d.oneIn(6) {
@@ -96,8 +95,7 @@ func (g *generator) fullDisks(seed uint64) {
 	}
 }
 
-// spoils lets somebody spoil the settings of a member of some seeds, and its server be started
-// again.
+// spoils makes a member's server configuration invalid in some seeds, and restarts the server.
 func (g *generator) spoils(seed uint64) {
 	d := aside(seed, 0x5b01)
 	if !d.oneIn(10) {

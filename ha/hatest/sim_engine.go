@@ -21,13 +21,13 @@ var (
 	errAlien       = errors.New("hatest: data of another database")
 )
 
-// endedError: the server ended while it did what it was told.
+// endedError means that the server exited during an action.
 type endedError struct{ error }
 
 func (*endedError) Uncertain() bool { return true }
 func (e *endedError) Unwrap() error { return e.error }
 
-// effort is how long an engine action takes.
+// effort returns how long an engine action takes.
 func (m *member) effort(a *ha.Action) int64 {
 	ms := func(lo, hi int) int64 {
 		return m.c.span(m.i, drawEngine, time.Duration(lo)*time.Millisecond, time.Duration(hi)*time.Millisecond) * max(m.slowIO, 1)
@@ -39,7 +39,7 @@ func (m *member) effort(a *ha.Action) int64 {
 		return ms(60, 400)
 	case ha.ActPromote:
 		return ms(30, 200)
-	case ha.ActRunMode: // libdcf is there some seconds after its server
+	case ha.ActRunMode: // libdcf is ready some seconds after its server
 		return ms(10, 2000)
 	case ha.ActFollow, ha.ActDetach, ha.ActSetSync:
 		return ms(3, 40)
@@ -59,9 +59,8 @@ func (m *member) effort(a *ha.Action) int64 {
 	return ms(50, 200)
 }
 
-// drive begins an engine action. What it does to the server belongs to the
-// machine, not to the manager: it may happen although nobody waits for it any
-// more, but not after a stop that has ended.
+// drive starts an engine action. Its effect on the server belongs to the machine, not to the
+// manager: it may occur after the manager has stopped waiting, but not after a completed stop.
 func (m *member) drive(a *ha.Action) {
 	c, how, barrier := m.c, m.fate(a.Kind), m.barrier
 	c.judge.disturbed(m, a)
@@ -70,10 +69,10 @@ func (m *member) drive(a *ha.Action) {
 	took := m.effort(a)
 	if a.Kind == ha.ActPromote && m.backlog > 0 {
 		took += m.backlog
-		m.applied, m.flights[ha.LaneEngine].hangs = c.now+took, true // it advances, so nobody ends it
+		m.applied, m.flights[ha.LaneEngine].hangs = c.now+took, true // it makes progress, so it is not aborted
 	}
 	if a.Kind == ha.ActRejoin && how != 0 && how < FateCrashBefore {
-		how = FateFail // it has a day: nobody waits for one that hangs
+		how = FateFail // its timeout is a day, so a hang would outlast the run
 	}
 	switch how {
 	case FateFail:
@@ -92,7 +91,7 @@ func (m *member) drive(a *ha.Action) {
 		run := m.run
 		c.after(took, func() {
 			if m.strike(how); c.healed && a.Kind == ha.ActRejoin {
-				m.report(a, 0, run, errInterrupted) // it has a day: nobody waits for one that hangs
+				m.report(a, 0, run, errInterrupted) // its timeout is a day, so a hang would outlast the run
 			}
 		})
 		return
@@ -125,14 +124,14 @@ func (m *member) drive(a *ha.Action) {
 			return
 		}
 		if !(m.run == run && m.flying(a)) && c.chance(m.i, drawFate, 2) {
-			return // given up, and its process ended with it
+			return // abandoned, and its process was killed
 		}
 		if a.Kind == ha.ActFence && how == FateLate && c.healed {
 			return // a fault
 		}
 		err := m.perform(a)
 		if a.Kind == ha.ActPromote && ran && !m.db.running {
-			err = &endedError{err} // it had been told, and nobody knows how far it came
+			err = &endedError{err} // the server had received the command, and its progress is unknown
 		}
 		if how == FateDenied {
 			err = errors.New("it says that it failed")
@@ -141,8 +140,8 @@ func (m *member) drive(a *ha.Action) {
 	})
 }
 
-// showSync lets sessions of the server show a set that is not in force: the
-// process that commits go by has not read it, and nobody has an answer.
+// showSync makes the server's sessions show a set that is not active: the process that releases
+// commits has not read it, and the action gets no response.
 func (m *member) showSync(set ha.SyncSet, took int64) {
 	barrier := m.barrier
 	m.c.after(took, func() {
@@ -153,7 +152,7 @@ func (m *member) showSync(set ha.SyncSet, took int64) {
 	})
 }
 
-// report tells the manager how an engine action ended, after a moment.
+// report delivers the outcome of an engine action to the manager, after a short delay.
 func (m *member) report(a *ha.Action, how Fate, run int, err error) {
 	if how == FateCrashAfter || how == FateKillAfter {
 		m.strike(how)
@@ -164,7 +163,7 @@ func (m *member) report(a *ha.Action, how Fate, run int, err error) {
 	m.later(m.c.span(m.i, drawReply, 200*time.Microsecond, 4*time.Millisecond), func() { m.finish(a, failed(err)) })
 }
 
-// askHook asks the user's hook, as a node does.
+// askHook calls the user's hook, as a node does.
 func (m *member) askHook(a *ha.Action) error {
 	o := &m.c.opt
 	if o.NodeHook == nil {
@@ -173,7 +172,7 @@ func (m *member) askHook(a *ha.Action) error {
 	return o.NodeHook(context.Background(), ha.HookInfo{Phase: a.Hook, Cluster: clusterName, Member: m.name, Term: a.Term, To: a.To})
 }
 
-// perform does the deed, but for stops and rejoins.
+// perform executes all actions except stops and rejoins.
 func (m *member) perform(a *ha.Action) error {
 	db, c := m.db, m.c
 	if err := m.hindered(a); err != nil {
@@ -225,11 +224,11 @@ func (m *member) perform(a *ha.Action) error {
 		if db.untaken {
 			db.untaken = false
 			db.served++
-			m.serverGone() // it is started again
+			m.serverGone() // it is restarted
 			m.tell("server is taken over")
 		}
 		if a.Kind == ha.ActDetach {
-			m.turned++ // from here on no order before it has an effect
+			m.turned++ // earlier follow actions have no effect from now on
 		}
 		db.upstream, db.alias, db.alien = a.Upstream, "", false
 		db.unserved = db.unserved && a.Upstream.Member == ""
@@ -266,7 +265,7 @@ func (m *member) performRole(a *ha.Action) error {
 	case ha.ActPromote:
 		at := c.lastTL + 1
 		if c.opt.Source && a.Timeline > db.timelineAt(db.flushed) {
-			at = a.Timeline // another cluster numbers its own
+			at = a.Timeline // another cluster numbers its own timelines
 		}
 		c.lastTL = max(c.lastTL, at)
 		if err := m.promoteDamaged(a, at); err != nil {
@@ -290,16 +289,16 @@ func (m *member) performRole(a *ha.Action) error {
 	return nil
 }
 
-// diverged reports whether an upstream that can be asked does not have all of
-// this server's log and never will.
+// diverged reports whether a reachable upstream lacks some of this server's WAL and will never have
+// it.
 func (m *member) diverged(up *member) bool {
 	n := min(m.db.flushed, up.db.flushed)
 	return (n > 0 && m.db.log[n-1] != up.db.log[n-1]) ||
 		(m.db.flushed > up.db.flushed && m.db.timelineAt(m.db.flushed) != up.db.timelineAt(up.db.flushed))
 }
 
-// driveStop stops the server. An orderly stop ends only when every standby
-// that is connected has all WAL; a server that hangs does not stop in order.
+// driveStop stops the server. A clean shutdown completes only when every connected standby has all
+// WAL. A hung server cannot shut down cleanly.
 func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 	c, run, served := m.c, m.run, m.db.served
 	if a.Stop == ha.StopFast && m.db.running && !m.db.hung && m.dirty > 0 {
@@ -325,7 +324,7 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 		m.barrier++
 		m.dirty, m.cleanAt = 0, 0
 		was := m.db.running
-		if a.Stop == ha.StopFast && !(m.full && m.db.role == ha.RolePrimary) { // which ends in its last checkpoint
+		if a.Stop == ha.StopFast && !(m.full && m.db.role == ha.RolePrimary) { // which crashes during its last checkpoint
 			m.stopInOrder()
 		} else if m.db.running {
 			m.db.crash()
@@ -339,8 +338,8 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 	c.after(took, try)
 }
 
-// driveRejoin makes the data a standby of the upstream's. From the moment it
-// begins to replace anything until it is done there is no whole database.
+// driveRejoin makes the data a standby of the upstream. From the first change until the end there
+// is no complete database.
 func (m *member) driveRejoin(a *ha.Action, how Fate) {
 	c, run, barrier := m.c, m.run, m.barrier
 	up := c.serverOf(a.Upstream)
@@ -383,7 +382,7 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 		}
 		c.after(long, func() {
 			if m.barrier != barrier || !m.up || m.run != run || !m.flying(a) {
-				m.report(a, 0, run, errInterrupted) // what was begun stays as it is
+				m.report(a, 0, run, errInterrupted) // partial changes remain
 				return
 			}
 			if !m.meets(up) {
@@ -391,7 +390,7 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 				return
 			}
 			if follow && c.now < m.reading {
-				m.reading = c.now + m.backlog // it begins anew
+				m.reading = c.now + m.backlog // it starts over
 			}
 			if !follow {
 				m.db.copyOf(up.db)

@@ -26,7 +26,7 @@ const (
 	numFates
 )
 
-// Fates of a node's own means, which schedules that were made before do not draw.
+// Fates for watchdogs and fencing devices. The main schedules do not draw them.
 const (
 	FateSlow   = numFates + iota // the action takes effect just before its timeout
 	FateDenied                   // the action takes effect but reports failure; devices only
@@ -45,14 +45,14 @@ func (f Fate) String() string {
 	return "?"
 }
 
-// fateOf waits for an action.
+// fateOf is a fate that waits for its action.
 type fateOf struct {
 	kind ha.ActionKind // ActNone: any
-	skip int           // so many others come first
+	skip int           // number of matching actions to skip
 	how  Fate
 }
 
-// fate returns what is to happen to the action that begins now; 0 for nothing.
+// fate returns the fate of the action that starts now, or 0 for none.
 func (m *member) fate(k ha.ActionKind) Fate {
 	for i := range m.fates {
 		f := &m.fates[i]
@@ -71,7 +71,7 @@ func (m *member) fate(k ha.ActionKind) Fate {
 	return 0
 }
 
-// strike lets a crash happen that hangs on an action.
+// strike triggers a crash that is tied to an action.
 func (m *member) strike(how Fate) {
 	if m.c.healed {
 		return
@@ -84,35 +84,35 @@ func (m *member) strike(how Fate) {
 	}
 }
 
-// guard is the watchdog: a device that stops a server whose manager has not
-// renewed its right in time. A manager that lives stops its server itself, and
-// before; so the device counts only after the manager was killed or frozen.
+// guard is the watchdog: a device that stops a server whose manager has not renewed its lease in
+// time. A running manager stops its server earlier by itself, so the device matters only after the
+// manager was killed or frozen.
 type guard struct {
 	deadline int64      // 0: not armed
-	sent     ha.Instant // what it was set by: ha.Machine.FireBy
+	sent     ha.Instant // the ha.Machine.FireBy that set it
 	run      int
 	suspect  bool
 }
 
-// renewed is called after each decision of a living manager.
+// renewed is called after each decision of a running manager.
 func (g *guard) renewed(m *member) {
 	if m.self.HasWatchdog {
 		g.suspect = g.suspect && m.device.fires == 0
-		return // its manager minds a device itself
+		return // its manager operates a device itself
 	}
 	k := &m.machine
 	if k.State == ha.StatePrimary && k.Quorum {
-		*g = guard{} // its lease ends nothing
+		*g = guard{} // it does not depend on its lease
 		return
 	}
-	adopts := k.State == ha.StateStarting && k.Adopted != 0 && k.Taking != 0 // a device is armed before the first term is asked for
+	adopts := k.State == ha.StateStarting && k.Adopted != 0 && k.Taking != 0 // a device is armed before the first term is requested
 	if (!adopts && (k.GrantRev == 0 || (k.State != ha.StatePrimary && k.State != ha.StatePromoting))) || (g.run == m.run && g.sent == k.FireBy()) {
 		return
 	}
 	*g = guard{deadline: m.clock.real(k.FireBy().Add(k.LeaseMargin/4 - m.c.set.Margin/4)), sent: k.FireBy(), run: m.run}
 }
 
-// suspect arms the watchdog: the manager may not be there to stop the server.
+// suspect arms the watchdog, because the manager may be unable to stop the server.
 func (m *member) suspect() {
 	g := &m.guard
 	if m.self.HasWatchdog {
@@ -131,7 +131,7 @@ func (m *member) suspect() {
 		if !g.suspect || g.sent != sent || g.run != run {
 			return
 		}
-		m.barrier++ // a start that the dead manager began ends, too
+		m.barrier++ // this also aborts a start that the dead manager began
 		if m.db.running && m.db.role == ha.RolePrimary {
 			m.tell("watchdog stops the server")
 			m.killServer()
@@ -205,8 +205,8 @@ func (c *Cluster) Leave(name ha.MemberID) {
 	})
 }
 
-// left ends a manager that may leave, with no excuse for what its server does after
-// that, and takes the wish back where it may not.
+// left terminates a manager that may leave, and does not excuse what its server does afterwards. If
+// the manager may not leave, it withdraws the request.
 func (m *member) left(d *ha.Decision) bool {
 	switch d.Leaving {
 	case ha.LeaveNow:

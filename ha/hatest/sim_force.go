@@ -3,11 +3,11 @@
 
 package hatest
 
-// What a failover by force excuses, by what is promised of it: that member may be behind,
-// its tags, its probes or a downtime may forbid it, and too few others may have been seen.
-// So its promotion may lose acknowledged rows, and in quorum mode those who were not
-// outvoted may acknowledge more, which is lost, too. An order that was refused, or that
-// nobody has carried out, excuses nothing, and the next term is one like any other.
+// What a forced failover excuses, according to its documentation. The target may be behind, its
+// tags, probes or a downtime may forbid it, and too few other members may have reported. Its
+// promotion may therefore lose acknowledged rows. In quorum mode, a primary that was not outvoted
+// may acknowledge more rows, which are also lost. A request that was refused or never executed
+// excuses nothing, and the next term is checked like any other.
 
-// givenUp reports whether a server accepts writes since before a failover by force.
+// givenUp reports whether a server has been writable since before a forced failover.
 func (j *judge) givenUp(m *member) bool { return m.db.term < j.byForce }

@@ -15,22 +15,22 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// foreign is another manager, beside which the members' nodes look on
-// ([Options].Shadow). It has rules of its own and sees everything: once in a
-// while it restarts a primary's server in place, or, when that stays away,
-// makes sure of it and promotes the furthest standby; and lets all others follow.
+// foreign is another HA tool, which the members' nodes observe ([Options].Shadow). It has its own
+// rules and sees everything. Periodically it restarts a failed primary in place or, if that stays
+// down, fences it and promotes the most advanced standby. It makes all other members follow the
+// primary.
 type foreign struct {
 	c       *Cluster
 	on      bool
 	primary *member
 	lostAt  int64 // 0: the primary's server accepts writes
-	splits  bool  // it was made to promote a second one
+	splits  bool  // it was told to promote a second primary
 	order   int   // counts take-overs
 }
 
 const (
 	foreignEvery = 400 * time.Millisecond
-	// foreignTTL is how long it waits for a primary to come back.
+	// foreignTTL is how long the tool waits for a primary to come back.
 	foreignTTL = 7 * time.Second
 	// takeOverPatience is how long the operator waits for a take-over before
 	// withdrawing it.
@@ -75,7 +75,7 @@ func (f *foreign) tick() {
 	}
 }
 
-// best is the standby that runs and has most WAL.
+// best returns the running standby with the most WAL.
 func (f *foreign) best() *member {
 	var best *member
 	for _, m := range f.c.members {
@@ -102,12 +102,12 @@ func (f *foreign) promote(m *member) {
 		return
 	}
 	f.primary, f.lostAt = m, 0
-	lost, _ := c.writer.missing(m.db) // its own business
+	lost, _ := c.writer.missing(m.db) // the other tool is responsible for this loss
 	m.tell("the other manager promotes on timeline %d at %s; %d rows are lost", c.lastTL, m.db.end(), lost)
 	m.reconnect()
 }
 
-// set is the synchronous set that it wants under a primary.
+// set returns the synchronous set that the tool wants for a primary.
 func (f *foreign) set(p *member) ha.SyncSet {
 	set := ha.SyncSet{K: f.c.opt.ForeignSync}
 	for _, m := range f.c.members {
@@ -133,7 +133,7 @@ func (f *foreign) start(m *member, mode ha.StartMode) {
 	}
 }
 
-// attend lets all members follow the primary.
+// attend makes all members follow the primary.
 func (f *foreign) attend() {
 	p := f.primary
 	for _, m := range f.c.members {
@@ -158,17 +158,17 @@ func (f *foreign) attend() {
 	}
 }
 
-// called is the name under which the member's server connects to its upstream.
+// called returns the name under which the member's server connects to its upstream.
 func (m *member) called() ha.MemberID { return cmp.Or(m.db.alias, m.name) }
 
-// doForeign lets the other manager do something at once.
+// doForeign makes the other tool act immediately.
 func doForeign(c *Cluster, args []string) error {
 	f := &c.foreign
 	if f.c == nil {
 		return errors.New("there is no other manager")
 	}
 	if c.judge.term != 0 || c.Records().TakeOverRev != 0 {
-		return nil // it was stopped for good
+		return nil // it was stopped permanently
 	}
 	to := c.member(ha.MemberID(args[1]))
 	if to == nil || to == f.primary {
@@ -187,7 +187,7 @@ func doForeign(c *Cluster, args []string) error {
 		old.stopInOrder()
 		old.serverGone()
 		f.promote(to)
-	case "split": // it promotes a second one and leaves the first as it is
+	case "split": // it promotes a second primary and leaves the first running
 		if to != nil {
 			old := f.primary
 			f.splits = true
@@ -205,9 +205,8 @@ func doForeign(c *Cluster, args []string) error {
 	return nil
 }
 
-// doTakeOver stops the other manager and lets the nodes take over, all but the
-// members that are named. What has no answer in time is withdrawn, and the
-// other manager goes on.
+// doTakeOver stops the other tool and lets the nodes take over, without the named members. A
+// request that gets no response in time is withdrawn, and the other tool resumes.
 func doTakeOver(c *Cluster, args []string) error {
 	f := &c.foreign
 	if f.c == nil {
@@ -224,7 +223,7 @@ func doTakeOver(c *Cluster, args []string) error {
 	}
 	for _, name := range without {
 		if m := c.member(name); m == nil || m.writable() || m.db.hung {
-			return nil // to name a member is the operator's word that its server takes no writes
+			return nil // naming a member is the operator's confirmation that its server is not writable
 		}
 	}
 	f.on = false
@@ -257,8 +256,7 @@ func doTakeOver(c *Cluster, args []string) error {
 	return nil
 }
 
-// handOver ends the time of the other manager: when all is well under it, the
-// nodes take over.
+// handOver ends shadow mode: once the cluster is healthy under the other tool, the nodes take over.
 func (c *Cluster) handOver() bool {
 	f := &c.foreign
 	for range 3 {
@@ -287,16 +285,16 @@ func (c *Cluster) handOver() bool {
 	return c.judge.term != 0
 }
 
-// looking reports whether the nodes only look on, so that whatever servers do
-// is the other manager's business.
+// looking reports whether the nodes only observe, so that the other tool is responsible for the
+// servers.
 func (j *judge) looking() bool { return j.c.opt.Shadow && j.term == 0 }
 
-// touched is called when a member's node begins to do something to its server:
-// not while it looks on (S1), and it does not touch the one it takes over (S4).
+// touched is called when a node starts an action on its server. That is forbidden in shadow mode
+// (S1), and on the server that is being taken over (S4).
 func (j *judge) touched(m *member, a *ha.Action) {
 	switch {
 	case j.looking() && a.Kind == ha.ActStop && m.machine.Taking != 0:
-		// R1: it has asked for the first term, has no answer, and its lease may be over
+		// R1: it has requested the first term, has no response, and its lease may have expired.
 	case j.looking():
 		j.fail("S1: %s orders %q while another manager is in charge", m.name, a.Kind)
 	case m.machine.Adopted != 0 && m.writable() && (a.Kind == ha.ActStart || a.Kind == ha.ActPromote || a.Kind == ha.ActRejoin || a.Kind == ha.ActFollow || a.Kind == ha.ActDetach):
@@ -304,10 +302,9 @@ func (j *judge) touched(m *member, a *ha.Action) {
 	}
 }
 
-// recorded is called when a transaction of a node has changed the store, with
-// the records before: one that
-// looks on changes its own records only, and the one that is ordered to begin
-// ends the order or begins the first term.
+// recorded is called with the previous records when a node's transaction has changed the store. A
+// shadow node may change only its own records. The node that the take-over names may also answer
+// the request or begin the first term.
 func (j *judge) recorded(m *member, txn *dcs.Txn, r *ha.Cluster) {
 	if !j.looking() {
 		return
@@ -323,8 +320,7 @@ func (j *judge) recorded(m *member, txn *dcs.Txn, r *ha.Cluster) {
 	}
 }
 
-// begun is called when the first term is given (S3): one server accepts writes,
-// the holder's.
+// begun is called when the first term is assigned. Only the holder's server may be writable (S3).
 func (j *judge) begun(r *ha.Cluster) {
 	for _, m := range j.c.members {
 		if m.writable() && m.name != r.Grant.Holder && m.alive && !m.frozen {
@@ -336,11 +332,11 @@ func (j *judge) begun(r *ha.Cluster) {
 	}
 	j.led = j.c.member(r.Grant.Holder)
 	if j.led != nil {
-		j.c.writer.missing(j.led.db) // what was lost before is the other manager's business
+		j.c.writer.missing(j.led.db) // the other tool is responsible for earlier losses
 	}
 }
 
-// tellShadow puts new entries of a shadow's journal into the story.
+// tellShadow adds new entries of a shadow node's journal to the trace.
 func (m *member) tellShadow(s *ha.Shadow) {
 	if s == nil {
 		m.journal = m.c.wall()
@@ -356,7 +352,7 @@ func (m *member) tellShadow(s *ha.Shadow) {
 	}
 }
 
-// shadowLines are what the nodes that look on would say in a status.
+// shadowLines returns what the shadow nodes would report in a status.
 func (c *Cluster) shadowLines() []string {
 	var lines []string
 	for _, m := range c.members {

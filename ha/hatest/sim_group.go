@@ -11,31 +11,30 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A group whose database elects by itself (Options.Group): terms, votes of a
-// majority of those that are reached, a log that is committed when a majority
-// has it. An election is one event; log and its confirmation take their time
-// and can be lost. Minority mode is as the real one is, without any guard: who
-// is set to it asks nobody but itself. A leader that loses its place, or its
-// majority, ends.
+// A group whose database elects its own leader (Options.Group). It has terms, votes from a majority
+// of reachable nodes, and a log that is committed when a majority has it. An election is a single
+// event. Log entries and their confirmations take time and can be lost. Minority mode has no
+// safeguards, like the real one: a node in that mode needs only its own vote. A leader that is
+// deposed or loses its majority exits.
 
-// group is a node of the group: what its disk keeps, and what a run of its
-// server knows.
+// group is one node of the group: its persistent state, and what the current run of its server
+// knows.
 type group struct {
 	term   int64
-	voted  int // 1 + whom it has voted for in that term
+	voted  int // 1 + the member that it voted for in that term
 	commit int // records that it knows to be committed, and has applied
-	// rosters say who is in the group, see roleOf; starved is 1 + of whom it takes
-	// no log, as long as it has no more records than lacks.
+	// rosters list the group's nodes; see roleOf. starved is 1 + the member from which this node
+	// accepts no WAL while it has at most lacks records.
 	rosters []roster
 	starved int
 	lacks   int
 
 	role     ha.GroupRole
-	leader   int // 1 + who leads
+	leader   int // 1 + the leader
 	heard    int64
 	minority bool
 	votes    int
-	jump     bool // the next election leaps over many terms
+	jump     bool // the next election skips many terms
 	ready    bool // its own first record is committed
 	first    int
 	match    [maxMembers]int
@@ -51,14 +50,14 @@ const (
 
 var errNotElected = errors.New("hatest: the group has not elected it")
 
-// watchGroup lets each node of a group look around now and then.
+// watchGroup runs each node of a group periodically.
 func (c *Cluster) watchGroup() {
 	for _, m := range c.members {
 		c.after(c.span(m.i, drawNet, 0, time.Second), m.groupLook)
 	}
 }
 
-// needed is how many votes decide for this node.
+// needed returns the number of votes that this node needs.
 func (m *member) needed() int {
 	if m.group.minority {
 		return max(m.group.votes, 1)
@@ -66,7 +65,7 @@ func (m *member) needed() int {
 	return m.quorum()
 }
 
-// serves reports whether the server runs and answers.
+// serves reports whether the server is running and responds.
 func (m *member) serves() bool { return m.up && m.db.running && !m.db.hung && !m.copying }
 
 func (m *member) groupLook() {
@@ -95,17 +94,17 @@ func (m *member) groupLook() {
 	}
 }
 
-// groupStart is a server that was started.
+// groupStart initializes the node when its server starts.
 func (m *member) groupStart() {
 	g := &m.group
 	*g = group{
 		term: g.term, voted: g.voted, commit: min(g.commit, m.db.flushed), role: ha.GroupFollower, heard: m.c.now,
 		rosters: g.rosters, starved: g.starved, lacks: g.lacks,
 	}
-	m.db.role, m.db.upstream = ha.RoleStandby, ha.Upstream{} // the group feeds its nodes itself
+	m.db.role, m.db.upstream = ha.RoleStandby, ha.Upstream{} // the group replicates to its nodes by itself
 }
 
-// groupEnd ends the process of a leader that is none any more.
+// groupEnd terminates the server of a deposed leader.
 func (m *member) groupEnd(why string) {
 	m.tell("server ends: %s", why)
 	m.killServer()
@@ -113,7 +112,7 @@ func (m *member) groupEnd(why string) {
 	m.group.role = ha.GroupUnknown
 }
 
-// meet takes notice of a term.
+// meet handles a term that the node has learned of.
 func (m *member) meet(term int64) {
 	g := &m.group
 	if term <= g.term {
@@ -135,12 +134,12 @@ func (m *member) behindOf(o *member) bool {
 	return a.flushed < b.flushed
 }
 
-// campaign asks all voters that can be reached. Who is forced asks whether it
-// has votes enough, and not whether it has log enough.
+// campaign requests votes from all reachable voters. A forced node checks only that it has enough
+// votes, not that it has enough WAL.
 func (m *member) campaign(forced bool) bool {
 	c, g := m.c, &m.group
 	reached := func(o *member) bool {
-		same := o.group.minority == g.minority // or neither hears the other's question
+		same := o.group.minority == g.minority // otherwise they ignore each other's requests
 		return o != m && m.weightOf(o) > 0 && o.serves() && same && c.reaches(m.i, o.i) && c.reaches(o.i, m.i)
 	}
 	if !forced {
@@ -189,7 +188,7 @@ func (m *member) campaign(forced bool) bool {
 	return true
 }
 
-// groupPump sends all that the others lack.
+// groupPump sends the other nodes the WAL that they lack.
 func (m *member) groupPump() {
 	c, g := m.c, &m.group
 	if g.role != ha.GroupLeader || !m.serves() {
@@ -233,8 +232,7 @@ func (m *member) groupPump() {
 	}
 }
 
-// append takes the log of a leader: what differs is taken away, unless it was
-// committed.
+// append accepts a leader's log. Conflicting entries are removed unless they were committed.
 func (m *member) append(from *member, term int64, log []record, commit int) (int, bool) {
 	g, db := &m.group, m.db
 	if term < g.term {
@@ -242,19 +240,19 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 	}
 	m.meet(term)
 	if !m.serves() {
-		return 0, false // it led, and has ended
+		return 0, false // it was the leader, and has exited
 	}
 	if db.systemID != from.db.systemID {
-		return 0, true // it is not of this group
+		return 0, true // it belongs to another group
 	}
 	if g.role, g.leader, g.heard = ha.GroupFollower, from.i+1, m.c.now; g.starved == g.leader {
 		if db.flushed <= g.lacks {
 			return 0, true
 		}
-		g.starved = 0 // it has had what that one has removed
+		g.starved = 0 // it has received what the leader removed
 	}
 	lo, hi := 0, min(len(log), db.flushed)
-	for lo < hi { // the logs are the same up to somewhere
+	for lo < hi { // the logs share a prefix
 		if mid := (lo + hi + 1) / 2; log[mid-1] == db.log[mid-1] {
 			lo = mid
 		} else {
@@ -275,7 +273,7 @@ func (m *member) append(from *member, term int64, log []record, commit int) (int
 	return len(log), true
 }
 
-// advance commits what enough votes have, as the leader.
+// advance makes the leader commit the entries that enough voters have.
 func (m *member) advance() {
 	c, g := m.c, &m.group
 	if g.role != ha.GroupLeader || !m.serves() {
@@ -326,8 +324,8 @@ func (c *Cluster) Accepts(name ha.MemberID) bool {
 	return m != nil && m.writable()
 }
 
-// performGroup is what an engine of a group does. It reports whether there is
-// nothing else to do.
+// performGroup executes the actions of a group's engine. It reports whether it has fully handled
+// the action.
 func (m *member) performGroup(a *ha.Action) (bool, error) {
 	c, db, g := m.c, m.db, &m.group
 	switch a.Kind {
@@ -376,7 +374,7 @@ func (m *member) performGroup(a *ha.Action) (bool, error) {
 		}
 		m.tell("run mode %s, %d votes", a.RunMode, a.Votes)
 		c.judge.runMode(m, a)
-		// The election comes by itself, when the node has waited long enough for a leader.
+		// The election starts by itself when the node's wait for a leader times out.
 		g.jump = a.RunMode == ha.RunMinority && !g.minority
 		g.minority, g.votes = a.RunMode == ha.RunMinority, a.Votes
 		m.advance()
@@ -385,7 +383,7 @@ func (m *member) performGroup(a *ha.Action) (bool, error) {
 	return false, nil
 }
 
-// groupCopied is the data after it was copied from another member's.
+// groupCopied updates the node after its data was copied from another member.
 func (m *member) groupCopied(up *member) {
 	m.group = group{term: up.group.term, commit: min(up.group.commit, m.db.flushed)}
 	m.enrol(up, m.db.flushed)
@@ -399,7 +397,7 @@ func (m *member) observeGroup(o *ha.Observation) {
 	}
 	c, g := m.c, &m.group
 	out := &ha.Group{Node: m.i + 1, Role: g.role, Term: ha.Term(g.term), Leader: g.leader, Index: uint64(m.db.flushed)}
-	if !o.Answers { // what it is configured to be
+	if !o.Answers { // its configured role
 		out.Role = ha.GroupFollower
 	}
 	if own := m.roleOf(m); out.Role == ha.GroupFollower && own != ha.GroupUnknown {

@@ -9,26 +9,25 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The rules of a group whose database elects.
+// The rules for a group whose database elects its leader.
 
-// groupJudge remembers what they need.
+// groupJudge holds the state that these rules need.
 type groupJudge struct {
-	ackTerm int64 // newest term in which a row was acknowledged, and by whom
+	ackTerm int64 // latest term in which a row was acknowledged, and the member that did so
 	acker   *member
-	elected ha.Term // newest that is on record
-	// wrong: an operator gave the word that a server was stopped, and it runs.
+	elected ha.Term // latest recorded term
+	// wrong is true if an operator confirmed that a server was stopped although it is running.
 	wrong bool
-	// stale: this member's data is none of those that have gone on since the newest
-	// survivor began to decide alone, so nobody may run on it, whatever becomes of the
-	// record.
+	// stale is true for a member whose data does not descend from the latest survivor's. No server
+	// may run on that data, whatever happens to the record.
 	stale [maxMembers]bool
-	word  [maxMembers]bool // that this server stays down is the operator's word, until its node sees to it
+	word  [maxMembers]bool // only the operator's confirmation keeps this server stopped, until its node takes over
 	step  ha.MinorityStep
 	id    string
 
-	order     ha.Regroup // that is under way
-	regrouped string     // the last one that the group has taken
-	denied    ha.Regroup // an order that was answered as one that did not happen
+	order     ha.Regroup // in progress
+	regrouped string     // the last change that the group applied
+	denied    ha.Regroup // a request that was answered as not executed
 }
 
 // groupCheck is called after every event.
@@ -62,9 +61,8 @@ func (j *judge) groupCheck() {
 	}
 }
 
-// runMode is called when a node's run mode is changed. Minority mode is for the one
-// that decides alone by the record. While another is only named to take its place,
-// and told nothing yet, that is still the one before.
+// runMode is called when a node's run mode changes. Only the recorded survivor may enter minority
+// mode. If a replacement has been named but not started yet, that is still the previous survivor.
 func (j *judge) runMode(m *member, a *ha.Action) {
 	if a.RunMode != ha.RunMinority || j.groups.wrong {
 		return
@@ -78,11 +76,11 @@ func (j *judge) runMode(m *member, a *ha.Action) {
 	}
 }
 
-// groupAcknowledges is called before a client is told that its row is committed: a
-// leader of an older term than one that has acknowledged says so only of rows that the
-// newer one has, too: what differs will be taken from it. A leader that hung may learn
-// late that a majority has its row; some of that majority have voted for the newer one,
-// which therefore has it. One that was given up takes nothing from anybody, see decidesAlone.
+// groupAcknowledges is called before a client is told that its row is committed. Once a newer
+// leader has acknowledged a row, an older one may acknowledge only rows that the newer one has too,
+// because its conflicting rows will be removed. A hung leader may learn late that a majority has
+// its row. Some of that majority voted for the newer leader, which therefore has the row. A leader
+// that was given up causes no loss; see decidesAlone.
 func (j *judge) groupAcknowledges(m *member, row int32) {
 	g := &j.groups
 	if m.group.term < g.ackTerm && m != g.acker && !g.wrong && !slices.ContainsFunc(g.acker.db.log, func(r record) bool { return r.row == row }) {
@@ -93,9 +91,9 @@ func (j *judge) groupAcknowledges(m *member, row int32) {
 	}
 }
 
-// decidesAlone is called when one member is to decide alone. All others are stopped for
-// good, and what they have is replaced by its data: so nothing that it acknowledges can be
-// lost to a leader of a newer term among them.
+// decidesAlone is called when one member is to run in minority mode. All others are stopped
+// permanently and their data is replaced by the survivor's, so none of them can override its writes
+// with a newer term.
 func (j *judge) decidesAlone(r *ha.Minority) {
 	g := &j.groups
 	for _, m := range j.c.members {
@@ -133,8 +131,7 @@ func (j *judge) groupLed(m *member) {
 	}
 }
 
-// better reports whether a member whose node lives, and has lived for long, has
-// more log than the survivor.
+// better reports whether a member whose node has long been running has more WAL than the survivor.
 func (j *judge) better(m *member) bool {
 	return slices.ContainsFunc(j.c.members, func(o *member) bool {
 		x := j.c.Records().Member(o.name)
@@ -143,8 +140,8 @@ func (j *judge) better(m *member) bool {
 	})
 }
 
-// diverged is called when a leader's log takes committed records from a member
-// that has applied them.
+// diverged is called when a leader's log removes committed records from a member that has applied
+// them.
 func (j *judge) diverged(m, from *member, at int) {
 	if !j.groups.wrong {
 		j.fail("G10: %s had applied what the log of %s has not, from record %d on", m.name, from.name, at+1)
@@ -189,8 +186,7 @@ func (j *judge) groupStored(r *ha.Cluster) {
 	g.step, g.id = step, id
 }
 
-// everywhere checks, when the majority is said to decide again, that it has
-// every row that was acknowledged.
+// everywhere checks, on the return to normal mode, that a majority has every acknowledged row.
 func (j *judge) everywhere(survivor ha.MemberID) {
 	copies := make([]int, len(j.c.writer.rows))
 	by := j.c.member(survivor)
@@ -210,10 +206,10 @@ func (j *judge) everywhere(survivor ha.MemberID) {
 	}
 }
 
-// underWay is how many records at most wait for their confirmation in a group that is well.
+// underWay is the most records that wait for confirmation in a healthy group.
 const underWay = 20
 
-// groupSettled is settled for a cluster whose database elects.
+// groupSettled is like settled, for a cluster whose database elects its leader.
 func (c *Cluster) groupSettled() bool {
 	var p *member
 	for _, m := range c.members {
@@ -226,12 +222,12 @@ func (c *Cluster) groupSettled() bool {
 	}
 	r := c.Records()
 	outside := r.Regroup.Outside
-	kept := r.MinorityRev != 0 && (r.Minority.Step != ha.MinorityDone || len(outside) == 0) // of those outside nobody is copied
+	kept := r.MinorityRev != 0 && (r.Minority.Step != ha.MinorityDone || len(outside) == 0) // members outside the group are not copied
 	if p == nil || !p.alive || p.machine.State != ha.StateLeading || c.judge.holder != string(p.name) || kept || p.group.minority || r.Regroup.ID != "" {
 		return false
 	}
 	if p.db.flushed-p.group.commit > underWay {
-		return false // it writes, and no majority has it
+		return false // it has writes that no majority has
 	}
 	for _, m := range c.members {
 		if slices.Contains(outside, m.name) {

@@ -11,12 +11,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The nodes of a group whose database elects. Who they are stands in the log:
-// each server goes by the newest list that its own log has, so a server that was
-// taken out, or has missed the news, counts as it did before.
+// The membership of a group whose database elects its leader. It is stored in the log, and each
+// server uses the latest list in its own log. A server that was removed, or missed a change,
+// therefore still counts votes as before.
 
-// roster says what each member is in the group from a record on; GroupUnknown is
-// not in it.
+// roster gives each member's role in the group, starting at a record. GroupUnknown means not a
+// member.
 type roster struct {
 	from  int // records
 	roles [maxMembers]ha.GroupRole
@@ -32,7 +32,7 @@ func (c *Cluster) firstRoster() []roster {
 	return []roster{r}
 }
 
-// roleOf is what another member is by this one's log.
+// roleOf returns another member's role according to this member's log.
 func (m *member) roleOf(o *member) ha.GroupRole {
 	if len(m.group.rosters) == 0 {
 		m.group.rosters = m.c.firstRoster()
@@ -47,14 +47,14 @@ func (m *member) weightOf(o *member) int {
 	return 0
 }
 
-// weight is that of a member's vote by its own log.
+// weight returns the weight of a member's vote according to its own log.
 func (m *member) weight() int { return m.weightOf(m) }
 
 // electable reports whether a member may ask for votes.
 func (m *member) electable() bool { return m.roleOf(m) == ha.GroupFollower }
 
-// votes is how many the group has, and quorum how many decide, by this member's
-// log.
+// votes returns the group's total votes according to this member's log, and quorum the number
+// needed.
 func (m *member) votes() int {
 	n := 0
 	for _, o := range m.c.members {
@@ -65,7 +65,7 @@ func (m *member) votes() int {
 
 func (m *member) quorum() int { return m.votes()/2 + 1 }
 
-// enrol takes the lists that came with a log of so many records.
+// enrol adopts the rosters that came with a log of the given length.
 func (m *member) enrol(from *member, records int) {
 	from.roleOf(from)
 	m.group.rosters = slices.DeleteFunc(slices.Clone(from.group.rosters), func(r roster) bool { return r.from > records })
@@ -76,7 +76,7 @@ var (
 	errFewVotes  = errors.New("hatest: the group has too few votes to take one away")
 )
 
-// regroup changes the group as its library does: at once, if the leader takes it.
+// regroup changes the group as the library does: immediately, if the leader accepts the change.
 func (m *member) regroup(ch *ha.GroupChange) error {
 	c, lead := m.c, m
 	if ch.Kind == ha.NodeRole {
@@ -125,7 +125,7 @@ func (m *member) regroup(ch *ha.GroupChange) error {
 	return nil
 }
 
-// writeCheckpoint lets a group's leader write the record of a checkpoint.
+// writeCheckpoint makes a group's leader write a checkpoint record.
 func (m *member) writeCheckpoint() {
 	if m.c.opt.Group && m.group.role == ha.GroupLeader {
 		m.db.flushed = m.db.write(0, ownRecord, uint32(m.group.term))
@@ -156,9 +156,9 @@ func (c *Cluster) Starve(name ha.MemberID) {
 	}
 }
 
-// keepsLog reports whether a member has log, or will have the leader's when its server
-// runs, and goes on voting: nobody is about to copy its data, and it was not stopped to
-// leave the group, nor is to be passive.
+// keepsLog reports whether a member has WAL, or will get the leader's when its server runs, and
+// keeps its vote: its data is not about to be copied, it was not stopped to leave the group, and it
+// is not becoming passive.
 func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 	copied := r.MinorityRev != 0 && o.name != r.Minority.Survivor && !slices.Contains(r.Minority.Rebuilt, o.name)
 	x := r.Member(o.name)
@@ -166,12 +166,12 @@ func (c *Cluster) keepsLog(o *member, r *ha.Cluster) bool {
 		copied = true
 	}
 	ch := &r.Regroup.Change
-	stopped := !o.db.running || x == nil || !x.Alive() // nobody waits for the server of one that has no node
+	stopped := !o.db.running || x == nil || !x.Alive() // a server without a node is not waited for
 	leaves := r.Regroup.Agreed && ch.Member == o.name && ((ch.Kind == ha.NodeLeaves && stopped) || (ch.Kind == ha.NodeRole && ch.Role == ha.GroupPassive))
 	return o.db.data == ha.DataPresent && !o.copying && !copied && !leaves
 }
 
-// doNode orders a change of the group.
+// doNode requests a change of the group.
 func doNode(c *Cluster, args []string) error {
 	ch := ha.GroupChange{Kind: ha.NodeRole, Member: ha.MemberID(args[0])}
 	m := c.member(ch.Member)
@@ -196,8 +196,8 @@ func doNode(c *Cluster, args []string) error {
 	return nil
 }
 
-// regrouped is called when a leader has taken a change. It may come late, but not
-// after somebody was told that it did not happen.
+// regrouped is called when a leader has applied a change. That may happen late, but not after the
+// request was answered as not executed.
 func (j *judge) regrouped(ch ha.GroupChange) {
 	g := &j.groups
 	if r := &j.c.store.records().Regroup; r.ID != "" {
@@ -207,7 +207,7 @@ func (j *judge) regrouped(ch ha.GroupChange) {
 	}
 }
 
-// regroupAnswered checks that the answer to an order which has ended is true.
+// regroupAnswered checks that the answer to a finished request is true.
 func (j *judge) regroupAnswered(r *ha.Cluster) {
 	g := &j.groups
 	old := g.order

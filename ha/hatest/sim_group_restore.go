@@ -42,15 +42,15 @@ func (c *Cluster) RestoreGroup() {
 	g.ackTerm, g.acker, g.stale, g.word = 0, nil, [maxMembers]bool{}, [maxMembers]bool{}
 }
 
-// restores lets operators restore the whole group in some seeds, with luck of its own.
+// restores makes operators restore the whole group in some seeds. It has its own random source.
 func (g *generator) restores() {
 	if d := aside(g.o.Seed, 0xbac); d.oneIn(6) {
 		g.add(d.between(4*time.Second, 15*time.Second), "restore-group")
 	}
 }
 
-// older checks a reign of an older term than the one before it: no majority knows that
-// one any more, which takes servers whose data was taken back.
+// older checks a reign with an older term than its predecessor. No majority may still know the
+// newer term, which is possible only after servers were restored.
 func (j *judge) older(r *ha.Cluster) {
 	lead := j.c.member(r.Reign.Holder)
 	know := 0

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// groupOptions makes the cluster of a seed one whose database elects.
+// groupOptions configures a seed's cluster as a DCF group.
 func groupOptions(o Options, seed uint64) Options {
 	d := dice{seed: mix(seed ^ 0xdcf)}
 	s := o.Settings
@@ -28,8 +28,8 @@ func groupOptions(o Options, seed uint64) Options {
 	return o
 }
 
-// groupTheme takes leaders and majorities away, and lets operators order
-// minority and normal, at good moments and bad ones, and two at once.
+// groupTheme removes leaders and majorities. Operators request minority and normal mode at good and
+// bad moments, sometimes two at once.
 func (g *generator) groupTheme() {
 	at := g.between(500*time.Millisecond, 3*time.Second)
 	for range 1 + g.below(3) {
@@ -58,15 +58,15 @@ func (g *generator) groupTheme() {
 	g.restores()
 }
 
-// groupNodes lets, in some seeds, nodes join, leave and change their roles, and
-// members take no log, with luck of its own.
+// groupNodes makes nodes join, leave, change roles and stop receiving WAL in some seeds. It has its
+// own random source.
 func (g *generator) groupNodes() {
 	d := aside(g.o.Seed, 0x60d)
 	if d.oneIn(2) {
 		return
 	}
 	at := d.between(2*time.Second, 5*time.Second)
-	if c := aside(g.o.Seed, 0xc4ec); c.oneIn(4) { // the checkpoint by which an idle group is changed
+	if c := aside(g.o.Seed, 0xc4ec); c.oneIn(4) { // the checkpoint that a change of an idle group needs
 		g.add(at, "fail all checkpoint %s", Fate(1+c.below(int(numFates)-1)))
 	}
 	for range 1 + d.below(5) {
@@ -97,7 +97,7 @@ func (g *generator) groupNodes() {
 	}
 }
 
-// groupLoss takes a majority away, or only the leader.
+// groupLoss removes a majority, or only the leader.
 func (g *generator) groupLoss(at *time.Duration) {
 	lose := g.o.Members / 2
 	if !g.oneIn(3) {
@@ -131,7 +131,7 @@ func (g *generator) groupLoss(at *time.Duration) {
 	}
 }
 
-// groupOrder is an operator at work.
+// groupOrder adds an operator request.
 func (g *generator) groupOrder(at time.Duration) {
 	switch g.below(8) {
 	case 0:
@@ -157,7 +157,7 @@ func (g *generator) groupOrder(at time.Duration) {
 	}
 }
 
-// groupFault is one fault more.
+// groupFault adds one more fault.
 func (g *generator) groupFault() {
 	at := g.between(200*time.Millisecond, faultTime)
 	end := at + g.between(50*time.Millisecond, 5*time.Second)
@@ -193,9 +193,8 @@ func (g *generator) groupFault() {
 	}
 }
 
-// doMinority orders one member to decide alone. The honest operator names as
-// stopped whose server does not run and whose node does not, who is gone; the
-// other one everybody.
+// doMinority requests minority mode for one member. An honest operator confirms as stopped only the
+// members whose server and node are both down. A dishonest one confirms all members.
 func doMinority(c *Cluster, args []string) error {
 	o := ha.Order{Kind: ha.OrderRunMode, Mode: ha.RunMinority, Reason: "lost"}
 	if args[0] != "best" && args[0] != "" {

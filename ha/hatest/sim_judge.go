@@ -14,8 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// judge checks the rules after every event. The first one that is broken
-// stops the cluster.
+// judge checks the rules after every event. The first violation stops the cluster.
 type judge struct {
 	c      *Cluster
 	broken string
@@ -23,17 +22,17 @@ type judge struct {
 	duties [32]uint64 // of each state, a bit for each kind of action
 
 	holder   string   // of the grant in the store now
-	grant    ha.Grant // the newest that was ever given
+	grant    ha.Grant // the latest that was ever assigned
 	grantRev int64    // its revision
-	lease    int64    // that it is bound to
-	term     ha.Term  // the newest that was ever given
+	lease    int64    // the lease that it is bound to
+	term     ha.Term  // the latest that was ever assigned
 	excused  [maxMembers]excuse
-	byForce  ha.Term       // the newest in which a failover by force made a server writable
-	given    circumstances // in which the newest term was given
-	asked    circumstances // of the last transaction that wants the grant
+	byForce  ha.Term       // the latest term in which a forced failover made a server writable
+	given    circumstances // in which the latest term was assigned
+	asked    circumstances // of the last transaction that tried to take the grant
 
-	// Quorum mode: the newest reign in which a server became writable, and whose.
-	quorum  bool // is, or was, the mode
+	// Quorum mode: the latest term in which a server became writable, and its member.
+	quorum  bool // the cluster is, or was, in quorum mode
 	topTerm ha.Term
 	top     *member
 
@@ -41,37 +40,36 @@ type judge struct {
 	lost lostStoreJudge
 
 	bonds [maxMembers][]bond // pledges that each member has given
-	stray ha.Term            // the newest that went by force to a member that was on no list
+	stray ha.Term            // the latest term that was forced on an unlisted member
 
 	groups  groupJudge
 	storage storageJudge
 
-	// led is whose server was primary last, as its clients saw it: that it comes back is
-	// no change of roles, whatever its tags say.
+	// led is the member whose server clients last saw as primary. Its return is not a role change,
+	// whatever its tags are.
 	led *member
 
-	following *ha.Cluster // records before the newest change
-	promotes  *ha.Request // order that has ended that this cluster follows another
-	unseen    bool        // the cluster began to follow another while a primary could not know it
+	following *ha.Cluster // records before the latest change
+	promotes  *ha.Request // the request that promoted this standby cluster
+	unseen    bool        // the cluster began to follow another without its primary's knowledge
 
 	promotions, switchovers int
-	doubles                 int // two servers were writable, excused
+	doubles                 int // excused events with two writable servers
 }
 
-// circumstances are what the store knew right before a term was given.
+// circumstances are what the store held right before a term was assigned.
 type circumstances struct {
 	published ha.LSN // of the former primary
-	free      bool   // no limit on the lag holds: forced, or replication is synchronous
-	force     bool   // a failover by force was on record
-	safe      bool   // the rules on record say that nothing acknowledged can be missing
-	forbidden bool   // a pause was on, and nobody had ordered another primary
+	free      bool   // no lag limit applies: the failover is forced, or replication is synchronous
+	force     bool   // a forced failover was recorded
+	safe      bool   // the recorded rules guarantee that no acknowledged row is missing
+	forbidden bool   // the cluster was paused, and no change of primary was requested
 	ops       opsCircumstances
 	list      *ha.FailSafe
 }
 
-// excuse is for a member whose grant was taken from it by somebody who may
-// not: until when its server may be writable without the grant, and whether
-// another's may be at the same time.
+// excuse applies to a member whose grant was removed externally. It says until when the server may
+// be writable without the grant, and whether another server may be writable at the same time.
 type excuse struct {
 	until  int64
 	double bool
@@ -93,8 +91,8 @@ func (j *judge) fail(format string, args ...any) {
 	}
 }
 
-// excuseHolder allows a holder whose grant is taken away by hand to be
-// writable until it can have noticed: at its own deadline at the latest.
+// excuseHolder allows a holder whose grant was removed by hand to stay writable until it can have
+// noticed, which is its own deadline at the latest.
 func (j *judge) excuseHolder(m *member, double bool) {
 	if m == nil {
 		return
@@ -125,7 +123,7 @@ func (j *judge) stored() {
 		return
 	}
 	j.grantRev = int64(r.GrantRev)
-	again := elects && r.Grant.Term == j.term && r.Grant.Holder == j.grant.Holder // what the database has elected lasts
+	again := elects && r.Grant.Term == j.term && r.Grant.Holder == j.grant.Holder // the database's election remains valid
 	if r.Grant.Term <= j.term && !again {
 		j.fail("R2: term %d was given to %s after term %d", r.Grant.Term, r.Grant.Holder, j.term)
 	}
@@ -155,8 +153,8 @@ func (j *judge) stored() {
 	}
 }
 
-// before is called with every transaction that arrives: it notes what was
-// known of the former primary when a term is given.
+// before is called for every arriving transaction. It records what was known about the former
+// primary when a term is assigned.
 func (j *judge) before(txn *dcs.Txn) {
 	for i := range txn.Then {
 		if op := &txn.Then[i]; !op.Delete && strings.HasSuffix(op.Key, "/state/grant") {
@@ -170,7 +168,7 @@ func circumstancesOf(r *ha.Cluster) circumstances {
 		forbidden: r.PauseRev != 0 && r.RequestRev == 0 && !(r.Reign.Released && r.Reign.To != ""),
 		ops:       opsOf(r), list: r.Reign.FailSafe,
 	}
-	// A rule with K of 0 stands for a stretch in which standbys confirmed nothing.
+	// A rule with K of 0 marks a period in which standbys confirmed nothing.
 	out.safe = len(r.Rules) > 0 && !slices.ContainsFunc(r.Rules, func(x ha.SyncRule) bool { return x.K == 0 })
 	out.force = r.RequestRev != 0 && r.Request.Force && r.Request.Kind == ha.RequestFailover
 	out.free = out.safe || out.force
@@ -180,12 +178,12 @@ func circumstancesOf(r *ha.Cluster) circumstances {
 	return out
 }
 
-// byQuorum reports whether the standbys decide who is primary: then servers may
-// be writable side by side, and only one of them can acknowledge.
+// byQuorum reports whether the standbys decide which member is primary. Several servers may then be
+// writable at once, but only one can acknowledge writes.
 func (j *judge) byQuorum() bool { return j.quorum }
 
-// excuses reports whether a server may accept writes beside another one: its
-// lease, and not its standbys, would have to end it, and nobody is there to.
+// excuses reports whether a server may be writable alongside another, because it depends on its
+// lease and nothing is there to stop it.
 func (j *judge) excuses(m *member) bool {
 	return (!j.quorum || !m.machine.Quorum) && j.mayDouble(m)
 }
@@ -206,8 +204,8 @@ func (j *judge) acknowledges(m *member) {
 	}
 }
 
-// one checks that no two members say at the same time that writes are to be sent to
-// them. Who says nothing, because it is frozen or dead, is asked by nobody.
+// one checks that no two members report at the same time that they take writes. A frozen or dead
+// manager reports nothing.
 func (j *judge) one(m *member) {
 	if j.looking() || j.c.opt.Group || j.c.opt.Storage || !m.takesWrites() {
 		return
@@ -269,9 +267,8 @@ func (j *judge) mayDouble(m *member) bool {
 	return (e.double && j.c.now < e.until) || j.unguarded(m)
 }
 
-// unguarded reports whether nobody is there to stop the server, or the manager
-// has come back so recently that it may not have done it: the hole that a
-// watchdog closes.
+// unguarded reports whether nothing can stop the server, or its manager has returned so recently
+// that it may not have done so. A watchdog closes this gap.
 func (j *judge) unguarded(m *member) bool {
 	if (!j.c.opt.NoWatchdog && !m.self.HasWatchdog) || !m.guard.suspect {
 		return false
@@ -281,8 +278,7 @@ func (j *judge) unguarded(m *member) bool {
 	return !m.alive || m.frozen || j.c.now-m.backAt < int64(patience)
 }
 
-// rightful checks that a server that accepts writes has the grant and a lease
-// that has not ended.
+// rightful checks that a writable server has the grant and an unexpired lease.
 func (j *judge) rightful(m *member) {
 	if j.c.now < j.excused[m.i].until || j.unguarded(m) || j.strays(m) {
 		return
@@ -300,8 +296,8 @@ func (j *judge) rightful(m *member) {
 	}
 }
 
-// ordered is called when a manager begins an engine action: no server may be
-// made writable unless the store has said a moment ago that it may (R3).
+// ordered is called when a manager starts an engine action. A server may be made writable only if
+// the store has just confirmed the grant (R3).
 func (j *judge) ordered(m *member, a *ha.Action) {
 	if a.Kind == ha.ActRejoin {
 		j.checkPostponed(j.c.member(a.Upstream.Member))
@@ -310,13 +306,13 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 		return
 	}
 	if j.c.opt.Group || j.c.opt.Storage {
-		return // the database decides who becomes writable
+		return // the database decides which server becomes writable
 	}
 	if a.Kind == ha.ActPromote && m.health.Unfit != "" && !m.machine.Resumed && !j.given.force {
 		j.fail("P1: %s is promoted although %s", m.name, m.health.Unfit)
 	}
 	if j.byQuorum() && m.readTerm == a.Term && a.Term < j.term {
-		return // somebody was faster, and this server will be able to acknowledge nothing
+		return // another member was faster, so this server cannot acknowledge anything
 	}
 	if term, holder := j.newest(); a.Term != term || holder != m.name {
 		j.fail("R4: %s is to be writable in term %d; the newest is %d of %s", m.name, a.Term, term, holder)
@@ -328,7 +324,7 @@ func (j *judge) ordered(m *member, a *ha.Action) {
 	}
 }
 
-// read notes that the store told a member that it holds the grant.
+// read records that the store confirmed a member's grant.
 func (j *judge) read(m *member) {
 	if j.holder == string(m.name) && j.grant.Instance == m.self.Instance {
 		m.readTerm, m.readAt = j.grant.Term, j.c.now
@@ -341,7 +337,7 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 	if j.bound(m) {
 		j.fail("E2: the server of %s becomes writable although it has pledged that it does not", m.name)
 	}
-	j.bonds[m.i] = nil // nobody goes by them any more
+	j.bonds[m.i] = nil // no member relies on them any more
 	j.fenced(m, term)
 	j.sourcePromoted(m)
 	if j.given.force && term == j.term {
@@ -356,7 +352,7 @@ func (j *judge) becameWritable(m *member, term ha.Term) {
 		if j.c.now >= j.excused[m.i].until {
 			j.fail("R4: the server of %s accepts writes in term %d; the newest is %d", m.name, term, j.term)
 		}
-		return // excused: somebody took its lease away by hand; it is no new primary
+		return // excused: its lease was revoked by hand, and it is not a new primary
 	}
 	if !j.postpones(m) {
 		j.durable(m)
@@ -399,5 +395,5 @@ func (j *judge) decided(m *member, in *ha.Input, d *ha.Decision) {
 	m.made++
 }
 
-// busyWithin is the least time in which a manager may make 64 decisions.
+// busyWithin is the shortest time in which a manager may make 64 decisions.
 const busyWithin = 60 * time.Millisecond

@@ -9,10 +9,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What the judge checks of the data: that what was confirmed is not lost.
+// The judge's checks that confirmed data is not lost.
 
-// durable checks what a new primary has: every row that standbys vouched for,
-// and of the others all but what the limit on the lag gives up.
+// durable checks that a new primary has every row that standbys confirmed, and all other rows
+// except those that the lag limit allows it to lose.
 func (j *judge) durable(m *member) {
 	c := j.c
 	lost, promised := c.writer.missing(m.db)
@@ -60,9 +60,8 @@ func (j *judge) durable(m *member) {
 	}
 }
 
-// thrownAway is called before a member's data is thrown away by order: rows
-// that standbys had confirmed must be on two other members, unless the order
-// says that it does not matter.
+// thrownAway is called before a member's data is discarded on request. Unless the request is
+// forced, rows that standbys confirmed must be on two other members.
 func (j *judge) thrownAway(m *member) {
 	if r := j.c.Records().Member(m.name); r == nil || r.Order.Force {
 		return
@@ -73,7 +72,7 @@ func (j *judge) thrownAway(m *member) {
 			continue
 		}
 		db := o.db
-		if o.aside != nil { // its disk lies somewhere, as that of a machine without power does
+		if o.aside != nil { // its disk still exists, like that of a powered-off machine
 			db = o.aside
 		}
 		for i := range db.log[:db.flushed] {
@@ -88,8 +87,8 @@ func (j *judge) thrownAway(m *member) {
 	}
 }
 
-// agree checks, once the cluster has settled, that the followers' logs are
-// the beginning of the primary's.
+// agree checks, once the cluster has settled, that each follower's log is a prefix of the
+// primary's.
 func (j *judge) agree() {
 	p := j.c.member(j.c.Primary())
 	if p == nil || j.c.opt.Storage {

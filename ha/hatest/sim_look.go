@@ -9,10 +9,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What a manager sees of its own server.
+// How a manager observes its own server.
 
-// look observes the server: what it is at one moment of the time that the
-// question takes.
+// look observes the server at one instant within the duration of the query.
 func (m *member) look(a *ha.Action) {
 	c := m.c
 	took := c.span(m.i, drawObserve, time.Millisecond, 15*time.Millisecond)
@@ -44,7 +43,7 @@ func (m *member) look(a *ha.Action) {
 	})
 }
 
-// observation adds to what the database knows who receives from it.
+// observation adds the server's receivers to what the database knows.
 func (m *member) observation() ha.Observation {
 	if m.copying {
 		return ha.Observation{Data: ha.DataBroken}
@@ -75,7 +74,7 @@ func (m *member) observation() ha.Observation {
 		} else if m.watches() && m.parted != 0 {
 			o.Silent = time.Duration(m.c.now - m.parted)
 		}
-		// Its receiver connects, and is turned away a moment later.
+		// Its receiver connects, and is rejected a moment later.
 		o.Streaming = o.Streaming || (m.c.now < m.flicker && m.stream.trying)
 	}
 	if m.c.opt.Storage {
@@ -105,7 +104,7 @@ func (m *member) observation() ha.Observation {
 	return o
 }
 
-// unapplied is how long the received WAL still takes to apply.
+// unapplied returns how long the received WAL still takes to apply.
 func (m *member) unapplied() int64 {
 	if m.applied != 0 {
 		return max(m.applied-m.c.now, 0)

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// meansOf are the kinds of actions that fate does not draw, because a random
-// cluster has them only with a device, a fencing device, a second view of the
-// primary, or another manager beside it. With these two, all kinds are drawn.
+// meansOf are the kinds of actions that fate does not draw, because they occur only with a
+// watchdog, a fencing device, pings of the primary, or shadow mode. Together the two lists cover
+// all kinds.
 func meansOf(o *Options) []ha.ActionKind {
 	var kinds []ha.ActionKind
 	if o.Device || o.DeviceRequired {
@@ -30,8 +30,8 @@ func meansOf(o *Options) []ha.ActionKind {
 	return kinds
 }
 
-// meansFates are what can happen to an action of the node's own means; those of
-// devices that lie first.
+// meansFates are the possible fates of those actions, beginning with those of devices that report
+// false results.
 func meansFates(k ha.ActionKind) []Fate {
 	fates := []Fate{FateFail, FateLost, FateUnanswered, FateLate, FateSlow, FateCrashBefore, FateCrashAfter, FateKillBefore, FateKillAfter}
 	if k == ha.ActFence || k.Lane() == ha.LaneGuard {
@@ -40,9 +40,8 @@ func meansFates(k ha.ActionKind) []Fate {
 	return fates
 }
 
-// means lets a node's own means fail, with luck of their own: once, or for as
-// long as a broken device is not replaced; and the trouble that they are there
-// for come soon after.
+// means makes those actions fail, once or until a broken device is replaced, and soon afterwards
+// injects the fault that they guard against. It has its own random source.
 func (g *generator) means(seed uint64) {
 	d := aside(seed, 0x3e)
 	kinds := meansOf(&g.o)

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// member is one machine: a disk, a server on it, and a manager, which is the
-// simulator's counterpart of ha.Node.
+// member is one machine: a disk, a server, and a manager, which is the simulator's counterpart of
+// ha.Node.
 type member struct {
 	c    *Cluster
 	i    int
@@ -24,41 +24,41 @@ type member struct {
 
 	// The machine and its server.
 	db      *database
-	aside   *database // its own, while another one is in its place
+	aside   *database // its own database, while another one is in its place
 	up      bool      // the machine has power
 	stream  stream
 	ended   endedStream   // the last one
 	slowNet time.Duration // WAL arrives this late
 	slowIO  int64         // engine actions take this many times as long; 0 is 1
-	dirty   int64         // the next checkpoint, or stop in order, writes for so long
-	cleanAt int64         // when the checkpoint will have, that somebody has asked for
-	ending  int           // 1 + barrier while it does, and endsAt is when it will have
+	dirty   int64         // time that the next checkpoint or clean shutdown takes to write
+	cleanAt int64         // when the requested checkpoint finishes
+	ending  int           // 1 + barrier during a shutdown checkpoint, which finishes at endsAt
 	endsAt  int64
-	backlog int64         // a promotion takes this long to apply received WAL, from the start each time
-	applied int64         // when the one under way will have done so
-	barrier int           // counts stops and crashes: what began before one is over
-	turned  int           // counts how often it turned away
-	modes   int           // orders of a run mode: a newer one takes the place of one that is late
-	reading int64         // until then a standby that was started reads its own WAL
-	booting int64         // until then a server that is started as primary reads its own WAL, and lets nobody in
+	backlog int64         // time that a promotion takes to apply received WAL, starting over each time
+	applied int64         // when the current promotion will have applied it
+	barrier int           // counts stops and crashes; each aborts all earlier actions
+	turned  int           // counts detaches
+	modes   int           // counts run mode changes; a newer one supersedes a late one
+	reading int64         // until then a restarted standby reads its own WAL
+	booting int64         // until then a server that starts as primary reads its own WAL and rejects connections
 	booted  int           // 1 + barrier at that start
 	copying bool          // a rejoin has begun to replace the data
 	parted  int64         // last sign of life of the upstream when a watched stream ended
-	flicker int64         // until then a receiver that its upstream will turn away shows as streaming
-	inStep  bool          // each look sees it as streaming then
-	hungry  time.Duration // a cascade standby has not been fed, and could be
+	flicker int64         // until then a receiver that its upstream will reject appears to be streaming
+	inStep  bool          // every observation then sees it as streaming
+	hungry  time.Duration // how long a cascade standby has received no WAL although it could
 
 	// The manager.
 	alive     bool
 	frozen    bool
-	held      []event // what waits while it is frozen
+	held      []event // events that wait while it is frozen
 	run       int     // counts managers
 	clock     clock
 	self      ha.Self
 	machine   ha.Machine
 	decision  ha.Decision // the last one
 	view      ha.View
-	wakes     uint64 // counts settings of the alarm
+	wakes     uint64 // counts how often the wake-up timer was set
 	flights   [8]flight
 	watching  bool
 	missed    bool
@@ -66,50 +66,50 @@ type member struct {
 	slowWatch time.Duration
 	slowStore time.Duration
 	skew      time.Duration // of its wall clock
-	note      ha.Note       // beside its data
+	note      ha.Note       // stored next to its data
 	saved     *ha.Cluster   // records on its disk
-	saving    *ha.Cluster   // records that its manager wants there
-	savedAt   int64         // when they will be
-	backAt    int64         // when it was started, or went on
-	blindAt   int64         // when its manager could last not read the store of a standby cluster
-	readAt    int64         // when the store last told it that it holds the grant
+	saving    *ha.Cluster   // records that its manager is saving
+	savedAt   int64         // when the save completes
+	backAt    int64         // when it was started or unfrozen
+	blindAt   int64         // when its manager was last unable to read the store of a standby cluster
+	readAt    int64         // when the store last confirmed that it holds the grant
 	readTerm  ha.Term       // of that grant
 
-	group   group     // as a node of a group that elects (Options.Group)
-	sharer  sharer    // as one that shares a storage (Options.Storage)
-	opening int       // 1 + barrier when its dssserver was started last
-	doubt   bool      // its agent does not know whether a change of a lock still comes
-	health  ha.Health // what its probes say
+	group   group     // its state as a node of a group (Options.Group)
+	sharer  sharer    // its state on shared storage (Options.Storage)
+	opening int       // 1 + barrier when its dssserver was last started
+	doubt   bool      // its agent does not know whether a lock change may still arrive
+	health  ha.Health // the results of its probes
 	sight   Sight     // what it sees of other servers
-	quiet   bool      // no WAL comes to it, while all else gets through
-	refuses bool      // its server turns other members away
-	full    bool      // there is no room for its WAL
-	spoilt  bool      // its server would not start again
-	hidden  bool      // its server cannot be looked at
+	quiet   bool      // it receives no WAL, although all other traffic gets through
+	refuses bool      // its server rejects other members
+	full    bool      // there is no space for its WAL
+	spoilt  bool      // its server would not restart
+	hidden  bool      // its server cannot be observed
 	crowded *crowding
 	fates   []fateOf
 	guard   guard
-	journal int64 // wall time of the newest entry that was told
+	journal int64 // wall time of the latest entry in the trace
 	device  device
 	recent  [64]int64 // when the last decisions were made
 
-	pledges  pledges           // that it is asking for
-	question *ha.PledgeRequest // that it is asked in this decision
-	said     *ha.PledgeAnswer  // in the last
+	pledges  pledges           // that it is requesting
+	question *ha.PledgeRequest // the request that this decision answers
+	said     *ha.PledgeAnswer  // the answer of the last decision
 	made     uint64
 }
 
-// flight is an action under way.
+// flight is an action in progress.
 type flight struct {
 	id        uint64 // 0: none
 	kind      ha.ActionKind
 	began     ha.Instant
 	cancelled bool
-	hangs     bool // it does not end at its time limit
+	hangs     bool // it ignores its timeout
 }
 
-// ends gives an action that may take as long as it likes the limit within which
-// its engine ends it when it hangs. A rejoin has none: see drive.
+// ends applies, to an action without a timeout of its own, the limit after which the engine aborts
+// it if it hangs. A rejoin has no such limit; see drive.
 func (m *member) ends(a *ha.Action) *ha.Action {
 	limit := m.c.opt.Settings.WithDefaults().PromoteLimit
 	if (a.Kind != ha.ActInit && a.Kind != ha.ActPromote) || a.Limit <= limit {
@@ -131,8 +131,8 @@ func newMember(c *Cluster, i int) *member {
 
 func (m *member) writable() bool { return m.up && m.db.writable() && !m.closing() }
 
-// unwritten is how long the next checkpoint takes: one that somebody has asked for goes
-// on when nobody waits for it any more.
+// unwritten returns how long the next checkpoint takes. A requested checkpoint continues after its
+// caller has stopped waiting.
 func (m *member) unwritten(asks bool) int64 {
 	switch {
 	case m.cleanAt != 0:
@@ -143,14 +143,14 @@ func (m *member) unwritten(asks bool) int64 {
 	return m.dirty
 }
 
-// closing reports whether the server writes its last checkpoint: it lets nobody in any
-// more, and goes on to send WAL.
+// closing reports whether the server is writing its shutdown checkpoint. It then rejects new
+// connections, but still sends WAL.
 func (m *member) closing() bool { return m.ending == m.barrier+1 }
 
-// address is where the others' servers find this one.
+// address returns the address at which other servers reach this one.
 func (m *member) address() string { return string(m.name) + ":5432" }
 
-// boot starts a manager, and the machine when it has no power.
+// boot starts a manager, and powers the machine on if needed.
 func (m *member) boot() {
 	if m.alive {
 		return
@@ -189,24 +189,24 @@ func (m *member) boot() {
 	})
 }
 
-// later lets do happen in this run of the manager.
+// later schedules do within this run of the manager.
 func (m *member) later(d int64, do func()) {
 	m.c.agenda.add(event{at: m.c.now + max(d, 0), m: m, run: m.run, do: do})
 }
 
-// decide asks the core and carries out what it says.
+// decide calls ha.Decide and executes its actions.
 func (m *member) decide(o *ha.Outcome, poked bool) {
 	c := m.c
 	m.view.Health = m.health
 	m.view.Wall = m.skewedWall()
-	in := &c.input // used again and again: it is large
+	in := &c.input // reused, because it is large
 	in.Now, in.Self, in.Machine, in.View, in.Poked, in.Policy = m.clock.local(c.now), &m.self, m.machine, m.view, poked, c.opt.Policy
 	in.Pledge = m.question
 	in.Outcomes = in.Outcomes[:0]
 	if o != nil {
 		in.Outcomes = append(in.Outcomes, *o)
 	}
-	d := &m.decision // so is this
+	d := &m.decision // likewise
 	*d = ha.Decide(in)
 	c.decisions++
 	if c.decisions%101 == 0 {
@@ -249,7 +249,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	}
 }
 
-// confirms is how many standbys a primary wants to confirm a write.
+// confirms returns how many standbys a primary requires to confirm a write.
 func (m *member) confirms(k *ha.Machine) int {
 	want := m.c.Records().Settings.Durability.K
 	if k.Degraded {
@@ -258,7 +258,7 @@ func (m *member) confirms(k *ha.Machine) int {
 	return want
 }
 
-// setAlarm asks for a decision at t.
+// setAlarm schedules a decision at t.
 func (m *member) setAlarm(t ha.Instant) {
 	m.wakes++
 	if t > ha.Instant(time.Hour) {
@@ -272,8 +272,7 @@ func (m *member) setAlarm(t ha.Instant) {
 	}})
 }
 
-// start begins an action. A stop ends what the engine is busy with, and a stop
-// before it.
+// start starts an action. A stop cancels the current engine action and any earlier stop.
 func (m *member) start(a *ha.Action) {
 	a = m.ends(a)
 	if m.c.tracing {
@@ -324,7 +323,7 @@ func (m *member) start(a *ha.Action) {
 	}
 }
 
-// cancel ends the context of the action on a lane.
+// cancel cancels the context of the action on a lane.
 func (m *member) cancel(l ha.Lane) {
 	f := &m.flights[l]
 	if f.id == 0 || f.cancelled {
@@ -337,7 +336,7 @@ func (m *member) cancel(l ha.Lane) {
 	})
 }
 
-// flying reports whether an action has not ended for the manager.
+// flying reports whether the manager is still waiting for an action.
 func (m *member) flying(a *ha.Action) bool { return m.flights[a.Kind.Lane()].id == a.ID }
 
 // finish reports the end of an action, once.
@@ -347,8 +346,8 @@ func (m *member) finish(a *ha.Action, o ha.Outcome) {
 	}
 }
 
-// finishAs reports an end even when a newer action flies in the lane: a
-// replaced stop ends, too.
+// finishAs reports the end of an action even if a newer one occupies the lane, because a replaced
+// stop also ends.
 func (m *member) finishAs(a *ha.Action, began ha.Instant, o ha.Outcome) {
 	if f := &m.flights[a.Kind.Lane()]; f.id == a.ID {
 		*f = flight{}
@@ -390,7 +389,7 @@ func failed(err error) ha.Outcome {
 
 var errVeto = errors.New("hatest: vetoed by the hook")
 
-// tell adds a line to the story.
+// tell adds a line to the trace.
 func (m *member) tell(format string, args ...any) {
 	if m.c.tracing {
 		m.c.line(m, fmt.Sprintf(format, args...))

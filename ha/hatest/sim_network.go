@@ -185,7 +185,7 @@ func (c *Cluster) HealAll() {
 	c.cut = [maxMembers + 2][maxMembers + 2]bool{}
 	c.writer.big = false
 	for _, m := range c.members {
-		c.GiveBack(m.name) // first: its server may have faults, too
+		c.GiveBack(m.name) // first, because its server may have faults too
 		c.FillDisk(m.name, false)
 		c.Spoil(m.name, false)
 		m.hidden, m.crowded = false, nil
@@ -201,7 +201,7 @@ func (c *Cluster) HealAll() {
 	c.rewatch()
 }
 
-// resent is by how much a message is late because it was lost (Options.Loss).
+// resent returns the delay of a message that was lost and retransmitted (Options.Loss).
 func (c *Cluster) resent(who int) int64 {
 	if c.opt.Loss <= 0 {
 		return 0

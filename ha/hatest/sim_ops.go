@@ -13,13 +13,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What operators do besides ordering another primary, and the rules that it
-// must not break.
+// Operator actions other than changing the primary, and their rules.
 
 // epoch is the wall clock's time when a simulation begins.
 const epoch = 1_800_000_000_000_000_000
 
-// wall is the true time of day, and in the time after d.
+// wall returns the true time of day, and in returns the time after d.
 func (c *Cluster) wall() int64                       { return epoch + c.now }
 func (c *Cluster) clockIn(d time.Duration) time.Time { return time.Unix(0, c.wall()+int64(d)).UTC() }
 
@@ -32,7 +31,7 @@ func (c *Cluster) SkewClock(name ha.MemberID, by time.Duration) {
 	}
 }
 
-// duration reads a word that may be left out.
+// duration parses an optional duration argument.
 func duration(word string) (time.Duration, error) {
 	if word == "" {
 		return 0, nil
@@ -40,7 +39,7 @@ func duration(word string) (time.Duration, error) {
 	return time.ParseDuration(word)
 }
 
-// until is the end of something that lasts as long as a word says.
+// until returns the end of a period whose length is given by an argument.
 func (c *Cluster) until(word string) (time.Time, error) {
 	d, err := duration(word)
 	if err != nil || d == 0 {
@@ -96,7 +95,7 @@ func doClock(c *Cluster, args []string) error {
 	return err
 }
 
-// doApprove approves, or changes whether that is needed.
+// doApprove approves a failover, or changes whether approval is required.
 func doApprove(c *Cluster, args []string) error {
 	switch args[0] {
 	case "":
@@ -135,8 +134,8 @@ func ordering(kind ha.OrderKind) verbOf {
 	return plain(func(c *Cluster) { c.Order(ha.Order{Kind: kind}) })
 }
 
-// attend is what a good operator does once a second when all faults have ended:
-// whatever waits for a person gets its word.
+// attend acts as a diligent operator once a second after all faults have ended: it resolves
+// whatever waits for a person.
 func (c *Cluster) attend() {
 	if c.judge.broken != "" || !c.healed {
 		return
@@ -159,19 +158,19 @@ func (c *Cluster) attend() {
 	c.after(int64(time.Second), c.attend)
 }
 
-// opsJudge remembers what the rules about operators' orders need.
+// opsJudge holds the state that the rules about operator requests need.
 type opsJudge struct {
-	skewed    bool // a wall clock was wrong: nothing is said about times
+	skewed    bool // a wall clock was wrong, so times are not checked
 	ordering  ha.OrderKind
-	failovers []int64 // wall times of automatic ones since somebody resumed
+	failovers []int64 // wall times of automatic failovers since the last resume
 	newest    ha.Term // of the last of them
 	former    *ha.Cluster
 }
 
-// opsCircumstances are what allowed a term, as the judge sees it.
+// opsCircumstances are the conditions that allowed a term, as the judge sees them.
 type opsCircumstances struct {
-	holder    ha.MemberID // of the reign before
-	automatic bool        // a failure ended it, and nobody has ordered or approved another
+	holder    ha.MemberID // of the previous term
+	automatic bool        // a failure ended it, and no successor was requested or approved
 	approve   bool
 	limit     int
 	window    time.Duration
@@ -192,8 +191,8 @@ func opsOf(r *ha.Cluster) opsCircumstances {
 	return out
 }
 
-// withdrawn takes the newest failover back when it has left the record and nobody
-// became writable in its term: nobody was promoted, so it was none.
+// withdrawn forgets the latest failover if it was removed from the record and no server became
+// writable in its term. Without a promotion it does not count.
 func (j *judge) withdrawn(r *ha.Cluster) {
 	newest := func(f ha.Failover) bool { return f.Term == j.ops.newest }
 	if n := len(j.ops.failovers); n > 0 && j.ops.newest > j.topTerm && !slices.ContainsFunc(r.Failovers, newest) {
@@ -201,7 +200,7 @@ func (j *judge) withdrawn(r *ha.Cluster) {
 	}
 }
 
-// granted checks a term that was given to another member.
+// granted checks a term that was assigned to another member.
 func (j *judge) granted(r *ha.Cluster) {
 	g := &j.given.ops
 	if r.Grant.Holder == g.holder {
@@ -234,8 +233,7 @@ func (j *judge) granted(r *ha.Cluster) {
 	}
 }
 
-// operated checks changes of what operators set, and tells of those that
-// nodes have made.
+// operated checks changes to operator controls, and traces those that nodes have made.
 func (j *judge) operated(r *ha.Cluster) {
 	j.withdrawn(r)
 	old := j.ops.former
@@ -278,10 +276,10 @@ func (j *judge) operated(r *ha.Cluster) {
 	}
 }
 
-// skewedWall is the time of day as a member has it.
+// skewedWall returns the time of day on a member's clock.
 func (m *member) skewedWall() int64 { return m.c.wall() + int64(m.skew) }
 
-// statusOfOrders is what a script's status tells of what operators set.
+// statusOfOrders returns the operator controls for a script's status output.
 func statusOfOrders(r *ha.Cluster, members []*member) []string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }

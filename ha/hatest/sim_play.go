@@ -86,11 +86,10 @@ func PlayedRule(script string) (broken, err error) {
 	return nil, nil
 }
 
-// brief leaves orders and their ends out of a story: what came of them stands
-// there, too.
+// brief removes actions and their outcomes from a trace, which also shows their effects.
 func brief(line string) (string, bool) {
 	_, what, _ := strings.Cut(line, "  ")
-	verdict := strings.Contains(what, "--- BROKEN: ") || strings.Contains(what, "--- "+notSettled) // may quote an order
+	verdict := strings.Contains(what, "--- BROKEN: ") || strings.Contains(what, "--- "+notSettled) // may quote an action
 	for _, boring := range []string{" orders ", ": done", ": uncertain", ": failed", "manager started", "manager ended", "--- order"} {
 		if !verdict && strings.Contains(what, boring) {
 			return "", false

@@ -11,17 +11,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Managers that ask each other for pledges (ha.Settings.FailSafe): over the same network as
-// their servers, and not over the store.
+// Managers request pledges from each other (ha.Settings.FailSafe) over the same network as their
+// servers, not through the store.
 
-// pledges are the answers to the question under way.
+// pledges are the responses to the request in progress.
 type pledges struct {
 	action uint64
 	got    []ha.Successor
 	done   int
 }
 
-// askPledges sends each member its question. Each goes its own way, and so does the answer.
+// askPledges sends each member its request. Requests and responses travel independently.
 func (m *member) askPledges(a *ha.Action) {
 	c, how := m.c, m.fate(a.Kind)
 	m.pledges = pledges{action: a.ID}
@@ -65,7 +65,7 @@ func (m *member) askPledges(a *ha.Action) {
 	}
 }
 
-// pledge lets a member's manager answer.
+// pledge lets a member's manager respond.
 func (m *member) pledge(q *ha.PledgeRequest) ha.PledgeAnswer {
 	m.question = q
 	m.decide(nil, false)
@@ -92,7 +92,7 @@ func (m *member) answeredPledge(a *ha.Action, q *ha.PledgeRequest, said ha.Pledg
 	}
 }
 
-// pledgesSoFar is the outcome when all have answered, or the time is over.
+// pledgesSoFar returns the outcome once all members have responded or the request has timed out.
 func (m *member) pledgesSoFar(a *ha.Action) ha.Outcome {
 	o := ha.Outcome{Result: ha.ResultDone}
 	if len(m.pledges.got) < len(a.Ask) {
@@ -102,19 +102,19 @@ func (m *member) pledgesSoFar(a *ha.Action) ha.Outcome {
 	return o
 }
 
-// bond is a pledge as the simulation remembers it, whatever becomes of the manager.
+// bond is the simulation's record of a pledge, which outlives the manager.
 type bond struct {
 	until int64
 	to    ha.MemberID
 }
 
-// pledged notes a pledge: it binds from the answer on.
+// pledged records a pledge, which is binding from the response on.
 func (j *judge) pledged(m *member, q *ha.PledgeRequest) {
 	j.bonds[m.i] = append(slices.DeleteFunc(j.bonds[m.i], func(b bond) bool { return b.until <= j.c.now || b.to == q.Holder }),
 		bond{until: j.c.now + m.clock.span(time.Duration(q.For)), to: q.Holder})
 }
 
-// bound reports whether somebody may still go by a member's pledge.
+// bound reports whether a primary may still rely on a member's pledge.
 func (j *judge) bound(m *member) bool {
 	r := j.c.store.records()
 	return r.Reign.FailSafe != nil && slices.ContainsFunc(j.bonds[m.i], func(b bond) bool { return b.until > j.c.now+int64(time.Millisecond) })
@@ -129,8 +129,8 @@ func (j *judge) successors() *ha.FailSafe {
 	return j.lost.successors
 }
 
-// livesOnPledges checks E1 for a server that accepts writes without a lease: all that may
-// take the grant, as the store has them, have pledged not to.
+// livesOnPledges checks E1 for a server that is writable without a lease: every member that the
+// store allows to take the grant has pledged not to.
 func (j *judge) livesOnPledges(m *member) bool {
 	f := j.successors()
 	if f == nil {
@@ -148,16 +148,16 @@ func (j *judge) livesOnPledges(m *member) bool {
 	return true
 }
 
-// unlisted reports whether the grant went by force to a member that the last primary had not
-// named: that one may go on, as the plan says.
+// unlisted reports whether the grant was forced on a member that the last primary had not named.
+// That primary may keep running, as the plan warns.
 func (c *circumstances) unlisted(r *ha.Cluster) bool {
 	return c.force && c.list != nil && !slices.ContainsFunc(c.list.Successors, func(s ha.Successor) bool { return s.Member == r.Grant.Holder && s.Claim == r.Grant.Claim })
 }
 
-// strays reports whether a server is that of a primary of before.
+// strays reports whether a server is such an earlier primary.
 func (j *judge) strays(m *member) bool { return m.db.term < j.stray }
 
-// failSafeOptions are those of a cluster whose primary goes on without the store.
+// failSafeOptions configures a cluster whose primary continues without the store.
 func failSafeOptions(o Options, seed uint64) Options {
 	d := dice{seed: mix(seed ^ 0xfa11)}
 	o.Settings.Durability.Quorum, o.Settings.AskPrimary = false, false
@@ -176,8 +176,8 @@ func failSafeOptions(o Options, seed uint64) Options {
 	return o
 }
 
-// failSafeTheme takes the store from the primary, or from everybody, for longer than a lease
-// lives, and does what ends that or must not.
+// failSafeTheme cuts the primary, or all members, off from the store for longer than the lease TTL,
+// and adds events that must or must not end fail-safe mode.
 func (g *generator) failSafeTheme() {
 	at := g.between(time.Second, 5*time.Second)
 	for range 1 + g.below(2) {
@@ -218,7 +218,7 @@ func (g *generator) failSafeTheme() {
 			case 7:
 				g.add(then, "fail %s %s %s", g.pick("primary", "standby", "all"), g.pick("ask-for-pledges", "ask-for-pledges", "acquire", "load", "lease"), Fate(1+g.below(int(numFates)-1)))
 			case 8:
-				g.add(then, "restart all") // who was late joins
+				g.add(then, "restart all") // late members join
 			}
 		}
 		at = end

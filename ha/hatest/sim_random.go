@@ -5,11 +5,11 @@ package hatest
 
 import "time"
 
-// Randomness is keyed, not streamed: what is drawn depends on the seed, on
-// whom and what it is for, and on how often that was asked before. So a
-// schedule that lacks one fault still meets much the same of all others.
+// Randomness is keyed, not streamed. A number depends on the seed, on its member and purpose, and
+// on how many such numbers were drawn before. Removing one fault from a schedule therefore leaves
+// most other events unchanged.
 
-// drawing says what a number is drawn for.
+// drawing is the purpose of a random number.
 type drawing uint8
 
 const (
@@ -44,7 +44,7 @@ func (c *Cluster) draw(who int, what drawing) uint64 {
 	return mix(c.opt.Seed ^ mix(uint64(key)<<32|uint64(c.draws[key])))
 }
 
-// span draws a duration between lo and hi, the short ones more often.
+// span draws a duration between lo and hi, favouring short ones.
 func (c *Cluster) span(who int, what drawing, lo, hi time.Duration) int64 {
 	x := c.draw(who, what)
 	f, g := x>>44, x>>24&0xfffff // two numbers below 2^20

@@ -11,11 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What random schedules do to nodes and servers when nothing more special is
-// asked of them.
+// The general faults that random schedules inject into nodes and servers.
 
-// victim is whom a fault is meant for: most often the primary, because there
-// is more to break.
+// victim chooses the target of a fault. It is usually the primary, where faults do the most harm.
 func (g *generator) victim() string {
 	switch g.below(5) {
 	case 0, 1:
@@ -26,8 +24,8 @@ func (g *generator) victim() string {
 	return g.member()
 }
 
-// fault adds one fault or order, and most often what ends it. Many come soon
-// after the one before: single faults are survived too easily.
+// fault adds one fault or request, and usually its end. Many follow the previous one closely,
+// because single faults are too easy to survive.
 func (g *generator) fault() {
 	at := g.between(200*time.Millisecond, faultTime)
 	if g.last != 0 && g.oneIn(2) {
@@ -82,7 +80,7 @@ func (g *generator) fault() {
 	}
 }
 
-// fate lets a call go wrong, and makes sure that there is one.
+// fate makes an action fail, and ensures that such an action occurs.
 func (g *generator) fate(at, end time.Duration, m string) {
 	kind := ha.ActionKind(g.below(int(ha.ActDue)) + 1)
 	g.add(at, "fail %s %s %s %d", m, strings.ReplaceAll(kind.String(), " ", "-"), Fate(1+g.below(int(numFates)-1)), g.below(3))
@@ -125,7 +123,7 @@ func (g *generator) network(at, end time.Duration, m string) {
 	g.add(end, "heal")
 }
 
-// odd adds what people do by hand, and changes of the settings.
+// odd adds manual interventions and changes of the settings.
 func (g *generator) odd(at, end time.Duration, m string) {
 	switch g.below(16) {
 	case 14:
@@ -142,7 +140,7 @@ func (g *generator) odd(at, end time.Duration, m string) {
 		g.add(at, "revoke %s", m)
 	case 2:
 		switch {
-		case g.o.NoWatchdog && g.o.Settings.Durability.Quorum: // lease mode would have its hole
+		case g.o.NoWatchdog && g.o.Settings.Durability.Quorum: // lease mode would have its documented gap
 			g.add(at, "sync %d", g.confirmers(1+g.below(2)))
 		case g.oneIn(3) && !g.o.NoWatchdog:
 			g.add(at, "mode %s", g.pick("lease", "quorum"))
@@ -164,7 +162,7 @@ func (g *generator) odd(at, end time.Duration, m string) {
 	}
 }
 
-// operator adds what people tell the nodes to expect.
+// operator adds operator controls, such as pauses and downtimes.
 func (g *generator) operator(at, end time.Duration, m string) {
 	switch g.below(7) {
 	case 0:

@@ -9,16 +9,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Reforms, as DMS has them. Who has the lock of the database judges twice a second
-// whether one is due. While a member on the list is offline none begins. A server
-// that was started waits for its first one, and accepts no connection before it has
-// ended; when that reform fails, the server ends. From the loss of a member to the
-// end of the reform without it, sessions of all others get stuck: it had pages that
-// they need. Left out: that a database ends by itself after ten minutes of waiting.
+// Reforms, modelled on DMS. The owner of the database lock checks twice a second whether one is
+// due. None begins while a listed member is offline. A newly started server accepts no connection
+// until its first reform has finished, and exits if that reform fails. From the loss of a member
+// until the end of the reform without it, sessions on all other members block, because it held
+// pages that they need. Not modelled: a database exits after waiting for ten minutes.
 
-// judgeReform begins a reform when the list asks for one: every member on it is
-// online, its server can be asked, and they are others than before, were started
-// since, or had another primary. The very first reform is that of one member alone.
+// judgeReform begins a reform if the list requires one: every listed member is online and
+// reachable, and the members, their runs or the primary have changed. The very first reform has a
+// single member.
 func (m *member) judgeReform(r *ha.Cluster) {
 	c, v := m.c, &m.c.volume
 	set := uint64(0)
@@ -61,7 +60,7 @@ func (m *member) judgeReform(r *ha.Cluster) {
 			m.sharer.reforming = false
 			for _, o := range c.members {
 				if set&(1<<o.i) != 0 && (o.db.served != runs[o.i] || !m.together(o)) {
-					m.reformFailed(set, &runs) // somebody has gone meanwhile
+					m.reformFailed(set, &runs) // a member was lost in the meantime
 					return
 				}
 			}
@@ -92,7 +91,8 @@ func (m *member) judgeReform(r *ha.Cluster) {
 	})
 }
 
-// reformDue reports whether one is under way, or begins as soon as this server looks at the list.
+// reformDue reports whether a reform is in progress, or begins when this server next reads the
+// list.
 func (m *member) reformDue() bool {
 	set := uint64(0)
 	for i := range m.c.store.records().DMS.Instances {
@@ -101,7 +101,7 @@ func (m *member) reformDue() bool {
 	return m.sharer.reforming || set != m.c.volume.stable
 }
 
-// leads is what a reform makes of the owner of the lock.
+// leads gives the owner of the lock its role after a reform.
 func (v *volume) leads() ha.Role {
 	if v.following {
 		return ha.RoleMainStandby
@@ -116,7 +116,7 @@ func ones(set uint64) (n int) {
 	return n
 }
 
-// reformFailed ends the servers that have waited for it as their first.
+// reformFailed terminates the servers for which this was the first reform.
 func (m *member) reformFailed(set uint64, runs *[maxMembers]int) {
 	for _, o := range m.c.members {
 		if set&(1<<o.i) != 0 && o.db.served == runs[o.i] && o.serves() && !o.sharer.asleep && !o.sharer.joined {
@@ -131,8 +131,7 @@ func (m *member) together(o *member) bool {
 	return o == m || (o.serves() && !o.sharer.asleep && m.c.reaches(m.i, o.i) && m.c.reaches(o.i, m.i))
 }
 
-// stuck reports whether sessions wait for a reform: somebody is lost who took part
-// in the last one.
+// stuck reports whether sessions wait for a reform, because a member of the last one is lost.
 func (m *member) stuck() bool {
 	v := &m.c.volume
 	for _, o := range m.c.members {
@@ -143,8 +142,8 @@ func (m *member) stuck() bool {
 	return false
 }
 
-// masterGone reports whether the dssserver that has the lock does not run: beside
-// it no database comes up, because its own one asks the master for each file.
+// masterGone reports whether the master dssserver is down. No database can start then, because its
+// own dssserver asks the master for each file.
 func (m *member) masterGone() bool {
 	x := m.c.store.records().DSS.Holder(ha.LockDSS)
 	if x == nil || x.ID == m.dssID() {
@@ -155,8 +154,8 @@ func (m *member) masterGone() bool {
 	return !runs || !m.c.reaches(m.i, o.i) || !m.c.reaches(o.i, m.i)
 }
 
-// startTime is how long the servers take to come up. With every third seed that is
-// longer than one that answered before may be silent.
+// startTime returns how long the servers take to start. In every third seed that is longer than the
+// hang limit of a server that has responded before.
 func (m *member) startTime() int64 {
 	if m.c.set.HangLimit == 0 || mix(m.c.opt.Seed^0x57a7)%3 != 0 {
 		return 0

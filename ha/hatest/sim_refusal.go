@@ -25,7 +25,7 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 	}
 	m.tell("server turns standbys away: %v", on)
 	if m.refuses = on; !on {
-		return // they try again and again
+		return // they keep retrying
 	}
 	for _, s := range c.members {
 		if s.stream.up == m {
@@ -35,13 +35,12 @@ func (c *Cluster) TurnAway(name ha.MemberID, on bool) {
 	}
 }
 
-// asksRefusal reports whether the member's engine can find out that it is turned away: that
-// of three in four can.
+// asksRefusal reports whether the member's engine can detect that it is rejected. Three in four
+// can.
 func (m *member) asksRefusal() bool { return mix(m.c.opt.Seed^0x4ef0^uint64(m.i))%4 != 0 }
 
-// refusals lets the servers of some seeds turn their standbys away, though they are well: one
-// whose rules were exchanged, or all, because a role has expired. Then the primary has troubles
-// of its own.
+// refusals makes healthy servers reject their standbys in some seeds: one server because its access
+// rules were replaced, or all because a role has expired. It then injects faults into the primary.
 func (g *generator) refusals(seed uint64) {
 	d := aside(seed, 0x4ef)
 	if !d.oneIn(5) {

@@ -166,7 +166,7 @@ func TestHandOverThatFails(t *testing.T) {
 	if r.Reign.Holder != heir || r.Reign.Cause != "failover" || r.Reign.Behind == 0 {
 		t.Errorf("%+v", r.Reign)
 	}
-	if len(r.Answers) != 1 || r.Answers[0].Code != ha.AnswerFailed || !strings.Contains(r.Answers[0].Why, "end of the WAL of "+string(old)) {
+	if len(r.Answers) != 1 || r.Answers[0].Code != ha.AnswerFailed || !strings.Contains(r.Answers[0].Why, "last WAL of "+string(old)) {
 		t.Errorf("answers: %+v", r.Answers)
 	}
 	if err := c.Broken(); err != nil || c.Lost() == 0 {

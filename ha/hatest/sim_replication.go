@@ -15,28 +15,28 @@ type stream struct {
 	up        *member // nil: none
 	connected bool
 	gen       int  // counts connections; what was sent on an old one is lost
-	inflight  bool // WAL is on its way to the standby
-	acking    bool // a position is on its way back
+	inflight  bool // WAL is in transit to the standby
+	acking    bool // a position is in transit to the upstream
 	acked     int  // records that the upstream knows to be flushed
 	stalled   int64
-	heard     int64 // last time that the upstream was known to live
-	told      bool  // the node was poked because nothing comes
-	trying    bool  // a new attempt to connect is on the agenda
+	heard     int64 // when the upstream was last known to be alive
+	told      bool  // the node was notified of the silence
+	trying    bool  // a new connection attempt is scheduled
 }
 
 const (
 	reconnectAfter = 300 * time.Millisecond
-	// receiverTimeout is how long a connection without news is believed in.
+	// receiverTimeout is how long a silent connection is considered alive.
 	receiverTimeout = 3 * time.Second
 )
 
-// meets reports whether the servers of two machines can talk now.
+// meets reports whether the servers of two machines can communicate now.
 func (m *member) meets(up *member) bool {
 	return m != up && !m.quiet && m.up && up.up && up.db.running && !up.db.hung && m.c.reaches(m.i, up.i) && m.c.reaches(up.i, m.i)
 }
 
-// reconnect ends the connection of a server whose role, upstream or run has
-// changed, and makes the one it should have.
+// reconnect closes the connection of a server whose role, upstream or run has changed, and opens
+// the one that it should have.
 func (m *member) reconnect() {
 	m.disconnect()
 	m.connect()
@@ -44,7 +44,7 @@ func (m *member) reconnect() {
 
 func (m *member) disconnect() {
 	if m.stream.connected && m.watches() {
-		m.parted = m.c.now // until then it was not silent for long, or that was told
+		m.parted = m.c.now // until now it was not silent for long, or the silence was reported
 		if p := m.db.upstream.Patience; p > 0 && m.silent() >= p {
 			m.parted = m.stream.heard
 		}
@@ -57,7 +57,7 @@ func (m *member) disconnect() {
 	m.stream = stream{gen: gen, trying: trying}
 }
 
-// endedStream is a connection that a standby has ended.
+// endedStream is a connection that a standby has closed.
 type endedStream struct {
 	standby, up *member
 	served      int // the run of the upstream's server
@@ -65,17 +65,17 @@ type endedStream struct {
 	heard       int64
 }
 
-// seems reports whether an upstream still takes the connection for one, because the news of
-// its end does not get there.
+// seems reports whether an upstream still considers the connection open, because the close has not
+// reached it.
 func (l *endedStream) seems(up *member) bool {
 	return l.up == up && l.served == up.db.served && up.c.now-l.heard < int64(receiverTimeout) && !(l.standby.up && up.c.reaches(l.standby.i, up.i))
 }
 
-// hears reports whether the member's engine knows how long each standby has been silent:
-// that of three in four does.
+// hears reports whether the member's engine knows how long each standby has been silent. Three in
+// four do.
 func (m *member) hears() bool { return mix(m.c.opt.Seed^0x4ea5^uint64(m.i))%4 != 0 }
 
-// serverGone ends all connections of a server that is gone.
+// serverGone closes all connections of a server that has exited.
 func (m *member) serverGone() {
 	m.disconnect()
 	for _, s := range m.c.members {
@@ -86,11 +86,12 @@ func (m *member) serverGone() {
 	}
 }
 
-// watches reports whether the member's engine tells at once that a stream has ended: half
-// of them do.
+// watches reports whether the member's engine signals the end of a stream immediately. Half of them
+// do.
 func (m *member) watches() bool { return mix(m.c.opt.Seed^uint64(m.i))%2 == 0 }
 
-// alarm is after how long a silence the member's engine pokes: half of those that watch do.
+// alarm returns the length of silence after which the member's engine signals. Half of the engines
+// that watch do so.
 func (m *member) alarm() time.Duration {
 	if !m.watches() || mix(m.c.opt.Seed^uint64(m.i))%4 != 0 {
 		return 0
@@ -98,8 +99,8 @@ func (m *member) alarm() time.Duration {
 	return m.db.upstream.Patience
 }
 
-// listen is what the receiver of a watched stream does while nothing comes: it asks for a
-// sign of life after half of its patience.
+// listen models the receiver of a silent, watched stream: it pings the upstream after half of its
+// timeout.
 func (m *member) listen() {
 	p, gen := m.db.upstream.Patience, m.stream.gen
 	if p == 0 || !m.watches() {
@@ -125,8 +126,8 @@ func (m *member) listen() {
 	})
 }
 
-// giveUp ends a watched stream whose upstream has been silent for the receiver's whole patience,
-// a moment later: it looks at the clock ten times a second. One that hangs goes on.
+// giveUp closes a watched stream shortly after the receiver's timeout, because the receiver checks
+// its clock ten times a second. A hung receiver keeps the stream open.
 func (m *member) giveUp() {
 	gen, after := m.stream.gen, mix(m.c.opt.Seed^uint64(m.c.now))%uint64(100*time.Millisecond)
 	m.c.after(int64(after), func() {
@@ -148,7 +149,7 @@ func (m *member) retry() {
 	})
 }
 
-// connect makes a standby stream if it can, and tries again later if not.
+// connect makes a standby stream if it can, and otherwise retries later.
 func (m *member) connect() {
 	db, c := m.db, m.c
 	if m.stream.connected || !m.up || !db.running || db.hung || db.role != ha.RoleStandby || db.data != ha.DataPresent {
@@ -159,7 +160,7 @@ func (m *member) connect() {
 		return
 	}
 	if c.now >= m.reading && !up.refuses && db.systemID == up.db.systemID && m.meets(up) && !up.copying && !db.beginsOf(up.db) {
-		// For a third of the time on average, and not in step with the looks of its node.
+		// For a third of the time on average, and not in step with its node's observations.
 		m.flicker = c.now + int64(mix(c.opt.Seed^uint64(c.now))%uint64(reconnectAfter*2/3))
 		if m.inStep {
 			m.flicker = c.now + int64(reconnectAfter) + int64(time.Millisecond)
@@ -178,7 +179,7 @@ func (m *member) connect() {
 	m.pump()
 }
 
-// pump sends a standby what it lacks.
+// pump sends a standby the WAL that it lacks.
 func (m *member) pump() {
 	st, c := &m.stream, m.c
 	if !st.connected || st.inflight || m.db.flushed >= st.up.db.flushed {
@@ -208,7 +209,7 @@ func (m *member) pump() {
 	})
 }
 
-// ack tells the upstream what is flushed.
+// ack reports the flushed position to the upstream.
 func (m *member) ack() {
 	st, c := &m.stream, m.c
 	if !st.connected || st.acking || st.acked == m.db.flushed {
@@ -231,7 +232,7 @@ func (m *member) ack() {
 	})
 }
 
-// stall notes that a message was lost. The connection ends when that lasts.
+// stall records that a message was lost. The connection is closed if that persists.
 func (m *member) stall() {
 	st, c := &m.stream, m.c
 	if st.stalled != 0 {
@@ -247,17 +248,17 @@ func (m *member) stall() {
 	})
 }
 
-// silent is how long nothing has come from the upstream: a receiver asks a
-// silent one for a sign of life.
+// silent returns how long nothing has arrived from the upstream. A receiver pings a silent
+// upstream.
 func (m *member) silent() time.Duration {
 	if m.meets(m.stream.up) {
-		// What it says now was on its way, and so was the question.
+		// Both the ping and its response took time to arrive.
 		m.stream.heard = max(m.stream.heard, m.c.now-m.c.resent(m.i)-m.c.resent(m.i))
 	}
 	return time.Duration(m.c.now - m.stream.heard)
 }
 
-// unheard is how long a standby's upstream has heard nothing from it.
+// unheard returns how long a standby's upstream has heard nothing from it.
 func (m *member) unheard() time.Duration {
 	if m.meets(m.stream.up) {
 		return 0
@@ -265,7 +266,7 @@ func (m *member) unheard() time.Duration {
 	return time.Duration(m.c.now - m.stream.heard)
 }
 
-// resume sends again what was lost, after the network has changed.
+// resume retransmits lost messages after the network has changed.
 func (m *member) resume() {
 	if m.stream.connected && m.meets(m.stream.up) {
 		m.stream.stalled = 0
@@ -274,8 +275,7 @@ func (m *member) resume() {
 	}
 }
 
-// drained reports whether every standby that is connected can be given the
-// rest of the WAL.
+// drained reports whether every connected standby can receive the rest of the WAL.
 func (m *member) drained() bool {
 	for _, s := range m.c.members {
 		if s.stream.connected && s.stream.up == m && (!s.meets(m) || s.db.hung) {
@@ -285,7 +285,7 @@ func (m *member) drained() bool {
 	return true
 }
 
-// stopInOrder gives the rest of the WAL to the connected standbys and stops.
+// stopInOrder sends the rest of the WAL to the connected standbys and stops the server.
 func (m *member) stopInOrder() {
 	if t := &m.c.twin; t.c != nil && m.writable() && m.c.volume.knows[m.i] {
 		if m.reformDue() {
@@ -309,7 +309,7 @@ func (m *member) stopInOrder() {
 	}
 }
 
-// release acknowledges the rows that are safe by the synchronous set in force.
+// release acknowledges the rows that satisfy the active synchronous set.
 func (m *member) release() {
 	db := m.db
 	if m.c.opt.Group {

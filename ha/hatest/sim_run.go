@@ -98,7 +98,7 @@ type brokenRule struct {
 
 func (e *brokenRule) Error() string { return fmt.Sprintf("hatest: at %v: %s", e.at, e.text) }
 
-// ruleOf is the name of the rule before the colon.
+// ruleOf returns the rule's name, which precedes the colon.
 func ruleOf(err error) string {
 	var b *brokenRule
 	if !errors.As(err, &b) {
@@ -153,7 +153,7 @@ func RunSchedule(o Options, s Schedule) Report {
 	}
 }
 
-// finish ends all faults and waits for the cluster to be well.
+// finish ends all faults and waits for the cluster to recover.
 func (c *Cluster) finish() {
 	if c.judge.broken != "" {
 		return
@@ -182,7 +182,7 @@ func (c *Cluster) finish() {
 			c.judge.fail("recovery: %v after all faults ended: %s", bound, c.unsettled())
 			return
 		}
-		// It may still have to find out that its lease is gone.
+		// It may not have noticed yet that its lease is gone.
 		acked := c.Acked()
 		c.Run(2 * time.Second)
 		if c.judge.broken != "" {
@@ -199,14 +199,13 @@ func (c *Cluster) finish() {
 	c.judge.agree()
 }
 
-// recovery bounds the time from the end of all faults to a whole cluster: the
-// longest chain of limits, one after the other. It is generous, because it
-// must hold whatever was under way.
+// recovery bounds the time from the end of all faults to a healthy cluster. It is the sum of the
+// longest chain of timeouts, and is generous because it must hold whatever was in progress.
 func (c *Cluster) recovery() time.Duration {
 	s := c.set
 	cascades := time.Duration(0)
 	if slices.ContainsFunc(c.members, (*member).cascade) {
-		cascades = 2*s.ParentSettle + 4*s.RejoinAfter // a parent that does not feed is left out for a while
+		cascades = 2*s.ParentSettle + 4*s.RejoinAfter // a parent that sends no WAL is avoided for a while
 	}
 	if c.opt.Group {
 		cascades += time.Duration(len(c.members)) * (3*s.Heartbeat + 20*time.Second) // stopped, copied and caught up, one after the other
@@ -215,7 +214,7 @@ func (c *Cluster) recovery() time.Duration {
 		s.ElectionWait + 20*s.StoreLimit + 4*receiverTimeout
 }
 
-// unsettled says what is not as it should be.
+// unsettled describes why the cluster has not settled.
 func (c *Cluster) unsettled() string {
 	var parts []string
 	for _, m := range c.members {

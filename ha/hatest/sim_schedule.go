@@ -31,8 +31,8 @@ func (s Schedule) String() string {
 	return b.String()
 }
 
-// dice are the random numbers of one seed's schedule; each is keyed by what it
-// is for, so that a new kind of fault does not change all schedules.
+// dice is the random source of one seed's schedule. Each number is keyed by its purpose, so a new
+// kind of fault does not change all schedules.
 type dice struct {
 	seed uint64
 	n    uint64
@@ -51,7 +51,7 @@ func (d *dice) between(lo, hi time.Duration) time.Duration {
 	return (lo + time.Duration(d.roll()%uint64(hi-lo))).Round(time.Millisecond)
 }
 
-// faultTime is how long a random schedule makes trouble.
+// faultTime is how long a random schedule injects faults.
 const faultTime = 20 * time.Second
 
 // RandomOptions returns the cluster options for a seed. The cluster has the given number of
@@ -76,7 +76,7 @@ func RandomOptions(seed uint64, members int) Options {
 	s.MaxLag = []ha.Bytes{64 * ha.KiB, 1 * ha.MiB, 16 * ha.MiB}[d.below(3)]
 	s.PromoteLimit, s.RestartLimit, s.HangLimit = 8*time.Second, 3*time.Second, 3*time.Second
 	s.SwitchoverLimit, s.RejoinAfter = 6*time.Second, 4*time.Second
-	// The WAL passes a position where a comparison as text goes wrong.
+	// The WAL passes a position at which comparing positions as text gives the wrong result.
 	o.Base = ha.LSN(0x10000000) - ha.LSN(d.below(int(3*ha.MiB)))
 	if d.oneIn(3) {
 		o.Tags = map[ha.MemberID]ha.Tags{}
@@ -126,7 +126,7 @@ func RandomOptions(seed uint64, members int) Options {
 			o.Settings.Fencing = ha.FenceDevice
 		}
 	}
-	// Luck of its own: all other options stay what they are.
+	// A separate random source leaves all other options unchanged.
 	if own := (dice{seed: mix(seed ^ 0xe7)}); own.oneIn(3) {
 		s.AskPrimary = s.Durability.Quorum
 	}
@@ -136,8 +136,7 @@ func RandomOptions(seed uint64, members int) Options {
 // Theme selects the kind of faults in a random schedule.
 type Theme uint8
 
-// The themes. A seed has the theme of its remainder by their number, unless
-// it is told another.
+// The themes. By default a seed's theme is the seed modulo the number of themes.
 const (
 	ThemeAny     Theme = iota // faults of all kinds, mostly on the primary
 	ThemeSync                 // synchronous standbys join, leave and lag while primaries crash
@@ -209,7 +208,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	o = o.withDefaults()
 	g := generator{dice: dice{seed: mix(seed ^ 0x5c)}, o: o}
 	if theme == ThemeShadow && !o.Shadow {
-		theme = ThemeAny // there is no other manager
+		theme = ThemeAny // there is no other HA tool
 	}
 	if o.Group || theme == ThemeDCF {
 		g.groupTheme()
@@ -256,7 +255,7 @@ func RandomSchedule(seed uint64, o Options, theme Theme) Schedule {
 	return g.steps
 }
 
-// theme adds what a theme is about.
+// theme adds the faults of a theme.
 func (g *generator) theme(seed uint64, theme Theme) {
 	switch theme {
 	case ThemeSync:
@@ -292,8 +291,7 @@ func (g *generator) theme(seed uint64, theme Theme) {
 	}
 }
 
-// probes lets probes of some seeds find something, with luck of their own: the
-// other faults stay what they are.
+// probes makes probes fail in some seeds. Its own random source leaves the other faults unchanged.
 func (g *generator) probes(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x9b)}
 	if !d.oneIn(4) {
@@ -309,8 +307,8 @@ func (g *generator) probes(seed uint64) {
 	}
 }
 
-// unfits lets servers of some seeds say that they could not become primary, and
-// then the primary be lost or moved.
+// unfits makes servers report in some seeds that they could not become primary, and then loses or
+// moves the primary.
 func (g *generator) unfits(seed uint64) {
 	d := dice{seed: mix(seed ^ 0xf17)}
 	if !d.oneIn(4) {
@@ -329,8 +327,7 @@ func (g *generator) unfits(seed uint64) {
 	}
 }
 
-// sights lets members of some seeds see what is not there, and keeps the WAL
-// from some.
+// sights gives members false results of pings in some seeds, and withholds WAL from some.
 func (g *generator) sights(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x51)}
 	if !g.o.Settings.AskPrimary || !d.oneIn(2) {

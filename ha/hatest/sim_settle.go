@@ -10,9 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// settled reports whether the cluster is as it should be when nothing fails:
-// one writable primary that holds the grant and is known to, and all others
-// stream from it.
+// settled reports whether the cluster is healthy: it has one writable primary that holds the grant,
+// all members know that, and all others stream from it.
 func (c *Cluster) settled() bool {
 	if c.opt.Group {
 		return c.groupSettled()
@@ -37,7 +36,7 @@ func (c *Cluster) settled() bool {
 	}
 	for _, m := range c.members {
 		if m.machine.State == ha.StateFenced && m.aside != nil {
-			continue // somebody has put another database in its place
+			continue // its data was replaced by another database
 		}
 		if m != p && (!m.alive || m.machine.State != ha.StateStandby || (!m.fed(p) && !m.idle(p))) {
 			return false

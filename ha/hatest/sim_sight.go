@@ -15,7 +15,7 @@ import (
 // ha.Settings.AskPrimary).
 type Sight uint8
 
-// The sights. Two of them lie.
+// The sights. Two of them give false results.
 const (
 	SightTrue  Sight = iota // the real state
 	SightBlind              // no server responds
@@ -55,16 +55,15 @@ func (c *Cluster) InStep(name ha.MemberID, on bool) {
 	}
 }
 
-// unhang ends an action that has not been answered at last.
+// unhang finally ends an action that got no response.
 func (m *member) unhang(a *ha.Action, after int64) {
 	if m.flying(a) && m.flights[a.Kind.Lane()].hangs {
 		m.later(after+int64(time.Millisecond), func() { m.finish(a, failed(context.DeadlineExceeded)) })
 	}
 }
 
-// askPeer asks another member's server. A server that does not run refuses at
-// once; one that hangs, and a machine that is gone, say nothing, and the time
-// limit of the action ends the question.
+// askPeer pings another member's server. A stopped server refuses immediately. A hung server or a
+// lost machine does not respond, so the action times out.
 func (m *member) askPeer(a *ha.Action) {
 	c, how := m.c, m.fate(a.Kind)
 	peer := c.member(a.Upstream.Member)
@@ -73,7 +72,7 @@ func (m *member) askPeer(a *ha.Action) {
 	switch how {
 	case FateSlow:
 		back = max(m.clock.span(a.Limit)-there-int64(time.Microsecond), 0)
-	case FateLate: // what it answers is what it was asked for then
+	case FateLate: // the response describes the state at the time of the request
 		m.flights[ha.LaneAsk].hangs = true
 		back += m.clock.span(a.Limit) * 3
 	}
@@ -112,7 +111,7 @@ func (m *member) askPeer(a *ha.Action) {
 	})
 }
 
-// membersAt are the members whose servers have one of these addresses.
+// membersAt returns the members whose servers have one of these addresses.
 func (c *Cluster) membersAt(addresses []string) (found []*member) {
 	for _, m := range c.members {
 		if slices.Contains(addresses, m.address()) {
@@ -122,9 +121,9 @@ func (c *Cluster) membersAt(addresses []string) (found []*member) {
 	return found
 }
 
-// askMembers asks the servers of other members what they are, all at a time. As in the engines,
-// the answers come together, and one that says nothing is waited for during three quarters of
-// the time. It draws nothing, so that the luck of all seeds stays.
+// askMembers queries the servers of other members in parallel. As in the engines, the responses are
+// returned together, and a silent server is waited for during three quarters of the timeout. It
+// draws no random numbers, so it does not change other events of a seed.
 func (m *member) askMembers(a *ha.Action) {
 	const way = int64(2 * time.Millisecond)
 	c := m.c

@@ -10,20 +10,19 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// other is a cluster of two servers with the same database, modelled simply: its
-// servers write, copy each other, and do what a script says. The members' cluster
-// may follow it, or it follows theirs.
+// other is a simple model of a second cluster with two servers and the same database. Its servers
+// write, replicate to each other, and obey script commands. Either cluster may follow the other.
 type other struct {
 	c       *Cluster
 	servers []*member
-	lead    int  // whose server is primary, or main standby
-	follows bool // it is the standby cluster of the members'
-	idle    bool // nobody writes to it
-	lags    bool // its second server gets nothing
-	stopped bool // it was stopped in order, and has taken no writes since
-	unled   bool // the members' cluster had to follow it by force while nobody held the grant
+	lead    int  // the server that is primary or main standby
+	follows bool // it follows the members' cluster
+	idle    bool // no client writes to it
+	lags    bool // its second server receives nothing
+	stopped bool // it was shut down cleanly, and has accepted no writes since
+	unled   bool // the members' cluster was forced to follow it while the grant was free
 	split   bool // an operator has accepted that both clusters may accept writes
-	end     int  // records that it had then
+	end     int  // number of records that it had then
 	last    record
 }
 
@@ -53,8 +52,8 @@ func (o *other) init(c *Cluster) {
 	c.after(int64(otherEvery), o.tick)
 }
 
-// setUpStandbys gives the members of a standby cluster the servers that another tool has set up:
-// the first streams from the other cluster, the others from the first.
+// setUpStandbys configures the servers of a standby cluster as another tool would: the first
+// streams from the other cluster, and the rest from the first.
 func (c *Cluster) setUpStandbys() {
 	if !c.opt.Untaken {
 		return
@@ -70,7 +69,7 @@ func (c *Cluster) setUpStandbys() {
 	}
 }
 
-// source is what nodes of a new cluster are configured to follow.
+// source returns the source that the nodes of a new cluster are configured to follow.
 func (o *other) source() *ha.Source {
 	if o.c == nil || !o.c.opt.Empty {
 		return nil
@@ -78,8 +77,8 @@ func (o *other) source() *ha.Source {
 	return o.named()
 }
 
-// named is the other cluster as an operator names it: in some seeds without one of its
-// servers, which came later or was forgotten.
+// named returns the other cluster as an operator specifies it. Some seeds omit one server, which
+// was added later or forgotten.
 func (o *other) named() *ha.Source {
 	s := &ha.Source{Cluster: otherName}
 	without := mix(o.c.opt.Seed^0x7a40) % 8
@@ -91,7 +90,7 @@ func (o *other) named() *ha.Source {
 	return s
 }
 
-// upstreamOf is what a server that is no primary says of whom it streams from.
+// upstreamOf returns the upstream that a standby of the other cluster reports.
 func (o *other) upstreamOf(s *member) string {
 	if lead := o.servers[o.lead]; s != lead {
 		return lead.address()
@@ -104,7 +103,7 @@ func (o *other) upstreamOf(s *member) string {
 	return ""
 }
 
-// primary is its server that accepts writes, or nil.
+// primary returns its writable server, or nil.
 func (o *other) primary() *member {
 	if o.c != nil && !o.follows && o.servers[o.lead].writable() {
 		return o.servers[o.lead]
@@ -112,7 +111,7 @@ func (o *other) primary() *member {
 	return nil
 }
 
-// tick writes a row, and moves WAL between its servers.
+// tick writes a row, and replicates WAL between its servers.
 func (o *other) tick() {
 	o.c.after(int64(otherEvery), o.tick)
 	lead := o.servers[o.lead]
@@ -141,8 +140,8 @@ func (o *other) tick() {
 
 func (m *member) isAbroad() bool { return m != nil && m.i > maxMembers-3 }
 
-// fetch gives its main standby what the members' cluster has: that of the server
-// that accepts writes, or else of any that has more.
+// fetch gives its main standby the WAL of the members' cluster, from the writable server or else
+// from any that has more.
 func (o *other) fetch(lead *member) {
 	for _, m := range o.c.members {
 		if !m.up || !m.db.running || m.db.hung || m.copying || m.db.systemID != lead.db.systemID || !o.c.reaches(m.i, lead.i) {
@@ -154,7 +153,7 @@ func (o *other) fetch(lead *member) {
 	}
 }
 
-// copy gives a server the WAL of another one, rewinding it where it has to be.
+// copy gives a server the WAL of another one, and rewinds it if necessary.
 func (o *other) copy(to, from *member) {
 	switch {
 	case !to.db.beginsOf(from.db):
@@ -166,10 +165,10 @@ func (o *other) copy(to, from *member) {
 	}
 }
 
-// newCluster is how many timelines a cluster leaves out that is promoted by order.
+// newCluster is the number of timelines that a promoted cluster skips.
 const newCluster = 16
 
-// promote makes one of its servers the primary, so many timelines on.
+// promote promotes one of its servers, advancing the timeline by the given number.
 func (o *other) promote(i int, on uint32) {
 	c := o.c
 	s := o.servers[i]
@@ -183,8 +182,8 @@ func (o *other) promote(i int, on uint32) {
 		return
 	}
 	o.lead, o.follows = i, false
-	// Who promotes it short of the end that the members' cluster has told loses the rows that it
-	// lacks. All others still count.
+	// Promoting it before the end that the members' cluster has reported loses the rows that it
+	// lacks. All other rows must survive.
 	if s.db.end() < c.Records().Following.End {
 		if lost, _ := c.writer.missing(s.db); lost > 0 {
 			s.tell("of the other cluster: lacks %d acknowledged rows", lost)
@@ -193,7 +192,7 @@ func (o *other) promote(i int, on uint32) {
 	s.tell("of the other cluster: promoted on timeline %d at %s", c.lastTL, s.db.end())
 }
 
-// stop ends the writes of the other cluster in order: it follows the members'.
+// stop ends the other cluster's writes cleanly, and makes it follow the members' cluster.
 func (o *other) stop() {
 	p := o.primary()
 	if p == nil {
@@ -202,7 +201,7 @@ func (o *other) stop() {
 	p.db.stop()
 	p.db.running, p.db.clean, p.db.role = true, false, ha.RoleStandby
 	o.follows, o.end, o.last = true, p.db.flushed, p.db.log[p.db.flushed-1]
-	o.stopped = o.c.Records().FollowingRev != 0 // else its log is of no use to anybody
+	o.stopped = o.c.Records().FollowingRev != 0 // otherwise no cluster needs its WAL
 	for _, s := range o.servers {
 		if s != p && s.up {
 			o.copy(s, p)
@@ -212,8 +211,8 @@ func (o *other) stop() {
 	p.tell("of the other cluster: stopped in order at %s, and follows now", p.db.end())
 }
 
-// hasLogTo reports whether it has the WAL of the members' cluster, which ended there:
-// WAL that is as long may have parted from it before.
+// hasLogTo reports whether it has the WAL of the members' cluster up to that end. WAL of the same
+// length may have diverged earlier.
 func (o *other) hasLogTo(end ha.LSN) bool {
 	log := o.servers[o.lead].db.log
 	last := slices.IndexFunc(log, func(r record) bool { return r.end == end })
@@ -222,8 +221,8 @@ func (o *other) hasLogTo(end ha.LSN) bool {
 	}))
 }
 
-// givenUp reports whether an operator has said, or is saying, that no server of
-// the other cluster accepts writes: then none is made to.
+// givenUp reports whether an operator has confirmed, or is confirming, that the other cluster
+// accepts no writes. None of its servers is promoted then.
 func (o *other) givenUp() bool {
 	return o.c.Records().FollowingRev == 0 || o.givenUpBy(ha.RequestPromote)
 }
@@ -233,8 +232,8 @@ func (o *other) givenUpBy(kind ha.RequestKind) bool {
 	return r.RequestRev != 0 && r.Request.Kind == kind
 }
 
-// yield ends the writes of the other cluster when it sees that the members' cluster was
-// promoted in its place, as nodes there would; its operator lets it follow.
+// yield ends the other cluster's writes when it detects that the members' cluster was promoted to
+// replace it, as its nodes would. Its operator then makes it follow.
 func (o *other) yield() {
 	p := o.primary()
 	if p == nil {
@@ -253,7 +252,7 @@ func (o *other) yield() {
 	}
 }
 
-// askSource looks at the servers of the other cluster.
+// askSource queries the servers of the other cluster.
 func (m *member) askSource(a *ha.Action) {
 	c, how := m.c, m.fate(a.Kind)
 	there := c.span(m.i, drawHook, 200*time.Microsecond, 4*time.Millisecond)
@@ -285,8 +284,7 @@ func (m *member) askSource(a *ha.Action) {
 	})
 }
 
-// serverOf is the server that an upstream names: a member's, or one of the other
-// cluster's.
+// serverOf returns the server that an upstream names, in either cluster.
 func (c *Cluster) serverOf(up ha.Upstream) *member {
 	if up.As == "" {
 		return c.member(up.Member)

@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What a script may order of two clusters that follow each other.
+// Script commands for two clusters that follow each other.
 
 func doSource(c *Cluster, args []string) error {
 	if c.twin.c != nil {
@@ -27,7 +27,7 @@ func doSource(c *Cluster, args []string) error {
 		if r := c.Records(); o.follows && !o.givenUp() && o.hasLogTo(r.Following.End) {
 			o.promote(o.lead, newCluster)
 		}
-	case "seize": // by one who cannot see the members' cluster, or does not care
+	case "seize": // by an operator who cannot see the members' cluster, or ignores it
 		if o.follows && lead.up && !o.givenUpBy(ha.RequestPromote) {
 			o.split = true
 			o.promote(o.lead, newCluster)
@@ -81,7 +81,7 @@ func doSource(c *Cluster, args []string) error {
 	return nil
 }
 
-// doFollowCluster lets the members' cluster follow the other one.
+// doFollowCluster makes the members' cluster follow the other one.
 func doFollowCluster(c *Cluster, args []string) error {
 	if c.twin.c != nil {
 		c.Order(ha.Order{Kind: ha.OrderFollowCluster, Source: c.twin.named(), Force: args[0] == "force", Reason: "move"})
@@ -91,17 +91,17 @@ func doFollowCluster(c *Cluster, args []string) error {
 		return nil
 	}
 	force := args[0] == "force"
-	switch r := c.Records(); { // the plans say what is lost
+	switch r := c.Records(); { // the plans state what is lost
 	case force && r.FollowingRev != 0 && r.Following.Rival.Address != "":
 		c.writer.giveUp()
 	case force && r.FollowingRev == 0 && r.GrantRev == 0:
-		c.other.unled = true // a primary that does not know it yet goes on, and that is lost, too
+		c.other.unled = true // a primary that does not know yet keeps writing, and those writes are lost too
 	}
 	c.Order(ha.Order{Kind: ha.OrderFollowCluster, Source: c.other.named(), Force: force, Reason: "move"})
 	return nil
 }
 
-// doPartner puts the other cluster on record as the partner.
+// doPartner records the other cluster as the partner.
 func doPartner(c *Cluster) {
 	switch {
 	case c.other.c != nil:
@@ -111,9 +111,8 @@ func doPartner(c *Cluster) {
 	}
 }
 
-// doPromoteCluster makes the members' cluster one of its own: as an operator
-// does who knows where the other one was stopped, or by force; with "unseen" by one
-// who says that it is stopped and has not looked.
+// doPromoteCluster promotes the members' cluster, either with the position at which the other one
+// stopped, or by force. With "unseen", the operator confirms the stop without checking.
 func doPromoteCluster(c *Cluster, args []string) error {
 	if c.twin.c != nil {
 		c.twin.promoteUs(args[0])
@@ -132,7 +131,7 @@ func doPromoteCluster(c *Cluster, args []string) error {
 	return nil
 }
 
-// mainStandby is the member that holds the grant, m1 when nobody does.
+// mainStandby returns the holder of the grant, or m1 if there is none.
 func (c *Cluster) mainStandby() ha.MemberID {
 	if r := c.Records(); r.GrantRev != 0 && c.member(r.Grant.Holder) != nil {
 		return r.Grant.Holder

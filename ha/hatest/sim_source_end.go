@@ -10,17 +10,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// How a run of a standby cluster ends: it settles, and the writes come home to it.
+// The end of a run with a standby cluster: it settles, and then takes over the writes.
 
-// sourceSettled reports whether a standby cluster is as it should be: one main
-// standby, which streams from the other cluster's primary if there is one, and
-// all others stream from it.
+// sourceSettled reports whether a standby cluster is healthy: it has one main standby, which
+// streams from the other cluster's primary if there is one, and all other members stream from the
+// main standby.
 func (c *Cluster) sourceSettled(r *ha.Cluster) bool {
 	lead, p := c.member(r.Grant.Holder), c.other.primary()
 	if r.GrantRev == 0 || lead == nil || !lead.alive || lead.machine.State != ha.StateMainStandby || r.RequestRev != 0 {
 		return false
 	}
-	if p == nil { // members whose WAL it has not are rejoined when there is one
+	if p == nil { // members that have diverged are rejoined once there is a primary
 		return lead.db.running
 	}
 	if !lead.stream.connected || lead.stream.up != p {
@@ -34,8 +34,7 @@ func (c *Cluster) sourceSettled(r *ha.Cluster) bool {
 	return true
 }
 
-// comeHome ends a run of a standby cluster: when it has settled, the two clusters
-// change places in order.
+// comeHome ends a run with a standby cluster. Once it has settled, the two clusters switch over.
 func (c *Cluster) comeHome(bound time.Duration) {
 	o := &c.other
 	if o.c == nil {
@@ -56,7 +55,7 @@ func (c *Cluster) comeHome(bound time.Duration) {
 			c.judge.fail("recovery: the standby cluster has not settled in %v: %s", bound, c.unsettled())
 			return
 		}
-		if !c.allFit() { // who sees that nobody may be promoted gives no such order
+		if !c.allFit() { // an operator who sees that no member may be promoted does not request it
 			c.runUntil(c.now+int64(bound), c.allFit)
 		}
 		o.split = false
@@ -64,7 +63,7 @@ func (c *Cluster) comeHome(bound time.Duration) {
 		_ = doPromoteCluster(c, []string{""})
 		c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 })
 		if c.Records().FollowingRev != 0 {
-			o.promote(o.lead, newCluster) // refused, because WAL is missing: the source goes on, and the next try finds it there
+			o.promote(o.lead, newCluster) // refused because WAL is missing; the source resumes, and the next attempt has the WAL
 		}
 	}
 	if c.Records().FollowingRev != 0 {
@@ -72,8 +71,8 @@ func (c *Cluster) comeHome(bound time.Duration) {
 	}
 }
 
-// oneIsLeft ends that both clusters accept writes: the members' cluster sees that the other
-// was promoted in its place, and an operator decides whose writes stay.
+// oneIsLeft resolves two writable clusters: the members' cluster detects that the other was
+// promoted to replace it, and an operator decides whose writes to keep.
 func (c *Cluster) oneIsLeft(bound time.Duration) bool {
 	o := &c.other
 	c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 })
@@ -83,8 +82,8 @@ func (c *Cluster) oneIsLeft(bound time.Duration) bool {
 			c.Order(ha.Order{Kind: ha.OrderPartner, Source: o.named()})
 		}
 		if !c.runUntil(c.now+int64(bound), func() bool { return c.Records().FollowingRev != 0 || o.primary() == nil }) {
-			// When members have elected more primaries since than a promoted cluster leaves
-			// timelines out, nobody can tell whose order came later: an alarm says so.
+			// If the members have since elected more primaries than a promoted cluster skips
+			// timelines, it is unknown which promotion came later. An alarm reports that.
 			p := ha.StatusOf("", c.Records()).Partner
 			if p == nil || !p.Status.Writable || p.Newer {
 				c.judge.fail("F6: both clusters accept writes, and see each other: %s", c.unsettled())
@@ -111,7 +110,7 @@ func (c *Cluster) oneIsLeft(bound time.Duration) bool {
 	return true
 }
 
-// allFit reports whether no member tells of a reason why it could not become primary.
+// allFit reports whether no member reports a reason why it could not become primary.
 func (c *Cluster) allFit() bool {
 	return !slices.ContainsFunc(c.Records().Members, func(m ha.Member) bool { return m.Alive() && m.Status.Unfit != "" })
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// What is checked of a cluster that follows another, whatever its members decide.
+// The rules for a cluster that follows another, checked independently of its members' decisions.
 
 // sourceCheck is called after every event: F1.
 func (j *judge) sourceCheck() {
@@ -29,10 +29,10 @@ func (j *judge) sourceCheck() {
 			m.blindAt = j.c.now
 		}
 		if j.unseen && j.byQuorum() && m == j.top && j.c.now-m.blindAt < int64(2*time.Second) {
-			continue // the order names that risk: its manager stops it once it can know, and until then it can acknowledge nothing
+			continue // the plan states this risk: its manager stops it once it can know, and until then it can acknowledge nothing
 		}
 		if j.byQuorum() && r.Following.Rival.Address != "" {
-			continue // its standbys have turned away, or it has stopped: see acknowledges
+			continue // its standbys have detached, or it has stopped; see acknowledges
 		}
 		// In quorum mode one that was outvoted long ago may not know it, and can
 		// acknowledge nothing.
@@ -42,7 +42,7 @@ func (j *judge) sourceCheck() {
 	}
 }
 
-// readsStore reports whether a member's manager runs and nothing keeps the records from it.
+// readsStore reports whether a member's manager is running and can read the records.
 func (m *member) readsStore() bool {
 	return m.alive && !m.frozen && !m.c.store.down && m.c.reaches(m.i, atStore) && m.c.reaches(atStore, m.i)
 }
@@ -56,17 +56,17 @@ func (j *judge) sourceStored(r *ha.Cluster) {
 	was := j.following
 	j.following = r
 	if was != nil && (was.FollowingRev == 0) != (r.FollowingRev == 0) && was.RequestRev != 0 && was.Request.Force {
-		j.c.writer.giveUp() // what the other cluster, or this one, has not got: the plan says so
+		j.c.writer.giveUp() // rows that either cluster lacks, as the plan states
 	}
 	if was != nil && was.FollowingRev == 0 && r.FollowingRev != 0 {
 		unled := was.GrantRev == 0 && was.RequestRev == 0
 		if j.unseen = unled || r.Following.Rival.Address != ""; j.unseen {
 			for _, m := range j.c.members {
-				m.blindAt = j.c.now // none has read of it yet
+				m.blindAt = j.c.now // no member has read the change yet
 			}
 		}
 		if r.Following.Rival.Address == "" && (unled || j.c.other.split) {
-			j.c.writer.giveUp() // who ordered it while there was no primary did, or who promoted the other cluster
+			j.c.writer.giveUp() // accepted by the operator who requested it without a primary, or who promoted the other cluster
 		}
 	}
 	if was == nil || was.FollowingRev == 0 || r.FollowingRev != 0 {

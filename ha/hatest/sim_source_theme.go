@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// sourceOptions makes the cluster of a seed one of two that follow each other.
+// sourceOptions configures a seed's cluster as one of two that follow each other.
 func sourceOptions(o Options, seed uint64) Options {
 	d := dice{seed: mix(seed ^ 0x50c)}
 	o.Source, o.Late, o.Empty = true, 0, d.oneIn(2)
@@ -19,8 +19,8 @@ func sourceOptions(o Options, seed uint64) Options {
 	return o
 }
 
-// rivals lets the other cluster of some seeds be promoted while the members' cluster works,
-// as a rule when neither sees the other, with luck of its own: other seeds stay what they are.
+// rivals promotes the other cluster in some seeds while the members' cluster is running, usually
+// while they cannot reach each other. Its own random source leaves other seeds unchanged.
 func (g *generator) rivals(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x71fa1)}
 	if !g.o.Source || d.oneIn(2) {
@@ -50,9 +50,8 @@ func (g *generator) rivals(seed uint64) {
 	}
 }
 
-// sourceTheme lets main standbys and the primary of the other cluster come and
-// go, and moves the writes from one cluster to the other, at good moments and bad
-// ones.
+// sourceTheme stops and restarts main standbys and the other cluster's primary, and moves the
+// writes between the clusters at good and bad moments.
 func (g *generator) sourceTheme() {
 	at := g.between(500*time.Millisecond, 3*time.Second)
 	for range 2 + g.below(4) {

@@ -11,44 +11,43 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// A storage that all members share (Options.Storage): it knows hosts, and takes
-// writes from those only. What runs on a host knows nothing of that before its
-// next write. A member's two servers, that of the storage and the database's, ask
-// the agent of their host twice a second who shares the storage and who has the
-// locks; the agent is part of the manager's program and asks the store. Whoever
-// finds itself with the lock of the database brings all others on the list
-// together (a reform, sim_reform.go) and is primary then. Who learned something and
-// was frozen acts on it when it wakes up.
+// Storage that all members share (Options.Storage). It accepts writes only from registered hosts,
+// and a fenced host notices that only at its next write. Each member has two servers, one for the
+// storage and one for the database. Twice a second they ask their host's agent for the list of
+// members and the owners of the locks. The agent is part of the manager's program and asks the
+// store. The server that finds itself with the database lock runs a reform with all listed members
+// (sim_reform.go) and then is primary. A server that was frozen acts on its old knowledge when it
+// resumes.
 
 // volume is the storage.
 type volume struct {
 	knows   [maxMembers]bool // hosts that may write
-	primary int              // 1 + whom the control file names
+	primary int              // 1 + the member that the control file names
 	stable  uint64           // members of the last reform
 	runs    [maxMembers]int  // of their servers
 	rows    int
-	log     []int32 // the rows, where another site copies them
+	log     []int32 // the rows, if another site replicates them
 
-	following bool // the control file says so: the next reform makes a main standby
-	clean     bool // the last primary was stopped in order
+	following bool // set in the control file; the next reform creates a main standby
+	clean     bool // the last primary shut down cleanly
 }
 
 // sharer is what one run of a member's servers knows.
 type sharer struct {
-	told      bool // it was told, and has not given away, that it has the lock of the database
+	told      bool // it was told that it has the database lock, and has not released it
 	reforming bool
-	main      bool // its dssserver writes the volume's own records
-	failing   bool // the host has lost its way to the storage
+	main      bool // its dssserver writes the volume's metadata
+	failing   bool // the host has lost its path to the storage
 	asleep    bool // nothing on the host runs
-	handing   bool // it is giving the lock of the database away, which is a reform, too
-	asked     int  // counts what was asked of the agent: one thing after the other
-	following bool // its servers were started as those of a standby cluster
+	handing   bool // it is handing the database lock over, which is also a reform
+	asked     int  // counts requests to the agent, which are sequential
+	following bool // its servers were started for a standby cluster
 
 	since   int64 // when the database was started
 	reform  int64 // when the last reform with it began
-	hung    int64 // since when it hung; 0 once it has answered after that
-	joined  bool  // a reform has brought it together with the others
-	answers int64 // from when on the database answers after that
+	hung    int64 // since when it has hung; 0 once it has responded again
+	joined  bool  // it has completed a reform with the other members
+	answers int64 // when the database starts responding after that
 }
 
 const (
@@ -63,15 +62,15 @@ var (
 	errNoStorage = errors.New("hatest: no way to the storage")
 )
 
-// watchStorage lets the servers of each member look around now and then.
+// watchStorage runs the servers of each member periodically.
 func (c *Cluster) watchStorage() {
 	for _, m := range c.members {
 		c.after(c.span(m.i, drawNet, 0, 500*time.Millisecond), m.shareLook)
 	}
 }
 
-// once lets do happen when the host runs and its servers, if they are still the
-// same, do: whatever they knew before they froze they know then.
+// once runs do as soon as the host and its servers are running, unless the servers were restarted.
+// They then act on what they knew before they froze.
 func (m *member) once(served int, do func()) {
 	switch {
 	case !m.up || !m.db.running || m.db.served != served:
@@ -82,10 +81,9 @@ func (m *member) once(served int, do func()) {
 	}
 }
 
-// askAgent asks the agent of this host about the records, and so the store. No
-// answer comes when either does not live. A change of a lock that got no answer may
-// still arrive, so before it next says who has one, the agent writes the record
-// once more: what stands on the old one fails then.
+// askAgent asks this host's agent, and so the store, for the records. There is no response if
+// either is down. An unanswered lock change may still arrive, so the agent rewrites the record
+// before it next reports an owner. That fails any transaction that depends on the old revision.
 func (m *member) askAgent(then func(r *ha.Cluster)) {
 	m.atAgent(func(r *ha.Cluster) []dcs.Txn {
 		if !m.doubt {
@@ -140,8 +138,7 @@ func (c *Cluster) rewrite(name string, r *ha.Cluster) dcs.Txn {
 	return c.writing(name, x, rev)
 }
 
-// atAgent lets the agent read the records, make changes of them, and commit these,
-// so much later.
+// atAgent makes the agent read the records, compute changes, and commit them after the given delay.
 func (m *member) atAgent(change func(*ha.Cluster) []dcs.Txn, late int64, then func(r *ha.Cluster, err error)) {
 	c, run, served, began := m.c, m.run, m.db.served, m.c.now
 	m.sharer.asked++
@@ -178,7 +175,7 @@ func (m *member) atAgent(change func(*ha.Cluster) []dcs.Txn, late int64, then fu
 				return
 			}
 			c.after(way(), func() {
-				if lives() && c.now-began < agentPatient { // a later answer is not given
+				if lives() && c.now-began < agentPatient { // a later response is dropped
 					m.once(served, func() {
 						if m.sharer.asked == asked {
 							then(r, err)
@@ -214,8 +211,8 @@ func (m *member) shareLook() {
 	})
 }
 
-// lookAtMain is the dssserver's part: who has its lock writes the volume's own
-// records, and a free lock is taken by whoever asks first.
+// lookAtMain is the dssserver's part. The owner of its lock writes the volume's metadata, and the
+// first server to ask gets a free lock.
 func (m *member) lookAtMain(r *ha.Cluster) {
 	owner := r.DSS.Holder(ha.LockDSS)
 	switch {
@@ -234,8 +231,8 @@ func (m *member) poke() {
 	}
 }
 
-// stored reports whether the storage takes a write of this host; a server whose
-// write it refuses ends.
+// stored reports whether the storage accepts a write from this host. A server whose write is
+// rejected exits.
 func (m *member) stored() bool {
 	if m.c.volume.knows[m.i] && !m.sharer.failing {
 		return true
@@ -245,7 +242,7 @@ func (m *member) stored() bool {
 	return false
 }
 
-// storageWrite is a row of the client.
+// storageWrite writes a row of the client.
 func (w *writer) storageWrite(m *member) {
 	c, db := w.c, m.db
 	row, served := int32(len(w.rows)), db.served
@@ -267,12 +264,12 @@ func (w *writer) storageWrite(m *member) {
 	})
 }
 
-// driveStorage is what the engine of a member that shares a storage does in
-// more than one step. It reports whether it has taken the action over.
+// driveStorage executes the multi-step actions of an engine on shared storage. It reports whether
+// it has handled the action.
 func (m *member) driveStorage(a *ha.Action, took int64, how Fate) bool {
 	c, run, barrier := m.c, m.run, m.barrier
 	over := func() bool { return m.barrier != barrier || !m.up }
-	// awake waits for a host that sleeps: what was begun there goes on then.
+	// awake waits for a frozen host, on which the action continues when it resumes.
 	var awake func(d int64, do func())
 	awake = func(d int64, do func()) {
 		c.after(d, func() {
@@ -332,7 +329,7 @@ func (m *member) startSharing(following bool) error {
 		return err
 	}
 	m.sharer = sharer{failing: m.sharer.failing, asleep: m.sharer.asleep, since: m.c.now, reform: m.c.now, following: following}
-	if m.c.volume.following = following; following { // each one that starts says so to all
+	if m.c.volume.following = following; following { // each server that starts sets this for all
 		m.tell("servers up as those of a standby cluster")
 		return nil
 	}
@@ -340,15 +337,15 @@ func (m *member) startSharing(following bool) error {
 	return nil
 }
 
-// kick takes another host off the storage, if this one is known there itself,
-// and looks whether it is gone.
+// kick fences another host at the storage, if this host is registered itself, and verifies the
+// result.
 func (m *member) kick(a *ha.Action, how Fate, run int) {
 	c, v := m.c, &m.c.volume
 	if !m.up || !v.knows[m.i] || m.sharer.failing {
 		m.report(a, how, run, errFenced)
 		return
 	}
-	if v.knows[a.Host] && !(c.chance(m.i, drawHook, 6) && !c.healed) { // it says nothing of volumes that it has left out
+	if v.knows[a.Host] && !(c.chance(m.i, drawHook, 6) && !c.healed) { // it does not report volumes that it has skipped
 		c.members[a.Host].tell("is fenced by %s", m.name)
 		v.knows[a.Host] = false
 	}
@@ -361,8 +358,8 @@ func (m *member) kick(a *ha.Action, how Fate, run int) {
 	})
 }
 
-// handLock is a switchover by the servers: the primary ceases to be it, gives the
-// lock to this member, and this one begins.
+// handLock is a switchover between the servers: the primary steps down and gives the lock to this
+// member, which then takes over.
 func (m *member) handLock(a *ha.Action, how Fate, run int) {
 	c, served := m.c, m.db.served
 	p := (*member)(nil)
@@ -377,7 +374,7 @@ func (m *member) handLock(a *ha.Action, how Fate, run int) {
 	p.db.role = ha.RoleStandby
 	p.sharer.handing = true
 	was := p.db.served
-	c.after(agentPatient+int64(time.Second), func() { // it gives the question up
+	c.after(agentPatient+int64(time.Second), func() { // the request times out
 		if p.db.served == was {
 			p.once(was, func() { p.sharer.handing = false })
 		}
@@ -407,7 +404,7 @@ func (m *member) handLock(a *ha.Action, how Fate, run int) {
 	})
 }
 
-// end is the end of the WAL that a member has, or of the one that all share.
+// end returns the end of a member's WAL, or of the shared WAL.
 func (m *member) end() ha.LSN {
 	if m.c.opt.Storage {
 		return m.c.opt.Base + ha.LSN(m.c.volume.rows)*0x100

@@ -10,12 +10,12 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The rules of a storage that all members share.
+// The rules for shared storage.
 
-// storageJudge remembers what they need.
+// storageJudge holds the state that these rules need.
 type storageJudge struct {
-	versions map[string]uint64 // newest of each list, also of one that was deleted
-	owner    uint32            // of the lock of the database
+	versions map[string]uint64 // latest of each list, including deleted lists
+	owner    uint32            // of the database lock
 	held     bool
 }
 
@@ -27,8 +27,8 @@ func encoded(v any) []byte {
 	return text
 }
 
-// storageCheck is called after every event: never two writers on one volume. A
-// server that is frozen counts: it may have a write on its way when it wakes up.
+// storageCheck checks after every event that a volume never has two writers. A frozen server
+// counts, because it may complete a write when it resumes.
 func (j *judge) storageCheck() {
 	var writer, main *member
 	for _, m := range j.c.members {
@@ -60,22 +60,22 @@ func (j *judge) ruled(m *member) {
 	}
 }
 
-// silenced checks that a server which waits for a reform is not stopped for its silence,
-// or for not being primary, before a promotion would have to be over.
+// silenced checks that a server that waits for a reform is not stopped for being silent, or for not
+// being primary, before the promotion timeout.
 func (j *judge) silenced(m *member, in *ha.Input, d *ha.Decision) {
 	o, s := &in.View.Obs, &m.sharer
 	if d.Trigger != ha.TriggerOutside || d.From == ha.StateStarting || d.From == ha.StateJoining || !m.serves() || (s.joined && j.c.now >= s.answers) || !o.Running || o.Storage.Fenced {
 		return
 	}
 	if c := in.View.Cluster; c == nil || c.DMS.Of(m.name) == nil || (c.RequestRev != 0 && c.Request.Agreed) {
-		return // all stop by order
+		return // all servers stop on request
 	}
 	began := s.since
 	if in.Machine.Storage.Answered {
 		began = s.reform
 	}
 	if s.hung != 0 {
-		began = min(began, s.hung) // nobody can tell the one silence from the other
+		began = min(began, s.hung) // the two silences are indistinguishable
 	}
 	if waited := time.Duration(j.c.now - began); waited < j.c.set.PromoteLimit*98/100 {
 		j.fail("M6: the server of %s is given up after %v, and waits for a reform", m.name, waited)
@@ -113,8 +113,7 @@ func (j *judge) storageStored(r *ha.Cluster) {
 	s.owner, s.held = owner, held
 }
 
-// moved is called when somebody has lost the lock: it is primary no more, or its
-// writes arrive nowhere.
+// moved is called when a member has lost the lock. It must no longer be primary, or must be fenced.
 func (j *judge) moved(owner uint32) {
 	i := int(owner - ha.DMSOffset)
 	if i < 0 || i >= len(j.c.members) {
@@ -125,8 +124,8 @@ func (j *judge) moved(owner uint32) {
 	}
 }
 
-// storageSettled is settled for members that share a storage. In a standby cluster the main
-// standby takes the place of the primary.
+// storageSettled is like settled, for shared storage. In a standby cluster the main standby takes
+// the place of the primary.
 func (c *Cluster) storageSettled() bool {
 	var p *member
 	r, state := c.Records(), ha.StateLeading

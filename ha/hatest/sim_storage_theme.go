@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// storageOptions makes the cluster of a seed one whose members share a storage.
+// storageOptions configures a seed's cluster with shared storage.
 func storageOptions(o Options, seed uint64) Options {
 	d := dice{seed: mix(seed ^ 0xd55)}
 	s := o.Settings
@@ -21,14 +21,15 @@ func storageOptions(o Options, seed uint64) Options {
 	if d.oneIn(3) {
 		o.Tags = map[ha.MemberID]ha.Tags{"m2": {Priority: d.below(3)}, "m3": {NeverPromote: d.oneIn(3)}}
 	}
-	// Luck of its own: all other seeds stay what they are, among them those that rare bugs need.
+	// A separate random source leaves all other seeds unchanged, including those that rare bugs
+	// need.
 	own := dice{seed: mix(seed ^ 0x14855)}
 	o.Source = own.oneIn(4)
 	return o
 }
 
-// storageTheme lets primaries lose the store, their servers or their way to the
-// storage, freezes hosts while they are fenced, and lets fencing fail.
+// storageTheme makes primaries lose the store, their servers or their path to the storage, freezes
+// hosts while they are fenced, and makes fencing fail.
 func (g *generator) storageTheme() {
 	at := g.between(500*time.Millisecond, 4*time.Second)
 	for range 1 + g.below(3) {
@@ -55,8 +56,7 @@ func (g *generator) storageTheme() {
 	}
 }
 
-// sites lets the writes move between two sites, at good moments and bad ones, with luck of its
-// own.
+// sites moves the writes between two sites at good and bad moments. It has its own random source.
 func (g *generator) sites(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x517e5)}
 	if !g.o.Source {
@@ -94,7 +94,7 @@ func (g *generator) sites(seed uint64) {
 	}
 }
 
-// storageLoss is one thing that takes a primary away, or seems to.
+// storageLoss adds one real or apparent loss of the primary.
 func (g *generator) storageLoss(at *time.Duration) {
 	switch g.below(10) {
 	case 0, 1:
@@ -111,7 +111,7 @@ func (g *generator) storageLoss(at *time.Duration) {
 		g.add(*at, "restart all")
 	case 5:
 		g.add(*at, "%s primary", g.pick("crash", "kill-server", "kill-dss", "hang"))
-	case 6: // it is started again, slowly, while the others fence it
+	case 6: // it restarts slowly while the others fence it
 		g.add(*at, "slow-disk primary %d", 4+g.below(12))
 		g.add(*at, "kill-server primary")
 		*at += g.between(0, 600*time.Millisecond)
@@ -129,7 +129,7 @@ func (g *generator) storageLoss(at *time.Duration) {
 	}
 }
 
-// storageFault is one fault more.
+// storageFault adds one more fault.
 func (g *generator) storageFault() {
 	at := g.between(200*time.Millisecond, faultTime)
 	end := at + g.between(50*time.Millisecond, 5*time.Second)

@@ -24,8 +24,8 @@ func (s *store) init(c *Cluster) {
 
 const maxPPM = ha.MaxDrift * 1000
 
-// time is the store's own clock. It stands still while the store is down, as
-// etcd's leases do when it has no leader.
+// time returns the store's own clock. It pauses while the store is down, like etcd's leases without
+// a leader.
 func (s *store) time() time.Duration {
 	at := s.c.now
 	if s.down {
@@ -62,7 +62,7 @@ func (s *store) changed() {
 	}
 }
 
-// plan makes sure that the next lease ends in time.
+// plan schedules the expiry of the next lease.
 func (s *store) plan() {
 	at, ok := s.tree.NextExpiry()
 	if !ok || s.down {
@@ -85,7 +85,7 @@ func (s *store) expire() {
 	s.changed()
 }
 
-// answer is what the store says to one request.
+// answer is the store's response to one request.
 type answer struct {
 	err      error
 	lease    dcs.LeaseID
@@ -93,7 +93,7 @@ type answer struct {
 	cluster  *ha.Cluster
 }
 
-// serve carries out one request the moment it arrives.
+// serve executes one request when it arrives.
 func (s *store) serve(m *member, a *ha.Action) answer {
 	var out answer
 	now := s.time()
@@ -125,8 +125,8 @@ func (s *store) serve(m *member, a *ha.Action) answer {
 	return out
 }
 
-// ask sends a request of a member on its way. The request and the answer take
-// their time, and either can be lost.
+// ask sends a member's request. Both the request and the response take time, and either can be
+// lost.
 func (m *member) ask(a *ha.Action) {
 	c, how := m.c, m.fate(a.Kind)
 	there := c.span(m.i, drawStore, 200*time.Microsecond, 4*time.Millisecond) + m.storeDelay(drawStore)
@@ -167,7 +167,7 @@ func (m *member) ask(a *ha.Action) {
 	})
 }
 
-// storeDelay is what a slow way to the store adds.
+// storeDelay returns the extra latency of a slow link to the store.
 func (m *member) storeDelay(what drawing) int64 {
 	late := m.c.resent(m.i)
 	if m.slowStore == 0 {
@@ -187,8 +187,8 @@ func (m *member) answered(a *ha.Action, out answer) {
 	m.finish(a, o)
 }
 
-// watch tells the member of a change after a while: of the newest state, when
-// the news arrives.
+// watch notifies the member of a change after a delay. The member receives the state at the time of
+// delivery.
 func (m *member) watch() {
 	if m.watching || !m.alive {
 		return
@@ -200,7 +200,7 @@ func (m *member) watch() {
 		m.watching = false
 		c := m.c
 		if c.store.down || !c.reaches(atStore, m.i) {
-			m.missed = true // delivered when the way is free again
+			m.missed = true // delivered when the link is restored
 			return
 		}
 		m.missed = false
@@ -223,7 +223,7 @@ func (c *Cluster) rewatch() {
 	}
 }
 
-// see takes newer records and reports whether they are newer.
+// see accepts newer records and reports whether they were newer.
 func (m *member) see(news *ha.Cluster) bool {
 	if old := m.view.Cluster; (old != nil && old.Revision >= news.Revision) || m.wentBack {
 		return false

@@ -13,8 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/kvtree"
 )
 
-// A store that has lost its quorum for good is restored from a backup. That breaks assumption A1:
-// terms are given a second time, and a primary goes by a lease that the store does not know.
+// A store that has permanently lost its quorum is restored from a backup. That violates assumption
+// A1: terms are assigned a second time, and a primary relies on a lease that the store does not
+// know.
 
 func (c *Cluster) backUpStore() {
 	c.tell("store is backed up in term %d", c.Records().Reign.Term)
@@ -22,7 +23,7 @@ func (c *Cluster) backUpStore() {
 	c.judge.lost.backedUp = c.Records().Revision
 }
 
-// restoreStore lets the records go back to the last backup, under a new revision.
+// restoreStore reverts the records to the last backup, under a new revision.
 func (c *Cluster) restoreStore() {
 	if c.store.backup != nil {
 		c.replaceStore(c.store.backup)
@@ -51,8 +52,8 @@ func (c *Cluster) replaceStore(with *kvtree.Backup) {
 	s.changed()
 }
 
-// restored lets the judge forget the terms that the store has forgotten. What it knows of rows
-// it keeps, and two servers may accept writes together no more than before.
+// restored makes the judge forget the terms that the store has lost. It keeps its knowledge of
+// rows, and two writable servers remain a violation.
 func (j *judge) restored(r *ha.Cluster) {
 	term, holder := j.newest()
 	j.grant, j.grantRev, j.term = r.Grant, int64(r.GrantRev), r.Reign.Term
@@ -125,8 +126,8 @@ func (j *judge) checkPostponed(m *member) {
 	}
 }
 
-// beginsAnew does what an ha.Node does when the store has gone back: it begins as a new run, a
-// primary at once and any other when its engine is idle.
+// beginsAnew does what an ha.Node does when the store has gone back: it starts a new run,
+// immediately on a primary, and otherwise when the engine is idle.
 func (m *member) beginsAnew() bool {
 	k := &m.machine
 	busy := k.Flights[ha.LaneEngine].ID != 0 || k.Flights[ha.LaneStop].ID != 0
@@ -156,14 +157,15 @@ func (m *member) save(d *ha.Decision) {
 	}
 }
 
-// lostStore wipes the store in some schedules, with luck of its own: under running managers,
-// or during a power loss after which the members start in any order.
+// lostStore wipes the store in some schedules, either under running managers or during a power loss
+// after which the members start in any order. It has its own random source.
 func (g *generator) lostStore(seed uint64) {
 	d := dice{seed: mix(seed ^ 0x10575)}
 	if !d.oneIn(8) || g.o.Shadow || g.o.Source {
 		return
 	}
-	// A member on an empty or a wrong disk may found another cluster, and only an operator ends that.
+	// A member on an empty or wrong disk may found another cluster, which only an operator can
+	// resolve.
 	if g.o.Empty || g.o.Late > 0 || slices.ContainsFunc(g.steps, func(s Step) bool { return strings.HasPrefix(s.Do, "exchange") }) {
 		return
 	}

@@ -10,8 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The story: one line for each event, in fixed columns, made to be read from
-// top to bottom by a person who wants to know what happened.
+// The trace has one line per event, in fixed columns, for a person who wants to know what happened.
 
 // line writes what happened to a member.
 func (c *Cluster) line(m *member, what string) {
@@ -44,7 +43,7 @@ func (c *Cluster) line(m *member, what string) {
 		time.Duration(c.now).Seconds(), m.name, state, role, m.machine.Term, m.end(), left, what))
 }
 
-// tell writes what happened to no member in particular.
+// tell writes an event that concerns no particular member.
 func (c *Cluster) tell(format string, args ...any) {
 	if c.tracing {
 		c.story = append(c.story, fmt.Sprintf("%9.3f  --- %s", time.Duration(c.now).Seconds(), fmt.Sprintf(format, args...)))
@@ -54,8 +53,7 @@ func (c *Cluster) tell(format string, args ...any) {
 // StoryHeader names the columns of [Cluster.Trace].
 const StoryHeader = "   time s  who state      server   term lsn        lease  event"
 
-// telling reports whether actions of a kind stand in the story although
-// nothing goes wrong.
+// telling reports whether actions of a kind appear in the trace even when they succeed.
 func telling(k ha.ActionKind) bool {
 	switch k {
 	case ha.ActInit, ha.ActStart, ha.ActStop, ha.ActPromote, ha.ActFollow, ha.ActRejoin, ha.ActSetSync, ha.ActHook,

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// The themes: sequences of faults that single ones, thrown at random, meet too
-// seldom. Times within them are random still.
+// Themes are fault sequences that independent random faults produce too rarely. Their timing is
+// still random.
 
-// takeover is about how long it takes from a primary's crash to the next one.
+// takeover is about how long it takes from a primary's crash to the next primary.
 func (g *generator) takeover() time.Duration {
 	return g.o.Settings.TTL + g.between(100*time.Millisecond, 1500*time.Millisecond)
 }
 
-// syncTheme lets one member lag, another go and come back, and the primary
-// crash when that is under way; and perhaps its heir, soon after.
+// syncTheme makes one member lag and another leave and return, and crashes the primary meanwhile.
+// Sometimes its successor crashes soon after.
 func (g *generator) syncTheme() {
 	at := g.between(time.Second, 3*time.Second)
 	lags := g.member()
@@ -56,8 +56,8 @@ func (g *generator) syncTheme() {
 	g.add(at+g.between(0, 4*time.Second), "restart all")
 }
 
-// tailTheme cuts a primary off from all but the client. It goes on to write
-// until its lease runs out, and comes back when the next primary crashes.
+// tailTheme cuts a primary off from everything but the client. It keeps writing until its lease
+// expires, and returns when the next primary crashes.
 func (g *generator) tailTheme() {
 	at := g.between(time.Second, 4*time.Second)
 	if g.oneIn(3) {
@@ -78,8 +78,7 @@ func (g *generator) tailTheme() {
 	g.add(at, "restart all")
 }
 
-// leaseTheme makes the way to the store slow, and then cuts it in one of many
-// ways.
+// leaseTheme slows the link to the store, and then cuts it in one of several ways.
 func (g *generator) leaseTheme() {
 	at := g.between(time.Second, 6*time.Second)
 	g.add(at, "slow-store %s %v", g.pick("primary", "all"), g.between(g.o.Settings.StoreLimit/4, g.o.Settings.StoreLimit*5/4))
@@ -110,7 +109,7 @@ func (g *generator) leaseTheme() {
 	g.add(at, "wake all")
 }
 
-// grantTheme does what people do by hand while a server is on its way.
+// grantTheme adds manual interventions while a server is changing roles.
 func (g *generator) grantTheme() {
 	at := g.between(time.Second, 6*time.Second)
 	if g.oneIn(2) {
@@ -135,7 +134,7 @@ func (g *generator) grantTheme() {
 	}
 }
 
-// handTheme gives orders while a member lags.
+// handTheme submits requests while a member lags.
 func (g *generator) handTheme() {
 	at := g.between(time.Second, 4*time.Second)
 	for range 1 + g.below(2) {
@@ -148,9 +147,8 @@ func (g *generator) handTheme() {
 	g.add(at+g.between(time.Second, 4*time.Second), "restart all")
 }
 
-// cutTheme takes servers out of each other's sight, or freezes one with its
-// manager, in ways that leave both sides alive; and lets the other side's
-// members, the store or the old primary come and go while they elect.
+// cutTheme partitions servers, or freezes one together with its manager, so that both sides stay
+// alive. During the election, the other members, the store or the old primary disappear and return.
 func (g *generator) cutTheme() {
 	at := g.between(time.Second, 4*time.Second)
 	for range 1 + g.below(2) {
@@ -160,7 +158,7 @@ func (g *generator) cutTheme() {
 			g.add(at, "hang primary")
 		case 1:
 			g.add(at, "freeze primary")
-		case 2, 3: // its standbys do not see it, the store and the client do
+		case 2, 3: // its standbys cannot reach it, but the store and the client can
 			for i := range g.o.Members {
 				g.add(at, "cut primary m%d", i+1)
 				if !g.oneIn(3) {
@@ -199,8 +197,8 @@ func (g *generator) cutTheme() {
 	}
 }
 
-// degradeTheme takes standbys away until writes are confirmed by fewer, or by
-// none, lets some come back, and has the primary crash at any moment of it.
+// degradeTheme removes standbys until writes are confirmed by fewer or none, brings some back, and
+// crashes the primary at any point.
 func (g *generator) degradeTheme() {
 	limit := g.o.Settings.Durability.Degrade
 	at := g.between(time.Second, 3*time.Second)
@@ -241,8 +239,7 @@ func (g *generator) degradeTheme() {
 	}
 }
 
-// opsTheme lets operators tell the nodes what to expect, and then breaks what
-// they did not expect.
+// opsTheme sets operator controls, and then injects faults that the operators did not expect.
 func (g *generator) opsTheme() {
 	at := g.between(time.Second, 3*time.Second)
 	for range 1 + g.below(2) {
@@ -280,8 +277,8 @@ func (g *generator) opsTheme() {
 	}
 }
 
-// shadowTheme lets the nodes look on while another manager has its troubles,
-// take over, and have troubles themselves.
+// shadowTheme injects faults under another HA tool while the nodes observe, then lets the nodes
+// take over, and injects more.
 func (g *generator) shadowTheme() {
 	at := g.between(500*time.Millisecond, 3*time.Second)
 	for range g.below(3) {

@@ -9,20 +9,17 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// event is something that happens at one instant of virtual time. An event
-// that belongs to a run of a member's manager does not happen when that run
-// has ended, and waits while it is frozen.
+// event is something that happens at one instant of virtual time. An event that belongs to a run of
+// a member's manager is dropped if that run has ended, and waits while the manager is frozen.
 type event struct {
 	at  int64 // nanoseconds of virtual time
 	seq uint64
-	m   *member // nil: happens whatever becomes of the managers
+	m   *member // nil if the event does not depend on a manager
 	run int
 	do  func()
-	// strict events come when they must: a watchdog's time, which nothing but a
-	// broken device delays.
+	// strict events are never delayed. A watchdog's timeout is one, unless the device is broken.
 	strict bool
-	// own events are the manager's own clock: one that is late is a manager that
-	// did not run.
+	// own events are the manager's own timers. If one is late, the manager was not running.
 	own bool
 }
 
@@ -33,8 +30,8 @@ func (e *event) before(o *event) bool {
 	return e.seq < o.seq
 }
 
-// agenda is a heap of events, earliest first; events of one instant happen in
-// the order in which they were put in.
+// agenda is a heap of events, earliest first. Simultaneous events happen in the order in which they
+// were added.
 type agenda struct {
 	heap []event
 	seq  uint64
@@ -83,7 +80,7 @@ func (a *agenda) next() event {
 // clock is a member's monotonic clock: it begins near zero with each run of
 // the manager and runs up to one percent too fast or too slow.
 type clock struct {
-	origin int64 // virtual time when it stood at zero
+	origin int64 // virtual time at which it showed zero
 	ppm    int64 // parts per million too fast
 }
 

@@ -11,10 +11,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// twin is the storage of another site, with a cluster on it that is modelled simply
-// (Options.Storage with Options.Source). The log is copied from the site that accepts writes to
-// the other one: over a connection, as long as who leads on both sides runs, or by a storage
-// array, at once. An array lets one site write only, and its operator says which.
+// twin is a simple model of another site's storage and its cluster (Options.Storage with
+// Options.Source). The log is replicated from the writable site to the other one, either over a
+// connection while both leaders are running, or synchronously by a storage array. An array lets
+// only one site write, and its operator chooses which.
 type twin struct {
 	c      *Cluster
 	log    []int32 // rows on the storage; its own are negative
@@ -27,9 +27,9 @@ type twin struct {
 	down   bool
 	idle   bool
 	lags   bool
-	closed bool // it was stopped in order, and has taken no writes since
+	closed bool // it was shut down cleanly, and has accepted no writes since
 	split  bool // an operator has accepted that both clusters may accept writes
-	tool   bool // another tool has made the members' storage that of a standby cluster
+	tool   bool // another tool has configured the members' storage for a standby cluster
 }
 
 const twinAddress = "s1:5432"
@@ -42,7 +42,8 @@ func (t *twin) init(c *Cluster) {
 	c.after(int64(otherEvery), t.tick)
 }
 
-// source is what nodes of a new cluster are configured to follow: this storage has a copy.
+// source returns the source that the nodes of a new cluster are configured to follow. Their storage
+// has a copy of it.
 func (t *twin) source() *ha.Source {
 	if t.c == nil || !t.writes || t.c.Records().Reign.Term != 0 {
 		return nil
@@ -63,13 +64,13 @@ func (t *twin) tick() {
 	t.copy(false)
 }
 
-// begins reports whether one log is the beginning of another: rows are written once.
+// begins reports whether one log is a prefix of another. Rows are unique.
 func begins(a, b []int32) bool {
 	return len(a) <= len(b) && (len(a) == 0 || a[len(a)-1] == b[len(a)-1])
 }
 
-// copy moves the log from the site that accepts writes to the other one. last is the moment in
-// which a primary stops in order: it sends all.
+// copy replicates the log from the writable site to the other one. last is true during a primary's
+// clean shutdown, which sends everything.
 func (t *twin) copy(last bool) {
 	v := &t.c.volume
 	leads := (*member)(nil)
@@ -88,8 +89,8 @@ func (t *twin) copy(last bool) {
 	}
 }
 
-// takes reports whether the members' storage takes a row. One that an array keeps for the other
-// site gives an error, and with that the server ends.
+// takes reports whether the members' storage accepts a row. If an array has assigned it to the
+// other site, the write fails and the server exits.
 func (t *twin) takes(m *member, row int32) bool {
 	if t.c == nil {
 		return true
@@ -108,7 +109,7 @@ func (t *twin) takes(m *member, row int32) bool {
 
 func (t *twin) end() ha.LSN { return t.c.opt.Base + ha.LSN(len(t.log))*0x100 }
 
-// peers are its servers as a member sees them.
+// peers returns its servers as a member sees them.
 func (t *twin) peers() []ha.Peer {
 	if t.cut || t.down {
 		return nil
@@ -116,7 +117,7 @@ func (t *twin) peers() []ha.Peer {
 	return []ha.Peer{{Address: twinAddress, Writable: t.writes, SystemID: t.c.members[0].db.systemID, Timeline: 1, LSN: t.end()}}
 }
 
-// turn lets the operator of the array say who may write.
+// turn lets the array's operator choose which site may write.
 func (t *twin) turn(near, far bool) { t.near, t.far = near, far }
 
 func (t *twin) do(what string) error {
@@ -136,13 +137,13 @@ func (t *twin) do(what string) error {
 		t.turn(false, true)
 		t.promote()
 		t.c.judge.twinHasAll()
-	case "seize": // by one who cannot see the members' cluster, or does not care
+	case "seize": // by an operator who cannot see the members' cluster, or ignores it
 		if !t.writes && !t.down && !promoting {
 			t.split = true
 			t.turn(true, true)
 			t.promote()
 		}
-	case "take": // by one who knows that all servers here are lost, and does not want two that write
+	case "take": // by an operator who knows that all servers here are lost, and prevents two writers
 		if slices.ContainsFunc(t.c.members, func(m *member) bool { return m.db.running }) {
 			return errors.New("want all servers to be down")
 		}
@@ -174,7 +175,7 @@ func (t *twin) promote() {
 	t.c.tell("the other site is promoted at %s", t.end())
 }
 
-// promoteUs gives the order to promote the members' cluster, and lets it write to the log.
+// promoteUs requests the promotion of the members' cluster, and lets it write to the log.
 func (t *twin) promoteUs(how string) {
 	o := ha.Order{Kind: ha.OrderPromoteCluster, SourceStopped: !t.writes || how == "unseen", Force: how == "force", Reason: "move"}
 	if t.closed {
@@ -187,10 +188,10 @@ func (t *twin) promoteUs(how string) {
 	t.turn(true, t.writes)
 }
 
-// follows reports whether the members' cluster does.
+// follows reports whether the members' cluster is the standby cluster.
 func (c *Cluster) follows() bool { return c.Records().FollowingRev != 0 }
 
-// comeHome ends a run: the sites change places in order until the members' cluster accepts writes.
+// comeHome ends a run: the sites switch over until the members' cluster accepts writes.
 func (t *twin) comeHome(bound time.Duration) {
 	c := t.c
 	t.down, t.lags, t.idle, t.cut = false, false, false, false
@@ -201,7 +202,7 @@ func (t *twin) comeHome(bound time.Duration) {
 	}
 	ahead := !begins(t.log, c.volume.log)
 	if left := !c.follows() && !t.writes; t.split || (ahead && (left || !begins(c.volume.log, t.log))) {
-		t.writes, t.log, t.split = false, slices.Clone(c.volume.log), false // its storage is copied anew
+		t.writes, t.log, t.split = false, slices.Clone(c.volume.log), false // its storage is copied again
 	}
 	if !c.follows() && mix(c.opt.Seed)%3 == 0 {
 		t.turn(true, false)
@@ -227,7 +228,7 @@ func (t *twin) comeHome(bound time.Duration) {
 			return
 		}
 		if c.follows() && t.end() >= c.Records().Following.End {
-			_ = t.do("promote") // refused: the other site goes on, and the next try finds the log here
+			_ = t.do("promote") // refused: the other site resumes, and the next attempt finds the log here
 		}
 	}
 	if c.follows() {
@@ -235,7 +236,7 @@ func (t *twin) comeHome(bound time.Duration) {
 	}
 }
 
-// twinCheck is called after every event: F8, and what follows from it.
+// twinCheck checks F8 and its consequences after every event.
 func (j *judge) twinCheck() {
 	t, follows := &j.c.twin, j.c.store.records().FollowingRev != 0
 	for _, m := range j.c.members {
@@ -276,7 +277,7 @@ func (j *judge) twinStored(r *ha.Cluster) {
 	}
 }
 
-// twinHasAll is called when the other site takes over as planned: it has each row that was
+// twinHasAll checks, when the other site takes over as planned, that it has every row that was
 // acknowledged here.
 func (j *judge) twinHasAll() {
 	has := map[int32]bool{}

@@ -11,15 +11,15 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Servers that are well, and of which their managers learn little or nothing.
+// Healthy servers that their managers can observe only partly, or not at all.
 
 var (
 	errHidden  = errors.New("hatest: the server's processes cannot be looked at")
 	errCrowded = errors.New("hatest: too many clients")
 )
 
-// hide lets each look at a member's server fail, while the server goes on: its directory has
-// moved, or its processes cannot be looked at. The engine can still stop the process that it
+// hide makes every observation of a member's server fail while the server keeps running, as if its
+// directory had moved or its processes were hidden. The engine can still stop the process that it
 // knows.
 func (c *Cluster) hide(name ha.MemberID, on bool) {
 	if m := c.member(name); m != nil && m.hidden != on {
@@ -28,8 +28,8 @@ func (c *Cluster) hide(name ha.MemberID, on bool) {
 	}
 }
 
-// crowd lets clients take all sessions of a member's server, as long as it is primary and runs.
-// It refuses its manager, whose engine says what it saw last.
+// crowd makes clients use all connections of a member's server while it runs as primary. The server
+// rejects its manager, whose engine reports what it last observed.
 func (c *Cluster) crowd(name ha.MemberID, on bool) {
 	m := c.member(name)
 	switch {
@@ -42,14 +42,15 @@ func (c *Cluster) crowd(name ha.MemberID, on bool) {
 	}
 }
 
-// crowding is a run of a server that has no session for its manager.
+// crowding is a run of a server that has no free connection for its manager.
 type crowding struct {
 	served int
 	last   ha.Observation
 	at     int64
 }
 
-// shutOut is what the engine presumes of a primary that refuses it; nil when it is let in.
+// shutOut returns what the engine assumes about a primary that rejects it, or nil if it can
+// connect.
 func (m *member) shutOut() *ha.Observation {
 	if m.crowded == nil || m.crowded.served != m.db.served || !m.writable() {
 		return nil
@@ -63,8 +64,8 @@ func (m *member) shutOut() *ha.Observation {
 	return &o
 }
 
-// unseen hides a server of some seeds, or crowds the primary, for longer than a server may be
-// silent. Then roles have to change.
+// unseen hides a server, or exhausts the primary's connections, for longer than the hang limit in
+// some seeds. It then forces a role change.
 func (g *generator) unseen(seed uint64) {
 	d := aside(seed, 0x5ee)
 	if !d.oneIn(8) {

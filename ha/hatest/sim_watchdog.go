@@ -10,16 +10,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// device is a watchdog that a manager arms, feeds and disarms. It belongs to
-// the machine: it counts on when the manager dies.
+// device is a watchdog that a manager arms, feeds and disarms. It belongs to the machine, and keeps
+// counting when the manager dies.
 type device struct {
 	fires int64 // 0: not armed
 	span  int64
 	armed uint64 // counts armings and feedings
 }
 
-// tick is what the device's time is rounded to: whole seconds, as hardware has
-// it, where that leaves any.
+// tick is the device's resolution: whole seconds, like real hardware, if the timeout is long
+// enough.
 func tick(within time.Duration) time.Duration {
 	if within >= time.Second {
 		return within.Truncate(time.Second)
@@ -27,10 +27,10 @@ func tick(within time.Duration) time.Duration {
 	return within
 }
 
-// mind carries out what a manager orders for its device.
+// mind executes a manager's watchdog action.
 func (m *member) mind(a *ha.Action) {
 	c, how, run := m.c, m.fate(a.Kind), m.run
-	took := c.span(m.i, drawHook, // a kind of its own would change the luck of all seeds
+	took := c.span(m.i, drawHook, // a separate kind would change the random numbers of all seeds
 		20*time.Microsecond, 2*time.Millisecond)
 	limit := m.clock.real(m.clock.local(c.now).Add(a.Limit))
 	switch how {
@@ -48,7 +48,7 @@ func (m *member) mind(a *ha.Action) {
 		c.after(took, func() { m.strike(how) })
 		return
 	}
-	m.later(took, func() { // not while it is frozen: the deed is the manager's own
+	m.later(took, func() { // not while it is frozen, because the manager performs the call itself
 		if c.now >= limit && a.Kind != ha.ActDisarm {
 			m.finish(a, failed(errors.New("too late")))
 			return
@@ -80,7 +80,7 @@ func (m *member) mind(a *ha.Action) {
 	})
 }
 
-// fed lets the device wait for its time again.
+// fed restarts the device's timer.
 func (d *device) fed(m *member) {
 	d.fires = m.c.now + d.span
 	d.armed++
@@ -97,14 +97,14 @@ func (d *device) fed(m *member) {
 	})
 }
 
-// leaveDevice is the last that a node does.
+// leaveDevice is a node's last action.
 func (m *member) leaveDevice() {
 	if m.machine.MayDisarm() {
 		m.device.fires = 0
 	}
 }
 
-// watched checks what a watchdog is for (W1, W2).
+// watched checks the watchdog rules W1 and W2.
 func (j *judge) watched() {
 	for _, m := range j.c.members {
 		if !m.writable() || (m.device.fires == 0 && !j.c.opt.DeviceRequired) {
@@ -121,7 +121,7 @@ func (j *judge) watched() {
 	}
 }
 
-// fence switches a member's machine off; somebody switches it on again.
+// fence powers a member's machine off. It is powered on again later.
 func (m *member) fence(name ha.MemberID) error {
 	old := m.c.member(name)
 	if old == nil {
@@ -136,8 +136,8 @@ func (m *member) fence(name ha.MemberID) error {
 	return nil
 }
 
-// fenced checks L1 when a server becomes writable: with a device required, no
-// other may be, whatever the mode.
+// fenced checks L1 when a server becomes writable: if a fencing device is required, no other server
+// may be writable, in any mode.
 func (j *judge) fenced(m *member, term ha.Term) {
 	if j.c.opt.Settings.Fencing != ha.FenceDevice || term != j.term {
 		return

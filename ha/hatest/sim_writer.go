@@ -9,9 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// writer is the client: it writes numbered rows to every server that accepts
-// writes and that it reaches, also to an old primary, and notes what it was
-// told is committed.
+// writer is the client. It writes numbered rows to every reachable writable server, including an
+// old primary, and records which rows were acknowledged.
 type writer struct {
 	c       *Cluster
 	rows    []rowState // by number
@@ -25,8 +24,8 @@ type writer struct {
 type rowState struct {
 	acked  bool
 	lost   bool
-	k      int8 // how many standbys vouched for it
-	waived bool // the settings ask for no copies of it any more
+	k      int8 // number of standbys that confirmed it
+	waived bool // the settings no longer require copies of it
 }
 
 func (w *writer) init(c *Cluster) {
@@ -89,15 +88,15 @@ func (w *writer) acknowledged(m *member, row int32) {
 		return
 	}
 	w.rows[row].acked, w.rows[row].k = true, int8(m.db.sync.K)
-	w.rows[row].waived = w.nothing // also when the server has not got the news yet
+	w.rows[row].waived = w.nothing // even if the server does not know yet
 	if w.c.judge.excuses(m) || w.c.judge.givenUp(m) {
-		w.rows[row].lost = true // in the hole that has no watchdog nobody promises anything
+		w.rows[row].lost = true // without a watchdog there is no guarantee in this gap
 	}
 	w.acked++
 }
 
-// waiveCopies is called when replication becomes asynchronous: from then on the copies of rows
-// that standbys had confirmed may be thrown away by order. A new primary still has those rows.
+// waiveCopies is called when replication becomes asynchronous. From then on a request may discard
+// the copies of rows that standbys had confirmed. A new primary must still have those rows.
 func (w *writer) waiveCopies() {
 	w.nothing = true
 	for i := range w.rows {
@@ -105,23 +104,23 @@ func (w *writer) waiveCopies() {
 	}
 }
 
-// vouchless is called when a member is forgotten by force: what one standby less has
-// confirmed is promised to nobody any more.
+// vouchless is called when a member is removed by force. Each row then counts as confirmed by one
+// standby fewer.
 func (w *writer) vouchless() {
 	for i := range w.rows {
 		w.rows[i].k = max(0, w.rows[i].k-1)
 	}
 }
 
-// giveUp is called when an order by force lets all go that somebody may not have.
+// giveUp is called when a forced request accepts the loss of all rows that some member may lack.
 func (w *writer) giveUp() {
 	for i := range w.rows {
 		w.rows[i].lost = true
 	}
 }
 
-// missing counts the acknowledged rows that a new primary does not have, and
-// how many of them were promised never to be lost.
+// missing counts the acknowledged rows that a new primary lacks, and how many of them were
+// guaranteed never to be lost.
 func (w *writer) missing(db *database) (lost, promised int) {
 	has := make([]bool, len(w.rows))
 	for i := range db.log {

@@ -11,11 +11,11 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// The laws that promise election stands on beyond the others.
+// The additional conformance tests that quorum elections rely on.
 
-// detachedStaysDeaf: nothing but an order to follow, to start behind somebody
-// or to rejoin makes a detached standby listen again: no restart of its server,
-// however it ended, and no other manager.
+// detachedStaysDeaf checks that only a follow, a start with an upstream, or a rejoin attaches a
+// detached standby again. Restarting its server, after any kind of stop, or replacing its manager
+// must not.
 func detachedStaysDeaf(l *lab) {
 	primary, standby := l.pair()
 	setter := l.sync(primary)
@@ -55,7 +55,7 @@ func detachedStaysDeaf(l *lab) {
 		if o := l.observe(standby); o.Upstream != "" || o.Streaming || (!before.Recovering && o.LSN != before.LSN) {
 			l.Errorf("%s: %+v, before it was %+v", c.when, o, before)
 		}
-		// It may have knocked, to find out that it must not.
+		// It may have connected briefly before it found that it must not.
 		if p := l.observe(primary); slices.ContainsFunc(p.Receivers, func(r ha.Receiver) bool { return r.Streaming }) {
 			l.Errorf("%s: receivers %+v", c.when, p.Receivers)
 		}
@@ -66,8 +66,7 @@ func detachedStaysDeaf(l *lab) {
 	l.arrives(standby, "b")
 }
 
-// syncHoldsForWhatRuns: when a set is in force, it is so for statements as well that
-// were begun before.
+// syncHoldsForWhatRuns checks that an active set also applies to statements that began earlier.
 func syncHoldsForWhatRuns(l *lab) {
 	const takes = time.Second
 	primary, standby := l.pair()
@@ -83,7 +82,7 @@ func syncHoldsForWhatRuns(l *lab) {
 	go func() { ended <- wait() }()
 	l.must("set sync", setter.SetSync(l.ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.Upstream().Member}}))
 	select {
-	case <-ended: // before the set was in force
+	case <-ended: // before the set took effect
 		return
 	default:
 	}
@@ -96,9 +95,9 @@ func syncHoldsForWhatRuns(l *lab) {
 	l.must("the write that waited", <-ended)
 }
 
-// moreThanThereAre: writes wait while a set demands more members than it has,
-// whether it was set, brought by a start or by a promotion; and those that wait
-// are acknowledged when the members come.
+// moreThanThereAre checks that writes wait while a set requires more members than it has, whether
+// it came from SetSync, a start or a promotion, and that they are acknowledged once the members
+// connect.
 func moreThanThereAre(l *lab) {
 	primary, second := l.pair()
 	third := l.member(2)

@@ -204,7 +204,7 @@ func TestCascadeStandby(t *testing.T) {
 	f.until("it says that it is not promoted", func() bool {
 		s := f.status()
 		return s.Primary == "" && slices.ContainsFunc(s.Alarms(), func(a string) bool {
-			return strings.HasPrefix(a, "m-4: no election: the only member left is a cascade standby")
+			return strings.HasPrefix(a, "m-4: no election: the only remaining member is a cascade standby")
 		})
 	})
 	if o := f.members["m-4"].observe(f.ctx, t); o.Writable || o.Role != ha.RoleStandby {

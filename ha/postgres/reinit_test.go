@@ -83,7 +83,7 @@ func TestReinitReplacesDamagedData(t *testing.T) {
 	f.kill("m-2")
 	f.damage("m-3", spoilControl)
 	f.until("m-2 is down", func() bool { return !f.report("m-2").Alive })
-	if _, err := f.admin.Reinit(f.ctx, "m-3", false); err == nil || !strings.Contains(err.Error(), "last copy") {
+	if _, err := f.admin.Reinit(f.ctx, "m-3", false); err == nil || !strings.Contains(err.Error(), "only copy") {
 		t.Errorf("reinit of the last standby: %v", err)
 	}
 }

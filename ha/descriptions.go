@@ -1,0 +1,56 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package ha
+
+import "cmp"
+
+// The String texts of these types are also their stored form, so they never change. Messages for
+// people use the texts in this file, and fall back to String.
+
+// Description returns the reason for people. Unlike String, which is also the stored
+// form, its wording may change between releases.
+func (r Reason) Description() string { return cmp.Or(reasonDescriptions[r], r.String()) }
+
+var reasonDescriptions = map[Reason]string{ // read-only
+	ReasonEligible:    "eligible, but another member ranks higher",
+	ReasonDead:        "its manager is not running",
+	ReasonNotFinal:    "it has not reported its final WAL position yet",
+	ReasonNoData:      "it has no complete database",
+	ReasonForeign:     "its data directory holds a different database",
+	ReasonBehindSeen:  "it lacks WAL that another member has",
+	ReasonReserved:    "the leader lock is reserved for another member",
+	ReasonLeaving:     "it is shutting down or rebuilding its data",
+	ReasonCoolDown:    "it is in a cool-down period after failures as primary",
+	ReasonUnfit:       "one of its probes has failed",
+	ReasonObjected:    "a probe of another member forbids it",
+	ReasonCascadeLast: "it is a cascade standby, and other members take precedence",
+	ReasonStrayed:     "it is not known to have the WAL of the primary that was taken over",
+	ReasonMinority:    "its group is in minority mode",
+	ReasonNotRunning:  "its server is not running",
+	ReasonNotJoined:   "its server has not joined the other members yet",
+}
+
+func (h Hold) description() string { return cmp.Or(holdDescriptions[h], h.String()) }
+
+var holdDescriptions = map[Hold]string{ // read-only
+	HoldSettle:   "waiting for members to report their final WAL position",
+	HoldSeen:     "too few members of the synchronous set have reported their position",
+	HoldTurn:     "waiting for a better candidate to take over",
+	HoldOutdated: "the store has older records than the databases, and not all members have reported",
+}
+
+func (r ParentReason) description() string { return cmp.Or(parentReasonDescriptions[r], r.String()) }
+
+var parentReasonDescriptions = map[ParentReason]string{ // read-only
+	ParentKept:   "the current parent is acceptable",
+	ParentNobody: "waiting for a standby that is fit",
+}
+
+func (f ParentFault) description() string { return cmp.Or(parentFaultDescriptions[f], f.String()) }
+
+var parentFaultDescriptions = map[ParentFault]string{ // read-only
+	ParentDead:        "its manager is not running",
+	ParentLeaving:     "it is shutting down or rebuilding its data",
+	ParentUnreachable: "no WAL arrives from it",
+}
