@@ -36,7 +36,7 @@ ci: ## run the checks of .ci/run: test, then shortrace in parallel with lint and
 # Parsers, source checks, property tests and the simulator compute in one goroutine. The race
 # detector slows them tenfold, so only "make check" applies it to them.
 SERIAL_PACKAGES := gausskit|replconn|dcf|dms|dss/volume|respool|ha/opengauss/(conf|release)|ha/hatest|internal/(walfile|testinfra/(layout|mutation|cmd/.*))
-SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumOutlivesEveryAnswer|TestSyncIsAgrees
+SERIAL_TESTS := TestDecideKeepsItsRules|TestLossOneRule|TestLossTwoRules|TestQuorumPrimarySurvivesEveryStoreError|TestSyncIsAgrees
 
 shortrace: ## run the concurrent tests of "make test" with the race detector
 	@status=0; for m in $(MODULES); do (cd $$m && GORACE=atexit_sleep_ms=50 $(GO) test -race -short -vet=off -shuffle=on -timeout 15m \

@@ -374,7 +374,7 @@ func (a *Admin) Apply(ctx context.Context, p Plan) (Answer, error) {
 			return Answer{ID: by.ID, Code: AnswerDone, Term: c.Reign.Term, Primary: c.Grant.Holder}, nil
 		}
 	case OrderRunMode:
-		if p.Order.Mode == RunMinority && p.addsWord(c) {
+		if p.Order.Mode == RunMinority && p.addsConfirmation(c) {
 			return Answer{ID: by.ID, Code: AnswerDone, Term: c.Reign.Term, Primary: c.Grant.Holder}, nil
 		}
 	default:

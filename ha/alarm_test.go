@@ -236,9 +236,9 @@ func TestBlockedAlarmHasNoGapAtFailover(t *testing.T) {
 	})
 }
 
-// TestFormerPrimaryIsNoSecondPrimary: in quorum mode the failover ends long before the lease
+// TestFormerPrimaryRaisesNoSplitBrainAlarm: in quorum mode the failover ends long before the lease
 // of the lost primary does.
-func TestFormerPrimaryIsNoSecondPrimary(t *testing.T) {
+func TestFormerPrimaryRaisesNoSplitBrainAlarm(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3, withSettings(ha.Settings{TTL: 30 * time.Second, Heartbeat: 2 * time.Second}, ha.Durability{K: 1, Quorum: true}))
 		l.noAlarms()
@@ -280,9 +280,9 @@ func TestQuorumPrimaryWithoutManagerIsNotBlocked(t *testing.T) {
 	})
 }
 
-// TestReportOfAnEarlierRunIsNoFact: after a blackout a standby's old report says that it
+// TestStatusOfAnEarlierRunIsMarkedStale: after a blackout a standby's old report says that it
 // streams from the primary.
-func TestReportOfAnEarlierRunIsNoFact(t *testing.T) {
+func TestStatusOfAnEarlierRunIsMarkedStale(t *testing.T) {
 	s := ha.StatusOf("c1", &ha.Cluster{
 		Reign: ha.Reign{Term: 1, Holder: "m1", Promoted: true, Quorum: true},
 		Members: []ha.Member{{Name: "m1", Known: true}, {

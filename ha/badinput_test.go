@@ -129,9 +129,9 @@ func TestWritableServerAndNoStore(t *testing.T) {
 	})
 }
 
-// TestCloseOfANodeThatKnowsNothing: the server it found writable has nobody to
+// TestCloseBeforeFirstObservation: the server it found writable has nobody to
 // watch over it, so it is stopped.
-func TestCloseOfANodeThatKnowsNothing(t *testing.T) {
+func TestCloseBeforeFirstObservation(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		l.killManager(primary)
@@ -265,8 +265,8 @@ func TestSurplusFounder(t *testing.T) {
 	})
 }
 
-// TestEngineThatFailsAlways: the node waits between its tries, and says why.
-func TestEngineThatFailsAlways(t *testing.T) {
+// TestEngineThatAlwaysFails: the node waits between its tries, and says why.
+func TestEngineThatAlwaysFails(t *testing.T) {
 	inLab(t, func(l *lab) {
 		cfg := l.config("m1")
 		var calls atomic.Int64
@@ -290,9 +290,9 @@ func TestEngineThatFailsAlways(t *testing.T) {
 	})
 }
 
-// TestPrimaryWhoseEngineFailsAlways cannot be stopped in order; the grant goes
+// TestPrimaryWhoseEngineAlwaysFails cannot be stopped in order; the grant goes
 // on only when its lease has run out.
-func TestPrimaryWhoseEngineFailsAlways(t *testing.T) {
+func TestPrimaryWhoseEngineAlwaysFails(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		var calls atomic.Int64
@@ -311,9 +311,9 @@ func TestPrimaryWhoseEngineFailsAlways(t *testing.T) {
 	})
 }
 
-// TestLostAnswers: requests that happened and whose answers were lost lead to
+// TestLostStoreResponses: requests that happened and whose answers were lost lead to
 // the same end, with one term for each grant.
-func TestLostAnswers(t *testing.T) {
+func TestLostStoreResponses(t *testing.T) {
 	for n := 1; n <= 12; n++ {
 		inLab(t, func(l *lab) {
 			cfgs := []ha.Config{l.config("m1"), l.config("m2"), l.config("m3")}
@@ -398,8 +398,8 @@ func TestGrantDeletedByHand(t *testing.T) {
 	})
 }
 
-// TestLeaseRevokedBehindItsBack: the primary's session is gone, its server too.
-func TestLeaseRevokedBehindItsBack(t *testing.T) {
+// TestLeaseRevokedExternally: the primary's session is gone, its server too.
+func TestLeaseRevokedExternally(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
 		s, err := l.store.Load(l.Context(), ha.KeysOf("c1").SessionKey(primary))

@@ -44,15 +44,15 @@ func (c Capacity) lacks(need Capacity) string {
 	return strings.Join(list, ", ")
 }
 
-// room holds one server's limits, now and after a restart.
-type room struct {
+// memberCapacity holds one server's limits, now and after a restart.
+type memberCapacity struct {
 	member    MemberID
 	now, next Capacity
 	pending   bool // a restart now would change something
 }
 
-func roomOf(name MemberID, s *MemberStatus) room {
-	r := room{member: name, now: s.Capacity, next: s.Configured, pending: s.PendingRestart}
+func capacityOf(name MemberID, s *MemberStatus) memberCapacity {
+	r := memberCapacity{member: name, now: s.Capacity, next: s.Configured, pending: s.PendingRestart}
 	if !r.next.known() {
 		r.next = r.now
 	}
@@ -60,15 +60,15 @@ func roomOf(name MemberID, s *MemberStatus) room {
 }
 
 // raises reports whether the primary's restart has to wait for that of a standby.
-func (r room) raises(primary room) bool { return r.now.lacks(primary.next) != "" }
+func (r memberCapacity) raises(primary memberCapacity) bool { return r.now.lacks(primary.next) != "" }
 
 // lowers reports whether a restart would leave a standby with higher limits than configured,
 // because its primary still has them.
-func (r room) lowers(primary room) bool { return r.next.lacks(primary.now) != "" }
+func (r memberCapacity) lowers(primary memberCapacity) bool { return r.next.lacks(primary.now) != "" }
 
 // restartOrder orders the pending restarts, keeping the standbys in their given order. A standby
 // with one rising and one falling limit is restarted twice.
-func restartOrder(primary room, standbys []room) []MemberID {
+func restartOrder(primary memberCapacity, standbys []memberCapacity) []MemberID {
 	var order, last []MemberID
 	for _, s := range standbys {
 		after := primary.pending && s.lowers(primary) && s.next.lacks(primary.next) == ""
@@ -87,7 +87,7 @@ func restartOrder(primary room, standbys []room) []MemberID {
 
 // beforeRestart returns what must be done before a member's restart is both effective and harmless,
 // or "" for nothing.
-func beforeRestart(r, primary room, standbys []room) string {
+func beforeRestart(r, primary memberCapacity, standbys []memberCapacity) string {
 	const rising, falling = "higher values go to the standbys first", "lower values go to the primary first"
 	if r.member != primary.member {
 		switch {
@@ -112,14 +112,14 @@ func beforeRestart(r, primary room, standbys []room) string {
 	return ""
 }
 
-// rooms returns the limits of the primary and of all other running members.
-func (c *Cluster) rooms() (primary room, standbys []room) {
+// capacities returns the limits of the primary and of all other running members.
+func (c *Cluster) capacities() (primary memberCapacity, standbys []memberCapacity) {
 	for i := range c.Members {
 		switch m := &c.Members[i]; {
 		case m.Name == c.Grant.Holder:
-			primary = roomOf(m.Name, &m.Status)
+			primary = capacityOf(m.Name, &m.Status)
 		case m.Alive() && m.Status.Running:
-			standbys = append(standbys, roomOf(m.Name, &m.Status))
+			standbys = append(standbys, capacityOf(m.Name, &m.Status))
 		}
 	}
 	return primary, standbys
@@ -130,23 +130,23 @@ func (c *Cluster) rooms() (primary room, standbys []room) {
 // the primary when one falls. A standby with both appears twice. The order is based on the servers'
 // current configuration, so change the parameters of all members first.
 func (s *ClusterStatus) RestartOrder() []MemberID {
-	var primary room
-	var standbys []room
+	var primary memberCapacity
+	var standbys []memberCapacity
 	for i := range s.Members {
 		switch m := &s.Members[i]; {
 		case m.Name == s.Primary:
-			primary = roomOf(m.Name, &m.Status)
+			primary = capacityOf(m.Name, &m.Status)
 		case m.Alive && m.Status.Running:
-			standbys = append(standbys, roomOf(m.Name, &m.Status))
+			standbys = append(standbys, capacityOf(m.Name, &m.Status))
 		}
 	}
 	return restartOrder(primary, standbys)
 }
 
-// arriving reports whether this standby has yet to replay the WAL that lowers its primary's limits.
+// awaitsLowerSettings reports whether this standby has yet to replay the WAL that lowers its primary's limits.
 // Until then, a restart would not change its own. Right after the primary's restart it is not
 // streaming yet.
-func (d *decider) arriving() bool {
+func (d *decider) awaitsLowerSettings() bool {
 	o, lead := &d.in.View.Obs, d.leader()
 	if d.m.State != StateStandby || !o.Configured.known() {
 		return false
@@ -154,9 +154,9 @@ func (d *decider) arriving() bool {
 	return !o.PendingRestart || (o.KeepsRoom && lead != nil && o.Configured.lacks(lead.Status.Capacity) == "")
 }
 
-// toldRestart reports whether the published status shows the effect of the last restart, so that a
+// restartPublished reports whether the published status shows the effect of the last restart, so that a
 // waiting caller can proceed from it.
-func (d *decider) toldRestart() bool {
+func (d *decider) restartPublished() bool {
 	o, told := &d.in.View.Obs, &d.m.Published
 	return told.PendingRestart == o.PendingRestart && told.Capacity == o.Capacity && told.Configured == o.Configured
 }

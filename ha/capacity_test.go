@@ -25,9 +25,9 @@ func servers(members ...ha.MemberStatus) *ha.Cluster {
 	return c
 }
 
-// TestRestartsHaveAnOrder: standbys first when a value rises, the primary first when it
+// TestRestartOrder: standbys first when a value rises, the primary first when it
 // falls, and whoever comes too early is refused with the name of who comes before.
-func TestRestartsHaveAnOrder(t *testing.T) {
+func TestRestartOrder(t *testing.T) {
 	room := func(connections, locks int) ha.Capacity {
 		return ha.Capacity{Connections: connections, Workers: 8, Senders: 10, Locks: locks}
 	}
@@ -93,9 +93,9 @@ func TestRestartsHaveAnOrder(t *testing.T) {
 	}
 }
 
-// TestRestartsInTheirOrderEnd: whoever follows the order gets to its end, with no standby
+// TestRestartsInOrderTerminate: whoever follows the order gets to its end, with no standby
 // that has less than the primary on the way, whatever the members had and should have.
-func TestRestartsInTheirOrderEnd(t *testing.T) {
+func TestRestartsInOrderTerminate(t *testing.T) {
 	values := []int{50, 100, 200}
 	for n := range 3 * 3 * 3 * 3 {
 		was, will := ha.Capacity{Connections: values[n%3], Locks: values[n/3%3]}, ha.Capacity{Connections: values[n/9%3], Locks: values[n/27%3]}

@@ -211,7 +211,7 @@ func ChooseParent(in *ParentInput) ParentChoice {
 	if lead == nil || !c.Reign.Promoted {
 		return out // no member is fit, and the parent has all the WAL there is
 	}
-	if in.heir() {
+	if in.isSwitchoverTarget() {
 		out.Parent, out.Reason = lead.Name, ParentHeir
 		return out
 	}
@@ -253,9 +253,9 @@ func (c *Cluster) lead() *Member {
 	return nil
 }
 
-// heir reports whether the member is the target of a switchover, so it must stream directly from
+// isSwitchoverTarget reports whether the member is the target of a switchover, so it must stream directly from
 // the primary.
-func (in *ParentInput) heir() bool {
+func (in *ParentInput) isSwitchoverTarget() bool {
 	q := &in.Cluster.Request
 	return in.Cluster.RequestRev != 0 && q.To == in.Member && q.Kind == RequestSwitchover && in.Tags.Promotable
 }

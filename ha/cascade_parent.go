@@ -25,12 +25,12 @@ func (d *decider) cascades() bool { return d.in.Self.Tags.Cascade && !d.c.counts
 // staysOut reports whether this member stays out of elections (C3).
 func (d *decider) staysOut() bool { return staysOut(d.c, d.in.Self.Name, &d.in.Self.Tags) }
 
-// parentPatience returns how long a parent may be silent or have a transient fault.
-func (d grantArbiter) parentPatience() time.Duration {
+// parentTimeout returns how long a parent may be silent or have a transient fault.
+func (d grantArbiter) parentTimeout() time.Duration {
 	return min(d.set.ParentSettle, d.set.RejoinAfter/4)
 }
 
-// shunFor is how long a parent that sent no WAL is avoided, as a multiple of parentPatience.
+// shunFor is how long a parent that sent no WAL is avoided, as a multiple of parentTimeout.
 const shunFor = 10
 
 // parent chooses this cascade standby's upstream. It requires a fresh observation, and records that
@@ -55,7 +55,7 @@ func (d grantArbiter) parent() Upstream {
 		d.at(m.ShunUntil)
 	}
 	choice := ChooseParent(&in)
-	d.noteUnfed()
+	d.noteNotReceiving()
 	timersRun := m.FaultSince != 0 || m.Better != ""
 	if choice.Fault != ParentFit || choice.Better != "" || !in.Streams || timersRun {
 		d.weighParent(&in, &choice)
@@ -68,7 +68,7 @@ func (d grantArbiter) parent() Upstream {
 // weighParent applies the timers: for a transient fault, for silence, and for a better parent that
 // must prove stable.
 func (d grantArbiter) weighParent(in *ParentInput, choice *ParentChoice) {
-	m, patience := &d.m.Cascade, d.parentPatience()
+	m, patience := &d.m.Cascade, d.parentTimeout()
 	since := func(t *Instant, is bool, limit time.Duration) bool {
 		switch {
 		case !is:
@@ -110,9 +110,9 @@ func (d grantArbiter) toPrimary(in *ParentInput) bool {
 	return ChooseParent(&now).Reason == ParentPrimary
 }
 
-// noteUnfed tracks how long this member could have received WAL but did not. A receiver that is
+// noteNotReceiving tracks how long this member could have received WAL but did not. A receiver that is
 // rejected on every connection counts as receiving none.
-func (d grantArbiter) noteUnfed() {
+func (d grantArbiter) noteNotReceiving() {
 	m, o, lead := &d.m.Cascade, &d.in.View.Obs, d.c.lead()
 	receives := o.Streaming && !d.streamsNothing()
 	canReceive := o.responds() && !o.Recovering && lead != nil && d.c.Reign.Promoted
@@ -125,9 +125,9 @@ func (d grantArbiter) noteUnfed() {
 	}
 }
 
-// unfedTooLong reports whether no parent has been able to supply this member with WAL, so its data
+// notReceivingTooLong reports whether no parent has been able to supply this member with WAL, so its data
 // must be checked.
-func (d grantArbiter) unfedTooLong() bool {
+func (d grantArbiter) notReceivingTooLong() bool {
 	m := &d.m.Cascade
 	return m.Unfed != 0 && d.reached(m.Unfed.Add(d.set.RejoinAfter))
 }

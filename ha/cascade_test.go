@@ -165,7 +165,7 @@ func TestCascadeStandbyConfirmsNothing(t *testing.T) {
 	}
 }
 
-func TestOrdersToCascadeStandbys(t *testing.T) {
+func TestRequestsToCascadeStandbys(t *testing.T) {
 	order := func(k ha.OrderKind, to ha.MemberID, force bool) ha.Order {
 		return ha.Order{Kind: k, To: to, Force: force}
 	}
@@ -200,7 +200,7 @@ func TestOrdersToCascadeStandbys(t *testing.T) {
 	}
 }
 
-func TestCascadeTagsThatMakeNoSense(t *testing.T) {
+func TestInvalidCascadeTags(t *testing.T) {
 	l := newLab(t)
 	tests := map[string]ha.Tags{
 		`Tags.Parent "m2": needs Tags.Cascade`: {Parent: "m2"}, `Tags.Parent "m1": is the member itself`: {Cascade: true, Parent: "m1"},

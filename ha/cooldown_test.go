@@ -55,8 +55,8 @@ func TestCoolDowns(t *testing.T) {
 	}
 }
 
-// TestRestartOfAStandbyHoldsNothingUp: what happens to standbys is in no log.
-func TestRestartOfAStandbyHoldsNothingUp(t *testing.T) {
+// TestStandbyRestartBlocksNothing: what happens to standbys is in no log.
+func TestStandbyRestartBlocksNothing(t *testing.T) {
 	in := election()
 	in.View.Cluster.Member("m3").Status.Running = false
 	in.View.Cluster.Member("m3").Status.Final = 0

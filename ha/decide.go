@@ -50,7 +50,7 @@ func Decide(in *Input) Decision {
 	}
 	d.mergeWarnings()
 	d.session()
-	d.look()
+	d.scheduleObservation()
 	if d.set.AskPrimary || d.in.Self.CanAskRefusal {
 		d.ask()
 	}
@@ -118,8 +118,8 @@ func (d *decider) again() { d.wake = min(d.wake, d.now+1) }
 // idle reports whether a lane can take an action.
 func (d *decider) idle(l Lane) bool { return d.m.Flights[l].ID == 0 }
 
-// flying reports whether an action of this kind is in progress.
-func (d *decider) flying(k ActionKind) bool {
+// inProgress reports whether an action of this kind is in progress.
+func (d *decider) inProgress(k ActionKind) bool {
 	f := &d.m.Flights[k.Lane()]
 	return f.ID != 0 && f.Kind == k
 }
@@ -188,9 +188,9 @@ func (d *decider) fresh() bool {
 	return d.in.View.ObsKnown && d.in.View.ObsBegan >= d.m.ObsAfter && d.idle(LaneEngine) && d.idle(LaneStop)
 }
 
-// looksAgain reports whether the observation is obsolete and no action on the server is in
+// observationObsolete reports whether the observation is obsolete and no action on the server is in
 // progress.
-func (d *decider) looksAgain() bool {
+func (d *decider) observationObsolete() bool {
 	return d.in.View.ObsKnown && d.in.View.ObsBegan < d.m.ObsAfter && d.idle(LaneEngine) && d.idle(LaneStop)
 }
 

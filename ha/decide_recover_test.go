@@ -10,10 +10,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryThatReadsItsLogAfterACrash says that it lets nobody in yet. It is given up
+// TestPrimaryInCrashRecovery says that it lets nobody in yet. It is given up
 // like one that is down, when somebody can take over: nobody gains by a stop that makes
 // it begin anew. One that is silent is given up in any case.
-func TestPrimaryThatReadsItsLogAfterACrash(t *testing.T) {
+func TestPrimaryInCrashRecovery(t *testing.T) {
 	for _, x := range []struct {
 		recovers, others bool
 		want             ha.State

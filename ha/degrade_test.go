@@ -125,9 +125,9 @@ func TestDegradeStepByStep(t *testing.T) {
 	}
 }
 
-// TestAsynchronousStretchIsRemembered: a rule that came after it does not make
+// TestAsynchronousPeriodIsRecorded: a rule that came after it does not make
 // an election safe.
-func TestAsynchronousStretchIsRemembered(t *testing.T) {
+func TestAsynchronousPeriodIsRecorded(t *testing.T) {
 	c := records(3, of("m1", at(0x5400)), rule("m1", 0), rule("m1", 1, "m2", "m3"))
 	e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2")
 	if e.Chosen != "m2" || e.Behind != 0x400 {
@@ -143,9 +143,9 @@ func TestAsynchronousStretchIsRemembered(t *testing.T) {
 	}
 }
 
-// TestLogOnAnotherTimelineIsBehind: what a former primary wrote after its heir
+// TestWALOnAnotherTimelineIsBehind: what a former primary wrote after its heir
 // was promoted is not the heir's log.
-func TestLogOnAnotherTimelineIsBehind(t *testing.T) {
+func TestWALOnAnotherTimelineIsBehind(t *testing.T) {
 	c := records(2, of("m1", at(0x5000)), of("m2", func(s *ha.MemberStatus) { s.Timeline, s.LSN = 3, 0x5000 }))
 	c.Reign.Start = 0x2000
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Behind != 0x3000 {

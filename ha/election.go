@@ -102,7 +102,7 @@ func (e elector) elect(me MemberID) *Election {
 	})
 	e.hold(out, able, me)
 	if out.Chosen != "" {
-		if out.Loss = JudgeLoss(e.lossInput(out.Chosen)); strayed(e.c, e.c.Member(out.Chosen)) {
+		if out.Loss = JudgeLoss(e.lossInput(out.Chosen)); onForeignTimeline(e.c, e.c.Member(out.Chosen)) {
 			out.Loss.Kind = LossUnknown // its WAL may have diverged, whatever its length
 		}
 		if s := &e.c.Member(out.Chosen).Status; s.Short != 0 && confirming(e.c.Rules) {
@@ -177,7 +177,7 @@ func (m *Member) position() position { return position{m.Status.Timeline, m.Stat
 func (e elector) top() position {
 	var top position
 	for i := range e.c.Members {
-		if m := &e.c.Members[i]; e.final(m) && m.position().compare(top) > 0 && !m.cascades(e.c) && !strayed(e.c, m) {
+		if m := &e.c.Members[i]; e.final(m) && m.position().compare(top) > 0 && !m.cascades(e.c) && !onForeignTimeline(e.c, m) {
 			top = m.position()
 		}
 	}
@@ -200,7 +200,7 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 		return ReasonReserved
 	case e.force:
 		return ReasonEligible
-	case strayed(e.c, m):
+	case onForeignTimeline(e.c, m):
 		return ReasonStrayed
 	case confirming(e.c.Rules) && m.position().compare(top) < 0:
 		return ReasonBehindSeen
@@ -215,14 +215,14 @@ func (e elector) judge(m *Member, behind Bytes, top position) Reason {
 	return ReasonEligible
 }
 
-// strayed reports whether a member is on a different timeline than an adopted primary and has not
+// onForeignTimeline reports whether a member is on a different timeline than an adopted primary and has not
 // followed it yet. Its WAL may be left over from a split under the previous HA tool, whatever its
 // timeline number and length. A later holder's unrecorded writes have a higher timeline than any
 // that the previous tool left.
 //
 // A member has also strayed if it followed the partner cluster's promotion while its manager was
 // not running. It is then on a timeline that this cluster cannot have created.
-func strayed(c *Cluster, m *Member) bool {
+func onForeignTimeline(c *Cluster, m *Member) bool {
 	r, at := &c.Reign, m.Status.Timeline
 	if r.Void != 0 && at == r.Void {
 		return true // it has followed a short promotion

@@ -265,8 +265,8 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// TestLossIsTold: the record of an election says what promoting costs.
-func TestLossIsTold(t *testing.T) {
+// TestLossIsReported: the record of an election says what promoting costs.
+func TestLossIsReported(t *testing.T) {
 	c := records(3, of("m2", at(0x4000)), of("m3", at(0x4000)))
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Chosen != "m2" || e.Behind != 0x1000 {
 		t.Errorf("asynchronous: %s behind, %s", e.Behind, wordOf(e))
@@ -291,8 +291,8 @@ func TestLossIsTold(t *testing.T) {
 	}
 }
 
-// TestOwnPolicy: a policy orders who may be promoted; it lets nobody in.
-func TestOwnPolicy(t *testing.T) {
+// TestCustomPolicy: a policy orders who may be promoted; it lets nobody in.
+func TestCustomPolicy(t *testing.T) {
 	last := func(a, b ha.Candidate) int { return -strings.Compare(string(a.Member), string(b.Member)) }
 	c := records(4, of("m4", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true }))
 	if e := ha.Elect(c, ha.Settings{}, last, time.Minute, ha.Request{}, "m3"); e.Chosen != "m3" {
@@ -503,9 +503,9 @@ func TestTimelinesAreNumberedOnce(t *testing.T) {
 	}
 }
 
-// TestRecordsThatWentBack: only a record that is older than it was tells of a backup; one that
+// TestRestoredRecords: only a record that is older than it was tells of a backup; one that
 // is gone, or news that was overtaken, does not.
-func TestRecordsThatWentBack(t *testing.T) {
+func TestRestoredRecords(t *testing.T) {
 	known := &ha.Cluster{Revision: 20, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 18, SessionRev: 5}}}
 	for name, c := range map[string]struct {
 		records ha.Cluster

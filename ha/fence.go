@@ -146,9 +146,9 @@ func fenceDebt(c *Cluster, me MemberID) (FenceLevel, []MemberID) {
 	return level, debt
 }
 
-// fenceHope returns the level that this member could reach in the next term. If that is below the
+// reachableFenceLevel returns the level that this member could reach in the next term. If that is below the
 // required level, it does not take the grant.
-func (d grantArbiter) fenceHope() FenceLevel {
+func (d grantArbiter) reachableFenceLevel() FenceLevel {
 	level, debt := fenceDebt(d.c, d.in.Self.Name)
 	if len(debt) > 0 {
 		level = max(level, d.in.Self.Fence)

@@ -27,7 +27,7 @@ func (d sourceArbiter) trigger() Trigger {
 			return TriggerShadow
 		case d.foreign():
 			return TriggerForeign
-		case d.mayWrite(), d.blindTooLong():
+		case d.mayWrite(), d.unobservedTooLong():
 			return TriggerWritable
 		case d.in.View.Closing:
 			return TriggerClosing
@@ -56,7 +56,7 @@ func (d sourceArbiter) trigger() Trigger {
 			return TriggerMain
 		case d.in.View.Closing:
 			return TriggerClosing
-		case !d.flying(ActAcquire) && !d.mainDue():
+		case !d.inProgress(ActAcquire) && !d.mainDue():
 			return TriggerGrantElsewhere
 		}
 		return TriggerSteady
@@ -85,7 +85,7 @@ func (d sourceArbiter) besideMain() Trigger {
 		return TriggerClosing
 	case d.mainDue():
 		return TriggerGrantFree
-	case d.unusedDatabase(), d.fresh() && (o.Data == DataNone || o.Data == DataBroken), !d.handsOff() && d.cannotFollowMain(), d.fresh() && d.reinitDue():
+	case d.unusedDatabase(), d.fresh() && (o.Data == DataNone || o.Data == DataBroken), !d.mustNotStartServer() && d.cannotFollowMain(), d.fresh() && d.reinitDue():
 		return TriggerDiverged
 	}
 	return TriggerSteady
@@ -154,7 +154,7 @@ func (d sourceArbiter) cannotFollowMain() bool {
 
 // learn tracks since when there has been no main standby and this member could take the role.
 func (d sourceArbiter) learn() {
-	d.noteBlind()
+	d.noteUnobserved()
 	s, next := &d.m.Source, d.c.Reign.Term+1
 	switch d.m.State {
 	case StateStandby, StateElecting, StateRebuilding:
@@ -207,7 +207,7 @@ func mainOrder(c *Cluster) []MemberID {
 		s, t := &a.Status, &b.Status
 		return cmp.Or(
 			-cmpBool(a.Name == to, b.Name == to),
-			-cmpBool(a.whole(), b.whole()),
+			-cmpBool(a.hasCompleteData(), b.hasCompleteData()),
 			cmpBool(r.Lost && a.Name == r.Holder, r.Lost && b.Name == r.Holder),
 			-cmpBool(a.couldLead(c), b.couldLead(c)),
 			-a.position().compare(b.position()),
@@ -222,15 +222,15 @@ func mainOrder(c *Cluster) []MemberID {
 	return names
 }
 
-// whole reports whether a member has a complete database that is not being rebuilt.
-func (m *Member) whole() bool {
+// hasCompleteData reports whether a member has a complete database that is not being rebuilt.
+func (m *Member) hasCompleteData() bool {
 	return m.Status.Data == DataPresent && m.Status.State != StateRebuilding
 }
 
 // nextMain returns a member with a complete database that could replace the main standby.
 func (d sourceArbiter) nextMain() MemberID {
 	for _, name := range mainOrder(d.c) {
-		if m := d.c.Member(name); name != d.in.Self.Name && m.whole() && m.Status.Running {
+		if m := d.c.Member(name); name != d.in.Self.Name && m.hasCompleteData() && m.Status.Running {
 			return name
 		}
 	}

@@ -64,7 +64,7 @@ func (d sourceArbiter) dutyMain() {
 // or respond. A member that has just taken over waits for a while first, because the other server
 // may be no better and the role would keep alternating.
 func (d sourceArbiter) mainLost() bool {
-	if !d.fresh() || d.handsOff() || !d.lasts(d.m.Since, d.set.RejoinAfter) {
+	if !d.fresh() || d.mustNotStartServer() || !d.lasts(d.m.Since, d.set.RejoinAfter) {
 		return false
 	}
 	return d.lasts(d.m.DownSince, d.restartLimit()) || d.lasts(d.m.SilentSince, d.set.HangLimit)
@@ -77,7 +77,7 @@ func (d sourceArbiter) giveMain(to MemberID, lost bool) {
 		return
 	}
 	r := d.c.Reign
-	r.Released, r.To, r.Lost = true, d.heirNamed(to), lost
+	r.Released, r.To, r.Lost = true, d.namedSuccessor(to), lost
 	d.commit(ActRelease, d.returnTxn(r))
 }
 
@@ -102,12 +102,12 @@ func (d sourceArbiter) feedMain() {
 		if best.Address != "" {
 			d.order(Action{Kind: ActRejoin, Upstream: d.sourceServer(best.Address), Term: m.Term, Limit: longLimit})
 		}
-	case d.handsOff() && !o.Running:
+	case d.mustNotStartServer() && !o.Running:
 	case !o.Running:
 		d.order(Action{Kind: ActStart, Mode: StartStandby, Upstream: up, Limit: d.set.PromoteLimit})
 	case !o.Answers:
 	case o.Untaken:
-		d.takeInMain(up)
+		d.takeOverMain(up)
 	case up.Address != "" && (o.Address != up.Address || o.Upstream != ""):
 		d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.StoreLimit * 5})
 	case up.Address == "" && o.Upstream != "", d.c.Following.held() && o.Address != "":
@@ -229,7 +229,7 @@ func (d sourceArbiter) considerPromote(q *Request, progress requestProgress, nex
 	}
 	switch {
 	case why == "" && o.Untaken:
-		d.takeInNow()
+		d.takeOverNow()
 		return
 	case why == "" && (d.allHave(o.LSN) || d.now >= standbysDue):
 		d.promoteCluster(q)
@@ -423,7 +423,7 @@ func (d grantArbiter) prepareFollow(q *Request, progress requestProgress) {
 	case s.Best.Writable:
 		d.refuseForWrites(fmt.Sprintf("%s at %s accepts writes already, so any WAL of this cluster that it lacks would be lost; use force to accept that", q.Source.Cluster, s.Best.Address))
 		return
-	case s.Far.LSN.Behind(o.LSN) > handLag:
+	case s.Far.LSN.Behind(o.LSN) > maxHandOverLag:
 		why = fmt.Sprintf("%s is %s behind", q.Source.Cluster, s.Far.LSN.Behind(o.LSN))
 	}
 	if why != "" {

@@ -53,8 +53,8 @@ func (p *Plan) planFollow(c *Cluster) {
 	case c.GrantRev == 0 && !o.Force:
 		p.Refused = "there is no primary to stop"
 	case c.GrantRev == 0:
-		p.Steps = []string{nobodyElected, "the member with the most WAL becomes main standby and streams from " + name}
-		p.Risk = "WAL of this cluster that " + name + " lacks is lost" + mayWriteOn(c)
+		p.Steps = []string{noElections, "the member with the most WAL becomes main standby and streams from " + name}
+		p.Risk = "WAL of this cluster that " + name + " lacks is lost" + mayStillWrite(c)
 	default:
 		p.Steps = []string{
 			fmt.Sprintf("%s checks the servers of %s: they must hold this database, and almost all of its WAL", lead, name),
@@ -74,11 +74,11 @@ func (p *Plan) planFollow(c *Cluster) {
 	}
 }
 
-const nobodyElected = "no more elections are held; a server that accepts writes is stopped as soon as its manager is running"
+const noElections = "no more elections are held; a server that accepts writes is stopped as soon as its manager is running"
 
-// mayWriteOn returns a warning if the last primary may accept writes although the grant is free. In
+// mayStillWrite returns a warning if the last primary may accept writes although the grant is free. In
 // quorum mode, or with pledges, it does so until its manager learns of the change.
-func mayWriteOn(c *Cluster) string {
+func mayStillWrite(c *Cluster) string {
 	if !needsPromises(c) && (c.Reign.FailSafe == nil || c.Reign.Released) {
 		return ""
 	}
@@ -92,11 +92,11 @@ func (p *Plan) planHold(c *Cluster) {
 		p.Refused = "this cluster already follows no other cluster and accepts no writes"
 	case c.FollowingRev != 0:
 		p.Steps = []string{"the main standby detaches from " + c.Following.Cluster + "; no server accepts writes"}
-	case c.GrantRev == 0 && mayWriteOn(c) != "" && !p.Order.Force:
-		p.Refused = "there is no primary to stop" + mayWriteOn(c)
+	case c.GrantRev == 0 && mayStillWrite(c) != "" && !p.Order.Force:
+		p.Refused = "there is no primary to stop" + mayStillWrite(c)
 	case c.GrantRev == 0:
-		p.Steps = []string{nobodyElected}
-		p.Risk = strings.TrimPrefix(mayWriteOn(c), "; ")
+		p.Steps = []string{noElections}
+		p.Risk = strings.TrimPrefix(mayStillWrite(c), "; ")
 	default:
 		p.Steps = []string{
 			fmt.Sprintf("%s writes a checkpoint while writes continue", lead),

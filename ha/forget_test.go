@@ -19,9 +19,9 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// TestDataAreGoneAndTheStoreRemembers: everybody's second run. The reason stands
+// TestDataIsLostButRecordsRemain: everybody's second run. The reason stands
 // where people look, the cluster can be forgotten, and a new one begins.
-func TestDataAreGoneAndTheStoreRemembers(t *testing.T) {
+func TestDataIsLostButRecordsRemain(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.write(l.healthy(3), "a")
 		old := l.status().SystemID
@@ -103,9 +103,9 @@ func keysOf(t *testing.T, store dcs.Store) []string {
 	return keys
 }
 
-// TestForgetTakesAllOfAClusterAndNothingElse: also records that cannot be read, of
+// TestForgetDeletesExactlyOneCluster: also records that cannot be read, of
 // parts that this release does not know, and more than one transaction can hold.
-func TestForgetTakesAllOfAClusterAndNothingElse(t *testing.T) {
+func TestForgetDeletesExactlyOneCluster(t *testing.T) {
 	store := memory.New()
 	neighbours := map[string]string{"orders-2/state/identity": `{"systemId":"2"}`, "order/state/config": "{}", "orders2/history/001": "{}", "orders": "x", "zzz/x": ""}
 	fill(t, store, neighbours)
@@ -154,8 +154,8 @@ func TestForgetTakesAllOfAClusterAndNothingElse(t *testing.T) {
 	}
 }
 
-// TestForgetLeavesWhoLives: whatever is bound to a lease is somebody's life.
-func TestForgetLeavesWhoLives(t *testing.T) {
+// TestForgetRefusesRunningMembers: whatever is bound to a lease is somebody's life.
+func TestForgetRefusesRunningMembers(t *testing.T) {
 	for _, key := range []string{"orders/state/sessions/m1", "orders/state/grant", "orders/locks/later"} {
 		store := memory.New()
 		fill(t, store, map[string]string{"orders/state/identity": `{"systemId":"1"}`})
@@ -195,8 +195,8 @@ func (m *meddler) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error)
 	return m.Store.Commit(ctx, txn)
 }
 
-// TestForgetMeetsANodeThatStarts: known or not, it loses nothing of its own.
-func TestForgetMeetsANodeThatStarts(t *testing.T) {
+// TestForgetRacesWithAStartingNode: known or not, it loses nothing of its own.
+func TestForgetRacesWithAStartingNode(t *testing.T) {
 	for _, c := range []struct {
 		when   int
 		member string
@@ -245,9 +245,9 @@ func TestForgetMeetsANodeThatStarts(t *testing.T) {
 	}
 }
 
-// TestDataOutliveTheirRecords: a cluster that was forgotten goes on with the data of
+// TestDataOutlivesItsRecords: a cluster that was forgotten goes on with the data of
 // the member that is started first and alone, and the others join it.
-func TestDataOutliveTheirRecords(t *testing.T) {
+func TestDataOutlivesItsRecords(t *testing.T) {
 	inLab(t, func(l *lab) {
 		last := l.healthy(3)
 		l.write(last, "a")

@@ -53,7 +53,7 @@ func (d *decider) absorb(o *Outcome) {
 
 func (d *decider) absorbRenew(o *Outcome) {
 	switch {
-	case o.Kind == ActLease && d.m.Lease != 0 && (d.m.GrantRev != 0 || d.flying(ActAcquire)):
+	case o.Kind == ActLease && d.m.Lease != 0 && (d.m.GrantRev != 0 || d.inProgress(ActAcquire)):
 		// This lease was requested for changed settings but arrived too late: the grant is, or may
 		// be, bound to the current lease. The new one expires unused.
 	case o.Kind == ActLease && o.Result == ResultDone:
@@ -274,7 +274,7 @@ func (d *decider) learnSession() {
 		return
 	}
 	me := d.c.Member(d.in.Self.Name)
-	if me != nil && me.StatusRev > d.m.PublishedRev && d.m.PublishedRev != 0 && !d.flying(ActPublish) {
+	if me != nil && me.StatusRev > d.m.PublishedRev && d.m.PublishedRev != 0 && !d.inProgress(ActPublish) {
 		// An older, unanswered status write reached the store after a newer one. Other members act
 		// on what is stored.
 		d.m.Published, d.m.PublishedRev = me.Status, me.StatusRev

@@ -23,13 +23,13 @@ func (d *decider) discardObservation() {
 	d.observeNow()
 }
 
-// look schedules the next observation. One process may run thousands of idle nodes, whose main cost
+// scheduleObservation schedules the next observation. One process may run thousands of idle nodes, whose main cost
 // is waking up, so an observation is moved slightly to coincide with a lease renewal.
-func (d *decider) look() {
+func (d *decider) scheduleObservation() {
 	if d.m.State == StateStopped || !d.idle(LaneObserve) {
 		return
 	}
-	every := d.lookEvery()
+	every := d.observationInterval()
 	due := min(d.m.ObserveAt, d.in.View.ObsBegan.Add(every))
 	if d.in.View.ObsKnown && d.m.ObserveAt == 0 {
 		due = d.in.View.ObsBegan.Add(every)
@@ -49,9 +49,9 @@ func (d *decider) look() {
 	d.order(Action{Kind: ActObserve, Limit: d.set.StoreLimit})
 }
 
-// lookEvery returns the observation interval: one heartbeat, or less while a change must be
+// observationInterval returns the observation interval: one heartbeat, or less while a change must be
 // detected sooner.
-func (d *decider) lookEvery() time.Duration {
+func (d *decider) observationInterval() time.Duration {
 	const soon, usual = 20 * time.Millisecond, 200 * time.Millisecond
 	m, r, every := &d.m, &d.c.Reign, d.observeInterval(d.set.Heartbeat)
 	if w, ok := d.watchful(); ok {

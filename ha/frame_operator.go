@@ -217,5 +217,5 @@ func (d *decider) makeDue() {
 
 // endScheduled answers a scheduled switchover that will not become a request.
 func (d *decider) endScheduled(code AnswerCode, why string) {
-	d.endOrder(dcs.Cond{Key: d.keys().scheduled(), Modified: d.c.ScheduledRev}, d.verdict(d.c.Scheduled.ID, code, why))
+	d.finishRequest(dcs.Cond{Key: d.keys().scheduled(), Modified: d.c.ScheduledRev}, d.verdict(d.c.Scheduled.ID, code, why))
 }

@@ -39,7 +39,7 @@ func (d *decider) forcesReinit(q *MemberOrder) bool {
 
 // replacesForeign reports whether such a request is being carried out.
 func (d *decider) replacesForeign() bool {
-	return d.withdraws() && d.forcesReinit(&d.c.Member(d.in.Self.Name).Order)
+	return d.discardsData() && d.forcesReinit(&d.c.Member(d.in.Self.Name).Order)
 }
 
 // absorbRejoin records what a finished rejoin means for a reinit.

@@ -13,7 +13,7 @@ func (d *decider) status() MemberStatus {
 	s := d.in.Self
 	st := MemberStatus{
 		Instance: s.Instance, Address: s.Address, Tags: s.Tags, State: d.m.State, Problem: d.m.Problem,
-		Guarded: d.m.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writesFor(), SignLasts: d.tellsSigns(),
+		Guarded: d.m.armed(), HasGuard: s.HasWatchdog, Health: d.in.View.Health, Peer: s.Peer, WritesFor: d.writesFor(), SignLasts: d.publishedSignLifetime(),
 		Warnings: d.m.Warnings.Active,
 	}
 	st.QualifiedNames = s.CanQualify && d.m.State != StateShadow
@@ -36,7 +36,7 @@ func (d *decider) addServerStatus(st *MemberStatus) {
 	}
 	st.Role, st.Data, st.Running, st.Writable = o.Role, o.Data, o.Running, o.Writable
 	st.Streaming, st.Upstream, st.SystemID = o.Streaming, o.Upstream, o.SystemID
-	st.PendingRestart, st.Reinit, st.Restarting = o.PendingRestart, d.withdraws(), d.restarting()
+	st.PendingRestart, st.Reinit, st.Restarting = o.PendingRestart, d.discardsData(), d.restarting()
 	st.Capacity, st.Configured = o.Capacity, o.Configured
 	st.LogicalSlots, st.Admits, st.ForeignTimeline = o.LogicalSlots, o.Admits, o.ForeignTimeline
 	st.Timeline, st.LSN, st.Applied, st.Unfit = o.Timeline, o.LSN, o.Applied, o.Unfit
@@ -103,7 +103,7 @@ func (d grantArbiter) positionIsFinal() bool {
 	if !observedSinceVacancy || o.Writable || !endOfWALKnown {
 		return false
 	}
-	return d.turnedAway() && !d.myself().abstains(d.c) && d.knowsWhatItConfirmed()
+	return d.isDetached() && !d.myself().abstains(d.c) && d.knowsWhatItConfirmed()
 }
 
 // status adds the state of replication and, for the main standby, of the other cluster. Members of

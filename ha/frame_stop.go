@@ -24,7 +24,7 @@ func (d *decider) absorbStop(o *Outcome) {
 		d.m.noteStopped()
 		return
 	}
-	if d.m.StopMode == StopKill || d.ending() { // all modes have been tried, or only one is allowed
+	if d.m.StopMode == StopKill || d.stoppingForRestart() { // all modes have been tried, or only one is allowed
 		d.m.StopAt = d.now.Add(d.set.Heartbeat / 10)
 	}
 	d.m.StopMode = min(d.m.StopMode+1, StopKill)

@@ -99,14 +99,14 @@ func (d *decider) sessionCond() dcs.Cond {
 
 // answer answers the current request.
 func (d *decider) answer(code AnswerCode, why string) {
-	d.endOrder(dcs.Cond{Key: d.keys().request(), Modified: d.c.RequestRev}, d.verdict(d.c.Request.ID, code, why))
+	d.finishRequest(dcs.Cond{Key: d.keys().request(), Modified: d.c.RequestRev}, d.verdict(d.c.Request.ID, code, why))
 }
 
 // refuseForWrites rejects the current request because the other cluster accepts writes.
 func (d *decider) refuseForWrites(why string) {
 	a := d.verdict(d.c.Request.ID, AnswerRefused, why)
 	a.OtherWrites = true
-	d.endOrder(dcs.Cond{Key: d.keys().request(), Modified: d.c.RequestRev}, a)
+	d.finishRequest(dcs.Cond{Key: d.keys().request(), Modified: d.c.RequestRev}, a)
 }
 
 // verdict builds the answer to a request in the current term.
@@ -114,8 +114,8 @@ func (d *decider) verdict(id string, code AnswerCode, why string) Answer {
 	return Answer{ID: id, Code: code, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder}
 }
 
-// endOrder deletes a request from the store and records its answer.
-func (d *decider) endOrder(order dcs.Cond, a Answer) {
+// finishRequest deletes a request from the store and records its answer.
+func (d *decider) finishRequest(order dcs.Cond, a Answer) {
 	if d.storeReady() {
 		txn := dcs.Txn{}
 		d.c.end(d.keys(), &txn, order, a)
@@ -132,13 +132,13 @@ func (d *decider) notStreaming() bool {
 	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter))
 }
 
-// turnedAway reports whether this member can receive no more WAL from the old holder, even after a
+// isDetached reports whether this member can receive no more WAL from the old holder, even after a
 // restart of its server. Only a quorum reign needs this; otherwise the old holder's server is known
 // to be stopped. Having no upstream is not enough: an unanswered follow action may still take
 // effect, unless a later detach has succeeded.
-func (d *decider) turnedAway() bool {
+func (d *decider) isDetached() bool {
 	o := &d.in.View.Obs
-	if d.leftInACircle() || d.feedsItself() {
+	if d.leftInCycle() || d.feedsItself() {
 		return false
 	}
 	if !needsPromises(d.c) || d.c.Reign.Holder == d.in.Self.Name {
@@ -148,9 +148,9 @@ func (d *decider) turnedAway() bool {
 	return d.m.Detached && o.Running && o.Role == RoleStandby && hasNoUpstream
 }
 
-// leftInACircle reports whether an earlier run of this node took the grant and exited before the
+// leftInCycle reports whether an earlier run of this node took the grant and exited before the
 // promotion, and the server is still streaming, possibly from a member that now follows it (C2).
-func (d *decider) leftInACircle() bool {
+func (d *decider) leftInCycle() bool {
 	r, o := &d.c.Reign, &d.in.View.Obs
 	abandonedTerm := r.Holder == d.in.Self.Name && r.Instance != d.in.Self.Instance && !r.Promoted && !r.Main
 	return abandonedTerm && o.Streaming && o.Upstream != "" && d.m.Fails < 3

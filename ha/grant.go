@@ -188,7 +188,7 @@ func (d grantArbiter) inStandby() Trigger {
 		return TriggerClosing
 	case d.fresh() && (o.Data == DataNone || o.Data == DataBroken):
 		return TriggerDiverged
-	case !d.handsOff() && d.leader() != nil && d.diverged(), d.fresh() && d.reinitDue():
+	case !d.mustNotStartServer() && d.leader() != nil && d.diverged(), d.fresh() && d.reinitDue():
 		return TriggerDiverged
 	case d.electionOpen():
 		return TriggerGrantFree
@@ -213,7 +213,7 @@ func (d grantArbiter) diverged() bool {
 	case d.c.partners(o.Timeline):
 		return true // it continued on the partner cluster's timeline
 	case d.cascades():
-		return d.unfedTooLong()
+		return d.notReceivingTooLong()
 	case o.Running && o.Answers && d.m.DrySince != 0:
 		return d.reached(d.notStreamingSince().Add(d.set.RejoinAfter))
 	}
@@ -245,7 +245,7 @@ func (d grantArbiter) inElecting() Trigger {
 		return TriggerWritable
 	case d.in.View.Closing:
 		return TriggerClosing
-	case d.flying(ActAcquire):
+	case d.inProgress(ActAcquire):
 	case needsPromises(d.c) && (d.m.FreeSince == 0 || d.electionFailed()), !needsPromises(d.c) && d.c.GrantRev != 0, d.pausedOut(), d.staysOut():
 		return TriggerGrantElsewhere
 	}
@@ -270,7 +270,7 @@ func (d grantArbiter) inPromoting() Trigger {
 		return TriggerForeign
 	case d.in.View.Closing:
 		return TriggerClosing
-	case d.m.PromoFail && !d.mustDetach(), d.now >= limit, d.m.NeedsRejoin, d.vetoed() && !d.m.Resumed && !d.m.Promoted && !d.flying(ActPromote):
+	case d.m.PromoFail && !d.mustDetach(), d.now >= limit, d.m.NeedsRejoin, d.vetoed() && !d.m.Resumed && !d.m.Promoted && !d.inProgress(ActPromote):
 		return TriggerPromotionFailed
 	case d.rival() && !d.c.Paused():
 		return TriggerSuperseded
@@ -296,7 +296,7 @@ func (d grantArbiter) inPrimary() Trigger {
 		return TriggerUnfit
 	case d.rival() && !d.c.Paused():
 		return TriggerSuperseded
-	case d.readyToHand():
+	case d.readyToHandOver():
 		return TriggerHandOver
 	}
 	return TriggerSteady
@@ -314,7 +314,7 @@ func (d grantArbiter) serverLost() bool {
 	if d.m.NeedsRejoin {
 		return true
 	}
-	if d.ending() {
+	if d.stoppingForRestart() {
 		return false // the request's own timeout applies
 	}
 	if d.lasts(d.m.SilentSince, d.set.HangLimit) {
@@ -339,8 +339,8 @@ func (d *decider) restartLimit() time.Duration {
 	return max(d.set.RestartLimit, 0) // AtOnce means no wait
 }
 
-// readyToHand reports whether all preparation for the stop in a switchover is complete.
-func (d grantArbiter) readyToHand() bool {
+// readyToHandOver reports whether all preparation for the stop in a switchover is complete.
+func (d grantArbiter) readyToHandOver() bool {
 	if d.m.HandID == "" || d.m.HandID != d.c.Request.ID || d.m.requestIsVetoed() || d.c.RequestRev == 0 {
 		return false
 	}
@@ -361,7 +361,7 @@ func (d grantArbiter) inDemoting() Trigger {
 
 // keepsGrant reports whether this node may still hold the grant, and so must release it.
 func (d grantArbiter) keepsGrant() bool {
-	if d.flying(ActAcquire) {
+	if d.inProgress(ActAcquire) {
 		return true
 	}
 	return d.holding() || d.grantMine()

@@ -45,11 +45,11 @@ func (d *decider) syncConfigured() bool {
 // followsOtherwise reports whether a standby has to be told its upstream again, because its
 // name is to change, or because quorum mode or a shorter SuspectAfter came after it connected.
 func followsOtherwise(o *Observation, up Upstream) bool {
-	return o.Qualified != up.Qualified || (up.Patience != 0 && tooPatient(o, up.Patience))
+	return o.Qualified != up.Qualified || (up.Patience != 0 && receiverTimeoutTooLong(o, up.Patience))
 }
 
-// tooPatient reports whether a standby tolerates a longer silence than it should.
-func tooPatient(o *Observation, want time.Duration) bool {
+// receiverTimeoutTooLong reports whether a standby tolerates a longer silence than it should.
+func receiverTimeoutTooLong(o *Observation, want time.Duration) bool {
 	const shortest = 100 * time.Millisecond // that engines set
 	return o.Patience > max(want, shortest)
 }

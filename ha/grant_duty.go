@@ -7,9 +7,9 @@ import "time"
 
 // The duties of each state. Each can be called at any time, and starts the next missing step.
 
-// handLag is the maximum lag of a switchover target when the old primary is stopped. The remaining
+// maxHandOverLag is the maximum lag of a switchover target when the old primary is stopped. The remaining
 // WAL is sent during the shutdown.
-const handLag = 1 * MiB
+const maxHandOverLag = 1 * MiB
 
 // engineReady reports whether an engine action may start now, based on a current observation.
 func (d *decider) engineReady() bool { return d.fresh() && d.reached(d.m.EngineAt) }
@@ -41,7 +41,7 @@ func (d grantArbiter) dutyStarting() {
 	d.watchPartner()
 	writableWithoutGrant := o.Writable && d.c.GrantRev == 0 && id.SystemID != ""
 	switch {
-	case d.ownFormerGrant(), writableWithoutGrant && !d.pausedOut() && !d.knowsMore():
+	case d.ownFormerGrant(), writableWithoutGrant && !d.pausedOut() && !d.dataNewerThanRecords():
 		d.acquire("manager restarted", 0)
 	case d.in.Self.Source != nil && id.SystemID == "":
 		d.createStandbyCluster()
@@ -77,7 +77,7 @@ func (d grantArbiter) dutyStandby() {
 		d.again() // the data was replaced while a primary exists; the next decision handles it
 		return
 	}
-	if d.considerJob(); d.ending() {
+	if d.considerJob(); d.stoppingForRestart() {
 		return
 	}
 	if d.in.View.Closing || o.Data != DataPresent || d.m.SessionRev == 0 || !d.engineReady() {
@@ -109,8 +109,8 @@ func (d grantArbiter) dutyStandby() {
 	stoppedAsPrimary := !o.Running && o.Role == RolePrimary
 	switch {
 	case o.Untaken:
-		d.takeIn(up, lead)
-	case d.handsOff() && (!o.Running || detachedByHand):
+		d.takeOverStandby(up, lead)
+	case d.mustNotStartServer() && (!o.Running || detachedByHand):
 		return // stopped or detached by hand, not by this node for an election that a pause interrupted
 	case !o.Running && d.c.TakeOverRev != 0 && d.c.Reign.Term == 0:
 		return // stopped by this node, which has requested the first term; the result determines its role
@@ -134,7 +134,7 @@ func (d grantArbiter) choosing() bool {
 	r := &d.c.Reign
 	told := d.c.Revision >= d.m.GaveRev
 	end := d.m.Since.Add(d.elector().reserveFor())
-	gave := d.m.GaveRev != 0 || d.flying(ActRelease) // the watch can show the release before its answer arrives
+	gave := d.m.GaveRev != 0 || d.inProgress(ActRelease) // the watch can show the release before its answer arrives
 	if !gave || d.now >= end {
 		return false
 	}
@@ -145,10 +145,10 @@ func (d grantArbiter) choosing() bool {
 	return !d.reached(end)
 }
 
-// handsOff reports whether a pause or a downtime forbids starting a stopped server. The exceptions
+// mustNotStartServer reports whether a pause or a downtime forbids starting a stopped server. The exceptions
 // are a server that this node stopped itself for a request during the pause, and one that an
 // earlier run stopped at shutdown.
-func (d *decider) handsOff() bool {
+func (d *decider) mustNotStartServer() bool {
 	suspended := (d.c.Paused() && !d.m.Returns) || d.inDowntime()
 	return suspended && d.m.EndLSN == 0 && d.m.Job.Step == JobSeen
 }
@@ -161,7 +161,7 @@ func (d grantArbiter) dutyPrimary() {
 	if d.c.RequestRev != 0 && d.c.Request.Kind == RequestFailover {
 		d.considerRequest() // even if the server is down, which may be the reason for the request
 	}
-	if d.considerJob(); d.ending() {
+	if d.considerJob(); d.stoppingForRestart() {
 		return
 	}
 	if !d.fresh() {
@@ -198,7 +198,7 @@ func (d grantArbiter) dutyPrimary() {
 // restartInPlace restarts a primary's server with a recorded synchronous set. In a quorum reign, a
 // server without one would acknowledge writes alone and could not be outvoted.
 func (d grantArbiter) restartInPlace() {
-	sync := d.syncInForce()
+	sync := d.syncActive()
 	if sync.K == 0 && d.c.Reign.Quorum {
 		sync = wantedSync(d.c, d.in.Self.Name, max(d.set.Durability.K, 1))
 		if wide := widened(d.c.Rules, d.in.Self.Name, sync, ""); wide != nil {
@@ -234,14 +234,14 @@ func (d grantArbiter) dutyRebuilding() {
 	if d.follows() {
 		promoted = d.mayRejoinFrom(lead)
 	}
-	if d.flying(ActRejoin) {
+	if d.inProgress(ActRejoin) {
 		if lead != nil && lead.Name != d.m.RejoinFrom && d.idle(LaneStop) && d.now >= d.m.EngineAt {
 			d.m.EngineAt = d.now.Add(d.set.Heartbeat)
 			d.order(Action{Kind: ActStop, Stop: StopImmediate, Limit: d.set.StopLimit})
 		}
 		return
 	}
-	allowed := promoted && !d.handsOff() && d.m.SessionRev != 0
+	allowed := promoted && !d.mustNotStartServer() && d.m.SessionRev != 0
 	if !allowed || !d.engineReady() || !d.mayAttach() {
 		return
 	}

@@ -147,7 +147,7 @@ func (d *decider) successors() *FailSafe {
 // listChanges reports whether the stored list needs an update. The list is frozen while this
 // primary depends on pledges.
 func (d *decider) listChanges() bool {
-	return (d.set.FailSafe || d.c.Reign.FailSafe != nil) && !d.livesOnPledges() && !d.successors().equal(d.c.Reign.FailSafe)
+	return (d.set.FailSafe || d.c.Reign.FailSafe != nil) && !d.runsOnPledges() && !d.successors().equal(d.c.Reign.FailSafe)
 }
 
 func (f *FailSafe) equal(o *FailSafe) bool {
@@ -189,8 +189,8 @@ func (d *decider) myReign() bool {
 	return r.Term == d.m.Term && r.Holder == d.in.Self.Name && r.Instance == d.in.Self.Instance && !r.Released
 }
 
-// mayLiveOnPledges reports whether the records allow this primary to run without its lease.
-func (d *decider) mayLiveOnPledges() bool {
+// mayRunOnPledges reports whether the records allow this primary to run without its lease.
+func (d *decider) mayRunOnPledges() bool {
 	m := &d.m.Pledge
 	ending := m.AskedNone && m.AskedOn == d.c.ReignRev // a write that ends fail-safe mode may still take effect
 	leasePrimary := d.m.State == StatePrimary && !d.m.Quorum
@@ -244,7 +244,7 @@ func (d *decider) learnPledges() {
 	if d.m.State != StatePrimary || d.m.Quorum {
 		return
 	}
-	if d.now >= d.renewalLate() && d.mayLiveOnPledges() {
+	if d.now >= d.renewalLate() && d.mayRunOnPledges() {
 		span := d.pledgeSpan()
 		ends := d.now.Add(span)
 		d.needed(func(s Successor) bool {
@@ -288,16 +288,16 @@ func (m *Machine) rightEnds() Instant {
 	return max(m.leaseEnds(), m.Pledge.Ends)
 }
 
-// livesOnPledges reports whether this primary, or its watchdog, depends on pledges instead of the
+// runsOnPledges reports whether this primary, or its watchdog, depends on pledges instead of the
 // lease.
-func (d *decider) livesOnPledges() bool {
+func (d *decider) runsOnPledges() bool {
 	return d.m.State == StatePrimary && (d.m.Pledge.Unleased || d.m.Pledge.Ends > d.m.leaseEnds())
 }
 
 // askPledges requests pledges repeatedly while the renewal of the lease is overdue.
 func (d *decider) askPledges() {
 	m := &d.m.Pledge
-	if !d.mayLiveOnPledges() || d.in.View.Closing || !d.idle(LaneAsk) {
+	if !d.mayRunOnPledges() || d.in.View.Closing || !d.idle(LaneAsk) {
 		return
 	}
 	if !d.reached(max(m.AskAt, d.renewalLate())) {
@@ -319,9 +319,9 @@ func (d *decider) askPledges() {
 	}
 }
 
-// goesByPledges reports whether a primary has outlived its lease, or another member sees that it
+// reliesOnPledges reports whether a primary has outlived its lease, or another member sees that it
 // has.
-func goesByPledges(now Instant, m *Machine, v *View) bool {
+func reliesOnPledges(now Instant, m *Machine, v *View) bool {
 	if m.State == StatePrimary {
 		return m.Pledge.Unleased || (now >= m.leaseEnds().Add(-m.LeaseMargin) && now < m.Pledge.Ends)
 	}
@@ -363,14 +363,14 @@ func (d *decider) pledged() bool {
 
 // answerPledge answers a primary's request for a pledge.
 func (d *decider) answerPledge(q *PledgeRequest) *PledgeAnswer {
-	if why := d.againstPledge(q); why != "" {
+	if why := d.pledgeRefusal(q); why != "" {
 		return &PledgeAnswer{Why: why}
 	}
 	d.m.Pledge.Until = max(d.m.Pledge.Until, d.now.Add(time.Duration(q.For)))
 	return &PledgeAnswer{Pledged: true}
 }
 
-func (d *decider) againstPledge(q *PledgeRequest) string {
+func (d *decider) pledgeRefusal(q *PledgeRequest) string {
 	r, s := &d.c.Reign, d.in.Self
 	switch {
 	case q.Cluster != s.Cluster || q.Member != s.Name:
@@ -385,7 +385,7 @@ func (d *decider) againstPledge(q *PledgeRequest) string {
 		return "its manager is shutting down"
 	case d.c.GrantRev == 0 && d.c.RequestRev != 0 && d.c.Request.Kind != RequestFollow:
 		return "an operator has requested another primary"
-	case d.m.GrantRev != 0, d.grantMine(), d.flying(ActAcquire):
+	case d.m.GrantRev != 0, d.grantMine(), d.inProgress(ActAcquire):
 		return "it is acquiring the leader lock itself"
 	case !d.in.View.ObsKnown, d.mayWrite():
 		return "its server may accept writes"

@@ -50,8 +50,8 @@ func (d grantArbiter) dutyElecting() {
 		d.giveUpRequest(e)
 	case !d.wonElection() || !d.mayLead() || d.vetoed():
 		// Not yet, or not this member.
-	case d.fenceHope() < d.set.Fencing:
-		d.setProblem("no promotion: fencing level " + d.set.Fencing.String() + " is required, and only " + d.fenceHope().String() + " can be reached")
+	case d.reachableFenceLevel() < d.set.Fencing:
+		d.setProblem("no promotion: fencing level " + d.set.Fencing.String() + " is required, and only " + d.reachableFenceLevel().String() + " can be reached")
 	case !d.mayFailOver():
 		d.holdBack()
 	default:
@@ -65,13 +65,13 @@ func (d grantArbiter) mustStartForElection() bool {
 	if o.Data != DataPresent || o.Running || d.inDowntime() {
 		return false
 	}
-	return !o.Clean || !d.turnedAway() || (d.m.GaveRev != 0 && !d.choosing())
+	return !o.Clean || !d.isDetached() || (d.m.GaveRev != 0 && !d.choosing())
 }
 
 // mustDetachForElection reports whether the server must detach before its position is final.
 func (d grantArbiter) mustDetachForElection() bool {
 	asks := d.lacksWhatItHad() && !d.m.Reached.Asked // some of the missing WAL may be local but not yet replayed
-	return !d.turnedAway() || asks
+	return !d.isDetached() || asks
 }
 
 // wonElection reports whether the election has chosen this member, and its own promise is stored.
@@ -131,10 +131,10 @@ func (d grantArbiter) cause() string {
 // on request.
 const causeFailover = "failover"
 
-// heldUpInACircle reports whether a promotion is waiting for the watchdog or for a pledge to expire
+// blockedByCycle reports whether a promotion is waiting for the watchdog or for a pledge to expire
 // while this member's upstream follows this member. If the promotion never happened, the cycle
 // would remain (C2).
-func (d grantArbiter) heldUpInACircle() bool {
+func (d grantArbiter) blockedByCycle() bool {
 	return (!d.guarded() || d.pledged()) && d.fresh() && d.feedsItself()
 }
 
@@ -142,7 +142,7 @@ func (d grantArbiter) heldUpInACircle() bool {
 // for the watchdog if one is needed, and promotes.
 func (d grantArbiter) dutyPromoting() {
 	m, o := &d.m, &d.in.View.Obs
-	if (m.PromoFail && d.mustDetach()) || d.heldUpInACircle() {
+	if (m.PromoFail && d.mustDetach()) || d.blockedByCycle() {
 		if d.engineReady() {
 			d.order(Action{Kind: ActDetach, Limit: d.set.StoreLimit * 5})
 		}

@@ -64,7 +64,7 @@ func suspected(c *Cluster) bool {
 			judges++
 		}
 	}
-	if (n > 0 || ordered) && orderedAway(c) && c.Request.Force {
+	if (n > 0 || ordered) && replacementRequested(c) && c.Request.Force {
 		return true
 	}
 	if n == 0 {
@@ -81,9 +81,9 @@ func (m *Member) canJudgePrimary() bool {
 	return managed && streams && !oneOf(s.State, StateRebuilding, StateFenced, StateStopping)
 }
 
-// orderedAway reports whether a failover was requested that the holder cannot execute itself,
+// replacementRequested reports whether a failover was requested that the holder cannot execute itself,
 // because its manager is gone.
-func orderedAway(c *Cluster) bool {
+func replacementRequested(c *Cluster) bool {
 	old := c.Member(c.Reign.Holder)
 	return c.RequestRev != 0 && c.Request.Kind == RequestFailover && (old == nil || !old.Alive())
 }
@@ -108,14 +108,14 @@ func (d *decider) suspect() bool {
 	if r.Holder == d.in.Self.Name {
 		return (d.m.State == StateStandby || d.m.State == StateElecting) && d.fresh() && !d.mayWrite()
 	}
-	if d.m.State != StateElecting && d.cascades() && (d.staysOut() || !orderedAway(d.c)) {
+	if d.m.State != StateElecting && d.cascades() && (d.staysOut() || !replacementRequested(d.c)) {
 		return false // it receives from its parent, not from the holder
 	}
 	switch d.m.State {
 	case StateElecting:
 		return d.m.Doubt == r.Term // it has detached, or is about to
 	case StateStandby:
-		if d.looksAgain() && d.m.Published.Suspect == r.Term {
+		if d.observationObsolete() && d.m.Published.Suspect == r.Term {
 			return true // keep the suspicion until the next observation; withdrawing it briefly would abort an election
 		}
 		silent := !o.Answers && (o.Running || !holderGivesUp(d.c))
@@ -131,12 +131,12 @@ func (d *decider) suspect() bool {
 	}
 	old := d.c.Member(r.Holder)
 	switch {
-	case holderGivesUp(d.c), orderedAway(d.c):
+	case holderGivesUp(d.c), replacementRequested(d.c):
 		return true
 	case !r.Promoted:
 		return old == nil || !old.Alive() // no WAL was expected from its server yet
 	}
-	last, limit := d.lastSeen(), patience(old, r, &d.set)+d.switchoverGrace(old)
+	last, limit := d.lastSeen(), toleratedSilence(old, r, &d.set)+d.switchoverGrace(old)
 	return (d.alarmed() || d.reached(last.Add(limit))) && d.in.View.ObsBegan.Sub(last) >= limit
 }
 

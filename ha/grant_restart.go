@@ -18,7 +18,7 @@ func (d *decider) stalledStandby() bool {
 
 func (d *decider) mayStopStandby() bool {
 	o := &d.in.View.Obs
-	return d.fresh() && o.Running && o.Role == RoleStandby && !d.handsOff()
+	return d.fresh() && o.Running && o.Role == RoleStandby && !d.mustNotStartServer()
 }
 
 // stopStandby orders the stop. A server that admits no session also handles no signal

@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPatienceWithThePrimary: how long a standby in quorum mode hears nothing from the
+// TestStandbyWaitsForThePrimary: how long a standby in quorum mode hears nothing from the
 // primary before it doubts it, by what that one's node says of its server.
-func TestPatienceWithThePrimary(t *testing.T) {
+func TestStandbyWaitsForThePrimary(t *testing.T) {
 	const suspect, limit = time.Second, 4 * time.Second
 	down := func(s *ha.MemberStatus) { s.Running, s.Writable = false, false }
 	for _, x := range []struct {
@@ -63,9 +63,9 @@ func TestPatienceWithThePrimary(t *testing.T) {
 	}
 }
 
-// TestDoubtOutlastsAnotherLook: a receiver that gives up a silent primary pokes its manager, which
+// TestSuspicionOutlastsAnotherObservation: a receiver that gives up a silent primary pokes its manager, which
 // looks once more. It takes no doubt back meanwhile: the others would end the election.
-func TestDoubtOutlastsAnotherLook(t *testing.T) {
+func TestSuspicionOutlastsAnotherObservation(t *testing.T) {
 	in := idleStandby()
 	c := in.View.Cluster
 	c.Settings.Durability = ha.Durability{K: 1, Quorum: true}
@@ -87,9 +87,9 @@ func TestDoubtOutlastsAnotherLook(t *testing.T) {
 	}
 }
 
-// TestPrimarySaysThatItsServerComesBack from the moment that the server has ended until
+// TestPrimaryReportsServerRestart from the moment that the server has ended until
 // as many standbys stream as confirm writes.
-func TestPrimarySaysThatItsServerComesBack(t *testing.T) {
+func TestPrimaryReportsServerRestart(t *testing.T) {
 	in := idlePrimary()
 	c, o := in.View.Cluster, &in.View.Obs
 	c.Settings.Durability = ha.Durability{K: 1, Quorum: true}

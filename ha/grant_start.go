@@ -17,7 +17,7 @@ func (d grantArbiter) inStarting() Trigger {
 		return TriggerGrantMine // even at shutdown, which then hands the grant over
 	case d.foreign():
 		return TriggerForeign
-	case d.mayWrite() && d.hasNoRight(), d.blindTooLong():
+	case d.mayWrite() && d.mayNotWrite(), d.unobservedTooLong():
 		return TriggerWritable
 	case d.in.View.Closing:
 		return TriggerClosing
@@ -39,7 +39,7 @@ func (d grantArbiter) inStarting() Trigger {
 
 // learn tracks since when a server that this run found has been, or may have been, writable.
 func (d grantArbiter) learn() {
-	d.noteBlind()
+	d.noteUnobserved()
 	switch {
 	case !d.judgesServer() || !d.mayWrite():
 	case d.m.FirstSeen == 0, !d.m.Loaded && d.standbysDecide(): // the time limit starts once the records can be read
@@ -53,7 +53,7 @@ func (d grantArbiter) judgesServer() bool {
 	return d.m.State == StateStarting && !shadowed(d.in.Self, d.in.View.Cluster) && !d.adopting() && !d.foreign()
 }
 
-func (d grantArbiter) noteBlind() {
+func (d grantArbiter) noteUnobserved() {
 	switch {
 	case !d.judgesServer() || !d.mayWriteUnseen():
 		d.m.BlindSince = 0
@@ -62,9 +62,9 @@ func (d grantArbiter) noteBlind() {
 	}
 }
 
-// blindTooLong reports whether a server that cannot be observed has used up the time that a
+// unobservedTooLong reports whether a server that cannot be observed has used up the time that a
 // writable server would get.
-func (d grantArbiter) blindTooLong() bool { return d.lasts(d.m.BlindSince, d.set.Margin) }
+func (d grantArbiter) unobservedTooLong() bool { return d.lasts(d.m.BlindSince, d.set.Margin) }
 
 // mayWriteUnseen reports whether observations fail and nothing shows that the server is harmless,
 // as it would be as a standby or in quorum mode. The old lease will expire, and this run does not
@@ -83,9 +83,9 @@ func (d grantArbiter) mayWriteUnseen() bool {
 	return d.c.Reign.Term != 0 && !d.m.WasStandby
 }
 
-// hasNoRight reports whether a server that this node found writable must be stopped: another member
+// mayNotWrite reports whether a server that this node found writable must be stopped: another member
 // is or may be primary, or the records could not be read in the time that R1 allows.
-func (d grantArbiter) hasNoRight() bool {
+func (d grantArbiter) mayNotWrite() bool {
 	limit := d.m.FirstSeen.Add(d.set.Margin)
 	switch {
 	case !d.m.Loaded && d.standbysDecide(), d.grantMine() && d.holding():
@@ -118,15 +118,15 @@ func (d grantArbiter) ownFormerGrant() bool {
 	g, s := &d.c.Grant, d.in.Self
 	heldByEarlierRun := d.c.GrantRev != 0 && g.Holder == s.Name && g.Instance != s.Instance
 	sameData := d.in.View.Obs.Data == DataPresent && s.Claim != "" && g.Claim == s.Claim
-	return heldByEarlierRun && sameData && !d.knowsMore()
+	return heldByEarlierRun && sameData && !d.dataNewerThanRecords()
 }
 
-// knowsMore reports whether the databases show a later primary than the records do, by a higher
+// dataNewerThanRecords reports whether the databases show a later primary than the records do, by a higher
 // timeline or because this member's data is a standby's. The records that name this member then
 // come from a backup. The member does not resume on its own; an election finds the last primary. A
 // writable server is not stopped because of another member's timeline, which a manual promotion may
 // have created.
-func (d grantArbiter) knowsMore() bool {
+func (d grantArbiter) dataNewerThanRecords() bool {
 	o := &d.in.View.Obs
 	if d.c.recovering() && !d.mayResume() {
 		return true

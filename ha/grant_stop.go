@@ -37,7 +37,7 @@ func (d grantArbiter) enterDemoting(why Trigger) {
 		// member could ever take the grant.
 		d.loseSession()
 	case why == TriggerClosing && !d.c.Paused(): // a pause changes no roles: this member resumes as primary when its manager returns
-		m.handTo(d.heir())
+		m.handTo(d.shutdownTarget())
 	}
 }
 
@@ -224,10 +224,10 @@ func (d *decider) worthWaiting() time.Duration {
 	return min(max(change, d.set.SuspectAfter), d.restartLimit())
 }
 
-// patience returns how long the holder of a quorum reign may be silent before a standby suspects
+// toleratedSilence returns how long the holder of a quorum reign may be silent before a standby suspects
 // it. It exceeds SuspectAfter only if the holder's manager is running, is primary, and reports that
 // it is restarting the server.
-func patience(old *Member, r *Reign, set *Settings) time.Duration {
+func toleratedSilence(old *Member, r *Reign, set *Settings) time.Duration {
 	if old == nil || !old.Alive() || old.Status.Instance != r.Instance || old.Status.State != StatePrimary {
 		return set.SuspectAfter
 	}

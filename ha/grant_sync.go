@@ -12,8 +12,8 @@ import (
 // The synchronous set of a primary and its recorded rules. A set is always recorded before it takes
 // effect (Q7). quorum.go chooses the set.
 
-// syncInForce returns a set that may be in effect now: the latest one recorded for this primary.
-func (d grantArbiter) syncInForce() SyncSet {
+// syncActive returns a set that may be in effect now: the latest one recorded for this primary.
+func (d grantArbiter) syncActive() SyncSet {
 	for i := len(d.c.Rules) - 1; i >= 0; i-- {
 		if r := &d.c.Rules[i]; r.Primary == d.in.Self.Name && (r.K > 0 || !d.c.Reign.Quorum) {
 			return d.c.qualify(r.Primary, SyncSet{K: r.K, Members: r.Members})
@@ -151,17 +151,17 @@ func (d grantArbiter) commitRules(rules []SyncRule) {
 // rulesSure reports whether the stored rules match this node's view and will stay that way. A
 // change that is in progress, or unanswered, could remove a rule after a set was activated on the
 // strength of it.
-func (d grantArbiter) rulesSure() bool { return !d.rulesUnderWay() && !d.m.RulesDoubt }
+func (d grantArbiter) rulesSure() bool { return !d.rulesChanging() && !d.m.RulesDoubt }
 
-func (d grantArbiter) rulesUnderWay() bool {
-	return d.flying(ActSyncRules) || d.m.Wrote != 0 || d.m.NeedLoad
+func (d grantArbiter) rulesChanging() bool {
+	return d.inProgress(ActSyncRules) || d.m.Wrote != 0 || d.m.NeedLoad
 }
 
 // settleRules rewrites the rules if an unanswered change may still arrive, which makes that change
 // fail.
 func (d grantArbiter) settleRules() {
 	switch {
-	case d.rulesUnderWay():
+	case d.rulesChanging():
 	case d.m.RulesDoubt && d.c.RulesRev == d.m.RulesAsked:
 		d.commitRules(d.c.Rules)
 	default:

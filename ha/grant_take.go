@@ -49,7 +49,7 @@ func (d grantArbiter) take(next Reign, txn dcs.Txn, resumed bool) {
 	m := &d.m
 	m.Taking, m.Behind, m.Resumed = next.Term, next.Behind, resumed
 	m.Fences, m.FenceWhy = 0, "" // of an earlier term
-	m.HushFor = d.hushFor(&next)
+	m.HushFor = d.holdOffFor(&next)
 	d.noteTaking()
 	d.commit(ActAcquire, txn)
 }
@@ -70,7 +70,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 		case d.yieldsToPartner():
 			d.standDown(d.c.Reign)
 			return
-		case d.looksFirst():
+		case d.mustQueryPartner():
 			return
 		}
 	}
@@ -108,7 +108,7 @@ func (d grantArbiter) acquire(cause string, behind Bytes) {
 			next.Why = fmt.Sprintf("%s: %s", r.Holder, failure)
 		}
 	}
-	next.Hush = d.hushFor(&next) // stored for a later run of this node, which has no other memory of it
+	next.Hush = d.holdOffFor(&next) // stored for a later run of this node, which has no other memory of it
 	txn := d.grantTxn(next, dcs.Cond{Key: k.pause(), Modified: d.c.PauseRev}, dcs.Cond{Key: k.rules(), Modified: d.c.RulesRev})
 	if d.c.RequestRev != 0 { // a requested change needs no approval while the request exists
 		txn.If = append(txn.If, dcs.Cond{Key: k.request(), Modified: d.c.RequestRev})
@@ -160,7 +160,7 @@ func (d grantArbiter) returnTxn(r Reign, on ...dcs.Cond) dcs.Txn {
 func (d grantArbiter) release() {
 	k, r := d.keys(), d.c.Reign
 	r.Released, r.End, r.Exact = true, d.m.EndLSN, d.m.EndExact
-	r.To, r.Failed, r.Lost, r.Failure = d.heirNamed(d.m.HandTo), d.m.PromoFail, d.m.Lost, d.m.Failure
+	r.To, r.Failed, r.Lost, r.Failure = d.namedSuccessor(d.m.HandTo), d.m.PromoFail, d.m.Lost, d.m.Failure
 	r.Problem = d.m.FailWhy
 	d.recordShortPromotion(&r)
 	r.Hush = max(d.m.Hush.Sub(d.now), 0)
@@ -191,9 +191,9 @@ func (d grantArbiter) release() {
 	d.commit(ActRelease, txn)
 }
 
-// heirNamed returns the successor to name in the release. A node that shuts down during a pause
+// namedSuccessor returns the successor to name in the release. A node that shuts down during a pause
 // names none, so its member resumes as primary when it returns.
-func (d grantArbiter) heirNamed(to MemberID) MemberID {
+func (d grantArbiter) namedSuccessor(to MemberID) MemberID {
 	if d.in.View.Closing && d.c.Paused() && d.c.RequestRev == 0 {
 		return ""
 	}

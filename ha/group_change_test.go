@@ -106,8 +106,8 @@ func TestGroupChangePlans(t *testing.T) {
 	}
 }
 
-// TestDoubtfulAnswer: who is told that nobody knows can tell that from a failure.
-func TestDoubtfulAnswer(t *testing.T) {
+// TestUncertainAnswer: who is told that nobody knows can tell that from a failure.
+func TestUncertainAnswer(t *testing.T) {
 	err := error(&ha.RefusedError{Order: ha.OrderGroup, Why: "no answer", Failed: true, Doubt: true})
 	if !ha.Uncertain(err) || !errors.Is(err, ha.ErrFailed) || !strings.Contains(err.Error(), "may have happened") {
 		t.Errorf("%v, uncertain %v", err, ha.Uncertain(err))

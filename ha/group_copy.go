@@ -28,7 +28,7 @@ const (
 // question returns the poll that all members answer now: that of an unrecorded leader, of a
 // membership change, or of the first member that needs a copy. Only one member proceeds at a time.
 func question(c *Cluster) string {
-	if q := cmp.Or(leadersQuestion(c), c.Regroup.question()); q != "" {
+	if q := cmp.Or(leaderPoll(c), c.Regroup.question()); q != "" {
 		return q
 	}
 	first := ""
@@ -46,9 +46,9 @@ func question(c *Cluster) string {
 	return first
 }
 
-// hearQuestion requests a new observation when there is a new poll. The status then publishes the
+// notePoll requests a new observation when there is a new poll. The status then publishes the
 // result.
-func (d groupArbiter) hearQuestion() {
+func (d groupArbiter) notePoll() {
 	m := &d.m.Group
 	if q := question(d.c); q != m.Saw {
 		m.Saw, m.SawAt = q, d.now
@@ -79,9 +79,9 @@ func (d groupArbiter) spareable(question string) bool {
 	return g.Saw == question && sum >= g.quorum()
 }
 
-// hungry reports whether this member's server is in contact with its leader but has received no WAL
+// receivesNoWAL reports whether this member's server is in contact with its leader but has received no WAL
 // for RejoinAfter. Only a copy fixes that.
-func (d groupArbiter) hungry() bool {
+func (d groupArbiter) receivesNoWAL() bool {
 	m, o := &d.m.Group, &d.in.View.Obs
 	if d.m.State == StateRebuilding {
 		return m.Starved
@@ -91,7 +91,7 @@ func (d groupArbiter) hungry() bool {
 	if !o.Answers || o.Recovering || !hasOtherLeader || d.m.DrySince == 0 {
 		return false
 	}
-	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.handsOff() && d.primaryIsSteady()
+	return d.reached(d.m.DrySince.Add(d.set.RejoinAfter)) && d.c.Regroup.question() == "" && !d.mustNotStartServer() && d.primaryIsSteady()
 }
 
 // counted reports whether this member's WAL is about to be part of the first majority after
@@ -104,7 +104,7 @@ func (d groupArbiter) counted() bool {
 // needsCopy reports whether a complete database must be replaced by a copy, because an operator has
 // requested it or the server receives no WAL.
 func (d groupArbiter) needsCopy() bool {
-	return ((d.reinitDue() && !d.counted()) || d.hungry()) && d.reached(d.m.Group.CopyAt)
+	return ((d.reinitDue() && !d.counted()) || d.receivesNoWAL()) && d.reached(d.m.Group.CopyAt)
 }
 
 // replaceDue reports whether the copy may proceed because the first poll has succeeded or is not
@@ -180,7 +180,7 @@ func (d groupArbiter) setAside() {
 // retry one after another.
 func (d groupArbiter) giveUpAside() {
 	m := &d.m.Group
-	if m.Mark == "" || d.flying(ActRejoin) {
+	if m.Mark == "" || d.inProgress(ActRejoin) {
 		return
 	}
 	if end := m.MarkAt.Add(d.set.PromoteLimit); d.now < end {
@@ -220,9 +220,9 @@ func (d groupArbiter) earlier() string {
 	return fmt.Sprintf("%s%s, %d after %d at %d", termMark, d.in.Self.Instance, d.in.View.Obs.Group.Term, r.Elected, d.c.ReignRev)
 }
 
-// leadersQuestion returns the poll of a member that leads in such a term, or of the one in the
+// leaderPoll returns the poll of a member that leads in such a term, or of the one in the
 // latest term if there are several. It precedes all other polls, which need a recorded leader.
-func leadersQuestion(c *Cluster) string {
+func leaderPoll(c *Cluster) string {
 	best := (*Member)(nil)
 	for i := range c.Members {
 		m := &c.Members[i]

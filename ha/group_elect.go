@@ -41,9 +41,9 @@ func (d groupArbiter) trigger() Trigger {
 			return TriggerHeld
 		case d.deciding() && !d.otherDatabase():
 			return TriggerAlone
-		case !d.whole(), d.fresh() && d.replaceDue():
+		case !d.hasCompleteData(), d.fresh() && d.replaceDue():
 			return TriggerDiverged
-		case d.leads() && d.enthroned():
+		case d.leads() && d.isRecordedLeader():
 			return TriggerElected
 		}
 	case StateLeading:
@@ -68,8 +68,8 @@ func (d groupArbiter) trigger() Trigger {
 	return TriggerSteady
 }
 
-// whole reports whether there is data to keep, as far as is known.
-func (d groupArbiter) whole() bool {
+// hasCompleteData reports whether there is data to keep, as far as is known.
+func (d groupArbiter) hasCompleteData() bool {
 	o := &d.in.View.Obs
 	return !d.unusedDatabase() && !(d.fresh() && (o.Data == DataNone || o.Data == DataBroken))
 }
@@ -81,7 +81,7 @@ func (d groupArbiter) learn() {
 	}
 	switch d.m.State {
 	case StateStandby:
-		if !d.held() && (!d.deciding() || d.otherDatabase()) && d.whole() {
+		if !d.held() && (!d.deciding() || d.otherDatabase()) && d.hasCompleteData() {
 			d.askForCopy()
 		}
 	case StateRebuilding:
@@ -98,8 +98,8 @@ func (d groupArbiter) copied() bool {
 }
 
 func (d groupArbiter) enter(s State, why Trigger) {
-	if s == StateRebuilding && d.m.State == StateStandby && d.whole() {
-		d.m.Group.Starved, d.m.Group.Mark = d.hungry(), ""
+	if s == StateRebuilding && d.m.State == StateStandby && d.hasCompleteData() {
+		d.m.Group.Starved, d.m.Group.Mark = d.receivesNoWAL(), ""
 	}
 	d.databaseArbiter.enter(s, why)
 }
@@ -153,8 +153,8 @@ func (d groupArbiter) leads() bool {
 	return d.fresh() && o.Answers && o.Writable && isLeader
 }
 
-// enthroned reports whether that election is recorded.
-func (d groupArbiter) enthroned() bool {
+// isRecordedLeader reports whether that election is recorded.
+func (d groupArbiter) isRecordedLeader() bool {
 	r := &d.c.Reign
 	return d.grantMine() && r.Holder == d.in.Self.Name && r.Elected == d.in.View.Obs.Group.Term
 }
@@ -167,7 +167,7 @@ func (d databaseArbiter) leaseSure() bool {
 }
 
 func (d groupArbiter) duty() {
-	d.hearQuestion()
+	d.notePoll()
 	switch d.m.State {
 	case StateStarting:
 		d.considerReinit()
@@ -214,7 +214,7 @@ func (d groupArbiter) dutyNode() {
 		d.again()
 		return
 	}
-	if d.considerJob(); d.ending() {
+	if d.considerJob(); d.stoppingForRestart() {
 		return
 	}
 	if d.in.View.Closing || o.Data != DataPresent || d.m.SessionRev == 0 || !d.fresh() {
@@ -257,7 +257,7 @@ func (d groupArbiter) groupProblem(why string) {
 // forbids it. It backs off if the server keeps exiting.
 func (d groupArbiter) startNode() {
 	g := &d.m.Group
-	if d.handsOff() || d.held() || !d.leaseSure() || !d.engineReady() {
+	if d.mustNotStartServer() || d.held() || !d.leaseSure() || !d.engineReady() {
 		return
 	}
 	if d.now < g.StartAt {
@@ -373,13 +373,13 @@ func (d groupArbiter) dutyLeading() {
 		return
 	}
 	d.recordElected()
-	if !d.enthroned() {
+	if !d.isRecordedLeader() {
 		return
 	}
 	if d.in.View.Obs.Group.Mode == RunMinority {
 		d.groupProblem("runs in minority mode without a request; make sure that no other server does, then set normal mode (gs_ctl setrunmode)")
 	}
-	d.callOffByMajority()
+	d.cancelMinorityForMajority()
 	d.rebuildRest()
 	d.leadRegroup()
 	d.watchRequest()
@@ -395,7 +395,7 @@ func (d groupArbiter) dutyGroupRebuilding() {
 		lead = d.c.Member(r.Survivor)
 	}
 	leaderServes := lead != nil && lead.Alive() && lead.Status.Writable
-	if d.flying(ActRejoin) || !leaderServes || d.handsOff() {
+	if d.inProgress(ActRejoin) || !leaderServes || d.mustNotStartServer() {
 		return
 	}
 	if !d.leaseSure() || !d.engineReady() || !d.mayAttach() {

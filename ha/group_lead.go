@@ -43,7 +43,7 @@ func (d databaseArbiter) considerLead() {
 	late := progress.expired()
 	reason := d.leadReason()
 	switch {
-	case d.flying(ActPromote), d.flying(ActHook):
+	case d.inProgress(ActPromote), d.inProgress(ActHook):
 	case d.m.requestIsVetoed():
 		progress.refuseVetoed()
 	case g.NoWhy != "":
@@ -109,7 +109,7 @@ func judgeLead(c *Cluster, m *Member, force bool) Reason {
 		return ReasonNoVote
 	case !st.Running || st.Group.Role != GroupFollower || !st.Group.Majority:
 		return ReasonNotStreaming
-	case st.LSN.Behind(lastKnown(c)) > handLag:
+	case st.LSN.Behind(lastKnown(c)) > maxHandOverLag:
 		return ReasonLag
 	}
 	return ReasonEligible
@@ -123,7 +123,7 @@ func bestLead(c *Cluster, force bool) (MemberID, Reason) {
 		switch r := judgeLead(c, m, force); {
 		case r == ReasonEligible && (best == nil || leadsBefore(m, best)):
 			best = m
-		case r != ReasonIsPrimary && best == nil && (reason == ReasonNotThere || r.hope() > reason.hope()):
+		case r != ReasonIsPrimary && best == nil && (reason == ReasonNotThere || r.transienceRank() > reason.transienceRank()):
 			reason = r
 		}
 	}

@@ -74,18 +74,18 @@ func (d groupArbiter) commitMinority(r *Minority, a *Answer, more ...dcs.Cond) {
 	d.commit(ActMinority, txn)
 }
 
-// callOff cancels a request for which the survivor's server has not been reconfigured yet.
-func (d groupArbiter) callOff(why string) {
+// cancelMinority cancels a request for which the survivor's server has not been reconfigured yet.
+func (d groupArbiter) cancelMinority(why string) {
 	r := &d.c.Minority
 	if r.Step == MinorityHold && d.storeReady() {
 		d.commitMinority(r.Before, &Answer{ID: r.ID, Code: AnswerFailed, Why: why, Term: d.c.Reign.Term, Primary: d.c.Grant.Holder})
 	}
 }
 
-// callOffByMajority cancels such a request because a majority has elected a leader.
-func (d groupArbiter) callOffByMajority() {
+// cancelMinorityForMajority cancels such a request because a majority has elected a leader.
+func (d groupArbiter) cancelMinorityForMajority() {
 	if d.c.MinorityRev != 0 && d.c.Minority.Step == MinorityHold && d.in.View.Obs.Group.Mode == RunNormal {
-		d.callOff(fmt.Sprintf("a majority of the group has elected %s", d.in.Self.Name))
+		d.cancelMinority(fmt.Sprintf("a majority of the group has elected %s", d.in.Self.Name))
 	}
 }
 
@@ -109,18 +109,18 @@ func (d groupArbiter) holdOthers() string {
 	missing := unproven(d.c, &r)
 	switch {
 	case g.Majority && g.Leader != 0 && g.Mode == RunNormal && d.now.Sub(m.Since) > d.set.ElectionWait+d.set.Heartbeat:
-		d.callOff("the group has a leader")
+		d.cancelMinority("the group has a leader")
 	case g.Majority && g.Leader != 0 && g.Mode == RunNormal:
 		d.at(m.Since.Add(d.set.ElectionWait + d.set.Heartbeat + 1))
 		return "the group has a leader"
 	case g.Alone == 0:
-		d.callOff("it cannot run in minority mode: it has no vote, cannot be elected, or is a majority by itself")
+		d.cancelMinority("it cannot run in minority mode: it has no vote, cannot be elected, or is a majority by itself")
 	case further != "" && !r.Force:
-		d.callOff(fmt.Sprintf("%s has more WAL", further))
+		d.cancelMinority(fmt.Sprintf("%s has more WAL", further))
 	case len(missing) == 0:
-		d.goAlone(r, g)
+		d.enterMinority(r, g)
 	case d.now >= end:
-		d.callOff("these servers are not known to be stopped: " + names(missing))
+		d.cancelMinority("these servers are not known to be stopped: " + names(missing))
 	default:
 		d.fenceGone(r, missing)
 		return "these servers are not known to be stopped: " + names(missing)
@@ -128,9 +128,9 @@ func (d groupArbiter) holdOthers() string {
 	return ""
 }
 
-// goAlone records that this member runs alone, on condition that the other members' statuses are
+// enterMinority records that this member runs alone, on condition that the other members' statuses are
 // unchanged.
-func (d groupArbiter) goAlone(r Minority, g *Group) {
+func (d groupArbiter) enterMinority(r Minority, g *Group) {
 	if !d.storeReady() || !d.leaseSure() {
 		return
 	}

@@ -117,7 +117,7 @@ func (d groupArbiter) change() {
 	late := m.ChangeSince.Add(regroupLimit)
 	d.at(late)
 	switch {
-	case d.flying(ActRegroup):
+	case d.inProgress(ActRegroup):
 	case m.ChangeNo != "" && !m.ChangeDoubt:
 		d.endRegroup(AnswerFailed, m.ChangeNo)
 	case d.now >= late:
@@ -131,13 +131,13 @@ func (d groupArbiter) change() {
 	case !r.Agreed, r.Again:
 		d.agree(r)
 	case r.stopped(d.c): // it stops its server first
-		d.carryOut(r)
+		d.executeRegroup(r)
 	}
 }
 
-// carryOut asks the group for the change, once the remaining votes suffice without the affected
+// executeRegroup asks the group for the change, once the remaining votes suffice without the affected
 // node.
-func (d groupArbiter) carryOut(r Regroup) {
+func (d groupArbiter) executeRegroup(r Regroup) {
 	m := &d.m.Group
 	if r.Change.Kind != NodeRole {
 		d.noteReady()
@@ -145,7 +145,7 @@ func (d groupArbiter) carryOut(r Regroup) {
 	switch {
 	case r.Change.Kind != NodeRole && d.lacksProof():
 		d.refuseChange(noProof + m.ChangeUnwritten)
-	case !d.bears(&r.Change):
+	case !d.toleratesChange(&r.Change):
 		if end := m.ChangeReady.Add(d.set.HangLimit); d.now < end {
 			d.at(end)
 		} else if !r.Asked {
@@ -278,11 +278,11 @@ func (d *decider) owesIndex() bool {
 	return lead != nil && q != "" && lead.Status.Group.Saw == q && d.m.Published.Group.Index < lead.Status.Group.Index
 }
 
-// bears reports whether the remaining votes have the WAL that was written since everything was
+// toleratesChange reports whether the remaining votes have the WAL that was written since everything was
 // ready for the change. Stopping a server takes time, during which another member may stop
 // receiving WAL. If two votes remain and one is such a member's, nothing can be committed or copied
 // until an operator intervenes.
-func (d groupArbiter) bears(ch *GroupChange) bool {
+func (d groupArbiter) toleratesChange(ch *GroupChange) bool {
 	return ch.Kind == NodeRole || (d.m.Group.ChangeFrom != 0 && d.changeConfirmed(ch))
 }
 

@@ -136,9 +136,9 @@ func TestRunModeNormal(t *testing.T) {
 	}
 }
 
-// TestGroupOrders: what operators order in other modes is planned as the
+// TestGroupRequests: what operators order in other modes is planned as the
 // database has it.
-func TestGroupOrders(t *testing.T) {
+func TestGroupRequests(t *testing.T) {
 	led := lostMajority(alive("m2"), alive("m3"), func(c *ha.Cluster) {
 		c.GrantRev, c.Grant = 41, ha.Grant{Holder: "m2", Term: 4}
 		for i := range c.Members {

@@ -60,8 +60,8 @@ func TestHistoryOfAFailover(t *testing.T) {
 	}
 }
 
-// TestHistoryOfAnOrder: the person and the reason stand in it.
-func TestHistoryOfAnOrder(t *testing.T) {
+// TestHistoryOfARequest: the person and the reason stand in it.
+func TestHistoryOfARequest(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		l.pass(5 * time.Second)

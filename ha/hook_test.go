@@ -51,7 +51,7 @@ func (a *asking) phases() string {
 	return strings.Join(words, ", ")
 }
 
-func TestHookIsAsked(t *testing.T) {
+func TestHookIsCalled(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var hook asking
 		old := l.healthy(3, hook.install)
@@ -172,9 +172,9 @@ func TestSlowListener(t *testing.T) {
 	})
 }
 
-// TestEventsTellTheStory: in order, without a gap, and every record replays
+// TestEventsDescribeTransitions: in order, without a gap, and every record replays
 // after a round trip through JSON.
-func TestEventsTellTheStory(t *testing.T) {
+func TestEventsDescribeTransitions(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var mu sync.Mutex
 		last := map[ha.MemberID]ha.State{}

@@ -116,8 +116,8 @@ func TestNodeIsSmall(t *testing.T) {
 	}
 }
 
-// TestIdleMemberAsksSeldom counts an idle member's requests over ten minutes.
-func TestIdleMemberAsksSeldom(t *testing.T) {
+// TestIdleMemberSendsFewRequests counts an idle member's requests over ten minutes.
+func TestIdleMemberSendsFewRequests(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
 		l.pass(10 * time.Second)

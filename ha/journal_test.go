@@ -38,9 +38,9 @@ func texts(log *observer.ObservedLogs) []string {
 	return out
 }
 
-// TestStoreIsLostOnceAndBackOnce: an outage is logged once when it begins and once, with its
+// TestStoreOutageIsLoggedOnce: an outage is logged once when it begins and once, with its
 // duration, when it ends, whether requests hang or are refused.
-func TestStoreIsLostOnceAndBackOnce(t *testing.T) {
+func TestStoreOutageIsLoggedOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.InfoLevel)
 		primary := l.healthy(3, logged, func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} })
@@ -65,8 +65,8 @@ func TestStoreIsLostOnceAndBackOnce(t *testing.T) {
 	})
 }
 
-// TestFailureIsToldOnce: at the level of an error, and not with each new try.
-func TestFailureIsToldOnce(t *testing.T) {
+// TestFailureIsLoggedOnce: at the level of an error, and not with each new try.
+func TestFailureIsLoggedOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.WarnLevel)
 		primary := l.healthy(1, logged)
@@ -91,8 +91,8 @@ func TestFailureIsToldOnce(t *testing.T) {
 	})
 }
 
-// TestNameOfAnotherIsInTheLog, once.
-func TestNameOfAnotherIsInTheLog(t *testing.T) {
+// TestDuplicateNameIsLogged, once.
+func TestDuplicateNameIsLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1)
 		logs, logged := logged(zapcore.WarnLevel)
@@ -107,8 +107,8 @@ func TestNameOfAnotherIsInTheLog(t *testing.T) {
 	})
 }
 
-// TestSettingsWithoutEffectAreTold: once, with both values and the way to change them.
-func TestSettingsWithoutEffectAreTold(t *testing.T) {
+// TestIgnoredSettingsAreLogged: once, with both values and the way to change them.
+func TestIgnoredSettingsAreLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := ha.Settings{TTL: 6 * time.Second, MaxLag: 32 * ha.MiB}
 		l.healthy(3, func(c *ha.Config) { c.Settings = first })
@@ -152,8 +152,8 @@ func TestSettingsWithoutEffectAreTold(t *testing.T) {
 	})
 }
 
-// TestOtherPartsWithoutEffectAreTold: what the configuration names besides settings.
-func TestOtherPartsWithoutEffectAreTold(t *testing.T) {
+// TestIgnoredConfigurationIsLogged: what the configuration names besides settings.
+func TestIgnoredConfigurationIsLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.WarnLevel)
 		l.healthy(2, logged, func(c *ha.Config) { c.Tags.Preferred = c.Name == "m1" })

@@ -162,7 +162,7 @@ func (d *decider) leaving() Leaving {
 		}
 	case StatePrimary:
 		settled := m.ReignRev != 0 && d.c.RequestRev == 0 && d.holding()
-		if !settled || !d.fresh() || d.livesOnPledges() {
+		if !settled || !d.fresh() || d.runsOnPledges() {
 			return LeaveNot
 		}
 		switch armed := d.in.Self.HasWatchdog && m.armed(); {

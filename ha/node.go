@@ -200,8 +200,8 @@ func (n *Node) run() {
 	}
 	var spaceWatch sync.WaitGroup // not in n.workers, which each run waits for
 	spaceWatch.Go(func() { n.watchSpace(ctx) })
-	how := endAnew
-	for how == endAnew {
+	how := endForNewRun
+	for how == endForNewRun {
 		how = n.oneRun(ctx, poke)
 	}
 	cancel()
@@ -261,10 +261,10 @@ func mayBeWritable(m *Machine, v *View) bool {
 type loopEnd uint8
 
 const (
-	endInOrder loopEnd = iota
-	endForced          // before the machine had stopped
-	endLeft            // with the server left running
-	endAnew            // to start a new run; see beginAnew
+	endCleanly   loopEnd = iota
+	endForced            // before the machine had stopped
+	endLeft              // with the server left running
+	endForNewRun         // to start a new run; see startNewRun
 )
 
 // loop decides, acts and waits until the machine has stopped, or is forced to.
@@ -288,19 +288,19 @@ func (n *Node) loop(ctx context.Context, watch <-chan dcs.Update, poke <-chan st
 			n.start(ctx, &d.Actions[i], in.Now)
 		}
 		n.saveRecords(d.Save)
-		n.tell(in, d)
+		n.reportDecision(in, d)
 		if n.asked != nil {
 			n.asked.answer <- *d.Pledge
 			n.asked, in.Pledge = nil, nil
 		}
 		if n.decision.Machine.State == StateStopped {
-			return endInOrder
+			return endCleanly
 		}
 		if n.leaver != nil && n.answerLeaver() == leaveDone {
 			return endLeft
 		}
-		if n.wentBack && n.mayBeginAnew() {
-			return endAnew
+		if n.wentBack && n.mayStartNewRun() {
+			return endForNewRun
 		}
 		in.Outcomes, in.Poked = in.Outcomes[:0], false
 		wake := d.Wake
@@ -385,7 +385,7 @@ func (n *Node) take(in *Input, msg *message) {
 			n.view.StoreProblem = o.Detail
 		}
 	}
-	n.tellOutcome(o, msg.superseded)
+	n.logOutcome(o, msg.superseded)
 }
 
 // see updates the view with newer records.
@@ -396,7 +396,7 @@ func (n *Node) see(c *Cluster) {
 		n.wentBack, n.view.StoreProblem = true, dcs.ErrWentBack.Error()+": its records are older than they were"
 	case known == nil || c.Revision >= known.Revision:
 		n.view.Cluster, n.unreadable = c, ""
-		n.tellRecords(c)
+		n.logRecords(c)
 	}
 }
 
@@ -435,7 +435,7 @@ func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 	}
 	limit, cancel := context.WithTimeout(ctx, a.Limit)
 	n.cancels[lane] = cancel
-	known, with := n.view.Cluster, n.meansFor(n.decision.Machine.State)
+	known, with := n.view.Cluster, n.resourcesFor(n.decision.Machine.State)
 	n.workers.Go(func() {
 		defer cancel()
 		msg := n.act(limit, *a, began, known, with)
@@ -447,8 +447,8 @@ func (n *Node) start(ctx context.Context, a *Action, began Instant) {
 	})
 }
 
-// tell publishes a decision to the log, the events, the counters and the status.
-func (n *Node) tell(in *Input, d *Decision) {
+// reportDecision publishes a decision to the log, the events, the counters and the status.
+func (n *Node) reportDecision(in *Input, d *Decision) {
 	n.logDecision(in, d)
 	if d.From != d.To {
 		n.events.stateChanged(StateChange{
@@ -457,13 +457,13 @@ func (n *Node) tell(in *Input, d *Decision) {
 		})
 	}
 	if d.Machine.State == StatePrimary {
-		n.tellDurability(&in.Machine, &d.Machine)
+		n.reportDurability(&in.Machine, &d.Machine)
 	}
 	if d.Parent != nil {
-		n.tellParent(d.Parent)
+		n.reportParent(d.Parent)
 	}
 	if d.Machine.Shadow != nil {
-		n.tellShadow(in.Machine.Shadow, d)
+		n.reportShadow(in.Machine.Shadow, d)
 	}
 	if d.Changed() {
 		n.events.decided(in, d)
@@ -474,8 +474,8 @@ func (n *Node) tell(in *Input, d *Decision) {
 	n.publishStatus(in.Now)
 }
 
-// tellDurability reports changes into, within and out of degraded mode.
-func (n *Node) tellDurability(from, to *Machine) {
+// reportDurability reports changes into, within and out of degraded mode.
+func (n *Node) reportDurability(from, to *Machine) {
 	if from.Degraded == to.Degraded && from.DegradedK == to.DegradedK {
 		return
 	}
@@ -488,8 +488,8 @@ func (n *Node) tellDurability(from, to *Machine) {
 	n.events.durabilityChanged(c)
 }
 
-// tellParent reports that this cascade standby has changed its parent.
-func (n *Node) tellParent(choice *ParentChoice) {
+// reportParent reports that this cascade standby has changed its parent.
+func (n *Node) reportParent(choice *ParentChoice) {
 	n.log.Info("this cascade standby has chosen another upstream", zap.Stringer("choice", choice))
 	n.events.parentChanged(ParentChange{
 		Member: n.cfg.Name, Choice: *choice, Term: n.view.Cluster.Reign.Term, LSN: n.view.Obs.LSN, At: time.Now(),

@@ -18,7 +18,7 @@ var errNoAbility = errors.New("ha: the engine does not support this operation")
 
 // act executes one action and returns its outcome. Every call that a decision requests from the
 // engine, the store or a hook goes through it. known holds the records as last read.
-func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster, with means) message {
+func (n *Node) act(ctx context.Context, a Action, began Instant, known *Cluster, with runResources) message {
 	msg := message{outcome: Outcome{ID: a.ID, Kind: a.Kind, Began: began}}
 	var err error
 	switch a.Kind.Lane() {
@@ -71,7 +71,7 @@ func (n *Node) askStore(ctx context.Context, a Action, known *Cluster, store dcs
 }
 
 // drive executes an action on the engine or the hook.
-func (n *Node) drive(ctx context.Context, a Action, with means) error {
+func (n *Node) drive(ctx context.Context, a Action, with runResources) error {
 	e := with.hands
 	if e == nil {
 		return errShadow

@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestNodeTellsOfItsCluster: what a health check and a graph need is there, also while the
+// TestNodeReportsItsCluster: what a health check and a graph need is there, also while the
 // store is away.
-func TestNodeTellsOfItsCluster(t *testing.T) {
+func TestNodeReportsItsCluster(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} })
 		l.write(primary, "a")
@@ -74,9 +74,9 @@ func TestEndedNodeHangs(t *testing.T) {
 	})
 }
 
-// TestOrderOnRecord: whose time ends while an order is carried out gets its ID, and can wait
+// TestRequestIsRecorded: whose time ends while an order is carried out gets its ID, and can wait
 // for it again.
-func TestOrderOnRecord(t *testing.T) {
+func TestRequestIsRecorded(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(2)
 		admin := l.admin.As("anna")

@@ -169,13 +169,13 @@ func (q *eventQueue) close() {
 // journal is the state that keeps the log free of repetition: each change is logged once, and each
 // failure when it starts and when it ends. It is owned by the loop.
 type journal struct {
-	store   lasting
-	trouble lasting
+	store   lastingCondition
+	trouble lastingCondition
 	problem string // the problem that was logged last
 
-	problems  seldom
-	failures  map[ActionKind]*seldom // for each kind of action that has failed
-	greeted   bool                   // the configuration was compared with the records
+	problems  logLimiter
+	failures  map[ActionKind]*logLimiter // for each kind of action that has failed
+	greeted   bool                       // the configuration was compared with the records
 	pause     dcs.Revision
 	pauseSeen bool
 
@@ -184,12 +184,12 @@ type journal struct {
 
 // How often a persistent failure is logged again, and how soon one that recurs after a recovery is.
 const (
-	repeatAfter = 10 * time.Minute
-	againAfter  = 10 * time.Second
+	repeatAfter   = 10 * time.Minute
+	logAgainAfter = 10 * time.Second
 )
 
-// seldom suppresses repeated log messages.
-type seldom struct {
+// logLimiter suppresses repeated log messages.
+type logLimiter struct {
 	told map[string]Instant
 	well Instant // the last time that nothing was wrong
 }
@@ -205,14 +205,14 @@ func withoutNumbers(text string) string {
 }
 
 // due reports whether a message should be logged now.
-func (s *seldom) due(now Instant, text string) bool {
+func (s *logLimiter) due(now Instant, text string) bool {
 	last, known := s.told[withoutNumbers(text)]
 	ago := now.Sub(last)
-	return !known || ago >= repeatAfter || (s.well > last && ago >= againAfter)
+	return !known || ago >= repeatAfter || (s.well > last && ago >= logAgainAfter)
 }
 
 // note records that a message was logged, if it was due.
-func (s *seldom) note(now Instant, text string) {
+func (s *logLimiter) note(now Instant, text string) {
 	if !s.due(now, text) {
 		return
 	}
@@ -222,8 +222,8 @@ func (s *seldom) note(now Instant, text string) {
 	s.told[withoutNumbers(text)] = now
 }
 
-// lasting debounces a condition: its start and its end are logged only after they have persisted.
-type lasting struct {
+// lastingCondition debounces a condition: its start and its end are logged only after they have persisted.
+type lastingCondition struct {
 	since Instant // when it began; 0 for never
 	over  Instant // when it ended, until that is logged
 	told  bool
@@ -239,7 +239,7 @@ const (
 )
 
 // step advances to now. When it returns hasEnded, it also returns how long the condition lasted.
-func (l *lasting) step(now Instant, is bool, patience time.Duration) (news, time.Duration) {
+func (l *lastingCondition) step(now Instant, is bool, patience time.Duration) (news, time.Duration) {
 	switch {
 	case is && l.since == 0:
 		l.since = now
@@ -256,14 +256,14 @@ func (l *lasting) step(now Instant, is bool, patience time.Duration) (news, time
 		return hasBegun, 0
 	case !is && l.told && now.Sub(l.over) >= patience:
 		took := l.over.Sub(l.since)
-		*l = lasting{}
+		*l = lastingCondition{}
 		return hasEnded, took
 	}
 	return nothingNew, 0
 }
 
-// tellStore logs the start and the end of a store outage.
-func (n *Node) tellStore(now Instant, problem string) {
+// logStore logs the start and the end of a store outage.
+func (n *Node) logStore(now Instant, problem string) {
 	switch is, took := n.journal.store.step(now, problem != "", n.settings().StoreLimit); is {
 	case hasBegun:
 		n.logEvent(zapcore.WarnLevel, "store lost", "the store is unavailable", zap.String("problem", problem))
@@ -272,8 +272,8 @@ func (n *Node) tellStore(now Instant, problem string) {
 	}
 }
 
-// tellProblem logs LocalStatus.Problem, unless it clears quickly.
-func (n *Node) tellProblem(now Instant, problem string) {
+// logProblem logs LocalStatus.Problem, unless it clears quickly.
+func (n *Node) logProblem(now Instant, problem string) {
 	j := &n.journal
 	if j.trouble.since == 0 && problem == "" {
 		return
@@ -295,9 +295,9 @@ func (n *Node) tellProblem(now Instant, problem string) {
 	}
 }
 
-// tellOutcome logs an action that did not succeed. Store outages are left to tellStore, and a race
+// logOutcome logs an action that did not succeed. Store outages are left to logStore, and a race
 // lost to another node is logged only at debug level.
-func (n *Node) tellOutcome(o *Outcome, superseded bool) {
+func (n *Node) logOutcome(o *Outcome, superseded bool) {
 	j := &n.journal
 	of := j.failures[o.Kind]
 	if o.Result == ResultDone {
@@ -308,12 +308,12 @@ func (n *Node) tellOutcome(o *Outcome, superseded bool) {
 	}
 	if of == nil {
 		if j.failures == nil {
-			j.failures = map[ActionKind]*seldom{}
+			j.failures = map[ActionKind]*logLimiter{}
 		}
-		of = &seldom{}
+		of = &logLimiter{}
 		j.failures[o.Kind] = of
 	}
-	level := gravity(o)
+	level := outcomeLevel(o)
 	if superseded || !of.due(n.last, o.Detail) {
 		level = zapcore.DebugLevel
 	} else {
@@ -327,9 +327,9 @@ func (n *Node) tellOutcome(o *Outcome, superseded bool) {
 	}
 }
 
-// gravity returns the log level for a failure. It is an error if the server is not in the state
+// outcomeLevel returns the log level for a failure. It is an error if the server is not in the state
 // that it should be in.
-func gravity(o *Outcome) zapcore.Level {
+func outcomeLevel(o *Outcome) zapcore.Level {
 	switch o.Fault {
 	case FaultConflict, FaultLeaseGone: // the node rereads the records or opens a new session
 		return zapcore.DebugLevel
@@ -351,9 +351,9 @@ func gravity(o *Outcome) zapcore.Level {
 	return zapcore.WarnLevel
 }
 
-// tellRecords logs what an operator should know from the records: requests, new terms, pauses, and
+// logRecords logs what an operator should know from the records: requests, new terms, pauses, and
 // configuration that the cluster overrides.
-func (n *Node) tellRecords(c *Cluster) {
+func (n *Node) logRecords(c *Cluster) {
 	n.logRequest(c)
 	n.logNewTerm(c)
 	j := &n.journal

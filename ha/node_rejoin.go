@@ -35,7 +35,7 @@ type reviewer struct {
 	protect bool
 }
 
-func (n *Node) rejoin(ctx context.Context, a Action, with means) error {
+func (n *Node) rejoin(ctx context.Context, a Action, with runResources) error {
 	r := &reviewer{keys: n.keys, member: n.cfg.Name, store: with.store, engine: with.hands, term: a.Term, protect: a.Protect}
 	return with.hands.Rejoin(ctx, RejoinSpec{Upstream: a.Upstream, Term: a.Term, Copy: a.Copy, GivenUp: a.GivenUp, Reviewer: r})
 }

@@ -63,7 +63,7 @@ func TestSwitchover(t *testing.T) {
 	})
 }
 
-func TestFailoverOnOrder(t *testing.T) {
+func TestFailoverOnRequest(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		to := l.other(old)
@@ -337,9 +337,9 @@ func TestCloseAll(t *testing.T) {
 	})
 }
 
-// TestCloseInAHurry: when the caller has no time, the server is stopped at
+// TestForcedClose: when the caller has no time, the server is stopped at
 // once and the grant is left to run out.
-func TestCloseInAHurry(t *testing.T) {
+func TestForcedClose(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		ctx, cancel := context.WithCancelCause(l.Context())
@@ -360,9 +360,9 @@ func TestCloseInAHurry(t *testing.T) {
 	})
 }
 
-// TestCloseInAHurryOfAStubbornServer: an immediate stop that hangs is followed
+// TestForcedCloseOfAServerThatDoesNotStop: an immediate stop that hangs is followed
 // by one that does not ask.
-func TestCloseInAHurryOfAStubbornServer(t *testing.T) {
+func TestForcedCloseOfAServerThatDoesNotStop(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		l.engines[old].set(func(ctx context.Context, call string) error {
@@ -451,9 +451,9 @@ func TestPrimaryContext(t *testing.T) {
 	})
 }
 
-// TestWatchDeliversTheLast: a receiver that looks seldom misses steps, never
+// TestWatchDeliversTheLatestStatus: a receiver that looks seldom misses steps, never
 // the end.
-func TestWatchDeliversTheLast(t *testing.T) {
+func TestWatchDeliversTheLatestStatus(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.members(3)
 		ctx, cancel := context.WithCancel(l.Context())

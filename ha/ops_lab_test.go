@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPauseEndsByItself: the nodes end it, and status says when.
-func TestPauseEndsByItself(t *testing.T) {
+// TestPauseExpires: the nodes end it, and status says when.
+func TestPauseExpires(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		end := time.Now().Add(time.Minute)
@@ -41,7 +41,7 @@ func TestPauseEndsByItself(t *testing.T) {
 	})
 }
 
-func TestTimesThatMakeNoSense(t *testing.T) {
+func TestInvalidTimes(t *testing.T) {
 	inLab(t, func(l *lab) {
 		standby := l.other(l.healthy(2))
 		for want, err := range map[string]error{
@@ -117,9 +117,9 @@ func TestCancelledSwitchover(t *testing.T) {
 	})
 }
 
-// TestScheduleMeetsAFailover: one for the best standby was meant to move a
+// TestFailoverBeforeScheduledSwitchover: one for the best standby was meant to move a
 // primary that has gone by itself.
-func TestScheduleMeetsAFailover(t *testing.T) {
+func TestFailoverBeforeScheduledSwitchover(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		a, err := l.admin.ScheduleSwitchover(l.Context(), "", time.Now().Add(time.Hour))
@@ -225,8 +225,8 @@ func TestFlapping(t *testing.T) {
 	})
 }
 
-// TestFlappingEndsByItself: the window passes, and the cluster has a primary.
-func TestFlappingEndsByItself(t *testing.T) {
+// TestFlappingPauseExpires: the window passes, and the cluster has a primary.
+func TestFlappingPauseExpires(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := l.healthy(3, func(c *ha.Config) { c.Settings.FailoverLimit, c.Settings.FailoverWindow = 1, 2*time.Minute })
 		l.crash(first)

@@ -208,7 +208,7 @@ func TestPausesItself(t *testing.T) {
 	}
 }
 
-func TestThingsEndByThemselves(t *testing.T) {
+func TestPausesAndDowntimesExpire(t *testing.T) {
 	now := idlePrimary().View.Wall
 	for _, c := range []struct {
 		name  string
@@ -325,9 +325,9 @@ func TestDowntimeOfAMember(t *testing.T) {
 	}
 }
 
-// TestNobodyTurnsAwayWithoutApproval: in quorum mode the doubt is told, and the
+// TestNoMemberDetachesWithoutApproval: in quorum mode the doubt is told, and the
 // holder keeps its standbys until an operator approves.
-func TestNobodyTurnsAwayWithoutApproval(t *testing.T) {
+func TestNoMemberDetachesWithoutApproval(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change []func(*ha.Cluster)
@@ -450,11 +450,11 @@ func TestPlansOfOperators(t *testing.T) {
 	}
 }
 
-// TestRemovalKeepsRulesCareful: with the rules that a forced removal leaves, an
+// TestRemovalKeepsRulesConservative: with the rules that a forced removal leaves, an
 // election that goes on has all writes that were on more than the removed
 // member: every write that two of three confirmed, for instance. Where a write may
 // have been on that member alone, the rules say so.
-func TestRemovalKeepsRulesCareful(t *testing.T) {
+func TestRemovalKeepsRulesConservative(t *testing.T) {
 	for n := 2; n <= 4; n++ {
 		for k := 1; k <= n; k++ {
 			c := records(n + 1)
@@ -515,10 +515,10 @@ func ExampleOrder() {
 	// - lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
 }
 
-// TestPauseBringsBackWhoTurnedAway: a pause that ends an election in a quorum
+// TestPauseReattachesDetachedMembers: a pause that ends an election in a quorum
 // reign, automation's own for instance, must not leave the holder without the
 // standbys that had turned away from it. What a person detached stays so.
-func TestPauseBringsBackWhoTurnedAway(t *testing.T) {
+func TestPauseReattachesDetachedMembers(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		doubt ha.Term

@@ -64,10 +64,10 @@ func (s refusing) Revoke(ctx context.Context, id dcs.LeaseID) error {
 	return s.Store.Revoke(ctx, id)
 }
 
-// TestQuorumOutlivesEveryAnswer: whatever the store answers for two minutes, in
+// TestQuorumPrimarySurvivesEveryStoreError: whatever the store answers for two minutes, in
 // quorum mode the primary stays where it is and acknowledges, and so it does
 // when the store is well again.
-func TestQuorumOutlivesEveryAnswer(t *testing.T) {
+func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
 	for name, answer := range map[string]error{
 		"conflict":             dcs.ErrConflict,
 		"lease not found":      dcs.ErrLeaseNotFound,

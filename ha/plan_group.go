@@ -60,7 +60,7 @@ func (p *Plan) planLead(c *Cluster) {
 		target = "the best follower"
 	}
 	if c.Settings.Arbitration == ArbitrationStorage {
-		p.Steps = append(p.Steps, handSteps(c, target)...)
+		p.Steps = append(p.Steps, handOverSteps(c, target)...)
 		return
 	}
 	p.step("%s asks the group to elect it", target)
@@ -86,7 +86,7 @@ func (p *Plan) planRunMode(c *Cluster) {
 	case p.Order.Mode == RunNormal:
 		p.planReturn(c)
 	case running && (p.Order.To == "" || p.Order.To == r.Survivor):
-		p.planWord(c)
+		p.planConfirmation(c)
 	default:
 		p.planMinority(c, running)
 	}
@@ -118,8 +118,8 @@ func (p *Plan) planReturn(c *Cluster) {
 	}
 }
 
-// planWord adds members that the operator declares stopped to a request in progress.
-func (p *Plan) planWord(c *Cluster) {
+// planConfirmation adds members that the operator declares stopped to a request in progress.
+func (p *Plan) planConfirmation(c *Cluster) {
 	r, o := &c.Minority, &p.Order
 	p.Target = r.Survivor
 	var added []MemberID
@@ -135,15 +135,15 @@ func (p *Plan) planWord(c *Cluster) {
 		return
 	}
 	p.Steps = []string{fmt.Sprintf("record your confirmation that these servers are stopped: %s", names(added))}
-	p.Risk = wordRisk(added)
+	p.Risk = confirmationRisk(added)
 }
 
-// addsWord reports whether the plan only adds such declarations to a request in progress.
-func (p *Plan) addsWord(c *Cluster) bool {
+// addsConfirmation reports whether the plan only adds such declarations to a request in progress.
+func (p *Plan) addsConfirmation(c *Cluster) bool {
 	return c.MinorityRev != 0 && c.Minority.Step != MinorityDone && p.Target == c.Minority.Survivor
 }
 
-func wordRisk(list []MemberID) string {
+func confirmationRisk(list []MemberID) string {
 	return fmt.Sprintf("if the server of %s is in fact running and clients reach it, two servers acknowledge writes, and the writes of one of them are lost", names(list))
 }
 
@@ -276,7 +276,7 @@ func (p *Plan) planProofs(c *Cluster, s *Member) {
 	}
 	if len(word) > 0 {
 		p.step("%s: stopped, according to your confirmation", names(word))
-		p.Risk = joinRisk(p.Risk, wordRisk(word))
+		p.Risk = joinRisk(p.Risk, confirmationRisk(word))
 	}
 }
 
@@ -331,7 +331,7 @@ func (p *Plan) runModeTxn(k Keys, c *Cluster, by Issue, guard []dcs.Cond) dcs.Tx
 	} else if c.MinorityRev != 0 {
 		rec.Before = old.Before
 	}
-	if p.addsWord(c) {
+	if p.addsConfirmation(c) {
 		rec = *old
 		for _, name := range o.Stopped {
 			if !slices.Contains(rec.Stopped, name) {
@@ -378,8 +378,8 @@ func noLeaderWith(a Arbitration) string {
 	return "the group has no leader; if its majority is lost, use Admin.SetRunMode"
 }
 
-// handSteps returns the steps of a switchover on shared storage.
-func handSteps(c *Cluster, target MemberID) []string {
+// handOverSteps returns the steps of a switchover on shared storage.
+func handOverSteps(c *Cluster, target MemberID) []string {
 	return []string{
 		fmt.Sprintf("%s asks the server of %s to hand over", target, c.Grant.Holder),
 		fmt.Sprintf("the server of %s becomes a standby and passes the database's primary lock to %s; no data is copied", c.Grant.Holder, target),

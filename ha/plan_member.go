@@ -181,8 +181,8 @@ func (p *Plan) planReinit(c *Cluster, primary bool) {
 
 func (p *Plan) planRestart(c *Cluster, m *Member, primary bool) {
 	o, set := &p.Order, c.Settings.WithDefaults()
-	lead, standbys := c.rooms()
-	before := beforeRestart(roomOf(m.Name, &m.Status), lead, standbys)
+	lead, standbys := c.capacities()
+	before := beforeRestart(capacityOf(m.Name, &m.Status), lead, standbys)
 	switch {
 	case primary && c.Settings.Arbitration != ArbitrationGrant:
 		p.Refused = refusal(o.Member, ReasonIsPrimary) + "; switch over first"

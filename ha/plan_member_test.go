@@ -87,9 +87,9 @@ func TestPlansForMembers(t *testing.T) {
 
 // long: a table of an order's steps.
 //
-// TestMemberOrdersStepByStep: what a node does with an order, and that a change
+// TestMemberRequestsStepByStep: what a node does with an order, and that a change
 // of the primary goes first.
-func TestMemberOrdersStepByStep(t *testing.T) {
+func TestMemberRequestsStepByStep(t *testing.T) {
 	standby := func(q ha.MemberOrder, changes ...func(*ha.Input)) *ha.Input {
 		in := idleStandby()
 		bidden("m2", q)(in.View.Cluster)
@@ -303,9 +303,9 @@ func TestRestartOfMembers(t *testing.T) {
 	}
 }
 
-// TestFailoverGoesBeforeRestart: both orders are given at once; the restart
+// TestFailoverTakesPrecedenceOverRestart: both orders are given at once; the restart
 // waits, and neither blocks the other.
-func TestFailoverGoesBeforeRestart(t *testing.T) {
+func TestFailoverTakesPrecedenceOverRestart(t *testing.T) {
 	inLab(t, func(l *lab) {
 		p := l.healthy(3)
 		l.pass(5 * time.Second)

@@ -166,7 +166,7 @@ func roleObstacles(c *Cluster, ch *GroupChange, m *Member, t *tally, block func(
 		block(ObstacleMissing, "%s; start it, because it executes the request", refusal(m.Name, ReasonDead))
 	case !t.touches(m):
 		block(ObstacleNotReady, "%s: its server is not connected to the leader", m.Name)
-	case ch.Role == GroupFollower && st.LSN.Behind(lastKnown(c)) > handLag:
+	case ch.Role == GroupFollower && st.LSN.Behind(lastKnown(c)) > maxHandOverLag:
 		block(ObstacleBehind, "%s is %s of WAL behind, and its vote would delay writes", m.Name, st.LSN.Behind(lastKnown(c)))
 	case ch.Role == GroupPassive && t.total <= leastDCFVoters:
 		block(ObstacleMajority, "the group has %d votes, and a vote can be removed only while it has more than %d", t.total, leastDCFVoters)

@@ -263,8 +263,8 @@ func TestPlanLosesARace(t *testing.T) {
 	}
 }
 
-// TestPlanTravels: a plan that went through JSON is applied by another admin.
-func TestPlanTravels(t *testing.T) {
+// TestPlanSurvivesJSON: a plan that went through JSON is applied by another admin.
+func TestPlanSurvivesJSON(t *testing.T) {
 	store := stored(t, led(3))
 	plan, err := ha.NewAdmin(store, "c1", "ann").Plan(t.Context(), ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: 8 * time.Second, MaxLag: ha.MiB}})
 	if err != nil {
@@ -309,8 +309,8 @@ func TestRefusedPlanIsNotApplied(t *testing.T) {
 	}
 }
 
-// TestOrderWithoutAnAnswer: nobody is there to carry it out.
-func TestOrderWithoutAnAnswer(t *testing.T) {
+// TestRequestWithoutAnAnswer: nobody is there to carry it out.
+func TestRequestWithoutAnAnswer(t *testing.T) {
 	store := stored(t, led(3))
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

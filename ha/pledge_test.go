@@ -66,9 +66,9 @@ func inFailSafe(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// TestPrimaryLivesOnPledges: beyond its lease a primary goes on as long as all other
+// TestPrimaryRunsOnPledges: beyond its lease a primary goes on as long as all other
 // members have pledged, and the lease's margin is left.
-func TestPrimaryLivesOnPledges(t *testing.T) {
+func TestPrimaryRunsOnPledges(t *testing.T) {
 	for name, c := range map[string]struct {
 		in   *ha.Input
 		want ha.State
@@ -111,8 +111,8 @@ func TestPrimaryLivesOnPledges(t *testing.T) {
 	}
 }
 
-// TestPrimaryAsksInTime: it asks when a renewal is late, and not before.
-func TestPrimaryAsksInTime(t *testing.T) {
+// TestPrimaryRequestsPledgesInTime: it asks when a renewal is late, and not before.
+func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	asks := func(in *ha.Input) []ha.PledgeRequest {
 		for _, a := range ha.Decide(in).Actions {
 			if a.Kind == ha.ActPledge {
@@ -130,8 +130,8 @@ func TestPrimaryAsksInTime(t *testing.T) {
 	}
 }
 
-// TestWhoPledges: what a member answers, and that it is bound.
-func TestWhoPledges(t *testing.T) {
+// TestPledgeConditions: what a member answers, and that it is bound.
+func TestPledgeConditions(t *testing.T) {
 	ask := func(change func(*ha.PledgeRequest, *ha.Input)) (*ha.Input, ha.Decision) {
 		in := idleStandby()
 		failSafe(in.View.Cluster)
@@ -145,14 +145,14 @@ func TestWhoPledges(t *testing.T) {
 		t.Fatalf("answers %+v, bound until %v", d.Pledge, d.Machine.Pledge.Until)
 	}
 	for want, change := range map[string]func(*ha.PledgeRequest, *ha.Input){
-		"this is m2 of c1":             func(q *ha.PledgeRequest, _ *ha.Input) { q.Cluster = "c2" },
-		"has another data directory":   func(q *ha.PledgeRequest, _ *ha.Input) { q.Claim = "dir of a copy" },
+		"this is m2 of c1":                       func(q *ha.PledgeRequest, _ *ha.Input) { q.Cluster = "c2" },
+		"has another data directory":             func(q *ha.PledgeRequest, _ *ha.Input) { q.Claim = "dir of a copy" },
 		"requested period is too long":           func(q *ha.PledgeRequest, _ *ha.Input) { q.For = ha.Duration(2 * time.Hour) },
-		"term 6 of m1 has ended":       func(q *ha.PledgeRequest, _ *ha.Input) { q.Term = 6 },
-		"term 7 of m3 has ended":       func(q *ha.PledgeRequest, _ *ha.Input) { q.Holder = "m3" },
-		"its manager is shutting down":        func(_ *ha.PledgeRequest, in *ha.Input) { in.View.Closing = true },
-		"its server may accept writes": func(_ *ha.PledgeRequest, in *ha.Input) { in.View.ObsKnown = false },
-		"it is acquiring the leader lock itself":    func(_ *ha.PledgeRequest, in *ha.Input) { in.Machine.GrantRev = 200 },
+		"term 6 of m1 has ended":                 func(q *ha.PledgeRequest, _ *ha.Input) { q.Term = 6 },
+		"term 7 of m3 has ended":                 func(q *ha.PledgeRequest, _ *ha.Input) { q.Holder = "m3" },
+		"its manager is shutting down":           func(_ *ha.PledgeRequest, in *ha.Input) { in.View.Closing = true },
+		"its server may accept writes":           func(_ *ha.PledgeRequest, in *ha.Input) { in.View.ObsKnown = false },
+		"it is acquiring the leader lock itself": func(_ *ha.PledgeRequest, in *ha.Input) { in.Machine.GrantRev = 200 },
 		"an operator has requested another primary": func(_ *ha.PledgeRequest, in *ha.Input) {
 			c := in.View.Cluster
 			c.GrantRev, c.Grant = 0, ha.Grant{}

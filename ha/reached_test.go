@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestServerThatEndsInItsPromotion: what becomes of a member whose server has ended while it
+// TestServerThatExitsDuringPromotion: what becomes of a member whose server has ended while it
 // was being promoted, and may have come back with less WAL than it had.
-func TestServerThatEndsInItsPromotion(t *testing.T) {
+func TestServerThatExitsDuringPromotion(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(in *ha.Input)
 		promote bool

@@ -37,7 +37,7 @@ func (d *decider) rejoinAfterFork(t Trigger) Trigger {
 		return t
 	}
 	promoted := d.c.GrantRev != 0 && d.c.Reign.Promoted
-	if promoted && d.fresh() && !d.handsOff() {
+	if promoted && d.fresh() && !d.mustNotStartServer() {
 		return TriggerDiverged
 	}
 	return t

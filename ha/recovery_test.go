@@ -197,7 +197,7 @@ func TestForgottenClusterIsNotRefilled(t *testing.T) {
 	})
 }
 
-func TestMemberThatMayNotCreateADatabaseSaysSo(t *testing.T) {
+func TestMemberThatMayNotCreateADatabaseReportsIt(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.members(1, func(cfg *ha.Config) { cfg.NoInit = true })
 		l.eventually(time.Minute, "the alarm", func() bool { return l.raised(ha.AlarmNoDatabase) })

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLastWordOfAnEndedNodeIsNoState: neither a former primary nor a standby is listed
+// TestLastStatusOfAnExitedNodeIsNotCurrent: neither a former primary nor a standby is listed
 // as what it was, whether its node ended in order or not.
-func TestLastWordOfAnEndedNodeIsNoState(t *testing.T) {
+func TestLastStatusOfAnExitedNodeIsNotCurrent(t *testing.T) {
 	for _, end := range []func(*lab, ha.MemberID){
 		func(l *lab, m ha.MemberID) {
 			if err := l.nodes[m].Close(l.Context()); err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-func TestDefaultsHoldTogether(t *testing.T) {
+func TestDefaultsAreConsistent(t *testing.T) {
 	if err := (ha.Settings{}).Validate(); err != nil {
 		t.Error(err)
 	}

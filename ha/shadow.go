@@ -257,24 +257,24 @@ func (c *Cluster) Shadowed() bool {
 // decisions from requesting that.
 var errShadow = errors.New("ha: shadow mode: not allowed")
 
-// looker is the part of an engine that observation needs.
-type looker interface {
+// observerEngine is the part of an engine that observation needs.
+type observerEngine interface {
 	Observe(ctx context.Context) (Observation, error)
 }
 
-// means are the engine and store handles with which a node's actions run.
-type means struct {
-	eyes  looker
+// runResources are the engine and store handles with which a node's actions run.
+type runResources struct {
+	eyes  observerEngine
 	hands Engine // nil while another HA tool is in charge
 	store dcs.Store
 }
 
-// meansFor returns the handles for a node in the given state.
-func (n *Node) meansFor(s State) means {
+// resourcesFor returns the handles for a node in the given state.
+func (n *Node) resourcesFor(s State) runResources {
 	if s == StateShadow {
-		return means{eyes: n.cfg.Engine, store: shadowStore{n.cfg.Store, n.keys, n.cfg.Name}}
+		return runResources{eyes: n.cfg.Engine, store: shadowStore{n.cfg.Store, n.keys, n.cfg.Name}}
 	}
-	return means{eyes: n.cfg.Engine, hands: n.cfg.Engine, store: n.cfg.Store}
+	return runResources{eyes: n.cfg.Engine, hands: n.cfg.Engine, store: n.cfg.Store}
 }
 
 // shadowStore lets a node change nothing but its own session, status and record.
@@ -292,8 +292,8 @@ func (s shadowStore) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, err
 	return s.Store.Commit(ctx, txn)
 }
 
-// tellShadow reports journal entries that have begun or ended.
-func (n *Node) tellShadow(from *Shadow, d *Decision) {
+// reportShadow reports journal entries that have begun or ended.
+func (n *Node) reportShadow(from *Shadow, d *Decision) {
 	entries := d.Machine.Shadow.Record.Entries
 	old := entries[:max(0, len(entries)-1)] // already reported by an earlier run
 	if from != nil {

@@ -168,7 +168,7 @@ func (d shadowArbiter) pretend(s *Shadow) {
 	}
 	rec.Would, rec.Since, rec.Saw, rec.Writes = s.Record.Would, s.Record.Since, s.Record.Saw, s.Record.Writes
 	s.Record = rec
-	d.tellWould(s, would, &because)
+	d.reportIntent(s, would, &because)
 }
 
 // ending is the end of a reign, as its holder would have recorded it.
@@ -251,10 +251,10 @@ func wouldOf(in *Input, d *Decision) Would {
 	return out
 }
 
-// tellWould begins, continues or ends the entry for this node's intended action. An intention that
+// reportIntent begins, continues or ends the entry for this node's intended action. An intention that
 // lasts less than a heartbeat gets no entry, because servers pass through transient states. Only a
 // promotion is recorded immediately.
-func (d shadowArbiter) tellWould(s *Shadow, now Would, because *Record) {
+func (d shadowArbiter) reportIntent(s *Shadow, now Would, because *Record) {
 	r := &s.Record
 	if r.Would != now {
 		if s.Told {

@@ -32,7 +32,7 @@ func (d grantArbiter) inAdopting() Trigger {
 // dutyAdopt validates the request against this node's own observation, and then begins the first
 // term or rejects the request.
 func (d grantArbiter) dutyAdopt() {
-	if !d.m.Loaded || !d.fresh() || d.flying(ActAcquire) {
+	if !d.m.Loaded || !d.fresh() || d.inProgress(ActAcquire) {
 		return
 	}
 	if d.in.View.ObsBegan < d.m.Since {
@@ -110,7 +110,7 @@ func (d grantArbiter) adoptedSettings() Settings {
 
 // refuseTakeOver rejects the request, which changes nothing else.
 func (d grantArbiter) refuseTakeOver(why string) {
-	d.endOrder(dcs.Cond{Key: d.keys().takeOver(), Modified: d.c.TakeOverRev}, d.verdict(d.c.TakeOver.ID, AnswerRefused, why))
+	d.finishRequest(dcs.Cond{Key: d.keys().takeOver(), Modified: d.c.TakeOverRev}, d.verdict(d.c.TakeOver.ID, AnswerRefused, why))
 }
 
 // adopt begins the first term with the running server (S3). The transaction fails if the request,

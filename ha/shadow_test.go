@@ -368,9 +368,9 @@ func TestTakeOverIsWithdrawn(t *testing.T) {
 	})
 }
 
-// TestShadowRefusesOrders: orders that only acting nodes can carry out are
+// TestShadowRefusesRequests: orders that only acting nodes can carry out are
 // refused at once, and settings can be prepared.
-func TestShadowRefusesOrders(t *testing.T) {
+func TestShadowRefusesRequests(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
 		if _, err := l.admin.Switchover(l.Context(), "m2"); !errors.Is(err, ha.ErrRefused) {

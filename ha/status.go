@@ -147,7 +147,7 @@ func (n *Node) publishStatus(now Instant) {
 	}
 	if c := n.view.Cluster; c != nil {
 		s.Primary, s.Paused = c.Grant.Holder, c.Paused()
-		s.ByPledges = goesByPledges(now, &n.decision.Machine, &n.view)
+		s.ByPledges = reliesOnPledges(now, &n.decision.Machine, &n.view)
 		if c.GrantRev == 0 && (needsPromises(c) || s.ByPledges) {
 			s.Primary = c.Reign.Holder
 		}
@@ -184,8 +184,8 @@ func (n *Node) publishStatus(now Instant) {
 		n.storeSince = time.Now().Round(0)
 	}
 	s.StoreSince = n.storeSince
-	n.tellStore(now, n.view.StoreProblem)
-	n.tellProblem(now, s.Problem)
+	n.logStore(now, n.view.StoreProblem)
+	n.logProblem(now, s.Problem)
 	s.Warnings = n.decision.Machine.Warnings.Active
 	n.logWarnings(s.Warnings)
 	until := n.until

@@ -193,17 +193,17 @@ func (d storageArbiter) outside() bool {
 	if d.fresh() && (!o.Running || o.Storage.fenced()) {
 		return true
 	}
-	if (d.astray() && !d.overturned()) || d.halts() {
+	if (d.runsInWrongRole() && !d.madeMainStandby()) || d.halts() {
 		return true
 	}
-	listIsCurrent := d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.flying(ActResources)
+	listIsCurrent := d.m.Loaded && d.m.Wrote == 0 && !d.m.NeedLoad && !d.inProgress(ActResources)
 	if d.place() == nil && listIsCurrent {
 		return true // the other members have removed it
 	}
 	if d.c.Paused() {
 		return false
 	}
-	return d.mute() || d.barren()
+	return d.silentTooLong() || d.reformOverdue()
 }
 
 func (d storageArbiter) duty() {
@@ -217,7 +217,7 @@ func (d storageArbiter) duty() {
 	case StateFenced:
 		d.considerJob()
 	case StateStopping:
-		d.dutySigningOff()
+		d.dutyDeregistering()
 	}
 }
 
@@ -251,7 +251,7 @@ func (d storageArbiter) dutySharing() {
 		d.again()
 		return
 	}
-	if d.considerJob(); d.ending() {
+	if d.considerJob(); d.stoppingForRestart() {
 		return
 	}
 	m, s, x := &d.m, &d.m.Storage, d.place()
@@ -266,14 +266,14 @@ func (d storageArbiter) dutySharing() {
 	case x == nil:
 		return // its removal is not confirmed yet
 	case x.Since != s.Mine, x.Fencing, x.Status != ResourceOnline:
-		d.signIn(ResourceOnline)
+		d.register(ResourceOnline)
 		return
 	}
 	switch {
 	case d.rules():
-		d.recordRuling()
-	case d.overturned():
-		d.recordOverturn()
+		d.recordStorageTerm()
+	case d.madeMainStandby():
+		d.recordMadeMainStandby()
 	case d.grantMine() && !d.chosen():
 		d.dropGrant()
 	}
@@ -336,8 +336,8 @@ func (d storageArbiter) enter(s State, why Trigger) {
 // first removes any lost member that holds a lock.
 func (d storageArbiter) dutyJoining() {
 	m, s, o := &d.m, &d.m.Storage, &d.in.View.Obs
-	lost := d.inTheWay()
-	if m.Stopped && d.flying(ActStart) && d.startIsFutile(lost) {
+	lost := d.blockingMember()
+	if m.Stopped && d.inProgress(ActStart) && d.startIsFutile(lost) {
 		m.forgetStop() // abort a start that is hung or taking too long
 	}
 	if !m.Stopped {
@@ -370,14 +370,14 @@ func (d storageArbiter) dutyJoining() {
 		d.setProblem("the cluster follows another one, and this member's engine cannot start its server in standby cluster mode")
 	case d.followsByOther():
 		d.setProblem("another tool has made the storage follow another cluster: promote it with that tool, or forget this cluster and start its managers as a standby cluster")
-	case first && !d.lately(m.Source.LookedAt):
+	case first && !d.isRecent(m.Source.LookedAt):
 	case first && m.Source.Best.Writable:
 		d.setProblem(fmt.Sprintf("%s at %s has replaced this cluster and accepts writes, so no server is started here", d.c.Partner.Cluster, m.Source.Best.Address))
 	case x != nil && d.givesUp():
-		d.signOff()
-	case d.handsOff(), !d.leaseSure(), !d.engineReady():
+		d.deregister()
+	case d.mustNotStartServer(), !d.leaseSure(), !d.engineReady():
 	case x == nil, s.Mine == 0, x.Since != s.Mine, x.Fencing:
-		d.signIn(ResourceOffline)
+		d.register(ResourceOffline)
 	case lost != nil:
 		d.expel(lost)
 	case d.now < s.At:
@@ -416,8 +416,8 @@ func (d storageArbiter) givesUp() bool {
 	return d.reached(down.Add(d.restartLimit())) || s.Barren || d.m.SilentSince != 0 || d.in.View.Health.Unfit != ""
 }
 
-// dutySigningOff stops the server, leaves the list, and then ends the session.
-func (d storageArbiter) dutySigningOff() {
+// dutyDeregistering stops the server, leaves the list, and then ends the session.
+func (d storageArbiter) dutyDeregistering() {
 	m := &d.m
 	if !m.Stopped && !d.otherDatabase() {
 		d.stop(true)
@@ -427,7 +427,7 @@ func (d storageArbiter) dutySigningOff() {
 	if d.place() != nil && m.SessionRev != 0 && !d.otherDatabase() && d.now < limit {
 		d.at(limit)
 		if d.fresh() && !d.in.View.Obs.Running {
-			d.signOff()
+			d.deregister()
 		}
 		return
 	}

@@ -90,10 +90,10 @@ func (d storageArbiter) foundLists() []dcs.Op {
 	return ops
 }
 
-// signIn registers this member on the list with a new version, as stopped (offline) or running
+// register registers this member on the list with a new version, as stopped (offline) or running
 // (online). While it is stopped, reforms proceed without it unless it holds the lock, and another
 // dssserver may become master.
-func (d storageArbiter) signIn(status ResourceStatus) {
+func (d storageArbiter) register(status ResourceStatus) {
 	at := d.in.View.Obs.Storage
 	if at == nil || at.Instance < 0 || at.Instance >= MaxInstances {
 		d.setProblem("its instance number on the shared storage is unknown: check INST_ID in dss_inst.ini")
@@ -120,9 +120,9 @@ func (d storageArbiter) signIn(status ResourceStatus) {
 	d.commitLists(l, dcs.Txn{})
 }
 
-// signOff removes this member, whose server is stopped, from the list. That frees its locks and
+// deregister removes this member, whose server is stopped, from the list. That frees its locks and
 // ends its reign, if it has one.
-func (d storageArbiter) signOff() {
+func (d storageArbiter) deregister() {
 	l, k, r := d.lists(), d.keys(), d.c.Reign
 	l.remove(d.place())
 	txn := dcs.Txn{}
@@ -224,7 +224,7 @@ func (d storageArbiter) succeed(lost *ResourceInstance) {
 		txn.If = append(txn.If, dcs.Cond{Key: k.session(lost.Name)})
 	}
 	if d.m.State != StateJoining && l.dms.Give(LockReformer, d.place().ID) {
-		next, r := d.nextRuling(d.successionCause()), &d.c.Reign
+		next, r := d.nextStorageTerm(d.successionCause()), &d.c.Reign
 		d.nameCause(&next)
 		next.Fenced = FenceStorage // a holder that did not leave by itself was fenced and removed
 		if lost == nil && (r.Term == 0 || r.Released || r.Holder == next.Holder) {
@@ -248,18 +248,18 @@ func (d storageArbiter) successionCause() string {
 	return causeFailover
 }
 
-// nextRuling returns the reign that begins when this member gets the lock.
-func (d storageArbiter) nextRuling(cause string) Reign {
+// nextStorageTerm returns the reign that begins when this member gets the lock.
+func (d storageArbiter) nextStorageTerm(cause string) Reign {
 	r, next := &d.c.Reign, d.nextReign(cause)
 	next.Timeline, next.Start, next.Parent = d.in.View.Obs.Timeline, r.Start, r.Parent
 	next.Last, next.Loss = lastKnown(d.c), Loss{Kind: LossSafe}
 	return next
 }
 
-// recordRuling records that the database has made this member its primary. It uses the term that
+// recordStorageTerm records that the database has made this member its primary. It uses the term that
 // began when a manager gave it the lock, or a new term if the servers handed the lock over
 // themselves.
-func (d storageArbiter) recordRuling() {
+func (d storageArbiter) recordStorageTerm() {
 	r, s, k := d.c.Reign, d.in.Self, d.keys()
 	own := r.Holder == s.Name && !r.Released
 	recorded := own && d.reigns() && r.Instance == s.Instance
@@ -268,7 +268,7 @@ func (d storageArbiter) recordRuling() {
 	}
 	next, begins := r, !own || (!r.Promoted && !r.Main)
 	if !own {
-		next = d.nextRuling(causeHanded)
+		next = d.nextStorageTerm(causeHanded)
 		next.Fenced = FenceStopped // it ceased to be primary before it gave the lock away
 		if q := &d.c.Request; d.c.RequestRev != 0 && q.To == s.Name {
 			next.Cause, next.Actor, next.Why = cmp.Or(q.Cause, q.Kind.String()), q.By, q.Why
@@ -381,11 +381,11 @@ func (d storageArbiter) reformLimit() time.Duration {
 	return d.set.PromoteLimit << min(max(d.m.Storage.Starts-1, 0), 4)
 }
 
-// mute reports whether the server has been unresponsive for too long. A server may reject
+// silentTooLong reports whether the server has been unresponsive for too long. A server may reject
 // connections from the first sign of a reform until its end, so such silence gets the reform's
 // timeout. A server that has never responded is stopped only if there is a primary that it could
 // have joined.
-func (d storageArbiter) mute() bool {
+func (d storageArbiter) silentTooLong() bool {
 	s, since, limit := &d.m.Storage, d.m.SilentSince, d.set.HangLimit
 	if since == 0 {
 		return false
@@ -414,18 +414,18 @@ func (d storageArbiter) reformed(since Instant) Instant {
 	return end
 }
 
-// barren reports whether this member has held the lock for longer than a reform may take without
+// reformOverdue reports whether this member has held the lock for longer than a reform may take without
 // becoming primary, while another member could try. A main standby that receives WAL right after a
 // copy can stay unresponsive until it is restarted.
-func (d storageArbiter) barren() bool {
+func (d storageArbiter) reformOverdue() bool {
 	s := &d.m.Storage
 	return s.Chosen != 0 && (d.others() || d.follows()) && d.reached(d.reformed(s.Chosen))
 }
 
-// inTheWay returns a lost member that no running member can remove, and that keeps all servers from
+// blockingMember returns a lost member that no running member can remove, and that keeps all servers from
 // starting because it holds the storage lock or the database lock. It returns nil for a while after
 // fencing that member has failed.
-func (d storageArbiter) inTheWay() *ResourceInstance {
+func (d storageArbiter) blockingMember() *ResourceInstance {
 	s := &d.m.Storage
 	if d.c.Paused() || d.inDowntime() || !d.leaseSure() || d.others() {
 		return nil

@@ -68,9 +68,9 @@ func (r Reason) waits() bool {
 	return oneOf(r, ReasonLag, ReasonNotStreaming, ReasonDead, ReasonNoData, ReasonLeaving, ReasonNotRunning, ReasonNotJoined)
 }
 
-// hope ranks reasons by how soon they may clear, to choose the one to report when no member is
+// transienceRank ranks reasons by how soon they may clear, to choose the one to report when no member is
 // eligible.
-func (r Reason) hope() int {
+func (r Reason) transienceRank() int {
 	switch {
 	case r == ReasonNotThere:
 		return 0
@@ -98,7 +98,7 @@ func switchTarget(c *Cluster, o *Observation, q Request, policy Policy) (MemberI
 		switch r := judgeTarget(c, o, q, m.Name); {
 		case r == ReasonEligible:
 			able = append(able, m.candidate(c))
-		case m.Name != c.Grant.Holder && r.hope() > worst.hope():
+		case m.Name != c.Grant.Holder && r.transienceRank() > worst.transienceRank():
 			worst = r
 		}
 	}
@@ -125,7 +125,7 @@ func judgeTarget(c *Cluster, o *Observation, q Request, name MemberID) Reason {
 	if reason := ask.judge(c, m); reason != ReasonEligible || q.Kind == RequestFailover {
 		return reason
 	}
-	return keepsUpWith(o, name, handLag)
+	return keepsUpWith(o, name, maxHandOverLag)
 }
 
 // keepsUpWith checks whether a member streams from a server within the allowed lag.
@@ -141,9 +141,9 @@ func keepsUpWith(o *Observation, name MemberID, allowed Bytes) Reason {
 	return ReasonNotStreaming
 }
 
-// heir returns the best streaming standby, to which a primary hands the grant at shutdown, or "" if
+// shutdownTarget returns the best streaming standby, to which a primary hands the grant at shutdown, or "" if
 // there is none.
-func (d grantArbiter) heir() MemberID {
+func (d grantArbiter) shutdownTarget() MemberID {
 	to, reason := switchTarget(d.c, &d.in.View.Obs, Request{Kind: RequestSwitchover}, d.in.Policy)
 	if reason != ReasonEligible {
 		return ""

@@ -116,7 +116,7 @@ func (d *decider) noteHeard() {
 		return
 	}
 	if o.Streaming && o.Upstream == d.c.Reign.Holder {
-		if tooPatient(o, d.set.SuspectAfter) {
+		if receiverTimeoutTooLong(o, d.set.SuspectAfter) {
 			m.Heard = max(m.Heard, d.in.View.ObsBegan) // an idle primary is pinged too rarely for silence to count
 		}
 		m.Heard, m.Watched = max(m.Heard, d.in.View.ObsBegan.Add(-o.Silent)), o.Watched

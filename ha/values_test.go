@@ -80,7 +80,7 @@ func roundTrip[T word, P wordPtr[T]](t *testing.T, first T, want ...string) {
 	})
 }
 
-func TestWordsRoundTrip(t *testing.T) {
+func TestEnumTextsRoundTrip(t *testing.T) {
 	roundTrip(t, ha.RoleUnknown, "unknown", "primary", "standby", "cascade standby", "main standby", "pending", "normal")
 	roundTrip(t, ha.StateStarting, "starting", "standby", "electing", "promoting", "primary", "demoting", "rebuilding",
 		"fenced", "stopping", "stopped", "shadow", "leading", "minority", "held", "joining", "main")

@@ -155,9 +155,9 @@ func (m *Machine) othersWrite(now Instant, self *Self, c *Cluster) bool {
 // at least d.
 func drifted(d time.Duration) time.Duration { return d + d*2*MaxDrift/1000 }
 
-// hushFor returns how long after the start of a term an earlier primary may still report that it
+// holdOffFor returns how long after the start of a term an earlier primary may still report that it
 // takes writes.
-func (d *decider) hushFor(next *Reign) time.Duration {
+func (d *decider) holdOffFor(next *Reign) time.Duration {
 	r := &d.c.Reign
 	if next.Fenced != FenceLockedOut {
 		return r.Hush
@@ -188,9 +188,9 @@ func (d *decider) writesFor() time.Duration {
 	return 0
 }
 
-// tellsSigns returns the longest time for which this member may count a confirmation, under both
+// publishedSignLifetime returns the longest time for which this member may count a confirmation, under both
 // the current settings and those that a new run uses until it reaches the store.
-func (d *decider) tellsSigns() time.Duration {
+func (d *decider) publishedSignLifetime() time.Duration {
 	if !d.set.Durability.Quorum && !d.m.Quorum {
 		return 0
 	}

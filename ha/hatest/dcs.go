@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// storeLaw is one conformance test of dcs.Store. Its name states the requirement.
-type storeLaw struct {
+// storeCase is one conformance test of dcs.Store. Its name states the requirement.
+type storeCase struct {
 	name  string
 	check func(storeTest)
 }
@@ -27,25 +27,25 @@ type storeLaw struct {
 // one server if their keys do not overlap. The suite requests one-second leases and waits for
 // several to expire, so it is slow on a store with a long minimum TTL.
 func TestDCS(t *testing.T, open func(testing.TB) dcs.Store) {
-	testDCS(t, open, storePatience, "")
+	testDCS(t, open, storeTimeout, "")
 }
 
 // testDCS runs the test named only, or all tests if only is empty.
 func testDCS(t *testing.T, open func(testing.TB) dcs.Store, patience time.Duration, only string) {
-	for _, law := range slices.Concat(transactionLaws(), concurrencyLaws(), leaseLaws(), watchLaws()) {
+	for _, law := range slices.Concat(transactionCases(), concurrencyCases(), leaseCases(), watchCases()) {
 		if only != "" && law.name != only {
 			continue
 		}
 		t.Run(law.name, func(t *testing.T) {
 			t.Parallel()
-			law.check(storeTest{T: t, store: open(t), patience: patience})
+			law.check(storeTest{T: t, store: open(t), timeout: patience})
 		})
 	}
 }
 
-// storePatience is the timeout of every wait in the suite. It is generous, because only a faulty
+// storeTimeout is the timeout of every wait in the suite. It is generous, because only a faulty
 // store reaches it.
-const storePatience = 20 * time.Second
+const storeTimeout = 20 * time.Second
 
 // storeTTL is the time to live of the leases that the suite waits for.
 const storeTTL = time.Second
@@ -53,14 +53,14 @@ const storeTTL = time.Second
 // storeTest is a store under test, with helpers for the conformance tests.
 type storeTest struct {
 	*testing.T
-	store    dcs.Store
-	patience time.Duration // bounds each wait
+	store   dcs.Store
+	timeout time.Duration // bounds each wait
 }
 
 // bounded returns a context for one request.
 func (t storeTest) bounded() context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), t.patience)
+	ctx, cancel := context.WithTimeout(t.Context(), t.timeout)
 	t.Cleanup(cancel)
 	return ctx
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// leaseLaws are the tests of Grant, KeepAlive and Revoke. They require that an entry is deleted
+// leaseCases are the tests of Grant, KeepAlive and Revoke. They require that an entry is deleted
 // after its lease expires, but not how soon. They wait with a watch, which tests that too.
-func leaseLaws() []storeLaw {
-	return []storeLaw{
+func leaseCases() []storeCase {
+	return []storeCase{
 		{"a lease never ends early and its entries vanish with it", checkLeaseEnds},
 		{"a renewed lease lives on from the renewal", checkRenewal},
 		{"each lease has an id of its own", func(t storeTest) {

@@ -310,7 +310,7 @@ func TestFaultyStores(t *testing.T) {
 	}
 }
 
-func TestEachLawFindsItsFault(t *testing.T) {
+func TestEachStoreCaseFindsItsFault(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// transactionLaws are the tests of Load and Commit with one caller.
-func transactionLaws() []storeLaw {
-	return []storeLaw{
+// transactionCases are the tests of Load and Commit with one caller.
+func transactionCases() []storeCase {
+	return []storeCase{
 		{"a new store is empty", func(t storeTest) {
 			if s := t.load(""); len(s.Entries) != 0 {
 				t.Fatalf("entries: %s", showEntries(s.Entries))
@@ -203,9 +203,9 @@ func checkEndedContext(t storeTest) {
 	}
 }
 
-// concurrencyLaws are the tests of Load and Commit with many callers.
-func concurrencyLaws() []storeLaw {
-	return []storeLaw{
+// concurrencyCases are the tests of Load and Commit with many callers.
+func concurrencyCases() []storeCase {
+	return []storeCase{
 		{"of callers that want an absent key one wins", checkOneWinner},
 		{"concurrent compare-and-swap loses no increment", checkIncrements},
 		{"reads are linearizable", checkLinearizable},

@@ -13,10 +13,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// watchLaws are the tests of Watch. In addition, every snapshot in any test must be sorted, within
+// watchCases are the tests of Watch. In addition, every snapshot in any test must be sorted, within
 // the prefix, and no older than the previous one.
-func watchLaws() []storeLaw {
-	return []storeLaw{
+func watchCases() []storeCase {
+	return []storeCase{
 		{"a watch begins with what is there", func(t storeTest) {
 			t.put("a/1", "x")
 			t.put("b/1", "y")

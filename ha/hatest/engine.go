@@ -70,15 +70,15 @@ func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
 		{"PromotionBringsTheSyncSet", promotionBringsTheSyncSet},
 		{"StandbyDataIsPromotedByStart", standbyDataIsPromotedByStart},
 		{"FollowLastsThroughARestart", followLasts},
-		{"DetachedIsDeaf", detachedIsDeaf},
-		{"SilenceOfTheUpstreamShows", silenceShows},
-		{"AskIsASignOfLife", askIsASignOfLife},
+		{"DetachedIsDeaf", detachedReceivesNoWAL},
+		{"SilenceOfTheUpstreamShows", silenceIsReported},
+		{"AskIsASignOfLife", pingFindsOnlyAPrimary},
 		{"SourceIsFound", sourceIsFound},
 		{"RestartedStandbyKnowsItsEnd", restartedKnowsItsEnd},
-		{"SyncSetIsInForce", syncSetIsInForce},
-		{"SyncSetWithMoreThanThereAre", moreThanThereAre},
-		{"SyncSetHoldsForWhatRuns", syncHoldsForWhatRuns},
-		{"DetachedStaysDeaf", detachedStaysDeaf},
+		{"SyncSetIsInForce", syncSetTakesEffect},
+		{"SyncSetWithMoreThanThereAre", writesWaitForMissingMembers},
+		{"SyncSetHoldsForWhatRuns", syncAppliesToRunningStatements},
+		{"DetachedStaysDeaf", detachSurvivesRestarts},
 		{"StopWinsOverStart", stopWinsOverStart},
 		{"StopWinsOverPromote", stopWinsOverPromote},
 		{"AcknowledgedSurvivesKill", acknowledgedSurvivesKill},
@@ -89,16 +89,16 @@ func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
 		{"EndedContextIsUncertain", endedContextIsUncertain},
 		{"ObserveOfAFrozenServerReturns", observeOfAFrozenServerReturns},
 		{"ClaimExcludesASecondOne", claimExcludes},
-		{"NoteStaysWithItsMember", noteStays},
-		{"NotifyTellsOfAnEnd", notifyTells},
-		{"InitKeepsItsHandsOffData", initKeepsOff},
-		{"CopyTakesTheWholeOfTheUpstream", copyTakesAll},
+		{"NoteStaysWithItsMember", noteIsKept},
+		{"NotifyTellsOfAnEnd", notifySignalsChanges},
+		{"InitKeepsItsHandsOffData", initLeavesExistingData},
+		{"CopyTakesTheWholeOfTheUpstream", copyReplacesAllData},
 		{"UnservedDataIsReplaced", unservedIsReplaced},
-		{"ServedDataOfAnotherDatabaseStays", servedStays},
+		{"ServedDataOfAnotherDatabaseStays", servedDataIsKept},
 	}
 	for _, l := range laws {
 		t.Run(l.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), labLimit)
+			ctx, cancel := context.WithTimeout(t.Context(), labTimeout)
 			defer cancel()
 			l.law(&lab{T: t, ctx: ctx, cluster: newCluster(t)})
 		})
@@ -106,9 +106,9 @@ func TestEngine(t *testing.T, newCluster func(testing.TB) EngineCluster) {
 }
 
 const (
-	// labLimit is the timeout of one conformance test; a correct engine never reaches it. Some real
+	// labTimeout is the timeout of one conformance test; a correct engine never reaches it. Some real
 	// servers take seconds to start, and much longer on a busy machine.
-	labLimit = 15 * time.Minute
+	labTimeout = 15 * time.Minute
 	// hold is how long a test watches for something that must not happen.
 	hold = 150 * time.Millisecond
 	// slack is how late a method may return after its context has ended.
@@ -148,7 +148,7 @@ func (l *lab) eventually(what string, ok func() bool) {
 		select {
 		case <-tick.C:
 		case <-l.ctx.Done():
-			l.Fatalf("%s: not within %v", what, labLimit)
+			l.Fatalf("%s: not within %v", what, labTimeout)
 		}
 	}
 }

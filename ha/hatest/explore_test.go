@@ -34,8 +34,8 @@ func TestExplore(t *testing.T) {
 	t.Logf("%d runs, %d states", runs, states)
 }
 
-// TestExploreTellsWhatBroke: a command that makes no sense breaks a rule.
-func TestExploreTellsWhatBroke(t *testing.T) {
+// TestExploreReportsTheViolation: a command that makes no sense breaks a rule.
+func TestExploreReportsTheViolation(t *testing.T) {
 	x := hatest.Exploration{Mode: "quorum", Begin: []string{"crash primary"}, Window: 2, Faults: []string{"explode"}}
 	found := x.Run(1)
 	for _, want := range []string{"quorum mode, crash primary", "at event 0: explode", hatest.StoryHeader, "machine crashes", "no such command"} {

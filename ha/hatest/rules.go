@@ -42,7 +42,7 @@ func decode[T any](op dcs.Op) (v T) {
 // check is independent of the code under test. The error starts with the code of the violated rule;
 // see [Rules] and [RuleOf]. Rules that span several decisions are checked only by a [Cluster].
 func CheckDecision(in *ha.Input, d *ha.Decision) error {
-	if err := checkMeans(in, d); err != nil {
+	if err := checkSafeguards(in, d); err != nil {
 		return err
 	}
 	if err := checkShadow(in, d); err != nil {
@@ -58,7 +58,7 @@ func CheckDecision(in *ha.Input, d *ha.Decision) error {
 	if err := checkPledges(in, d, c); err != nil {
 		return err
 	}
-	if err := checkDoubt(in, d, c); err != nil {
+	if err := checkSuspicion(in, d, c); err != nil {
 		return err
 	}
 	if err := checkNeedless(in, d, c); err != nil {
@@ -112,7 +112,7 @@ func CheckDecision(in *ha.Input, d *ha.Decision) error {
 // replaced by a copy.
 func checkIdentity(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error {
 	o := &in.View.Obs
-	if !looked(in, d) || o.SystemID == "" || c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID {
+	if !observationIsCurrent(in, d) || o.SystemID == "" || c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID {
 		return nil
 	}
 	switch a.Kind {
@@ -151,9 +151,9 @@ func checkSet(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// looked reports whether the observation is current: no action on the server has run since, or is
+// observationIsCurrent reports whether the observation is current: no action on the server has run since, or is
 // running.
-func looked(in *ha.Input, d *ha.Decision) bool {
+func observationIsCurrent(in *ha.Input, d *ha.Decision) bool {
 	f := &in.Machine.Flights
 	return in.View.ObsKnown && in.View.ObsBegan >= d.Machine.ObsAfter && f[ha.LaneEngine].ID == 0 && f[ha.LaneStop].ID == 0
 }
@@ -222,7 +222,7 @@ func checkReliance(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if d.From == ha.StatePrimary && d.To == ha.StatePrimary && overdue && !m.Quorum && d.Wake > in.Now+1 {
 		return fmt.Errorf("Q2: stays primary after its deadline %v in lease mode", m.Deadline())
 	}
-	if d.To == ha.StatePrimary && d.From == ha.StatePrimary && m.Quorum && looked(in, d) && o.Running && o.Writable {
+	if d.To == ha.StatePrimary && d.From == ha.StatePrimary && m.Quorum && observationIsCurrent(in, d) && o.Running && o.Writable {
 		onRecord := slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {
 			return r.Primary == in.Self.Name && r.K == o.Sync.K && slices.Equal(r.Members, o.Sync.Members)
 		})

@@ -22,7 +22,7 @@ func checkCascade(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		case ha.ActFollow, ha.ActStart:
 			err = checkParent(in, d, a, c)
 		case ha.ActPublish:
-			err = checkVoice(in, a, c)
+			err = checkCascadeVote(in, a, c)
 		case ha.ActAcquire:
 			if t := &in.Self.Tags; t.Cascade && !t.Promotable && d.Election != nil && !orders(c, in.Self.Name) && !led(c, in.Self.Name) {
 				err = fmt.Errorf("C4: takes the grant, and is a cascade standby that may not be promoted")
@@ -82,11 +82,11 @@ func feeds(c *ha.Cluster, holder, from ha.MemberID, to *ha.Member) bool {
 	return false
 }
 
-// checkVoice checks that a cascade standby that may not be promoted does not vote in an election,
+// checkCascadeVote checks that a cascade standby that may not be promoted does not vote in an election,
 // unless a rule still relies on it.
-func checkVoice(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
+func checkCascadeVote(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	name, t := in.Self.Name, &in.Self.Tags
-	if !voiceless(in, c) || t.Promotable || orders(c, name) {
+	if !hasNoVote(in, c) || t.Promotable || orders(c, name) {
 		return nil
 	}
 	op, _ := put(a, "/members/"+string(name))
@@ -96,9 +96,9 @@ func checkVoice(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// voiceless reports whether the member is a cascade standby that no rule relies on, and so has no
+// hasNoVote reports whether the member is a cascade standby that no rule relies on, and so has no
 // vote.
-func voiceless(in *ha.Input, c *ha.Cluster) bool {
+func hasNoVote(in *ha.Input, c *ha.Cluster) bool {
 	name := in.Self.Name
 	return in.Self.Tags.Cascade && !ruled(c, name) && !slices.ContainsFunc(c.Rules, func(r ha.SyncRule) bool {
 		return r.K > 0 && slices.Contains(r.Members, name)

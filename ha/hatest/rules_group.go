@@ -59,7 +59,7 @@ func checkAsked(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return fmt.Errorf("G0: the group is asked to elect %s, and nobody has asked for that", in.Self.Name)
 	case c.MinorityRev != 0 && c.Minority.Step != ha.MinorityDone:
 		return fmt.Errorf("G1: the group is asked to elect %s while %s decides alone", in.Self.Name, c.Minority.Survivor)
-	case !looked(in, d) || o.Group == nil || o.Group.Role != ha.GroupFollower || !o.Group.Majority:
+	case !observationIsCurrent(in, d) || o.Group == nil || o.Group.Role != ha.GroupFollower || !o.Group.Majority:
 		return fmt.Errorf("G0: the group is asked to elect %s, which follows nobody", in.Self.Name)
 	}
 	return nil
@@ -72,7 +72,7 @@ func checkElected(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 	o := &in.View.Obs
 	op, _ := put(a, "/state/reign")
 	next := decode[ha.Reign](op)
-	if !looked(in, d) || !o.Writable || o.Group == nil || o.Group.Role != ha.GroupLeader || next.Elected != o.Group.Term || next.Holder != in.Self.Name {
+	if !observationIsCurrent(in, d) || !o.Writable || o.Group == nil || o.Group.Role != ha.GroupLeader || next.Elected != o.Group.Term || next.Holder != in.Self.Name {
 		return fmt.Errorf("reign: %s does not lead in term %d of the group: %+v", next.Holder, next.Elected, o.Group)
 	}
 	again := next.Elected == c.Reign.Elected && next.Holder == c.Reign.Holder && next.Term == c.Reign.Term
@@ -222,7 +222,7 @@ func checkMinority(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 		}
 		return checkMajority(in, c, r.Mark)
 	case next.Step < ha.MinorityDone:
-		return checkRoom(in, c, &next)
+		return checkRebuiltAreNoMajority(in, c, &next)
 	}
 	return nil
 }
@@ -250,9 +250,9 @@ func checkAlone(in *ha.Input, a *ha.Action, c *ha.Cluster) error {
 	return nil
 }
 
-// checkRoom checks that the rebuilt members are no majority without the survivor, so that no write
+// checkRebuiltAreNoMajority checks that the rebuilt members are no majority without the survivor, so that no write
 // is acknowledged without it.
-func checkRoom(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
+func checkRebuiltAreNoMajority(in *ha.Input, c *ha.Cluster, next *ha.Minority) error {
 	if in.View.Obs.Group == nil {
 		return nil
 	}

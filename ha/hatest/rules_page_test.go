@@ -21,7 +21,7 @@ import (
 // breaks. What is not here, either, is a rule about everything that a cluster does, or
 // about the database.
 var withoutBug = map[string]string{
-	"N4": "leave.go", "N5": "leave.go", "G6": "group_alone.go",
+	"N4": "leave.go", "N5": "leave.go", "G6": "group_survivor.go",
 }
 
 // decidedIn finds for each rule the files of package ha in which planted bugs break it,

@@ -28,7 +28,7 @@ func checkPartner(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	}
 	for i := range d.Actions {
 		a := &d.Actions[i]
-		if a.Kind == ha.ActAcquire && looked(in, d) && !in.View.Obs.Writable && d.From != ha.StatePrimary {
+		if a.Kind == ha.ActAcquire && observationIsCurrent(in, d) && !in.View.Obs.Writable && d.From != ha.StatePrimary {
 			return fmt.Errorf("F6: %s takes the grant, and %s was promoted in the place of its cluster", in.Self.Name, c.Partner.Cluster)
 		}
 	}
@@ -46,7 +46,7 @@ func checkStandsDown(in *ha.Input, d *ha.Decision, a *ha.Action, f ha.Following,
 		return fmt.Errorf("F6: the cluster is given up, and its partner was not seen to be promoted")
 	case len(f.Addresses) > 0:
 		return fmt.Errorf("F6: the cluster follows %s before anybody has decided whose data stays", f.Cluster)
-	case looked(in, d) && in.View.Obs.Writable:
+	case observationIsCurrent(in, d) && in.View.Obs.Writable:
 		return fmt.Errorf("F6: the server of %s accepts writes in a cluster that is superseded", in.Self.Name)
 	}
 	return nil

@@ -20,7 +20,7 @@ func checkRegroup(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) err
 		return fmt.Errorf("G7: the group is asked for %+v, and on record is %+v", a.Change, r)
 	case c.MinorityRev != 0 && c.Minority.Step != ha.MinorityDone:
 		return fmt.Errorf("G7: the group is changed while %s decides alone", c.Minority.Survivor)
-	case !looked(in, d) || o.Group == nil || !o.Group.Majority:
+	case !observationIsCurrent(in, d) || o.Group == nil || !o.Group.Majority:
 		return fmt.Errorf("G7: %s changes a group whose majority it does not see", me)
 	case a.Change.Kind == ha.NodeRole && (r.Change.Member != me || o.Group.Role == ha.GroupLeader):
 		return fmt.Errorf("G7: %s changes the role of %s", me, r.Change.Member)

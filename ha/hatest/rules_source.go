@@ -39,7 +39,7 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	if d.From != d.To && (d.To == ha.StatePromoting || d.To == ha.StatePrimary) {
 		return fmt.Errorf("F1: %s is %v in a standby cluster", in.Self.Name, d.To)
 	}
-	if o := &in.View.Obs; looked(in, d) && o.Writable && (d.To == ha.StateStandby || d.To == ha.StateElecting || d.To == ha.StateMainStandby || d.To == ha.StateRebuilding) &&
+	if o := &in.View.Obs; observationIsCurrent(in, d) && o.Writable && (d.To == ha.StateStandby || d.To == ha.StateElecting || d.To == ha.StateMainStandby || d.To == ha.StateRebuilding) &&
 		(c.Identity.SystemID == "" || o.SystemID == c.Identity.SystemID) {
 		return fmt.Errorf("F1: the server of %s accepts writes in a standby cluster, and is left so", in.Self.Name)
 	}
@@ -48,7 +48,7 @@ func checkSource(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		switch {
 		case a.Kind == ha.ActPromote, a.Kind == ha.ActStart && a.Mode == ha.StartPrimary, a.Kind == ha.ActInit, a.Kind == ha.ActSetSync:
 			return fmt.Errorf("F1: %v in a standby cluster", a.Kind)
-		case a.Kind == ha.ActRejoin && in.View.Obs.Data == ha.DataPresent && !in.View.Obs.Unserved && !truth(d, a, c):
+		case a.Kind == ha.ActRejoin && in.View.Obs.Data == ha.DataPresent && !in.View.Obs.Unserved && !rejoinsFromSource(d, a, c):
 			return fmt.Errorf("F5: whole data is rejoined while the source has no primary")
 		}
 	}
@@ -64,9 +64,9 @@ func ownEnd(o *ha.Observation, c *ha.Cluster) ha.LSN {
 	return 0
 }
 
-// truth reports whether a rejoin gets its WAL from the source's primary, directly or through the
+// rejoinsFromSource reports whether a rejoin gets its WAL from the source's primary, directly or through the
 // main standby.
-func truth(d *ha.Decision, a *ha.Action, c *ha.Cluster) bool {
+func rejoinsFromSource(d *ha.Decision, a *ha.Action, c *ha.Cluster) bool {
 	if a.Upstream.As != "" {
 		return d.Machine.Source.Best.Writable && d.Machine.Source.Best.Address == a.Upstream.Address
 	}
@@ -100,7 +100,7 @@ func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) e
 		}
 	}
 	if !a.Txn.Then[i].Delete {
-		if q.Kind != ha.RequestFollow || !looked(in, d) || o.Running || !o.Clean || decode[ha.Following](a.Txn.Then[i]).End != o.LSN {
+		if q.Kind != ha.RequestFollow || !observationIsCurrent(in, d) || o.Running || !o.Clean || decode[ha.Following](a.Txn.Then[i]).End != o.LSN {
 			return fmt.Errorf("F2: the cluster follows another before its own log is closed: %+v", o)
 		}
 		return nil
@@ -112,7 +112,7 @@ func checkFollowing(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) e
 	case !ok || next.Holder != in.Self.Name || c.Grant.Holder != in.Self.Name:
 		return fmt.Errorf("F2: the cluster is promoted, and the grant is left free")
 	case q.Force:
-	case !looked(in, d) || o.LSN < max(q.UpTo, ownEnd(o, c)):
+	case !observationIsCurrent(in, d) || o.LSN < max(q.UpTo, ownEnd(o, c)):
 		return fmt.Errorf("F3: promoted at %s, and the log that must be here ends at %s", o.LSN, max(q.UpTo, ownEnd(o, c)))
 	case d.Machine.Source.Best.Writable:
 		return fmt.Errorf("F2: promoted while %s accepts writes", d.Machine.Source.Best.Address)

@@ -62,7 +62,7 @@ func checkPlace(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 		return fmt.Errorf("M5: %s is started, and has no place of its own on the list: %+v", in.Self.Name, x)
 	case d.Machine.Storage.Mine != 0:
 		return fmt.Errorf("M5: %s is started in a place that will do for the next start, too", in.Self.Name)
-	case !looked(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)):
+	case !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)):
 		return fmt.Errorf("M5: %s is started, and was not seen to be stopped", in.Self.Name)
 	case d.Machine.Lease == 0 || in.Now >= d.Machine.Deadline():
 		return fmt.Errorf("M5: %s is started, and may count as gone", in.Self.Name)
@@ -117,7 +117,7 @@ func checkLists(in *ha.Input, d *ha.Decision, a *ha.Action, c *ha.Cluster) error
 // not heard from it since.
 func checkDropped(in *ha.Input, d *ha.Decision, a *ha.Action, x *ha.ResourceInstance) error {
 	if x.Name == in.Self.Name {
-		if !looked(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
+		if !observationIsCurrent(in, d) || in.View.Obs.Running || (!in.Machine.Stopped && !stopped(in)) {
 			return fmt.Errorf("M1: %s leaves the list, and was not seen to be stopped", x.Name)
 		}
 		return nil

@@ -16,9 +16,9 @@ func aside(seed, salt uint64) dice { return dice{seed: mix(seed ^ salt)} }
 
 func (d *dice) member(n int) string { return fmt.Sprintf("m%d", 1+d.below(n)) }
 
-// brokenHand adds, to some seeds, a switchover whose target misses the end of the WAL because the
+// brokenHandOver adds, to some seeds, a switchover whose target misses the end of the WAL because the
 // primary is cut off, followed by a crash of the machine that has that WAL.
-func (g *generator) brokenHand(seed uint64) {
+func (g *generator) brokenHandOver(seed uint64) {
 	d := aside(seed, 0x4a)
 	if !d.oneIn(6) {
 		return
@@ -112,9 +112,9 @@ func (g *generator) earlyReinit(seed uint64) {
 	}
 }
 
-// adrift adds faults of data identity: another member founds the cluster while one is still
+// identityFaults adds faults of data identity: another member founds the cluster while one is still
 // creating a database, and disks are swapped.
-func (g *generator) adrift(seed uint64) {
+func (g *generator) identityFaults(seed uint64) {
 	d := aside(seed, 0xad)
 	switch {
 	case g.o.Empty && d.oneIn(2):
@@ -135,9 +135,9 @@ func (g *generator) adrift(seed uint64) {
 	}
 }
 
-// greedy makes an operator, in some seeds, require more confirmations than are possible, and revert
+// impossibleQuorum makes an operator, in some seeds, require more confirmations than are possible, and revert
 // that before the cluster must recover.
-func (g *generator) greedy(seed uint64) {
+func (g *generator) impossibleQuorum(seed uint64) {
 	d := aside(seed, 0x6d)
 	can := g.confirmers(g.o.Members)
 	if g.o.Shadow || can < 1 || !d.oneIn(8) {
@@ -155,10 +155,10 @@ func (g *generator) greedy(seed uint64) {
 	g.add(at+d.between(0, 3*time.Second), "sync %d", 1+d.below(can))
 }
 
-// forgetful makes a standby, in some seeds, lose confirmed WAL while the primary is down: before
+// lostConfirmedWAL makes a standby, in some seeds, lose confirmed WAL while the primary is down: before
 // the election, during it, or during the promotion. All other faults have ended by then, because no
 // manager could survive a second loss.
-func (g *generator) forgetful(seed uint64) {
+func (g *generator) lostConfirmedWAL(seed uint64) {
 	d := aside(seed, 0xf0)
 	if g.o.Shadow || g.o.Source || g.o.Settings.Durability.K == 0 || !d.oneIn(8) {
 		return

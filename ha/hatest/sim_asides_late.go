@@ -18,7 +18,7 @@ func (g *generator) story(seed uint64, theme Theme) bool {
 	n := d.below(90)
 	switch {
 	case theme == ThemeOps && n%18 < 6: // its window is short
-		g.lateHeir(&d)
+		g.lateSuccessor(&d)
 	case theme == ThemeTail && n%5 == 0:
 		g.earlierFork(&d)
 	case theme == ThemeCascade && n%5 == 0:
@@ -81,9 +81,9 @@ func (g *generator) childLed(d *dice) {
 	g.add(at, "slow-watch all 0s")
 }
 
-// lateHeir requests a failover to a member whose node exits, and returns with stale records just as
+// lateSuccessor requests a failover to a member whose node exits, and returns with stale records just as
 // another member answers the request. Failovers need approval in this cluster.
-func (g *generator) lateHeir(d *dice) {
+func (g *generator) lateSuccessor(d *dice) {
 	heir := d.member(g.o.Members)
 	leads := d.pick(g.others(heir)...)
 	at := d.between(time.Second, 2*time.Second)

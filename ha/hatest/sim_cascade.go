@@ -264,13 +264,13 @@ func (c *Cluster) parentOf(name ha.MemberID) ha.MemberID {
 	return c.inRole(false)
 }
 
-// hungry is how long a cascade standby may receive no WAL when only its parent has failed. It
+// maxWithoutWAL is how long a cascade standby may receive no WAL when only its parent has failed. It
 // allows time to notice, to try another parent, and to rejoin once. It is twice the RejoinAfter of
 // random clusters. If a request raises RejoinAfter, only that wait grows.
-const hungry = 8 * time.Second
+const maxWithoutWAL = 8 * time.Second
 
 func (c *Cluster) starving(d time.Duration) bool {
-	return d > hungry && d > hungry/2+c.Records().Settings.WithDefaults().RejoinAfter
+	return d > maxWithoutWAL && d > maxWithoutWAL/2+c.Records().Settings.WithDefaults().RejoinAfter
 }
 
 // watchFeeding periodically checks that cascade standbys receive WAL during faults. The other
@@ -285,15 +285,15 @@ func (c *Cluster) watchFeeding() {
 			continue
 		}
 		switch p := c.member(c.Primary()); {
-		case p == nil || m == p || m.spoilt || c.set.CascadeWaits || !m.undisturbed() || !m.hasFood(p):
-			m.hungry = 0
+		case p == nil || m == p || m.invalidConfig || c.set.CascadeWaits || !m.undisturbed() || !m.hasFitParent(p):
+			m.withoutWAL = 0
 		case m.stream.connected && (m.stream.up == p || m.stream.up.stream.up == p):
-			m.hungry = max(0, m.hungry-every)
+			m.withoutWAL = max(0, m.withoutWAL-every)
 		default:
-			m.hungry += every
+			m.withoutWAL += every
 		}
-		if c.starving(m.hungry) {
-			c.judge.fail("C6: nothing has fed %s for %v, and it could be", m.name, m.hungry)
+		if c.starving(m.withoutWAL) {
+			c.judge.fail("C6: nothing has fed %s for %v, and it could be", m.name, m.withoutWAL)
 		}
 	}
 	c.after(int64(every), c.watchFeeding)
@@ -306,9 +306,9 @@ func (m *member) undisturbed() bool {
 		m.slowNet == 0 && !c.store.down && c.reaches(m.i, atStore) && c.reaches(atStore, m.i) && c.now-m.backAt > int64(2*time.Second)
 }
 
-// hasFood reports whether the primary is undisturbed, and a standby that is fit to be a parent is
+// hasFitParent reports whether the primary is undisturbed, and a standby that is fit to be a parent is
 // reachable.
-func (m *member) hasFood(p *member) bool {
+func (m *member) hasFitParent(p *member) bool {
 	r := m.c.Records()
 	if !p.undisturbed() || p.machine.State != ha.StatePrimary || p.machine.ReignRev == 0 || m.c.judge.holder != string(p.name) || !r.Reign.Promoted || !m.meets(p) {
 		return false

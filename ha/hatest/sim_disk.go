@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-var errNoRoom = errors.New("hatest: no space left for WAL")
+var errNoSpace = errors.New("hatest: no space left for WAL")
 
 // FillDisk leaves a member's server no space for WAL. A primary still responds but rejects every
 // write, and cannot complete a checkpoint or a clean shutdown. A standby receives nothing, and
@@ -46,33 +46,33 @@ var fullDisk = ha.Health{Lost: "probe write is dead: no space left", Unfit: "pro
 // Spoil writes settings that prevent a member's server from starting. A running server is
 // unaffected.
 func (c *Cluster) Spoil(name ha.MemberID, on bool) {
-	if m := c.member(name); m != nil && m.spoilt != on {
+	if m := c.member(name); m != nil && m.invalidConfig != on {
 		m.tell("settings are spoilt: %v", on)
-		m.spoilt = on
+		m.invalidConfig = on
 	}
 }
 
-var errSpoilt = errors.New("hatest: line 7: no such setting")
+var errInvalidConfig = errors.New("hatest: line 7: no such setting")
 
 // hindered returns the error of an engine action that fails because the disk is full, the
 // configuration is invalid, or the server has no free connection.
 func (m *member) hindered(a *ha.Action) error {
 	db := m.db
 	switch {
-	case m.spoilt && a.Kind == ha.ActCheck:
-		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, errSpoilt)
-	case m.spoilt && a.Kind == ha.ActStart && !db.running:
-		return errSpoilt
+	case m.invalidConfig && a.Kind == ha.ActCheck:
+		return fmt.Errorf("%w: %w", ha.ErrWouldNotStart, errInvalidConfig)
+	case m.invalidConfig && a.Kind == ha.ActStart && !db.running:
+		return errInvalidConfig
 	case (a.Kind == ha.ActSetSync || a.Kind == ha.ActCheckpoint) && m.shutOut() != nil:
 		return errCrowded
 	case !m.full:
 	case a.Kind == ha.ActInit, a.Kind == ha.ActCheckpoint && m.writable(), a.Kind == ha.ActStart && a.Mode == ha.StartPrimary && !db.running:
-		return errNoRoom
+		return errNoSpace
 	case a.Kind == ha.ActPromote && db.running && !db.hung && db.role == ha.RoleStandby:
-		m.tell("server ends in its promotion: %v", errNoRoom)
+		m.tell("server ends in its promotion: %v", errNoSpace)
 		db.crash()
 		m.serverGone()
-		return errNoRoom
+		return errNoSpace
 	}
 	return nil
 }
@@ -95,8 +95,8 @@ func (g *generator) fullDisks(seed uint64) {
 	}
 }
 
-// spoils makes a member's server configuration invalid in some seeds, and restarts the server.
-func (g *generator) spoils(seed uint64) {
+// invalidConfigs makes a member's server configuration invalid in some seeds, and restarts the server.
+func (g *generator) invalidConfigs(seed uint64) {
 	d := aside(seed, 0x5b01)
 	if !d.oneIn(10) {
 		return

@@ -110,7 +110,7 @@ func (m *member) drive(a *ha.Action) {
 	if a.Kind == ha.ActRunMode {
 		m.modes++
 	}
-	run, turned, modes, ran := m.run, m.turned, m.modes, m.db.running
+	run, turned, modes, ran := m.run, m.detaches, m.modes, m.db.running
 	if a.Kind == ha.ActStart && a.Mode == ha.StartPrimary && !m.db.running {
 		took += m.backlog
 		m.booting, m.booted = c.now+took, barrier+1
@@ -119,7 +119,7 @@ func (m *member) drive(a *ha.Action) {
 		if a.Kind == ha.ActPromote {
 			m.applied = 0
 		}
-		if m.barrier != barrier || !m.up || (a.Kind == ha.ActFollow && m.turned != turned) || (a.Kind == ha.ActRunMode && m.modes != modes) {
+		if m.barrier != barrier || !m.up || (a.Kind == ha.ActFollow && m.detaches != turned) || (a.Kind == ha.ActRunMode && m.modes != modes) {
 			m.report(a, 0, run, errInterrupted)
 			return
 		}
@@ -228,7 +228,7 @@ func (m *member) perform(a *ha.Action) error {
 			m.tell("server is taken over")
 		}
 		if a.Kind == ha.ActDetach {
-			m.turned++ // earlier follow actions have no effect from now on
+			m.detaches++ // earlier follow actions have no effect from now on
 		}
 		db.upstream, db.alias, db.alien = a.Upstream, "", false
 		db.unserved = db.unserved && a.Upstream.Member == ""
@@ -325,7 +325,7 @@ func (m *member) driveStop(a *ha.Action, took int64, how Fate) {
 		m.dirty, m.cleanAt = 0, 0
 		was := m.db.running
 		if a.Stop == ha.StopFast && !(m.full && m.db.role == ha.RolePrimary) { // which crashes during its last checkpoint
-			m.stopInOrder()
+			m.stopCleanly()
 		} else if m.db.running {
 			m.db.crash()
 		}
@@ -356,7 +356,7 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			m.report(a, how, run, errRefused)
 			return
 		}
-		if m.full || m.spoilt {
+		if m.full || m.invalidConfig {
 			m.report(a, how, run, errors.New("hatest: the disk is full, or the settings are spoilt"))
 			return
 		}
@@ -374,7 +374,7 @@ func (m *member) driveRejoin(a *ha.Action, how Fate) {
 			long /= 8
 		} else {
 			if a.Copy && m.db.data == ha.DataPresent && !m.copying && !c.opt.Group {
-				c.judge.thrownAway(m)
+				c.judge.checkDiscard(m)
 			}
 			c.judge.replaced(m, up)
 			m.copying = true

@@ -32,9 +32,9 @@ const (
 	foreignEvery = 400 * time.Millisecond
 	// foreignTTL is how long the tool waits for a primary to come back.
 	foreignTTL = 7 * time.Second
-	// takeOverPatience is how long the operator waits for a take-over before
+	// takeOverTimeout is how long the operator waits for a take-over before
 	// withdrawing it.
-	takeOverPatience = 8 * time.Second
+	takeOverTimeout = 8 * time.Second
 )
 
 func (f *foreign) init(c *Cluster) {
@@ -184,7 +184,7 @@ func doForeign(c *Cluster, args []string) error {
 		old := f.primary
 		old.tell("the other manager switches over to %s", to.name)
 		old.barrier++
-		old.stopInOrder()
+		old.stopCleanly()
 		old.serverGone()
 		f.promote(to)
 	case "split": // it promotes a second primary and leaves the first running
@@ -235,7 +235,7 @@ func doTakeOver(c *Cluster, args []string) error {
 	f.order++
 	n := f.order
 	var await func()
-	end := c.now + int64(takeOverPatience)
+	end := c.now + int64(takeOverTimeout)
 	await = func() {
 		r := c.Records()
 		switch {
@@ -280,7 +280,7 @@ func (c *Cluster) handOver() bool {
 		if err := doTakeOver(c, nil); err != nil {
 			c.judge.fail("take over: %v", err)
 		}
-		c.runUntil(c.now+int64(2*takeOverPatience), func() bool { return c.judge.term != 0 })
+		c.runUntil(c.now+int64(2*takeOverTimeout), func() bool { return c.judge.term != 0 })
 	}
 	return c.judge.term != 0
 }
@@ -336,8 +336,8 @@ func (j *judge) begun(r *ha.Cluster) {
 	}
 }
 
-// tellShadow adds new entries of a shadow node's journal to the trace.
-func (m *member) tellShadow(s *ha.Shadow) {
+// traceShadow adds new entries of a shadow node's journal to the trace.
+func (m *member) traceShadow(s *ha.Shadow) {
 	if s == nil {
 		m.journal = m.c.wall()
 		return

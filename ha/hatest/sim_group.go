@@ -53,7 +53,7 @@ var errNotElected = errors.New("hatest: the group has not elected it")
 // watchGroup runs each node of a group periodically.
 func (c *Cluster) watchGroup() {
 	for _, m := range c.members {
-		c.after(c.span(m.i, drawNet, 0, time.Second), m.groupLook)
+		c.after(c.span(m.i, drawNet, 0, time.Second), m.groupStep)
 	}
 }
 
@@ -68,9 +68,9 @@ func (m *member) needed() int {
 // serves reports whether the server is running and responds.
 func (m *member) serves() bool { return m.up && m.db.running && !m.db.hung && !m.copying }
 
-func (m *member) groupLook() {
+func (m *member) groupStep() {
 	c, g := m.c, &m.group
-	c.after(groupTick+c.span(m.i, drawMisc, 0, 40*time.Millisecond), m.groupLook)
+	c.after(groupTick+c.span(m.i, drawMisc, 0, 40*time.Millisecond), m.groupStep)
 	if !m.serves() {
 		return
 	}

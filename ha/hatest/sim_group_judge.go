@@ -206,8 +206,8 @@ func (j *judge) everywhere(survivor ha.MemberID) {
 	}
 }
 
-// underWay is the most records that wait for confirmation in a healthy group.
-const underWay = 20
+// maxUnconfirmed is the most records that wait for confirmation in a healthy group.
+const maxUnconfirmed = 20
 
 // groupSettled is like settled, for a cluster whose database elects its leader.
 func (c *Cluster) groupSettled() bool {
@@ -226,7 +226,7 @@ func (c *Cluster) groupSettled() bool {
 	if p == nil || !p.alive || p.machine.State != ha.StateLeading || c.judge.holder != string(p.name) || kept || p.group.minority || r.Regroup.ID != "" {
 		return false
 	}
-	if p.db.flushed-p.group.commit > underWay {
+	if p.db.flushed-p.group.commit > maxUnconfirmed {
 		return false // it has writes that no majority has
 	}
 	for _, m := range c.members {

@@ -11,10 +11,10 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestWrongWordDiverges: the model has no guard of its own. Where an operator
+// TestFalseStopConfirmationDiverges: the model has no guard of its own. Where an operator
 // says of a server that runs that it does not, two members acknowledge apart,
 // and what one of them has acknowledged is lost.
-func TestWrongWordDiverges(t *testing.T) {
+func TestFalseStopConfirmationDiverges(t *testing.T) {
 	o := hatest.ThemedOptions(1, 3, hatest.ThemeDCF)
 	o.Trace, o.GroupPassive = true, 0
 	c := hatest.NewCluster(o)

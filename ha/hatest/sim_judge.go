@@ -250,7 +250,7 @@ func (j *judge) check() {
 			j.two(first, m)
 		}
 		first = m
-		j.rightful(m)
+		j.checkHoldsGrant(m)
 	}
 }
 
@@ -278,13 +278,13 @@ func (j *judge) unguarded(m *member) bool {
 	return !m.alive || m.frozen || j.c.now-m.backAt < int64(patience)
 }
 
-// rightful checks that a writable server has the grant and an unexpired lease.
-func (j *judge) rightful(m *member) {
+// checkHoldsGrant checks that a writable server has the grant and an unexpired lease.
+func (j *judge) checkHoldsGrant(m *member) {
 	if j.c.now < j.excused[m.i].until || j.unguarded(m) || j.strays(m) {
 		return
 	}
 	end := j.c.store.ends[dcs.LeaseID(j.lease)]
-	if late := j.holder != string(m.name) || j.c.store.time() > end; late && j.livesOnPledges(m) {
+	if late := j.holder != string(m.name) || j.c.store.time() > end; late && j.runsOnPledges(m) {
 		return
 	}
 	if j.holder != string(m.name) {

@@ -60,9 +60,9 @@ func (j *judge) durable(m *member) {
 	}
 }
 
-// thrownAway is called before a member's data is discarded on request. Unless the request is
+// checkDiscard is called before a member's data is discarded on request. Unless the request is
 // forced, rows that standbys confirmed must be on two other members.
-func (j *judge) thrownAway(m *member) {
+func (j *judge) checkDiscard(m *member) {
 	if r := j.c.Records().Member(m.name); r == nil || r.Order.Force {
 		return
 	}

@@ -85,9 +85,9 @@ func TestManagerLeavesItsPrimary(t *testing.T) {
 	}
 }
 
-// TestNobodyComesBack: the server of a manager that has left is stopped by its watchdog
+// TestNoManagerReturns: the server of a manager that has left is stopped by its watchdog
 // before another member is elected; in quorum mode it stays primary as long as it lives.
-func TestNobodyComesBack(t *testing.T) {
+func TestNoManagerReturns(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{}
 		if quorum {

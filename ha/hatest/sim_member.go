@@ -23,30 +23,30 @@ type member struct {
 	ppm  int64
 
 	// The machine and its server.
-	db      *database
-	aside   *database // its own database, while another one is in its place
-	up      bool      // the machine has power
-	stream  stream
-	ended   endedStream   // the last one
-	slowNet time.Duration // WAL arrives this late
-	slowIO  int64         // engine actions take this many times as long; 0 is 1
-	dirty   int64         // time that the next checkpoint or clean shutdown takes to write
-	cleanAt int64         // when the requested checkpoint finishes
-	ending  int           // 1 + barrier during a shutdown checkpoint, which finishes at endsAt
-	endsAt  int64
-	backlog int64         // time that a promotion takes to apply received WAL, starting over each time
-	applied int64         // when the current promotion will have applied it
-	barrier int           // counts stops and crashes; each aborts all earlier actions
-	turned  int           // counts detaches
-	modes   int           // counts run mode changes; a newer one supersedes a late one
-	reading int64         // until then a restarted standby reads its own WAL
-	booting int64         // until then a server that starts as primary reads its own WAL and rejects connections
-	booted  int           // 1 + barrier at that start
-	copying bool          // a rejoin has begun to replace the data
-	parted  int64         // last sign of life of the upstream when a watched stream ended
-	flicker int64         // until then a receiver that its upstream will reject appears to be streaming
-	inStep  bool          // every observation then sees it as streaming
-	hungry  time.Duration // how long a cascade standby has received no WAL although it could
+	db         *database
+	aside      *database // its own database, while another one is in its place
+	up         bool      // the machine has power
+	stream     stream
+	ended      endedStream   // the last one
+	slowNet    time.Duration // WAL arrives this late
+	slowIO     int64         // engine actions take this many times as long; 0 is 1
+	dirty      int64         // time that the next checkpoint or clean shutdown takes to write
+	cleanAt    int64         // when the requested checkpoint finishes
+	ending     int           // 1 + barrier during a shutdown checkpoint, which finishes at endsAt
+	endsAt     int64
+	backlog    int64         // time that a promotion takes to apply received WAL, starting over each time
+	applied    int64         // when the current promotion will have applied it
+	barrier    int           // counts stops and crashes; each aborts all earlier actions
+	detaches   int           // counts detaches
+	modes      int           // counts run mode changes; a newer one supersedes a late one
+	reading    int64         // until then a restarted standby reads its own WAL
+	booting    int64         // until then a server that starts as primary reads its own WAL and rejects connections
+	booted     int           // 1 + barrier at that start
+	copying    bool          // a rejoin has begun to replace the data
+	parted     int64         // last sign of life of the upstream when a watched stream ended
+	flicker    int64         // until then a receiver that its upstream will reject appears to be streaming
+	inStep     bool          // every observation then sees it as streaming
+	withoutWAL time.Duration // how long a cascade standby has received no WAL although it could
 
 	// The manager.
 	alive     bool
@@ -75,23 +75,23 @@ type member struct {
 	readAt    int64         // when the store last confirmed that it holds the grant
 	readTerm  ha.Term       // of that grant
 
-	group   group     // its state as a node of a group (Options.Group)
-	sharer  sharer    // its state on shared storage (Options.Storage)
-	opening int       // 1 + barrier when its dssserver was last started
-	doubt   bool      // its agent does not know whether a lock change may still arrive
-	health  ha.Health // the results of its probes
-	sight   Sight     // what it sees of other servers
-	quiet   bool      // it receives no WAL, although all other traffic gets through
-	refuses bool      // its server rejects other members
-	full    bool      // there is no space for its WAL
-	spoilt  bool      // its server would not restart
-	hidden  bool      // its server cannot be observed
-	crowded *crowding
-	fates   []fateOf
-	guard   guard
-	journal int64 // wall time of the latest entry in the trace
-	device  device
-	recent  [64]int64 // when the last decisions were made
+	group         group     // its state as a node of a group (Options.Group)
+	sharer        sharer    // its state on shared storage (Options.Storage)
+	opening       int       // 1 + barrier when its dssserver was last started
+	doubt         bool      // its agent does not know whether a lock change may still arrive
+	health        ha.Health // the results of its probes
+	sight         Sight     // what it sees of other servers
+	quiet         bool      // it receives no WAL, although all other traffic gets through
+	refuses       bool      // its server rejects other members
+	full          bool      // there is no space for its WAL
+	invalidConfig bool      // its server would not restart
+	hidden        bool      // its server cannot be observed
+	crowded       *crowding
+	fates         []fateOf
+	guard         guard
+	journal       int64 // wall time of the latest entry in the trace
+	device        device
+	recent        [64]int64 // when the last decisions were made
 
 	pledges  pledges           // that it is requesting
 	question *ha.PledgeRequest // the request that this decision answers
@@ -222,7 +222,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 	m.save(d)
 	c.judge.decided(m, in, d)
 	if c.tracing {
-		m.tellShadow(d.Machine.Shadow)
+		m.traceShadow(d.Machine.Shadow)
 	}
 	if c.tracing && d.Parent != nil {
 		m.tell("parent: %s", d.Parent)
@@ -244,7 +244,7 @@ func (m *member) decide(o *ha.Outcome, poked bool) {
 		}
 		return
 	}
-	if !m.left(d) && !m.beginsAnew() {
+	if !m.left(d) && !m.startNewRun() {
 		m.setAlarm(d.Wake)
 	}
 }
@@ -276,7 +276,7 @@ func (m *member) setAlarm(t ha.Instant) {
 func (m *member) start(a *ha.Action) {
 	a = m.ends(a)
 	if m.c.tracing {
-		m.tellAction(a)
+		m.traceAction(a)
 	}
 	lane := a.Kind.Lane()
 	if lane == ha.LaneStop {
@@ -304,9 +304,9 @@ func (m *member) start(a *ha.Action) {
 		}
 		m.ask(a)
 	case ha.LaneObserve:
-		m.look(a)
+		m.observe(a)
 	case ha.LaneGuard:
-		m.mind(a)
+		m.driveWatchdog(a)
 	case ha.LaneAsk:
 		switch {
 		case a.Kind == ha.ActSeek && m.c.membersAt(a.Seek) != nil:
@@ -353,7 +353,7 @@ func (m *member) finishAs(a *ha.Action, began ha.Instant, o ha.Outcome) {
 		*f = flight{}
 	}
 	o.ID, o.Kind, o.Began, o.Ended = a.ID, a.Kind, began, m.clock.local(m.c.now)
-	if m.c.tracing && (o.Result != ha.ResultDone || telling(a.Kind)) {
+	if m.c.tracing && (o.Result != ha.ResultDone || alwaysTraced(a.Kind)) {
 		m.tell("%s: %s %s", a.Kind, o.Result, o.Detail)
 	}
 	m.decide(&o, false)

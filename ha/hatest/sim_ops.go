@@ -82,7 +82,7 @@ func doDowntime(c *Cluster, args []string) error {
 func doRemove(c *Cluster, args []string) error {
 	force := args[1] == "force"
 	if c.Order(ha.Order{Kind: ha.OrderRemove, Member: ha.MemberID(args[0]), Force: force}) == "" && force {
-		c.writer.vouchless()
+		c.writer.dropConfirmation()
 	}
 	return nil
 }

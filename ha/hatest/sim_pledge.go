@@ -129,9 +129,9 @@ func (j *judge) successors() *ha.FailSafe {
 	return j.lost.successors
 }
 
-// livesOnPledges checks E1 for a server that is writable without a lease: every member that the
+// runsOnPledges checks E1 for a server that is writable without a lease: every member that the
 // store allows to take the grant has pledged not to.
-func (j *judge) livesOnPledges(m *member) bool {
+func (j *judge) runsOnPledges(m *member) bool {
 	f := j.successors()
 	if f == nil {
 		return false

@@ -73,7 +73,7 @@ func (g *generator) fault() {
 			g.add(end, "resume")
 		}
 	case 18:
-		g.odd(at, end, m)
+		g.manualChanges(at, end, m)
 	case 19:
 		g.add(at, "close %s", m)
 		g.add(end, "restart all")
@@ -123,8 +123,8 @@ func (g *generator) network(at, end time.Duration, m string) {
 	g.add(end, "heal")
 }
 
-// odd adds manual interventions and changes of the settings.
-func (g *generator) odd(at, end time.Duration, m string) {
+// manualChanges adds manual interventions and changes of the settings.
+func (g *generator) manualChanges(at, end time.Duration, m string) {
 	switch g.below(16) {
 	case 14:
 		g.add(at, "reinit %s %s", g.pick("standby", g.member()), g.pick("", "", "", "force"))

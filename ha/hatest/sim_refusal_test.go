@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// TestPrimaryThatTurnsStandbysAway stays, as long as that may be mended in its place or would
+// TestPrimaryThatRejectsStandbys stays, as long as that may be mended in its place or would
 // be the same in any other; and HangLimit later another one is tried whose rules may be better.
-func TestPrimaryThatTurnsStandbysAway(t *testing.T) {
+func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	set := asking(false).WithDefaults()
 	for _, x := range []struct {
 		who   string
@@ -42,8 +42,8 @@ func TestPrimaryThatTurnsStandbysAway(t *testing.T) {
 	}
 }
 
-// TestServerThatTurnedStandbysAway is replaced as soon as any other when its machine is lost.
-func TestServerThatTurnedStandbysAway(t *testing.T) {
+// TestServerThatRejectedStandbys is replaced as soon as any other when its machine is lost.
+func TestServerThatRejectedStandbys(t *testing.T) {
 	set := asking(false)
 	bound := set.Bound().NodeCrash
 	for seed := range uint64(6) {

@@ -178,10 +178,10 @@ func TestHandOverThatFails(t *testing.T) {
 	}
 }
 
-// TestLogThatWasGivenUpIsNotLagged: after a forced failover to a member that
+// TestAbandonedWALIsNotCountedAsLag: after a forced failover to a member that
 // was far behind, nobody is behind the log that went with it, and the next
 // failover finds somebody.
-func TestLogThatWasGivenUpIsNotLagged(t *testing.T) {
+func TestAbandonedWALIsNotCountedAsLag(t *testing.T) {
 	o := hatest.Options{Seed: 6}
 	o.Settings.MaxLag = 64 * ha.KiB
 	c := hatest.NewCluster(o)
@@ -200,10 +200,10 @@ func TestLogThatWasGivenUpIsNotLagged(t *testing.T) {
 	}
 }
 
-// TestNobodyFitWaitsQuietly: all servers apply their log late, so nobody can take over
+// TestElectionWithoutCandidateWaitsQuietly: all servers apply their log late, so nobody can take over
 // from a primary whose machine crashed, and comes back as such a server, too. The members
 // go on with that one election, and end it when one of them can.
-func TestNobodyFitWaitsQuietly(t *testing.T) {
+func TestElectionWithoutCandidateWaitsQuietly(t *testing.T) {
 	const script = `cluster members=3 sync=1 quorum
 settle 20s
 unfit all delayed
@@ -231,10 +231,10 @@ run 40s
 	}
 }
 
-// TestNewRunGoesByFirstSettings: the settings have become shorter, and a primary's manager begins
+// TestNewRunUsesInitialSettings: the settings have become shorter, and a primary's manager begins
 // again without the store. It calls itself the one for writes by those that it was configured
 // with, and its successor waits for as long.
-func TestNewRunGoesByFirstSettings(t *testing.T) {
+func TestNewRunUsesInitialSettings(t *testing.T) {
 	for _, seed := range []string{"2", "7", "10", "11"} {
 		story, err := hatest.Play("cluster members=3 sync=1 quorum ttl=9s seed=" + seed + `
 settle 20s

@@ -285,8 +285,8 @@ func (m *member) drained() bool {
 	return true
 }
 
-// stopInOrder sends the rest of the WAL to the connected standbys and stops the server.
-func (m *member) stopInOrder() {
+// stopCleanly sends the rest of the WAL to the connected standbys and stops the server.
+func (m *member) stopCleanly() {
 	if t := &m.c.twin; t.c != nil && m.writable() && m.c.volume.knows[m.i] {
 		if m.reformDue() {
 			m.tell("a reform begins while the server stops: it ends by force")

@@ -93,9 +93,9 @@ func TestManagersRestartInPause(t *testing.T) {
 	}
 }
 
-// TestNodesEndWithoutStore: a node that is asked to end does so once its lease must
+// TestNodesExitWithoutStore: a node that is asked to end does so once its lease must
 // have run out.
-func TestNodesEndWithoutStore(t *testing.T) {
+func TestNodesExitWithoutStore(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}}
 		c, _ := restarted(t, o, "run 5s", "store down", "run 1s", "close all", "run 8s")
@@ -107,9 +107,9 @@ func TestNodesEndWithoutStore(t *testing.T) {
 	}
 }
 
-// TestLongReplayIsNoDivergence: a standby that reads its own log for longer than
+// TestLongReplayIsNotDivergence: a standby that reads its own log for longer than
 // RejoinAfter is not restarted.
-func TestLongReplayIsNoDivergence(t *testing.T) {
+func TestLongReplayIsNotDivergence(t *testing.T) {
 	c, primary := restarted(t, hatest.Options{}, "crash standby")
 	slow := c.Members()[1]
 	if slow == primary {
@@ -214,10 +214,10 @@ func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 	}
 }
 
-// TestOrderedRestartWaitsForTheCheckpoint: a server that has much to write is not cut
+// TestRequestedRestartWaitsForTheCheckpoint: a server that has much to write is not cut
 // short by a restart that somebody has ordered, so that it need not recover; the primary
 // writes most of it while writes go on, and stays primary.
-func TestOrderedRestartWaitsForTheCheckpoint(t *testing.T) {
+func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		for _, who := range []string{"primary", "standby"} {
 			o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}}

@@ -172,9 +172,9 @@ func (c *Cluster) finish() {
 	}
 	bound := c.recovery()
 	if c.twin.c != nil {
-		c.twin.comeHome(bound)
+		c.twin.switchBack(bound)
 	}
-	if c.comeHome(bound); c.judge.broken != "" {
+	if c.switchBack(bound); c.judge.broken != "" {
 		return
 	}
 	for end := c.now + int64(bound); ; {

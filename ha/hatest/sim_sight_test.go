@@ -33,9 +33,9 @@ func see(c *hatest.Cluster, s hatest.Sight) {
 	}
 }
 
-// TestSightAloneMovesNobody: members that see nothing, or everything, when they
+// TestPingResultAloneChangesNoRole: members that see nothing, or everything, when they
 // ask, do not move a primary whose log they get; nor when one of them gets none.
-func TestSightAloneMovesNobody(t *testing.T) {
+func TestPingResultAloneChangesNoRole(t *testing.T) {
 	for _, sight := range []hatest.Sight{hatest.SightTrue, hatest.SightBlind, hatest.SightRosy} {
 		for seed := range uint64(4) {
 			c := sighted(t, seed, asking(true))

@@ -34,8 +34,8 @@ func (c *Cluster) sourceSettled(r *ha.Cluster) bool {
 	return true
 }
 
-// comeHome ends a run with a standby cluster. Once it has settled, the two clusters switch over.
-func (c *Cluster) comeHome(bound time.Duration) {
+// switchBack ends a run with a standby cluster. Once it has settled, the two clusters switch over.
+func (c *Cluster) switchBack(bound time.Duration) {
 	o := &c.other
 	if o.c == nil {
 		return
@@ -43,7 +43,7 @@ func (c *Cluster) comeHome(bound time.Duration) {
 	for _, what := range []string{"start", "even", "reach"} {
 		_ = doSource(c, []string{what})
 	}
-	if !c.oneIsLeft(bound) {
+	if !c.resolveSplit(bound) {
 		return
 	}
 	c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 })
@@ -71,9 +71,9 @@ func (c *Cluster) comeHome(bound time.Duration) {
 	}
 }
 
-// oneIsLeft resolves two writable clusters: the members' cluster detects that the other was
+// resolveSplit resolves two writable clusters: the members' cluster detects that the other was
 // promoted to replace it, and an operator decides whose writes to keep.
-func (c *Cluster) oneIsLeft(bound time.Duration) bool {
+func (c *Cluster) resolveSplit(bound time.Duration) bool {
 	o := &c.other
 	c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 })
 	c.runUntil(c.now+int64(bound), func() bool { return c.Records().FollowingRev != 0 || c.Primary() != "" })

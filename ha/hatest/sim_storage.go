@@ -52,7 +52,7 @@ type sharer struct {
 
 const (
 	shareEvery   = int64(500 * time.Millisecond)
-	agentPatient = int64(4 * time.Second)
+	agentTimeout = int64(4 * time.Second)
 )
 
 var (
@@ -65,7 +65,7 @@ var (
 // watchStorage runs the servers of each member periodically.
 func (c *Cluster) watchStorage() {
 	for _, m := range c.members {
-		c.after(c.span(m.i, drawNet, 0, 500*time.Millisecond), m.shareLook)
+		c.after(c.span(m.i, drawNet, 0, 500*time.Millisecond), m.storageStep)
 	}
 }
 
@@ -175,7 +175,7 @@ func (m *member) atAgent(change func(*ha.Cluster) []dcs.Txn, late int64, then fu
 				return
 			}
 			c.after(way(), func() {
-				if lives() && c.now-began < agentPatient { // a later response is dropped
+				if lives() && c.now-began < agentTimeout { // a later response is dropped
 					m.once(served, func() {
 						if m.sharer.asked == asked {
 							then(r, err)
@@ -190,10 +190,10 @@ func (m *member) atAgent(change func(*ha.Cluster) []dcs.Txn, late int64, then fu
 func (m *member) dssID() uint32 { return uint32(m.i) }
 func (m *member) dmsID() uint32 { return uint32(m.i) + ha.DMSOffset }
 
-// shareLook is what a member's servers do twice a second.
-func (m *member) shareLook() {
+// storageStep is what a member's servers do twice a second.
+func (m *member) storageStep() {
 	c := m.c
-	c.after(shareEvery+c.span(m.i, drawMisc, 0, 60*time.Millisecond), m.shareLook)
+	c.after(shareEvery+c.span(m.i, drawMisc, 0, 60*time.Millisecond), m.storageStep)
 	if !m.serves() || m.sharer.asleep || m.sharer.handing {
 		return
 	}
@@ -374,7 +374,7 @@ func (m *member) handLock(a *ha.Action, how Fate, run int) {
 	p.db.role = ha.RoleStandby
 	p.sharer.handing = true
 	was := p.db.served
-	c.after(agentPatient+int64(time.Second), func() { // the request times out
+	c.after(agentTimeout+int64(time.Second), func() { // the request times out
 		if p.db.served == was {
 			p.once(was, func() { p.sharer.handing = false })
 		}

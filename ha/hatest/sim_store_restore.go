@@ -126,9 +126,9 @@ func (j *judge) checkPostponed(m *member) {
 	}
 }
 
-// beginsAnew does what an ha.Node does when the store has gone back: it starts a new run,
+// startNewRun does what an ha.Node does when the store has gone back: it starts a new run,
 // immediately on a primary, and otherwise when the engine is idle.
-func (m *member) beginsAnew() bool {
+func (m *member) startNewRun() bool {
 	k := &m.machine
 	busy := k.Flights[ha.LaneEngine].ID != 0 || k.Flights[ha.LaneStop].ID != 0
 	leaving := m.view.Leaving

@@ -82,7 +82,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-func TestSameSeedSameStory(t *testing.T) {
+func TestSameSeedSameTrace(t *testing.T) {
 	for seed := range uint64(12) {
 		o := hatest.RandomOptions(seed, 0)
 		s := hatest.RandomSchedule(seed, o, hatest.ThemeOf(seed))
@@ -131,9 +131,9 @@ func TestHoleWithoutWatchdog(t *testing.T) {
 	}
 }
 
-// TestReportTellsTheStory breaks a rule on purpose: a policy that prefers the
+// TestReportIncludesTheTrace breaks a rule on purpose: a policy that prefers the
 // member with the least log.
-func TestReportTellsTheStory(t *testing.T) {
+func TestReportIncludesTheTrace(t *testing.T) {
 	o := hatest.Options{Seed: 3, Policy: func(a, b ha.Candidate) int { return int(int64(a.LSN) - int64(b.LSN)) }}
 	o.Settings.MaxLag = ha.MiB
 	s := hatest.Schedule{{At: 4 * time.Second, Do: "nonsense"}, {At: time.Second, Do: "kill-server m2"}}
@@ -149,7 +149,7 @@ func TestReportTellsTheStory(t *testing.T) {
 	}
 }
 
-func TestCommandsThatMakeNoSense(t *testing.T) {
+func TestInvalidCommands(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{})
 	for _, command := range []string{
 		"explode m1", "crash", "crash m9", "crash m1 m2", "cut m1", "cut m1 m9", "partition m1,m9", "slow-store m1 soon",
@@ -186,8 +186,8 @@ func TestPlayedRule(t *testing.T) {
 	}
 }
 
-// TestUsersOwnHookAndPolicy shows that a cluster asks both.
-func TestUsersOwnHookAndPolicy(t *testing.T) {
+// TestCustomHookAndPolicy shows that a cluster asks both.
+func TestCustomHookAndPolicy(t *testing.T) {
 	var asked []ha.HookPhase
 	old := func(_ ha.MemberID, phase ha.HookPhase, _ ha.MemberID) error {
 		asked = append(asked, phase)

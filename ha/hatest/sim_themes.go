@@ -134,8 +134,8 @@ func (g *generator) grantTheme() {
 	}
 }
 
-// handTheme submits requests while a member lags.
-func (g *generator) handTheme() {
+// requestTheme submits requests while a member lags.
+func (g *generator) requestTheme() {
 	at := g.between(time.Second, 4*time.Second)
 	for range 1 + g.below(2) {
 		g.add(at, "slow-log %s %v", g.pick("standby", g.member()), g.between(50*time.Millisecond, 1500*time.Millisecond))

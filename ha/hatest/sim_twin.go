@@ -191,8 +191,8 @@ func (t *twin) promoteUs(how string) {
 // follows reports whether the members' cluster is the standby cluster.
 func (c *Cluster) follows() bool { return c.Records().FollowingRev != 0 }
 
-// comeHome ends a run: the sites switch over until the members' cluster accepts writes.
-func (t *twin) comeHome(bound time.Duration) {
+// switchBack ends a run: the sites switch over until the members' cluster accepts writes.
+func (t *twin) switchBack(bound time.Duration) {
 	c := t.c
 	t.down, t.lags, t.idle, t.cut = false, false, false, false
 	idle := func() bool { return c.runUntil(c.now+int64(bound), func() bool { return c.Records().RequestRev == 0 }) }

@@ -27,8 +27,8 @@ func tick(within time.Duration) time.Duration {
 	return within
 }
 
-// mind executes a manager's watchdog action.
-func (m *member) mind(a *ha.Action) {
+// driveWatchdog executes a manager's watchdog action.
+func (m *member) driveWatchdog(a *ha.Action) {
 	c, how, run := m.c, m.fate(a.Kind), m.run
 	took := c.span(m.i, drawHook, // a separate kind would change the random numbers of all seeds
 		20*time.Microsecond, 2*time.Millisecond)

@@ -22,9 +22,9 @@ func watchedCluster(t *testing.T, o hatest.Options) *hatest.Cluster {
 	return c
 }
 
-// TestWatchdogLeavesTheHealthyAlone: hours of work, switchovers, restarts of
+// TestWatchdogSparesHealthyServers: hours of work, switchovers, restarts of
 // servers and an outage of the store reset no machine.
-func TestWatchdogLeavesTheHealthyAlone(t *testing.T) {
+func TestWatchdogSparesHealthyServers(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{DeviceRequired: true, ClockDrift: true}
 		if quorum {
@@ -58,10 +58,10 @@ func TestWatchdogLeavesTheHealthyAlone(t *testing.T) {
 	}
 }
 
-// TestWatchdogStopsTheForsaken: a primary whose manager is killed or frozen
+// TestWatchdogStopsUnmanagedServers: a primary whose manager is killed or frozen
 // is reset before its lease can end, so that never two servers are writable,
 // and somebody is primary soon after.
-func TestWatchdogStopsTheForsaken(t *testing.T) {
+func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 	for name, harm := range map[string]func(*hatest.Cluster, ha.MemberID){
 		"killed": (*hatest.Cluster).KillNode,
 		"frozen": (*hatest.Cluster).Freeze,

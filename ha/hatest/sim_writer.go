@@ -104,9 +104,9 @@ func (w *writer) waiveCopies() {
 	}
 }
 
-// vouchless is called when a member is removed by force. Each row then counts as confirmed by one
+// dropConfirmation is called when a member is removed by force. Each row then counts as confirmed by one
 // standby fewer.
-func (w *writer) vouchless() {
+func (w *writer) dropConfirmation() {
 	for i := range w.rows {
 		w.rows[i].k = max(0, w.rows[i].k-1)
 	}

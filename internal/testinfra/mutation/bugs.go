@@ -192,7 +192,7 @@ func roleBugs() []Mutation { // long: a table
 			// writable next to the new primary, and the cluster never recovers.
 			Name: "server that runs writable left alone by a new manager", Theme: lease, Breaks: []string{"R1", "recovery"},
 			Edits: []Edit{{"ha/grant_start.go",
-				"	case d.mayWrite() && d.hasNoRight(), d.blindTooLong():\n",
+				"\tcase d.mayWrite() && d.mayNotWrite(), d.unobservedTooLong():\n",
 				"	case false:\n"}},
 		},
 		{

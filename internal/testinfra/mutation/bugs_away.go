@@ -58,7 +58,7 @@ func awayBugs() []Mutation {
 		},
 		{
 			Name: "circle that a later term has left is kept", First: 8400074839, Theme: int(hatest.ThemeCascade), Breaks: []string{"C2"},
-			Edits: []Edit{{"ha/frame_store.go", "d.leftInACircle() || d.feedsItself() {", "d.leftInACircle() {"}},
+			Edits: []Edit{{"ha/frame_store.go", "d.leftInCycle() || d.feedsItself() {", "d.leftInCycle() {"}},
 		},
 	}
 }

@@ -77,7 +77,7 @@ func cascadeBugs() []Mutation {
 		},
 		{
 			Name: "starved cascade standby waits for ever", First: 113, Theme: tail, Breaks: []string{"C6", "recovery"},
-			Edits: []Edit{{"ha/grant.go", "		return d.unfedTooLong()\n", "		return false\n"}},
+			Edits: []Edit{{"ha/grant.go", "\t\treturn d.notReceivingTooLong()\n", "		return false\n"}},
 		},
 	}
 }

@@ -40,7 +40,7 @@ func dataBugs() []Mutation {
 		},
 		{
 			Name: "data thrown away by order while rules count on it", Theme: ops, Breaks: []string{"reinit"},
-			Edits: []Edit{{"ha/frame_orders.go", "Order.Force || (me.Known && me.Status.Reinit && vouched(d.c, me.Name))", "Order.Force || d.c.Revision > 0"}},
+			Edits: []Edit{{"ha/frame_member_requests.go", "Order.Force || (me.Known && me.Status.Reinit && vouched(d.c, me.Name))", "Order.Force || d.c.Revision > 0"}},
 		},
 		{
 			Name: "last copy thrown away because no rule counts on it", Play: "reinit-keeps-the-last-copy", Breaks: []string{"reinit"},

@@ -15,7 +15,7 @@ func dcfBugs() []Mutation {
 		order = "ha/group_minority.go"
 		nodes = "ha/group_nodes.go"
 		aside = "ha/group_copy.go"
-		alone = "ha/group_alone.go"
+		alone = "ha/group_survivor.go"
 	)
 	return []Mutation{
 		{

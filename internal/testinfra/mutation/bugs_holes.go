@@ -19,7 +19,7 @@ func holeBugs() []Mutation {
 		{
 			Name: "former primary never rejoined", Theme: tail, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/grant.go",
-				"	case !d.handsOff() && d.leader() != nil && d.diverged(), d.fresh() && d.reinitDue():",
+				"\tcase !d.mustNotStartServer() && d.leader() != nil && d.diverged(), d.fresh() && d.reinitDue():",
 				"	case d.fresh() && d.reinitDue():"}},
 		},
 		{
@@ -56,8 +56,8 @@ func holeBugs() []Mutation {
 		{
 			Name: "cool-down keeps the only candidate out", Theme: ops, Breaks: []string{"recovery"},
 			Edits: []Edit{{"ha/election.go",
-				"	case strayed(e.c, m):\n		return ReasonStrayed\n",
-				"	case strayed(e.c, m):\n		return ReasonStrayed\n	case e.cooling(m.Name):\n		return ReasonCoolDown\n"}},
+				"\tcase onForeignTimeline(e.c, m):\n\t\treturn ReasonStrayed\n",
+				"\tcase onForeignTimeline(e.c, m):\n\t\treturn ReasonStrayed\n\tcase e.cooling(m.Name):\n\t\treturn ReasonCoolDown\n"}},
 		},
 		{
 			Name: "primary that relies on its standbys stops for its lease", Theme: cut, Mode: "quorum", Breaks: []string{"N1"},

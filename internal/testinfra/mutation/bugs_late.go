@@ -44,11 +44,11 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "primary that a late start has made the main standby says nothing", Play: "F8-server-that-comes-up-late-does-not-end-the-writes", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/storage_turn.go", "!r.Main && (d.m.Storage.Begun || r.Promoted)", "r.Main && (d.m.Storage.Begun || r.Promoted)"}},
+			Edits: []Edit{{"ha/storage_switch.go", "!r.Main && (d.m.Storage.Begun || r.Promoted)", "r.Main && (d.m.Storage.Begun || r.Promoted)"}},
 		},
 		{
 			Name: "server that a new manager cannot look at left writable in a standby cluster", Play: "F1-new-manager-stops-a-primary-that-it-cannot-see", Breaks: []string{"F1"},
-			Edits: []Edit{{"ha/follow.go", "		case d.mayWrite(), d.blindTooLong():", "		case d.mayWrite():"}},
+			Edits: []Edit{{"ha/follow.go", "\t\tcase d.mayWrite(), d.unobservedTooLong():", "		case d.mayWrite():"}},
 		},
 		{
 			Name: "end of a holder that was never promoted counts for the lag", First: 7600067570, Theme: int(hatest.ThemeOf(7600067570)), Breaks: []string{"recovery"},
@@ -76,7 +76,7 @@ func lateBugs() []Mutation {
 		},
 		{
 			Name: "new run of a primary's manager does not wait for the one before", First: 6200007014, Theme: int(hatest.ThemeOf(6200007014)), Breaks: []string{"W3"},
-			Edits: []Edit{{"ha/grant_take.go", "	next.Hush = d.hushFor(&next)", "	next.Hush = 0 * d.hushFor(&next)"}, {"ha/grant_take.go", "	r.Promoted = true\n	r.Hush = max(d.m.Hush.Sub(d.now), 0)", "	r.Promoted = true"}},
+			Edits: []Edit{{"ha/grant_take.go", "\tnext.Hush = d.holdOffFor(&next)", "\tnext.Hush = 0 * d.holdOffFor(&next)"}, {"ha/grant_take.go", "	r.Promoted = true\n	r.Hush = max(d.m.Hush.Sub(d.now), 0)", "	r.Promoted = true"}},
 		},
 		{
 			Name: "standby whose looks always show it as streaming never rejoined", Play: "standby-that-seems-to-stream-at-each-look-is-rejoined", Breaks: []string{"recovery"},

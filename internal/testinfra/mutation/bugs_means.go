@@ -136,7 +136,7 @@ func refusalBugs() []Mutation {
 		},
 		{
 			Name: "server stopped that would not start again", Play: "server-that-would-not-start-again-is-not-stopped", Breaks: []string{"recovery"},
-			Edits: []Edit{{"ha/frame_orders.go", "	case m.Job.Why != \"\":\n		d.reply(me, AnswerRefused, m.Job.Why)\n", ""}},
+			Edits: []Edit{{"ha/frame_member_requests.go", "	case m.Job.Why != \"\":\n		d.reply(me, AnswerRefused, m.Job.Why)\n", ""}},
 		},
 		{
 			Name: "standby doubts a primary that turns it away", Theme: every, Mode: "quorum", Breaks: []string{"N7"},

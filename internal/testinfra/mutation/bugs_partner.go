@@ -9,7 +9,7 @@ import "github.com/gausskit/gausskit/ha/hatest"
 func partnerBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeSource)
-		look  = "ha/partner_look.go"
+		look  = "ha/partner_check.go"
 		back  = "F6-old-site-comes-back-beside-a-promoted-one"
 		cut   = "F6-primary-that-was-cut-off-sees-a-promoted-site"
 	)

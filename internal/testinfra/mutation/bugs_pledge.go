@@ -38,7 +38,7 @@ func pledgeBugs() []Mutation {
 		},
 		{
 			Name: "successors changed by a primary that lives on pledges", Theme: theme, Breaks: []string{"E1", "R1", "W1"},
-			Edits: []Edit{{"ha/grant_pledge.go", " && !d.livesOnPledges() && !d.successors()", " && !d.successors()"},
+			Edits: []Edit{{"ha/grant_pledge.go", " && !d.runsOnPledges() && !d.successors()", " && !d.successors()"},
 				{"ha/grant_pledge.go", "	m.Ends = 0 //", "	//"}},
 		},
 		{

@@ -73,12 +73,12 @@ func storageBugs() []Mutation {
 		},
 		{
 			Name: "server is started by a node that may count as gone", Theme: theme, Breaks: []string{"M5"},
-			Edits: []Edit{{own, "case d.handsOff(), !d.leaseSure(), !d.engineReady():", "case d.handsOff(), !d.engineReady():"}},
+			Edits: []Edit{{own, "case d.mustNotStartServer(), !d.leaseSure(), !d.engineReady():", "case d.mustNotStartServer(), !d.engineReady():"}},
 		},
 		{
 			Name: "member signs off while its server runs", Theme: theme, Breaks: []string{"M1"},
 			Edits: []Edit{{own, "	if !m.Stopped && !d.otherDatabase() {\n		d.stop(true)\n		return\n	}\n	limit", "	if !m.Stopped && !d.otherDatabase() && d.place() == nil {\n		d.stop(true)\n		return\n	}\n	limit"},
-				{own, "if d.fresh() && !d.in.View.Obs.Running {\n			d.signOff()", "if d.fresh() {\n			d.signOff()"}},
+				{own, "if d.fresh() && !d.in.View.Obs.Running {\n\t\t\td.deregister()", "if d.fresh() {\n\t\t\td.deregister()"}},
 		},
 		{
 			Name: "fenced server is left as it is", Theme: theme, Breaks: []string{"recovery"},
@@ -122,7 +122,7 @@ func reformBugs() []Mutation {
 		},
 		{
 			Name: "who is starting drops nobody", Theme: theme, Breaks: []string{"recovery"}, Play: "M6-primary-dies-while-the-only-other-member-starts",
-			Edits: []Edit{{own, "	lost := d.inTheWay()\n", "	lost := (*ResourceInstance)(nil)\n"}},
+			Edits: []Edit{{own, "\tlost := d.blockingMember()\n", "	lost := (*ResourceInstance)(nil)\n"}},
 		},
 		{
 			Name: "list is founded with a member on it", Theme: theme, Breaks: []string{"M3"},
@@ -135,7 +135,7 @@ func reformBugs() []Mutation {
 func turnBugs() []Mutation {
 	const (
 		theme = int(hatest.ThemeStorage)
-		turn  = "ha/storage_turn.go"
+		turn  = "ha/storage_switch.go"
 	)
 	return []Mutation{
 		{

@@ -32,7 +32,7 @@ func patroniHoles() []Hole {
 			Name: "an error of the store of an unexpected class demotes a primary that need not go", Source: "patroni#3572",
 			Bugs:  []string{"primary that relies on its standbys stops for its lease"},
 			Why:   "a decision knows three ends of a store's action, not classes of errors, and a primary that relies on its standbys waits through all of them",
-			Tests: []string{"TestQuorumOutlivesEveryAnswer", "TestErrorsOfEtcd"},
+			Tests: []string{"TestQuorumPrimarySurvivesEveryStoreError", "TestErrorsOfEtcd"},
 		},
 		{
 			Name: "a stale member of the store makes a healthy primary believe that another leads", Source: "patroni pull request 3318",
@@ -96,7 +96,7 @@ func orchestratorHoles() []Hole {
 		{
 			Name: "the consensus between managers stalls", Source: "orchestrator#1288, orchestrator#1338, orchestrator#1420",
 			Why:   "no consensus protocol of its own: nodes agree by transactions of the store, each with a time limit, and in quorum mode writes go on without the store",
-			Tests: []string{"TestQuorumOutlivesEveryAnswer", "TestDecideKeepsItsRules"},
+			Tests: []string{"TestQuorumPrimarySurvivesEveryStoreError", "TestDecideKeepsItsRules"},
 		},
 		{
 			Name: "the old primary never comes back as a standby", Source: "orchestrator#891, orchestrator#1293",
@@ -141,7 +141,7 @@ func vitessHoles() []Hole {
 		{
 			Name: "one point of view fails over a healthy primary", Source: "vitess, audit on a branch",
 			Bugs:  []string{"one standby ends a reign where two can judge", "standby doubts when either view of the primary is dead"},
-			Tests: []string{"TestSightAloneMovesNobody"},
+			Tests: []string{"TestPingResultAloneChangesNoRole"},
 		},
 		{
 			Name: "no failover while the store of any one cell is down", Source: "vitess, audit on a branch",
@@ -190,7 +190,7 @@ func ham4dbHoles() []Hole {
 		{
 			Name: "the restart of a standby blocks the failover of the primary for the time of the cool-down, and that one the rebuild of the old primary", Source: "HAM4DB",
 			Bugs:  []string{"cool-down keeps the only candidate out"},
-			Tests: []string{"TestRestartOfAStandbyHoldsNothingUp", "TestFailoverGoesBeforeRestart"},
+			Tests: []string{"TestStandbyRestartBlocksNothing", "TestFailoverTakesPrecedenceOverRestart"},
 		},
 		{
 			Name: "automatic recovery acts on every cluster that was discovered, and the dry run acts, too", Source: "HAM4DB",
@@ -201,7 +201,7 @@ func ham4dbHoles() []Hole {
 			Name: "a primary is dead when the manager does not reach its agent, whether or not replication goes on", Source: "HAM4DB",
 			Bugs:  []string{"standby doubts when either view of the primary is dead", "free grant taken for the end of a quorum reign"},
 			Why:   "in lease mode a node that is cut off stops its own server before anybody else may lead; in quorum mode a standby that gets log doubts nobody",
-			Tests: []string{"TestSightAloneMovesNobody"},
+			Tests: []string{"TestPingResultAloneChangesNoRole"},
 		},
 		{
 			Name: "results of checks are written from several goroutines without a lock", Source: "HAM4DB",

@@ -53,7 +53,7 @@ func operatorHoles() []Hole {
 			Name: "the one monitor is a single point of failure", Source: "pg_auto_failover#867, #702, #295, #130 and #501, citus#5650",
 			Bugs:  []string{"primary that relies on its standbys stops for its lease"},
 			Why:   "no node is special: each decides for its own member, the store is replicated, and in quorum mode writes go on without it",
-			Tests: []string{"TestQuorumOutlivesEveryAnswer", "TestClusterConformance"},
+			Tests: []string{"TestQuorumPrimarySurvivesEveryStoreError", "TestClusterConformance"},
 		},
 		{
 			Name: "an isolated primary takes writes while its slow shutdown goes on", Source: "cloudnative-pg#11280",
@@ -153,7 +153,7 @@ func repmgrHoles() []Hole {
 		{
 			Name: "siblings are not asked whether they still see the primary", Source: "repmgr, primary_visibility_consensus=off",
 			Bugs:  []string{"one standby ends a reign where two can judge", "standby doubts when either view of the primary is dead"},
-			Tests: []string{"TestSightAloneMovesNobody"},
+			Tests: []string{"TestPingResultAloneChangesNoRole"},
 		},
 		{
 			Name: "a standby promotes itself although an observer sees the primary alive", Source: "pglookout#52",
@@ -219,7 +219,7 @@ func buildingHoles() []Hole {
 		{
 			Name: "notices of leadership are dropped or come twice", Source: "hashicorp/raft#384, hashicorp/raft#426",
 			Why:   "a watch begins with what is so and delivers the newest; whoever must know asks for the term's context",
-			Tests: []string{"TestWatchDeliversTheLast", "TestPrimaryContext"},
+			Tests: []string{"TestWatchDeliversTheLatestStatus", "TestPrimaryContext"},
 		},
 		{
 			Name: "reads are stale after the pause of a process", Source: "etcd#20418",

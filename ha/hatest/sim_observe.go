@@ -11,8 +11,8 @@ import (
 
 // How a manager observes its own server.
 
-// look observes the server at one instant within the duration of the query.
-func (m *member) look(a *ha.Action) {
+// observe observes the server at one instant within the duration of the query.
+func (m *member) observe(a *ha.Action) {
 	c := m.c
 	took := c.span(m.i, drawObserve, time.Millisecond, 15*time.Millisecond)
 	if m.db.hung {

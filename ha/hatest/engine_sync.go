@@ -13,10 +13,10 @@ import (
 
 // The additional conformance tests that quorum elections rely on.
 
-// detachedStaysDeaf checks that only a follow, a start with an upstream, or a rejoin attaches a
+// detachSurvivesRestarts checks that only a follow, a start with an upstream, or a rejoin attaches a
 // detached standby again. Restarting its server, after any kind of stop, or replacing its manager
 // must not.
-func detachedStaysDeaf(l *lab) {
+func detachSurvivesRestarts(l *lab) {
 	primary, standby := l.pair()
 	setter := l.sync(primary)
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{standby.Upstream().Member}}
@@ -66,8 +66,8 @@ func detachedStaysDeaf(l *lab) {
 	l.arrives(standby, "b")
 }
 
-// syncHoldsForWhatRuns checks that an active set also applies to statements that began earlier.
-func syncHoldsForWhatRuns(l *lab) {
+// syncAppliesToRunningStatements checks that an active set also applies to statements that began earlier.
+func syncAppliesToRunningStatements(l *lab) {
 	const takes = time.Second
 	primary, standby := l.pair()
 	setter := l.sync(primary)
@@ -95,10 +95,10 @@ func syncHoldsForWhatRuns(l *lab) {
 	l.must("the write that waited", <-ended)
 }
 
-// moreThanThereAre checks that writes wait while a set requires more members than it has, whether
+// writesWaitForMissingMembers checks that writes wait while a set requires more members than it has, whether
 // it came from SetSync, a start or a promotion, and that they are acknowledged once the members
 // connect.
-func moreThanThereAre(l *lab) {
+func writesWaitForMissingMembers(l *lab) {
 	primary, second := l.pair()
 	third := l.member(2)
 	setter := l.sync(primary)

@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// askIsASignOfLife checks that probing another member's server succeeds only for a responding
+// pingFindsOnlyAPrimary checks that probing another member's server succeeds only for a responding
 // primary, and fails for a standby, a hung server and a stopped one.
-func askIsASignOfLife(l *lab) {
+func pingFindsOnlyAPrimary(l *lab) {
 	primary, standby := l.pair()
 	asker, ok := standby.Engine().(ha.PeerAsker)
 	if !ok {
@@ -39,9 +39,9 @@ func askIsASignOfLife(l *lab) {
 			l.Errorf("%s counts as one that turns its standbys away", what)
 		}
 	}
-	l.must("ask a primary", ask(asker, primary, labLimit))
-	refused(labLimit, "a server that lets them in")
-	if err := ask(primary.Engine().(ha.PeerAsker), standby, labLimit); err == nil {
+	l.must("ask a primary", ask(asker, primary, labTimeout))
+	refused(labTimeout, "a server that lets them in")
+	if err := ask(primary.Engine().(ha.PeerAsker), standby, labTimeout); err == nil {
 		l.Error("a standby counts as a primary that lives")
 	}
 	l.must("freeze", primary.Freeze())
@@ -52,10 +52,10 @@ func askIsASignOfLife(l *lab) {
 	}
 	refused(200*time.Millisecond, "a server that stands still")
 	l.must("thaw", primary.Thaw())
-	l.must("ask again", ask(asker, primary, labLimit))
+	l.must("ask again", ask(asker, primary, labTimeout))
 	l.must("stop", primary.Engine().Stop(l.ctx, ha.StopFast))
-	if err := ask(asker, primary, labLimit); err == nil {
+	if err := ask(asker, primary, labTimeout); err == nil {
 		l.Error("a server that does not run has answered")
 	}
-	refused(labLimit, "a server that does not run")
+	refused(labTimeout, "a server that does not run")
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestStandbyThatTakesNoLog leaves the synchronous set, so that the other one
+// TestStandbyThatReceivesNoWAL leaves the synchronous set, so that the other one
 // can take over alone when the primary dies as well; and comes back into it.
-func TestStandbyThatTakesNoLog(t *testing.T) {
+func TestStandbyThatReceivesNoWAL(t *testing.T) {
 	for name, harm := range map[string]struct {
 		do, undo func(*hatest.Cluster, ha.MemberID)
 	}{

@@ -11,9 +11,9 @@ import (
 
 // Conformance tests for which data an engine may discard.
 
-// copyTakesAll checks that a requested copy replaces all old data, even if following would have
+// copyReplacesAllData checks that a requested copy replaces all old data, even if following would have
 // been enough, and that a rejoin cannot both require and forbid a copy.
-func copyTakesAll(l *lab) {
+func copyReplacesAllData(l *lab) {
 	primary, standby := l.pair()
 	l.write(primary, "a")
 	l.arrives(standby, "a")
@@ -64,9 +64,9 @@ func copyTakesAll(l *lab) {
 	}
 }
 
-// newborn wipes member 2 and creates a new database there, and starts member 0 as the primary of a
+// createUnserved wipes member 2 and creates a new database there, and starts member 0 as the primary of a
 // different database.
-func (l *lab) newborn() (born, primary EngineMember) {
+func (l *lab) createUnserved() (born, primary EngineMember) {
 	l.Helper()
 	born, primary = l.member(2), l.member(0)
 	i, ok := born.Engine().(ha.Initialiser)
@@ -86,7 +86,7 @@ func (l *lab) newborn() (born, primary EngineMember) {
 // unservedIsReplaced checks that a database created by Init is reported as unserved until a client
 // could have written to it, and is discarded if the cluster has chosen another one.
 func unservedIsReplaced(l *lab) {
-	born, primary := l.newborn()
+	born, primary := l.createUnserved()
 	unserved := func(when string) {
 		l.Helper()
 		if o := l.observe(born); !o.Unserved {
@@ -116,10 +116,10 @@ func unservedIsReplaced(l *lab) {
 	}
 }
 
-// servedStays checks that the engine never replaces a different database that may have been written
+// servedDataIsKept checks that the engine never replaces a different database that may have been written
 // to, even if it was a primary only briefly.
-func servedStays(l *lab) {
-	born, primary := l.newborn()
+func servedDataIsKept(l *lab) {
+	born, primary := l.createUnserved()
 	serve := []struct {
 		how string
 		do  func(context.Context) error
@@ -160,9 +160,9 @@ func servedStays(l *lab) {
 	}
 }
 
-// noteStays checks that a member's next manager reads the note that the previous one saved,
+// noteIsKept checks that a member's next manager reads the note that the previous one saved,
 // whatever happened to the data, and that a copy of the data does not include the note.
-func noteStays(l *lab) {
+func noteIsKept(l *lab) {
 	primary, standby := l.pair()
 	if _, ok := primary.Engine().(ha.NoteKeeper); !ok {
 		l.Skip("the engine keeps no notes")

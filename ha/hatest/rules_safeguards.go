@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkMeans checks how a decision uses the node's watchdog, probes and fencing device.
-func checkMeans(in *ha.Input, d *ha.Decision) error {
+// checkSafeguards checks how a decision uses the node's watchdog, probes and fencing device.
+func checkSafeguards(in *ha.Input, d *ha.Decision) error {
 	for _, check := range [...]func(*ha.Input, *ha.Decision) error{checkGuard, checkHealth, checkFence} {
 		if err := check(in, d); err != nil {
 			return err
@@ -84,16 +84,16 @@ func checkHealth(in *ha.Input, d *ha.Decision) error {
 		if h.Lost == "" {
 			return fmt.Errorf("P2: gives the grant away for a probe that has found nothing: %+v", h)
 		}
-		if why := nobodyElse(in, c); why != "" {
+		if why := whyNoSuccessor(in, c); why != "" {
 			return fmt.Errorf("P2: gives the grant away, and nobody could take it: %s", why)
 		}
 	}
 	return nil
 }
 
-// nobodyElse returns, for each other member, the lasting reason why it cannot be the next primary.
+// whyNoSuccessor returns, for each other member, the lasting reason why it cannot be the next primary.
 // It returns "" if some member has no such reason.
-func nobodyElse(in *ha.Input, c *ha.Cluster) string {
+func whyNoSuccessor(in *ha.Input, c *ha.Cluster) string {
 	var all []string
 	for i := range c.Members {
 		m := &c.Members[i]

@@ -22,25 +22,25 @@ func (n *Node) oneRun(ctx context.Context, poke <-chan struct{}) loopEnd {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	how := n.loop(ctx, n.cfg.Store.Watch(ctx, n.keys.State()), poke)
-	if how == endAnew {
+	if how == endForNewRun {
 		cancel()
 		n.workers.Wait()
-		n.beginAnew()
+		n.startNewRun()
 	}
 	return how
 }
 
-// mayBeginAnew reports whether a new run can start without interrupting an operation on the server.
+// mayStartNewRun reports whether a new run can start without interrupting an operation on the server.
 // A primary does not wait, because the restored records may name another member as primary.
 // A pending Leave carries over: it may be waiting for something that the old run can never finish.
-func (n *Node) mayBeginAnew() bool {
+func (n *Node) mayStartNewRun() bool {
 	m := &n.decision.Machine
 	idle := m.Flights[LaneEngine].ID == 0 && m.Flights[LaneStop].ID == 0
 	return !n.view.Closing && (m.State == StatePrimary || idle)
 }
 
-// beginAnew resets the node's memory. All workers must have exited.
-func (n *Node) beginAnew() {
+// startNewRun resets the node's memory. All workers must have exited.
+func (n *Node) startNewRun() {
 	n.log.Warn("the store was emptied, restored or refilled; reading it again as after a restart of the manager", zap.String("problem", n.view.StoreProblem))
 	for len(n.inbox) > 0 {
 		<-n.inbox

@@ -53,8 +53,8 @@ func (c *Cluster) tell(format string, args ...any) {
 // StoryHeader names the columns of [Cluster.Trace].
 const StoryHeader = "   time s  who state      server   term lsn        lease  event"
 
-// telling reports whether actions of a kind appear in the trace even when they succeed.
-func telling(k ha.ActionKind) bool {
+// alwaysTraced reports whether actions of a kind appear in the trace even when they succeed.
+func alwaysTraced(k ha.ActionKind) bool {
 	switch k {
 	case ha.ActInit, ha.ActStart, ha.ActStop, ha.ActPromote, ha.ActFollow, ha.ActRejoin, ha.ActSetSync, ha.ActHook,
 		ha.ActAcquire, ha.ActRelease, ha.ActConfirm, ha.ActReign, ha.ActSyncRules, ha.ActIdentify, ha.ActAnswer, ha.ActLease, ha.ActRevoke:
@@ -63,8 +63,8 @@ func telling(k ha.ActionKind) bool {
 	return false
 }
 
-func (m *member) tellAction(a *ha.Action) {
-	if !telling(a.Kind) {
+func (m *member) traceAction(a *ha.Action) {
+	if !alwaysTraced(a.Kind) {
 		return
 	}
 	extra := ""

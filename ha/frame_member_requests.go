@@ -57,7 +57,7 @@ func (d *decider) considerJob() {
 	switch {
 	case q.Instance != d.in.Self.Instance:
 		d.reply(me, AnswerFailed, "the member's manager was restarted during the request")
-	case d.now >= end && restartNotBegun && !q.Force && d.arriving():
+	case d.now >= end && restartNotBegun && !q.Force && d.awaitsLowerSettings():
 		d.reply(me, AnswerRefused, fmt.Sprintf("for %v it has not replayed the WAL with the primary's lower settings, so a restart would change nothing", q.limit()))
 	case d.now >= end && j.Step == JobSeen:
 		d.reply(me, AnswerRefused, fmt.Sprintf("the request could not start within %v: the primary was changing, or the server was busy", q.limit()))
@@ -100,12 +100,12 @@ func (d *decider) jobRestart(me *Member) {
 	case m.Job.Step == JobBegun:
 		m.Job.Step = JobDone
 	case m.Job.Step == JobDone:
-		if d.serverResponds() && (m.State == StateStandby || o.Writable) && d.toldRestart() {
+		if d.serverResponds() && (m.State == StateStandby || o.Writable) && d.restartPublished() {
 			d.reply(me, AnswerDone, "")
 		}
 	case m.State == StatePrimary && !q.Primary:
 		d.reply(me, AnswerRefused, ReasonIsPrimary.String())
-	case !q.Force && d.fresh() && d.arriving():
+	case !q.Force && d.fresh() && d.awaitsLowerSettings():
 	case d.serverResponds() && !q.Force && !o.PendingRestart:
 		d.reply(me, AnswerRefused, "no changed setting requires a restart")
 	case !d.engineReady() || !o.Running || !d.primaryIsSteady():
@@ -136,7 +136,7 @@ func (d *decider) jobReinit(me *Member) {
 		}
 	case m.Job.Why != "":
 		d.reply(me, AnswerFailed, m.Job.Why)
-	case d.outlived(me):
+	case d.reinitTermEnded(me):
 		d.reply(me, AnswerFailed, "a new term began before its data was deleted; repeat the request")
 	case m.Job.Step != JobSeen || !d.primaryIsSteady():
 	case !me.Order.Force && !spared(d.c, me.Name):
@@ -146,19 +146,19 @@ func (d *decider) jobReinit(me *Member) {
 	}
 }
 
-// outlived reports whether the term has ended in which other members were found to have this
+// reinitTermEnded reports whether the term has ended in which other members were found to have this
 // member's data, and that data has not been discarded yet. One of those members may be the one that
 // was lost.
-func (d *decider) outlived(me *Member) bool {
+func (d *decider) reinitTermEnded(me *Member) bool {
 	termEnded := d.m.Job.Step == JobBegun && d.m.Job.Term != d.c.Reign.Term
 	return termEnded && !me.Order.Force && d.set.Arbitration == ArbitrationGrant && d.in.View.Obs.Data == DataPresent
 }
 
-// withdraws reports whether this member's data is about to be discarded, so that no rule may rely
+// discardsData reports whether this member's data is about to be discarded, so that no rule may rely
 // on it.
-func (d *decider) withdraws() bool {
+func (d *decider) discardsData() bool {
 	me := d.c.Member(d.in.Self.Name)
-	return d.jobBegun(me) && me.Order.Kind == OrderReinit && !d.outlived(me)
+	return d.jobBegun(me) && me.Order.Kind == OrderReinit && !d.reinitTermEnded(me)
 }
 
 // jobBegun reports whether this node has begun the request that is stored for its member. me may be nil.
@@ -171,7 +171,7 @@ func (d *decider) jobBegun(me *Member) bool {
 // on it or on another member whose data is being replaced. Any promise of this member is withdrawn
 // before the copy; see mayAttach.
 func (d *decider) reinitDue() bool {
-	if !d.withdraws() || !d.primaryIsSteady() {
+	if !d.discardsData() || !d.primaryIsSteady() {
 		return false
 	}
 	me := d.c.Member(d.in.Self.Name)
@@ -192,7 +192,7 @@ func (d *decider) restarting() bool {
 
 // reply answers the request to this member.
 func (d *decider) reply(me *Member, code AnswerCode, why string) {
-	d.endOrder(dcs.Cond{Key: d.keys().order(me.Name), Modified: me.OrderRev}, d.verdict(me.Order.ID, code, why))
+	d.finishRequest(dcs.Cond{Key: d.keys().order(me.Name), Modified: me.OrderRev}, d.verdict(me.Order.ID, code, why))
 }
 
 // A requested restart is not urgent. The server takes as long as it needs for its shutdown
@@ -200,8 +200,8 @@ func (d *decider) reply(me *Member, code AnswerCode, why string) {
 // request's own timeout or a more urgent event ends the wait: the lease, another primary, or the
 // node's shutdown.
 
-// ending reports whether the server is stopping for a requested restart that has not timed out.
-func (d *decider) ending() bool {
+// stoppingForRestart reports whether the server is stopping for a requested restart that has not timed out.
+func (d *decider) stoppingForRestart() bool {
 	me := d.c.Member(d.in.Self.Name)
 	if !d.restarting() || d.m.Stopped || !d.jobBegun(me) {
 		return false

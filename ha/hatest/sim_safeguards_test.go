@@ -64,9 +64,9 @@ func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 	}
 }
 
-// TestMeansThatFail: whatever becomes of an action of a device, a cluster that
+// TestSafeguardsThatFail: whatever becomes of an action of a device, a cluster that
 // needs it keeps the rules and comes back.
-func TestMeansThatFail(t *testing.T) {
+func TestSafeguardsThatFail(t *testing.T) {
 	for _, kind := range []string{"arm-watchdog", "feed-watchdog", "disarm-watchdog", "fence"} {
 		for _, how := range []string{"fail", "lost", "unanswered", "late", "slow", "denied", "crash-before", "kill-after"} {
 			o := hatest.Options{Seed: 7, Device: true, DeviceRequired: true, Fencer: true}

@@ -101,24 +101,24 @@ func (d storageArbiter) unhalted() MemberID {
 	return ""
 }
 
-// astray reports whether the server is running for the wrong kind of cluster.
-func (d storageArbiter) astray() bool {
+// runsInWrongRole reports whether the server is running for the wrong kind of cluster.
+func (d storageArbiter) runsInWrongRole() bool {
 	o := &d.in.View.Obs
 	wrongRole := (d.follows() && o.Writable) || (!d.follows() && o.Role == RoleMainStandby)
 	return d.serverResponds() && wrongRole
 }
 
-// overturned reports whether a reform has made this member the main standby, although its server
+// madeMainStandby reports whether a reform has made this member the main standby, although its server
 // was started for a primary cluster, and that is not recorded yet. Another tool would stop all
 // servers first, so the cause must be a late start by one of these managers.
-func (d storageArbiter) overturned() bool {
+func (d storageArbiter) madeMainStandby() bool {
 	r := &d.c.Reign
 	startedAsPrimary := !d.follows() && !r.Main && (d.m.Storage.Begun || r.Promoted)
-	return d.astray() && startedAsPrimary && d.grantMine() && d.leaseSure()
+	return d.runsInWrongRole() && startedAsPrimary && d.grantMine() && d.leaseSure()
 }
 
-// recordOverturn ends the term as a main standby's, so that all servers may be restarted.
-func (d storageArbiter) recordOverturn() {
+// recordMadeMainStandby ends the term as a main standby's, so that all servers may be restarted.
+func (d storageArbiter) recordMadeMainStandby() {
 	if !d.storeReady() {
 		return
 	}
@@ -206,7 +206,7 @@ func (d storageArbiter) againstTurn(q *Request, progress requestProgress, src *S
 		return d.source().lacks(q), false
 	case s.Far.Address == "":
 		return "no server of " + src.Cluster + " answers", false
-	case s.Far.LSN.Behind(o.LSN) > handLag:
+	case s.Far.LSN.Behind(o.LSN) > maxHandOverLag:
 		return fmt.Sprintf("%s is %s behind", src.Cluster, s.Far.LSN.Behind(o.LSN)), false
 	}
 	return "", false
@@ -248,7 +248,7 @@ func (d storageArbiter) dutyTurning() {
 		d.answer(AnswerFailed, "the leader was lost before all servers were stopped")
 	case !d.chosen():
 		if d.place() != nil {
-			d.signOff()
+			d.deregister()
 		}
 	case d.unhalted() == "":
 		d.turn()

@@ -10,10 +10,10 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// meansOf are the kinds of actions that fate does not draw, because they occur only with a
+// safeguardActions are the kinds of actions that fate does not draw, because they occur only with a
 // watchdog, a fencing device, pings of the primary, or shadow mode. Together the two lists cover
 // all kinds.
-func meansOf(o *Options) []ha.ActionKind {
+func safeguardActions(o *Options) []ha.ActionKind {
 	var kinds []ha.ActionKind
 	if o.Device || o.DeviceRequired {
 		kinds = append(kinds, ha.ActArm, ha.ActFeed, ha.ActDisarm)
@@ -30,9 +30,9 @@ func meansOf(o *Options) []ha.ActionKind {
 	return kinds
 }
 
-// meansFates are the possible fates of those actions, beginning with those of devices that report
+// safeguardFates are the possible fates of those actions, beginning with those of devices that report
 // false results.
-func meansFates(k ha.ActionKind) []Fate {
+func safeguardFates(k ha.ActionKind) []Fate {
 	fates := []Fate{FateFail, FateLost, FateUnanswered, FateLate, FateSlow, FateCrashBefore, FateCrashAfter, FateKillBefore, FateKillAfter}
 	if k == ha.ActFence || k.Lane() == ha.LaneGuard {
 		fates = append(fates, FateDenied, FateDenied, FateDenied)
@@ -40,11 +40,11 @@ func meansFates(k ha.ActionKind) []Fate {
 	return fates
 }
 
-// means makes those actions fail, once or until a broken device is replaced, and soon afterwards
+// safeguardFaults makes those actions fail, once or until a broken device is replaced, and soon afterwards
 // injects the fault that they guard against. It has its own random source.
-func (g *generator) means(seed uint64) {
+func (g *generator) safeguardFaults(seed uint64) {
 	d := aside(seed, 0x3e)
-	kinds := meansOf(&g.o)
+	kinds := safeguardActions(&g.o)
 	if len(kinds) == 0 || d.oneIn(3) {
 		return
 	}
@@ -59,7 +59,7 @@ func (g *generator) means(seed uint64) {
 	for range 1 + d.below(3) {
 		at := d.between(100*time.Millisecond, faultTime*3/4)
 		kind := kinds[d.below(len(kinds))]
-		fates := meansFates(kind)
+		fates := safeguardFates(kind)
 		how := fates[d.below(len(fates))]
 		times := 1
 		if how <= FateLate || how >= numFates {

@@ -39,9 +39,9 @@ func observeOfAFrozenServerReturns(l *lab) {
 	l.stopped(m)
 }
 
-// silenceShows checks that a standby reports a hung upstream, whose connections stay open, at about
+// silenceIsReported checks that a standby reports a hung upstream, whose connections stay open, at about
 // the configured timeout, and never reports a running upstream, however idle.
-func silenceShows(l *lab) {
+func silenceIsReported(l *lab) {
 	const patience = 1200 * time.Millisecond // a standby pings after half of it, and a busy machine responds late
 	primary, standby := l.pair()
 	up := primary.Upstream()

@@ -28,15 +28,15 @@ func (d *decider) watchPartner() {
 	}
 }
 
-// lately reports whether an observation of the partner at t is still current. Queries are sent once
+// isRecent reports whether an observation of the partner at t is still current. Queries are sent once
 // per heartbeat, and take some time.
-func (d *decider) lately(t Instant) bool { return t != 0 && d.now.Sub(t) <= 2*d.set.TTL }
+func (d *decider) isRecent(t Instant) bool { return t != 0 && d.now.Sub(t) <= 2*d.set.TTL }
 
 // rival reports whether a server of the partner was promoted to replace this cluster.
 func (d *decider) rival() bool {
 	s := &d.m.Source
 	promotedLater := s.Best.Writable && s.Best.Timeline > d.c.ownTimelines()
-	return d.watchesPartner() && promotedLater && d.lately(s.LookedAt) && d.c.Revision >= d.m.GrantRev
+	return d.watchesPartner() && promotedLater && d.isRecent(s.LookedAt) && d.c.Revision >= d.m.GrantRev
 }
 
 // yieldsToPartner reports whether this member must not take the grant because the partner was
@@ -46,13 +46,13 @@ func (d grantArbiter) yieldsToPartner() bool {
 	return d.rival() && !d.writable() && d.m.State != StatePrimary
 }
 
-// looksFirst reports whether this member must query the partner before it takes the grant. It need
+// mustQueryPartner reports whether this member must query the partner before it takes the grant. It need
 // not if it heard from the last primary until just now, because that primary was monitoring the
 // partner.
-func (d grantArbiter) looksFirst() bool {
+func (d grantArbiter) mustQueryPartner() bool {
 	heard := d.m.Sign != 0 && d.m.FreeSince != 0 && d.m.FreeSince.Sub(d.m.Sign) <= 2*d.set.TTL
 	isPrimary := d.writable() || d.m.State == StatePrimary
-	return d.watchesPartner() && !isPrimary && !heard && !d.lately(d.m.Source.LookedAt)
+	return d.watchesPartner() && !isPrimary && !heard && !d.isRecent(d.m.Source.LookedAt)
 }
 
 // supersededHere reports whether the server is being stopped because the partner was promoted. If
@@ -60,7 +60,7 @@ func (d grantArbiter) looksFirst() bool {
 // released normally, and the next candidate checks again.
 func (d *decider) supersededHere() bool {
 	s := &d.m.Source
-	return s.Superseded && d.c.PartnerRev != 0 && !d.follows() && d.lately(s.LookedAt)
+	return s.Superseded && d.c.PartnerRev != 0 && !d.follows() && d.isRecent(s.LookedAt)
 }
 
 // standDown records that the partner was promoted to replace this cluster. The same transaction

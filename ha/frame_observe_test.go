@@ -30,9 +30,9 @@ func nextLook(t *testing.T, in *ha.Input) time.Duration {
 	return 0
 }
 
-// TestLooksAtAKilledServer: what a killed server has left behind is met by the first
+// TestObservationsOfAKilledServer: what a killed server has left behind is met by the first
 // look, and the next ones come soon; those at one that stays silent come ever later.
-func TestLooksAtAKilledServer(t *testing.T) {
+func TestObservationsOfAKilledServer(t *testing.T) {
 	for _, x := range []struct {
 		silent, soonest, latest time.Duration
 	}{
@@ -52,9 +52,9 @@ func TestLooksAtAKilledServer(t *testing.T) {
 	}
 }
 
-// TestIdlePrimaryIsLookedAtSeldom: once its synchronous set is on record and covers
+// TestIdlePrimaryIsRarelyObserved: once its synchronous set is on record and covers
 // the log, there is nothing to hurry for.
-func TestIdlePrimaryIsLookedAtSeldom(t *testing.T) {
+func TestIdlePrimaryIsRarelyObserved(t *testing.T) {
 	in := idlePrimary()
 	c, o := in.View.Cluster, &in.View.Obs
 	c.Settings.Durability.K = 1
@@ -67,10 +67,10 @@ func TestIdlePrimaryIsLookedAtSeldom(t *testing.T) {
 	}
 }
 
-// TestWatchedStreamIsLookedAtSeldom: where the engine tells at once that the stream has
+// TestWatchedStreamIsRarelyObserved: where the engine tells at once that the stream has
 // ended, only silence has to be looked for, and that once, when it has been long enough;
 // and nothing at all where the engine tells of a silence that is long enough, too.
-func TestWatchedStreamIsLookedAtSeldom(t *testing.T) {
+func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 	for _, x := range []struct {
 		watched, asks                  bool
 		alarm, silent, soonest, latest time.Duration

@@ -12,10 +12,10 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestRestartWithSpoiltSettings: a primary that would not start again is not stopped, where that
+// TestRestartWithInvalidSettings: a primary that would not start again is not stopped, where that
 // can be found out. Where it cannot, another member takes over, and the answer and the record of
 // the new term say why.
-func TestRestartWithSpoiltSettings(t *testing.T) {
+func TestRestartWithInvalidSettings(t *testing.T) {
 	for seed, checks := range map[uint64]bool{2: true, 3: false} {
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: ha.Settings{Durability: ha.Durability{K: 1}}})
 		if !c.Settle(time.Minute) {

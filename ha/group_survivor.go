@@ -35,7 +35,7 @@ func (d groupArbiter) dutyMinority() {
 		return
 	}
 	if d.leads() && d.outdated(g) {
-		d.leadAnew()
+		d.restartLeader()
 		return
 	}
 	if d.leads() {
@@ -44,7 +44,7 @@ func (d groupArbiter) dutyMinority() {
 	majority := g.Mode == RunNormal && g.Majority && g.Leader != 0
 	switch r.Step {
 	case MinorityAlone:
-		d.goOnAlone(&r, majority)
+		d.continueMinority(&r, majority)
 	case MinorityRebuild:
 		switch under := d.withTurn(r); {
 		case d.underMajority(&under):
@@ -53,7 +53,7 @@ func (d groupArbiter) dutyMinority() {
 			d.returnToMajority(r)
 		case g.Mode == RunNormal, g.Role != GroupLeader:
 			d.setMode(RunMinority, r.Votes) // its server was restarted, or lost the leadership
-		case d.leads() && d.enthroned():
+		case d.leads() && d.isRecordedLeader():
 			d.rebuildNext(r)
 		}
 	case MinorityReturn:
@@ -69,10 +69,10 @@ func (d groupArbiter) outdated(g *Group) bool {
 	return r.Elected > g.Term || (r.Elected == g.Term && r.Holder != d.in.Self.Name)
 }
 
-// leadAnew stops the server of a survivor that leads in such a term. That ends minority mode, which
+// restartLeader stops the server of a survivor that leads in such a term. That ends minority mode, which
 // is set again after the restart and increments the term once more. Nothing is lost, and the
 // recorded term never decreases.
-func (d groupArbiter) leadAnew() {
+func (d groupArbiter) restartLeader() {
 	if !d.leaseSure() {
 		return // it could not be started again
 	}
@@ -122,11 +122,11 @@ func (d groupArbiter) withTurn(r Minority) Minority {
 	return r
 }
 
-// goOnAlone sets minority mode, and advances to the next step once writes are accepted.
-func (d groupArbiter) goOnAlone(r *Minority, majority bool) {
+// continueMinority sets minority mode, and advances to the next step once writes are accepted.
+func (d groupArbiter) continueMinority(r *Minority, majority bool) {
 	g := d.in.View.Obs.Group
 	switch {
-	case g.Mode == RunMinority && d.leads() && d.enthroned():
+	case g.Mode == RunMinority && d.leads() && d.isRecordedLeader():
 		r.Step = MinorityRebuild
 		if d.storeReady() && r.Founding {
 			d.commitMinority(r, nil) // there is no request to answer
@@ -175,7 +175,7 @@ func (d groupArbiter) followsLeader(m *Member) bool {
 
 // caughtUp reports whether such a member has this member's WAL, except for what is in transit.
 func (d groupArbiter) caughtUp(m *Member) bool {
-	return d.followsLeader(m) && m.Status.LSN.Behind(d.in.View.Obs.LSN) <= handLag && m.Status.Timeline >= d.in.View.Obs.Timeline
+	return d.followsLeader(m) && m.Status.LSN.Behind(d.in.View.Obs.LSN) <= maxHandOverLag && m.Status.Timeline >= d.in.View.Obs.Timeline
 }
 
 // majorityHas reports whether this member and the rebuilt members that follow and have the WAL up
@@ -369,7 +369,7 @@ func (d groupArbiter) dutyHeld() {
 	}
 	d.dropGrant()
 	if s := d.c.Member(r.Survivor); r.Step == MinorityHold && (s == nil || !s.Alive()) {
-		d.callOff("the manager of " + string(r.Survivor) + " is not running")
+		d.cancelMinority("the manager of " + string(r.Survivor) + " is not running")
 	}
 }
 

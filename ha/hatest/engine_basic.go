@@ -149,7 +149,7 @@ func followLasts(l *lab) {
 	}
 }
 
-func detachedIsDeaf(l *lab) {
+func detachedReceivesNoWAL(l *lab) {
 	primary, standby := l.pair()
 	setter := l.sync(primary)
 	l.must("set sync", setter.SetSync(l.ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{standby.Upstream().Member}}))
@@ -169,7 +169,7 @@ func detachedIsDeaf(l *lab) {
 	l.arrives(standby, "c")
 }
 
-func syncSetIsInForce(l *lab) {
+func syncSetTakesEffect(l *lab) {
 	primary, second := l.pair()
 	third := l.member(2)
 	setter := l.sync(primary)
@@ -408,7 +408,7 @@ func claimExcludes(l *lab) {
 	}
 }
 
-func notifyTells(l *lab) {
+func notifySignalsChanges(l *lab) {
 	m := l.member(0)
 	n, ok := m.Engine().(ha.Notifier)
 	if !ok {
@@ -434,7 +434,7 @@ func notifyTells(l *lab) {
 	})
 }
 
-func initKeepsOff(l *lab) {
+func initLeavesExistingData(l *lab) {
 	m := l.member(0)
 	i, ok := m.Engine().(ha.Initialiser)
 	if !ok {

@@ -11,14 +11,14 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// checkDoubt checks V1, V2, N6 and N7 on one decision of a standby, based on the silence that the
+// checkSuspicion checks V1, V2, N6 and N7 on one decision of a standby, based on the silence that the
 // standby itself has recorded.
 //
 // V1: it suspects a holder with a running node only after SuspectAfter without WAL, whatever a
 // probe of that server showed. V2: after a further HangLimit without WAL, it reports its suspicion
 // as soon as it can. N6: it waits for a server that is being restarted for as long as that server's
 // node asks, and no longer. N7: a server that has rejected the member is alive.
-func checkDoubt(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
+func checkSuspicion(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 	m, o, r := &d.Machine, &in.View.Obs, &c.Reign
 	holder := c.Member(r.Holder)
 	fresh := in.View.ObsKnown && in.View.ObsBegan >= m.ObsAfter && m.Flights[ha.LaneEngine].ID == 0 && m.Flights[ha.LaneStop].ID == 0
@@ -58,7 +58,7 @@ func checkDoubt(in *ha.Input, d *ha.Decision, c *ha.Cluster) error {
 			}
 		}
 	}
-	judges := o.Data == ha.DataPresent && o.Answers && !o.Writable && !voiceless(in, c)
+	judges := o.Data == ha.DataPresent && o.Answers && !o.Writable && !hasNoVote(in, c)
 	free := m.Flights[ha.LaneStore].ID == 0 && m.StoreAt <= in.Now && m.SessionRev != 0 && m.Lease != 0 && m.Loaded
 	if judges && (tells || free) && !told && min(silent, refused) > most {
 		return fmt.Errorf("V2: does not doubt %s after a silence of %v", r.Holder, silent)

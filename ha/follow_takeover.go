@@ -28,32 +28,32 @@ func (s *Self) problem(o *Observation) string {
 	return "another tool has set the server up for a standby cluster, and this member's engine cannot take it over"
 }
 
-// takeIn takes over a running standby once its leader has been taken over. Until then it keeps the
+// takeOverStandby takes over a running standby once its leader has been taken over. Until then it keeps the
 // other tool's upstream.
-func (d grantArbiter) takeIn(up Upstream, lead *Member) {
+func (d grantArbiter) takeOverStandby(up Upstream, lead *Member) {
 	leaderTaken := lead != nil && !lead.Status.Untaken
 	if !up.TakeOver || up.Address == "" || !d.in.View.Obs.Answers || !leaderTaken {
 		return
 	}
-	d.orderTakeIn(up)
+	d.startTakeOver(up)
 }
 
-// orderTakeIn starts the take-over, which restarts the server.
-func (d *decider) orderTakeIn(up Upstream) {
+// startTakeOver starts the take-over, which restarts the server.
+func (d *decider) startTakeOver(up Upstream) {
 	d.order(Action{Kind: ActFollow, Upstream: up, Limit: d.set.PromoteLimit})
 }
 
-// takeInMain takes over a main standby's server once the source has been seen, or if there is no
+// takeOverMain takes over a main standby's server once the source has been seen, or if there is no
 // source to follow.
-func (d sourceArbiter) takeInMain(up Upstream) {
+func (d sourceArbiter) takeOverMain(up Upstream) {
 	if up.TakeOver && (up.Address != "" || d.c.Following.held()) {
-		d.orderTakeIn(up)
+		d.startTakeOver(up)
 	}
 }
 
-// takeInNow takes over the server of a main standby that is about to be promoted.
-func (d sourceArbiter) takeInNow() {
+// takeOverNow takes over the server of a main standby that is about to be promoted.
+func (d sourceArbiter) takeOverNow() {
 	if d.engineReady() {
-		d.orderTakeIn(Upstream{TakeOver: true})
+		d.startTakeOver(Upstream{TakeOver: true})
 	}
 }
