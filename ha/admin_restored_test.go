@@ -15,7 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// restoredStore has gone back under its first watch, which says so and nothing more.
+// restoredStore reports to its first watch that the store was restored, and then sends nothing
+// more.
 type restoredStore struct {
 	dcs.Store
 	told atomic.Bool
@@ -31,7 +32,8 @@ func (s *restoredStore) Watch(ctx context.Context, prefix string) <-chan dcs.Upd
 	return out
 }
 
-// TestAdminWatchesARestoredStore: pages and control planes keep one watch for as long as they run.
+// TestAdminWatchesARestoredStore covers web pages and control planes, which keep one watch for as
+// long as they run.
 func TestAdminWatchesARestoredStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -56,8 +56,8 @@ func (l *lab) noAlarms() {
 	l.eventually(time.Minute, "no alarms", func() bool { return len(l.status().Alarms()) == 0 })
 }
 
-// TestBlockedCommitsAreTheFirstAlarm: whatever the cause, within ten seconds, with the
-// default timing and with the slowest profile.
+// TestBlockedCommitsAreTheFirstAlarm checks that every cause raises the alarm within ten seconds,
+// with the default timing and with the slowest profile.
 func TestBlockedCommitsAreTheFirstAlarm(t *testing.T) {
 	causes := map[string]func(*ha.Observation){
 		"0 of 1 required synchronous standbys are streaming": func(o *ha.Observation) { o.Receivers = nil },
@@ -96,8 +96,8 @@ func TestBlockedCommitsAreTheFirstAlarm(t *testing.T) {
 	}
 }
 
-// TestBusyPrimaryIsNotBlocked: standbys that are always a little behind, and commits that
-// each wait briefly, raise nothing.
+// TestBusyPrimaryIsNotBlocked checks that slightly lagging standbys and brief commit waits raise no
+// alarm.
 func TestBusyPrimaryIsNotBlocked(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var current atomic.Pointer[func(*ha.Observation)]
@@ -121,7 +121,7 @@ func TestBusyPrimaryIsNotBlocked(t *testing.T) {
 	})
 }
 
-// TestAlarmEndsWithItsCause: an engine reports a waiting commit one observation late.
+// TestAlarmEndsWithItsCause covers an engine that reports a waiting commit one observation late.
 func TestAlarmEndsWithItsCause(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var current atomic.Pointer[func(*ha.Observation)]
@@ -156,8 +156,8 @@ func TestSingleSynchronousMemberIsBlocked(t *testing.T) {
 	})
 }
 
-// TestLostStandbysBlockWrites: the alarm is first even for a primary in downtime, and does
-// not hide that no member could take over.
+// TestLostStandbysBlockWrites checks that the alarm comes first even for a primary in downtime, and
+// does not hide that no member could take over.
 func TestLostStandbysBlockWrites(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
@@ -198,8 +198,8 @@ func TestFailedWriteProbeBlocksWrites(t *testing.T) {
 	})
 }
 
-// TestDeadPrimaryWithLiveLease: Status and Watch report it long before a lease of 30
-// seconds expires.
+// TestDeadPrimaryWithLiveLease checks that Status and Watch report it long before a 30-second lease
+// expires.
 func TestDeadPrimaryWithLiveLease(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, withSettings(ha.Careful(), ha.Durability{K: 1}))
@@ -220,7 +220,7 @@ func TestDeadPrimaryWithLiveLease(t *testing.T) {
 	})
 }
 
-// TestBlockedAlarmHasNoGapAtFailover: with two members and K of 1 the new primary cannot
+// TestBlockedAlarmHasNoGapAtFailover covers two members with K of 1, where the new primary cannot
 // commit either.
 func TestBlockedAlarmHasNoGapAtFailover(t *testing.T) {
 	inLab(t, func(l *lab) {
@@ -236,8 +236,8 @@ func TestBlockedAlarmHasNoGapAtFailover(t *testing.T) {
 	})
 }
 
-// TestFormerPrimaryRaisesNoSplitBrainAlarm: in quorum mode the failover ends long before the lease
-// of the lost primary does.
+// TestFormerPrimaryRaisesNoSplitBrainAlarm covers quorum mode, where the failover ends long before
+// the lost primary's lease expires.
 func TestFormerPrimaryRaisesNoSplitBrainAlarm(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3, withSettings(ha.Settings{TTL: 30 * time.Second, Heartbeat: 2 * time.Second}, ha.Durability{K: 1, Quorum: true}))
@@ -261,7 +261,7 @@ func TestFormerPrimaryRaisesNoSplitBrainAlarm(t *testing.T) {
 	})
 }
 
-// TestQuorumPrimaryWithoutManagerIsNotBlocked: its server goes on committing.
+// TestQuorumPrimaryWithoutManagerIsNotBlocked covers a primary whose server keeps committing.
 func TestQuorumPrimaryWithoutManagerIsNotBlocked(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))
@@ -280,8 +280,8 @@ func TestQuorumPrimaryWithoutManagerIsNotBlocked(t *testing.T) {
 	})
 }
 
-// TestStatusOfAnEarlierRunIsMarkedStale: after a blackout a standby's old report says that it
-// streams from the primary.
+// TestStatusOfAnEarlierRunIsMarkedStale covers a power failure, after which a standby's old status
+// still says that it is streaming.
 func TestStatusOfAnEarlierRunIsMarkedStale(t *testing.T) {
 	s := ha.StatusOf("c1", &ha.Cluster{
 		Reign: ha.Reign{Term: 1, Holder: "m1", Promoted: true, Quorum: true},
@@ -309,8 +309,8 @@ func TestNoPrimaryHasStartTimeAndCause(t *testing.T) {
 	})
 }
 
-// TestNodeWithoutStoreDoesNotShowOldRecordsAsFact: a primary that has stepped down for lack
-// of its lease cannot write that into the store.
+// TestNodeWithoutStoreDoesNotShowOldRecordsAsFact covers a primary that has stepped down without
+// its lease and cannot record that in the store.
 func TestNodeWithoutStoreDoesNotShowOldRecordsAsFact(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1)
@@ -353,7 +353,7 @@ func TestForgottenPauseAndDowntime(t *testing.T) {
 	})
 }
 
-// TestFirstStartRaisesOnlyInformation: also while a slow copy leaves the data incomplete.
+// TestFirstStartRaisesOnlyInformation also covers a slow copy, during which the data is incomplete.
 func TestFirstStartRaisesOnlyInformation(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.members(3, func(c *ha.Config) {
@@ -372,7 +372,7 @@ func TestFirstStartRaisesOnlyInformation(t *testing.T) {
 		l.eventually(time.Minute, "a healthy cluster", func() bool {
 			s := l.status()
 			for _, a := range s.ActiveAlarms() {
-				// Between its copy and its first WAL a standby is truly not streaming.
+				// Between its copy and its first WAL, a standby really is not streaming.
 				if a.Code != ha.AlarmNoCluster && a.Code != ha.AlarmNotStreaming && a.Severity != ha.SeverityInfo && !seen[a.Code] {
 					t.Errorf("%+v", a)
 				}
@@ -406,8 +406,8 @@ func (e incompleteEngine) Rejoin(ctx context.Context, spec ha.RejoinSpec) error 
 	return e.engine.Rejoin(ctx, spec)
 }
 
-// TestBlockedAlarmHasNoGapAfterPowerFailure: the manager of the returning primary has not
-// seen the outage begin.
+// TestBlockedAlarmHasNoGapAfterPowerFailure covers a returning primary whose manager did not see
+// the outage begin.
 func TestBlockedAlarmHasNoGapAfterPowerFailure(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(2, withSettings(ha.Settings{}, ha.Durability{K: 1, Quorum: true}))

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestSecondManagerOnTheSameData is refused at its start.
+// TestSecondManagerOnTheSameData checks that such a manager fails to start.
 func TestSecondManagerOnTheSameData(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
@@ -33,9 +33,8 @@ func TestSecondManagerOnTheSameData(t *testing.T) {
 	})
 }
 
-// TestSecondManagerUnderTheSameName has other data; it waits, says so, and
-// touches nothing, whether it has data or not. When the first one is gone it
-// takes its place.
+// TestSecondManagerUnderTheSameName checks that a second manager with other data, or none, waits,
+// reports why, and changes nothing. It takes over once the first one is gone.
 func TestSecondManagerUnderTheSameName(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -63,8 +62,8 @@ func TestSecondManagerUnderTheSameName(t *testing.T) {
 	})
 }
 
-// TestWritableServerUnderATakenName: the second manager finds its own server
-// writable and has no right to that.
+// TestWritableServerUnderATakenName covers a second manager that finds its own server writable
+// without the grant.
 func TestWritableServerUnderATakenName(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -79,7 +78,7 @@ func TestWritableServerUnderATakenName(t *testing.T) {
 		twin.Name = primary
 		begin := time.Now()
 		l.start(twin)
-		for stray.Writable() { // not through pass, which would see two writable ones
+		for stray.Writable() { // does not use pass, which would see two writable servers
 			<-time.After(time.Millisecond)
 			if time.Since(begin) > 2*time.Second {
 				l.Fatal("still writable")
@@ -92,8 +91,7 @@ func TestWritableServerUnderATakenName(t *testing.T) {
 	})
 }
 
-// TestUnreachableStoreAtTheStart: the node waits and says why; it starts
-// nothing.
+// TestUnreachableStoreAtTheStart checks that the node waits, reports why, and starts nothing.
 func TestUnreachableStoreAtTheStart(t *testing.T) {
 	inLab(t, func(l *lab) {
 		cfg := l.config("m1")
@@ -111,8 +109,8 @@ func TestUnreachableStoreAtTheStart(t *testing.T) {
 	})
 }
 
-// TestWritableServerAndNoStore: a server that is found writable while the
-// store cannot be asked is stopped within Margin.
+// TestWritableServerAndNoStore checks that a server that is found writable while the store is
+// unreachable is stopped within Margin.
 func TestWritableServerAndNoStore(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -129,8 +127,8 @@ func TestWritableServerAndNoStore(t *testing.T) {
 	})
 }
 
-// TestCloseBeforeFirstObservation: the server it found writable has nobody to
-// watch over it, so it is stopped.
+// TestCloseBeforeFirstObservation checks that a server that was found writable is stopped, because
+// nothing would supervise it.
 func TestCloseBeforeFirstObservation(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -147,7 +145,7 @@ func TestCloseBeforeFirstObservation(t *testing.T) {
 			if stops++; stops > 1 {
 				return nil
 			}
-			<-ctx.Done() // the orderly stop takes longer than Close may
+			<-ctx.Done() // the clean shutdown takes longer than Close allows
 			return ctx.Err()
 		})
 		ctx, cancel := context.WithCancel(l.Context())
@@ -161,7 +159,7 @@ func TestCloseBeforeFirstObservation(t *testing.T) {
 	})
 }
 
-// TestGarbageInTheStore: the record is named, and nothing is done.
+// TestGarbageInTheStore checks that the error names the record, and that the node takes no action.
 func TestGarbageInTheStore(t *testing.T) {
 	keys := ha.KeysOf("c1")
 	put := func(l *lab, key, value string) {
@@ -218,7 +216,7 @@ func TestGarbageInTheStore(t *testing.T) {
 	})
 }
 
-// TestForeignData: the server of another database is never touched.
+// TestForeignData checks that the server of another database is never touched.
 func TestForeignData(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
@@ -243,9 +241,9 @@ func TestForeignData(t *testing.T) {
 	})
 }
 
-// TestSurplusFounder: a member that has made a database when the cluster got
-// another one throws its own away, because nobody has ever written to it. It
-// does so also when it has started it as a standby, and with another manager.
+// TestSurplusFounder checks that a member discards the unused database that it created if the
+// cluster has chosen another one, even after it started that database as a standby, or after a
+// manager restart.
 func TestSurplusFounder(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
@@ -265,7 +263,7 @@ func TestSurplusFounder(t *testing.T) {
 	})
 }
 
-// TestEngineThatAlwaysFails: the node waits between its tries, and says why.
+// TestEngineThatAlwaysFails checks that the node waits between attempts and reports the error.
 func TestEngineThatAlwaysFails(t *testing.T) {
 	inLab(t, func(l *lab) {
 		cfg := l.config("m1")
@@ -290,8 +288,8 @@ func TestEngineThatAlwaysFails(t *testing.T) {
 	})
 }
 
-// TestPrimaryWhoseEngineAlwaysFails cannot be stopped in order; the grant goes
-// on only when its lease has run out.
+// TestPrimaryWhoseEngineAlwaysFails covers a primary that cannot be stopped. Another member gets
+// the grant only after the lease has expired.
 func TestPrimaryWhoseEngineAlwaysFails(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -311,8 +309,8 @@ func TestPrimaryWhoseEngineAlwaysFails(t *testing.T) {
 	})
 }
 
-// TestLostStoreResponses: requests that happened and whose answers were lost lead to
-// the same end, with one term for each grant.
+// TestLostStoreResponses checks that requests whose responses were lost lead to the same result,
+// with one term per grant.
 func TestLostStoreResponses(t *testing.T) {
 	for n := 1; n <= 12; n++ {
 		inLab(t, func(l *lab) {
@@ -344,8 +342,8 @@ func TestLostStoreResponses(t *testing.T) {
 	}
 }
 
-// TestStoreLost: the primary stops before its lease can end, nobody else
-// begins, and the cluster is back when the store is.
+// TestStoreLost checks that the primary stops before its lease can expire, that no other member is
+// promoted, and that the cluster recovers with the store.
 func TestStoreLost(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -375,7 +373,7 @@ func TestStoreLost(t *testing.T) {
 	})
 }
 
-// TestPartitionedPrimary: only the primary loses the store.
+// TestPartitionedPrimary cuts only the primary off from the store.
 func TestPartitionedPrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -386,7 +384,7 @@ func TestPartitionedPrimary(t *testing.T) {
 	})
 }
 
-// TestGrantDeletedByHand: its holder stops, and only then somebody begins.
+// TestGrantDeletedByHand checks that the holder stops before another member is promoted.
 func TestGrantDeletedByHand(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3)
@@ -398,7 +396,7 @@ func TestGrantDeletedByHand(t *testing.T) {
 	})
 }
 
-// TestLeaseRevokedExternally: the primary's session is gone, its server too.
+// TestLeaseRevokedExternally checks that a primary whose session is gone stops its server.
 func TestLeaseRevokedExternally(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -406,9 +404,9 @@ func TestLeaseRevokedExternally(t *testing.T) {
 		if err != nil || len(s.Entries) != 1 {
 			l.Fatal(err)
 		}
-		// A revoked lease breaks the store's promise that none ends early: for a
-		// moment both may be writable, which nobody can prevent. So the server is
-		// looked at only once its node had the time to hear of it.
+		// A revoked lease violates the store's guarantee that leases do not end early, so both
+		// servers may briefly be writable. The test therefore checks the server only after its node
+		// has had time to notice.
 		if err := l.store.Revoke(l.Context(), s.Entries[0].Lease); err != nil {
 			l.Fatal(err)
 		}
@@ -420,7 +418,7 @@ func TestLeaseRevokedExternally(t *testing.T) {
 	})
 }
 
-// TestServerMadeWritableByHand: a standby that somebody promoted is stopped and
+// TestServerMadeWritableByHand checks that a standby that was promoted externally is stopped and
 // rejoined.
 func TestServerMadeWritableByHand(t *testing.T) {
 	inLab(t, func(l *lab) {

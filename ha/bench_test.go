@@ -17,7 +17,7 @@ func steadyInputs() map[string]*ha.Input {
 	sync.Machine.Published.SyncK = 1
 	rule("m1", 1, "m2", "m3")(sync.View.Cluster)
 	sync.View.Obs.Sync = ha.SyncSet{K: 1, Members: []ha.MemberID{"m2", "m3"}}
-	waits := idlePrimary() // for all that can be set to end or begin later
+	waits := idlePrimary() // with every kind of timed setting pending
 	later := waits.View.Wall + int64(time.Hour)
 	scheduled("m2", later)(waits.View.Cluster)
 	inDowntime("m3", later)(waits.View.Cluster)
@@ -30,8 +30,7 @@ func steadyInputs() map[string]*ha.Input {
 		"primary":                       idlePrimary(), "standby": idleStandby(), "synchronous primary": sync}
 }
 
-// BenchmarkDecideSteady is a decision of a three-member cluster in which
-// nothing has changed.
+// BenchmarkDecideSteady measures a decision of a three-member cluster in which nothing has changed.
 func BenchmarkDecideSteady(b *testing.B) {
 	for name, in := range steadyInputs() {
 		b.Run(name, func(b *testing.B) {
@@ -45,7 +44,7 @@ func BenchmarkDecideSteady(b *testing.B) {
 	}
 }
 
-// BenchmarkDecideElection is a decision that judges all members.
+// BenchmarkDecideElection measures a decision that evaluates all members.
 func BenchmarkDecideElection(b *testing.B) {
 	in := election()
 	b.ReportAllocs()
@@ -56,8 +55,8 @@ func BenchmarkDecideElection(b *testing.B) {
 	}
 }
 
-// TestSteadyDecisionsAllocateNothing: a node decides several times in each
-// heartbeat, mostly that there is nothing to do.
+// TestSteadyDecisionsAllocateNothing covers the most common case: a node decides several times per
+// heartbeat, usually to do nothing.
 func TestSteadyDecisionsAllocateNothing(t *testing.T) {
 	for name, in := range steadyInputs() {
 		var d ha.Decision

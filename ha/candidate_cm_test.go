@@ -11,16 +11,16 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestCandidatesBesideCM: where an election agrees with that of openGauss's own
-// cluster manager (cms_arbitrate_datanode_pms.cpp), and where it does not. On
-// openGauss the timeline is the term, and a final position is a locked standby's.
+// TestCandidatesBesideCM compares elections with those of openGauss's cluster manager
+// (cms_arbitrate_datanode_pms.cpp). On openGauss the timeline is the term, and a final position is
+// that of a locked standby.
 func TestCandidatesBesideCM(t *testing.T) {
 	newer := func(s *ha.MemberStatus) { s.Timeline, s.LSN = 5, 0x4000 }
 	deaf := func(s *ha.MemberStatus) { s.Final = 0 }
 	up := reign(func(r *ha.Reign) { r.Timeline = 5 })
 	for _, c := range []struct {
 		name   string
-		cm     string // whom CM takes, "" for nobody yet
+		cm     string // CM's choice, or "" for none yet
 		chosen ha.MemberID
 		hold   ha.Hold
 		c      *ha.Cluster
@@ -35,8 +35,8 @@ func TestCandidatesBesideCM(t *testing.T) {
 			c: records(3, of("m2", func(s *ha.MemberStatus) { s.Tags.Cascade = true; s.LSN = 0x9000 }))},
 		{name: "the former primary goes first among equals for CM, healthier servers for us", cm: "m1", chosen: "m2",
 			c: records(3, back, reign(func(r *ha.Reign) { r.Lost = true }))},
-		// One confirmation out of four: the one that gave it may be either of the two
-		// that were not seen. CM counts half of those that report.
+		// With one confirmation out of four, it may have come from either of the two members that
+		// did not report. CM counts half of those that report.
 		{name: "half of them is not enough", cm: "m2", hold: ha.HoldSeen,
 			c: records(5, of("m4", deaf), of("m5", deaf), member("m4", dead), member("m5", dead), rule("m1", 1, "m2", "m3", "m4", "m5"))},
 	} {

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// servers is a cluster whose first member is the primary.
+// servers returns a cluster whose first member is the primary.
 func servers(members ...ha.MemberStatus) *ha.Cluster {
 	c := &ha.Cluster{Revision: 50, GrantRev: 10, ReignRev: 11, Grant: ha.Grant{Holder: "m1", Term: 3}, Reign: ha.Reign{Term: 3, Holder: "m1", Promoted: true}}
 	for i, s := range members {
@@ -25,14 +25,14 @@ func servers(members ...ha.MemberStatus) *ha.Cluster {
 	return c
 }
 
-// TestRestartOrder: standbys first when a value rises, the primary first when it
-// falls, and whoever comes too early is refused with the name of who comes before.
+// TestRestartOrder checks that standbys go first when a value rises, and the primary when it falls.
+// A premature restart is refused with the name of the member that must go first.
 func TestRestartOrder(t *testing.T) {
 	room := func(connections, locks int) ha.Capacity {
 		return ha.Capacity{Connections: connections, Workers: 8, Senders: 10, Locks: locks}
 	}
 	is := func(c ha.Capacity) ha.MemberStatus { return ha.MemberStatus{Capacity: c} }
-	// to is a member that would change in a restart; kept is one whose log keeps it from that.
+	// to is a member whose limits a restart would change. kept is one whose WAL prevents that.
 	to := func(c, next ha.Capacity) ha.MemberStatus {
 		return ha.MemberStatus{Capacity: c, Configured: next, PendingRestart: true}
 	}
@@ -83,8 +83,8 @@ func TestRestartOrder(t *testing.T) {
 			if want := c.refused[m.Name]; want == "" && p.Refused != "" || !strings.Contains(p.Refused, want) {
 				t.Errorf("%s: restart of %s: refused %q, want %q", name, m.Name, p.Refused, want)
 			}
-			// Without need a standby may be restarted at any time. The primary may not
-			// before its standbys: they could not read its log.
+			// A standby may be restarted at any time, even without need. The primary must wait for
+			// its standbys, which could not replay its WAL otherwise.
 			p = ha.MakePlan("c1", cluster, ha.Order{Kind: ha.OrderRestart, Member: m.Name, Primary: true, Force: true}, nil)
 			if early := m.Name == "m1" && strings.Contains(c.refused["m1"], "first"); early != (p.Refused != "") {
 				t.Errorf("%s: forced restart of %s: refused %q", name, m.Name, p.Refused)
@@ -93,14 +93,14 @@ func TestRestartOrder(t *testing.T) {
 	}
 }
 
-// TestRestartsInOrderTerminate: whoever follows the order gets to its end, with no standby
-// that has less than the primary on the way, whatever the members had and should have.
+// TestRestartsInOrderTerminate checks that following the order always completes, and that no
+// standby ever has lower limits than the primary, for any initial and target values.
 func TestRestartsInOrderTerminate(t *testing.T) {
 	values := []int{50, 100, 200}
 	for n := range 3 * 3 * 3 * 3 {
 		was, will := ha.Capacity{Connections: values[n%3], Locks: values[n/3%3]}, ha.Capacity{Connections: values[n/9%3], Locks: values[n/27%3]}
 		now := []ha.Capacity{was, was, was}
-		look := func() *ha.Cluster { // what engines say, see postgres.Engine
+		look := func() *ha.Cluster { // what engines report; see postgres.Engine
 			var list []ha.MemberStatus
 			for i, has := range now {
 				s := ha.MemberStatus{Capacity: has}
@@ -108,7 +108,7 @@ func TestRestartsInOrderTerminate(t *testing.T) {
 					s.Configured = will
 				}
 				next := will
-				if i > 0 { // its log needs what the primary has
+				if i > 0 { // its WAL needs the primary's limits
 					next = ha.Capacity{Connections: max(will.Connections, now[0].Connections), Locks: max(will.Locks, now[0].Locks)}
 				}
 				s.PendingRestart = next != has

@@ -81,7 +81,7 @@ func TestChooseParent(t *testing.T) {
 			if in.Settings == (ha.Settings{}) {
 				in.Settings = in.Settings.WithDefaults()
 			}
-			// m5's own record; its tags as it tells them
+			// m5's own record has the tags that it reports.
 			c.Members[n-1].Status.Tags = in.Tags
 			if got := ha.ChooseParent(&in).String(); got != test.want {
 				t.Errorf("%s, want %s\n%+v", got, test.want, in.Verdicts())
@@ -90,8 +90,8 @@ func TestChooseParent(t *testing.T) {
 	}
 }
 
-// TestParentsFormNoLoops: whatever each believes of the others, a choice never
-// leads from a member with the tag to another with it.
+// TestParentsFormNoLoops checks that a tagged member never chooses another tagged member, whatever
+// each believes about the others.
 func TestParentsFormNoLoops(t *testing.T) {
 	for mask := range 1 << 10 {
 		c := led(5)
@@ -159,7 +159,8 @@ func TestCascadeStandbyConfirmsNothing(t *testing.T) {
 	if got := ha.WantedSync(c, "m1", 1).String(); got != "ANY 1 (m2,m3)" {
 		t.Errorf("set %s", got)
 	}
-	// With fewer than K left the set is all that may count: still not this one.
+	// With fewer than K left, the set has every member that may count, which still excludes this
+	// one.
 	if got := ha.WantedSync(led(3, cascade("m3", "m2", ha.Tags{})), "m1", 2).String(); got != "ANY 2 (m2)" {
 		t.Errorf("set %s", got)
 	}
@@ -221,7 +222,7 @@ func TestInvalidCascadeTags(t *testing.T) {
 	}
 }
 
-// TestCascadeStandby: real nodes over simulated servers.
+// TestCascadeStandby runs real nodes over simulated servers.
 func TestCascadeStandby(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var told []string

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestChangesAndRollBack: each change leaves an entry, and can be undone.
+// TestChangesAndRollBack checks that each change leaves a history entry and can be undone.
 func TestChangesAndRollBack(t *testing.T) {
 	store := stored(t, led(1, func(c *ha.Cluster) { c.Settings.MaxLag = 3 }))
 	ann, bob := ha.NewAdmin(store, "c1", "ann"), ha.NewAdmin(store, "c1", "bob")
@@ -62,7 +62,7 @@ func TestChangesAndRollBack(t *testing.T) {
 	}
 }
 
-// TestRollBackIsChecked: what was valid once may not be so now.
+// TestRollBackIsChecked covers settings that were valid once but are not any more.
 func TestRollBackIsChecked(t *testing.T) {
 	c := led(1)
 	c.Changes, c.ChangesRev = []ha.SettingsChange{{ID: 7, By: "ann", Before: ha.Settings{TTL: time.Millisecond}}}, 5
@@ -75,8 +75,8 @@ func TestRollBackIsChecked(t *testing.T) {
 	}
 }
 
-// TestSettingsThatShrink: whatever a change of the settings says, a holder goes
-// by the lease at hand: its deadline does not move, its stops and renewals fit.
+// TestSettingsThatShrink checks that a holder keeps to its current lease, whatever the new settings
+// are: its deadline does not move, and its stops and renewals fit.
 func TestSettingsThatShrink(t *testing.T) {
 	for name, set := range map[string]ha.Settings{
 		"as it was": {}, "TTL": {TTL: 500 * time.Millisecond}, "a longer TTL": {TTL: time.Hour}, "Margin": {Margin: 100 * time.Millisecond, StopLimit: time.Millisecond},
@@ -97,7 +97,7 @@ func TestSettingsThatShrink(t *testing.T) {
 				in.Machine.RenewAt = in.Now
 				return in
 			}
-			const ttl, margin = 5 * time.Second, time.Second // of the lease at hand
+			const ttl, margin = 5 * time.Second, time.Second // of the current lease
 			d := ha.Decide(input(ttl - margin - 1))
 			if d.To != ha.StatePrimary || d.Machine.LeaseTTL != ttl || d.Machine.LeaseMargin != margin {
 				t.Errorf("%v with a lease of %v, margin %v", d.To, d.Machine.LeaseTTL, d.Machine.LeaseMargin)

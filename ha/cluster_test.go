@@ -21,9 +21,8 @@ import (
 	"go.uber.org/zap/zaptest"
 )
 
-// lab is a cluster of real nodes over simulated servers, in the virtual time
-// of a synctest bubble: an hour costs nothing, and a goroutine that is left
-// behind fails the test.
+// lab is a cluster of real nodes over simulated servers, in the virtual time of a synctest bubble.
+// Waiting costs nothing, and a leaked goroutine fails the test.
 type lab struct {
 	*testing.T
 	store   *memory.Store
@@ -45,7 +44,7 @@ func inLab(t *testing.T, test func(*lab)) {
 	})
 }
 
-// close ends all nodes without ceremony.
+// close stops all nodes immediately.
 func (l *lab) close() {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -64,7 +63,7 @@ func newLab(t *testing.T) *lab {
 	}
 }
 
-// config is that of a member, with a store and an engine that can be harmed.
+// config returns a member's configuration, with a store and an engine that allow fault injection.
 func (l *lab) config(name ha.MemberID) ha.Config {
 	server := l.servers.Server(name)
 	l.lines[name], l.engines[name] = &line{Store: l.store}, &engine{Server: server}
@@ -97,7 +96,7 @@ func (l *lab) members(n int, changes ...func(*ha.Config)) {
 	}
 }
 
-// healthy starts n members and waits until they have a primary whom all follow.
+// healthy starts n members and waits until all follow one primary.
 func (l *lab) healthy(n int, changes ...func(*ha.Config)) ha.MemberID {
 	l.Helper()
 	l.members(n, changes...)
@@ -167,7 +166,7 @@ func (l *lab) eventually(limit time.Duration, what string, is func() bool) time.
 	return time.Since(begin)
 }
 
-// picture is what the nodes say, for the message of a failure.
+// picture describes the nodes' states for a failure message.
 func (l *lab) picture() string {
 	var b strings.Builder
 	for name, n := range l.nodes {
@@ -191,7 +190,7 @@ func (l *lab) other(not ...ha.MemberID) ha.MemberID {
 	return ""
 }
 
-// write writes a row to the primary; it has to work.
+// write writes a row to the primary and fails the test on an error.
 func (l *lab) write(primary ha.MemberID, row string) {
 	l.Helper()
 	if err := l.servers.Server(primary).Write(l.Context(), row); err != nil {
@@ -206,8 +205,8 @@ func (l *lab) has(name ha.MemberID, rows ...string) {
 	}
 }
 
-// crash ends a member's node and server as the loss of its machine does. What
-// is left of the node in this process is cut off from everything.
+// crash stops a member's node and server as if its machine were lost. What remains of the node in
+// this process is isolated.
 func (l *lab) crash(name ha.MemberID) {
 	l.Helper()
 	l.lines[name].cut(true)
@@ -216,7 +215,7 @@ func (l *lab) crash(name ha.MemberID) {
 	_ = l.servers.Server(name).Release()
 }
 
-// killManager ends a member's node as kill -9 does; its server lives on.
+// killManager stops a member's node as kill -9 does. Its server keeps running.
 func (l *lab) killManager(name ha.MemberID) {
 	l.Helper()
 	l.lines[name].cut(true)
@@ -224,20 +223,20 @@ func (l *lab) killManager(name ha.MemberID) {
 	_ = l.servers.Server(name).Release()
 }
 
-// line is one node's way to the store.
+// line is one node's connection to the store.
 type line struct {
 	dcs.Store
 	mu struct {
 		sync.Mutex
 		down    bool
-		lost    int           // answers to the next so many changes are lost
+		lost    int           // number of changes whose responses will be lost
 		changed chan struct{} // closed and replaced when down changes
 		calls   int
 	}
 }
 
-// cut makes the store unreachable, or reachable again. Requests hang until
-// their time is up, as they do when packets are lost.
+// cut makes the store unreachable, or reachable again. Requests hang until they time out, as with
+// lost packets.
 func (s *line) cut(down bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -248,7 +247,7 @@ func (s *line) cut(down bool) {
 	}
 }
 
-// loseAnswers lets the next n changes happen and their answers be lost.
+// loseAnswers lets the next n changes take effect, and drops their responses.
 func (s *line) loseAnswers(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -270,7 +269,7 @@ func (s *line) isDown() (bool, <-chan struct{}) {
 	return s.mu.down, s.mu.changed
 }
 
-// pass asks for one request to get through.
+// pass waits until one request may get through.
 func (s *line) pass(ctx context.Context, op string) error {
 	down, _ := s.isDown()
 	s.mu.Lock()
@@ -357,8 +356,8 @@ func (s *line) Watch(ctx context.Context, prefix string) <-chan dcs.Update {
 	return out
 }
 
-// engine is a simulated server whose engine can be harmed: each call asks
-// before, if that is set.
+// engine is a simulated server that allows fault injection: each call first calls before, if that
+// is set.
 type engine struct {
 	*hatest.Server
 	mu struct {
@@ -461,7 +460,7 @@ func (e *engine) Release() error {
 	return e.Server.Release()
 }
 
-// refuse kills the server and lets a call fail until further notice.
+// refuse kills the server and makes a call fail until further notice.
 func (e *engine) refuse(call string, server *hatest.Server) {
 	e.set(func(_ context.Context, c string) error {
 		if c == call {

@@ -43,7 +43,7 @@ func TestCoolDowns(t *testing.T) {
 			for _, change := range c.change {
 				change(in.View.Cluster)
 			}
-			in.Machine.FreeSince = in.Now.Add(-10 * time.Millisecond) // nobody's turn but the best one's
+			in.Machine.FreeSince = in.Now.Add(-10 * time.Millisecond) // only the best candidate's turn has come
 			d := ha.Decide(in)
 			if d.Election == nil || d.Election.Chosen != c.chosen {
 				t.Fatalf("%+v", d.Election)
@@ -55,7 +55,7 @@ func TestCoolDowns(t *testing.T) {
 	}
 }
 
-// TestStandbyRestartBlocksNothing: what happens to standbys is in no log.
+// TestStandbyRestartBlocksNothing checks that failures of standbys are not recorded as failovers.
 func TestStandbyRestartBlocksNothing(t *testing.T) {
 	in := election()
 	in.View.Cluster.Member("m3").Status.Running = false
@@ -65,8 +65,8 @@ func TestStandbyRestartBlocksNothing(t *testing.T) {
 	}
 }
 
-// TestLogKeepsWhatCounts: after any number of ordered failovers, the automatic ones still
-// count for the limit, and the crashes of a member for its cool-down.
+// TestLogKeepsWhatCounts checks that automatic failovers still count towards the limit, and a
+// member's crashes towards its cool-down, after any number of requested failovers.
 func TestLogKeepsWhatCounts(t *testing.T) {
 	in := election()
 	c, now := in.View.Cluster, in.View.Wall

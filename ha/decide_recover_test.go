@@ -10,9 +10,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPrimaryInCrashRecovery says that it lets nobody in yet. It is given up
-// like one that is down, when somebody can take over: nobody gains by a stop that makes
-// it begin anew. One that is silent is given up in any case.
+// TestPrimaryInCrashRecovery covers a primary that does not accept connections yet. Like a stopped
+// one, it is replaced only if another member can take over, because a stop would only restart its
+// recovery. An unresponsive primary is always replaced.
 func TestPrimaryInCrashRecovery(t *testing.T) {
 	for _, x := range []struct {
 		recovers, others bool

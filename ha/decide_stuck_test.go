@@ -10,13 +10,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestStandbyThatOnlySeemsToStream: a receiver that connects and is turned away
-// again and again, because the log left the upstream's at an earlier fork, does
-// not keep its member from being rejoined; one whose log grows does.
+// TestStandbyThatOnlySeemsToStream checks that a member is rejoined even if its receiver keeps
+// connecting and being rejected, because its WAL diverged at an earlier fork. A member whose WAL
+// grows is not rejoined.
 func TestStandbyThatOnlySeemsToStream(t *testing.T) {
 	for _, x := range []struct {
 		grows bool
-		shows int // of four looks, how many show it as streaming
+		shows int // how many of four observations show it as streaming
 		want  ha.State
 	}{
 		{false, 1, ha.StateRebuilding}, {false, 4, ha.StateRebuilding},
@@ -50,8 +50,8 @@ func TestStandbyThatOnlySeemsToStream(t *testing.T) {
 	}
 }
 
-// TestCascadeStandbyThatOnlySeemsToStream: nor does it keep a cascade standby from
-// trying another parent, and from being rejoined when none can feed it (C6).
+// TestCascadeStandbyThatOnlySeemsToStream checks that such a cascade standby tries another parent,
+// and is rejoined if none works (C6).
 func TestCascadeStandbyThatOnlySeemsToStream(t *testing.T) {
 	for _, x := range []struct {
 		grows bool

@@ -22,8 +22,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// randomInput is an input in which anything may be together, also what no node
-// ever sees: Decide must stay within its rules all the same.
+// randomInput returns an arbitrary input, including combinations that no node ever sees. Decide
+// must still keep its rules.
 func randomInput(r *rand.Rand) *ha.Input {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	instant := func() ha.Instant { return ha.Instant(r.IntN(60)) * ha.Instant(time.Second) }
@@ -86,7 +86,7 @@ func randomInput(r *rand.Rand) *ha.Input {
 		}
 	}
 	m.BlindSince = m.FirstSeen
-	if some(2) { // nothing is in the way of an action
+	if some(2) { // nothing blocks an action
 		m.ObsAfter, m.EngineAt, m.StoreAt, m.ConfirmAt = 0, 0, 0, in.Now
 	}
 	m.FreeTerm, m.Hooked, m.StopMode = ha.Term(7+r.IntN(2)), ha.HookPhase(r.IntN(3)), ha.StopMode(r.IntN(3))
@@ -140,8 +140,8 @@ func randomObservation(r *rand.Rand) ha.Observation {
 	return o
 }
 
-// TestDecideKeepsItsRules checks on random inputs what the safety argument
-// takes for granted of every single decision.
+// TestDecideKeepsItsRules checks on random inputs what the safety argument assumes of every
+// decision.
 func TestDecideKeepsItsRules(t *testing.T) {
 	r, shadows, groups, storages := rand.New(rand.NewPCG(1, 2)), rand.New(rand.NewPCG(7, 8)), rand.New(rand.NewPCG(9, 10)), rand.New(rand.NewPCG(11, 12))
 	sources, safes := rand.New(rand.NewPCG(13, 14)), rand.New(rand.NewPCG(15, 16))
@@ -201,7 +201,7 @@ func TestDecideKeepsItsRules(t *testing.T) {
 	}
 }
 
-// text is an input as JSON, for some of the cases: it takes longer than the
+// text returns an input as JSON. It does so only for some cases, because that takes longer than the
 // decision.
 func text(in *ha.Input, i int) string {
 	if i%100 != 0 {
@@ -254,7 +254,7 @@ func mayWrite(in *ha.Input, d *ha.Decision, a *ha.Action) error {
 		return nil
 	}
 	if c := in.View.Cluster; c != nil && c.Settings.Arbitration != ha.ArbitrationGrant && a.Kind == ha.ActPromote {
-		return nil // it is asked of the database: rules G0 and M0
+		return nil // the database is asked to promote: rules G0 and M0
 	}
 	if d.To != ha.StatePromoting && d.To != ha.StatePrimary {
 		return fmt.Errorf("%v as primary while %v", a.Kind, d.To)
@@ -265,8 +265,7 @@ func mayWrite(in *ha.Input, d *ha.Decision, a *ha.Action) error {
 	return nil
 }
 
-// TestRecordsReplay: a record that went through JSON leads to the very same
-// decision.
+// TestRecordsReplay checks that a record leads to the same decision after a JSON round trip.
 func TestRecordsReplay(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 300 {
@@ -290,7 +289,7 @@ func TestRecordsReplay(t *testing.T) {
 	}
 }
 
-// TestReplayNoticesADifference: a replay compares every part.
+// TestReplayNoticesADifference checks that a replay compares every part of the decision.
 func TestReplayNoticesADifference(t *testing.T) {
 	in := randomInput(rand.New(rand.NewPCG(5, 6)))
 	for name, change := range map[string]func(*ha.Decision){
@@ -308,9 +307,8 @@ func TestReplayNoticesADifference(t *testing.T) {
 	}
 }
 
-// TestStoredRecords replays the records in testdata, one for each kind of
-// decision that matters; they were made by an earlier build, so a change of
-// behaviour or of format shows. -update writes them anew.
+// TestStoredRecords replays the records in testdata, one for each important kind of decision. An
+// earlier build wrote them, so any change of behaviour or format shows. -update rewrites them.
 func TestStoredRecords(t *testing.T) {
 	inputs := map[string]*ha.Input{
 		"idle-primary": idlePrimary(), "idle-standby": idleStandby(), "election": election(), "deadline": deadline(),
@@ -343,8 +341,8 @@ func TestStoredRecords(t *testing.T) {
 	}
 }
 
-// TestRecordsHoldPlainData: whatever stands in a record survives JSON, but for
-// the policy, which its owner sets again.
+// TestRecordsHoldPlainData checks that everything in a record survives JSON, except the policy,
+// which its owner sets again.
 func TestRecordsHoldPlainData(t *testing.T) {
 	var walk func(path string, typ reflect.Type)
 	seen := map[reflect.Type]bool{}

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// lacking is a primary with ANY 1 (m2,m3) in force and on record whose standbys
-// have gone, some time ago.
+// lacking returns a primary with ANY 1 (m2,m3) active and recorded, whose standbys were lost some
+// time ago.
 func lacking(since time.Duration, changes ...func(*ha.Input)) *ha.Input {
 	in := idlePrimary()
 	c := in.View.Cluster
@@ -59,8 +59,8 @@ func ordered(d *ha.Decision) string {
 	return strings.Join(words, ", ")
 }
 
-// TestDegradeStepByStep: what is on record comes before what is in force, on
-// the way down and on the way up.
+// TestDegradeStepByStep checks that each change is recorded before it takes effect, both when
+// degrading and when recovering.
 func TestDegradeStepByStep(t *testing.T) {
 	streams := func(names ...ha.MemberID) func(*ha.Input) {
 		return func(in *ha.Input) {
@@ -125,8 +125,7 @@ func TestDegradeStepByStep(t *testing.T) {
 	}
 }
 
-// TestAsynchronousPeriodIsRecorded: a rule that came after it does not make
-// an election safe.
+// TestAsynchronousPeriodIsRecorded checks that a later rule does not make an election safe.
 func TestAsynchronousPeriodIsRecorded(t *testing.T) {
 	c := records(3, of("m1", at(0x5400)), rule("m1", 0), rule("m1", 1, "m2", "m3"))
 	e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2")
@@ -143,8 +142,8 @@ func TestAsynchronousPeriodIsRecorded(t *testing.T) {
 	}
 }
 
-// TestWALOnAnotherTimelineIsBehind: what a former primary wrote after its heir
-// was promoted is not the heir's log.
+// TestWALOnAnotherTimelineIsBehind checks that WAL that a former primary wrote after its
+// successor's promotion does not count as the successor's.
 func TestWALOnAnotherTimelineIsBehind(t *testing.T) {
 	c := records(2, of("m1", at(0x5000)), of("m2", func(s *ha.MemberStatus) { s.Timeline, s.LSN = 3, 0x5000 }))
 	c.Reign.Start = 0x2000
@@ -153,8 +152,8 @@ func TestWALOnAnotherTimelineIsBehind(t *testing.T) {
 	}
 }
 
-// TestDegradeAndBack: the whole way, with real nodes: writes go on after the
-// limit, everybody is told, and the standbys' return ends it.
+// TestDegradeAndBack runs the whole cycle with real nodes: writes resume after the limit, the
+// change is reported, and it ends when the standbys return.
 func TestDegradeAndBack(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -199,7 +198,7 @@ func TestDegradeAndBack(t *testing.T) {
 	}
 }
 
-// TestDurabilityText: round trip, and errors that name what is wrong.
+// TestDurabilityText checks the round trip, and that errors name the problem.
 func TestDurabilityText(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"durability":{"k":2,"quorum":true,"degrade":"30s"}}`: "",
@@ -229,7 +228,7 @@ func TestDurabilityText(t *testing.T) {
 	}
 }
 
-// put finds what an action writes under a key.
+// put returns what an action writes under a key.
 func put(a *ha.Action, key string) (dcs.Op, bool) {
 	for _, op := range a.Txn.Then {
 		if !op.Delete && strings.HasSuffix(op.Key, key) {

@@ -15,9 +15,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// records are the records of a cluster of m1 to mn in term 7, whose primary m1
-// is gone: it was last seen at 0/5000, all others have their final position
-// there. Each change makes one test's case of it.
+// records returns the records of members m1 to mn in term 7, whose primary m1 is lost. It was last
+// seen at 0/5000, which is the final position of all others. The changes turn that into a test
+// case.
 func records(n int, changes ...func(*ha.Cluster)) *ha.Cluster {
 	c := &ha.Cluster{
 		Revision: 100, SettingsRev: 1, IdentityRev: 2, ReignRev: 3,
@@ -64,20 +64,20 @@ func rule(primary ha.MemberID, k int, members ...ha.MemberID) func(*ha.Cluster) 
 	}
 }
 
-// back is m1 again: its server is a standby, and its position final.
+// back brings m1 back as a standby with a final position.
 func back(c *ha.Cluster) {
 	m := c.Member("m1")
 	m.SessionRev, m.Session.Instance = 20, "run1"
 	m.Status.Final, m.Status.Role, m.Status.State = 8, ha.RoleStandby, ha.StateElecting
 }
 
-// cutShort: the last holder lacked nothing when it was elected, and its promotion is
-// not on record.
+// cutShort makes the last holder one that had all WAL when it was elected, and whose promotion is
+// not recorded.
 func cutShort(c *ha.Cluster) {
 	c.Reign.Promoted, c.Reign.Loss = false, ha.Loss{Kind: ha.LossSafe}
 }
 
-// later: the data of m2 and m3 tell of a primary that the records do not know.
+// later gives m2 and m3 data from a primary that the records do not know.
 func later(c *ha.Cluster) {
 	c.Identity.Timeline = 1
 	for _, name := range []ha.MemberID{"m2", "m3"} {
@@ -89,7 +89,7 @@ func tagged(s *ha.MemberStatus) { s.Tags.NeverPromote = true }
 
 func dead(m *ha.Member) { m.SessionRev, m.Session = 0, ha.Session{} }
 
-// word of an election: what each member is told, then what holds, then who.
+// word describes an election: each member's verdict, then the hold, then the winner.
 func wordOf(e *ha.Election) string {
 	var b strings.Builder
 	for _, v := range e.Verdicts {
@@ -265,7 +265,7 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// TestLossIsReported: the record of an election says what promoting costs.
+// TestLossIsReported checks that the record of an election states what the promotion loses.
 func TestLossIsReported(t *testing.T) {
 	c := records(3, of("m2", at(0x4000)), of("m3", at(0x4000)))
 	if e := ha.Elect(c, ha.Settings{}, nil, time.Minute, ha.Request{}, "m2"); e.Chosen != "m2" || e.Behind != 0x1000 {
@@ -291,7 +291,7 @@ func TestLossIsReported(t *testing.T) {
 	}
 }
 
-// TestCustomPolicy: a policy orders who may be promoted; it lets nobody in.
+// TestCustomPolicy checks that a policy ranks eligible members but makes none eligible.
 func TestCustomPolicy(t *testing.T) {
 	last := func(a, b ha.Candidate) int { return -strings.Compare(string(a.Member), string(b.Member)) }
 	c := records(4, of("m4", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true }))
@@ -304,8 +304,8 @@ func TestCustomPolicy(t *testing.T) {
 	}
 }
 
-// randomRecords makes records in which anything may be, with few values for
-// each thing, so that what matters meets often.
+// randomRecords returns arbitrary records. Each field has few values, so that important
+// combinations occur often.
 func randomRecords(r *rand.Rand) *ha.Cluster {
 	c := records(2 + r.IntN(6))
 	for i := range c.Members {
@@ -343,7 +343,7 @@ func randomRecords(r *rand.Rand) *ha.Cluster {
 	return c
 }
 
-// TestElectionProperties checks on random records what must be so on all.
+// TestElectionProperties checks the invariants of elections on random records.
 func TestElectionProperties(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	chosen, synchronous := 0, 0
@@ -395,8 +395,8 @@ func TestElectionProperties(t *testing.T) {
 	}
 }
 
-// TestElectionsAgree: members that see the same at the same time come to the
-// same winner, until the second one's turn has come.
+// TestElectionsAgree checks that members with the same records at the same time choose the same
+// winner, until the second candidate's turn.
 func TestElectionsAgree(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for i := range 5_000 {
@@ -418,8 +418,8 @@ func TestElectionsAgree(t *testing.T) {
 	}
 }
 
-// TestHoldsEnd: a hold that says when it may end by time alone is looked at
-// again then, and not for ever at the same instant.
+// TestHoldsEnd checks that a hold with an end time is evaluated again at that time, and not
+// endlessly at the same instant.
 func TestHoldsEnd(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	from := ha.Instant(time.Hour)
@@ -480,8 +480,8 @@ func ExampleDefaultPolicy() {
 	// Output: m3 m1 m2
 }
 
-// TestTimelinesAreNumberedOnce: the timeline of the next term is later than all that are known,
-// also when the store has forgotten some.
+// TestTimelinesAreNumberedOnce checks that the next term's timeline is later than all known ones,
+// even if the store has lost some.
 func TestTimelinesAreNumberedOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*ha.Cluster)
@@ -503,8 +503,8 @@ func TestTimelinesAreNumberedOnce(t *testing.T) {
 	}
 }
 
-// TestRestoredRecords: only a record that is older than it was tells of a backup; one that
-// is gone, or news that was overtaken, does not.
+// TestRestoredRecords checks that only a record that has become older indicates a backup. A deleted
+// record or a superseded update does not.
 func TestRestoredRecords(t *testing.T) {
 	known := &ha.Cluster{Revision: 20, ReignRev: 10, Members: []ha.Member{{Name: "m1", StatusRev: 18, SessionRev: 5}}}
 	for name, c := range map[string]struct {

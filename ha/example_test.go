@@ -47,7 +47,7 @@ func Example() {
 		if err != nil {
 			log.Fatal(err) // every problem of the config, not only the first
 		}
-		defer node.Close(ctx) // hands over first if it is primary
+		defer node.Close(ctx) // hands over first if it is the primary
 	}
 
 	admin := ha.NewAdmin(store, "orders", "example")

@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// Elect lets one member look at the candidates, with the grant free since free.
-// An empty policy is the default; q counts if it is a failover.
+// Elect runs one member's election, with the grant free since free. A nil policy means the default.
+// q applies if it is a failover.
 func Elect(c *Cluster, set Settings, policy Policy, free time.Duration, q Request, me MemberID) *Election {
 	e := elector{c: c, set: set.WithDefaults(), policy: policy, free: free, freeFrom: Instant(time.Hour)}
 	if policy == nil {
@@ -34,7 +34,7 @@ var (
 	Ignored      = (*Config).ignored
 )
 
-// SessionKey and its like name single records of a cluster.
+// SessionKey and the functions below return the keys of single records.
 func (k Keys) SessionKey(m MemberID) string { return k.session(m) }
 
 // MemberKey names a member's status.

@@ -60,8 +60,8 @@ func (l *lab) newPrimary(than ha.MemberID) ha.Reign {
 	return l.status().Reign
 }
 
-// TestFencer is called before a failover, with the old primary's name and
-// address, not before a hand-over; the verdict is on record.
+// TestFencer checks that the fencer is called with the old primary's name and address before a
+// failover, but not before a handover, and that the result is recorded.
 func TestFencer(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var off switchOff
@@ -92,8 +92,8 @@ func TestFencer(t *testing.T) {
 	})
 }
 
-// TestFencerThatFails: nobody is promoted, whoever tries, until it works; a
-// failed attempt does not make the next one forget whom to fence.
+// TestFencerThatFails checks that no member is promoted until fencing succeeds, and that a failed
+// attempt does not make the next one forget which member to fence.
 func TestFencerThatFails(t *testing.T) {
 	for name, fail := range map[string]func(context.Context, ha.FenceInfo) error{
 		"error": func(context.Context, ha.FenceInfo) error { return errors.New("no route to the switch") },
@@ -130,8 +130,8 @@ func TestFencerThatFails(t *testing.T) {
 	}
 }
 
-// TestFencingNotRequired: a device that fails does not stand in the way, and
-// the record says what was known instead.
+// TestFencingNotRequired checks that a failing device does not block the failover, and that the
+// record states the level that was reached instead.
 func TestFencingNotRequired(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var off switchOff
@@ -144,7 +144,7 @@ func TestFencingNotRequired(t *testing.T) {
 	})
 }
 
-// TestFencingLevels that need no device.
+// TestFencingLevels covers the levels that need no device.
 func TestFencingLevels(t *testing.T) {
 	quorum := func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} }
 	cases := map[string]struct {
@@ -195,8 +195,8 @@ func TestFencingLevels(t *testing.T) {
 	}
 }
 
-// TestFencerCountsWhereDatabasesElect: without it nobody takes the place of a lost member on
-// volumes that cannot fence, nor that of a lost majority. Nobody may be told to drop it.
+// TestFencerCountsWhereDatabasesElect covers volumes that cannot fence and a lost majority, where
+// no member can take over without the fencer. No message may advise removing it.
 func TestFencerCountsWhereDatabasesElect(t *testing.T) {
 	for _, a := range []ha.Arbitration{ha.ArbitrationDCF, ha.ArbitrationStorage} {
 		c := ha.Config{Fencer: weakFencer{}, Policy: ha.DefaultPolicy}

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestNoMainStandbyAnswers: when the servers of all members are silent, they do not give the
-// grant to each other as fast as the store can write it.
+// TestNoMainStandbyAnswers checks that members whose servers are all unresponsive do not pass the
+// grant around as fast as the store allows.
 func TestNoMainStandbyAnswers(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.secondSite()

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// released is an engine as one could write it against the first release: it passes on what
-// it knew of another engine's abilities, and takes an Upstream without fields for nobody.
+// released is an engine written against the first release. It forwards the optional interfaces that
+// existed then, and treats an empty Upstream as no upstream.
 type released struct {
 	ha.Engine
 	ha.SyncSetter
@@ -24,9 +24,9 @@ type released struct {
 	ha.SourceFinder
 
 	told    atomic.Int32 // calls with a field that it does not know
-	waits   atomic.Int32 // starts of a standby that follows nobody
+	waits   atomic.Int32 // starts of a standby without an upstream
 	orders  atomic.Int32
-	untaken atomic.Bool // what Observe says of its server
+	untaken atomic.Bool // what Observe reports
 }
 
 var errTheirs = errors.New("the server is another tool's")
@@ -95,7 +95,7 @@ func (e *released) AskPeer(ctx context.Context, up ha.Upstream) error {
 	return e.PeerAsker.AskPeer(ctx, up)
 }
 
-// noPeers asks nobody.
+// noPeers queries no server.
 type noPeers struct{}
 
 func (noPeers) AskPeer(context.Context, ha.Upstream) error { return nil }
@@ -133,8 +133,9 @@ func (l *lab) secondSite() (main ha.MemberID, engines map[ha.MemberID]*released)
 	return main, engines
 }
 
-// TestEngineOfTheFirstRelease: one that is no ServerTaker is never told Upstream.TakeOver, so
-// that it knows nobody for nobody when its standby cluster has nobody to follow.
+// TestEngineOfTheFirstRelease checks that an engine that is not a ServerTaker never receives
+// Upstream.TakeOver, so that it still recognizes an empty upstream in a standby cluster without a
+// source.
 func TestEngineOfTheFirstRelease(t *testing.T) {
 	inLab(t, func(l *lab) {
 		main, engines := l.secondSite()
@@ -155,9 +156,9 @@ func TestEngineOfTheFirstRelease(t *testing.T) {
 	})
 }
 
-// TestEngineCannotTakeOver: a server that another tool has set up stays as it is where the
-// engine reports it and is no ServerTaker. Its status says why, and nothing is tried again
-// and again.
+// TestEngineCannotTakeOver checks that a server that another tool has configured is left unchanged
+// if the engine is not a ServerTaker. Its status gives the reason, and nothing is retried
+// endlessly.
 func TestEngineCannotTakeOver(t *testing.T) {
 	inLab(t, func(l *lab) {
 		_, engines := l.secondSite()

@@ -19,8 +19,8 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// TestDataIsLostButRecordsRemain: everybody's second run. The reason stands
-// where people look, the cluster can be forgotten, and a new one begins.
+// TestDataIsLostButRecordsRemain covers a second run with new data directories and the old store.
+// The reason is reported, the cluster can be forgotten, and a new one starts.
 func TestDataIsLostButRecordsRemain(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.write(l.healthy(3), "a")
@@ -103,8 +103,8 @@ func keysOf(t *testing.T, store dcs.Store) []string {
 	return keys
 }
 
-// TestForgetDeletesExactlyOneCluster: also records that cannot be read, of
-// parts that this release does not know, and more than one transaction can hold.
+// TestForgetDeletesExactlyOneCluster includes unreadable records, records that this release does
+// not know, and more than fit into one transaction.
 func TestForgetDeletesExactlyOneCluster(t *testing.T) {
 	store := memory.New()
 	neighbours := map[string]string{"orders-2/state/identity": `{"systemId":"2"}`, "order/state/config": "{}", "orders2/history/001": "{}", "orders": "x", "zzz/x": ""}
@@ -154,7 +154,7 @@ func TestForgetDeletesExactlyOneCluster(t *testing.T) {
 	}
 }
 
-// TestForgetRefusesRunningMembers: whatever is bound to a lease is somebody's life.
+// TestForgetRefusesRunningMembers checks that any key with a lease counts as a running member.
 func TestForgetRefusesRunningMembers(t *testing.T) {
 	for _, key := range []string{"orders/state/sessions/m1", "orders/state/grant", "orders/locks/later"} {
 		store := memory.New()
@@ -182,7 +182,7 @@ func TestForgetRefusesRunningMembers(t *testing.T) {
 	}
 }
 
-// meddler does something right before the nth transaction.
+// meddler runs a function right before the nth transaction.
 type meddler struct {
 	dcs.Store
 	before func(n int)
@@ -195,7 +195,8 @@ func (m *meddler) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error)
 	return m.Store.Commit(ctx, txn)
 }
 
-// TestForgetRacesWithAStartingNode: known or not, it loses nothing of its own.
+// TestForgetRacesWithAStartingNode checks that a starting node, known or not, loses none of its
+// records.
 func TestForgetRacesWithAStartingNode(t *testing.T) {
 	for _, c := range []struct {
 		when   int
@@ -245,8 +246,8 @@ func TestForgetRacesWithAStartingNode(t *testing.T) {
 	}
 }
 
-// TestDataOutlivesItsRecords: a cluster that was forgotten goes on with the data of
-// the member that is started first and alone, and the others join it.
+// TestDataOutlivesItsRecords checks that a forgotten cluster continues with the data of the member
+// that is started first, and that the others join it.
 func TestDataOutlivesItsRecords(t *testing.T) {
 	inLab(t, func(l *lab) {
 		last := l.healthy(3)

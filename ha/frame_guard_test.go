@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inGuard makes of random input one of a node with a watchdog.
+// inGuard gives the node of a random input a watchdog.
 func inGuard(r *rand.Rand, in *ha.Input) {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	self := *in.Self

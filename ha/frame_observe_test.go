@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// nextLook is how long after a look the next one is due.
+// nextLook returns the time from an observation to the next one.
 func nextLook(t *testing.T, in *ha.Input) time.Duration {
 	t.Helper()
 	in.Outcomes, in.Machine.Flights, in.Machine.ObserveAt, in.Machine.ObsAfter = nil, ha.Machine{}.Flights, 0, 0
@@ -30,8 +30,8 @@ func nextLook(t *testing.T, in *ha.Input) time.Duration {
 	return 0
 }
 
-// TestObservationsOfAKilledServer: what a killed server has left behind is met by the first
-// look, and the next ones come soon; those at one that stays silent come ever later.
+// TestObservationsOfAKilledServer checks that observations follow quickly after the first one that
+// finds a killed server, and back off while it stays silent.
 func TestObservationsOfAKilledServer(t *testing.T) {
 	for _, x := range []struct {
 		silent, soonest, latest time.Duration
@@ -44,7 +44,7 @@ func TestObservationsOfAKilledServer(t *testing.T) {
 		o := &in.View.Obs
 		o.Answers, o.Writable = false, false
 		if in.Machine.SilentSince = in.Now.Add(-x.silent); x.silent == 0 {
-			in.Machine.SilentSince = 0 // this look is the first that finds it so
+			in.Machine.SilentSince = 0 // this is the first observation that finds it silent
 		}
 		if got := nextLook(t, in); got < x.soonest || got > x.latest {
 			t.Errorf("silent for %v: the next look comes after %v, want %v to %v", x.silent, got, x.soonest, x.latest)
@@ -52,8 +52,8 @@ func TestObservationsOfAKilledServer(t *testing.T) {
 	}
 }
 
-// TestIdlePrimaryIsRarelyObserved: once its synchronous set is on record and covers
-// the log, there is nothing to hurry for.
+// TestIdlePrimaryIsRarelyObserved covers a primary whose synchronous set is recorded and covers the
+// WAL.
 func TestIdlePrimaryIsRarelyObserved(t *testing.T) {
 	in := idlePrimary()
 	c, o := in.View.Cluster, &in.View.Obs
@@ -67,9 +67,9 @@ func TestIdlePrimaryIsRarelyObserved(t *testing.T) {
 	}
 }
 
-// TestWatchedStreamIsRarelyObserved: where the engine tells at once that the stream has
-// ended, only silence has to be looked for, and that once, when it has been long enough;
-// and nothing at all where the engine tells of a silence that is long enough, too.
+// TestWatchedStreamIsRarelyObserved checks that a standby whose engine signals the end of the
+// stream polls only once, when the silence would be long enough, and not at all if the engine also
+// signals that silence.
 func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 	for _, x := range []struct {
 		watched, asks                  bool
@@ -78,10 +78,10 @@ func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 		{false, false, 0, 0, 150 * time.Millisecond, 250 * time.Millisecond},
 		{true, false, 0, 0, time.Second, 1010 * time.Millisecond},
 		{true, false, 0, 700 * time.Millisecond, 300 * time.Millisecond, 310 * time.Millisecond},
-		{true, true, 0, 0, 150 * time.Millisecond, 250 * time.Millisecond}, // it would ask the primary's server for nothing
+		{true, true, 0, 0, 150 * time.Millisecond, 250 * time.Millisecond}, // it would ping the primary's server needlessly
 		{true, true, time.Second, 0, 150 * time.Millisecond, 250 * time.Millisecond},
 		{true, false, time.Second, 700 * time.Millisecond, 1600 * time.Millisecond, 1700 * time.Millisecond},           // the heartbeat
-		{true, false, 1100 * time.Millisecond, 700 * time.Millisecond, 300 * time.Millisecond, 310 * time.Millisecond}, // told too late
+		{true, false, 1100 * time.Millisecond, 700 * time.Millisecond, 300 * time.Millisecond, 310 * time.Millisecond}, // signalled too late
 		{false, false, time.Second, 0, 150 * time.Millisecond, 250 * time.Millisecond},
 	} {
 		in := idleStandby()
@@ -95,16 +95,16 @@ func TestWatchedStreamIsRarelyObserved(t *testing.T) {
 	}
 }
 
-// TestEndOfAWatchedStream is a sign that the primary lived until a moment ago, although
-// nobody has looked for most of a second; unless the receiver has given a silent one up.
-// An engine that knows which it was is believed.
+// TestEndOfAWatchedStream checks that the end of a watched stream counts as a recent sign of life,
+// even without an observation for most of a second, unless the receiver timed out. If the engine
+// knows which it was, its report counts.
 func TestEndOfAWatchedStream(t *testing.T) {
 	for _, x := range []struct{ silence, says, want time.Duration }{
 		{900 * time.Millisecond, 0, 200 * time.Millisecond},
 		{time.Second, 0, time.Second},
 		{1500 * time.Millisecond, time.Millisecond, 200 * time.Millisecond},
 		{1500 * time.Millisecond, 1100 * time.Millisecond, 1100 * time.Millisecond},
-		{900 * time.Millisecond, 1100 * time.Millisecond, 900 * time.Millisecond}, // a look has seen more
+		{900 * time.Millisecond, 1100 * time.Millisecond, 900 * time.Millisecond}, // an observation has seen a later sign
 	} {
 		in := idleStandby()
 		c, o := in.View.Cluster, &in.View.Obs

@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// inQuorum makes of random input one of a cluster in quorum mode.
+// inQuorum puts the cluster of a random input in quorum mode.
 func inQuorum(r *rand.Rand, in *ha.Input) {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	c := in.View.Cluster
@@ -70,11 +70,11 @@ func inQuorum(r *rand.Rand, in *ha.Input) {
 				c.Reign.Quorum, c.Reign.Released, m.Flights, in.Outcomes = true, false, ha.Machine{}.Flights, nil
 			}
 		}
-		c.Reign.Quorum = c.Reign.Quorum || m.Quorum // a node relies only on what is on record
+		c.Reign.Quorum = c.Reign.Quorum || m.Quorum // a node relies only on what is recorded
 	}
 }
 
-// electing tilts an input towards an election against a holder.
+// electing biases an input towards an election against a holder.
 func electing(r *rand.Rand, in *ha.Input) {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	c, m, o := in.View.Cluster, &in.Machine, &in.View.Obs
@@ -101,7 +101,7 @@ func electing(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// standsOn reports whether a transaction fails when the member says something new.
+// standsOn reports whether a transaction is conditional on the member's status.
 func standsOn(a *ha.Action, m *ha.Member) bool {
 	return slices.ContainsFunc(a.Txn.If, func(c dcs.Cond) bool {
 		return strings.HasSuffix(c.Key, "/members/"+string(m.Name)) && c.Modified == m.StatusRev

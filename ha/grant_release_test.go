@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestFormerPrimaryStaysDownForTheElection: the watch shows the release of the grant before
-// the store's answer arrives. Starting the server now would delay the position that the
-// election needs from this member.
+// TestFormerPrimaryStaysDownForTheElection covers a watch that shows the release of the grant
+// before the store responds. Starting the server then would delay the position that the election
+// needs from this member.
 func TestFormerPrimaryStaysDownForTheElection(t *testing.T) {
 	in := idleStandby()
 	c, m := in.View.Cluster, &in.Machine
@@ -29,8 +29,8 @@ func TestFormerPrimaryStaysDownForTheElection(t *testing.T) {
 	}
 }
 
-// TestRestartedStandbyDoesNotSuspect: it could hear nothing while its own server was down
-// or reading its WAL.
+// TestRestartedStandbyDoesNotSuspect covers a standby that could receive nothing while its own
+// server was down or reading its WAL.
 func TestRestartedStandbyDoesNotSuspect(t *testing.T) {
 	for name, c := range map[string]struct {
 		started, recovering, suspects bool

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestStandbyWaitsForThePrimary: how long a standby in quorum mode hears nothing from the
-// primary before it doubts it, by what that one's node says of its server.
+// TestStandbyWaitsForThePrimary checks how long a standby in quorum mode tolerates a silent
+// primary, depending on what the primary's node reports about its server.
 func TestStandbyWaitsForThePrimary(t *testing.T) {
 	const suspect, limit = time.Second, 4 * time.Second
 	down := func(s *ha.MemberStatus) { s.Running, s.Writable = false, false }
@@ -63,8 +63,9 @@ func TestStandbyWaitsForThePrimary(t *testing.T) {
 	}
 }
 
-// TestSuspicionOutlastsAnotherObservation: a receiver that gives up a silent primary pokes its manager, which
-// looks once more. It takes no doubt back meanwhile: the others would end the election.
+// TestSuspicionOutlastsAnotherObservation covers a receiver that times out and makes its manager
+// observe again. The manager must not withdraw its suspicion meanwhile, or the others would abort
+// the election.
 func TestSuspicionOutlastsAnotherObservation(t *testing.T) {
 	in := idleStandby()
 	c := in.View.Cluster
@@ -87,8 +88,8 @@ func TestSuspicionOutlastsAnotherObservation(t *testing.T) {
 	}
 }
 
-// TestPrimaryReportsServerRestart from the moment that the server has ended until
-// as many standbys stream as confirm writes.
+// TestPrimaryReportsServerRestart checks that the restart is reported from the server's exit until
+// enough standbys stream to confirm writes.
 func TestPrimaryReportsServerRestart(t *testing.T) {
 	in := idlePrimary()
 	c, o := in.View.Cluster, &in.View.Obs
@@ -115,7 +116,7 @@ func TestPrimaryReportsServerRestart(t *testing.T) {
 		in.View.ObsBegan, in.Machine.Flights, in.Machine.ObsAfter, in.Machine.StoreAt, in.Machine.LeaseSent = in.Now, ha.Machine{}.Flights, 0, 0, in.Now
 		d := ha.Decide(in)
 		in.Machine = d.Machine
-		if in.Machine.Flights[ha.LaneStore].Kind != ha.ActPublish { // first it makes sure of its grant
+		if in.Machine.Flights[ha.LaneStore].Kind != ha.ActPublish { // it confirms its grant first
 			in.Now++
 			in.Machine.Flights, in.Machine.StoreAt, in.Machine.Confirmed, in.Machine.ConfirmAt = ha.Machine{}.Flights, 0, true, in.Now
 			in.Machine = ha.Decide(in).Machine
@@ -127,8 +128,8 @@ func TestPrimaryReportsServerRestart(t *testing.T) {
 	}
 }
 
-// TestStandbyConnectsWhenThePrimaryIsBack, and does not wait until its server tries
-// again by itself. One that streams already is left alone.
+// TestStandbyConnectsWhenThePrimaryIsBack checks that a standby reconnects without waiting for its
+// server's own retry. One that is already streaming is left alone.
 func TestStandbyConnectsWhenThePrimaryIsBack(t *testing.T) {
 	for _, streams := range []bool{false, true} {
 		in := idleStandby()

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// headed are the records of a healthy group of so many, which m1 leads.
+// headed returns the records of a healthy group of the given size, led by m1.
 func headed(members int, change ...func(*ha.Cluster)) *ha.Cluster {
 	c := &ha.Cluster{
 		Revision: 90, SettingsRev: 1, ReignRev: 40, GrantRev: 40, Settings: ha.Settings{Arbitration: ha.ArbitrationDCF},
@@ -106,7 +106,7 @@ func TestGroupChangePlans(t *testing.T) {
 	}
 }
 
-// TestUncertainAnswer: who is told that nobody knows can tell that from a failure.
+// TestUncertainAnswer checks that a caller can distinguish an unknown result from a failure.
 func TestUncertainAnswer(t *testing.T) {
 	err := error(&ha.RefusedError{Order: ha.OrderGroup, Why: "no answer", Failed: true, Doubt: true})
 	if !ha.Uncertain(err) || !errors.Is(err, ha.ErrFailed) || !strings.Contains(err.Error(), "may have happened") {

@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// inGroup makes an input one of a cluster whose database elects, at any step of
-// the way out of a lost majority.
+// inGroup turns an input into one of a DCF cluster, at any step of the recovery from a lost
+// majority.
 func inGroup(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
 	if c == nil || in.Self.Shadow || in.Machine.State == ha.StateShadow {
@@ -27,12 +27,12 @@ func inGroup(r *rand.Rand, in *ha.Input) {
 		ha.StateLeading, ha.StateLeading, ha.StateMinority, ha.StateMinority, ha.StateHeld, ha.StateHeld}
 	m := &in.Machine
 	m.State = states[r.IntN(len(states))]
-	m.Quorum = false // only reigns of another arbitration make it true, and that never changes
+	m.Quorum = false // only terms of another arbitration set it, and the arbitration never changes
 	if !some(4) {
 		m.Lease, m.LeaseSent, m.SessionRev, m.Loaded = 7, in.Now, 20, true
 	}
 	name := func() ha.MemberID { return ha.MemberID(fmt.Sprintf("m%d", 1+r.IntN(3))) }
-	if !some(3) && c.Identity.SystemID != "" { // without a database nobody can have decided alone
+	if !some(3) && c.Identity.SystemID != "" { // minority mode needs a database
 		other := name()
 		c.MinorityRev = dcs.Revision(70)
 		c.Minority = ha.Minority{ID: "r7", Survivor: name(), Votes: 1, Step: ha.MinorityStep(1 + r.IntN(5)), Force: some(3)}
@@ -86,7 +86,7 @@ func inGroup(r *rand.Rand, in *ha.Input) {
 	}
 	if some(2) {
 		c.Regroup = ha.Regroup{ID: "r8", Change: ha.GroupChange{Kind: ha.ChangeKind(1 + r.IntN(3)), Member: name(), Node: 1 + r.IntN(3), Role: ha.GroupFollower}, Agreed: !some(3), Asked: some(2)}
-		if c.Regroup.Agreed { // who leaves was stopped a while ago
+		if c.Regroup.Agreed { // the leaving member was stopped a while ago
 			m.Group.ChangeID, m.Group.ChangeSince, m.Group.ChangeReady, m.Group.ChangeFrom = "r8", in.Now, in.Now, 11
 			m.Group.ChangeSure, c.Regroup.Again = !some(4), some(5)
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// lostMajority are the records of a group of three that has lost m2 and m3; the
-// changes make it another one.
+// lostMajority returns the records of a group of three that has lost m2 and m3, with the given
+// changes.
 func lostMajority(change ...func(*ha.Cluster)) *ha.Cluster {
 	c := &ha.Cluster{Revision: 90, SettingsRev: 1, ReignRev: 40, Settings: ha.Settings{Arbitration: ha.ArbitrationDCF}}
 	c.Reign = ha.Reign{Term: 4, Holder: "m2", Promoted: true, Elected: 6, Timeline: 6}
@@ -47,7 +47,7 @@ func grouped(name ha.MemberID, f func(*ha.GroupStatus)) func(*ha.Cluster) {
 	return func(c *ha.Cluster) { f(&c.Member(name).Status.Group) }
 }
 
-// decides lets a member decide alone.
+// decides puts a member in minority mode.
 func decides(name ha.MemberID, step ha.MinorityStep) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
 		c.MinorityRev, c.Minority = 70, ha.Minority{ID: "r1", Survivor: name, Votes: 1, Step: step, By: "ann", Stopped: []ha.MemberID{"m2", "m3"}}
@@ -104,7 +104,7 @@ func TestRunModePlans(t *testing.T) {
 	}
 }
 
-// gone1: m1 decided alone, and is gone; m2 lives.
+// gone1 is a cluster whose survivor m1 is lost, while m2 is running.
 func gone1() *ha.Cluster {
 	return lostMajority(decides("m1", ha.MinorityRebuild), alive("m2"), func(c *ha.Cluster) {
 		m := c.Member("m1")
@@ -112,8 +112,7 @@ func gone1() *ha.Cluster {
 	})
 }
 
-// TestRunModeNormal: an order that was told to nobody can be called off; one
-// that was goes its way.
+// TestRunModeNormal checks that a request can be cancelled until it has been started.
 func TestRunModeNormal(t *testing.T) {
 	order := ha.RunModeSpec{Mode: ha.RunNormal}.Order()
 	keys := ha.KeysOf("c1")
@@ -136,8 +135,8 @@ func TestRunModeNormal(t *testing.T) {
 	}
 }
 
-// TestGroupRequests: what operators order in other modes is planned as the
-// database has it.
+// TestGroupRequests checks that the requests of other modes are planned according to the database's
+// rules.
 func TestGroupRequests(t *testing.T) {
 	led := lostMajority(alive("m2"), alive("m3"), func(c *ha.Cluster) {
 		c.GrantRev, c.Grant = 41, ha.Grant{Holder: "m2", Term: 4}
@@ -191,8 +190,7 @@ func TestArbitrationForbidsWhatTheGroupDoes(t *testing.T) {
 	}
 }
 
-// What an operator sees before one survivor of a lost majority is let to decide
-// alone.
+// What an operator sees before allowing one survivor of a lost majority to continue alone.
 func ExampleRunModeSpec() {
 	spec := ha.RunModeSpec{Mode: ha.RunMinority, Stopped: []ha.MemberID{"m2", "m3"}, Reason: "rack 4 burnt"}
 	p := ha.MakePlan("c1", lostMajority(), spec.Order(), nil) // or Admin.Plan

@@ -23,8 +23,8 @@ func (l *lab) history() []ha.TermEntry {
 	return h
 }
 
-// TestHistoryOfAFailover: who, why, where, what was thought of the others, and
-// how long each phase took.
+// TestHistoryOfAFailover checks that the entry has the members, the cause, the position, the other
+// candidates' verdicts, and the duration of each phase.
 func TestHistoryOfAFailover(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -60,7 +60,7 @@ func TestHistoryOfAFailover(t *testing.T) {
 	}
 }
 
-// TestHistoryOfARequest: the person and the reason stand in it.
+// TestHistoryOfARequest checks that the entry has the actor and the reason.
 func TestHistoryOfARequest(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -82,14 +82,13 @@ func TestHistoryOfARequest(t *testing.T) {
 	})
 }
 
-// TestHistoryIsBounded: terms take each other's places, whichever of them
-// promoted somebody.
+// TestHistoryIsBounded checks that new terms replace old ones, with or without a promotion.
 func TestHistoryIsBounded(t *testing.T) {
 	store := stored(t, led(1))
 	keys := ha.KeysOf("c1")
 	for term := ha.Term(1); term <= 3*ha.KeptTerms; term++ {
 		if term%7 == 0 {
-			continue // nobody was promoted
+			continue // no member was promoted
 		}
 		op := dcs.Op{Key: keys.TermKey(term), Value: fmt.Appendf(nil, `{"term":%d,"holder":"m1"}`, term)}
 		if _, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{op}}); err != nil {
@@ -111,7 +110,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestHistoryThatCannotBeRead names the record.
+// TestHistoryThatCannotBeRead checks that the error names the record.
 func TestHistoryThatCannotBeRead(t *testing.T) {
 	store := stored(t, led(1))
 	keys := ha.KeysOf("c1")

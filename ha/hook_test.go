@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// asking gives each member a hook and notes what it is asked.
+// asking gives each member a hook that records its calls.
 type asking struct {
 	mu    sync.Mutex
 	asked []ha.HookInfo
@@ -68,8 +68,7 @@ func TestHookIsCalled(t *testing.T) {
 	})
 }
 
-// TestVetoedPromotion: another member gets its chance; the one that was vetoed
-// comes last.
+// TestVetoedPromotion checks that another member is tried, and that the vetoed one comes last.
 func TestVetoedPromotion(t *testing.T) {
 	for name, veto := range map[string]func(context.Context) error{
 		"error": func(context.Context) error { return errors.New("not on my watch") },
@@ -80,7 +79,7 @@ func TestVetoedPromotion(t *testing.T) {
 			inLab(t, func(l *lab) {
 				var hook asking
 				old := l.healthy(3, hook.install, func(c *ha.Config) {
-					c.Settings.SwitchoverLimit = 2 * time.Second // also how long a hook may think
+					c.Settings.SwitchoverLimit = 2 * time.Second // also the hook's timeout
 				})
 				first := l.other(old)
 				hook.set(func(ctx context.Context, i ha.HookInfo) error {
@@ -107,7 +106,7 @@ func TestVetoedPromotion(t *testing.T) {
 	}
 }
 
-// TestVetoedSwitchover: nothing is changed, and the asker reads the reason.
+// TestVetoedSwitchover checks that nothing changes, and that the caller gets the reason.
 func TestVetoedSwitchover(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var hook asking
@@ -128,7 +127,8 @@ func TestVetoedSwitchover(t *testing.T) {
 	})
 }
 
-// TestSlowListener: it never delays the node; what it missed is counted.
+// TestSlowListener checks that a listener never delays the node, and that dropped events are
+// counted.
 func TestSlowListener(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var mu sync.Mutex
@@ -172,8 +172,8 @@ func TestSlowListener(t *testing.T) {
 	})
 }
 
-// TestEventsDescribeTransitions: in order, without a gap, and every record replays
-// after a round trip through JSON.
+// TestEventsDescribeTransitions checks that events arrive in order and without gaps, and that every
+// record replays after a JSON round trip.
 func TestEventsDescribeTransitions(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var mu sync.Mutex
@@ -206,7 +206,7 @@ func TestEventsDescribeTransitions(t *testing.T) {
 		l.pass(20 * time.Second)
 		for name, n := range l.nodes {
 			if name == old {
-				continue // its machine is gone: nothing can be brought to an orderly end
+				continue // its machine is lost, so nothing can end cleanly
 			}
 			if err := n.Close(l.Context()); err != nil {
 				l.Error(err)

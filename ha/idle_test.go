@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// park starts so many three-member clusters on one memory store in real time
-// and returns when each has a primary whom all follow.
+// park starts the given number of three-member clusters on one memory store, in real time, and
+// returns when each has settled.
 func park(tb testing.TB, clusters int) {
 	tb.Helper()
 	store := memory.New()
@@ -27,7 +27,7 @@ func park(tb testing.TB, clusters int) {
 		cancel()
 		var all errgroup.Group
 		for _, n := range nodes {
-			all.Go(func() error { _ = n.Close(ended); return nil }) // its error is that it had no time
+			all.Go(func() error { _ = n.Close(ended); return nil }) // it fails because the context has expired
 		}
 		_ = all.Wait()
 	})
@@ -70,18 +70,17 @@ func footprint() uint64 {
 	return m.HeapAlloc + m.StackInuse
 }
 
-// settle lets real time pass; a benchmark of idling cannot do without.
+// settle waits in real time, which an idle benchmark cannot avoid.
 func settle(d time.Duration) { <-time.After(d) }
 
-// BenchmarkIdleClusters is one process with 1,000 idle three-member clusters,
-// each node with server and store in memory and default intervals. Its numbers
-// are the share of one core, and goroutines and bytes per node; an operation
-// is a stretch of idling.
+// BenchmarkIdleClusters runs 1,000 idle three-member clusters in one process, with in-memory
+// servers and store and default intervals. It reports the share of one core, and goroutines and
+// bytes per node. One operation is a period of idling.
 func BenchmarkIdleClusters(b *testing.B) {
 	const clusters, window = 1000, 10 * time.Second
 	goroutines, bytes := runtime.NumGoroutine(), footprint()
 	park(b, clusters)
-	settle(4 * time.Second) // the last of what follows an election
+	settle(4 * time.Second) // let the last effects of the elections pass
 	const nodes = 3 * clusters
 	b.ResetTimer()
 	var busy time.Duration
@@ -96,8 +95,8 @@ func BenchmarkIdleClusters(b *testing.B) {
 	b.ReportMetric(float64(footprint()-bytes)/nodes, "B/node")
 }
 
-// TestNodeIsSmall: the memory of an idle node with its server and its part of the store. On a
-// busy machine nodes are still at work for a while, and have more.
+// TestNodeIsSmall checks the memory of an idle node, with its server and its part of the store. On
+// a busy machine nodes stay active for a while and use more.
 func TestNodeIsSmall(t *testing.T) {
 	if raceEnabled {
 		t.Skip("the race detector's own memory would be measured")

@@ -11,7 +11,7 @@ import (
 
 // The inputs of typical decisions of a three-member cluster.
 
-// quiet is a machine whose session is in order, with nothing due.
+// quiet returns a machine with a valid session and nothing due.
 func quiet(name ha.MemberID, s ha.State, c *ha.Cluster) *ha.Input {
 	now := ha.Instant(time.Minute)
 	instance := "run" + string(name[1:])
@@ -55,21 +55,21 @@ func idleCascade() *ha.Input {
 	return in
 }
 
-// election: m2 has fixed its position and is the best.
+// election returns an input in which m2 has a final position and is the best candidate.
 func election() *ha.Input {
 	in := quiet("m2", ha.StateElecting, records(3, of("m3", func(s *ha.MemberStatus) { s.Tags.NeverPromote = true })))
 	in.Machine.FreeSince, in.Machine.FreeTerm = in.Now.Add(-3*time.Second), 8
 	return in
 }
 
-// deadline: the last renewal that succeeded was sent too long ago.
+// deadline returns an input in which the last successful renewal was sent too long ago.
 func deadline() *ha.Input {
 	in := idlePrimary()
 	in.Machine.LeaseSent = in.Now.Add(-4 * time.Second)
 	return in
 }
 
-// switchover: all is prepared, the server is to be stopped.
+// switchover returns an input in which a switchover is prepared and the server must be stopped.
 func switchover() *ha.Input {
 	in := idlePrimary()
 	asked(in.View.Cluster)
@@ -77,14 +77,14 @@ func switchover() *ha.Input {
 	return in
 }
 
-// preparing: a switchover was asked for.
+// preparing returns an input in which a switchover was requested.
 func preparing() *ha.Input {
 	in := idlePrimary()
 	asked(in.View.Cluster)
 	return in
 }
 
-// promoting: m1 has the grant and has just read that again.
+// promoting returns an input in which m1 holds the grant and has just confirmed it.
 func promoting() *ha.Input {
 	in := idlePrimary()
 	in.Machine.State, in.Machine.ReignRev, in.Machine.Promoted = ha.StatePromoting, 0, false
@@ -94,7 +94,7 @@ func promoting() *ha.Input {
 	return in
 }
 
-// founding: there is no database anywhere, and m1 may make it.
+// founding returns an input in which no database exists, and m1 may create it.
 func founding() *ha.Input {
 	c := records(3, member("m1", func(m *ha.Member) { m.SessionRev, m.Session.Instance, m.Status = 20, "run1", ha.MemberStatus{} }),
 		of("m2", func(s *ha.MemberStatus) { *s = ha.MemberStatus{} }), of("m3", func(s *ha.MemberStatus) { *s = ha.MemberStatus{} }))
@@ -104,14 +104,14 @@ func founding() *ha.Input {
 	return in
 }
 
-// flapping: m2 is the best, and there were as many failovers as may be.
+// flapping returns an input in which m2 is the best candidate and the failover limit is reached.
 func flapping() *ha.Input {
 	in := election()
 	failedOver(in.View.Wall, 3)(in.View.Cluster)
 	return in
 }
 
-// expired: the time of a pause has passed.
+// expired returns an input in which a pause has expired.
 func expired() *ha.Input {
 	in := idlePrimary()
 	paused(in.View.Cluster)
@@ -119,7 +119,7 @@ func expired() *ha.Input {
 	return in
 }
 
-// due: the time of a scheduled switchover has come.
+// due returns an input in which a scheduled switchover is due.
 func due() *ha.Input {
 	in := idlePrimary()
 	scheduled("m2", in.View.Wall)(in.View.Cluster)

@@ -26,7 +26,7 @@ func logged(level zapcore.Level) (map[ha.MemberID]*observer.ObservedLogs, func(*
 	}
 }
 
-// texts are the lines of a log without what all of them have.
+// texts returns the lines of a log without their common fields.
 func texts(log *observer.ObservedLogs) []string {
 	var out []string
 	for _, e := range log.TakeAll() {
@@ -38,8 +38,8 @@ func texts(log *observer.ObservedLogs) []string {
 	return out
 }
 
-// TestStoreOutageIsLoggedOnce: an outage is logged once when it begins and once, with its
-// duration, when it ends, whether requests hang or are refused.
+// TestStoreOutageIsLoggedOnce checks that an outage is logged once when it begins and once, with
+// its duration, when it ends, whether requests hang or are refused.
 func TestStoreOutageIsLoggedOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.InfoLevel)
@@ -65,7 +65,8 @@ func TestStoreOutageIsLoggedOnce(t *testing.T) {
 	})
 }
 
-// TestFailureIsLoggedOnce: at the level of an error, and not with each new try.
+// TestFailureIsLoggedOnce checks that a failure is logged as an error, and not again for each
+// retry.
 func TestFailureIsLoggedOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.WarnLevel)
@@ -91,7 +92,7 @@ func TestFailureIsLoggedOnce(t *testing.T) {
 	})
 }
 
-// TestDuplicateNameIsLogged, once.
+// TestDuplicateNameIsLogged checks that the problem is logged once.
 func TestDuplicateNameIsLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1)
@@ -107,7 +108,8 @@ func TestDuplicateNameIsLogged(t *testing.T) {
 	})
 }
 
-// TestIgnoredSettingsAreLogged: once, with both values and the way to change them.
+// TestIgnoredSettingsAreLogged checks that they are logged once, with both values and how to change
+// them.
 func TestIgnoredSettingsAreLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := ha.Settings{TTL: 6 * time.Second, MaxLag: 32 * ha.MiB}
@@ -117,8 +119,8 @@ func TestIgnoredSettingsAreLogged(t *testing.T) {
 			want []string
 		}{
 			{set: first},
-			{set: ha.Settings{}}, // leaves it to the cluster
-			{set: ha.Settings{TTL: 6 * time.Second, RejoinAfter: ha.DefaultRejoinAfter}}, // what is in force
+			{set: ha.Settings{}}, // uses the cluster's settings
+			{set: ha.Settings{TTL: 6 * time.Second, RejoinAfter: ha.DefaultRejoinAfter}}, // the values in effect
 			{
 				ha.Settings{TTL: 8 * time.Second, MaxLag: 32 * ha.MiB, Approve: true, Durability: ha.Durability{K: 1}},
 				[]string{"approve: true here, its default in the cluster", `durability: {"k":1} here, its default in the cluster`, "ttl: 8s here, 6s in the cluster"},
@@ -152,7 +154,7 @@ func TestIgnoredSettingsAreLogged(t *testing.T) {
 	})
 }
 
-// TestIgnoredConfigurationIsLogged: what the configuration names besides settings.
+// TestIgnoredConfigurationIsLogged covers the parts of the configuration other than the settings.
 func TestIgnoredConfigurationIsLogged(t *testing.T) {
 	inLab(t, func(l *lab) {
 		logs, logged := logged(zapcore.WarnLevel)

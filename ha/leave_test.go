@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLeave: a primary's server takes writes without its node, and the next one finds it
-// as it was; the other members do not notice.
+// TestLeave checks that a primary's server accepts writes without its node, that the next node
+// finds it unchanged, and that the other members do not notice.
 func TestLeave(t *testing.T) {
 	for name, settings := range map[string]ha.Settings{
 		"lease": {}, "quorum": {Durability: ha.Durability{K: 1, Quorum: true}},
@@ -64,7 +64,7 @@ func TestLeave(t *testing.T) {
 				if err := l.nodes[primary].Leave(l.Context()); !errors.Is(err, ha.ErrClosed) {
 					l.Errorf("once more: %v", err)
 				}
-				l.pass(20 * time.Second) // and nobody comes back
+				l.pass(20 * time.Second) // and no manager returns
 				if bites, writable := dogs[primary].bites(), l.servers.Server(primary).Writable(); quorum != (bites == 0) || quorum != writable {
 					l.Errorf("%d bites, %s is writable: %v", bites, primary, writable)
 				}
@@ -73,8 +73,8 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// TestLeaveOfAnUnguardedPrimary is refused, and the node goes on. Who runs a node with a
-// context that says so gets what is possible: a hand-over.
+// TestLeaveOfAnUnguardedPrimary checks that Leave is refused and the node keeps running. A context
+// that asks Run to leave results in a handover instead.
 func TestLeaveOfAnUnguardedPrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -88,7 +88,8 @@ func TestLeaveOfAnUnguardedPrimary(t *testing.T) {
 	})
 }
 
-// TestLeaveWithoutTime: a node that is busy with its server is not left, and goes on.
+// TestLeaveWithoutTime checks that a node that is busy with its server does not leave, and keeps
+// running.
 func TestLeaveWithoutTime(t *testing.T) {
 	inLab(t, func(l *lab) {
 		_, give := kennel(l, ha.WatchdogRequired)
@@ -109,7 +110,8 @@ func TestLeaveWithoutTime(t *testing.T) {
 	})
 }
 
-// TestRunLeaves: the cause of the context's end says what becomes of the server.
+// TestRunLeaves checks that the cause of the context's cancellation determines what happens to the
+// server.
 func TestRunLeaves(t *testing.T) {
 	for _, cause := range []error{nil, ha.ErrLeave} {
 		inLab(t, func(l *lab) {
@@ -126,8 +128,8 @@ func TestRunLeaves(t *testing.T) {
 	}
 }
 
-// TestWaitEndsANodeThatIsInUse: a program with a health check has the node, and need not guess
-// how long its end may take.
+// TestWaitEndsANodeThatIsInUse covers a program that keeps the node for a health check and should
+// not have to guess how long the shutdown takes.
 func TestWaitEndsANodeThatIsInUse(t *testing.T) {
 	inLab(t, func(l *lab) {
 		node, err := ha.Start(l.Context(), l.config("m1"))

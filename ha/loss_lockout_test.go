@@ -11,22 +11,20 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// Locking out a fixed half. openGauss's cluster manager CM, without its
-// two-site modes, tells the standbys to refuse the old primary
-// (disable_conn('prohibit_connection')) and promotes the furthest of those that
-// did as soon as there are HALF_COUNT(vaildCount + 1) of them
-// (cm_server/cms_arbitrate_datanode_pms.cpp, SendFailoverInQuarm). vaildCount
-// counts all members that are no cascade standbys and stand in its sync list,
-// the old primary included, whether they report or not (InstanceIsCandicate,
-// GetCandiCondInfo). K is in no condition.
+// Locking out a fixed half. Outside its two-site modes, openGauss's cluster manager (CM) tells the
+// standbys to reject the old primary (disable_conn('prohibit_connection')). It promotes the most
+// advanced of them as soon as HALF_COUNT(vaildCount + 1) have done so
+// (cm_server/cms_arbitrate_datanode_pms.cpp, SendFailoverInQuarm). vaildCount counts all members in
+// its sync list that are not cascade standbys, including the old primary, whether they report or
+// not (InstanceIsCandicate, GetCandiCondInfo). No condition uses K.
 
 // lockedHalf is how many standbys are locked out in a group of n members when
 // one of them is promoted.
 func lockedHalf(n int) int { return (n + 1) / 2 }
 
-// leastSafeK is the smallest K with which no acknowledged write can be missing
-// on the furthest of any standbys that lockOut counts as enough, found by going
-// through all of them. The set is all standbys; the old primary is not seen.
+// leastSafeK finds, by enumeration, the smallest K for which the most advanced locked-out standby
+// has every acknowledged write, for any standbys that lockOut accepts. The set is all standbys, and
+// the old primary does not report.
 func leastSafeK(t *testing.T, n, lockOut int) int {
 	var in ha.LossInput
 	least := n // no K
@@ -57,10 +55,9 @@ func leastSafeK(t *testing.T, n, lockOut int) int {
 	return least
 }
 
-// TestHalfLockOut decides with which K a fixed half is enough: with half of
-// the members, rounded down, and no fewer. With ANY 1 it is enough for two and
-// three members and loses writes from four on. Locking out as many as K asks
-// for is enough with every K.
+// TestHalfLockOut determines the K for which a fixed half is enough: at least half of the members,
+// rounded down. With ANY 1 it is enough for two and three members, and loses writes with four or
+// more. Locking out as many as K requires is enough for every K.
 func TestHalfLockOut(t *testing.T) {
 	for n := 2; n <= 9; n++ {
 		least := leastSafeK(t, n, lockedHalf(n))
@@ -85,8 +82,8 @@ type streamed struct {
 
 func newStreamed(n, k int) *streamed { return &streamed{k: k, logs: make([][]string, n)} }
 
-// write writes a value on a primary whose log reaches some members, and
-// reports whether the client is told that it is committed.
+// write writes a value on a primary whose WAL reaches some members, and reports whether the write
+// is acknowledged.
 func (s *streamed) write(primary int, value string, reached set) bool {
 	s.logs[primary] = append(s.logs[primary], value)
 	acks := 0
@@ -127,8 +124,8 @@ func (s *streamed) judge(chosen int) ha.Loss {
 	return ha.JudgeLoss(in)
 }
 
-// TestHalfLockOutLosesWrites are the two counterexamples, four and five
-// members, ANY 1. The last standby is on the side of the old primary.
+// TestHalfLockOutLosesWrites has the two counterexamples, with four and five members and ANY 1. The
+// last standby is on the old primary's side.
 func TestHalfLockOutLosesWrites(t *testing.T) {
 	for n := 4; n <= 5; n++ {
 		last := n - 1
@@ -177,9 +174,9 @@ func TestHalfLockOutLosesWrites(t *testing.T) {
 	}
 }
 
-// TestHalfLockOutSuffices is the same with three members, where a half is all
-// standbys, and with four and five and ANY 2: the old primary acknowledges
-// nothing after the lock-out, and everything from before is on the new one.
+// TestHalfLockOutSuffices repeats that with three members, where a half is all standbys, and with
+// four and five members and ANY 2. The old primary acknowledges nothing after the lock-out, and the
+// new one has all earlier writes.
 func TestHalfLockOutSuffices(t *testing.T) {
 	for _, c := range []struct{ n, k int }{{2, 1}, {3, 1}, {4, 2}, {5, 2}} {
 		standbys := set(1<<c.n - 2)

@@ -10,9 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// A model of acknowledged writes that knows nothing of bounds and counts: it
-// goes through all that may have happened. Members are bits; 0 is the last
-// primary.
+// A model of acknowledged writes that uses no bounds or counts, but enumerates everything that may
+// have happened. Members are bits, and 0 is the last primary.
 
 // set is a set of members.
 type set uint16
@@ -36,11 +35,10 @@ type lossModel struct {
 	ends  [9]int
 }
 
-// copies calls yield with every set of members that a write may be on when it
-// was acknowledged under the rule: its primary, K or more of its members, and
-// the last primary, which has what earlier ones acknowledged. Members that the
-// rule does not name may have the write too; that only helps. It reports
-// whether yield returned true for one.
+// copies calls yield with every set of members that may have had a write when the rule acknowledged
+// it: the rule's primary, at least K of its members, and the last primary, which has everything
+// that earlier ones acknowledged. Other members may have the write too, which only helps. It
+// reports whether yield returned true for any set.
 func (r modelRule) copies(yield func(set) bool) bool {
 	for acks := r.members; ; acks = (acks - 1) & r.members { // all subsets
 		if acks.size() >= r.k && yield(acks|1<<r.primary|1) {
@@ -52,9 +50,8 @@ func (r modelRule) copies(yield func(set) bool) bool {
 	}
 }
 
-// canBeOutOfSight reports whether a write can have been acknowledged that no
-// member has that was seen: then also the furthest of those lacks it; else the
-// furthest has it.
+// canBeOutOfSight reports whether an acknowledged write may be missing on all members that
+// reported. If not, the most advanced of them has every write.
 func (m *lossModel) canBeOutOfSight() bool {
 	for _, r := range m.rules {
 		if r.copies(func(c set) bool { return c&m.seen == 0 }) {
@@ -64,9 +61,9 @@ func (m *lossModel) canBeOutOfSight() bool {
 	return false
 }
 
-// furthestAck is the furthest position, up to limit, of a write that can have
-// been acknowledged, seeing which ends the members have. 0 is none. A member
-// that was seen has a write if its end is not before it, and only then.
+// furthestAck returns the highest position, up to limit, of a write that may have been
+// acknowledged, or 0 for none. A member that reported has a write exactly if its end is not before
+// it.
 func (m *lossModel) furthestAck(limit int) int {
 	for at := limit; at > 0; at-- {
 		var has set
@@ -92,8 +89,8 @@ var modelNames = func() (names [9]ha.MemberID) {
 	return names
 }()
 
-// modelSets are the names of all sets of members; made once, because the tests
-// go through all of them many times.
+// modelSets are the names of all sets of members. They are computed once, because the tests use
+// them many times.
 var modelSets = func() (sets [512][]ha.MemberID) {
 	for s := range sets {
 		for i, name := range modelNames {
@@ -105,7 +102,7 @@ var modelSets = func() (sets [512][]ha.MemberID) {
 	return sets
 }()
 
-// input writes the model as JudgeLoss wants it, into room that is used again.
+// input converts the model for JudgeLoss, into a reused buffer.
 func (m *lossModel) input(in *ha.LossInput, chosen int) {
 	in.Rules, in.Seen = in.Rules[:0], in.Seen[:0]
 	for _, r := range m.rules {
@@ -119,7 +116,7 @@ func (m *lossModel) input(in *ha.LossInput, chosen int) {
 	in.Chosen, in.Old.Member = modelNames[chosen], modelNames[0]
 }
 
-// furthest is a member with the furthest end of those that were seen.
+// furthest returns a member with the highest end among those that reported.
 func (m *lossModel) furthest() int {
 	best := -1
 	for i := range m.ends {

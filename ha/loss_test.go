@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// ends gives the members of the model their ends, some the same. No standby is
-// ahead of the primary. The standbys' order changes with turn.
+// ends assigns ends to the model's members, some of them equal. No standby is ahead of the primary.
+// turn changes the standbys' order.
 func ends(n, turn int) (e [9]int) {
 	e[0] = 2 * n
 	for i := 1; i < n; i++ {
@@ -22,9 +22,8 @@ func ends(n, turn int) (e [9]int) {
 	return e
 }
 
-// lossSize is the most members that the enumerations go up to. They run in one
-// goroutine: the race detector finds nothing there and makes them ten times
-// slower.
+// lossSize is the largest number of members that the tests enumerate. They run in one goroutine, so
+// the race detector finds nothing and only makes them ten times slower.
 func lossSize() int {
 	if raceEnabled {
 		return 6
@@ -39,12 +38,12 @@ type lossChecker struct {
 	configs, safe int
 }
 
-// check demands that the furthest member that was seen is Safe exactly when
-// the model finds no acknowledged write out of sight.
+// check requires that the most advanced reporting member is Safe exactly when the model finds no
+// acknowledged write that it may lack.
 func (c *lossChecker) check(m *lossModel) ha.Loss {
 	c.configs++
 	best := m.furthest()
-	if best < 0 { // nobody to promote: no verdict but Unknown
+	if best < 0 { // no member to promote, so the verdict must be Unknown
 		m.input(&c.in, 1)
 		if got := ha.JudgeLoss(c.in); got != (ha.Loss{}) {
 			c.t.Fatalf("nobody seen: %v: %v", m, got)
@@ -65,9 +64,8 @@ func (c *lossChecker) check(m *lossModel) ha.Loss {
 	return got
 }
 
-// TestLossOneRule goes through every configuration of two to nine members with
-// one rule: every K from 0 to one more than the set has, every set of
-// standbys, every set of members that were seen. Nothing is left out.
+// TestLossOneRule enumerates every configuration of two to nine members with one rule: every K from
+// 0 to one more than the set's size, every set of standbys, and every set of reporting members.
 func TestLossOneRule(t *testing.T) {
 	c := &lossChecker{t: t}
 	for n := 2; n <= lossSize(); n++ {
@@ -83,12 +81,11 @@ func TestLossOneRule(t *testing.T) {
 	t.Logf("%d configurations, %d of them safe", c.configs, c.safe)
 }
 
-// orbit is a pair of rules and a set of members seen, up to the names of the
-// standbys. A verdict on the furthest member names nobody: it cannot change
-// when standbys change their names (TestLossSymmetry shows it on all sizes
-// that are small enough). What remains of a standby are three properties: is
-// it in the first set, is it in the second, was it seen. So the orbits of n-1
-// standbys are the ways to share them out to eight kinds.
+// orbit is a pair of rules and a set of reporting members, ignoring the names of the standbys. A
+// verdict on the most advanced member does not depend on names; TestLossSymmetry checks that for
+// small sizes. A standby then has three properties: it is in the first set, it is in the second,
+// and it reported. The orbits of n-1 standbys are therefore the ways to distribute them over eight
+// kinds.
 type orbit struct {
 	n      int
 	k1, k2 int
@@ -162,7 +159,7 @@ func orbits(n int, former bool, yield func(*orbit)) {
 	}
 }
 
-// share calls yield for every way to share n out to the kinds from the first on.
+// share calls yield for every way to distribute n over the kinds, starting at first.
 func share(kinds *[8]int, first, n int, yield func()) {
 	if first == len(kinds)-1 {
 		kinds[first] = n
@@ -174,9 +171,9 @@ func share(kinds *[8]int, first, n int, yield func()) {
 	}
 }
 
-// TestLossTwoRules goes through every configuration of two to nine members, up
-// to the names of the standbys, with two rules that both may have been in
-// force: of the same primary, and of the last primary and one before it.
+// TestLossTwoRules enumerates every configuration of two to nine members, ignoring the standbys'
+// names, with two rules that may both have been active: of the same primary, or of the last primary
+// and an earlier one.
 func TestLossTwoRules(t *testing.T) {
 	for _, former := range []bool{false, true} {
 		c := &lossChecker{t: t}
@@ -187,9 +184,9 @@ func TestLossTwoRules(t *testing.T) {
 	}
 }
 
-// TestLossSymmetry goes through all pairs of rules of up to five members
-// without leaving any out, and finds for each the verdict of its orbit. So the
-// orbits are all there, and a verdict does not depend on names.
+// TestLossSymmetry enumerates all pairs of rules for up to five members, and checks that each has
+// the verdict of its orbit. That shows that the orbits are complete, and that verdicts do not
+// depend on names.
 func TestLossSymmetry(t *testing.T) {
 	for n := 2; n <= 5; n++ {
 		verdicts, used := map[orbit]ha.Loss{}, map[orbit]bool{}
@@ -223,11 +220,11 @@ func TestLossSymmetry(t *testing.T) {
 	}
 }
 
-// TestLossCountsBytes goes through all ends, not just those of the furthest
-// member: up to four members, each unseen or seen with one of three ends, all
-// sets, K and candidates, and the last primary's end known exactly, at least,
-// or not at all; with up to three members all pairs of rules, also with a
-// former primary. The verdict, with its number of bytes, is that of the model.
+// TestLossCountsBytes enumerates all ends, not only the most advanced member's. It covers up to
+// four members, each missing or with one of three ends; all sets, K and candidates; and a last
+// primary whose end is exact, a lower bound, or unknown. With up to three members it covers all
+// pairs of rules, including a former primary's. The verdict and its byte count must match the
+// model.
 func TestLossCountsBytes(t *testing.T) {
 	const beyond = 9 // a position that only the unseen can have
 	var in ha.LossInput
@@ -294,8 +291,8 @@ func allEnds(n, furthest int, yield func(*lossModel)) {
 	}
 }
 
-// checkBytes compares one verdict with the model; then again with the last
-// primary's end known otherwise than by seeing it.
+// checkBytes compares one verdict with the model, and again with the last primary's end known from
+// the records instead of a report.
 func checkBytes(t *testing.T, m *lossModel, in *ha.LossInput, chosen, beyond int) ha.LossKind {
 	t.Helper()
 	known := 0
@@ -382,8 +379,8 @@ func TestLossDegraded(t *testing.T) {
 	}
 }
 
-// TestLossAcrossTimelines counts bytes from where logs part, and does not
-// guess where that is.
+// TestLossAcrossTimelines checks that bytes are counted from where the logs diverge, and that this
+// position is never guessed.
 func TestLossAcrossTimelines(t *testing.T) {
 	branches := []ha.Branch{{Timeline: 5, Parent: 3, Start: 80}, {Timeline: 3, Parent: 2, Start: 50}}
 	for _, c := range []struct {
@@ -413,8 +410,7 @@ func TestLossAcrossTimelines(t *testing.T) {
 	}
 }
 
-// TestLossIsReadBack checks the words and their JSON; the zero value promises
-// nothing.
+// TestLossIsReadBack checks the texts and their JSON form. The zero value guarantees nothing.
 func TestLossIsReadBack(t *testing.T) {
 	roundTrip(t, ha.LossUnknown, "unknown", "safe", "loses up to")
 	for _, l := range []ha.Loss{{}, {Kind: ha.LossSafe}, {Kind: ha.LossUpTo, Bytes: 3 * ha.MiB}, {Bytes: 17}} {
@@ -453,8 +449,8 @@ func ExampleJudgeLoss() {
 	// only m2 seen: unknown, at least 4 KiB not there
 }
 
-// BenchmarkLoss judges a promotion among nine members with two rules: more
-// than an election ever has to look at.
+// BenchmarkLoss evaluates a promotion among nine members with two rules, which is more than any
+// election needs.
 func BenchmarkLoss(b *testing.B) {
 	m := &lossModel{
 		rules: []modelRule{{0, 4, 0x1fe}, {0, 3, 0x0fe}},

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestMistypedClusterIsRefused: an order for a cluster that is not there writes nothing,
-// and its status does not look like an outage.
+// TestMistypedClusterIsRefused checks that a request for an unknown cluster writes nothing, and
+// that its status does not look like an outage.
 func TestMistypedClusterIsRefused(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(1)
@@ -39,7 +39,7 @@ func TestMistypedClusterIsRefused(t *testing.T) {
 	})
 }
 
-// TestSizeWithoutUnitIsExplained: Patroni's limit for the lag is a bare number.
+// TestSizeWithoutUnitIsExplained covers users of Patroni, whose lag limit is a bare number.
 func TestSizeWithoutUnitIsExplained(t *testing.T) {
 	var s ha.Settings
 	if err := json.Unmarshal([]byte(`{"maxLag": 1048576}`), &s); err == nil || !strings.Contains(err.Error(), `like "16 MiB"`) {
@@ -62,8 +62,8 @@ func played(t *testing.T, o hatest.Options, commands ...string) *hatest.Cluster 
 	return c
 }
 
-// TestApprovalShowsTheRiskOfAFailover: also where the record still has the rule from
-// before K was lowered to 0.
+// TestApprovalShowsTheRiskOfAFailover also covers a record that still has the rule from before K
+// was lowered to 0.
 func TestApprovalShowsTheRiskOfAFailover(t *testing.T) {
 	c := played(t, hatest.Options{Members: 2, Settings: ha.Settings{Approve: true, Durability: ha.Durability{K: 1}}},
 		"sync 0", "run 1s", "slow-log standby 5m", "run 1s", "crash primary", "run 20s")
@@ -78,7 +78,8 @@ func TestApprovalShowsTheRiskOfAFailover(t *testing.T) {
 	}
 }
 
-// TestDeadProbeWaitsForADowntime: a primary gives up only when another member may follow it.
+// TestDeadProbeWaitsForADowntime checks that a primary steps down only when another member may
+// succeed it.
 func TestDeadProbeWaitsForADowntime(t *testing.T) {
 	c := played(t, hatest.Options{Members: 2}, "downtime standby 2h", "run 20s")
 	primary := c.Primary()

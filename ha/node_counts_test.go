@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestNodeReportsItsCluster: what a health check and a graph need is there, also while the
-// store is away.
+// TestNodeReportsItsCluster checks that a node provides what health checks and graphs need, even
+// while the store is unreachable.
 func TestNodeReportsItsCluster(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} })
@@ -58,7 +58,7 @@ func TestNodeReportsItsCluster(t *testing.T) {
 	})
 }
 
-// TestEndedNodeHangs: whoever asks a node that has ended is not told that all is well.
+// TestEndedNodeHangs checks that a node that has exited does not report that it is healthy.
 func TestEndedNodeHangs(t *testing.T) {
 	inLab(t, func(l *lab) {
 		node := l.nodes[l.healthy(1)]
@@ -74,8 +74,8 @@ func TestEndedNodeHangs(t *testing.T) {
 	})
 }
 
-// TestRequestIsRecorded: whose time ends while an order is carried out gets its ID, and can wait
-// for it again.
+// TestRequestIsRecorded checks that a caller whose context expires during a request gets its ID,
+// and can wait for it again.
 func TestRequestIsRecorded(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(2)

@@ -77,7 +77,7 @@ func TestFailoverOnRequest(t *testing.T) {
 	})
 }
 
-// TestCrashOfANode: the loss of a whole machine, and its coming back.
+// TestCrashOfANode covers the loss of a whole machine, and its return.
 func TestCrashOfANode(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -97,14 +97,14 @@ func TestCrashOfANode(t *testing.T) {
 	})
 }
 
-// TestDivergedPrimaryIsRejoined: what only the lost primary had is cut off, and
-// the record says how much that was.
+// TestDivergedPrimaryIsRejoined checks that WAL that only the lost primary had is discarded, and
+// that the record states the amount.
 func TestDivergedPrimaryIsRejoined(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
 		l.write(old, "a")
 		for _, m := range []ha.MemberID{"m1", "m2", "m3"} {
-			if m != old { // the standbys stop to receive
+			if m != old { // the standbys stop receiving
 				if err := l.servers.Server(m).Follow(l.Context(), ha.Upstream{}); err != nil {
 					l.Fatal(err)
 				}
@@ -121,8 +121,7 @@ func TestDivergedPrimaryIsRejoined(t *testing.T) {
 	})
 }
 
-// TestCrashOfTheServer: the node lives and starts its server again, in the
-// same term.
+// TestCrashOfTheServer checks that the node restarts its server in the same term.
 func TestCrashOfTheServer(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -140,7 +139,7 @@ func TestCrashOfTheServer(t *testing.T) {
 	})
 }
 
-// TestServerThatCannotStart is given up after RestartLimit.
+// TestServerThatCannotStart checks that the server is replaced after RestartLimit.
 func TestServerThatCannotStart(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -161,8 +160,8 @@ func TestServerThatCannotStart(t *testing.T) {
 	})
 }
 
-// TestFrozenServer: it holds its sockets and answers nobody. It is killed after
-// HangLimit; its member may be the best candidate again.
+// TestFrozenServer covers a server that keeps its sockets open and does not respond. It is killed
+// after HangLimit, and its member may be the best candidate again.
 func TestFrozenServer(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -176,8 +175,8 @@ func TestFrozenServer(t *testing.T) {
 	})
 }
 
-// TestLateAnswer: a server that leaves one question unanswered is still the one for writes, or
-// load balancers would end all sessions whenever a machine is busy. One that hangs is not.
+// TestLateAnswer checks that a server that misses one query still takes writes, because load
+// balancers would otherwise close all sessions whenever a machine is busy. A hung server does not.
 func TestLateAnswer(t *testing.T) {
 	for name, durability := range map[string]ha.Durability{"lease": {}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -243,8 +242,8 @@ func TestPauseAndResume(t *testing.T) {
 	})
 }
 
-// TestPauseKeepsR1: a paused primary that cannot renew its lease stops all the
-// same, and takes its own grant back afterwards.
+// TestPauseKeepsR1 checks that a paused primary that cannot renew its lease still stops, and takes
+// its grant back afterwards.
 func TestPauseKeepsR1(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -337,8 +336,8 @@ func TestCloseAll(t *testing.T) {
 	})
 }
 
-// TestForcedClose: when the caller has no time, the server is stopped at
-// once and the grant is left to run out.
+// TestForcedClose checks that Close with an expired context stops the server immediately and lets
+// the grant expire.
 func TestForcedClose(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -360,8 +359,7 @@ func TestForcedClose(t *testing.T) {
 	})
 }
 
-// TestForcedCloseOfAServerThatDoesNotStop: an immediate stop that hangs is followed
-// by one that does not ask.
+// TestForcedCloseOfAServerThatDoesNotStop checks that a hung immediate stop is followed by a kill.
 func TestForcedCloseOfAServerThatDoesNotStop(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -403,7 +401,7 @@ func TestRun(t *testing.T) {
 	})
 }
 
-// TestPrimaryContext: work that only the primary may do ends with the role.
+// TestPrimaryContext checks that the context is cancelled when the member stops being primary.
 func TestPrimaryContext(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -451,8 +449,8 @@ func TestPrimaryContext(t *testing.T) {
 	})
 }
 
-// TestWatchDeliversTheLatestStatus: a receiver that looks seldom misses steps, never
-// the end.
+// TestWatchDeliversTheLatestStatus checks that a slow receiver misses intermediate states, but
+// never the last one.
 func TestWatchDeliversTheLatestStatus(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.members(3)
@@ -498,7 +496,7 @@ func TestWatchDeliversTheLatestStatus(t *testing.T) {
 	})
 }
 
-// TestTwoClustersInOneProcess share a store and nothing else.
+// TestTwoClustersInOneProcess checks that two clusters share nothing but the store.
 func TestTwoClustersInOneProcess(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := l.healthy(3)
@@ -524,8 +522,8 @@ func TestTwoClustersInOneProcess(t *testing.T) {
 	})
 }
 
-// TestManagerRestart: a manager that was killed finds its server running and
-// takes it over; writes never stand still.
+// TestManagerRestart checks that the successor of a killed manager adopts the running server,
+// without blocking writes.
 func TestManagerRestart(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3)
@@ -547,10 +545,10 @@ func TestManagerRestart(t *testing.T) {
 	})
 }
 
-// TestManagerRestartTooLate: meanwhile another member has become primary; the
-// server that is found writable is stopped and rejoined. Only one with
-// synchronous replication could not acknowledge in between; the lab would see
-// both writable, so the server is gone for that time.
+// TestManagerRestartTooLate covers a manager that returns after another member has become primary.
+// Its writable server is stopped and rejoined. Only synchronous replication would keep it from
+// acknowledging writes in between, and the lab would see two writable servers, so the test removes
+// the server for that time.
 func TestManagerRestartTooLate(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// KeepNote can be harmed like the other calls.
+// KeepNote allows fault injection, like the other calls.
 func (e *engine) KeepNote(ctx context.Context, text string) error {
 	if err := e.ask(ctx, "keep note"); err != nil {
 		return err
@@ -21,7 +21,7 @@ func (e *engine) KeepNote(ctx context.Context, text string) error {
 	return e.Server.KeepNote(ctx, text)
 }
 
-// restartBlind kills a member's manager and starts another one that does not reach the store.
+// restartBlind kills a member's manager and starts another one that cannot reach the store.
 func (l *lab) restartBlind(name ha.MemberID, change func(*ha.Config)) {
 	l.Helper()
 	l.killManager(name)
@@ -40,7 +40,7 @@ func (l *lab) note(name ha.MemberID) string {
 	return text
 }
 
-// failsOverFrom waits for another primary; two at a time fail the test meanwhile.
+// failsOverFrom waits for another primary, and fails the test if there are two at once.
 func (l *lab) failsOverFrom(old ha.MemberID) {
 	l.Helper()
 	l.eventually(time.Minute, "another primary", func() bool { s := l.status(); return s.Writable && s.Primary != old })
@@ -49,8 +49,8 @@ func (l *lab) failsOverFrom(old ha.MemberID) {
 
 func looksOnly(c *ha.Config) { c.Shadow = true }
 
-// TestTakeOverIsRemembered: nobody has taken Shadow out of the configuration, and the
-// primary's manager starts again while it is cut off from the store (R1).
+// TestTakeOverIsRemembered covers a primary's manager that restarts while cut off from the store,
+// with Shadow still in its configuration (R1).
 func TestTakeOverIsRemembered(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
@@ -62,8 +62,8 @@ func TestTakeOverIsRemembered(t *testing.T) {
 	})
 }
 
-// TestChangeToLeaseModeIsRemembered: the same with a configuration that still says quorum mode,
-// in which the server would be left to its standbys. After the way back it is.
+// TestChangeToLeaseModeIsRemembered does the same with a configuration that still has quorum mode,
+// in which the server would be left running. After a change back to quorum mode, it is.
 func TestChangeToLeaseModeIsRemembered(t *testing.T) {
 	quorum := func(c *ha.Config) { c.Settings.Durability = ha.Durability{K: 1, Quorum: true} }
 	for name, modes := range map[string][]bool{"to lease mode": {false}, "and back": {false, true}} {
@@ -92,8 +92,8 @@ func TestChangeToLeaseModeIsRemembered(t *testing.T) {
 	}
 }
 
-// TestNoteCostsAnotherManagerNothing: what was noted for another cluster, or for a take-over that
-// the records know nothing of, stops no server (S1).
+// TestNoteCostsAnotherManagerNothing checks that a note for another cluster, or for a take-over
+// that the records do not show, stops no server (S1).
 func TestNoteCostsAnotherManagerNothing(t *testing.T) {
 	t.Run("another cluster's", func(t *testing.T) {
 		inLab(t, func(l *lab) {
@@ -119,7 +119,8 @@ func TestNoteCostsAnotherManagerNothing(t *testing.T) {
 	})
 }
 
-// TestNoTakeOverWithoutANote: a disk that takes none leaves the other manager's primary as it is.
+// TestNoTakeOverWithoutANote checks that the other tool's primary is left unchanged if the note
+// cannot be written.
 func TestNoTakeOverWithoutANote(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()

@@ -95,7 +95,7 @@ func alarmTexts(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	paths = append(paths, sites...)
-	// Texts that have a name, or are put together where they are found.
+	// Texts that are named constants, or are assembled where they occur.
 	said := []string{"could not become primary:", "no election: the only remaining member is a cascade standby", "is dead:", "promote:", "init:", "the server does not answer:", "it is turned away by m1:", "could not connect there again:"}
 	texts := func(n ast.Node) {
 		ast.Inspect(n, func(n ast.Node) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestPauseExpires: the nodes end it, and status says when.
+// TestPauseExpires checks that the nodes end the pause, and that the status shows when.
 func TestPauseExpires(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -62,7 +62,8 @@ func TestInvalidTimes(t *testing.T) {
 	})
 }
 
-// TestSwitchoverAtATime: it waits on record, in nobody's way, and is answered.
+// TestSwitchoverAtATime checks that a scheduled switchover is stored, blocks nothing, and is
+// answered.
 func TestSwitchoverAtATime(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -117,8 +118,8 @@ func TestCancelledSwitchover(t *testing.T) {
 	})
 }
 
-// TestFailoverBeforeScheduledSwitchover: one for the best standby was meant to move a
-// primary that has gone by itself.
+// TestFailoverBeforeScheduledSwitchover covers a switchover to the best standby whose primary was
+// replaced before it was due.
 func TestFailoverBeforeScheduledSwitchover(t *testing.T) {
 	inLab(t, func(l *lab) {
 		old := l.healthy(3)
@@ -134,7 +135,7 @@ func TestFailoverBeforeScheduledSwitchover(t *testing.T) {
 	})
 }
 
-// TestDowntime: the member is left alone, and back in service afterwards.
+// TestDowntime checks that the member is left alone, and is back in service afterwards.
 func TestDowntime(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.Durability.K = 1 })
@@ -169,21 +170,21 @@ func TestDowntime(t *testing.T) {
 			l.Errorf("switchover to it: %v", err)
 		}
 		l.pass(2 * time.Minute)
-		l.settled(3) // it ended by itself, and the server was started
+		l.settled(3) // the downtime expired, and the server was started
 		if err := l.admin.EndDowntime(l.Context(), down); !errors.Is(err, ha.ErrRefused) {
 			l.Errorf("ended twice: %v", err)
 		}
 	})
 }
 
-// TestFlapping: after so many failovers automation waits for a person, whose
-// orders work; resuming begins a new count.
+// TestFlapping checks that automation waits for an operator once the limit is reached, that
+// requests still work, and that resuming resets the count.
 func TestFlapping(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.FailoverLimit = 1 })
 		fail := func(name ha.MemberID) {
 			l.crash(name)
-			l.pass(7 * time.Second) // until its lease has ended
+			l.pass(7 * time.Second) // until its lease has expired
 			l.start(l.config(name))
 		}
 		fail(primary)
@@ -225,7 +226,7 @@ func TestFlapping(t *testing.T) {
 	})
 }
 
-// TestFlappingPauseExpires: the window passes, and the cluster has a primary.
+// TestFlappingPauseExpires checks that the cluster gets a primary once the window has passed.
 func TestFlappingPauseExpires(t *testing.T) {
 	inLab(t, func(l *lab) {
 		first := l.healthy(3, func(c *ha.Config) { c.Settings.FailoverLimit, c.Settings.FailoverWindow = 1, 2*time.Minute })
@@ -242,8 +243,8 @@ func TestFlappingPauseExpires(t *testing.T) {
 	})
 }
 
-// TestCrashingServerCoolsDown: a server that keeps crashing as primary is not
-// elected again although its log is the longest; its record says why.
+// TestCrashingServerCoolsDown checks that a server that keeps crashing as primary is not elected
+// again although it has the most WAL, and that its record gives the reason.
 func TestCrashingServerCoolsDown(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) { c.Settings.RestartLimit, c.Settings.FailoverLimit = time.Second, -1 })

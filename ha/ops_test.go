@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// failedOver is the record of n automatic failovers, one each minute until now.
+// failedOver returns the record of n automatic failovers, one per minute until now.
 func failedOver(now int64, n int) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
 		c.FailoversRev, c.Failovers = 60, nil
@@ -27,7 +27,7 @@ func failedOver(now int64, n int) func(*ha.Cluster) {
 	}
 }
 
-// failed adds a failure of a member as primary, so long ago.
+// failed adds a failure of a member as primary, the given time ago.
 func failed(now int64, name ha.MemberID, how ha.Failure, ago time.Duration) func(*ha.Cluster) {
 	return func(c *ha.Cluster) {
 		c.FailoversRev = 60
@@ -58,8 +58,8 @@ func setting(change func(*ha.Settings)) func(*ha.Cluster) {
 
 const randomWall = int64(1_000_000) * int64(time.Second)
 
-// withOps adds to the records of every other random input what operators set,
-// with times around now. Its chances are its own: the rest stays as it is.
+// withOps adds operator controls, with times around now, to every other random input. It has its
+// own random source, so the rest is unchanged.
 func withOps(in *ha.Input, c *ha.Cluster) {
 	r := rand.New(rand.NewPCG(in.Machine.Seq, uint64(in.View.ObsBegan)^uint64(in.Machine.Since)))
 	if r.IntN(2) == 0 {
@@ -84,7 +84,7 @@ func withOps(in *ha.Input, c *ha.Cluster) {
 	}
 }
 
-// acts are the kinds of a decision's actions but for the daily ones.
+// acts returns the kinds of a decision's actions, except routine ones.
 func acts(d *ha.Decision) string {
 	var out []string
 	for _, a := range d.Actions {
@@ -112,7 +112,7 @@ func written(d *ha.Decision, suffix string) string {
 	return ""
 }
 
-// stands reports whether a decision's transaction stands on a key.
+// stands reports whether a decision's transaction is conditional on a key.
 func stands(d *ha.Decision, suffix string) bool {
 	for _, a := range d.Actions {
 		for _, c := range a.Txn.If {
@@ -134,7 +134,7 @@ func TestFailoverLimit(t *testing.T) {
 		name   string
 		change []func(*ha.Cluster)
 		want   string
-		logged int // failovers on record afterwards, 0 for no change
+		logged int // failovers recorded afterwards, or 0 for no change
 	}{
 		{name: "the first", want: "acquire", logged: 1},
 		{name: "the third", change: []func(*ha.Cluster){failedOver(now, 2)}, want: "acquire", logged: 3},
@@ -163,7 +163,7 @@ func TestFailoverLimit(t *testing.T) {
 			for _, change := range c.change {
 				change(in.View.Cluster)
 			}
-			in.Machine.FreeMark = max(in.View.Cluster.RequestRev, in.View.Cluster.ApprovalRev) // it has waited since the order
+			in.Machine.FreeMark = max(in.View.Cluster.RequestRev, in.View.Cluster.ApprovalRev) // it has waited since the request
 			d := ha.Decide(in)
 			if got := acts(&d); got != c.want {
 				t.Fatalf("ordered %q, want %q: %+v", got, c.want, d.Election)
@@ -191,7 +191,7 @@ func TestFailoverLimit(t *testing.T) {
 	}
 }
 
-// TestPausesItself: the pause says what happened, what to do, and when it ends.
+// TestPausesItself checks that the pause states what happened, what to do, and when it ends.
 func TestPausesItself(t *testing.T) {
 	in := flapping()
 	d := ha.Decide(in)
@@ -300,7 +300,7 @@ func TestScheduledSwitchover(t *testing.T) {
 	}
 }
 
-// TestDowntimeOfAMember: its server is left alone, and does not count.
+// TestDowntimeOfAMember checks that its server is left alone and does not count.
 func TestDowntimeOfAMember(t *testing.T) {
 	for _, down := range []bool{false, true} {
 		in := idleStandby()
@@ -325,8 +325,8 @@ func TestDowntimeOfAMember(t *testing.T) {
 	}
 }
 
-// TestNoMemberDetachesWithoutApproval: in quorum mode the doubt is told, and the
-// holder keeps its standbys until an operator approves.
+// TestNoMemberDetachesWithoutApproval checks that standbys in quorum mode report their suspicion,
+// but stay attached until an operator approves.
 func TestNoMemberDetachesWithoutApproval(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -450,10 +450,9 @@ func TestPlansOfOperators(t *testing.T) {
 	}
 }
 
-// TestRemovalKeepsRulesConservative: with the rules that a forced removal leaves, an
-// election that goes on has all writes that were on more than the removed
-// member: every write that two of three confirmed, for instance. Where a write may
-// have been on that member alone, the rules say so.
+// TestRemovalKeepsRulesConservative checks that after a forced removal, an election that proceeds
+// has every write that was on more than the removed member, such as one that two of three
+// confirmed. If a write may have been only on that member, the rules show that.
 func TestRemovalKeepsRulesConservative(t *testing.T) {
 	for n := 2; n <= 4; n++ {
 		for k := 1; k <= n; k++ {
@@ -477,7 +476,7 @@ func TestRemovalKeepsRulesConservative(t *testing.T) {
 			if loose := slices.ContainsFunc(rules, func(r ha.SyncRule) bool { return r.K == 0 }); loose != (k == 1) {
 				t.Errorf("n %d, K %d: rules %v: that writes may be missing is on record: %v", n, k, rules, loose)
 			}
-			for acked := range 1 << n { // who of S has the write
+			for acked := range 1 << n { // the members of S that have the write
 				for seen := range 1 << n {
 					if count(acked) < k || acked&^1 == 0 || seen&1 != 0 {
 						continue // not acknowledged, or on the removed member alone
@@ -501,7 +500,7 @@ func count(set int) (n int) {
 	return n
 }
 
-// What a pause that ends by itself looks like before it begins.
+// The plan of a pause that expires.
 func ExampleOrder() {
 	cluster := &ha.Cluster{GrantRev: 5, Grant: ha.Grant{Holder: "m1", Term: 1}, Reign: ha.Reign{Term: 1, Holder: "m1"}}
 	plan := ha.MakePlan("orders", cluster, ha.Order{
@@ -515,9 +514,9 @@ func ExampleOrder() {
 	// - lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
 }
 
-// TestPauseReattachesDetachedMembers: a pause that ends an election in a quorum
-// reign, automation's own for instance, must not leave the holder without the
-// standbys that had turned away from it. What a person detached stays so.
+// TestPauseReattachesDetachedMembers checks that a pause that aborts an election in a quorum term,
+// such as an automatic pause, gives the holder back the standbys that had detached. Standbys that
+// an operator detached stay detached.
 func TestPauseReattachesDetachedMembers(t *testing.T) {
 	for _, c := range []struct {
 		name  string

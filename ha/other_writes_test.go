@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestOtherWrites: callers can branch on a refusal because of the other cluster's writes,
-// also where a manager of the first release answers, which has words alone for it.
+// TestOtherWrites checks that callers can detect a refusal that is due to the other cluster's
+// writes, even from a first-release manager, which states that only in its text.
 func TestOtherWrites(t *testing.T) {
 	for answers, want := range map[string]bool{
 		`[{"id":"x","code":"refused","why":"no","otherWrites":true}]`:                                       true,

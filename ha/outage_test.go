@@ -15,8 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// refusing is a store that answers every request with an error, as long as
-// there is one.
+// refusing is a store that fails every request with an error while one is set.
 type refusing struct {
 	dcs.Store
 	err *atomic.Pointer[error]
@@ -64,9 +63,8 @@ func (s refusing) Revoke(ctx context.Context, id dcs.LeaseID) error {
 	return s.Store.Revoke(ctx, id)
 }
 
-// TestQuorumPrimarySurvivesEveryStoreError: whatever the store answers for two minutes, in
-// quorum mode the primary stays where it is and acknowledges, and so it does
-// when the store is well again.
+// TestQuorumPrimarySurvivesEveryStoreError checks that a primary in quorum mode keeps acknowledging
+// writes through two minutes of any store error, and after the store recovers.
 func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
 	for name, answer := range map[string]error{
 		"conflict":             dcs.ErrConflict,
@@ -102,7 +100,7 @@ func TestQuorumPrimarySurvivesEveryStoreError(t *testing.T) {
 						l.Errorf("%s: %+v", m, st)
 					}
 				}
-				// A store that speaks of conflicts and leases does answer.
+				// A store that reports conflicts or lease errors is responding.
 				answers := errors.Is(answer, dcs.ErrConflict) || errors.Is(answer, dcs.ErrLeaseNotFound)
 				if st := l.nodes[primary].Status(); !answers && (st.StoreProblem == "" || st.StoreSince.IsZero()) {
 					l.Errorf("nothing is said of the store: %+v", st)

@@ -18,7 +18,7 @@ func pending(name ha.MemberID) func(*ha.Cluster) {
 	return of(name, func(s *ha.MemberStatus) { s.PendingRestart = true })
 }
 
-// bidden gives a member an order.
+// bidden gives a member a request.
 func bidden(name ha.MemberID, q ha.MemberOrder) func(*ha.Cluster) {
 	return member(name, func(m *ha.Member) {
 		q.ID, q.Instance, q.By = "j1", m.Session.Instance, "ann"
@@ -126,7 +126,7 @@ func TestMemberRequestsStepByStep(t *testing.T) {
 		in.View.Obs.Capacity, in.View.Obs.Configured, in.View.Obs.KeepsRoom = ha.Capacity{Connections: 200}, ha.Capacity{Connections: 100}, true
 		of("m1", func(s *ha.MemberStatus) { s.Capacity = in.View.Obs.Configured })(in.View.Cluster)
 	}
-	leaves := records(of("m2", func(s *ha.MemberStatus) { s.Reinit = true })) // on record
+	leaves := records(of("m2", func(s *ha.MemberStatus) { s.Reinit = true })) // as recorded
 	reinit, restart := ha.MemberOrder{Kind: ha.OrderReinit}, ha.MemberOrder{Kind: ha.OrderRestart, Force: true}
 	inPlace := ha.MemberOrder{Kind: ha.OrderRestart, Force: true, Primary: true}
 	sync := records(func(c *ha.Cluster) { c.Settings.Durability.K = 1; rule("m1", 1, "m2", "m3")(c) })
@@ -218,8 +218,8 @@ func TestMemberRequestsStepByStep(t *testing.T) {
 	}
 }
 
-// TestReinit: the whole way, in both modes: the data is gone and comes back,
-// and nothing that was confirmed depends on it meanwhile.
+// TestReinit runs a whole reinit in both modes: the data is deleted and copied, and no confirmed
+// write depends on it meanwhile.
 func TestReinit(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -261,8 +261,8 @@ func TestReinit(t *testing.T) {
 	}
 }
 
-// TestRestartOfMembers: standby and primary, in both modes, without a change of
-// the primary.
+// TestRestartOfMembers restarts a standby and the primary, in both modes, without a change of
+// primary.
 func TestRestartOfMembers(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -303,8 +303,8 @@ func TestRestartOfMembers(t *testing.T) {
 	}
 }
 
-// TestFailoverTakesPrecedenceOverRestart: both orders are given at once; the restart
-// waits, and neither blocks the other.
+// TestFailoverTakesPrecedenceOverRestart submits both requests at once. The restart waits, and
+// neither blocks the other.
 func TestFailoverTakesPrecedenceOverRestart(t *testing.T) {
 	inLab(t, func(l *lab) {
 		p := l.healthy(3)

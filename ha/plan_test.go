@@ -133,7 +133,7 @@ func TestPlans(t *testing.T) {
 	}
 }
 
-// readOnly is a store that no change gets through to.
+// readOnly is a store that rejects all changes.
 type readOnly struct{ dcs.Store }
 
 var errReadOnly = errors.New("read only")
@@ -155,7 +155,7 @@ func stored(t *testing.T, c *ha.Cluster) *memory.Store {
 	return s
 }
 
-// TestPlanningChangesNothing: a dry run needs no right to write.
+// TestPlanningChangesNothing checks that a dry run needs no write permission.
 func TestPlanningChangesNothing(t *testing.T) {
 	admin := ha.NewAdmin(readOnly{stored(t, led(3))}, "c1", "ann")
 	for _, o := range []ha.Order{
@@ -178,7 +178,7 @@ func TestPlanningChangesNothing(t *testing.T) {
 	}
 }
 
-// TestStalePlanIsRefused: a plan is for the state it was made in.
+// TestStalePlanIsRefused checks that a plan applies only to the state for which it was created.
 func TestStalePlanIsRefused(t *testing.T) {
 	keys := ha.KeysOf("c1")
 	status := led(3).Member("m2").Status
@@ -224,7 +224,7 @@ func TestStalePlanIsRefused(t *testing.T) {
 	}
 }
 
-// racing changes the store between the look and the commit of an Apply.
+// racing changes the store between the read and the commit of an Apply.
 type racing struct {
 	dcs.Store
 	between dcs.Txn
@@ -237,8 +237,7 @@ func (r *racing) Commit(ctx context.Context, txn dcs.Txn) (dcs.Revision, error) 
 	return r.Store.Commit(ctx, txn)
 }
 
-// TestPlanLosesARace: what changes after the last look is caught by the
-// transaction itself.
+// TestPlanLosesARace checks that the transaction itself catches changes after the last read.
 func TestPlanLosesARace(t *testing.T) {
 	store := stored(t, led(3))
 	keys := ha.KeysOf("c1")
@@ -254,7 +253,7 @@ func TestPlanLosesARace(t *testing.T) {
 	if s, err := admin.Status(t.Context()); err != nil || s.Pause != nil || s.Primary != "" {
 		t.Errorf("%+v, %v", s, err)
 	}
-	// Who has not seen a plan gets a new one: the grant is gone only once.
+	// A caller that has not seen a plan gets a new one; the grant is deleted only once.
 	if err := admin.Pause(t.Context(), "x"); err != nil {
 		t.Errorf("pause without a plan of its own: %v", err)
 	}
@@ -263,7 +262,7 @@ func TestPlanLosesARace(t *testing.T) {
 	}
 }
 
-// TestPlanSurvivesJSON: a plan that went through JSON is applied by another admin.
+// TestPlanSurvivesJSON checks that another Admin can apply a plan after a JSON round trip.
 func TestPlanSurvivesJSON(t *testing.T) {
 	store := stored(t, led(3))
 	plan, err := ha.NewAdmin(store, "c1", "ann").Plan(t.Context(), ha.Order{Kind: ha.OrderConfig, Settings: &ha.Settings{TTL: 8 * time.Second, MaxLag: ha.MiB}})
@@ -296,7 +295,7 @@ func TestPlanSurvivesJSON(t *testing.T) {
 	}
 }
 
-// TestRefusedPlanIsNotApplied: the error holds the reason and the verdicts.
+// TestRefusedPlanIsNotApplied checks that the error has the reason and the verdicts.
 func TestRefusedPlanIsNotApplied(t *testing.T) {
 	admin := ha.NewAdmin(readOnly{stored(t, led(3, member("m2", dead)))}, "c1", "ann")
 	_, err := admin.Switchover(t.Context(), "m2")
@@ -309,12 +308,12 @@ func TestRefusedPlanIsNotApplied(t *testing.T) {
 	}
 }
 
-// TestRequestWithoutAnAnswer: nobody is there to carry it out.
+// TestRequestWithoutAnAnswer covers a request that no manager executes.
 func TestRequestWithoutAnAnswer(t *testing.T) {
 	store := stored(t, led(3))
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	go func() { // gives up when the order is on record
+	go func() { // cancels once the request is stored
 		for s := range ha.NewAdmin(store, "c1", "bob").Watch(ctx) {
 			if s.Request != nil {
 				cancel()
@@ -331,7 +330,7 @@ func TestRequestWithoutAnAnswer(t *testing.T) {
 	}
 }
 
-// A plan says what an order would do, and what it may cost.
+// A plan says what a request would do, and what it may lose.
 func ExampleMakePlan() {
 	member := func(name ha.MemberID, s ha.MemberStatus) ha.Member {
 		s.Data, s.Timeline = ha.DataPresent, 1

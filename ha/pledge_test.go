@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// failSafe gives a cluster the mode, and its members what it needs.
+// failSafe puts a cluster in fail-safe mode, and configures its members for it.
 func failSafe(c *ha.Cluster) {
 	c.Settings.FailSafe = true
 	list := &ha.FailSafe{For: ha.Duration(5 * time.Second)}
@@ -25,7 +25,7 @@ func failSafe(c *ha.Cluster) {
 	c.Reign.FailSafe, c.Reign.Barrier = list, "x"
 }
 
-// cutOff is a primary whose last renewal was sent so long ago.
+// cutOff returns a primary whose last renewal was sent the given time ago.
 func cutOff(since time.Duration) *ha.Input {
 	in := idlePrimary()
 	failSafe(in.View.Cluster)
@@ -34,7 +34,7 @@ func cutOff(since time.Duration) *ha.Input {
 	return in
 }
 
-// pledged gives a primary the pledges of some members, each asked for so long ago.
+// pledged gives a primary the pledges of some members, each requested the given time ago.
 func pledged(in *ha.Input, ago time.Duration, from ...ha.MemberID) *ha.Input {
 	for _, name := range from {
 		in.Machine.Pledge.Got = append(in.Machine.Pledge.Got, ha.Pledge{
@@ -66,8 +66,8 @@ func inFailSafe(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// TestPrimaryRunsOnPledges: beyond its lease a primary goes on as long as all other
-// members have pledged, and the lease's margin is left.
+// TestPrimaryRunsOnPledges checks that a primary outlives its lease as long as all other members
+// have pledged for at least the lease's margin.
 func TestPrimaryRunsOnPledges(t *testing.T) {
 	for name, c := range map[string]struct {
 		in   *ha.Input
@@ -111,7 +111,8 @@ func TestPrimaryRunsOnPledges(t *testing.T) {
 	}
 }
 
-// TestPrimaryRequestsPledgesInTime: it asks when a renewal is late, and not before.
+// TestPrimaryRequestsPledgesInTime checks that it requests pledges when a renewal is late, and not
+// before.
 func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	asks := func(in *ha.Input) []ha.PledgeRequest {
 		for _, a := range ha.Decide(in).Actions {
@@ -130,7 +131,7 @@ func TestPrimaryRequestsPledgesInTime(t *testing.T) {
 	}
 }
 
-// TestPledgeConditions: what a member answers, and that it is bound.
+// TestPledgeConditions checks a member's responses, and that a pledge binds it.
 func TestPledgeConditions(t *testing.T) {
 	ask := func(change func(*ha.PledgeRequest, *ha.Input)) (*ha.Input, ha.Decision) {
 		in := idleStandby()
@@ -166,8 +167,8 @@ func TestPledgeConditions(t *testing.T) {
 	}
 }
 
-// TestPledgeBinds: nobody elects who has pledged, and no new run of its manager that may
-// have; and nobody who is not on the list.
+// TestPledgeBinds checks that a member does not take the grant if it has pledged, if an earlier run
+// of its manager may have, or if it is not listed.
 func TestPledgeBinds(t *testing.T) {
 	takes := func(change func(*ha.Input)) bool {
 		in := election()
@@ -196,7 +197,8 @@ func TestPledgeBinds(t *testing.T) {
 	}
 }
 
-// TestOlderReleasesCannotReadTheList: they would elect beside a primary that lives on pledges.
+// TestOlderReleasesCannotReadTheList guards against older managers, which would hold an election
+// while a primary runs on pledges.
 func TestOlderReleasesCannotReadTheList(t *testing.T) {
 	in := idlePrimary()
 	failSafe(in.View.Cluster)
@@ -207,7 +209,7 @@ func TestOlderReleasesCannotReadTheList(t *testing.T) {
 			if !strings.HasSuffix(op.Key, "/state/reign") {
 				continue
 			}
-			var old struct { // as the first release had it
+			var old struct { // as in the first release
 				Failure ha.Failure `json:"failure,omitempty"`
 			}
 			if err := json.Unmarshal(op.Value, &old); err == nil || !strings.Contains(err.Error(), "failSafe") {
@@ -223,7 +225,8 @@ func TestOlderReleasesCannotReadTheList(t *testing.T) {
 	t.Error("the primary names no successors")
 }
 
-// TestFailSafeNeedsAllManagers: one of an older release could not read the settings any more.
+// TestFailSafeNeedsAllManagers guards against older managers, which could no longer read the
+// settings.
 func TestFailSafeNeedsAllManagers(t *testing.T) {
 	c := led(3)
 	failSafe(c)

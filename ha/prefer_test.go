@@ -44,8 +44,8 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// TestSpreadKeepsItsSteps: the narrower set is on record before it is in force,
-// and the status tells when the zones are not kept apart.
+// TestSpreadKeepsItsSteps checks that the narrower set is recorded before it takes effect, and that
+// the status shows when the zones are not separated.
 func TestSpreadKeepsItsSteps(t *testing.T) {
 	in := lacking(0)
 	c := in.View.Cluster
@@ -93,7 +93,7 @@ func TestMaxLagTime(t *testing.T) {
 	if e := ha.Elect(records(2, of("m2", late(time.Hour))), set, nil, time.Minute, ha.Request{Kind: ha.RequestFailover, Force: true}, "m2"); e.Chosen != "m2" {
 		t.Errorf("forced:\n%s", wordOf(e))
 	}
-	// What a member tells of itself.
+	// What a member reports about itself.
 	in := election()
 	in.View.Cluster.Settings.MaxLagTime = 5 * time.Second
 	of("m1", at(0x6000))(in.View.Cluster)
@@ -102,13 +102,13 @@ func TestMaxLagTime(t *testing.T) {
 	if d := ha.Decide(in); d.Machine.Publishing.LagTime != 7*time.Second || d.Machine.Publishing.Final != 8 {
 		t.Errorf("tells %+v", d.Machine.Publishing)
 	}
-	of("m1", at(0x5000))(in.View.Cluster) // it has all that the primary told
+	of("m1", at(0x5000))(in.View.Cluster) // it has all WAL that the primary reported
 	in.Machine.Published.LagTime = time.Second
 	if d := ha.Decide(in); d.Machine.Publishing.LagTime != 0 {
 		t.Errorf("tells %+v", d.Machine.Publishing)
 	}
 
-	in.Machine.EvenAt = 0 // it never had all that the primary before had told; then it was primary itself
+	in.Machine.EvenAt = 0 // it never caught up with the previous primary, and then was primary itself
 	in.View.Cluster.Reign.Holder, in.View.Cluster.Reign.Promoted = in.Self.Name, true
 	in.Machine.Published.LagTime = time.Second
 	if d := ha.Decide(in); d.Machine.Publishing.LagTime != 0 || d.Machine.Publishing.Final != 8 {
@@ -177,7 +177,7 @@ func TestFailBackSteps(t *testing.T) {
 	}
 }
 
-// TestFailBack: the preferred member is primary again, once, by itself.
+// TestFailBack checks that the preferred member becomes primary again automatically, and only once.
 func TestFailBack(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.healthy(3, func(c *ha.Config) {
@@ -210,7 +210,8 @@ func TestFailBack(t *testing.T) {
 	})
 }
 
-// TestPreferredGoesFirst among members that are as good, when it is asked for.
+// TestPreferredGoesFirst checks that a preferred member wins among equally good ones, if that is
+// configured.
 func TestPreferredGoesFirst(t *testing.T) {
 	like := of("m3", func(s *ha.MemberStatus) { s.Tags.Preferred = true })
 	for mode, want := range map[ha.FailBackMode]ha.MemberID{ha.FailBackNever: "m2", ha.FailBackNeeded: "m3", ha.FailBackPreferred: "m3"} {
@@ -227,7 +228,7 @@ func TestPreferredGoesFirst(t *testing.T) {
 	}
 }
 
-// TestAtOnce: a primary's server that crashed is not waited for.
+// TestAtOnce checks that a crashed primary is not waited for.
 func TestAtOnce(t *testing.T) {
 	inLab(t, func(l *lab) {
 		p := l.healthy(3, func(c *ha.Config) { c.Settings.RestartLimit = ha.AtOnce })

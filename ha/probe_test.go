@@ -20,7 +20,7 @@ type vets struct {
 	hang map[ha.MemberID]chan struct{}
 }
 
-// give installs a probe that looks every second and is patient for two.
+// give installs a probe with an interval of one second and a timeout of two.
 func (v *vets) give(uses ha.ProbeUse) func(*ha.Config) {
 	v.say, v.hang = map[ha.MemberID]ha.ProbeVerdict{}, map[ha.MemberID]chan struct{}{}
 	return func(c *ha.Config) {
@@ -49,7 +49,8 @@ func (v *vets) set(m ha.MemberID, say ha.ProbeVerdict) {
 	v.say[m] = say
 }
 
-// TestDeadProbeMovesThePrimary, once, and not back before the disk works.
+// TestDeadProbeMovesThePrimary checks that the primary moves once, and does not move back before
+// the disk works.
 func TestDeadProbeMovesThePrimary(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var v vets
@@ -71,7 +72,7 @@ func TestDeadProbeMovesThePrimary(t *testing.T) {
 		}
 		third := l.other(old, now)
 		v.set(third, ha.ProbeDead)
-		v.set(now, ha.ProbeDead) // all: nobody is better
+		v.set(now, ha.ProbeDead) // on all members, so none is better
 		l.pass(2 * time.Minute)
 		if s := l.status(); s.Primary != now || s.Reign.Term != term || !s.Writable {
 			l.Errorf("the primary moved from %s in term %d to %+v", now, term, s)
@@ -82,8 +83,8 @@ func TestDeadProbeMovesThePrimary(t *testing.T) {
 	})
 }
 
-// TestHangingProbeIsDead: a check that does not return is given up, also when
-// the node is closed.
+// TestHangingProbeIsDead checks that a check that does not return is abandoned, also when the node
+// is closed.
 func TestHangingProbeIsDead(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var v vets
@@ -104,8 +105,8 @@ func TestHangingProbeIsDead(t *testing.T) {
 	})
 }
 
-// TestProbeVetoes: the best candidate stands back, and a forced failover goes
-// past the veto.
+// TestProbeVetoes checks that the best candidate is passed over, and that a forced failover
+// overrides the veto.
 func TestProbeVetoes(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var v vets
@@ -135,7 +136,7 @@ func TestProbeVetoes(t *testing.T) {
 	})
 }
 
-// TestProbeObjects: a member's probe keeps the others from being promoted.
+// TestProbeObjects checks that a member's probe can keep other members from being promoted.
 func TestProbeObjects(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var v vets

@@ -26,8 +26,8 @@ func TestProfilesValidate(t *testing.T) {
 	}
 }
 
-// TestQuorumBound: how soon a crashed node is replaced does not depend on the
-// TTL in quorum mode, and does in lease mode.
+// TestQuorumBound checks that the time to replace a crashed node depends on the TTL in lease mode,
+// but not in quorum mode.
 func TestQuorumBound(t *testing.T) {
 	crash := func(ttl time.Duration, quorum bool) time.Duration {
 		s := ha.Fast()
@@ -44,7 +44,7 @@ func TestQuorumBound(t *testing.T) {
 	}
 }
 
-// How long it may take until a crashed node is known to be, by profile and mode.
+// The longest time to detect a crashed node, by profile and mode.
 func ExampleBalanced() {
 	for _, p := range []struct {
 		name string

@@ -13,9 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// acknowledgedSeen asks by brute force whether every write that standbys can
-// have confirmed under the rules is on a member that was seen: it goes through
-// all sets of members that may have acknowledged.
+// acknowledgedSeen checks by brute force whether a reporting member has every write that standbys
+// may have confirmed under the rules. It enumerates all sets of members that may have acknowledged.
 func acknowledgedSeen(rules []ha.SyncRule, members []ha.Member, seen func(*ha.Member) bool) bool {
 	bit := map[ha.MemberID]uint{}
 	var saw uint
@@ -27,7 +26,7 @@ func acknowledgedSeen(rules []ha.SyncRule, members []ha.Member, seen func(*ha.Me
 	}
 	for _, r := range rules {
 		if r.K == 0 {
-			continue // no standby has confirmed anything, and none is asked for
+			continue // no standby has confirmed anything, and none is required to
 		}
 		for acks := range uint(1) << len(r.Members) {
 			if bits.OnesCount(acks) < r.K {
@@ -77,7 +76,7 @@ func TestRulesHold(t *testing.T) {
 	}
 }
 
-// TestEachRuleCounts: with several rules each must hold.
+// TestEachRuleCounts checks that all of several rules must hold.
 func TestEachRuleCounts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 20_000 {
@@ -94,8 +93,8 @@ func TestEachRuleCounts(t *testing.T) {
 	}
 }
 
-// TestMembersThatAreGone: a rule names members that have no record any more;
-// they were not seen.
+// TestMembersThatAreGone checks that members that a rule names but that have no record count as not
+// reporting.
 func TestMembersThatAreGone(t *testing.T) {
 	c := records(2)
 	seen := func(*ha.Member) bool { return true }
@@ -150,7 +149,7 @@ func TestWantedSync(t *testing.T) {
 	}
 }
 
-// TestSyncIsAgrees: the quick question and the long answer are the same.
+// TestSyncIsAgrees checks that the quick check agrees with the full computation.
 func TestSyncIsAgrees(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 9))
 	for range 20_000 {

@@ -11,13 +11,13 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestServerThatExitsDuringPromotion: what becomes of a member whose server has ended while it
-// was being promoted, and may have come back with less WAL than it had.
+// TestServerThatExitsDuringPromotion covers a member whose server exited during its promotion, and
+// may have restarted with less WAL than it had.
 func TestServerThatExitsDuringPromotion(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(in *ha.Input)
 		promote bool
-		failed  string // begin of the reason
+		failed  string // prefix of the reason
 	}{
 		"it has all that it had": {func(*ha.Input) {}, true, ""},
 		"it has less": {func(in *ha.Input) {

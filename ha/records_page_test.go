@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs"
 )
 
-// TestRecordsPage: docs/architecture.md names each record of a cluster, and no other.
+// TestRecordsPage checks that docs/architecture.md names exactly the records of a cluster.
 func TestRecordsPage(t *testing.T) {
 	page, err := os.ReadFile("../docs/architecture.md")
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestPrimaryContextHasEndedOnAStandby: when the call returns, not a moment later.
+// TestPrimaryContextHasEndedOnAStandby checks that the context is already cancelled when the call
+// returns.
 func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	n := &Node{}
 	n.reign.init()
@@ -33,15 +34,15 @@ func TestPrimaryContextHasEndedOnAStandby(t *testing.T) {
 	}
 }
 
-// TestLastPrimary: failed promotions make nobody the last primary, and records of a manager
-// of the first release, which name the holder of the term before only, are read as there.
+// TestLastPrimary checks that a failed promotion makes no member the last primary, and that
+// first-release records, which name only the previous holder, are read as before.
 func TestLastPrimary(t *testing.T) {
 	for _, test := range []struct {
 		record string
 		last   MemberID
 	}{
 		{`{}`, ""},
-		{`{"term":2,"holder":"m2","former":"m1"}`, ""}, // nobody was ever promoted
+		{`{"term":2,"holder":"m2","former":"m1"}`, ""}, // no member was ever promoted
 		{`{"term":3,"holder":"m2","former":"m1","timeline":2,"promoted":true}`, "m2"},
 		{`{"term":3,"holder":"m2","former":"m1","timeline":2}`, "m1"},
 		{`{"term":3,"holder":"m2","former":"m1","timeline":2,"main":true}`, "m2"},

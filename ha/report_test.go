@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestLastStatusOfAnExitedNodeIsNotCurrent: neither a former primary nor a standby is listed
-// as what it was, whether its node ended in order or not.
+// TestLastStatusOfAnExitedNodeIsNotCurrent checks that neither a former primary nor a standby is
+// listed in its old role, whether or not its node exited cleanly.
 func TestLastStatusOfAnExitedNodeIsNotCurrent(t *testing.T) {
 	for _, end := range []func(*lab, ha.MemberID){
 		func(l *lab, m ha.MemberID) {
@@ -52,8 +52,8 @@ func TestLastStatusOfAnExitedNodeIsNotCurrent(t *testing.T) {
 	}
 }
 
-// TestDurationsAreTextAndStayNumbers: programs that read the numbers of older releases
-// go on, and there is a text for each.
+// TestDurationsAreTextAndStayNumbers checks that programs can still read the numbers of older
+// releases, and that each also has a text.
 func TestDurationsAreTextAndStayNumbers(t *testing.T) {
 	s := ha.StatusOf("c1", &ha.Cluster{Settings: ha.Settings{TTL: 4 * time.Second}})
 	text, err := json.Marshal(s)
@@ -106,7 +106,8 @@ func TestDurationsAreTextAndStayNumbers(t *testing.T) {
 	}
 }
 
-// TestGuardsAreListed: which members have one, and which is armed.
+// TestGuardsAreListed checks that the status shows which members have a watchdog, and which is
+// armed.
 func TestGuardsAreListed(t *testing.T) {
 	inLab(t, func(l *lab) {
 		primary := l.healthy(3, func(c *ha.Config) {

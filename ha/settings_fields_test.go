@@ -28,8 +28,8 @@ func settingPaths(t reflect.Type, name string) map[string][]int {
 	return all
 }
 
-// TestSettingFields goes through the fields of Settings as Go knows them: each has
-// its line in the table, is written and read, and told when it changes.
+// TestSettingFields checks that every field of Settings has an entry in the table, is written and
+// read, and is reported when it changes.
 func TestSettingFields(t *testing.T) {
 	typ := reflect.TypeFor[Settings]()
 	var names []string
@@ -73,7 +73,7 @@ func TestSettingFields(t *testing.T) {
 		}
 		p := Plan{Order: Order{Kind: OrderConfig, Settings: &set}}
 		if set.Validate() != nil {
-			continue // needs others beside it
+			continue // needs other settings too
 		}
 		if p.planConfig(&Cluster{}); len(p.Steps) == 0 || p.Refused != "" {
 			t.Errorf("%s: the plan has no step: %+v", name, p)
@@ -84,8 +84,7 @@ func TestSettingFields(t *testing.T) {
 	}
 }
 
-// TestDurationsAreChecked: no duration may be negative or beyond all limits,
-// wherever it stands.
+// TestDurationsAreChecked checks that no duration setting may be negative or above the maximum.
 func TestDurationsAreChecked(t *testing.T) {
 	for name, path := range settingPaths(reflect.TypeFor[Settings](), "") {
 		set := Settings{Durability: Durability{K: 1}, FailBack: FailBack{Mode: FailBackPreferred}}

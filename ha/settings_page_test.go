@@ -23,9 +23,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSettingsPage keeps the tables of docs/settings.md as the code has them: names
-// and defaults from the type, ranges and rules from what Validate accepts, and the
-// rest from the comments of the fields.
+// TestSettingsPage keeps the tables of docs/settings.md in step with the code. Names and defaults
+// come from the type, ranges and rules from what Validate accepts, and the rest from the fields'
+// comments.
 func TestSettingsPage(t *testing.T) {
 	const page = "../docs/settings.md"
 	comments := fieldComments(t)
@@ -74,7 +74,7 @@ func yamlKeys(fields []settingLeaf) func(string) string {
 	}
 }
 
-// atWorst is how long writes can stand still before a promotion begins.
+// atWorst returns how long writes can be blocked before a promotion begins.
 func atWorst(b ha.Phases) string {
 	return short((b.Detect + b.Decide).Round(100*time.Millisecond), false)
 }
@@ -101,7 +101,7 @@ func settingLeaves(typ reflect.Type, prefix string, index []int) []settingLeaf {
 	return all
 }
 
-// around are settings in which each value of the field can be right.
+// around returns settings in which each value of the field can be valid.
 func (l settingLeaf) around() ha.Settings {
 	switch {
 	case strings.HasPrefix(l.name, "Durability."):
@@ -125,8 +125,7 @@ func (l settingLeaf) accepts(n int64) bool {
 
 var ofDuration = reflect.TypeFor[time.Duration]() // read-only
 
-// defaultText is the value that a field has when it is left out, with the part of TTL
-// that it is.
+// defaultText returns a field's default value, and the fraction of TTL that it is.
 func (l settingLeaf) defaultText() string {
 	set := ha.Settings{}.WithDefaults()
 	v := l.of(&set)
@@ -197,7 +196,7 @@ func (l settingLeaf) allowed() string {
 	return "any size"
 }
 
-// short writes a duration as people do, rounded down, or up, to whole milliseconds.
+// short formats a duration for people, rounded down or up to whole milliseconds.
 func short(d time.Duration, up bool) string {
 	if up {
 		d += time.Millisecond - 1
@@ -215,8 +214,7 @@ func short(d time.Duration, up bool) string {
 	return "0"
 }
 
-// settingRules are what Validate says about settings that do not go together, without
-// the values that they had.
+// settingRules returns Validate's messages about incompatible settings, without the values.
 func settingRules(fields []settingLeaf) []string {
 	var names []string
 	for _, f := range fields {
@@ -266,7 +264,7 @@ func settingRules(fields []settingLeaf) []string {
 	return rules
 }
 
-// profileTable says for the defaults and each profile how long writes can stand still.
+// profileTable shows how long writes can be blocked with the defaults and with each profile.
 func profileTable() string {
 	var out strings.Builder
 	out.WriteString("| profile | `TTL` | `SuspectAfter` | switchover | server crashed | machine lost, lease mode | machine lost, quorum mode |\n|---|---|---|---|---|---|---|\n")

@@ -65,8 +65,8 @@ func TestSettingsRules(t *testing.T) {
 		{ha.Settings{Durability: ha.Durability{K: -1}, TTL: -1, Margin: -1}, []string{"Durability.K -1: negative", "TTL -1ns: negative", "Margin -1ns: negative"}},
 		{ha.Settings{TTL: time.Second, Margin: 10 * time.Millisecond, Heartbeat: time.Millisecond, ElectionWait: 2 * time.Second, PromoteLimit: 1},
 			[]string{"Margin 10ms: below 2%", "Heartbeat 1ms: below", "ElectionWait 2s: above", "PromoteLimit 1ns: below"}},
-		// The first problem hides no other, and nothing is said of what stands on a
-		// value that is wrong itself.
+		// The first problem hides no other, and nothing is reported that depends on an invalid
+		// value.
 		{ha.Settings{Durability: ha.Durability{Quorum: true}, Margin: 6 * time.Second},
 			[]string{"Durability.Quorum: needs", "Heartbeat 1.666666666s + 2 x StoreLimit 1s: above TTL 5s - Margin 6s"}},
 		{ha.Settings{TTL: -1, Heartbeat: time.Millisecond, StopLimit: 2 * time.Second, ElectionWait: 6 * time.Second, FailoverWindow: 1},
@@ -186,7 +186,7 @@ func TestBound(t *testing.T) {
 	}
 }
 
-// randomSettings are valid ones, over the whole range.
+// randomSettings returns valid settings from the whole range.
 func randomSettings(r *rand.Rand) ha.Settings {
 	for {
 		ms := func(n int64) time.Duration { return time.Duration(1+r.Int64N(n)) * time.Millisecond }
@@ -202,8 +202,8 @@ func randomSettings(r *rand.Rand) ha.Settings {
 	}
 }
 
-// TestBoundCoversItsParts: whatever the settings, no part is left out, and a
-// longer limit never makes a bound shorter.
+// TestBoundCoversItsParts checks that no part is omitted for any settings, and that a longer
+// timeout never shortens a bound.
 func TestBoundCoversItsParts(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 5_000 {

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inShadow makes a random input one of a node that looks on, or is ordered to
-// take over.
+// inShadow turns a random input into one of a shadow node, or of one that is requested to take
+// over.
 func inShadow(r *rand.Rand, in *ha.Input) {
 	some := func(n int) bool { return r.IntN(n) == 0 }
 	in.Self.Shadow = !some(8)
@@ -61,7 +61,7 @@ func inShadow(r *rand.Rand, in *ha.Input) {
 	}
 }
 
-// shadowing: a node that looks on has something to tell besides its status.
+// shadowing returns an input in which a shadow node has something to publish besides its status.
 func shadowing() *ha.Input {
 	c := led(3)
 	c.Grant, c.GrantRev, c.Reign, c.ReignRev, c.Identity, c.IdentityRev = ha.Grant{}, 0, ha.Reign{}, 0, ha.Identity{}, 0

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// A cluster that somebody else has set up is looked at, and then taken over
-// while its primary runs.
+// A cluster that another tool has set up is observed, and then taken over while its primary is
+// running.
 func ExampleAdmin_TakeOver() {
 	ctx := context.Background()
 	store, servers := memory.New(), hatest.NewServers()
@@ -39,7 +39,7 @@ func ExampleAdmin_TakeOver() {
 
 	admin := ha.NewAdmin(store, "orders", "example")
 	watch, cancel := context.WithCancel(ctx)
-	for s := range admin.Watch(watch) { // until both nodes have looked
+	for s := range admin.Watch(watch) { // until both nodes have observed their servers
 		if plan, err := admin.Plan(ctx, ha.TakeOverSpec{Manager: "cm"}.Order()); err == nil && plan.Refused == "" && len(s.Members) == 2 {
 			for _, step := range plan.Steps {
 				fmt.Println(step)

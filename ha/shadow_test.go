@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// touches are the calls of engines that do more than look.
+// touches records the engine calls other than observations.
 type touches struct {
 	mu    sync.Mutex
 	calls []string
@@ -30,8 +30,8 @@ func (t *touches) list() []string {
 	return slices.Clone(t.calls)
 }
 
-// shadowed sets three servers up as another manager would, m1 as primary, and
-// starts nodes that look on.
+// shadowed sets three servers up as another HA tool would, with m1 as primary, and starts shadow
+// nodes.
 func (l *lab) shadowed(changes ...func(*ha.Config)) *touches {
 	l.Helper()
 	m1 := l.servers.Server("m1")
@@ -61,7 +61,7 @@ func (l *lab) shadowed(changes ...func(*ha.Config)) *touches {
 	return t
 }
 
-// followedBy is what another manager does after a change of primary.
+// followedBy does what another HA tool does after a change of primary.
 func (l *lab) followedBy(primary ha.MemberID, others ...ha.MemberID) {
 	l.Helper()
 	up := l.servers.Server(primary).Upstream()
@@ -90,9 +90,8 @@ func (l *lab) entry(want string) {
 	})
 }
 
-// TestShadowTouchesNothing: another manager switches over and, late, fails
-// over; the nodes record both, and neither a server nor a record of the
-// cluster is touched.
+// TestShadowTouchesNothing has another tool switch over and, late, fail over. The nodes record
+// both, and touch neither a server nor the cluster's records.
 func TestShadowTouchesNothing(t *testing.T) {
 	inLab(t, func(l *lab) {
 		var mu sync.Mutex
@@ -112,7 +111,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 		l.entry("m2 became primary after m1: gausskit would have done nothing")
 
 		m2.Kill()
-		l.entry("would start the server of m2") // in place, while that may take
+		l.entry("would start the server of m2") // in place, for as long as that may take
 		l.entry("would promote")
 		if s := l.nodes["m1"].Status(); s.State != ha.StateShadow || s.Primary != "m2" {
 			l.Errorf("%+v", s)
@@ -169,7 +168,7 @@ func TestShadowTouchesNothing(t *testing.T) {
 	})
 }
 
-// TestShadowEndsWithoutATrace: closing a node leaves its server as it is.
+// TestShadowEndsWithoutATrace checks that closing a node leaves its server unchanged.
 func TestShadowEndsWithoutATrace(t *testing.T) {
 	inLab(t, func(l *lab) {
 		touched := l.shadowed()
@@ -189,7 +188,8 @@ func TestShadowEndsWithoutATrace(t *testing.T) {
 	})
 }
 
-// TestShadowSurvivesTheStore: without the store a shadow does not stop a server.
+// TestShadowSurvivesTheStore checks that a shadow node does not stop a server when the store is
+// unreachable.
 func TestShadowSurvivesTheStore(t *testing.T) {
 	inLab(t, func(l *lab) {
 		touched := l.shadowed()
@@ -207,8 +207,8 @@ func TestShadowSurvivesTheStore(t *testing.T) {
 	})
 }
 
-// TestTakeOver: one order, and the cluster is managed; the primary's server
-// has not noticed, and fails over when it is killed.
+// TestTakeOver checks that one request makes the cluster managed without disturbing the primary's
+// server, and that it fails over when that server is killed.
 func TestTakeOver(t *testing.T) {
 	for name, d := range map[string]ha.Durability{"asynchronous": {}, "lease": {K: 1}, "quorum": {K: 1, Quorum: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -255,8 +255,8 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
-// TestTakeOverNamesTheEndOfSynchronousReplication: the zero Settings are asynchronous, whatever
-// the other manager has set up.
+// TestTakeOverNamesTheEndOfSynchronousReplication covers the zero Settings, which are asynchronous
+// whatever the other tool has configured.
 func TestTakeOverNamesTheEndOfSynchronousReplication(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
@@ -281,7 +281,7 @@ func TestTakeOverNamesTheEndOfSynchronousReplication(t *testing.T) {
 	})
 }
 
-// TestTakeOverIsRefused: all that is in the way is typed, and nothing changes.
+// TestTakeOverIsRefused checks that every obstacle has a type, and that nothing changes.
 func TestTakeOverIsRefused(t *testing.T) {
 	bad := ha.Settings{TTL: time.Millisecond}
 	for name, c := range map[string]struct {
@@ -331,7 +331,7 @@ func TestTakeOverIsRefused(t *testing.T) {
 	}
 }
 
-// TestTakeOverWithoutAMember: a member that is named may be missing.
+// TestTakeOverWithoutAMember checks that a named member may be missing.
 func TestTakeOverWithoutAMember(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
@@ -348,8 +348,8 @@ func TestTakeOverWithoutAMember(t *testing.T) {
 	})
 }
 
-// TestTakeOverIsWithdrawn: when the primary's node does not answer, nothing
-// has changed, also not later.
+// TestTakeOverIsWithdrawn checks that nothing changes, then or later, if the primary's node does
+// not respond.
 func TestTakeOverIsWithdrawn(t *testing.T) {
 	inLab(t, func(l *lab) {
 		touched := l.shadowed()
@@ -368,8 +368,8 @@ func TestTakeOverIsWithdrawn(t *testing.T) {
 	})
 }
 
-// TestShadowRefusesRequests: orders that only acting nodes can carry out are
-// refused at once, and settings can be prepared.
+// TestShadowRefusesRequests checks that requests that need active nodes are refused immediately,
+// and that settings can be prepared.
 func TestShadowRefusesRequests(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.shadowed()
@@ -389,8 +389,7 @@ func TestShadowRefusesRequests(t *testing.T) {
 	})
 }
 
-// TestShadowStore: the store of a shadow node lets nothing through but its own
-// records.
+// TestShadowStore checks that a shadow node's store allows only writes to its own records.
 func TestShadowStore(t *testing.T) {
 	s := ha.ShadowStore(memory.New(), "c1", "m1")
 	for key, allowed := range map[string]bool{

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// inStandbyCluster makes an input one of a cluster that follows another, or is
-// about to begin or end that.
+// inStandbyCluster turns an input into one of a cluster that follows another, or is about to start
+// or stop doing so.
 func inStandbyCluster(r *rand.Rand, in *ha.Input) {
 	c := in.View.Cluster
 	if c == nil || in.Self.Shadow || in.Machine.State == ha.StateShadow || c.TakeOverRev != 0 || c.Settings.Arbitration != ha.ArbitrationGrant {
@@ -37,7 +37,7 @@ func inStandbyCluster(r *rand.Rand, in *ha.Input) {
 			c.PartnerRev, c.Partner = 66, ha.Partner{Source: src}
 			m.Source.Best.Timeline, m.Source.LookedAt = uint32(r.IntN(40)), in.Now
 		}
-		return // a cluster of its own
+		return // not a standby cluster
 	}
 	c.FollowingRev, c.Following = 65, ha.Following{Source: src, End: ha.LSN(r.IntN(3) * 0x3000)}
 	c.Reign.Main, c.Reign.Promoted, c.Reign.Quorum = true, false, false
@@ -50,7 +50,7 @@ func inStandbyCluster(r *rand.Rand, in *ha.Input) {
 			c.GrantRev, c.Grant = 31, ha.Grant{Holder: in.Self.Name, Term: c.Reign.Term, Instance: in.Self.Instance}
 			m.GrantRev, m.Term = 31, c.Grant.Term
 		}
-		if some(4) { // the order to promote the cluster has just been carried out
+		if some(4) { // the request to promote the cluster has just been executed
 			c.FollowingRev, c.Following = 0, ha.Following{}
 		}
 	}

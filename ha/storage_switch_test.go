@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestSharedStorageFollowsForNewManagersOnly: a manager of the first release would start its
-// server as one of a primary cluster. It cannot read that the cluster follows another.
+// TestSharedStorageFollowsForNewManagersOnly guards against a first-release manager, which cannot
+// read that the cluster follows another and would start its server for a primary cluster.
 func TestSharedStorageFollowsForNewManagersOnly(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{Seed: 3, Members: 2, Storage: true, Source: true, Settings: ha.Settings{Arbitration: ha.ArbitrationStorage}})
 	c.Settle(5 * 60e9)
@@ -42,8 +42,8 @@ func TestSharedStorageFollowsForNewManagersOnly(t *testing.T) {
 	}
 }
 
-// TestSharedStorageFollowsWithAllMembers: a member whose manager cannot run servers of a
-// standby cluster, or does not live, keeps the cluster from following another.
+// TestSharedStorageFollowsWithAllMembers checks that a cluster cannot follow another if a member's
+// manager is not running, or cannot run a standby cluster's server.
 func TestSharedStorageFollowsWithAllMembers(t *testing.T) {
 	order := ha.Order{Kind: ha.OrderFollowCluster, Source: &ha.Source{Cluster: "far", Addresses: []string{"far:1"}}}
 	member := func(name ha.MemberID, session, follows bool) ha.Member {

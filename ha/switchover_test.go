@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestConflictCostsNoTime: an election whose transaction came after another
-// member's word is held again at once, but not without end.
+// TestConflictCostsNoTime checks that an election whose transaction conflicts with another member's
+// status is repeated immediately, but not endlessly.
 func TestConflictCostsNoTime(t *testing.T) {
 	in := election()
 	pause := in.View.Cluster.Settings.WithDefaults().StoreLimit / 10
@@ -28,7 +28,7 @@ func TestConflictCostsNoTime(t *testing.T) {
 				o.Result, o.Fault = ha.ResultFailed, ha.FaultConflict
 			case ha.ActLoad:
 			default:
-				continue // under way for as long as this takes
+				continue // in progress throughout
 			}
 			in.Outcomes = append(in.Outcomes, o)
 		}
@@ -41,8 +41,8 @@ func TestConflictCostsNoTime(t *testing.T) {
 	}
 }
 
-// TestFormerPrimaryNeedsNoRejoin: one that was stopped in order before the new
-// timeline began is started as a standby, and only such a one.
+// TestFormerPrimaryNeedsNoRejoin checks that a former primary is started as a standby only if it
+// shut down cleanly before the new timeline began.
 func TestFormerPrimaryNeedsNoRejoin(t *testing.T) {
 	for _, x := range []struct {
 		name   string

@@ -80,7 +80,7 @@ func TestNoDeadEnd(t *testing.T) {
 		can := reach(s)
 		goals := []ha.State{ha.StatePrimary, ha.StateStandby, ha.StateStopped}
 		if s == ha.StateStopped || s == ha.StateStopping {
-			goals = goals[2:] // a node that was asked to end does not begin again
+			goals = goals[2:] // a node that was asked to exit does not start again
 		}
 		for _, goal := range goals {
 			if !can[goal] {
@@ -93,8 +93,8 @@ func TestNoDeadEnd(t *testing.T) {
 	}
 }
 
-// TestWayToPrimary checks what the safety argument stands on: a node becomes
-// primary through promoting only, and leaves both through demoting only.
+// TestWayToPrimary checks what the safety argument relies on: a node becomes primary only through
+// promoting, and leaves both states only through demoting.
 func TestWayToPrimary(t *testing.T) {
 	for _, s := range ha.States() {
 		for _, tr := range ha.Triggers() {
@@ -175,7 +175,7 @@ func TestDrawings(t *testing.T) {
 	goldenBlock(t, "../docs/architecture.md", "mermaid", "```mermaid\n"+ha.Mermaid()+"```\n")
 }
 
-// The table says why each step is taken, or is not.
+// The table gives the reason for each transition, or for its absence.
 func ExampleTransition() {
 	row := ha.Transition(ha.StatePrimary, ha.TriggerDeadline)
 	fmt.Println(row.Kind, "to", row.To, "because", row.Why)

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// word is what all small enumerations of the package can do.
+// word is the interface of the package's small enumerations.
 type word interface {
 	~uint8
 	fmt.Stringer
@@ -29,9 +29,8 @@ type wordPtr[T any] interface {
 	encoding.TextUnmarshaler
 }
 
-// roundTrip checks every value of an enumeration: it has a name of its own,
-// and is read back from it; a value outside has no text; a text outside no
-// value. first is the first value that has a name.
+// roundTrip checks that every value of an enumeration has a unique name and is parsed from it, and
+// that invalid values and texts are rejected. first is the first value that has a name.
 func roundTrip[T word, P wordPtr[T]](t *testing.T, first T, want ...string) {
 	name := reflect.TypeFor[T]().Name()
 	t.Run(name, func(t *testing.T) {
@@ -220,7 +219,7 @@ func FuzzNames(f *testing.F) {
 	})
 }
 
-// The words are names in JSON, and are read back from them.
+// Enumerations appear in JSON by name, and are parsed from it.
 func ExampleState() {
 	text, _ := json.Marshal(map[string]any{"state": ha.StateElecting, "role": ha.RoleCascade})
 	fmt.Println(string(text))

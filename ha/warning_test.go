@@ -41,8 +41,8 @@ func alarmCodes(s ha.ClusterStatus) []ha.AlarmCode {
 	return codes
 }
 
-// TestWarningsReachAlarmsAndLog: a warning keeps its start time when its text changes, is
-// logged once when raised and once when cleared, and does not prevent a promotion.
+// TestWarningsReachAlarmsAndLog checks that a warning keeps its start time when its text changes,
+// is logged once when raised and once when cleared, and does not prevent a promotion.
 func TestWarningsReachAlarmsAndLog(t *testing.T) {
 	inLab(t, func(l *lab) {
 		core, logs := observer.New(zap.InfoLevel)
@@ -106,7 +106,7 @@ func TestWarningsKeepTheMostSevere(t *testing.T) {
 	}
 }
 
-// FuzzWarnings: any code and text give one short line that survives the store unchanged.
+// FuzzWarnings checks that any code and text give one short line that survives the store unchanged.
 func FuzzWarnings(f *testing.F) {
 	f.Add("archive-failing", "line\n\tone\x1b[31m", int64(1))
 	f.Add("a\tb\n", strings.Repeat("ü ", 900), int64(0))

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// dog is a watchdog whose bite kills the server and its node.
+// dog is a watchdog that kills the server and its node when it fires.
 type dog struct {
 	mu       sync.Mutex
 	timer    *time.Timer
@@ -22,8 +22,8 @@ type dog struct {
 	bite     func()
 	bitten   int
 	calls    []string
-	fails    string // this call does
-	slow     bool   // Arm does not look at the clock
+	fails    string // the call that fails
+	slow     bool   // Arm ignores the clock
 	writable func() bool
 	wrong    []string
 }
@@ -59,7 +59,7 @@ func (d *dog) Arm(ctx context.Context, within time.Duration) (time.Duration, err
 		return 0, err
 	}
 	if d.timer != nil {
-		d.timer.Stop() // it is set anew
+		d.timer.Stop() // it is set again
 	}
 	d.span = within.Truncate(time.Second)
 	d.timer = time.AfterFunc(d.span, func() {
@@ -120,7 +120,8 @@ func kennel(l *lab, mode ha.WatchdogMode) (map[ha.MemberID]*dog, func(*ha.Config
 	return dogs, func(c *ha.Config) { dogs[c.Name] = l.dog(c, mode) }
 }
 
-// TestWatchdogOrder: armed before the promotion, fed, disarmed after the stop.
+// TestWatchdogOrder checks that the watchdog is armed before the promotion, fed, and disarmed after
+// the stop.
 func TestWatchdogOrder(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogRequired)
@@ -159,8 +160,8 @@ func TestWatchdogOrder(t *testing.T) {
 	})
 }
 
-// TestWatchdogOfAnUnjudgedServerStays: a node that has only looked does not know for whom the
-// device was armed, whether it is closed or leaves.
+// TestWatchdogOfAnUnjudgedServerStays checks that a node that has only observed leaves the device
+// armed, whether it is closed or leaves, because it does not know why it was armed.
 func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
 	for name, end := range map[string]func(*ha.Node, context.Context) error{"close": (*ha.Node).Close, "leave": (*ha.Node).Leave} {
 		t.Run(name, func(t *testing.T) {
@@ -178,8 +179,8 @@ func TestWatchdogOfAnUnjudgedServerStays(t *testing.T) {
 	}
 }
 
-// TestWatchdogWithoutStore: the node stops its server before the device fires,
-// and disarms it.
+// TestWatchdogWithoutStore checks that the node stops its server before the device fires, and
+// disarms it.
 func TestWatchdogWithoutStore(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogAutomatic)
@@ -194,7 +195,7 @@ func TestWatchdogWithoutStore(t *testing.T) {
 	})
 }
 
-// TestWatchdogWhenTheStopHangs: the device is the last that can stop a server.
+// TestWatchdogWhenTheStopHangs checks that the device stops a server that nothing else can.
 func TestWatchdogWhenTheStopHangs(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogAutomatic)
@@ -215,7 +216,8 @@ func TestWatchdogWhenTheStopHangs(t *testing.T) {
 	})
 }
 
-// TestWatchdogCannotBeArmed: required means no promotion, automatic does not.
+// TestWatchdogCannotBeArmed checks that this prevents a promotion in required mode, but not in
+// automatic mode.
 func TestWatchdogCannotBeArmed(t *testing.T) {
 	for _, mode := range []ha.WatchdogMode{ha.WatchdogAutomatic, ha.WatchdogRequired} {
 		t.Run(mode.String(), func(t *testing.T) {
@@ -240,8 +242,8 @@ func TestWatchdogCannotBeArmed(t *testing.T) {
 	}
 }
 
-// TestWatchdogArmedTooLate: a device that was armed after the time for it would
-// fire after the lease. It is disarmed, and does not count (W1).
+// TestWatchdogArmedTooLate covers a device that was armed so late that it would fire after the
+// lease. It is disarmed, and does not count (W1).
 func TestWatchdogArmedTooLate(t *testing.T) {
 	inLab(t, func(l *lab) {
 		dogs, give := kennel(l, ha.WatchdogRequired)

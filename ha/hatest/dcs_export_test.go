@@ -3,5 +3,5 @@
 
 package hatest
 
-// TestDCSLaw is TestDCS for one law, with a limit for each wait.
+// TestDCSLaw runs one case of TestDCS, with a timeout for each wait.
 var TestDCSLaw = testDCS

@@ -87,7 +87,7 @@ func relay(s *faultyStore, f func(out chan<- dcs.Update, u dcs.Update)) func(con
 	}
 }
 
-// fault is a planted bug and the law that must find it.
+// fault is a planted bug and the case that must find it.
 type fault struct {
 	name  string
 	law   string
@@ -292,8 +292,8 @@ func watchFaults() []fault {
 // inFaultyRun is set for the child process in which tests are to fail.
 const inFaultyRun = "GAUSSKIT_FAULTY_STORES"
 
-// TestFaultyStores runs one law on each planted bug. It fails by design and
-// runs only in the child process that the next test starts.
+// TestFaultyStores runs one case on each planted bug. It fails by design, and runs only in the
+// child process that the next test starts.
 func TestFaultyStores(t *testing.T) {
 	if os.Getenv(inFaultyRun) == "" {
 		return

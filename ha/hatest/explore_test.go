@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestExplore tries every single deviation at the first events of each
-// beginning. More, and pairs: make explore.
+// TestExplore tries every single deviation at the first events of each scenario. "make explore"
+// tries more, and pairs.
 func TestExplore(t *testing.T) {
 	window := 10
 	switch {
@@ -34,7 +34,7 @@ func TestExplore(t *testing.T) {
 	t.Logf("%d runs, %d states", runs, states)
 }
 
-// TestExploreReportsTheViolation: a command that makes no sense breaks a rule.
+// TestExploreReportsTheViolation uses an invalid command to violate a rule.
 func TestExploreReportsTheViolation(t *testing.T) {
 	x := hatest.Exploration{Mode: "quorum", Begin: []string{"crash primary"}, Window: 2, Faults: []string{"explode"}}
 	found := x.Run(1)

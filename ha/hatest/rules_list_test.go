@@ -21,9 +21,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// checkedBy says for each rule which functions find it broken. A rule that means
-// something else than its line in the register is another one, and gets a code of
-// its own: whoever adds a function here has read that line.
+// checkedBy lists, for each rule, the functions that report its violation. Before you add a
+// function, read the rule's text: a check that means something else needs its own code.
 var checkedBy = map[string]string{
 	"R1":                "checkWithoutLease rightful two",
 	"E1":                "checkWithoutLease livesOnPledges",
@@ -120,7 +119,7 @@ var checkedBy = map[string]string{
 	"model":             "promote",
 }
 
-// toldRules finds the functions of this package that say that a rule is broken.
+// toldRules finds the functions of this package that report a violation.
 func toldRules(t *testing.T) map[string][]string {
 	t.Helper()
 	known := map[string]bool{}
@@ -147,7 +146,7 @@ func toldRules(t *testing.T) map[string][]string {
 			if !ok {
 				continue
 			}
-			fails := map[ast.Expr]bool{} // what is told as a broken rule for certain
+			fails := map[ast.Expr]bool{} // expressions that certainly report a violation
 			ast.Inspect(fn, func(n ast.Node) bool {
 				if call, ok := n.(*ast.CallExpr); ok {
 					if to, ok := call.Fun.(*ast.SelectorExpr); ok && to.Sel.Name == "fail" {
@@ -178,8 +177,8 @@ func toldRules(t *testing.T) map[string][]string {
 	return found
 }
 
-// TestEachRuleOnce: a code is in the register once, stands for one rule, and that
-// one is checked somewhere.
+// TestEachRuleOnce checks that each code is listed once, stands for one rule, and is checked
+// somewhere.
 func TestEachRuleOnce(t *testing.T) {
 	found, seen := toldRules(t), map[string]bool{}
 	for _, r := range hatest.Rules() {
@@ -199,9 +198,9 @@ func TestEachRuleOnce(t *testing.T) {
 	}
 }
 
-// TestRulesOfTheArgument: where a page names a rule, there is one.
+// TestRulesOfTheArgument checks that every rule that a page names exists.
 func TestRulesOfTheArgument(t *testing.T) {
-	codes := map[string]bool{"C5": true, "S5": true} // how something is done; what would come of another way is under durability
+	codes := map[string]bool{"C5": true, "S5": true} // these describe a method; its consequences are checked under durability
 	for _, r := range hatest.Rules() {
 		codes[r.Code] = true
 	}

@@ -17,9 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/mutation"
 )
 
-// withoutBug says in which files of package ha a rule is decided that no planted bug
-// breaks. What is not here, either, is a rule about everything that a cluster does, or
-// about the database.
+// withoutBug gives the file of package ha that implements a rule for which there is no planted bug.
+// Rules that are not here either concern the whole cluster or the database.
 var withoutBug = map[string]string{
 	"N4": "leave.go", "N5": "leave.go", "G6": "group_survivor.go",
 }
@@ -59,9 +58,8 @@ func decidedIn(t *testing.T) map[string][]string {
 	return where
 }
 
-// TestRulesPage: the register in docs/safety.md is that of [hatest.Rules]. With -update
-// it is written anew. Of the files in which a rule is decided it has three at most, and
-// another planted bug does not make them wrong.
+// TestRulesPage checks that the table in docs/safety.md matches [hatest.Rules]. -update rewrites
+// it. It lists at most three files per rule, and a new planted bug does not invalidate them.
 func TestRulesPage(t *testing.T) {
 	const page, begin, end, most = "../../docs/safety.md", "<!-- rules:begin -->\n", "<!-- rules:end -->", 3
 	text, err := os.ReadFile(page)

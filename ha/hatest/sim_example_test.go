@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// Three members in one goroutine and virtual time; the primary's machine
-// crashes, and another one takes over when its lease has run out.
+// Three members run in one goroutine and in virtual time. The primary's machine crashes, and
+// another member takes over when its lease has expired.
 func Example() {
 	c := hatest.NewCluster(hatest.Options{Members: 3})
 	c.Run(10 * time.Second)
@@ -21,8 +21,8 @@ func Example() {
 	// Output: m2 is primary in term 2, lost 0
 }
 
-// A random cluster with random faults. When it breaks a rule the report has
-// the shortest schedule that still does, and the story of what happened.
+// A random cluster with random faults. If a rule is violated, the report has the shortest schedule
+// that still violates it, and a trace.
 func ExampleRunSeed() {
 	r := hatest.RunSeed(42, 3)
 	if r.Broken != nil {

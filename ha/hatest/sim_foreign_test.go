@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestTakeOverLeavesNoGap: while nodes take a healthy cluster over, writes go
-// on, whatever the other manager's set and its names are and whatever is asked for.
+// TestTakeOverLeavesNoGap checks that writes continue while nodes take over a healthy cluster, for
+// any synchronous set and names of the other tool, and any requested settings.
 func TestTakeOverLeavesNoGap(t *testing.T) {
 	const bound = 600 * time.Millisecond
 	longest := time.Duration(0)

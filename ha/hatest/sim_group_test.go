@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestFalseStopConfirmationDiverges: the model has no guard of its own. Where an operator
-// says of a server that runs that it does not, two members acknowledge apart,
-// and what one of them has acknowledged is lost.
+// TestFalseStopConfirmationDiverges shows that the model has no safeguard of its own. If an
+// operator confirms that a running server is stopped, two members acknowledge writes, and those of
+// one are lost.
 func TestFalseStopConfirmationDiverges(t *testing.T) {
 	o := hatest.ThemedOptions(1, 3, hatest.ThemeDCF)
 	o.Trace, o.GroupPassive = true, 0
@@ -29,7 +29,7 @@ func TestFalseStopConfirmationDiverges(t *testing.T) {
 		}
 	}
 	for _, do := range []string{
-		fmt.Sprintf("partition %s %s,store,client", others(c, cut), cut), // the majority is cut off from the store, and lives
+		fmt.Sprintf("partition %s %s,store,client", others(c, cut), cut), // the majority is cut off from the store, and keeps running
 		"run 8s", fmt.Sprintf("minority %s all", cut), "run 4s",
 	} {
 		if err := c.Do(do); err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestRestartWithInvalidSettings: a primary that would not start again is not stopped, where that
-// can be found out. Where it cannot, another member takes over, and the answer and the record of
-// the new term say why.
+// TestRestartWithInvalidSettings checks that a primary that would not restart is not stopped, if
+// the engine can detect that. Otherwise another member takes over, and both the answer and the new
+// term's record give the reason.
 func TestRestartWithInvalidSettings(t *testing.T) {
 	for seed, checks := range map[uint64]bool{2: true, 3: false} {
 		c := hatest.NewCluster(hatest.Options{Seed: seed, Settings: ha.Settings{Durability: ha.Durability{K: 1}}})

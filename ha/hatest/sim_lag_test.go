@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestStandbyThatLags leaves the synchronous set, so that the other one can take
-// over alone when it dies together with the primary; comes back into it; and
-// stays as long as it is needed.
+// TestStandbyThatLags checks that a lagging standby leaves the synchronous set, so that the other
+// one can take over alone if it dies together with the primary. It returns to the set later, and
+// stays in it while it is needed.
 func TestStandbyThatLags(t *testing.T) {
 	for seed := range uint64(6) {
 		set := ha.Settings{MaxLag: 64 * ha.KiB, Durability: ha.Durability{K: 1, Quorum: true}}

@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestLeavingBreaksNoRule lets managers leave their servers in the middle of all kinds
-// of trouble, and some of them never come back by themselves. Unlike one that is killed,
-// a manager that leaves has no excuse for two servers that accept writes.
+// TestLeavingBreaksNoRule makes managers leave their servers during all kinds of faults, some
+// without returning. Unlike a killed manager, one that leaves is not excused for two writable
+// servers.
 func TestLeavingBreaksNoRule(t *testing.T) {
 	seeds := uint64(150)
 	if testing.Short() {
@@ -47,8 +47,8 @@ func TestLeavingBreaksNoRule(t *testing.T) {
 	}
 }
 
-// TestManagerLeavesItsPrimary: writes go on without a manager, and the next one takes the
-// server back. Where nothing would stop it in time, the manager stays.
+// TestManagerLeavesItsPrimary checks that writes continue without a manager, and that the next one
+// adopts the server. If nothing would stop the server in time, the manager stays.
 func TestManagerLeavesItsPrimary(t *testing.T) {
 	for _, c := range []struct {
 		device, quorum bool
@@ -85,8 +85,8 @@ func TestManagerLeavesItsPrimary(t *testing.T) {
 	}
 }
 
-// TestNoManagerReturns: the server of a manager that has left is stopped by its watchdog
-// before another member is elected; in quorum mode it stays primary as long as it lives.
+// TestNoManagerReturns checks that the watchdog stops the server of a manager that has left before
+// another member is elected. In quorum mode it stays primary as long as it runs.
 func TestNoManagerReturns(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{}

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestStandbyThatReceivesNoWAL leaves the synchronous set, so that the other one
-// can take over alone when the primary dies as well; and comes back into it.
+// TestStandbyThatReceivesNoWAL checks that such a standby leaves the synchronous set, so that the
+// other one can take over alone if the primary dies too, and that it returns to the set.
 func TestStandbyThatReceivesNoWAL(t *testing.T) {
 	for name, harm := range map[string]struct {
 		do, undo func(*hatest.Cluster, ha.MemberID)

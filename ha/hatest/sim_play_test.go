@@ -5,7 +5,8 @@ package hatest
 
 import "testing"
 
-// TestBriefKeepsVerdicts: a broken rule stays in the story also when it reads like an order.
+// TestBriefKeepsVerdicts checks that a violation stays in the trace even if it reads like an
+// action.
 func TestBriefKeepsVerdicts(t *testing.T) {
 	for line, want := range map[string]bool{
 		`   13.967  --- BROKEN: S1: m1 orders "stop" while another manager is in charge`: true,

@@ -27,8 +27,7 @@ func profiles() map[string]ha.Settings {
 	return out
 }
 
-// gap runs until another row is acknowledged than those of now, and returns how
-// long that took.
+// gap runs until another row is acknowledged, and returns how long that took.
 func gap(c *hatest.Cluster, limit time.Duration) time.Duration {
 	began, acked := c.Now(), c.Acked()
 	for c.Acked() == acked && c.Now() < began+2*limit {
@@ -82,8 +81,8 @@ func TestProfilesKeepTheirBounds(t *testing.T) {
 	}
 }
 
-// pausing lets each machine pause again and again, now the primary's, now a
-// standby's, for minutes, and returns how many terms that cost.
+// pausing repeatedly pauses the machines of the primary and the standbys for some minutes, and
+// returns how many terms that cost.
 func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 	t.Helper()
 	c := hatest.NewCluster(o)
@@ -110,9 +109,8 @@ func pausing(t *testing.T, o hatest.Options, pause time.Duration) ha.Term {
 	return c.Term() - before
 }
 
-// TestBalancedIsCalm: neither pauses of 1.5 s nor the loss of every fifth
-// packet move the primary. Fast settings are moved by such pauses: the test can
-// fail.
+// TestBalancedIsCalm checks that neither pauses of 1.5 s nor the loss of every fifth packet move
+// the primary. Such pauses do move it with the fast settings, which shows that the test can fail.
 func TestBalancedIsCalm(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		set := ha.Balanced()

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// TestPrimaryThatRejectsStandbys stays, as long as that may be mended in its place or would
-// be the same in any other; and HangLimit later another one is tried whose rules may be better.
+// TestPrimaryThatRejectsStandbys checks that such a primary stays while the problem may be fixed in
+// place or would be the same on any other member. After HangLimit another member is tried, whose
+// access rules may be better.
 func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	set := asking(false).WithDefaults()
 	for _, x := range []struct {
@@ -42,7 +43,8 @@ func TestPrimaryThatRejectsStandbys(t *testing.T) {
 	}
 }
 
-// TestServerThatRejectedStandbys is replaced as soon as any other when its machine is lost.
+// TestServerThatRejectedStandbys checks that such a server is replaced as quickly as any other when
+// its machine is lost.
 func TestServerThatRejectedStandbys(t *testing.T) {
 	set := asking(false)
 	bound := set.Bound().NodeCrash

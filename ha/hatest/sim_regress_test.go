@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// brokenSeed is one of many thousands that broke a rule, once.
+// brokenSeed is a seed, among many thousands, that once violated a rule.
 type brokenSeed struct {
 	seed  uint64
 	theme hatest.Theme // that the seed had when it broke the rule
@@ -131,9 +131,9 @@ func TestSeedsThatBrokeARule(t *testing.T) {
 	}
 }
 
-// TestHandOverThatFails: replication is asynchronous, the heir does not get the
-// end of the log, and who has it dies. The heir takes over, and neither the
-// record nor the answer calls that a switchover.
+// TestHandOverThatFails covers asynchronous replication, where the target misses the end of the WAL
+// and the member that has it dies. The target takes over, and neither the record nor the answer
+// calls that a switchover.
 func TestHandOverThatFails(t *testing.T) {
 	c := hatest.NewCluster(hatest.Options{Seed: 5})
 	do := func(commands ...string) {
@@ -178,9 +178,8 @@ func TestHandOverThatFails(t *testing.T) {
 	}
 }
 
-// TestAbandonedWALIsNotCountedAsLag: after a forced failover to a member that
-// was far behind, nobody is behind the log that went with it, and the next
-// failover finds somebody.
+// TestAbandonedWALIsNotCountedAsLag checks that after a forced failover to a member that was far
+// behind, the abandoned WAL does not count as lag, so the next failover finds a candidate.
 func TestAbandonedWALIsNotCountedAsLag(t *testing.T) {
 	o := hatest.Options{Seed: 6}
 	o.Settings.MaxLag = 64 * ha.KiB
@@ -200,9 +199,9 @@ func TestAbandonedWALIsNotCountedAsLag(t *testing.T) {
 	}
 }
 
-// TestElectionWithoutCandidateWaitsQuietly: all servers apply their log late, so nobody can take over
-// from a primary whose machine crashed, and comes back as such a server, too. The members
-// go on with that one election, and end it when one of them can.
+// TestElectionWithoutCandidateWaitsQuietly covers servers that all delay their replay, so none can
+// replace a primary whose machine crashed and that returns as such a server too. The members keep
+// to one election, and finish it when one of them is eligible.
 func TestElectionWithoutCandidateWaitsQuietly(t *testing.T) {
 	const script = `cluster members=3 sync=1 quorum
 settle 20s
@@ -231,9 +230,9 @@ run 40s
 	}
 }
 
-// TestNewRunUsesInitialSettings: the settings have become shorter, and a primary's manager begins
-// again without the store. It calls itself the one for writes by those that it was configured
-// with, and its successor waits for as long.
+// TestNewRunUsesInitialSettings covers a primary's manager that restarts without the store after
+// the timeouts were shortened. It reports that it takes writes according to its configured
+// settings, and its successor waits for as long.
 func TestNewRunUsesInitialSettings(t *testing.T) {
 	for _, seed := range []string{"2", "7", "10", "11"} {
 		story, err := hatest.Play("cluster members=3 sync=1 quorum ttl=9s seed=" + seed + `

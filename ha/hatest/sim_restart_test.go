@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// restarted makes a cluster with a primary, and lets commands run.
+// restarted creates a cluster with a primary and runs the commands.
 func restarted(t *testing.T, o hatest.Options, commands ...string) (*hatest.Cluster, ha.MemberID) {
 	t.Helper()
 	o.Trace, o.Members = true, 3
@@ -41,8 +41,8 @@ func restarted(t *testing.T, o hatest.Options, commands ...string) (*hatest.Clus
 	return c, primary
 }
 
-// TestNewManagerWithoutStore: in quorum mode writes go on while the store is away,
-// also when the primary's manager dies and is started again.
+// TestNewManagerWithoutStore checks that writes continue in quorum mode while the store is
+// unreachable, even if the primary's manager dies and restarts.
 func TestNewManagerWithoutStore(t *testing.T) {
 	o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}}
 	c, primary := restarted(t, o, "store down", "run 20s", "kill-node PRIMARY", "run 3s", "restart PRIMARY")
@@ -69,8 +69,8 @@ func TestNewManagerWithoutStore(t *testing.T) {
 	}
 }
 
-// TestManagersRestartInPause: each manager is ended and started again while the
-// cluster is paused, as in an upgrade. Nobody moves, and all servers are back.
+// TestManagersRestartInPause restarts each manager while the cluster is paused, as in an upgrade.
+// No role changes, and all servers come back.
 func TestManagersRestartInPause(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}}
@@ -93,8 +93,8 @@ func TestManagersRestartInPause(t *testing.T) {
 	}
 }
 
-// TestNodesExitWithoutStore: a node that is asked to end does so once its lease must
-// have run out.
+// TestNodesExitWithoutStore checks that a node that is asked to exit does so once its lease must
+// have expired.
 func TestNodesExitWithoutStore(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: quorum}}}
@@ -107,7 +107,7 @@ func TestNodesExitWithoutStore(t *testing.T) {
 	}
 }
 
-// TestLongReplayIsNotDivergence: a standby that reads its own log for longer than
+// TestLongReplayIsNotDivergence checks that a standby that reads its own WAL for longer than
 // RejoinAfter is not restarted.
 func TestLongReplayIsNotDivergence(t *testing.T) {
 	c, primary := restarted(t, hatest.Options{}, "crash standby")
@@ -126,8 +126,8 @@ func TestLongReplayIsNotDivergence(t *testing.T) {
 	}
 }
 
-// TestVetoLeavesStandbysAlone: a hook that always says no costs no server a restart,
-// and the status quotes it.
+// TestVetoLeavesStandbysAlone checks that a hook that always vetoes causes no server restart, and
+// that the status quotes it.
 func TestVetoLeavesStandbysAlone(t *testing.T) {
 	o := hatest.Options{NodeHook: func(_ context.Context, info ha.HookInfo) error {
 		if info.Member == "m1" || info.Phase != ha.HookPromote {
@@ -159,8 +159,8 @@ func TestVetoLeavesStandbysAlone(t *testing.T) {
 	}
 }
 
-// TestOneMemberTakesWrites: a primary of quorum mode is cut off from everybody but
-// its clients. The judge looks at each moment that no two say that they are it.
+// TestOneMemberTakesWrites cuts a primary in quorum mode off from everything but its clients. The
+// judge checks at each event that no two members report that they take writes.
 func TestOneMemberTakesWrites(t *testing.T) {
 	o := hatest.Options{Settings: ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}}}
 	for _, writes := range []string{"on", "off"} {
@@ -180,16 +180,15 @@ func TestOneMemberTakesWrites(t *testing.T) {
 	}
 }
 
-// TestPrimaryThatRestartsIsWaitedFor: in quorum mode a killed server that is back before
-// another member could have taken over stays primary, although its standbys have heard
-// nothing for longer than SuspectAfter (N6). One that takes longer, and one whose manager
-// died with it, are replaced.
+// TestPrimaryThatRestartsIsWaitedFor checks that a killed server in quorum mode stays primary if it
+// is back before another member could have taken over, although its standbys heard nothing for
+// longer than SuspectAfter (N6). It is replaced if it takes longer, or if its manager died too.
 func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 	for _, x := range []struct {
 		how   string
-		reads time.Duration // its own log after the crash
+		reads time.Duration // its own WAL after the crash
 		stays bool
-		most  time.Duration // that writes stand still
+		most  time.Duration // that writes are blocked
 	}{
 		{"kill-server PRIMARY", 0, true, time.Second},
 		{"kill-server PRIMARY", 900 * time.Millisecond, true, 2 * time.Second},
@@ -214,9 +213,9 @@ func TestPrimaryThatRestartsIsWaitedFor(t *testing.T) {
 	}
 }
 
-// TestRequestedRestartWaitsForTheCheckpoint: a server that has much to write is not cut
-// short by a restart that somebody has ordered, so that it need not recover; the primary
-// writes most of it while writes go on, and stays primary.
+// TestRequestedRestartWaitsForTheCheckpoint checks that a requested restart does not interrupt a
+// server with much to write, so it needs no recovery. The primary writes most of it while writes
+// continue, and stays primary.
 func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		for _, who := range []string{"primary", "standby"} {
@@ -247,8 +246,8 @@ func TestRequestedRestartWaitsForTheCheckpoint(t *testing.T) {
 	}
 }
 
-// TestRemovedMemberThatComesBackIsKnown: its manager was only cut off, and nothing has been
-// written, so that it has nothing new to tell.
+// TestRemovedMemberThatComesBackIsKnown covers a manager that was only cut off. Nothing was written
+// meanwhile, so its status has not changed.
 func TestRemovedMemberThatComesBackIsKnown(t *testing.T) {
 	c, primary := restarted(t, hatest.Options{Seed: 1}, "writes off", "run 10s")
 	away := ha.MemberID("m1")

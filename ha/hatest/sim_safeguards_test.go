@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestSchedulesDrawEveryKind: some random schedule lets each kind of action
-// fail, and those of devices in ways that only devices have.
+// TestSchedulesDrawEveryKind checks that some random schedule makes each kind of action fail, and
+// device actions in the ways that only devices can.
 func TestSchedulesDrawEveryKind(t *testing.T) {
 	drawn := map[string]bool{}
 	for seed := range uint64(1500) {
@@ -40,14 +40,13 @@ func TestSchedulesDrawEveryKind(t *testing.T) {
 	}
 }
 
-// TestWatchdogThatMayBeDisarmed: a disarming that happens and is answered with
-// a failure, or is answered when the member is about to be promoted, does not
-// let it be promoted without a watchdog (W2).
+// TestWatchdogThatMayBeDisarmed checks that a member is not promoted without a watchdog (W2) if a
+// disarm took effect but reported failure, or was confirmed just before the promotion.
 func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 	for _, how := range []string{"denied", "unanswered", "late", "slow", "fail", "lost"} {
 		for seed := range uint64(3) {
 			o := hatest.Options{Seed: seed, Members: 2, Device: true, DeviceRequired: true}
-			o.Settings.TTL = 10 * time.Second // so that the device's time is not over before
+			o.Settings.TTL = 10 * time.Second // so that the device does not fire first
 			c := hatest.NewCluster(o)
 			for _, s := range []string{"settle 30s", "fail primary disarm-watchdog " + how, "switchover standby", "run 1500ms", "switchover standby", "run 30s", "settle 60s"} {
 				if err := c.Do(s); err != nil {
@@ -64,8 +63,8 @@ func TestWatchdogThatMayBeDisarmed(t *testing.T) {
 	}
 }
 
-// TestSafeguardsThatFail: whatever becomes of an action of a device, a cluster that
-// needs it keeps the rules and comes back.
+// TestSafeguardsThatFail checks that a cluster that needs a device keeps the rules and recovers,
+// whatever happens to the device's actions.
 func TestSafeguardsThatFail(t *testing.T) {
 	for _, kind := range []string{"arm-watchdog", "feed-watchdog", "disarm-watchdog", "fence"} {
 		for _, how := range []string{"fail", "lost", "unanswered", "late", "slow", "denied", "crash-before", "kill-after"} {

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// asking are settings with a second view of the primary, or without one.
+// asking returns settings with or without pings of the primary.
 func asking(ask bool) ha.Settings {
 	return ha.Settings{Durability: ha.Durability{K: 1, Quorum: true}, AskPrimary: ask}
 }
@@ -33,8 +33,8 @@ func see(c *hatest.Cluster, s hatest.Sight) {
 	}
 }
 
-// TestPingResultAloneChangesNoRole: members that see nothing, or everything, when they
-// ask, do not move a primary whose log they get; nor when one of them gets none.
+// TestPingResultAloneChangesNoRole checks that members whose pings always fail, or always succeed,
+// do not replace a primary whose WAL they receive, even if one of them receives none.
 func TestPingResultAloneChangesNoRole(t *testing.T) {
 	for _, sight := range []hatest.Sight{hatest.SightTrue, hatest.SightBlind, hatest.SightRosy} {
 		for seed := range uint64(4) {
@@ -59,9 +59,9 @@ func TestPingResultAloneChangesNoRole(t *testing.T) {
 	}
 }
 
-// TestSecondViewAvoidsFailovers: the log of all standbys comes to a stop for
-// longer than SuspectAfter, and the primary's server lives. Without a second
-// view, or with a blind one, that moves the primary: the test can fail.
+// TestSecondViewAvoidsFailovers stops the WAL of all standbys for longer than SuspectAfter while
+// the primary's server is running. Without pings, or with failing ones, that moves the primary,
+// which shows that the test can fail.
 func TestSecondViewAvoidsFailovers(t *testing.T) {
 	for _, x := range []struct {
 		name  string
@@ -95,8 +95,8 @@ func TestSecondViewAvoidsFailovers(t *testing.T) {
 	}
 }
 
-// TestSecondViewCostsNothing: a machine that is lost is replaced as soon as
-// without it, and HangLimit later when all others say that it lives.
+// TestSecondViewCostsNothing checks that a lost machine is replaced as quickly as without pings, or
+// HangLimit later if all pings wrongly succeed.
 func TestSecondViewCostsNothing(t *testing.T) {
 	set := asking(true)
 	bound := set.Bound().NodeCrash

@@ -13,10 +13,10 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestLostHostIsReplacedSoon: the database's lock is with another member a second after
-// the session of the primary's host has ended. The reform that follows is the database's
-// own work, and took the real one two seconds. A storage that fails to fence the host at
-// first costs a second for each try, and such runs do not count.
+// TestLostHostIsReplacedSoon checks that another member has the database's lock one second after
+// the session of the primary's host has expired. The following reform is the database's own work,
+// and took two seconds on a real one. Each failed attempt to fence the host costs a second, so such
+// runs are not counted.
 func TestLostHostIsReplacedSoon(t *testing.T) {
 	set := ha.Settings{Arbitration: ha.ArbitrationStorage}.WithDefaults()
 	const sweep = 500 * time.Millisecond

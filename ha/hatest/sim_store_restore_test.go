@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// restoredStore is a cluster whose store is backed up, whose roles change, and whose store is
-// lost and restored. Members may be away then, and come back in any order.
+// restoredStore is a cluster whose store is backed up, whose roles then change, and whose store is
+// then lost and restored. Members may be down at that time, and return in any order.
 func restoredStore(seed uint64, trace bool) *hatest.Cluster {
 	r := rand.New(rand.NewPCG(seed, 0))
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }
@@ -47,8 +47,8 @@ func restoredStore(seed uint64, trace bool) *hatest.Cluster {
 	return c
 }
 
-// TestStoreIsRestored: no confirmed row is lost, no two servers acknowledge, and the cluster
-// becomes whole by itself and gets over the next failure.
+// TestStoreIsRestored checks that no confirmed row is lost, that no two servers acknowledge writes,
+// and that the cluster recovers by itself and survives the next failure.
 func TestStoreIsRestored(t *testing.T) {
 	for seed := range uint64(40) {
 		c := restoredStore(seed, false)

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestClusterWithoutAlarmsFailsOver is what alarms are for: whatever is wrong with
-// the standbys, either the status says so, or the loss of the primary is survived.
+// TestClusterWithoutAlarmsFailsOver checks the purpose of alarms: whatever is wrong with the
+// standbys, either the status reports it or the cluster survives the loss of the primary.
 func TestClusterWithoutAlarmsFailsOver(t *testing.T) {
 	well, ill := 0, 0
 	for seed := range uint64(120) {

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// TestSilentPrimaryIsReplacedAtOnce: the receivers give a lost machine up a moment after their
-// members have said that they doubt it, and the members look once more. Nobody takes the doubt
-// back for that: the others would end the election, and the next one begins SuspectAfter later.
+// TestSilentPrimaryIsReplacedAtOnce covers receivers that time out just after their members have
+// reported suspicion, which triggers another observation. No member may withdraw its suspicion
+// then, or the others would abort the election and the next would start SuspectAfter later.
 func TestSilentPrimaryIsReplacedAtOnce(t *testing.T) {
 	set := asking(false)
 	limit := set.WithDefaults().SuspectAfter * 3 / 2

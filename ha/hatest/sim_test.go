@@ -21,8 +21,7 @@ import (
 
 var update = flag.Bool("update", false, "write the transcripts anew") // read-only
 
-// TestTranscripts plays the stories in testdata. Each is named after the rule
-// that it protects.
+// TestTranscripts plays the transcripts in testdata. Each is named after the rule that it protects.
 func TestTranscripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) < 10 {
@@ -131,8 +130,8 @@ func TestHoleWithoutWatchdog(t *testing.T) {
 	}
 }
 
-// TestReportIncludesTheTrace breaks a rule on purpose: a policy that prefers the
-// member with the least log.
+// TestReportIncludesTheTrace violates a rule on purpose, with a policy that prefers the member with
+// the least WAL.
 func TestReportIncludesTheTrace(t *testing.T) {
 	o := hatest.Options{Seed: 3, Policy: func(a, b ha.Candidate) int { return int(int64(a.LSN) - int64(b.LSN)) }}
 	o.Settings.MaxLag = ha.MiB
@@ -168,8 +167,8 @@ func TestInvalidCommands(t *testing.T) {
 	}
 }
 
-// TestPlayedRule: to settle in vain breaks a rule, and what a comment or an old
-// story says does not.
+// TestPlayedRule checks that a failure to settle is a violation, and that text in a comment or an
+// old trace is not.
 func TestPlayedRule(t *testing.T) {
 	for script, want := range map[string]string{
 		"# --- BROKEN: R1: no\ncluster members=3 seed=2\nsettle 20s\n\t 1.0  --- not settled after 20s\n": "",
@@ -186,7 +185,7 @@ func TestPlayedRule(t *testing.T) {
 	}
 }
 
-// TestCustomHookAndPolicy shows that a cluster asks both.
+// TestCustomHookAndPolicy checks that a cluster calls both.
 func TestCustomHookAndPolicy(t *testing.T) {
 	var asked []ha.HookPhase
 	old := func(_ ha.MemberID, phase ha.HookPhase, _ ha.MemberID) error {

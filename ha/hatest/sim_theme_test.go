@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestThemeSeeds runs random faults and orders on the kinds of clusters that few of
-// the seeds of TestSeeds have.
+// TestThemeSeeds runs random faults and requests on the kinds of clusters that TestSeeds rarely
+// produces.
 func TestThemeSeeds(t *testing.T) {
 	for _, test := range []struct {
 		name  string

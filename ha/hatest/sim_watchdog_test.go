@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// watchedCluster is a settled cluster of three whose managers mind watchdogs.
+// watchedCluster returns a settled cluster of three whose managers operate watchdogs.
 func watchedCluster(t *testing.T, o hatest.Options) *hatest.Cluster {
 	t.Helper()
 	o.Device = true
@@ -22,8 +22,8 @@ func watchedCluster(t *testing.T, o hatest.Options) *hatest.Cluster {
 	return c
 }
 
-// TestWatchdogSparesHealthyServers: hours of work, switchovers, restarts of
-// servers and an outage of the store reset no machine.
+// TestWatchdogSparesHealthyServers checks that hours of work, switchovers, server restarts and a
+// store outage reset no machine.
 func TestWatchdogSparesHealthyServers(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		o := hatest.Options{DeviceRequired: true, ClockDrift: true}
@@ -58,9 +58,9 @@ func TestWatchdogSparesHealthyServers(t *testing.T) {
 	}
 }
 
-// TestWatchdogStopsUnmanagedServers: a primary whose manager is killed or frozen
-// is reset before its lease can end, so that never two servers are writable,
-// and somebody is primary soon after.
+// TestWatchdogStopsUnmanagedServers checks that a primary whose manager is killed or frozen is
+// reset before its lease can expire, so that two servers are never writable, and that there is a
+// primary again soon.
 func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 	for name, harm := range map[string]func(*hatest.Cluster, ha.MemberID){
 		"killed": (*hatest.Cluster).KillNode,
@@ -79,7 +79,7 @@ func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 					t.Fatalf("seed %d: %d resets within %v, want one before the lease of 5s ends", seed, c.Resets(), took)
 				}
 				c.Run(8 * time.Second)
-				if c.Primary() == "" { // mostly another; the old one when it was up again before its lease had ended
+				if c.Primary() == "" { // usually another member; the old one if it was back before its lease expired
 					t.Errorf("seed %d: no primary", seed)
 				}
 				if err := c.Broken(); err != nil {
@@ -90,8 +90,8 @@ func TestWatchdogStopsUnmanagedServers(t *testing.T) {
 	}
 }
 
-// TestWatchdogInQuorumMode: the automatic one lets a primary go on whose
-// manager is frozen, because its standbys decide; the required one does not.
+// TestWatchdogInQuorumMode checks that in automatic mode a primary with a frozen manager keeps
+// running, because its standbys decide. In required mode it does not.
 func TestWatchdogInQuorumMode(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		o := hatest.Options{DeviceRequired: required}
@@ -116,8 +116,8 @@ func TestWatchdogInQuorumMode(t *testing.T) {
 	}
 }
 
-// TestRequiredWatchdogThatFails: a member whose device cannot be armed is not
-// promoted, another is; with an automatic one it does not matter.
+// TestRequiredWatchdogThatFails checks that a member whose device cannot be armed is not promoted,
+// and another one is. In automatic mode it does not matter.
 func TestRequiredWatchdogThatFails(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		c := watchedCluster(t, hatest.Options{DeviceRequired: required, Settings: ha.Settings{TTL: 3 * time.Second}})
@@ -146,8 +146,8 @@ func TestRequiredWatchdogThatFails(t *testing.T) {
 	}
 }
 
-// TestWatchdogThatMayBeArmed: a watchdog that was armed and has said that it was not does
-// not reset the machine of a healthy member, whoever decides about its role.
+// TestWatchdogThatMayBeArmed checks that a watchdog that was armed but reported failure does not
+// reset the machine of a healthy member, in any mode.
 func TestWatchdogThatMayBeArmed(t *testing.T) {
 	for _, durability := range []ha.Durability{{}, {K: 1, Quorum: true}} {
 		for _, how := range []hatest.Fate{hatest.FateDenied, hatest.FateLate} {

@@ -12,9 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestWritesMoveSoon: when the primary of quorum mode dies, another member is the one for
-// writes before the lease of the dead one has ended; and while all is well, or only the store
-// is away, the primary is it all the time.
+// TestWritesMoveSoon checks that when a primary in quorum mode dies, another member takes writes
+// before the old lease has expired. In a healthy cluster, or with only the store down, the primary
+// takes writes throughout.
 func TestWritesMoveSoon(t *testing.T) {
 	for seed := range uint64(8) {
 		until := map[ha.MemberID]ha.Instant{}
@@ -57,8 +57,8 @@ func TestWritesMoveSoon(t *testing.T) {
 	}
 }
 
-// TestWritesStayWithoutStoreAndStandby: the primary's looks for a successor wait for a machine that
-// is gone, and load balancers hear no "no" meanwhile.
+// TestWritesStayWithoutStoreAndStandby checks that load balancers are not turned away while the
+// primary's checks for a successor wait for a lost machine.
 func TestWritesStayWithoutStoreAndStandby(t *testing.T) {
 	for seed, ttl := range []time.Duration{2 * time.Second, 5 * time.Second, 30 * time.Second, 2 * time.Second, 5 * time.Second, 30 * time.Second} {
 		var until ha.Instant
