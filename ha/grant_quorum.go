@@ -136,7 +136,7 @@ func (d *decider) suspect() bool {
 	case !r.Promoted:
 		return old == nil || !old.Alive() // no WAL was expected from its server yet
 	}
-	last, limit := d.lastSeen(), toleratedSilence(old, r, &d.set)+d.switchoverGrace(old)
+	last, limit := d.lastSeen(), patience(old, r, &d.set)+d.switchoverGrace(old)
 	return (d.alarmed() || d.reached(last.Add(limit))) && d.in.View.ObsBegan.Sub(last) >= limit
 }
 

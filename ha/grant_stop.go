@@ -224,10 +224,10 @@ func (d *decider) worthWaiting() time.Duration {
 	return min(max(change, d.set.SuspectAfter), d.restartLimit())
 }
 
-// toleratedSilence returns how long the holder of a quorum reign may be silent before a standby suspects
+// patience returns how long the holder of a quorum reign may be silent before a standby suspects
 // it. It exceeds SuspectAfter only if the holder's manager is running, is primary, and reports that
 // it is restarting the server.
-func toleratedSilence(old *Member, r *Reign, set *Settings) time.Duration {
+func patience(old *Member, r *Reign, set *Settings) time.Duration {
 	if old == nil || !old.Alive() || old.Status.Instance != r.Instance || old.Status.State != StatePrimary {
 		return set.SuspectAfter
 	}

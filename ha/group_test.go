@@ -200,11 +200,11 @@ func ExampleRunModeSpec() {
 	fmt.Println("risk:", p.Risk)
 	fmt.Println("loss:", p.Loss)
 	// Output:
-	// - m2, m3: stopped, as you say
-	// - m1 is recorded as the only member that may decide alone, then set to minority mode with 1 votes
-	// - writes continue, with a single copy
+	// - m2, m3: stopped, according to your confirmation
+	// - m1 is recorded as the only member that may run without a majority, then set to minority mode with 1 votes
+	// - writes resume, with a single copy
 	// - the other members are copied from it one at a time, as soon as their managers run
 	// - when a majority has all WAL, normal mode is set; the remaining members are copied after that
-	// risk: if the server of m2, m3 runs all the same and clients reach it, two servers acknowledge writes, and the writes of one of them are lost; acknowledged writes that m1 does not have are lost: unknown, because members that may have them cannot be asked
+	// risk: if the server of m2, m3 is in fact running and clients reach it, two servers acknowledge writes, and the writes of one of them are lost; acknowledged writes that m1 does not have are lost: unknown, because members that may have them are unreachable
 	// loss: unknown
 }

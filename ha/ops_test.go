@@ -510,8 +510,8 @@ func ExampleOrder() {
 		fmt.Println("-", step)
 	}
 	// Output:
-	// - stop all automatic changes of roles; a primary that cannot renew its lease still stops
-	// - lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
+	// - stop all automatic role changes; a primary that cannot renew its lease still stops
+	// - the pause lasts until 2026-03-01T06:00:00Z, by the clock of the manager that ends it
 }
 
 // TestPauseReattachesDetachedMembers checks that a pause that aborts an election in a quorum term,

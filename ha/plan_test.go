@@ -352,8 +352,8 @@ func ExampleMakePlan() {
 		fmt.Printf("%s: %s\n", v.Member, v.Reason)
 	}
 	// Output:
-	// - m1 stops its server at once if its manager is running; if not, its lease has to expire
-	// - m2 takes the grant of term 2 and is promoted
+	// - m1 stops its server immediately if its manager is running; otherwise its lease must expire first
+	// - m2 acquires the leader lock for term 2 and is promoted
 	// - the other members follow it; those that have diverged are rewound or copied
 	// risk: acknowledged writes after 0/3000000 may be lost, at least 1 KiB of WAL
 	// m1: is the primary

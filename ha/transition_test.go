@@ -180,7 +180,7 @@ func ExampleTransition() {
 	row := ha.Transition(ha.StatePrimary, ha.TriggerDeadline)
 	fmt.Println(row.Kind, "to", row.To, "because", row.Why)
 	row = ha.Transition(ha.StateFenced, ha.TriggerGrantFree)
-	fmt.Println(row.Kind, "because it", row.Why)
+	fmt.Println(row.Kind, "because", row.Why)
 	// Output:
 	// allowed to demoting because the lease was not renewed in time
 	// refused because it takes no part in elections
