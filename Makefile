@@ -19,7 +19,7 @@ RACE := GORACE=atexit_sleep_ms=50 $(GO) run ./internal/testinfra/cmd/testall -ra
 ASAN := GAUSSKIT_STUB_CFLAGS="-fsanitize=address -fno-omit-frame-pointer" $(GO) test -asan -count=1 -timeout 10m
 
 .DEFAULT_GOAL := help
-.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm failbench bench clibbench cover asan
+.PHONY: help test check ci shortrace drill newest compat lint cross packages race mutants fuzz sim holes explore torture calm faults failbench bench clibbench cover asan
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -87,6 +87,9 @@ drill: ## test the command against operator mistakes and machine faults, on real
 
 calm: ## check that 1.5 s pauses of all processes and 20% packet loss cause no failover: three real servers of ENGINE with the balanced profile, for DURATION in each MODE
 	@set -ex; for mode in $(MODE); do $(GO) run -C internal/testinfra/etcdtest ./torture -engine $(ENGINE) -calm -mode $$mode -duration $(DURATION)$(if $(SEED), -seed $(SEED)); done
+
+faults: ## inject random faults into real PostgreSQL, MySQL and MariaDB clusters under the monitor, for DURATION each
+	$(GO) test -p 1 -v -timeout 0 -run TestRandomFaults ./ha/topology/monitor ./ha/topology/mysql -faults $(DURATION)
 
 failbench: ## measure how long writes to ENGINE's servers are blocked after each of N faults (default 5) of each kind, in lease and quorum mode
 	$(GO) run -C examples ./failbench -engine $(ENGINE) -n $(N)
