@@ -63,7 +63,6 @@ func knownMixedConditions() map[string]int {
 		"ha/postgres/internal/pgconf":          2,
 		"ha/postgres/internal/pgdata":          3,
 		"internal/atomicfile":                  1,
-		"internal/configfile":                  2,
 		"internal/dsscall":                     1,
 		"internal/engine":                      2,
 		"internal/httpkit":                     1,

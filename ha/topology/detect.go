@@ -5,8 +5,10 @@ package topology
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"sync/atomic"
@@ -54,8 +56,22 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 		}
 		drivers = append(drivers, listener)
 	}
+	var denied error // by openGauss's driver; PostgreSQL's may have another login
 	for _, d := range drivers {
+		if d == listener && denied != nil {
+			break
+		}
 		m, err := d.Probe(ctx, address)
+		if denied != nil && err != nil {
+			if FailureOf(err) == Denied && err.Error() != denied.Error() {
+				denied = &ProbeError{Denied, fmt.Errorf("as PostgreSQL: %w; as openGauss: %w", err, denied)}
+			}
+			break
+		}
+		if FailureOf(err) == Denied && slices.Contains(d.Kinds(), OpenGauss) {
+			denied = err
+			continue
+		}
 		// A driver that times out after others got an answer is talking to the wrong kind of server.
 		if d == listener && FailureOf(err) == Unreachable {
 			break
@@ -64,7 +80,7 @@ func (c *Collector) detect(ctx context.Context, address string) (Member, error) 
 			return m, err
 		}
 	}
-	return Member{}, &ProbeError{Foreign, errNoDatabase}
+	return Member{}, cmp.Or(denied, error(&ProbeError{Foreign, errNoDatabase}))
 }
 
 // awaitGreeting fails unless the server sends MySQL's greeting, if the context comes from detect. If the

@@ -12,6 +12,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -275,7 +276,7 @@ func (c *cluster) setFailure(now topology.Snapshot, err error) {
 	failure := ""
 	denied := slices.IndexFunc(now.Members, func(m topology.Member) bool { return m.Failure == topology.Denied })
 	if err != nil {
-		failure = err.Error()
+		failure, _, _ = strings.Cut(err.Error(), "\n") // the other seeds usually fail alike
 	} else if denied >= 0 && !slices.ContainsFunc(now.Members, func(m topology.Member) bool { return m.Up() }) {
 		failure = "cannot probe " + now.Members[denied].Address + ": " + now.Members[denied].Error
 	}

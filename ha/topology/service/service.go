@@ -206,6 +206,9 @@ func (s *Service) drivers(c *Config, cluster Cluster, clusterKey string) ([]topo
 	my := mysql.Config{OptionFiles: c.MySQL.OptionFiles, StartCommand: c.MySQL.StartCommand, RebuildCommand: c.MySQL.RebuildCommand}
 	pg.Credentials, pg.Hosts = access("postgresql", c.PostgreSQL)
 	og.Credentials, og.Hosts = access("opengauss", c.OpenGauss)
+	if og.Credentials == (topology.Credentials{}) { // detection tries this driver on PostgreSQL too
+		og.Credentials = pg.Credentials
+	}
 	my.Credentials, my.Hosts = access("mysql", c.MySQL.Database)
 	my.Replication = login("mysql.replicationPassword", c.MySQL.ReplicationUser, c.MySQL.ReplicationPassword)
 	if len(errs) > 0 {
