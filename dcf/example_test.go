@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// Read a list, ask it, change it, and write it back.
+// This example parses a node list, counts its votes, and changes and formats one node.
 func Example() {
 	config, err := dcf.Parse(`[{"stream_id":1,"node_id":1,"ip":"192.168.0.21","port":16683,"role":"LEADER"},` +
 		`{"stream_id":1,"node_id":2,"ip":"192.168.0.22","port":16683,"role":"FOLLOWER"},` +
@@ -34,7 +34,7 @@ func Example() {
 	// {"stream_id":1,"node_id":3,"ip":"192.168.0.23","port":16683,"role":"LOGGER"}
 }
 
-// All problems come at once, each with its place and a code for programs.
+// Parse reports all problems at once, each with its position and a machine-readable reason.
 func ExampleParse() {
 	_, err := dcf.Parse(`[{"stream_id":1,"node_id":300,"ip":"db1","port":70000,"role":"LEADER"}]`)
 	var problems dcf.Problems
@@ -49,7 +49,7 @@ func ExampleParse() {
 	// 48 port port-range
 }
 
-// The library accepts what it should refuse: Lint says what it makes of it.
+// The DCF library accepts some invalid values. Lint reports how the library interprets them.
 func ExampleLint() {
 	for _, p := range dcf.Lint(`[{"stream_id":1,"node_id":1,"ip":"10.0.0.1","port":70000,"role":"leader"}]`) {
 		fmt.Println(p)
@@ -58,7 +58,8 @@ func ExampleLint() {
 	// offset 51: element 0: port: "70000": port is not between 1 and 65535: the library listens on port 4464 (port-range)
 }
 
-// One configuration that can be started with is not yet one that survives.
+// Check finds problems in a configuration that is syntactically valid but would not form a
+// fault-tolerant group.
 func ExampleConfig_Check() {
 	a := netip.MustParseAddrPort("10.0.0.1:16683")
 	config := dcf.ConfigOf(
@@ -74,7 +75,8 @@ func ExampleConfig_Check() {
 	// role: "2": at least three voting (non-PASSIVE) nodes are required: stream 1 (few-voters)
 }
 
-// The number of votes to name when a majority is lost for good.
+// This example computes the number of votes to set for minority mode after a permanent loss of the
+// majority.
 func ExampleVotes_MinorityVotes() {
 	var nodes []dcf.Node
 	for id := 1; id <= 5; id++ {
@@ -91,7 +93,7 @@ func ExampleVotes_MinorityVotes() {
 	// dcf: minority votes: survivors [1 4 5] have 3 of 5 votes, a majority: leave the group in normal mode
 }
 
-// The settings of every server, from a list of members.
+// This example generates the settings of every server from a list of members.
 func ExampleMesh() {
 	mesh := dcf.Mesh{Params: dcf.Settings{"dcf_ssl": "off", "dcf_election_timeout": "5"}}
 	for i, ip := range []string{"192.168.0.21", "192.168.0.22", "192.168.0.23"} {
@@ -110,7 +112,7 @@ func ExampleMesh() {
 	fmt.Println(nodes[1].Name, "dcf_node_id =", nodes[1].Settings["dcf_node_id"])
 	fmt.Println(nodes[1].Settings["dcf_config"][:76])
 
-	// And back: somebody edited one of them.
+	// Rebuild does the reverse, and detects that one server's settings were edited.
 	nodes[1].Settings["dcf_election_timeout"] = "1"
 	_, problems := dcf.Rebuild(nodes)
 	fmt.Println(problems[0])
@@ -120,7 +122,7 @@ func ExampleMesh() {
 	// node db2: dcf_election_timeout: "1": must be equal on all nodes: node db1 has "5" (parameter-differs)
 }
 
-// What a change of settings needs.
+// Changes reports whether each changed setting needs a reload or a restart.
 func ExampleChanges() {
 	old := dcf.Settings{"dcf_ssl": "on"}
 	changed := dcf.Settings{"dcf_ssl": "off", "dcf_election_timeout": "5"}
@@ -132,7 +134,7 @@ func ExampleChanges() {
 	// dcf_ssl: on -> off at the next restart
 }
 
-// Values with their types, defaults included.
+// Settings returns typed values, and the default for a parameter that is not set.
 func ExampleSettings() {
 	s := dcf.Settings{"dcf_mem_pool_max_size": "4096"}
 	timeout, _ := s.Duration("dcf_election_timeout")
@@ -152,8 +154,8 @@ func ExampleParamByName() {
 	// integer, 32 to 10240 kB, default 64, applied at restart
 }
 
-// An edited dcf_config changes nothing in a running group: it is changed in
-// steps.
+// Editing dcf_config has no effect on a running group. Steps computes the membership changes to
+// apply instead.
 func ExampleSteps() {
 	group := func(ids ...int) dcf.Config {
 		var nodes []dcf.Node

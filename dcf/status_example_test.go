@@ -10,7 +10,7 @@ import (
 	"github.com/gausskit/gausskit/dcf"
 )
 
-// What a follower knows of its group.
+// This example parses the group status that a follower reports.
 func ExampleParseStreamInfo() {
 	info, err := dcf.ParseStreamInfo(`{"stream_id":1,"local_node_id":2,"role":"FOLLOWER","term":2,"run_mode":0,"work_mode":0,` +
 		`"is_in_major":1,"commit_index":502,"leader_id":1,"leader_ip":"10.0.0.1","leader_port":7001,` +

@@ -11,7 +11,7 @@ import (
 	"github.com/gausskit/gausskit/dms"
 )
 
-// Read a URL, ask it, and build one.
+// This example parses an interconnect URL, looks up an instance, and adds another.
 func Example() {
 	u, err := dms.Parse("0:192.168.0.21:1611, 1:192.168.0.22:1611")
 	if err != nil {
@@ -32,7 +32,7 @@ func Example() {
 	// 0:192.168.0.21:1611,1:192.168.0.22:1611,2:192.168.0.23:1611
 }
 
-// All problems come at once, each with its place and a code for programs.
+// Parse reports all problems at once, each with its position and a machine-readable reason.
 func ExampleParse() {
 	_, err := dms.Parse("0:db1:1611,a:10.0.0.2:70000,2:fe80::1:1611")
 	var problems dms.Problems
@@ -48,7 +48,7 @@ func ExampleParse() {
 	// 2 30 ip ipv6
 }
 
-// The server accepts what it should refuse: Lint says what it makes of it.
+// The server accepts some invalid values. Lint reports how the server interprets them.
 func ExampleLint() {
 	for _, p := range dms.Lint("0:10.0.0.1:70000,10:10.0.0.2:1611", dms.Newest) {
 		fmt.Println(p)
@@ -61,7 +61,7 @@ func ExampleLint() {
 	// offset 0: entry 0: id: "10": the server uses only the first character of an entry as its id: the server uses instance 1 (first-digit)
 }
 
-// What a server holds after it has read a text.
+// ParseServer shows how the server of a given release interprets a URL.
 func ExampleParseServer() {
 	fmt.Println(dms.ParseServer("12:999.0.0.1:70000", dms.V700RC2).Instances)
 	fmt.Println(dms.ParseServer("12:999.0.0.1:70000", dms.V510).Instances)
@@ -74,7 +74,7 @@ func ExampleParseServer() {
 	// refused
 }
 
-// A recipe of 2023 on a server of today.
+// This example checks settings from a 2023 installation guide against a current release.
 func ExampleSettings_Check() {
 	s := dms.Settings{
 		"ss_enable_dss": "on", "ss_enable_dms": "on", "ss_instance_id": "0", "ss_interconnect_url": "0:127.0.0.1:1613,1:127.0.0.1:1614",
@@ -103,7 +103,8 @@ func ExampleParamByName() {
 	// 7.0.0-RC1: integer, 32768 to 1048576 kB, default 65536, applied at restart, alike on all nodes
 }
 
-// The settings of every server, from a list of members, and back.
+// This example generates the settings of every server from a list of members, and then rebuilds the
+// list from the settings.
 func ExampleMesh() {
 	mesh := dms.Mesh{Params: dms.Settings{"ss_dss_data_vg_name": "+data", "ss_dss_xlog_vg_name": "+log", "ssl": "on"}}
 	for id, ip := range []string{"192.168.0.21", "192.168.0.22"} {
@@ -120,7 +121,7 @@ func ExampleMesh() {
 	}
 	fmt.Println(nodes[1].Name, nodes[1].Settings[dms.ParamInstanceID], nodes[1].Settings[dms.ParamURL])
 
-	// Somebody edited one of them.
+	// Simulate a manual edit on one server.
 	nodes[1].Settings["ss_interconnect_type"] = "RDMA"
 	_, problems := dms.Rebuild(nodes, dms.Newest)
 	fmt.Println(problems[0])
@@ -129,7 +130,7 @@ func ExampleMesh() {
 	// node db1: ss_interconnect_type: "RDMA": must be equal on all nodes: node db0 has "TCP" (parameter-differs)
 }
 
-// Who is primary, and who is a member: from the control file, without a server.
+// This example reads the primary and the members from the control file. No server needs to run.
 func ExampleReadControl() {
 	c, err := dms.ReadControl(file(control(1, 2, 0))) // an io.ReaderAt over +data/pg_control
 	if err != nil {
@@ -141,7 +142,7 @@ func ExampleReadControl() {
 	// members 0,1, primary 1, normal, primary cluster
 }
 
-// What an instance says of the reform under way.
+// This example parses an instance's report on the reform in progress.
 func ExampleParseInfo() {
 	q, err := dms.InfoQuery(true, dms.Newest)
 	if err != nil {
@@ -149,7 +150,7 @@ func ExampleParseInfo() {
 		return
 	}
 	fmt.Println(q.SQL)
-	// The rows of the answer, each read with q.Row.
+	// These are the result rows, each read with q.Row.
 	facts, err := q.Rows([][]string{{"INSTANCE_ID", "1"}, {"DMS_ROLE", "REFORMER"}, {"PROC_STATUS", "RUNNING"}, {"REFORM_STATUS", "RUNNING"},
 		{"START_TIME", "2025-08-01 10:11:12.345"}, {"REFORM_TYPE", "FAILOVER_OPENGAUSS"}, {"CURR_STEP", "RECOVERY_OPENGAUSS"}, {"BITMAP_ONLINE", "2"}})
 	if err != nil {
@@ -163,7 +164,7 @@ func ExampleParseInfo() {
 	// reformer opengauss-failover RECOVERY_OPENGAUSS 1 <nil>
 }
 
-// The error of a server that could not start.
+// This example parses the error message of a server that failed to start.
 func ExampleParseServerError() {
 	err, ok := dms.ParseServerError("FATAL:  failed to initialize dms, errno: 10006, reason: dms param is invalid, param = total_ctx_cnt")
 	fmt.Println(ok, errors.Is(err, dms.CodeParamInvalid), err.Causes[0].Code.Area())
@@ -173,7 +174,7 @@ func ExampleParseServerError() {
 	// dms: error 10006: a parameter is not valid (ERRNO_DMS_PARAM_INVALID)
 }
 
-// The line of dms.rlog that says what a reform will do.
+// This example parses the dms.rlog line that lists the planned steps of a reform.
 func ExampleParseJudgement() {
 	j, ok, err := dms.ParseJudgement("[DMS REFORM]inst_id:0, role:partner, catalog:centralized, reform_type:OPENGAUSS_NORMAL, step:PREPARE-START-SUCCESS-DONE")
 	fmt.Println(ok, err, j.Role, j.Type, j.Steps)

@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// All that is wrong with a configuration is reported at once.
+// Open reports all invalid fields of a configuration in one error.
 func ExampleOpen() {
 	_, err := dss.Open(context.Background(), dss.ClientConfig{Server: "/opt/omm/dss/.dss_unix_d_socket", Threads: 1000})
 	fmt.Println(err)
@@ -22,7 +22,7 @@ func ExampleOpen() {
 	// dss: ClientConfig.Threads: 1000 is not from 1 to 256
 }
 
-// What a request that was cut off can have done.
+// The error of an interrupted request reports whether the request may have taken effect.
 func ExampleUnfinishedError() {
 	var err error = &dss.UnfinishedError{Op: "mkdir", Path: "+data/base", Uncertain: true, Err: os.ErrDeadlineExceeded}
 	fmt.Println(err)

@@ -15,8 +15,7 @@ import (
 	"github.com/gausskit/gausskit/dss"
 )
 
-// Before a surviving host lets its database become primary, the lost host must
-// not be able to write any more.
+// A failed host must be fenced from the storage before a surviving host promotes its database.
 func ExampleCmd_Fence() {
 	cmd := dss.Cmd{Path: "/opt/omm/app/bin/dsscmd", Home: "/opt/omm/dss_home0"}
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
@@ -25,7 +24,7 @@ func ExampleCmd_Fence() {
 	var unfenced *dss.FenceError
 	switch {
 	case err == nil:
-		// Only now may membership drop instance 1, and its locks be given on.
+		// Only now is it safe to remove instance 1 from the membership and to reassign its locks.
 	case errors.As(err, &unfenced) && unfenced.Registration != nil:
 		fmt.Println(unfenced.Registration.State, unfenced.Volumes)
 	case errors.Is(err, os.ErrNotExist):

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// A recipe of 2023 keeps today's server from starting. Lint says why, and what
-// to write instead.
+// This configuration from a 2023 installation guide prevents a current server from starting. Lint
+// reports the cause and the fix.
 func ExampleInst_Lint() {
 	c := dss.ParseInst("dss_inst.ini", `INST_ID=0
 DSS_NODES_LIST=0:127.0.0.1:17102, 1:127.0.0.1:18102
@@ -63,7 +63,7 @@ func ExampleEditInst() {
 	err = dss.EditInst(ctx, path, target, func(c *dss.Inst) error { return c.Set("_SHM_KEY", "12") })
 	text, _ := os.ReadFile(path)
 	fmt.Printf("%v %q\n", err, text)
-	// A server would not start with this: the file stays as it is.
+	// The server would not start with this value, so the file is left unchanged.
 	err = dss.EditInst(ctx, path, target, func(c *dss.Inst) error { return c.Set("_SHM_KEY", "65") })
 	again, _ := os.ReadFile(path)
 	fmt.Println(err != nil, string(again) == string(text))

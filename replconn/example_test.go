@@ -26,7 +26,7 @@ func Example() {
 	// localhost=10.0.0.1 localport=5433 remotehost=10.0.0.2 remoteport=6433
 }
 
-// Every problem is reported, with its place, its key and a reason to branch on.
+// Parse reports every problem, with its position, its key and a machine-readable reason.
 func ExampleParse_problems() {
 	_, err := replconn.Parse("localhost=10.0.0.1 localport=70000 remotehost=[::1] iscascade=True")
 	var bad *replconn.ParseError
@@ -42,8 +42,8 @@ func ExampleParse_problems() {
 	// 62 iscascade bad-flag
 }
 
-// The server understands other things than it says, and some readers of the
-// same text are stricter than the server.
+// Lint reports where the server misreads a value, and where other readers of the same value are
+// stricter than the server.
 func ExampleLint() {
 	text := "localhost=10.0.0.1 localport=5433 remoteport=5433 iscascade=True remotehost=db2"
 	for _, f := range replconn.Lint(replconn.CrossCluster(1), text) {
@@ -64,7 +64,7 @@ func ExampleParseServer() {
 	// refused
 }
 
-// A document keeps what it does not change.
+// With preserves the formatting and order of everything that it does not change.
 func ExampleDocument_With() {
 	doc, err := replconn.ParseDocument("remoteport=5433  remotehost = 10.0.0.2 uuid=f1  localport=5433 localhost=10.0.0.1 note=x")
 	if err != nil {
@@ -99,7 +99,7 @@ func ExampleMesh_Settings() {
 	}
 	all, err := mesh.Settings()
 	if err != nil {
-		fmt.Println(err) // everything that is wrong with the mesh
+		fmt.Println(err) // lists every problem of the mesh
 		return
 	}
 	for slot, text := range all[0].Settings.All() {
@@ -110,8 +110,8 @@ func ExampleMesh_Settings() {
 	// replconninfo2 = 'localhost=10.0.0.1 localport=5433 localheartbeatport=5437 localservice=5436 remotehost=fe80::3%eth0 remoteport=5433 remoteheartbeatport=5437 remoteservice=5436 iscascade=true'
 }
 
-// A cluster is put together again from what its members say, contradictions
-// included: here dn2 has no channel back, and dn1 one to itself.
+// Rebuild reconstructs a cluster from the settings of its members and reports contradictions. Here
+// dn2 has no channel back to dn1, and dn1 has a channel to itself.
 func ExampleRebuild() {
 	one := replconn.Own(1)
 	mesh, found := replconn.Rebuild([]replconn.MemberSettings{
@@ -135,7 +135,7 @@ func ExampleRebuild() {
 	// dn1 replconninfo1 one-sided
 }
 
-// What a reload will do is known before it is done.
+// Reload predicts the effect of a configuration reload.
 func ExampleReload() {
 	text := "localhost=10.0.0.1 localport=5433 remotehost=10.0.0.2 remoteport=5433"
 	old := replconn.Settings{}.With(replconn.Own(1), text)

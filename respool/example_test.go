@@ -103,7 +103,7 @@ func ExampleLint() {
 	// #ss_enable_reform = off
 }
 
-// Two machines are asked over SSH what the linter wants to know of them.
+// This example collects the facts that the linter needs from two machines over SSH.
 func ExampleLook() {
 	nodes := []respool.Node{
 		{Name: "dn0", Host: "db1", DSSHome: "/srv/dss", DataDir: "/srv/dn0", Env: map[string]string{
@@ -113,9 +113,9 @@ func ExampleLook() {
 	in := respool.Input{Release: release.V700RC2, Sites: []respool.Site{{Name: "orders", Nodes: nodes}}}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	seen, err := respool.Look(ctx, plan.SSH{Path: "/nonexistent/ssh"}, in) // without Path: the ssh of this machine
+	seen, err := respool.Look(ctx, plan.SSH{Path: "/nonexistent/ssh"}, in) // omit Path to use the local ssh
 	if err != nil {
-		fmt.Println(strings.Split(err.Error(), ":")[1]) // what was seen all the same is in the result
+		fmt.Println(strings.Split(err.Error(), ":")[1]) // the result still holds whatever was collected
 	}
 	fmt.Println(len(respool.Lint(seen).Unjudged) > 0)
 	// Output:

@@ -16,11 +16,11 @@ import (
 	"github.com/gausskit/gausskit/dcf/dcflog"
 )
 
-// counter is a state that each node has: it changes with the log only.
+// counter is the replicated state of each node. Only log entries change it.
 type counter struct {
 	mu    sync.Mutex
 	sum   int
-	index uint64 // to be saved together with sum
+	index uint64 // must be saved together with sum
 }
 
 func (c *counter) apply(e dcflog.Entry) {
@@ -30,7 +30,8 @@ func (c *counter) apply(e dcflog.Entry) {
 	c.index = e.Index
 }
 
-// A node of a group of three, whose state outlives it.
+// This example starts one node of a three-node group. The application's state persists across
+// restarts of the node.
 func Example() {
 	group, err := dcf.Parse(`[{"stream_id":1,"node_id":1,"ip":"10.0.0.1","port":7001,"role":"LEADER"},
 		{"stream_id":1,"node_id":2,"ip":"10.0.0.2","port":7001,"role":"FOLLOWER"},
@@ -38,7 +39,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	state := &counter{} // as it was saved
+	state := &counter{} // restored from disk in a real program
 	node, err := dcflog.Start(dcflog.Config{
 		Group: group, Node: 1, DataDir: "/srv/counter/log", LogDir: "/srv/counter/trace",
 		Applied: map[int]uint64{dcf.ServerStream: state.index},
@@ -54,27 +55,27 @@ func Example() {
 	index, err := node.Log(dcf.ServerStream).Write(ctx, []byte("+1"))
 	switch {
 	case errors.Is(err, dcflog.ErrNotLeader):
-		// Forward takes it to the leader.
+		// Use Forward to send the entry to the leader.
 	case errors.Is(err, dcflog.ErrLost):
-		// It is not in the log: write it again.
+		// The entry is not in the log. Write it again.
 	case errors.Is(err, dcflog.ErrUncertain):
-		// It may be: look at the state later.
+		// The entry may be in the log. Check the state later.
 	default:
 		fmt.Println("committed at", index)
 	}
 }
 
-// Events from a channel: the library does not wait for who reads it.
+// This example delivers events through a channel. A slow reader does not block the library.
 func ExampleEvents() {
 	entries := make(chan dcflog.Entry)
 	events := dcflog.Events{Entry: func(e dcflog.Entry) { entries <- e }}
-	go events.Entry(dcflog.Entry{Index: 2, Data: []byte("order 17")}) // a Node does this
+	go events.Entry(dcflog.Entry{Index: 2, Data: []byte("order 17")}) // normally called by a Node
 	e := <-entries
 	fmt.Println(e.Index, string(e.Data))
 	// Output: 2 order 17
 }
 
-// What is wrong with a configuration is said at once, field by field.
+// Start reports all invalid fields of a configuration in one error.
 func ExampleStart() {
 	_, err := dcflog.Start(dcflog.Config{
 		Group: dcf.ConfigOf(dcf.Node{ID: 1, Addr: netip.MustParseAddrPort("10.0.0.1:7001"), Role: dcf.RoleLeader}),
@@ -86,9 +87,9 @@ func ExampleStart() {
 	// dcflog: Config.DataDir: want the absolute path of a directory, not "log"
 }
 
-// Another node joins a running group, one step after the other.
+// This example adds a node to a running group by applying the steps in order.
 func ExampleLog_ChangeGroup() {
-	var node *dcflog.Node // the leader's
+	var node *dcflog.Node // the leader
 	var now, wanted dcf.Config
 	steps, problems := dcf.Steps(now, wanted)
 	if len(problems) > 0 {

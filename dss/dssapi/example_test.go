@@ -15,10 +15,10 @@ import (
 	"github.com/gausskit/gausskit/dss/dssapi"
 )
 
-// A program that keeps a file on shared storage open, whatever happens to the
-// server.
+// This example opens a file on shared storage through a helper process, so that the program
+// survives a failure of the server.
 func Example() {
-	helper := dssapi.Helper() // first in main; in the helper it does not return
+	helper := dssapi.Helper() // call first in main; never returns in the helper process
 
 	ctx := context.Background()
 	client, err := dss.Open(ctx, dss.ClientConfig{Home: "/opt/omm/dss", Helper: helper})
@@ -34,13 +34,14 @@ func Example() {
 	_, err = f.WriteAt([]byte("primary is m1"), 0)
 	switch {
 	case errors.Is(err, dss.ErrUncertain):
-		// The server died while it wrote: read what is there.
+		// The server failed during the write. Read the file to learn the outcome.
 	case errors.Is(err, dss.ErrUnreachable):
-		// The server is not there: try again later.
+		// The server is unreachable. Retry later.
 	}
 }
 
-// In process, for a tool that may end with the server.
+// This example loads the library in process. Do this only in a tool that can afford to exit when
+// the server fails.
 func ExampleLoad() {
 	_, err := dss.OpenInProcess(context.Background(), dssapi.Load, dss.ClientConfig{
 		Server:  "UDS:/opt/omm/dss/.dss_unix_d_socket",
@@ -50,15 +51,15 @@ func ExampleLoad() {
 	// Output: true
 }
 
-// What main gets from Helper in the program itself.
+// In the main process, Helper returns the program to run as the helper.
 func ExampleHelper() {
 	fmt.Println(dssapi.Helper().Path)
 	// Output: /proc/self/exe
 }
 
-// Files and directories are an fs.FS.
+// The client exposes files and directories as an fs.FS.
 func ExampleLoad_fileSystem() {
-	var client *dss.Client // of dss.Open
+	var client *dss.Client // returned by dss.Open
 	err := fs.WalkDir(client.FS(), "data", func(path string, e fs.DirEntry, err error) error {
 		if err == nil {
 			fmt.Println(e, path)

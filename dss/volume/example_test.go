@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/dss/volume"
 )
 
-// open stands for [volume.OpenFiles] in the examples: a group of three volumes.
+// open replaces [volume.OpenFiles] in the examples. It returns a group of three volumes.
 func open(damaged bool) *volume.Group {
 	group, err := volume.Open(volume.SampleSources(damaged)...)
 	if err != nil {
@@ -23,7 +23,7 @@ func open(damaged bool) *volume.Group {
 	return group
 }
 
-// On a host of the cluster the entry volume is enough: the group knows the
+// On a cluster host, only the path of the entry volume is needed, because the group stores the
 // paths of its other volumes.
 func Example() {
 	group, err := volume.OpenGroup("/dev/dss-dba")
@@ -58,7 +58,7 @@ func ExampleGroup_FS() {
 	// down here <nil>
 }
 
-// A file can be read at any offset, by many goroutines at once.
+// A file supports concurrent reads at arbitrary offsets.
 func ExampleFile() {
 	f, err := open(false).FS().Open("pg_xlog/000000010000000000000001")
 	if err != nil {
@@ -89,7 +89,7 @@ func ExampleGroup_Volumes() {
 	// 2 /dev/dss/data2 in use 36 MiB, 22 MiB free, opened as data2.img
 }
 
-// What is left of deleted files can still be read.
+// The remaining data of deleted files can still be read.
 func ExampleGroup_RecycleFS() {
 	recycled, err := open(false).RecycleFS()
 	if err != nil {
@@ -130,7 +130,8 @@ func ExampleGroup_Redo() {
 	//   core control []
 }
 
-// A damaged copy of the core control is no loss, a damaged node is.
+// A damaged copy of the core control is only a warning, because it has a backup. A damaged node is
+// a fault.
 func ExampleGroup_Check() {
 	group := open(true)
 	checked, err := group.Check(context.Background(), func(f volume.Finding) {

@@ -20,8 +20,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
-// images unpacks the group of testdata, which the tests of dss/volume write
-// (TestWriteImages), and returns its volumes.
+// images unpacks the volume group in testdata and returns the paths of its volumes. TestWriteImages
+// in dss/volume generates the images.
 func images(t *testing.T) []string {
 	t.Helper()
 	var paths []string
@@ -51,7 +51,7 @@ func images(t *testing.T) []string {
 	return paths
 }
 
-// dssls runs the command. In its output the directory of the images is DIR.
+// dssls runs the command. In the returned output, the image directory is replaced with DIR.
 func dssls(t *testing.T, volumes []string, args ...string) (out, errs string, code int) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
@@ -81,7 +81,7 @@ func flip(t *testing.T, path string, off int64) {
 	}
 }
 
-// golden compares with a file of testdata.
+// golden compares got with a file in testdata.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	testkit.Golden(t, *update, filepath.Join("testdata", name), got)
@@ -110,11 +110,11 @@ func TestListings(t *testing.T) {
 	}
 }
 
-// TestDamage finds the place of the block of base/1 from the outside: flipping
-// it must be reported by volume, offset and structure.
+// TestDamage verifies that a corrupted byte in the block of base/1 is reported with its volume,
+// offset and structure.
 func TestDamage(t *testing.T) {
 	volumes := images(t)
-	flip(t, volumes[0], 512+20)         // core control: there is a copy
+	flip(t, volumes[0], 512+20)         // core control, which has a backup copy
 	flip(t, volumes[1], 4<<20+4*512+20) // the fifth node
 	out, _, code := dssls(t, volumes, "-check")
 	if code != 1 {
@@ -175,7 +175,7 @@ func TestCopy(t *testing.T) {
 	one := filepath.Join(t.TempDir(), "one")
 	recycled, _, _ := dssls(t, volumes, "-recycle")
 	table, open, _ := strings.Cut(recycled, "\n")
-	if strings.TrimSpace(open) != "open#12" { // removed, and still in its directory
+	if strings.TrimSpace(open) != "open#12" { // deleted, but still listed in its directory
 		t.Errorf("recycled: %q", recycled)
 	}
 	if _, errs, code := dssls(t, volumes, "-recycle", "-copy", table, "-to", one); code != 0 {
@@ -186,7 +186,8 @@ func TestCopy(t *testing.T) {
 	}
 }
 
-// TestDamagedCopyLeavesNothing: a file that cannot be read whole has no copy.
+// TestDamagedCopyLeavesNothing verifies that no partial copy remains of a file that cannot be read
+// completely.
 func TestDamagedCopyLeavesNothing(t *testing.T) {
 	volumes := images(t)
 	if err := os.Truncate(volumes[0], 7<<20); err != nil {

@@ -24,7 +24,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// needPostgres skips, or makes a directory for everything temporary.
+// needPostgres skips the test if PostgreSQL is unavailable. Otherwise it creates a directory for
+// all temporary files.
 func needPostgres(t *testing.T) (dir string) {
 	t.Helper()
 	if _, err := postgres.FindBinaries(t.Context()); err != nil {
@@ -33,11 +34,11 @@ func needPostgres(t *testing.T) (dir string) {
 	return needProcesses(t)
 }
 
-// needProcesses is for servers that can be simulated.
+// needProcesses is like needPostgres, for tests whose servers can be simulated.
 func needProcesses(t *testing.T) (dir string) {
 	t.Helper()
 	longtest.Skip(t, "servers that are processes take their time")
-	dir, err := os.MkdirTemp("", "gkfb") // a short name: Unix sockets are below
+	dir, err := os.MkdirTemp("", "gkfb") // short, because it holds Unix sockets
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func runJSON(t *testing.T, args ...string) report {
 	return r
 }
 
-// TestMeasure measures one fault with a takeover and one without in each mode.
+// TestMeasure measures, in each mode, one fault that causes a takeover and one that does not.
 func TestMeasure(t *testing.T) {
 	needPostgres(t)
 	r := runJSON(t, "-n=1", "-ttl=2s", "-hold=1s", "-faults=kill-server,kill-node")
@@ -81,7 +82,7 @@ func TestMeasure(t *testing.T) {
 		t.Fatalf("%d results, want 4: %+v", len(r.Results), r.Results)
 	}
 	for _, c := range r.Results {
-		taken := c.Taken // in quorum mode: a server that is not back within SuspectAfter is replaced
+		taken := c.Taken // quorum mode replaces a server that does not return within SuspectAfter
 		switch {
 		case c.Fault == killNode.String():
 			taken = 1
@@ -94,7 +95,7 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-// TestMeasureOpenGauss is on the simulated gaussdb, or on what GAUSSHOME names.
+// TestMeasureOpenGauss runs on the simulated gaussdb, or on the installation in GAUSSHOME.
 func TestMeasureOpenGauss(t *testing.T) {
 	needProcesses(t)
 	r := runJSON(t, "-engine=opengauss", "-n=1", "-ttl=2s", "-hold=1s", "-modes=quorum", "-faults=kill-node,switchover")
@@ -108,7 +109,7 @@ func TestMeasureOpenGauss(t *testing.T) {
 	}
 }
 
-// firstLine cancels something when the first line is written.
+// firstLine is a writer that cancels a context when the first line is written.
 type firstLine struct{ cancel context.CancelFunc }
 
 func (f firstLine) Write(p []byte) (int, error) {

@@ -21,7 +21,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata")
 
-// golden compares with a file of testdata.
+// golden compares got with a file in testdata.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	testkit.Golden(t, *update, filepath.Join("testdata", name), got)
@@ -48,7 +48,7 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-// filled is a report as a run makes it.
+// filled returns a report like that of a completed run.
 func filled() *report {
 	r := newReport(options{n: 2, ttl: 5 * time.Second, hold: 20 * time.Second, faults: allFaults(), modes: allModes()}, postgres.Binaries{Major: 15})
 	r.CPUs, r.Patroni = 2, "3.0.2"
@@ -72,7 +72,7 @@ func TestTableAndJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden(t, "report.txt", table.String())
-	r.Settings = map[string]ha.Settings{} // whatever the defaults are
+	r.Settings = map[string]ha.Settings{} // keeps the test independent of the defaults
 	text.Reset()
 	if err := r.writeJSON(&text); err != nil {
 		t.Fatal(err)
@@ -87,7 +87,7 @@ func TestJudge(t *testing.T) {
 		mode    mode
 		sample  sample
 		err     error
-		problem string // empty: good
+		problem string // empty if no problem is expected
 	}{
 		{name: "all well", fault: killNode, mode: modeQuorum},
 		{name: "lost", fault: killNode, mode: modeLease, sample: sample{lost: 2}, problem: "kill-node in mode lease: 2 acknowledged rows lost"},

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// programVariable makes the test program behave as member does.
+// programVariable makes the test binary run as the member program.
 const programVariable = "GAUSSKIT_MEMBER_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestPageShowsTheProgram: docs/embed.md has the program as it is.
+// TestPageShowsTheProgram verifies that docs/embed.md contains the current source of the program.
 func TestPageShowsTheProgram(t *testing.T) {
 	page, err := os.ReadFile("../../docs/embed.md")
 	if err != nil {
@@ -49,7 +49,8 @@ func TestPageShowsTheProgram(t *testing.T) {
 	}
 }
 
-// TestThreeMembers does what the page does: three members, a switchover, the end.
+// TestThreeMembers follows the steps in docs/embed.md: it starts three members, switches over, and
+// shuts down.
 func TestThreeMembers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("real servers take their time")
@@ -66,7 +67,7 @@ func TestThreeMembers(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if err := os.Chmod(dir, 0o755); err != nil { // the servers have a user of their own
+	if err := os.Chmod(dir, 0o755); err != nil { // the servers run as another user
 		t.Fatal(err)
 	}
 	store, err := etcdtest.Start(t.Context(), dir)
@@ -93,7 +94,7 @@ func TestThreeMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() {
-			_ = cmd.Process.Signal(syscall.SIGTERM) // one that has ended says so in Wait
+			_ = cmd.Process.Signal(syscall.SIGTERM) // Wait reports a process that has already exited
 			if err := cmd.Wait(); err != nil || t.Failed() {
 				t.Errorf("%s: %v:\n%s", name, err, said.String())
 			}
@@ -116,7 +117,8 @@ func TestThreeMembers(t *testing.T) {
 	}
 }
 
-// awaitPrimary waits until the load balancer's check of a member other than not succeeds.
+// awaitPrimary waits until the load balancer health check succeeds on a member other than the one
+// named by not.
 func awaitPrimary(t *testing.T, checks map[string]string, not string) string {
 	t.Helper()
 	for until := time.Now().Add(3 * time.Minute); time.Now().Before(until); <-time.After(50 * time.Millisecond) {

@@ -25,8 +25,8 @@ func TestProgram(t *testing.T) {
 	}
 }
 
-// TestWithoutThePolicyAnotherMemberIsChosen shows that the story is the
-// policy's doing.
+// TestWithoutThePolicyAnotherMemberIsChosen verifies that the outcome of the example is caused by
+// the policy.
 func TestWithoutThePolicyAnotherMemberIsChosen(t *testing.T) {
 	o := options(1)
 	o.Policy = nil
@@ -39,8 +39,8 @@ func TestWithoutThePolicyAnotherMemberIsChosen(t *testing.T) {
 	}
 }
 
-// TestWorstPolicyIsStillSafe: a policy only chooses among members that may be
-// promoted, so even one that wants the least log breaks no rule.
+// TestWorstPolicyIsStillSafe verifies that a policy can only choose among members that are safe to
+// promote. Even a policy that prefers the member with the least WAL violates no safety rule.
 func TestWorstPolicyIsStillSafe(t *testing.T) {
 	for seed := range uint64(100) {
 		o := options(seed)

@@ -22,16 +22,15 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// program is quickstart as a process, with a directory of its own for
-// everything temporary.
+// program is a quickstart process with its own directory for temporary files.
 type program struct {
 	t    *testing.T
 	dir  string
 	cmd  *exec.Cmd
 	out  *bufio.Reader
-	pipe io.Closer // its end of our pipe
+	pipe io.Closer // the process's end of the output pipe
 	errs bytes.Buffer
-	said []string // its last lines, for the error of a test
+	said []string // most recent output lines, for failure messages
 }
 
 func startProgram(t *testing.T, args ...string) *program {
@@ -51,7 +50,7 @@ func startProgram(t *testing.T, args ...string) *program {
 		t.Fatal(err)
 	}
 	p.out, p.pipe = bufio.NewReader(out), out
-	t.Cleanup(func() { _ = p.cmd.Process.Kill() }) // it has ended unless the test failed
+	t.Cleanup(func() { _ = p.cmd.Process.Kill() }) // already exited unless the test failed
 	return p
 }
 
@@ -63,12 +62,12 @@ func (p *program) line() (string, error) {
 	return line, err
 }
 
-// told is what the program has said last.
+// told returns the program's most recent output.
 func (p *program) told() string {
 	return fmt.Sprintf("stderr: %s; output:\n%s", p.errs.String(), strings.Join(p.said, ""))
 }
 
-// lines waits until the program has printed n lines, or all it had to.
+// lines waits until the program has printed n lines or its output ends.
 func (p *program) lines(n int) {
 	for range n {
 		if _, err := p.line(); err != nil {
@@ -77,13 +76,13 @@ func (p *program) lines(n int) {
 	}
 }
 
-// linesUntil waits until the program has printed a line with text.
+// linesUntil waits until the program prints a line that contains text.
 func (p *program) linesUntil(text string) {
 	p.t.Helper()
 	for {
 		line, err := p.line()
 		if err != nil {
-			_ = p.cmd.Wait() // its errors are whole only then
+			_ = p.cmd.Wait() // standard error is complete only after Wait
 			p.t.Fatalf("no line with %q: %v; %s", text, err, p.told())
 		}
 		if strings.Contains(line, text) {
@@ -92,7 +91,7 @@ func (p *program) linesUntil(text string) {
 	}
 }
 
-// end reads the rest of the output and returns how the program ended.
+// end reads the remaining output and returns the program's exit state.
 func (p *program) end() *os.ProcessState {
 	p.t.Helper()
 	for {
@@ -103,12 +102,12 @@ func (p *program) end() *os.ProcessState {
 			break
 		}
 	}
-	_ = p.cmd.Wait() // the state tells
+	_ = p.cmd.Wait() // the caller checks ProcessState
 	return p.cmd.ProcessState
 }
 
-// interruptAfter interrupts the program after n lines and checks that it ends
-// well and leaves nothing.
+// interruptAfter interrupts the program after n lines, and checks that it exits cleanly and leaves
+// nothing behind.
 func interruptAfter(t *testing.T, sig os.Signal, n int, args ...string) {
 	t.Helper()
 	p := startProgram(t, args...)
@@ -127,8 +126,8 @@ func (p *program) interrupt(sig os.Signal, after string) {
 	checkNothingLeft(p.t, p.dir)
 }
 
-// checkNothingLeft looks for files in dir, and for processes that have it on
-// their command line or in their environment.
+// checkNothingLeft fails if dir contains files, or if a process has dir in its command line or
+// environment.
 func checkNothingLeft(t *testing.T, dir string) {
 	t.Helper()
 	if left := leftovers(t, dir); left != "" {
@@ -160,7 +159,7 @@ func leftovers(t *testing.T, dir string) string {
 		for _, file := range []string{"cmdline", "environ"} {
 			text, err := os.ReadFile(filepath.Join(p, file))
 			if err == nil && bytes.Contains(text, []byte(dir+"/")) || err == nil && bytes.Contains(text, []byte("TMPDIR="+dir+"\x00")) {
-				cmdline, _ := os.ReadFile(filepath.Join(p, "cmdline")) // gone by now: then empty
+				cmdline, _ := os.ReadFile(filepath.Join(p, "cmdline")) // empty if the process has exited
 				left = append(left, p+": "+strings.ReplaceAll(string(cmdline), "\x00", " "))
 			}
 		}
@@ -168,11 +167,11 @@ func leftovers(t *testing.T, dir string) string {
 	return strings.Join(left, ", ")
 }
 
-// isKilled reports whether a process was told to end by kill -9, which it only has to
-// find a processor for.
+// isKilled reports whether a process has a pending SIGKILL, and so exits as soon as it is
+// scheduled.
 func isKilled(process string) bool {
-	const sigkill = 1 << (9 - 1)                               // in the masks of proc(5)
-	status, _ := os.ReadFile(filepath.Join(process, "status")) // gone by now: not left either
+	const sigkill = 1 << (9 - 1)                               // bit in the signal masks of proc(5)
+	status, _ := os.ReadFile(filepath.Join(process, "status")) // empty if the process has exited
 	for _, line := range strings.Split(string(status), "\n") {
 		name, value, _ := strings.Cut(line, ":")
 		if name != "SigPnd" && name != "ShdPnd" {
@@ -187,11 +186,11 @@ func isKilled(process string) bool {
 
 func pidText() string { return filepath.Base(must(os.Readlink("/proc/self"))) }
 
-// must ignores an error that only makes a check stricter.
+// must ignores an error. Use it only where a failure makes the check stricter.
 func must(s string, _ error) string { return s }
 
-// moments are numbers of lines after which to interrupt: the first moments,
-// when things come to be, and some at random.
+// moments returns the line counts after which to interrupt the program: the first few, while
+// resources are being created, and some random ones.
 func moments(random int) []int {
 	out := []int{1, 3}
 	for range random {
@@ -217,8 +216,8 @@ func TestInterruptLeavesNothingPostgres(t *testing.T) {
 	}
 }
 
-// TestKilledLeavesNothing: even kill -9 of quickstart itself leaves no server,
-// no manager and no file, because each manager notices.
+// TestKilledLeavesNothing verifies that no server, manager or file remains even after kill -9 of
+// quickstart itself, because each manager detects that quickstart has exited.
 func TestKilledLeavesNothing(t *testing.T) {
 	needPostgres(t)
 	t.Parallel()
@@ -245,7 +244,8 @@ func (p *program) awaitNothingLeft() {
 	}
 }
 
-// TestKilledWithAFrozenManager: the system lets an orphaned manager go on.
+// TestKilledWithAFrozenManager verifies that a manager stopped with SIGSTOP also cleans up, because
+// the kernel resumes it when it is orphaned.
 func TestKilledWithAFrozenManager(t *testing.T) {
 	needPostgres(t)
 	t.Parallel()
@@ -258,7 +258,8 @@ func TestKilledWithAFrozenManager(t *testing.T) {
 	p.awaitNothingLeft()
 }
 
-// TestInterruptWithAFrozenManager and while etcd is away.
+// TestInterruptWithAFrozenManager interrupts the program while a manager is frozen, and while etcd
+// is unreachable.
 func TestInterruptWithAFrozenManager(t *testing.T) {
 	longtest.Skip(t, "the program is run many times")
 	for _, engine := range []string{engineSim, enginePostgres} {
@@ -276,7 +277,7 @@ func TestInterruptWithAFrozenManager(t *testing.T) {
 	}
 }
 
-// TestOutputPipeIsClosed: quickstart | head.
+// TestOutputPipeIsClosed covers the case "quickstart | head".
 func TestOutputPipeIsClosed(t *testing.T) {
 	t.Parallel()
 	p := startProgram(t, "-engine=sim", "-ttl=1s")
@@ -284,8 +285,8 @@ func TestOutputPipeIsClosed(t *testing.T) {
 	if err := p.pipe.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// It must end by an error, not by a signal.
-	_ = p.cmd.Wait() // the state tells
+	// The program must exit with an error code, not die from a signal.
+	_ = p.cmd.Wait() // ProcessState is checked below
 	if code := p.cmd.ProcessState.ExitCode(); code != exitBad {
 		t.Errorf("%v, want exit status %d; stderr: %s", p.cmd.ProcessState, exitBad, p.errs.String())
 	}

@@ -26,7 +26,7 @@ func TestJudge(t *testing.T) {
 		async   bool
 		err     error
 		change  func(*outcome)
-		problem string // empty: good
+		problem string // empty if no problem is expected
 	}{
 		{name: "all well", change: func(*outcome) {}},
 		{name: "lost", change: func(o *outcome) { o.Lost = 2 }, problem: "2 acknowledged writes are lost"},

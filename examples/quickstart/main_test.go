@@ -19,8 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// programVariable makes the test program behave as quickstart does, so that
-// tests can interrupt and kill it.
+// programVariable makes the test binary run as quickstart, so that tests can interrupt and kill it.
 const programVariable = "GAUSSKIT_QUICKSTART_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -30,8 +29,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// shortTempDir makes a directory whose name leaves room for Unix sockets in
-// it, and that the servers' user can enter.
+// shortTempDir creates a directory that the server user can access and whose path is short enough
+// for Unix sockets.
 func shortTempDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "gkqs")
@@ -57,7 +56,7 @@ func needPostgres(t *testing.T) {
 	}
 }
 
-// walkJSON runs the whole walk and returns its events and its result.
+// walkJSON runs the whole walkthrough and returns its events and its result.
 func walkJSON(t *testing.T, args ...string) ([]event, result) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -65,7 +64,8 @@ func walkJSON(t *testing.T, args ...string) ([]event, result) {
 	return walked(t, code, out.String(), errs.String())
 }
 
-// walkProcess is walkJSON in a process, which must leave nothing behind.
+// walkProcess is like walkJSON but runs a separate process, and checks that it leaves nothing
+// behind.
 func walkProcess(t *testing.T, args ...string) ([]event, result) {
 	t.Helper()
 	p := startProgram(t, append(args, "-json")...)
@@ -78,7 +78,7 @@ func walkProcess(t *testing.T, args ...string) ([]event, result) {
 	return walked(t, code, string(out), p.errs.String())
 }
 
-// walked checks how a walk ended.
+// walked checks the outcome of a walkthrough.
 func walked(t *testing.T, code int, out, errs string) ([]event, result) {
 	t.Helper()
 	if code != exitGood || errs != "" {
@@ -96,7 +96,7 @@ func walked(t *testing.T, code int, out, errs string) ([]event, result) {
 	return events, results[0]
 }
 
-// parseLines reads what -json prints, strictly.
+// parseLines strictly parses the output of -json.
 func parseLines(t *testing.T, text string) (events []event, results []result) {
 	t.Helper()
 	lines := bufio.NewScanner(strings.NewReader(text))
@@ -133,7 +133,7 @@ func parseLines(t *testing.T, text string) (events []event, results []result) {
 	return events, results
 }
 
-// checkWalk checks what every walk must have shown.
+// checkWalk checks the properties that every walkthrough must have.
 func checkWalk(t *testing.T, events []event, r result) {
 	t.Helper()
 	if !r.Good || r.Problem != "" || r.Acking != 0 || r.Mode == modeLease && r.Writable != 0 || r.Asked < 100 || r.Dir != "" {
@@ -141,7 +141,7 @@ func checkWalk(t *testing.T, events []event, r result) {
 	}
 	steps, terms := 8, "first primary, switchover, failover"
 	if r.Mode == modeQuorum {
-		steps, terms = 10, "first primary, switchover, resumed, failover" // after the manager goes on
+		steps, terms = 10, "first primary, switchover, resumed, failover" // "resumed" follows the thawing of the manager
 	}
 	if len(r.Steps) != steps {
 		t.Fatalf("%d steps, want %d: %+v", len(r.Steps), steps, r.Steps)
@@ -164,7 +164,7 @@ func checkWalk(t *testing.T, events []event, r result) {
 	for _, h := range r.Terms {
 		causes = append(causes, h.Cause)
 	}
-	// After a server was killed it restarts in place, or fails over: both are right.
+	// A killed server may restart in place or fail over. Both outcomes are correct.
 	if got := strings.Join(slices.Compact(causes), ", "); !strings.HasPrefix(got, terms) {
 		t.Errorf("terms: %s, want %s", got, terms)
 	}
@@ -185,7 +185,7 @@ func checkWalk(t *testing.T, events []event, r result) {
 	}
 }
 
-// checkGoesOn checks the steps in which nothing must happen.
+// checkGoesOn checks the steps that must not affect the cluster.
 func checkGoesOn(t *testing.T, events []event, steps []outcome) {
 	t.Helper()
 	for _, s := range steps {
@@ -246,7 +246,7 @@ func logSteps(t *testing.T, r result) {
 	}
 }
 
-// TestWalkOpenGauss is on the simulated gaussdb, or on what GAUSSHOME names.
+// TestWalkOpenGauss runs on the simulated gaussdb, or on the installation in GAUSSHOME.
 func TestWalkOpenGauss(t *testing.T) {
 	longtest.Skip(t, "servers that are processes take their time")
 	t.Parallel()

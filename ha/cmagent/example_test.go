@@ -13,10 +13,10 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// One host of a resource-pooling cluster: its dssserver and its gaussdb find
-// their agent here.
+// This example runs the agent that dssserver and gaussdb connect to on one host of a
+// resource-pooling cluster.
 func Example() {
-	store := memory.New() // dcs/etcd on a real cluster
+	store := memory.New() // use dcs/etcd on a real cluster
 	defer store.Close()
 	home, err := os.MkdirTemp("", "home") // GAUSSHOME
 	if err != nil {
@@ -49,7 +49,7 @@ func Example() {
 	// Output: served: <nil>
 }
 
-// A member that died is fenced at the storage, and only then leaves.
+// A failed member is fenced from the storage before it is removed from the group.
 func ExampleGroup_Expel() {
 	store := memory.New()
 	defer store.Close()
@@ -61,7 +61,7 @@ func ExampleGroup_Expel() {
 	_, _ = dms.Lock(ctx, cmagent.LockReformer, 6001) // the primary
 
 	err := dms.Expel(ctx, 6001, func(ctx context.Context) error {
-		return nil // here: dss.Cmd.Fence, which returns nil only with proof
+		return nil // call dss.Cmd.Fence here; it returns nil only if fencing is confirmed
 	})
 	_, code, _ := dms.Owner(ctx, cmagent.LockReformer)
 	fmt.Println(err, code)

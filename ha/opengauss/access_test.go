@@ -14,8 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestAccess: rules for clients are there at the start, change while the server runs, keep
-// their order, and are gone when they are taken away, by a later manager as well.
+// TestAccess verifies that client authentication rules are applied at startup, can be changed while
+// the server runs, and keep their order. Rules that are removed from the configuration are deleted,
+// also by a later manager.
 func TestAccess(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

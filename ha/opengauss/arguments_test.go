@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// watchedHome makes an installation of the programs of another one, each of
-// which writes down what others can see of it, /proc/PID/cmdline and environ,
-// before it becomes the program.
+// watchedHome creates an installation of wrappers around the programs of another one. Each wrapper
+// logs what other processes can see, /proc/PID/cmdline and environ, and then executes the real
+// program.
 func watchedHome(t *testing.T, real string) (home, log string) {
 	t.Helper()
 	base := testDir(t)
@@ -33,7 +33,7 @@ func watchedHome(t *testing.T, real string) (home, log string) {
 			errs = append(errs, os.Symlink(filepath.Join(real, d.Name()), filepath.Join(home, d.Name())))
 		}
 	}
-	others, err := os.ReadDir(filepath.Join(real, "bin")) // gs_guc reads cluster_guc.conf beside it
+	others, err := os.ReadDir(filepath.Join(real, "bin")) // gs_guc reads cluster_guc.conf from its own directory
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,12 +54,12 @@ func watchedHome(t *testing.T, real string) (home, log string) {
 	return home, log
 }
 
-// TestNoPasswordInAnArgumentList: no program that the engine starts has a password
-// in its arguments or its environment, whatever is done.
+// TestNoPasswordInAnArgumentList verifies that no operation of the engine passes a password to a
+// program in its arguments or its environment.
 func TestNoPasswordInAnArgumentList(t *testing.T) {
 	c := newMembers(t, 2)
 	home, log := watchedHome(t, shared.home)
-	const secret = "Gauss_123" // of newMembers
+	const secret = "Gauss_123" // the password that newMembers sets
 	var engines []*opengauss.Engine
 	for _, m := range c {
 		m.cfg.Home = home

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// ask bounds one question.
+// ask calls AskPeer with a timeout.
 func ask(t testing.TB, e *opengauss.Engine, up ha.Upstream, within time.Duration) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), within)
@@ -60,7 +60,7 @@ func (m *member) exec(t testing.TB, sql string) {
 	}
 }
 
-// TestAskPeer: who answers lives, and nobody else.
+// TestAskPeer verifies that AskPeer succeeds only for a primary that responds.
 func TestAskPeer(t *testing.T) {
 	c := newMembers(t, 2)
 	m, s := c[0], c[1]
@@ -97,7 +97,7 @@ func TestAskPeer(t *testing.T) {
 	}
 	await(t, "one session", func() bool { return m.sessions(t, "gausskit:ask") == 1 })
 
-	// Its own restart breaks the session; the next question makes another.
+	// A restart of the server breaks the session. The next query opens a new one.
 	if err := errors.Join(m.engine.Stop(ctx, ha.StopFast), m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary})); err != nil {
 		t.Fatal(err)
 	}
@@ -106,9 +106,9 @@ func TestAskPeer(t *testing.T) {
 	}
 }
 
-// TestAskPeerThatRefuses: rules that keep the session out are an answer, and so is
-// the wish for a password; a password that was refused is not given again, because
-// the account would be locked.
+// TestAskPeerThatRefuses verifies that a rejection by the authentication rules and a request for a
+// password both count as responses. A rejected password must not be sent again, because that would
+// lock the account.
 func TestAskPeerThatRefuses(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -120,7 +120,7 @@ func TestAskPeerThatRefuses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range 12 { // more than the ten failures that lock
+		for range 12 { // ten failures would lock the account
 			if err := ask(t, e, c[0].Upstream(), limit); err != nil {
 				t.Errorf("password %q: %v", string(password), err)
 			}
@@ -153,8 +153,8 @@ func TestAskPeerThatRefuses(t *testing.T) {
 	}
 }
 
-// TestAskPeerThatIsMute: a server that accepts connections and says nothing
-// costs one connection at a time, and no more than the time given.
+// TestAskPeerThatIsMute verifies that a server that accepts connections but never responds ties up
+// only one connection at a time, and only until the timeout.
 func TestAskPeerThatIsMute(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	mute := testkit.NewMute(t)

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// setByHand changes a parameter behind the engine's back.
+// setByHand changes a parameter without going through the engine.
 func (m *member) setByHand(t *testing.T, name, value string) {
 	t.Helper()
 	err := conf.Edit(t.Context(), filepath.Join(m.cfg.DataDir, "postgresql.conf"), func(f *conf.File) error { return f.Set(name, value) })
@@ -39,7 +39,8 @@ func (m *member) observeUntil(t *testing.T, what string, ok func(ha.Observation)
 	return o
 }
 
-// TestForeignSetIsReplaced: an adopted primary has the '*' that gs_initdb writes.
+// TestForeignSetIsReplaced verifies that the engine replaces the synchronous set '*', which
+// gs_initdb writes, on an adopted primary.
 func TestForeignSetIsReplaced(t *testing.T) {
 	m, ctx := newMembers(t, 2)[0], t.Context()
 	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -58,8 +59,8 @@ func TestForeignSetIsReplaced(t *testing.T) {
 	}
 }
 
-// TestGapIsReportedUntilAStandbyHasItsCommits: restoring the set does not confirm what was
-// acknowledged without it.
+// TestGapIsReportedUntilAStandbyHasItsCommits verifies that restoring the synchronous set does not
+// by itself confirm commits that were acknowledged without it.
 func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
 	c, ctx := newMembers(t, 2), t.Context()
 	m, set := c[0], ha.SyncSet{K: 1, Members: []ha.MemberID{"m-2"}}
@@ -84,8 +85,8 @@ func TestGapIsReportedUntilAStandbyHasItsCommits(t *testing.T) {
 	}
 }
 
-// TestServerThatAdmitsNoSession: a listener that never answers takes the place of the
-// server's socket, while the engine's session stays open.
+// TestServerThatAdmitsNoSession replaces the server's socket with a listener that never responds,
+// while the engine's existing session stays open.
 func TestServerThatAdmitsNoSession(t *testing.T) {
 	longtest.Skip(t, "a server counts as closed after seven seconds")
 	m := newMembers(t, 2)[0]

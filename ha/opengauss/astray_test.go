@@ -11,9 +11,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestServerOfAMovedDirectoryIsStopped: a server goes on, and accepts writes, when its
-// data directory is moved away. It counts as running, also for the next manager, until it
-// was stopped. So it does on a disk that does not answer: nobody can look there.
+// TestServerOfAMovedDirectoryIsStopped covers a server whose data directory was moved, which keeps
+// running and accepting writes. The server must be reported as running, also to the next manager,
+// until it is stopped. The same applies if the directory cannot be read, as on a failed disk.
 func TestServerOfAMovedDirectoryIsStopped(t *testing.T) {
 	t.Run("nothing is there", func(t *testing.T) { stopsAstray(t, false) })
 	t.Run("nobody can look there", func(t *testing.T) { stopsAstray(t, true) })
@@ -34,7 +34,7 @@ func stopsAstray(t *testing.T, blind bool) {
 		t.Fatal(err)
 	}
 	if blind {
-		if err := os.Symlink(m.cfg.DataDir, m.cfg.DataDir); err != nil { // an error for whoever looks
+		if err := os.Symlink(m.cfg.DataDir, m.cfg.DataDir); err != nil { // a symlink loop makes every access fail
 			t.Fatal(err)
 		}
 	}

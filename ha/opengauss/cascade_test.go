@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestFollowersOfAnHeir: who is told to follow a standby that is about to be
-// promoted becomes its standby, without another start.
+// TestFollowersOfAnHeir verifies that a member that follows a standby about to be promoted becomes
+// an ordinary standby of the new primary without a restart.
 func TestFollowersOfAnHeir(t *testing.T) {
 	c := newMembers(t, 3)
 	c.pair(t)
@@ -26,7 +26,7 @@ func TestFollowersOfAnHeir(t *testing.T) {
 	if err := heir.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m-3"}}}); err != nil {
 		t.Fatal(err)
 	}
-	if err := c[1].Write(ctx, "a"); err != nil { // which m-3 has confirmed
+	if err := c[1].Write(ctx, "a"); err != nil { // returns only after m-3 confirms
 		t.Fatal(err)
 	}
 	if s, err := other.Tool().Query(ctx); err != nil || s.HA.Role != ha.RoleStandby {
@@ -34,9 +34,8 @@ func TestFollowersOfAnHeir(t *testing.T) {
 	}
 }
 
-// TestWrongKindOfStandbyShows: the upstream's role has changed, and the server
-// has to be started again for it; it is told to follow once more because it
-// shows no address.
+// TestWrongKindOfStandbyShows covers a change of the upstream's role, which requires a restart of
+// the standby. The observation must show an empty address, so that the manager calls Follow again.
 func TestWrongKindOfStandbyShows(t *testing.T) {
 	c := newMembers(t, 3)
 	ctx := t.Context()
@@ -77,8 +76,9 @@ func TestWrongKindOfStandbyShows(t *testing.T) {
 	await(t, "a standby", streams)
 }
 
-// TestCopyOfACascadeStandbyStaysAtHome: gs_ctl, asked for a copy from a standby,
-// would take the other cluster's data when it finds that first.
+// TestCopyOfACascadeStandbyStaysAtHome verifies that a cascade standby is copied from its own
+// cluster. When asked to build from a standby, gs_ctl would use the other cluster if it found that
+// one first.
 func TestCopyOfACascadeStandbyStaysAtHome(t *testing.T) {
 	c := newMembers(t, 4)
 	ctx := t.Context()
@@ -102,8 +102,9 @@ func TestCopyOfACascadeStandbyStaysAtHome(t *testing.T) {
 	}
 }
 
-// TestSourceIsAway: a main standby that waits for the other cluster's next primary is
-// no heir, and who follows it stays a cascade standby without another start.
+// TestSourceIsAway verifies that a main standby that waits for the other cluster's next primary is
+// not mistaken for a promotion candidate. Its follower remains a cascade standby and is not
+// restarted.
 func TestSourceIsAway(t *testing.T) {
 	c := newMembers(t, 3)
 	ctx := t.Context()
@@ -130,7 +131,7 @@ func TestSourceIsAway(t *testing.T) {
 	}
 	await(t, "its cascade standby to stream", func() bool {
 		o, err := child.Observe(ctx)
-		if err == nil && o.Address == "" { // the source was too busy to say what it is: it is followed again
+		if err == nil && o.Address == "" { // the upstream was too busy to report its role; retry
 			if err := child.Follow(ctx, lead.Upstream()); err != nil {
 				t.Fatal(err)
 			}

@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestCheckRestart: what would keep a server from starting again is named with its place while
-// the server runs; what each start writes anew is not.
+// TestCheckRestart verifies that a setting that would prevent a restart is reported with its
+// location while the server runs. Settings that the engine rewrites at every start are not
+// reported.
 func TestCheckRestart(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

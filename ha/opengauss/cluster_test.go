@@ -33,8 +33,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// limit bounds every wait of these tests. It is reached only when something is wrong: a
-// real server on a busy machine takes a minute to start.
+// limit is the timeout of every wait in these tests. It is generous, because a real server can take
+// a minute to start on a busy machine.
 const limit = 3 * time.Minute
 
 func TestMain(m *testing.M) {
@@ -54,15 +54,15 @@ type template struct {
 	once      sync.Once
 	base      string
 	home      string
-	data      string // the database
+	data      string // data directory of the database
 	simulated bool
 	err       error
 }
 
 var shared template
 
-// makeDir makes a directory that the server's user can enter, whose name is
-// short enough for Unix sockets, in memory where there is room.
+// makeDir creates a directory that the server user can access and whose path is short enough for
+// Unix sockets. It uses a memory file system if there is enough space.
 func makeDir() (string, error) {
 	const memory, enough = "/dev/shm", 1 << 30
 	var fs syscall.Statfs_t
@@ -77,9 +77,9 @@ func makeDir() (string, error) {
 	return dir, os.Chmod(dir, 0o755)
 }
 
-// install finds the installation of $GAUSSHOME, and builds the simulated one
-// where there is none. It is built without the race detector: the servers are
-// not what is tried here, and each run of a program would take long.
+// install uses the installation in $GAUSSHOME, or builds the simulated one if there is none. The
+// build omits the race detector, because the servers are not under test and it would slow down
+// every run of a program.
 func (s *template) install(ctx context.Context) error {
 	if s.home = os.Getenv("GAUSSHOME"); s.home != "" {
 		s.simulated = gaussdbsim.IsIn(s.home)
@@ -89,7 +89,7 @@ func (s *template) install(ctx context.Context) error {
 	return gaussdbsim.InstallPlain(ctx, s.home)
 }
 
-// everyday are the tests of servers that "make test" runs, too.
+// everyday lists the server tests that also run in "make test".
 func everyday() []string {
 	const law = "TestEngineKeepsTheContract/"
 	return []string{
@@ -98,7 +98,7 @@ func everyday() []string {
 	}
 }
 
-// prepare makes the template, once.
+// prepare creates the template on first use.
 func (s *template) prepare(t testing.TB) string {
 	t.Helper()
 	longtest.Skip(t, "gs_ctl looks once a second", everyday()...)
@@ -133,7 +133,7 @@ func (s *template) prepare(t testing.TB) string {
 	return s.data
 }
 
-// kept is where the database is kept for the next run; "" for nowhere.
+// kept returns the directory that caches the database for the next run, or "" if there is none.
 func (s *template) kept() string {
 	pool := os.Getenv("GAUSSKIT_TEST_POOL")
 	if pool == "" || s.simulated {
@@ -142,7 +142,7 @@ func (s *template) kept() string {
 	return filepath.Join(pool, "database")
 }
 
-// copyDir copies a directory with its owners, whole or not at all.
+// copyDir copies a directory atomically and preserves file ownership.
 func copyDir(from, to string) error {
 	part := to + ".part"
 	if out, err := exec.Command("cp", "-a", from, part).CombinedOutput(); err != nil {
@@ -151,7 +151,7 @@ func copyDir(from, to string) error {
 	return os.Rename(part, to)
 }
 
-// fill makes the table of the tests.
+// fill creates the table that the tests use.
 func (*template) fill(ctx context.Context, e *opengauss.Engine) error {
 	if err := e.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		return err
@@ -172,8 +172,8 @@ func config(m ha.MemberID, dir string, port int, peers []opengauss.Peer) opengau
 	return c
 }
 
-// simulatedRecord reads the log of the simulated server, whose positions are
-// those behind a record.
+// simulatedRecord reads a WAL record of the simulated server, whose positions refer to the end of a
+// record.
 func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
 	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
 	if err != nil {
@@ -183,7 +183,7 @@ func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
 	return opengauss.LogRecord{End: at, Term: ha.Term(m.Term)}, l.Close()
 }
 
-// logger writes to the standard error when GAUSSKIT_TEST_LOG is set.
+// logger writes to standard error if GAUSSKIT_TEST_LOG is set.
 func logger() *zap.Logger {
 	if os.Getenv("GAUSSKIT_TEST_LOG") == "" {
 		return zap.NewNop()
@@ -195,7 +195,7 @@ func logger() *zap.Logger {
 	return l
 }
 
-// freePort is a port for one server, with those that it derives from it.
+// freePort reserves a port for one server, along with the ports that the server derives from it.
 func freePort(t testing.TB) int {
 	t.Helper()
 	ports, err := freeport.Take(1, 1, 4, 5, aboveDCF)
@@ -248,7 +248,7 @@ func (m *member) newEngine() *opengauss.Engine {
 	return e
 }
 
-// testDir is a directory for one test, where makeDir makes it.
+// testDir creates a directory for one test in the same location as makeDir.
 func testDir(t testing.TB) string {
 	t.Helper()
 	dir, err := makeDir()
@@ -267,7 +267,7 @@ type cluster []*member
 
 func newCluster(t testing.TB) hatest.EngineCluster { return newMembers(t, 3) }
 
-// newMembers makes members whose data is a copy of the template.
+// newMembers creates members whose data is a copy of the template.
 func newMembers(t testing.TB, n int) cluster {
 	t.Helper()
 	from := shared.prepare(t)
@@ -308,7 +308,7 @@ func (m *member) Write(ctx context.Context, key string) error {
 	return err
 }
 
-// BeginWrite implements hatest.SlowWriter. Both statements are one command, and one
+// BeginWrite implements hatest.SlowWriter. Both statements are sent as one command and run in one
 // transaction.
 func (m *member) BeginWrite(ctx context.Context, key string, d time.Duration) (func() error, error) {
 	conn, err := m.connect(ctx)
@@ -365,8 +365,8 @@ func (m *member) signal(sig syscall.Signal) error {
 
 func (m *member) Kill() error { return m.signal(syscall.SIGKILL) }
 
-// Freeze stops the server as a hung machine would, and returns when it has
-// stopped: on a busy machine its threads go on for a while.
+// Freeze suspends the server to simulate a hung machine. It waits until all threads have stopped,
+// which can take a while on a busy machine.
 func (m *member) Freeze() error {
 	m.frozen = true
 	if err := m.signal(syscall.SIGSTOP); err != nil {
@@ -381,7 +381,7 @@ func (m *member) Freeze() error {
 	return err
 }
 
-// stopped reports whether all threads of a process stand still.
+// stopped reports whether all threads of a process are stopped.
 func stopped(pid int) bool {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 	for _, name := range threads {
@@ -408,7 +408,7 @@ func TestEngineKeepsTheContract(t *testing.T) {
 	hatest.TestEngine(t, newCluster)
 }
 
-// ownerOf is whom a file belongs to.
+// ownerOf returns the owner of a file.
 func ownerOf(info os.FileInfo) atomicfile.Owner {
 	st := info.Sys().(*syscall.Stat_t)
 	return atomicfile.Owner{UID: int(st.Uid), GID: int(st.Gid), Set: true}

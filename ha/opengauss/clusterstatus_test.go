@@ -39,8 +39,8 @@ func TestClusterStatusOfAnArticle(t *testing.T) {
 	}
 }
 
-// omStatus is what DbClusterInfo.py of OM prints without CM: other columns,
-// first words of roles.
+// omStatus is the output of OM's DbClusterInfo.py without CM. It has different columns, and only
+// the first word of each role.
 const omStatus = `[   Cluster State   ]
 
 cluster_state   : Degraded
@@ -76,8 +76,8 @@ func TestClusterStatusOfOM(t *testing.T) {
 	}
 }
 
-// TestClusterStatusInEveryLayout writes and reads clusters with each
-// combination of columns.
+// TestClusterStatusInEveryLayout formats and parses a cluster status with each combination of
+// columns.
 func TestClusterStatusInEveryLayout(t *testing.T) {
 	for n := range 32 {
 		az, ip, port, path, vertical := n&1 > 0, n&2 > 0, n&4 > 0, n&8 > 0, n&16 > 0

@@ -74,8 +74,8 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 	}
 }
 
-// TestParametersFollowTheRelease: what the release does not know is found before
-// anything is written; its servers would not start.
+// TestParametersFollowTheRelease verifies that a parameter that the release does not know is
+// rejected before anything is written, because the server would not start with it.
 func TestParametersFollowTheRelease(t *testing.T) {
 	shared.prepare(t)
 	c := config("m-1", filepath.Join(shared.base, "nowhere"), 28000, nil)
@@ -91,8 +91,8 @@ func TestParametersFollowTheRelease(t *testing.T) {
 	}
 }
 
-// TestUnknownReleases: a server that is newer than the tables, or a vendor's,
-// can be run, and what only it knows is left to it.
+// TestUnknownReleases verifies that the engine can run a vendor's server or one that is newer than
+// the parameter tables. Unknown parameters are left to that server to validate.
 func TestUnknownReleases(t *testing.T) {
 	home := testDir(t)
 	if err := os.Mkdir(filepath.Join(home, "bin"), 0o755); err != nil {

@@ -18,9 +18,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// TestGroupChanges lets an operator change a group of real processes while a
-// client writes: a fourth node joins, is copied, gets a vote, loses it and leaves.
-// Then a follower takes no log any more, and is copied without being asked.
+// TestGroupChanges changes the membership of a group of real processes while a client writes. A
+// fourth node joins, is copied, gains a vote, loses it and leaves. Then a follower stops accepting
+// log entries and is copied again automatically.
 func TestGroupChanges(t *testing.T) {
 	c := newMembers(t, 4)
 	c.list(3)
@@ -52,7 +52,7 @@ func TestGroupChanges(t *testing.T) {
 	g.status("the server that left to be down", func(s ha.ClusterStatus) bool {
 		return !s.Members[3].Status.Running && s.Members[3].Status.State == ha.StateHeld
 	})
-	_, lead := g.led("a leader") // another one, maybe: a busy machine is enough for an election
+	_, lead := g.led("a leader") // may have changed, because high load can trigger an election
 	if err := g.change(ha.GroupChange{Kind: ha.NodeRole, Member: c[(lead+1)%3].cfg.Member, Role: ha.GroupPassive}); !errors.As(err, &no) || no.Obstacles[0].Kind != ha.ObstacleMajority {
 		t.Errorf("one of three votes less: %v", err)
 	}
@@ -62,7 +62,7 @@ func TestGroupChanges(t *testing.T) {
 	}
 	g.cluster, g.nodes = c[:3], g.nodes[:3]
 
-	if shared.simulated { // of whose log a part can be replaced
+	if shared.simulated { // only the simulated log can be partly replaced
 		if err := g.admin.SetConfig(t.Context(), func(s *ha.Settings) { s.RejoinAfter = time.Second }); err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func TestGroupChanges(t *testing.T) {
 	g.everyRow(&w)
 }
 
-// change orders a change of the group.
+// change requests a membership change.
 func (g *managed) change(ch ha.GroupChange) error {
 	ctx, cancel := context.WithTimeout(g.t.Context(), groupLimit)
 	defer cancel()
@@ -94,7 +94,7 @@ func (g *managed) calm(what string) {
 	g.status(what, func(s ha.ClusterStatus) bool { return s.Writable && len(s.Alarms()) == 0 })
 }
 
-// join takes a member without data into the group and gives it a vote.
+// join adds a member without data to the group and gives it a vote.
 func (g *managed) join(i int) {
 	g.t.Helper()
 	m := g.cluster[i]
@@ -109,8 +109,8 @@ func (g *managed) join(i int) {
 	g.status("four votes", func(s ha.ClusterStatus) bool { return s.Members[i].Status.Group.Total == 4 })
 }
 
-// starve puts another record in the place of the last one that a follower knows to
-// be committed, so that it fits no leader's log, and waits until it is copied.
+// starve replaces the last record that a follower knows to be committed, so that its log matches no
+// leader's. It then waits until the follower has been copied again.
 func (g *managed) starve(i int) {
 	t := g.t
 	t.Helper()

@@ -13,9 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestGroupIsFounded: three members without data, each with its node, end as one
-// group with one database, and nobody did anything by hand. A client writes from
-// the moment on in which there is a table.
+// TestGroupIsFounded verifies that three members without data, each with a node, form one group
+// with one database without manual steps. A client starts writing as soon as the table exists.
 func TestGroupIsFounded(t *testing.T) {
 	c := configureGroup(t, 3)
 	for _, m := range c {

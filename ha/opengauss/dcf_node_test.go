@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// groupLimit bounds every wait of these tests: a real server on a busy machine takes
-// a minute to start, some waits are for several, and one is for a new database.
+// groupLimit is the timeout of every wait in these tests. A real server can take a minute to start
+// on a busy machine, some waits cover several starts, and one covers the creation of a database.
 const groupLimit = 30 * time.Minute
 
 // managed is a DCF group whose members have nodes.
@@ -29,7 +29,7 @@ type managed struct {
 	nodes []*ha.Node
 }
 
-// manage gives each member of a group a node.
+// manage creates a node for each member of a group.
 func manage(t *testing.T, c cluster) *managed {
 	t.Helper()
 	g := &managed{cluster: c, t: t, store: memory.New(), nodes: make([]*ha.Node, len(c))}
@@ -62,7 +62,7 @@ func (g *managed) start(i int) {
 	g.nodes[i] = n
 }
 
-// close ends a node and leaves its server.
+// close stops a node and leaves its server running.
 func (g *managed) close(i int) {
 	if g.nodes[i] == nil {
 		return
@@ -75,7 +75,7 @@ func (g *managed) close(i int) {
 	g.nodes[i] = nil
 }
 
-// status waits until the cluster's status is as wanted.
+// status waits until the cluster status satisfies a condition.
 func (g *managed) status(what string, is func(ha.ClusterStatus) bool) ha.ClusterStatus {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), groupLimit)
@@ -103,19 +103,19 @@ func (g *managed) index(m ha.MemberID) int {
 	return slices.IndexFunc(g.cluster, func(x *member) bool { return x.cfg.Member == m })
 }
 
-// awaitGroup is await with groupLimit.
+// awaitGroup is like await, with groupLimit as the timeout.
 func awaitGroup(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	awaitWithin(t, groupLimit, what, ok)
 }
 
-// writer writes rows to whoever leads and notes which are acknowledged.
+// writer writes rows to the current leader and records which ones were acknowledged.
 type writer struct {
 	mu    sync.Mutex
 	acked []string
 }
 
-// run takes the members as they were when it was called: the test's own list may change.
+// run takes a snapshot of the members, because the test's own list may change.
 func (w *writer) run(ctx context.Context, admin *ha.Admin, members []*member) {
 	for n := 0; ctx.Err() == nil; n++ {
 		s, err := admin.Status(ctx)
@@ -144,17 +144,16 @@ func (w *writer) count() int {
 	return len(w.acked)
 }
 
-// more waits until further rows are acknowledged.
+// more waits until more rows are acknowledged.
 func (w *writer) more(t *testing.T, what string) {
 	t.Helper()
 	before := w.count()
 	awaitGroup(t, what, func() bool { return w.count() > before+2 })
 }
 
-// TestGroupUnderNodes takes a DCF group of real processes with a node each
-// through everything that package ha does for it: a leader that is killed, a
-// switchover, a majority that is lost, minority and normal mode. A client
-// writes all the time, and everything that it was told is there at the end.
+// TestGroupUnderNodes runs a DCF group of real processes, each with a node, through everything that
+// package ha handles: a killed leader, a switchover, loss of the majority, minority mode and normal
+// mode. A client writes throughout, and every acknowledged row must exist at the end.
 func TestGroupUnderNodes(t *testing.T) {
 	g := manage(t, newGroup(t, 3))
 	ctx := t.Context()
@@ -188,7 +187,7 @@ func TestGroupUnderNodes(t *testing.T) {
 	g.everyRow(&w)
 }
 
-// switchover moves the lead, and finds what refuses to.
+// switchover transfers leadership and checks the cases in which that is refused.
 func (g *managed) switchover() {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), groupLimit)
@@ -215,8 +214,8 @@ func (g *managed) switchover() {
 	})
 }
 
-// loseMajority kills two members with their nodes, lets the third decide alone,
-// and goes back to normal.
+// loseMajority kills two members and their nodes, runs the third in minority mode, and returns to
+// normal mode.
 func (g *managed) loseMajority(w *writer) {
 	t := g.t
 	t.Helper()
@@ -238,8 +237,8 @@ func (g *managed) loseMajority(w *writer) {
 		return !s.Writable && s.Primary == "" && !s.Group.Majority && slices.Contains(s.Alarms(), "writes are blocked: the group has lost its majority; start the missing members, or let one member continue alone with gausskit run-mode") &&
 			s.Members[lead].Status.Running && s.Members[lead].Status.Group.Alone == 1
 	})
-	// The survivor's server ends when it learns of the loss, and is started again. Until
-	// that one runs nobody could decide alone.
+	// The surviving server exits when it detects the loss, and is restarted. Minority mode is not
+	// possible until it runs again.
 	var no *ha.RefusedError
 	awaitGroup(t, "a refusal for want of a word on the others", func() bool {
 		_, err := g.admin.SetRunMode(ctx, ha.RunModeSpec{Mode: ha.RunMinority})
@@ -270,7 +269,7 @@ func (g *managed) loseMajority(w *writer) {
 		t.Errorf("%s leads: %+v, %+v", s.Primary, s.Group, s.Reign)
 	}
 
-	// Its node dies and goes on; one of the others comes back, and stays down.
+	// Restart the survivor's node, and then bring back one of the other members.
 	g.close(lead)
 	g.start(lead)
 	w.more(t, "writes beside a new run of the node")
@@ -293,7 +292,7 @@ func (g *managed) loseMajority(w *writer) {
 	w.more(t, "writes by all")
 }
 
-// everyRow looks for each acknowledged row on each member.
+// everyRow checks that every member has every acknowledged row.
 func (g *managed) everyRow(w *writer) {
 	g.t.Helper()
 	w.mu.Lock()

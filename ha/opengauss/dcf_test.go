@@ -34,7 +34,7 @@ func newGroup(t *testing.T, n int) cluster {
 	return c
 }
 
-// configureGroup makes the members of a DCF group, each with a copy of a database.
+// configureGroup creates the members of a DCF group, each with a copy of the database.
 func configureGroup(t *testing.T, n int) cluster {
 	t.Helper()
 	c := newMembers(t, n)
@@ -42,11 +42,11 @@ func configureGroup(t *testing.T, n int) cluster {
 	return c
 }
 
-// aboveDCF is the port of a member's block that its server uses for the group.
+// aboveDCF is the offset of the DCF port within a member's block of ports.
 const aboveDCF = 2
 
-// list configures the members for a group that the first so many of them found;
-// the others know those and themselves.
+// list configures a group whose first members, as many as founders, create it. Every other member
+// lists the founders and itself.
 func (c cluster) list(founders int) {
 	node := func(i int) string {
 		return fmt.Sprintf(`{"stream_id":1,"node_id":%d,"ip":"127.0.0.1","port":%d,"role":"FOLLOWER"}`, i+1, c[i].cfg.Port+aboveDCF)
@@ -57,7 +57,7 @@ func (c cluster) list(founders int) {
 	}
 	patience := "1"
 	if !shared.simulated {
-		patience = "5" // a real server on a busy machine is silent for longer than a second
+		patience = "5" // a real server on a busy machine can stall for over a second
 	}
 	for i, m := range c {
 		known := slices.Clone(nodes)
@@ -69,14 +69,14 @@ func (c cluster) list(founders int) {
 		m.cfg.Parameters = map[string]string{
 			"dcf_node_id": strconv.Itoa(i + 1), "dcf_config": "[" + strings.Join(known, ",") + "]", "dcf_election_timeout": patience, "dcf_ssl": "off",
 			"dcf_data_path": filepath.Join(m.cfg.DataDir, "dcf_data"), "dcf_log_path": filepath.Join(m.cfg.DataDir, "dcf_log"),
-			// Several real servers have to fit into one machine.
+			// Several real servers must fit on one machine.
 			"shared_buffers": "64MB", "max_process_memory": "2GB", "cstore_buffers": "16MB", "enable_thread_pool": "off",
 		}
 		m.engine = m.newEngine()
 	}
 }
 
-// makePaxosFiles makes what gs_initdb -c would have made.
+// makePaxosFiles creates the files that gs_initdb -c would create.
 func (m *member) makePaxosFiles() {
 	m.t.Helper()
 	info, err := os.Stat(m.cfg.DataDir)
@@ -90,7 +90,7 @@ func (m *member) makePaxosFiles() {
 	}
 }
 
-// elected waits for the member that the group has made its primary.
+// elected waits until the group has elected a primary and returns that member.
 func (c cluster) elected(t *testing.T, among ...int) int {
 	t.Helper()
 	found := -1
@@ -106,8 +106,8 @@ func (c cluster) elected(t *testing.T, among ...int) int {
 	return found
 }
 
-// TestDCFGroup: the database elects and the engine tells; a leader that dies has
-// a successor, a member that is asked to lead gets the lead.
+// TestDCFGroup verifies that the engine reports the leader that the database elects, that a failed
+// leader is replaced, and that leadership can be transferred on request.
 func TestDCFGroup(t *testing.T) {
 	c := newGroup(t, 3)
 	ctx := t.Context()
@@ -146,8 +146,8 @@ func TestDCFGroup(t *testing.T) {
 	}
 }
 
-// TestDCFMinority: a survivor without majority takes no writes until it is set
-// to minority, and the log goes on from what the group had.
+// TestDCFMinority verifies that a survivor without a majority accepts no writes until it is set to
+// minority mode, and that it then continues the group's log.
 func TestDCFMinority(t *testing.T) {
 	c := newGroup(t, 3)
 	ctx := t.Context()
@@ -170,7 +170,7 @@ func TestDCFMinority(t *testing.T) {
 	if err := e.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil {
 		t.Fatal(err)
 	}
-	awaitGroup(t, "the survivor to answer", func() bool { // a real one reads its log first
+	awaitGroup(t, "the survivor to answer", func() bool { // a real server reads its log first
 		_, err := e.Group(ctx)
 		return err == nil
 	})
@@ -196,7 +196,7 @@ func TestDCFMinority(t *testing.T) {
 	}
 }
 
-// TestDCFMembers: nodes are added and removed by the leader alone, and its own
+// TestDCFMembers verifies that only the leader can add and remove nodes, and that the leader's own
 // role cannot be changed.
 func TestDCFMembers(t *testing.T) {
 	c := newGroup(t, 3)
@@ -240,8 +240,8 @@ func TestDCFIsAskedForByConfig(t *testing.T) {
 	}
 }
 
-// TestDCFSingle: openGauss makes no primary of a group's only node, and the engine says
-// so before a database is made, and beside one.
+// TestDCFSingle verifies that the engine rejects a single-node group, both before and after a
+// database is created. openGauss never promotes the only node of a group.
 func TestDCFSingle(t *testing.T) {
 	m := newGroup(t, 1)[0]
 	const why = "its DCF group has only one node"

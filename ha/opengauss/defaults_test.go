@@ -31,8 +31,8 @@ func (m *member) written(t *testing.T, name string) string {
 	return s.Value
 }
 
-// TestNewDatabases: they are UTF8 unless the options say otherwise, and have one node name
-// whichever member creates them.
+// TestNewDatabases verifies that new databases use UTF8 unless the options specify otherwise, and
+// have the same node name regardless of which member creates them.
 func TestNewDatabases(t *testing.T) {
 	longtest.Skip(t, "it creates several databases")
 	options := []struct {
@@ -56,7 +56,8 @@ func TestNewDatabases(t *testing.T) {
 	}
 }
 
-// TestMainStandbyNameFitsTemporarySchemas: the server does not quote its first seven characters.
+// TestMainStandbyNameFitsTemporarySchemas verifies that the first seven characters of the name need
+// no quoting, because the server uses them unquoted.
 func TestMainStandbyNameFitsTemporarySchemas(t *testing.T) {
 	for _, as := range []string{"north/m2", "a-b/m2", "frankfurt/m-2"} {
 		if name := opengauss.KnownAs("m2", ha.Upstream{Address: "127.0.0.1:5432", As: as}); strings.ContainsAny(name[:min(7, len(name))], ".-") {
@@ -65,7 +66,8 @@ func TestMainStandbyNameFitsTemporarySchemas(t *testing.T) {
 	}
 }
 
-// TestMainStandbyKeepsItsEarlierName: the name is that of its slot at the source.
+// TestMainStandbyKeepsItsEarlierName verifies that the name does not change, because it is also the
+// name of the standby's slot on the source.
 func TestMainStandbyKeepsItsEarlierName(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	for before, want := range map[string]string{"m-1": "standby.south.m-1", "south.m-1": "south.m-1"} {
@@ -78,8 +80,8 @@ func TestMainStandbyKeepsItsEarlierName(t *testing.T) {
 	}
 }
 
-// TestSuccessorRemovesParameters: those that were taken out of the configuration while the
-// manager was replaced, both on a running server and at a start.
+// TestSuccessorRemovesParameters verifies that a new manager removes parameters that were deleted
+// from the configuration since its predecessor ran, both on a running server and at startup.
 func TestSuccessorRemovesParameters(t *testing.T) {
 	m, ctx := newMembers(t, 1)[0], t.Context()
 	without, with := m.cfg.Parameters, map[string]string{"wal_sender_timeout": "7s"}
@@ -109,7 +111,8 @@ func TestSuccessorRemovesParameters(t *testing.T) {
 	}
 }
 
-// TestFailedBuildSaysWhy: gs_ctl fails in the loader, which reports on standard error.
+// TestFailedBuildSaysWhy covers a gs_ctl that fails in the dynamic loader, which reports on
+// standard error.
 func TestFailedBuildSaysWhy(t *testing.T) {
 	c, ctx := newMembers(t, 2), t.Context()
 	if err := errors.Join(c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[1].Wipe()); err != nil {
@@ -133,7 +136,8 @@ func TestFailedBuildSaysWhy(t *testing.T) {
 	}
 }
 
-// TestRejectedLoginAtTheSourceIsLogged: once, with the server's reason.
+// TestRejectedLoginAtTheSourceIsLogged verifies that the rejection is logged once, with the
+// server's reason.
 func TestRejectedLoginAtTheSourceIsLogged(t *testing.T) {
 	c := newMembers(t, 2)
 	if err := c[0].engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestMainStandbyIsNotOurs: only the disaster recovery promotes a main standby,
-// or tells it whom to follow.
+// TestMainStandbyIsNotOurs verifies that the engine neither promotes a main standby nor changes its
+// upstream. Only the disaster recovery tool may do that.
 func TestMainStandbyIsNotOurs(t *testing.T) {
 	q, err := opengauss.ParseQuery(read(t, "article/gs_ctl_query_dual_standby_cluster_main_standby.txt") + "\n\n")
 	if err != nil {
@@ -36,12 +36,12 @@ func TestMainStandbyIsNotOurs(t *testing.T) {
 	}
 }
 
-// TestStandbyClusterIsNotOurs: a member of a disaster recovery's standby cluster
-// is neither started nor promoted; one of the primary cluster keeps its channels
-// to the other cluster, through a build, too.
+// TestStandbyClusterIsNotOurs verifies that a member of a disaster recovery standby cluster is
+// neither started nor promoted. A member of the primary cluster keeps its channels to the other
+// cluster, even across a build.
 func TestStandbyClusterIsNotOurs(t *testing.T) {
 	c := newMembers(t, 2)
-	channels := make([]string, len(c)) // each server listens at the port of its own
+	channels := make([]string, len(c)) // each server listens on the port of its own channel
 	for i := range c {
 		port := freePort(t)
 		channels[i] = fmt.Sprintf("localhost=127.0.0.1 localport=%d localheartbeatport=%d localservice=%d "+
@@ -94,7 +94,7 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 		t.Errorf("%+v, %v", o, err)
 	}
 
-	// By the records of its managers' cluster it may be taken over, but not as a primary.
+	// If the cluster's records allow it, the member may be adopted, but not as a primary.
 	up := c[0].Upstream()
 	up.TakeOver = true
 	refused("take over as primary", c[1].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Upstream: up}))
@@ -110,13 +110,13 @@ func TestStandbyClusterIsNotOurs(t *testing.T) {
 	} else if s, ok := f.Get("stream_cluster_run_mode"); ok {
 		t.Errorf("%+v", s)
 	}
-	// One whose storage replicates itself is not.
+	// A member that uses storage replication is never adopted.
 	edit(c[1], "cluster_run_mode", "cluster_standby")
 	refused("take over a member on shared storage", c[1].engine.Follow(ctx, up))
 }
 
-// TestMainStandbyIsTakenOver: a running main standby of gs_sdr goes on behind the same primary
-// as a standby like all others, once that one has a channel to it.
+// TestMainStandbyIsTakenOver verifies that a running gs_sdr main standby becomes an ordinary
+// standby of the same primary, provided that the primary has a channel to it.
 func TestMainStandbyIsTakenOver(t *testing.T) {
 	c := newMembers(t, 3)
 	if !shared.simulated {
@@ -165,9 +165,9 @@ func TestMainStandbyIsTakenOver(t *testing.T) {
 	await(t, "a row", func() bool { has, err := main.Has(ctx, "after"); return err == nil && has })
 }
 
-// TestManagersWithoutASource: managers on servers that gs_sdr has set up for a standby cluster
-// promote none of them, whatever is ordered, while nothing says that their cluster follows
-// another. The order to follow it ends that.
+// TestManagersWithoutASource verifies that managers never promote a server that gs_sdr set up for a
+// standby cluster, even on request, while their cluster has no recorded source. A request to follow
+// the other cluster resolves this state.
 func TestManagersWithoutASource(t *testing.T) {
 	a, b := newSites(t, [2]string{"north", "south"}, [2]int{2, 2})
 	a.start("m-1")
@@ -178,13 +178,14 @@ func TestManagersWithoutASource(t *testing.T) {
 	if main == other {
 		other = "m-2"
 	}
-	for _, name := range []ha.MemberID{other, main} { // or the other one would take over
+	for _, name := range []ha.MemberID{other, main} { // stop main last, or the other member would take over
 		m := b.members[name]
 		if err := b.nodes[name].Close(b.ctx); err != nil {
 			t.Fatal(err)
 		}
 		delete(b.nodes, name)
-		// Servers that gs_sdr set up have no saved records. These would refill the store with the source.
+		// Servers that gs_sdr set up have no saved records. Clear them, or they would restore the
+		// source in the store.
 		if err := m.engine.SaveRecords(b.ctx, ""); err != nil {
 			t.Fatal(err)
 		}

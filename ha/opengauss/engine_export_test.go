@@ -14,10 +14,10 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// FormatSync writes a synchronous set.
+// FormatSync formats a synchronous set.
 func FormatSync(s ha.SyncSet) (string, error) { return formatSync(s) }
 
-// SyncInForce says what commits wait for.
+// SyncInForce returns the set that commits wait for.
 func SyncInForce(names, mostAvailable, commit, stream string) (ha.SyncSet, error) {
 	return syncInForce(names, mostAvailable, commit, stream)
 }
@@ -25,10 +25,10 @@ func SyncInForce(names, mostAvailable, commit, stream string) (ha.SyncSet, error
 // ReceiversOf lists the standbys among the senders.
 func ReceiversOf(senders []Downstream) []ha.Receiver { return receiversOf(senders) }
 
-// StandbyName takes the standby's name out of what the server calls a sender.
+// StandbyName extracts the standby's name from the application name of a sender.
 func StandbyName(application string) string { return standbyName(application) }
 
-// LockCtl takes gs_ctl's lock until the file is closed.
+// LockCtl holds gs_ctl's lock until the returned file is closed.
 func LockCtl(dataDir string) (*os.File, error) {
 	return lockCtl(dataDir, atomicfile.Owner{}, CommandFailover)
 }
@@ -36,16 +36,16 @@ func LockCtl(dataDir string) (*os.File, error) {
 // Waiting compares a file's settings with rows of pg_settings.
 func Waiting(file conf.Settings, rows []Row) []string { return waiting(file, rows) }
 
-// RoleRequest is what the server of a release reads when a DCF node's role is to change.
+// RoleRequest returns the request that changes a DCF node's role on a server of the given release.
 func RoleRequest(r release.Release, to dcf.Role) (string, error) { return roleRequest(r, to) }
 
-// Silence is the receiver's time-out for a patience.
+// Silence returns the receiver timeout for the upstream's Patience.
 func Silence(up ha.Upstream) string { return silence(up) }
 
-// ReadPosition reads received, term and lsn.
+// ReadPosition parses the columns received, term and lsn.
 func ReadPosition(row Row) (Position, error) { return readPosition(row) }
 
-// ReadSentFiles reads the blocks of a backup of secure files.
+// ReadSentFiles parses the blocks of a backup of secure files.
 func ReadSentFiles(blocks ...[]byte) (map[string][]byte, error) {
 	var s sentFiles
 	for _, b := range blocks {
@@ -60,14 +60,14 @@ func ReadSentFiles(blocks ...[]byte) (map[string][]byte, error) {
 	return files, s.end()
 }
 
-// MayChange reports whether the engine may order a running server about.
+// MayChange returns nil if the engine may promote a running server or change its upstream.
 func MayChange(s HAState) error { return mayChange(s) }
 
-// KnownAs is what a server calls itself to an upstream.
+// KnownAs returns the application_name that a server uses with an upstream.
 func KnownAs(m ha.MemberID, up ha.Upstream) string { return knownAs(m, up) }
 
-// SetPatience changes how long a server may take to end in order before a new start.
+// SetPatience sets the timeout for a clean shutdown before a restart.
 func (e *Engine) SetPatience(d time.Duration) { e.patience = d }
 
-// ApplicationName is the name that the engine would give its server for an upstream.
+// ApplicationName returns the name that the engine would configure for an upstream.
 func (e *Engine) ApplicationName(up ha.Upstream) string { return e.applicationName(up) }

@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestTheGuardHoldsWrites: a standby that somebody promotes behind the manager's
-// back acknowledges nothing.
+// TestTheGuardHoldsWrites verifies that a standby that is promoted without the manager acknowledges
+// no writes.
 func TestTheGuardHoldsWrites(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -37,7 +37,7 @@ func TestTheGuardHoldsWrites(t *testing.T) {
 	if err != nil || o.Role != ha.RolePrimary || o.Sync.K != 1 || len(o.Sync.Members) != 0 || o.Timeline != 77 {
 		t.Errorf("%+v, %v", o, err)
 	}
-	// The manager takes over what it finds.
+	// The manager adopts the promoted server.
 	if err := c[1].engine.Promote(t.Context(), ha.PromoteSpec{Term: 2}); err != nil {
 		t.Fatal(err)
 	}
@@ -46,8 +46,8 @@ func TestTheGuardHoldsWrites(t *testing.T) {
 	}
 }
 
-// TestPromotionCarriesTheTimeline: what ha calls a timeline is the server's term,
-// and lasts.
+// TestPromotionCarriesTheTimeline verifies that the timeline of package ha is stored as the
+// server's term, and that it persists.
 func TestPromotionCarriesTheTimeline(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -76,7 +76,7 @@ func TestPromotionCarriesTheTimeline(t *testing.T) {
 	}
 }
 
-// TestRejoinSparesForeignData: data of another database system is not replaced.
+// TestRejoinSparesForeignData verifies that the data of another database system is not replaced.
 func TestRejoinSparesForeignData(t *testing.T) {
 	c := newMembers(t, 2)
 	ctx := t.Context()
@@ -108,8 +108,8 @@ func TestRejoinSparesForeignData(t *testing.T) {
 	}
 }
 
-// TestConfigurationIsKept: what the engine does not manage stays, and what would
-// keep the server from starting is found before.
+// TestConfigurationIsKept verifies that settings that the engine does not manage are preserved, and
+// that settings that would prevent a start are detected beforehand.
 func TestConfigurationIsKept(t *testing.T) {
 	c := newMembers(t, 1)
 	ctx := t.Context()

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// runSharing is one host of a cluster whose members share a storage: CM's agent
-// first, then the node, which starts dssserver and gaussdb. instance is INST_ID.
+// runSharing runs one host of a shared-storage cluster. It starts the CM agent first and then the
+// node, which starts dssserver and gaussdb. instance is the host's INST_ID.
 func runSharing(ctx context.Context, store dcs.Store, instance int, name ha.MemberID, addr string) error {
 	engine, err := opengauss.NewShared(opengauss.SharedConfig{
 		Config:   opengauss.Config{Member: name, Host: addr, Port: 12000, DataDir: "/srv/dn", Home: "/opt/gauss"},
@@ -40,7 +40,7 @@ func runSharing(ctx context.Context, store dcs.Store, instance int, name ha.Memb
 	if err != nil {
 		return err
 	}
-	serving, stop := context.WithCancel(context.WithoutCancel(ctx)) // the servers need it until they have stopped
+	serving, stop := context.WithCancel(context.WithoutCancel(ctx)) // the agent must outlive the servers
 	served := make(chan error, 1)
 	go func() { served <- agent.Serve(serving) }()
 
@@ -53,7 +53,7 @@ func runSharing(ctx context.Context, store dcs.Store, instance int, name ha.Memb
 }
 
 func ExampleNewShared() {
-	store := memory.New() // dcs/etcd on a real cluster
+	store := memory.New() // use dcs/etcd on a real cluster
 	defer store.Close()
 	err := runSharing(context.Background(), store, 0, "m1", "10.0.0.1")
 	if errors.Is(err, fs.ErrNotExist) {

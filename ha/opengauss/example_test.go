@@ -32,8 +32,8 @@ func ExampleParseQuery() {
 	// Standby Streaming Potential 0/7000000 127.0.0.1:48734
 }
 
-// A primary whose process was stopped with SIGSTOP still "is" primary, says
-// gs_ctl, with exit code 0.
+// gs_ctl still reports a server as primary, with exit code 0, after its process was stopped with
+// SIGSTOP. IsLive detects this case.
 func ExampleQuery_IsLive() {
 	out, err := os.ReadFile("testdata/query/faults.primary-frozen.gs_ctl-query-n2.out")
 	if err != nil {
@@ -49,7 +49,7 @@ func ExampleQuery_IsLive() {
 }
 
 func ExampleReadResult() {
-	// A real switchover that ran out of time; gs_ctl ended with exit code 0.
+	// This is the output of a real switchover that timed out. gs_ctl exited with code 0.
 	out, err := os.ReadFile("testdata/result/modes.cascade.gs_ctl-switchover.out")
 	if err != nil {
 		fmt.Println(err)
@@ -64,7 +64,7 @@ func ExampleReadResult() {
 }
 
 func ExampleReadGuc() {
-	// The server refuses this value; gs_guc neither knows nor says so.
+	// The server rejects this value, but gs_guc does not detect that and reports no error.
 	out, err := os.ReadFile("testdata/guc/primary.gs_guc-reload-bad-ssn.out")
 	if err != nil {
 		fmt.Println(err)

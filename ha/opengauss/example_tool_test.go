@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// A switchover that ran out of time exits 0. The role tells, and the error that
-// it may still happen.
+// gs_ctl exits with code 0 when a switchover times out. Switchover checks the server's role
+// instead, and its error indicates that the switchover may still complete.
 func ExampleTool_Switchover() {
 	answers := []opengauss.Output{
 		{Stdout: " HA state:           \n\tlocal_role                     : Standby\n\tstatic_connections             : 2\n" +
@@ -54,7 +54,7 @@ func ExampleConfig_Validate() {
 	// opengauss: config: Parameters: most_available_sync is managed by the engine
 }
 
-// Two sites, of which one follows the other, name each other's servers.
+// When one site replicates from another, each site lists the servers of the other in OtherCluster.
 func ExampleConfig_otherCluster() {
 	site := opengauss.Config{
 		Member: "m1", DataDir: "/srv/m1", Host: "10.1.0.1", Port: 5432, Peers: []opengauss.Peer{{Member: "m2", Host: "10.1.0.2", Port: 5432}},

@@ -71,7 +71,7 @@ func FuzzParseConnLock(f *testing.F) {
 }
 
 func TestPIDFile(t *testing.T) {
-	const text = "9244\n/opt/omm/data/n1\n1795260117\n26000\n/tmp\n\n 26000001    721030\n" // of a real server
+	const text = "9244\n/opt/omm/data/n1\n1795260117\n26000\n/tmp\n\n 26000001    721030\n" // from a real server
 	p, err := opengauss.ParsePIDFile(text)
 	want := opengauss.PIDFile{PID: 9244, DataDir: "/opt/omm/data/n1", Started: 1795260117, Port: 26000, SocketDir: "/tmp", ShmKey: 26000001, ShmID: 721030}
 	if err != nil || p != want || p.String() != text {
@@ -146,9 +146,9 @@ func FuzzParseSyncNames(f *testing.F) {
 	})
 }
 
-// TestReadRecord takes the last checkpoint record of a real server, at 0/7039F18,
-// behind which pg_rewind found nothing at 0/7039FB8; and records that cross
-// pages and segments.
+// TestReadRecord reads the last checkpoint record of a real server, at 0/7039F18, after which
+// pg_rewind found nothing at 0/7039FB8. It also reads records that cross page and segment
+// boundaries.
 func TestReadRecord(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "pg_xlog"), 0o700); err != nil {
@@ -175,12 +175,12 @@ func TestReadRecord(t *testing.T) {
 		end  ha.LSN
 	}{
 		{0x7039F18, "000000010000000000000007", 158, 0x7039FB8},
-		{0x2_01001FE0, "000000010000000200000001", 32, 0x2_01002000},          // to the end of a page
-		{0x2_01001FE0, "000000010000000200000001", 40, 0x2_01002000 + 24 + 8}, // over it
+		{0x2_01001FE0, "000000010000000200000001", 32, 0x2_01002000},          // up to the end of a page
+		{0x2_01001FE0, "000000010000000200000001", 40, 0x2_01002000 + 24 + 8}, // into the next page
 		{0x2_01FFFFE0, "000000010000000200000001", 40, 0x2_02000000 + 40 + 8}, // into the next segment
 		{0x2_01001FE0, "000000010000000200000001", 32 + (page - 24) + 1, 0x2_01004000 + 24 + 8},
 	} {
-		write(c.file, int64(c.at%(16<<20)), c.len, 0x80000000|7) // the highest bit is not the term's
+		write(c.file, int64(c.at%(16<<20)), c.len, 0x80000000|7) // the highest bit is not part of the term
 		r, err := opengauss.ReadRecord(dir, c.at)
 		if err != nil || r.End != c.end || r.Term != 7 {
 			t.Errorf("at %v, length %d: %+v, %v, want %v", c.at, c.len, r, err, c.end)

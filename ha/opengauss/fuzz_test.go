@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// seed adds every sample of the given folders.
+// seed adds every sample in the given directories to the corpus.
 func seed(f *testing.F, dirs ...string) {
 	for _, dir := range dirs {
 		for _, name := range list(f, dir+"/*") {
@@ -70,7 +70,7 @@ func FuzzParseStateFile(f *testing.F) {
 		if err != nil || len(out) != len(b) {
 			t.Fatalf("written back %d bytes, %v", len(out), err)
 		}
-		for _, gap := range [][2]int{{13, 16}, {36, 40}} { // the compiler's padding
+		for _, gap := range [][2]int{{13, 16}, {36, 40}} { // compiler padding
 			copy(out[gap[0]:gap[1]], b[gap[0]:gap[1]])
 		}
 		if !bytes.Equal(out, b) {
@@ -116,8 +116,8 @@ func FuzzParseClusterStatus(f *testing.F) {
 	})
 }
 
-// FuzzReadResult: whatever a tool prints, a failure is never taken for
-// success.
+// FuzzReadResult verifies that a failure is never parsed as success, regardless of the tool's
+// output.
 func FuzzReadResult(f *testing.F) {
 	for _, s := range samples(f, "result/") {
 		f.Add(s.args[1], s.exit, s.out)

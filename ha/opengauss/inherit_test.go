@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// door lets connections through to a port, but for the first ones, which it cuts.
+// door proxies connections to a port, after dropping the first cuts connections.
 func door(t *testing.T, from, to, cuts int) (refused *atomic.Int32) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(from))
@@ -28,7 +28,7 @@ func door(t *testing.T, from, to, cuts int) (refused *atomic.Int32) {
 	refused = &atomic.Int32{}
 	var all sync.WaitGroup
 	ctx, end := context.WithCancel(context.Background())
-	t.Cleanup(func() { // before the servers end, which hold connections
+	t.Cleanup(func() { // runs before the servers stop, while they hold connections
 		end()
 		l.Close()
 		all.Wait()
@@ -52,7 +52,7 @@ func door(t *testing.T, from, to, cuts int) (refused *atomic.Int32) {
 			for _, way := range [][2]net.Conn{{in, out}, {out, in}} {
 				all.Go(func() {
 					defer context.AfterFunc(ctx, func() { way[0].Close() })()
-					_, _ = io.Copy(way[0], way[1]) // ends with either of them
+					_, _ = io.Copy(way[0], way[1]) // returns when either side closes
 					way[0].Close()
 				})
 			}
@@ -61,8 +61,8 @@ func door(t *testing.T, from, to, cuts int) (refused *atomic.Int32) {
 	return refused
 }
 
-// TestConfigurationOfAnUpstreamThatHasJustStarted: it cuts the first sessions, and the
-// copy has its settings all the same.
+// TestConfigurationOfAnUpstreamThatHasJustStarted verifies that a copy inherits the upstream's
+// settings even if the upstream drops the first sessions.
 func TestConfigurationOfAnUpstreamThatHasJustStarted(t *testing.T) {
 	c := newMembers(t, 2)
 	ctx := t.Context()

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestInspection: a read-only default and the archive's queue reach the observation.
+// TestInspection verifies that the observation includes a read-only default and the archive queue.
 func TestInspection(t *testing.T) {
 	longtest.Skip(t, "it waits for an inspection")
 	ctx, m := t.Context(), newMembers(t, 2)[0]

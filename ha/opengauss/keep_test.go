@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestConfigurationSync: a primary that somebody else has started overwrites its
-// standbys' files. They keep the guard, their channels and ports, and what they
-// were told about their upstream comes back.
+// TestConfigurationSync covers a primary that was started without the manager and overwrites the
+// configuration files of its standbys. The standbys must keep the guard, their channels and their
+// ports, and their upstream settings must be restored.
 func TestConfigurationSync(t *testing.T) {
 	c := newMembers(t, 3)
 	ctx := t.Context()
@@ -28,8 +28,8 @@ func TestConfigurationSync(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Everything is there but for the strategy, and the server reads that when
-	// it starts.
+	// Let the engine write the configuration, and then change only the sync strategy, which the
+	// server reads at startup.
 	if err := errors.Join(c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}), c[0].engine.Stop(ctx, ha.StopFast)); err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestConfigurationSync(t *testing.T) {
 	up := c[0].Upstream()
 	up.Patience = 3 * time.Second
 	for _, m := range c[1:] {
-		// Somebody has written names in letters of his own, and no "=".
+		// Simulate manual edits with unusual letter case and without "=".
 		path := filepath.Join(m.cfg.DataDir, "postgresql.conf")
 		text := files(t, []*member{m})[0] + "Synchronous_Standby_Names '*'\nREPLCONNINFO1 = ''\nPort 1\n"
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -79,7 +79,7 @@ func TestConfigurationSync(t *testing.T) {
 			}
 		}
 	}
-	// And what comes of it is a cluster: a failover, and the other follows.
+	// The cluster must still work: fail over, and let the other standby follow.
 	if err := errors.Join(c[0].Kill(), c[1].engine.Detach(ctx), c[2].engine.Follow(ctx, c[1].Upstream()),
 		c[1].engine.Promote(ctx, ha.PromoteSpec{Term: 2, Sync: ha.SyncSet{K: 1, Members: []ha.MemberID{"m-3"}}}),
 		c[1].Write(ctx, "after")); err != nil {
@@ -87,7 +87,7 @@ func TestConfigurationSync(t *testing.T) {
 	}
 }
 
-// files are the configurations of members.
+// files returns the postgresql.conf of each member.
 func files(t *testing.T, members []*member) []string {
 	t.Helper()
 	var all []string
@@ -101,7 +101,7 @@ func files(t *testing.T, members []*member) []string {
 	return all
 }
 
-// setting asks a server for a parameter.
+// setting queries the value of a parameter from a server.
 func setting(t *testing.T, m *member, name string) (value string) {
 	t.Helper()
 	conn, err := m.connect(t.Context())

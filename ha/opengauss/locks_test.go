@@ -15,7 +15,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestLocksKeepToolsOut: gs_guc and gs_ctl take our locks for what they are.
+// TestLocksKeepToolsOut verifies that gs_guc and gs_ctl respect the engine's locks.
 func TestLocksKeepToolsOut(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
@@ -41,7 +41,8 @@ func TestLocksKeepToolsOut(t *testing.T) {
 	}
 }
 
-// TestChangesBesideGsGuc: neither loses a change to the other.
+// TestChangesBesideGsGuc verifies that no change is lost when the engine and gs_guc edit the file
+// concurrently.
 func TestChangesBesideGsGuc(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx, tool := t.Context(), m.engine.Tool()
@@ -52,7 +53,7 @@ func TestChangesBesideGsGuc(t *testing.T) {
 	go func() {
 		for n := range times {
 			err := opengauss.ErrBusy
-			for errors.Is(err, opengauss.ErrBusy) { // it gives up after three tries
+			for errors.Is(err, opengauss.ErrBusy) { // gs_guc gives up after three attempts
 				_, err = tool.GucSet(ctx, false, opengauss.Guc{Name: theirs[n%len(theirs)], Value: strconv.Itoa(100 + n)})
 			}
 			if err != nil {

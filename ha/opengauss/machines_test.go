@@ -17,12 +17,12 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// hosts are the addresses of members with a machine each: openGauss takes 127.0.0.1
-// alone for its own machine. A rewind by the real gs_ctl comes from there all the same;
-// package hostlab tries one between real hosts.
+// hosts returns addresses that simulate one machine per member, because openGauss treats only
+// 127.0.0.1 as local. A rewind by the real gs_ctl still connects from that address; package hostlab
+// tests a rewind between real hosts.
 func hosts() []string { return []string{"127.0.0.11", "127.0.0.12", "127.0.0.13"} }
 
-// newMachines makes members without data, each with an address of its own.
+// newMachines creates members without data, each with its own address.
 func newMachines(t testing.TB, change func(*opengauss.Config)) cluster {
 	t.Helper()
 	shared.prepare(t)
@@ -43,8 +43,8 @@ func newMachines(t testing.TB, change func(*opengauss.Config)) cluster {
 	return c
 }
 
-// TestMembersOnMachinesOfTheirOwn: members with an address each are made, copied,
-// asked, promoted and rewound, and the last follows a standby.
+// TestMembersOnMachinesOfTheirOwn creates, copies, queries, promotes and rewinds members that have
+// separate addresses. The last member then follows a standby.
 func TestMembersOnMachinesOfTheirOwn(t *testing.T) {
 	c := newMachines(t, nil)
 	ctx := t.Context()
@@ -71,7 +71,7 @@ func TestMembersOnMachinesOfTheirOwn(t *testing.T) {
 		t.Errorf("ask: %v", err)
 	}
 
-	// A log of its own is taken back without a copy.
+	// Diverged WAL is rewound without a full copy.
 	if err := errors.Join(third.Stop(ctx, ha.StopFast), second.Stop(ctx, ha.StopFast), c[0].Write(ctx, "lost"), c[0].Kill(),
 		second.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary, Term: 2}), c[1].Write(ctx, "kept")); err != nil {
 		t.Fatal(err)
@@ -88,8 +88,8 @@ func TestMembersOnMachinesOfTheirOwn(t *testing.T) {
 	}
 }
 
-// TestCopiesAreConfigured: a member made by a copy has its upstream's configuration,
-// but for what belongs to a member.
+// TestCopiesAreConfigured verifies that a member created by a copy inherits its upstream's
+// configuration, except for member-specific settings.
 func TestCopiesAreConfigured(t *testing.T) {
 	c := newMembers(t, 2)
 	ctx := t.Context()
@@ -141,8 +141,8 @@ func inForce(ctx context.Context, m *member, name string) (value string, err err
 	return value, conn.QueryRow(ctx, "SELECT setting FROM pg_settings WHERE name = $1", name).Scan(&value)
 }
 
-// TestFirstUserOfAnotherName: a database whose first user is not the operating
-// system's, as earlier versions made them, is run with that user's password.
+// TestFirstUserOfAnotherName covers a database whose initial user differs from the operating system
+// user, as created by earlier versions. The engine must run it with that user's password.
 func TestFirstUserOfAnotherName(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

@@ -12,9 +12,9 @@ import (
 	"strings"
 )
 
-// freeMemory removes the shared memory that a real server leaves when it is killed:
-// hundreds of megabytes, until another one starts on its port. The key is made of
-// that port.
+// freeMemory removes the shared memory that a real server leaves behind when it is killed. Hundreds
+// of megabytes would otherwise stay allocated until another server starts on the same port. The
+// segment key is derived from the port.
 func (m *member) freeMemory() error {
 	const (
 		keysOfPort                    = 1000

@@ -5,8 +5,8 @@ package opengauss
 
 import "testing"
 
-// TestShortNapIsAdded: a value that somebody has set keeps its parts, and a sleep
-// that it names.
+// TestShortNapIsAdded verifies that the parts of an existing value are preserved, including an
+// explicit sleep time.
 func TestShortNapIsAdded(t *testing.T) {
 	for value, want := range map[string]string{
 		"":                               "ustats_tracker_naptime=1",

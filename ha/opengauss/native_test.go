@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/atomicfile"
 )
 
-// native makes requests of a member's server.
+// native returns the clients that send requests to a member's server.
 func (m *member) native() (*opengauss.Native, *opengauss.Client) {
 	m.t.Helper()
 	cfg, err := pgx.ParseConfig(m.engine.ConnString("postgres") + " password=Gauss_123")
@@ -43,8 +43,7 @@ func (m *member) native() (*opengauss.Native, *opengauss.Client) {
 	return n, client
 }
 
-// pair starts members 0 and 1 as primary and standby, and waits until the one
-// feeds the other.
+// pair starts members 0 and 1 as primary and standby, and waits until the standby streams.
 func (c cluster) pair(t testing.TB) {
 	t.Helper()
 	ctx := t.Context()
@@ -57,7 +56,7 @@ func (c cluster) pair(t testing.TB) {
 	c[1].streams(t)
 }
 
-// await waits until ok says true.
+// await waits until ok returns true.
 func await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	awaitWithin(t, limit, what, ok)
@@ -77,7 +76,7 @@ func awaitWithin(t testing.TB, limit time.Duration, what string, ok func() bool)
 	}
 }
 
-// requests lists what is left of requests in a data directory.
+// requests lists the request files that remain in a data directory.
 func (m *member) requests() (left []string) {
 	for _, name := range []string{"failover", "switchover", "switchover_timeout", "primary", "standby", "startminority", "setrunmodestatus"} {
 		if _, err := os.Lstat(filepath.Join(m.cfg.DataDir, name)); err == nil {
@@ -115,7 +114,7 @@ func TestNativeFailover(t *testing.T) {
 	if err := n.SetRunMode(ctx, dcf.RunMinority, 1); !errors.Is(err, opengauss.ErrRefused) {
 		t.Errorf("run mode without DCF: %v", err)
 	}
-	// The former primary comes back by the tool, as gs_ctl would bring it back.
+	// Restart the former primary as a standby, which uses gs_ctl.
 	if err := c[0].engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby, Upstream: c[1].Upstream()}); err != nil {
 		t.Errorf("the former primary: %v", err)
 	}
@@ -141,8 +140,8 @@ func TestNativeSwitchover(t *testing.T) {
 	}
 }
 
-// TestNativeRefusesWhatTheServerDrops: a standby without upstream takes the
-// request for a switchover and does nothing.
+// TestNativeRefusesWhatTheServerDrops covers a standby without an upstream, which accepts a
+// switchover request and then ignores it.
 func TestNativeRefusesWhatTheServerDrops(t *testing.T) {
 	c := newMembers(t, 1)
 	ctx := t.Context()
@@ -164,7 +163,7 @@ func TestNativeRefusesWhatTheServerDrops(t *testing.T) {
 	if err := n.Failover(ended, 5); !ha.Uncertain(err) {
 		t.Errorf("ended: %v", err)
 	}
-	// A frozen server reads nothing; what was asked of it is taken back.
+	// A frozen server does not read the request, so the request is withdrawn.
 	if err := c[0].Freeze(); err != nil {
 		t.Fatal(err)
 	}
@@ -228,8 +227,8 @@ func TestToolOnAServer(t *testing.T) {
 	}
 }
 
-// BenchmarkFailover measures from the request to the primary's role, natively
-// and by gs_ctl, which looks once a second.
+// BenchmarkFailover measures the time from the request until the server is primary, both natively
+// and with gs_ctl, which polls once per second.
 func BenchmarkFailover(b *testing.B) {
 	for _, by := range []string{"native", "gs_ctl"} {
 		b.Run(by, func(b *testing.B) {
@@ -260,7 +259,7 @@ func BenchmarkFailover(b *testing.B) {
 	}
 }
 
-// BenchmarkObserve measures what a manager does all the time.
+// BenchmarkObserve measures the observation that a manager repeats continuously.
 func BenchmarkObserve(b *testing.B) {
 	c := newMembers(b, 2)
 	c.pair(b)
@@ -276,14 +275,15 @@ func BenchmarkObserve(b *testing.B) {
 	}
 }
 
-// TestNotifyOfAPendingServer: it lets nobody in who could ask it for its role.
+// TestNotifyOfAPendingServer covers a pending server, which accepts no session that could query its
+// role.
 func TestNotifyOfAPendingServer(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
-	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil { // which configures it
+	if err := m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil { // writes the configuration
 		t.Fatal(err)
 	}
-	if err := m.engine.Stop(ctx, ha.StopKill); err != nil { // a real server that has just started may lose the signal of an orderly stop
+	if err := m.engine.Stop(ctx, ha.StopKill); err != nil { // a real server that has just started can miss a shutdown signal
 		t.Fatal(err)
 	}
 	if _, err := m.engine.Tool().Start(ctx, ha.RolePending, limit); err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestSyncInForce: settings under which the server acknowledges what no standby
-// has are asynchronous, whatever the names say.
+// TestSyncInForce verifies that the set is reported as asynchronous, regardless of the names, if
+// other settings let the server acknowledge commits that no standby has.
 func TestSyncInForce(t *testing.T) {
 	const names = "ANY 1(dn2,dn3)"
 	set := ha.SyncSet{K: 1, Members: []ha.MemberID{"dn2", "dn3"}}

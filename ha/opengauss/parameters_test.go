@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestSetParameters: a server takes what a reload changes, and its engine names the rest;
-// what the server would not start with changes nothing.
+// TestSetParameters verifies that reloadable parameters are applied and that the engine reports
+// those that need a restart. A value that would prevent a start must change nothing.
 func TestSetParameters(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()
@@ -81,9 +81,9 @@ func TestSetParameters(t *testing.T) {
 	}
 }
 
-// TestLocksOfAStandbyFollowThePrimary: a standby whose file has fewer locks than its log
-// needs would not start, so nothing says that a restart is pending; until the primary has
-// been restarted.
+// TestLocksOfAStandbyFollowThePrimary covers a standby configured with fewer locks than its WAL
+// requires. It would not start with that value, so it must not report a pending restart until the
+// primary has been restarted.
 func TestLocksOfAStandbyFollowThePrimary(t *testing.T) {
 	ms := newMembers(t, 2)
 	ctx := t.Context()
@@ -95,7 +95,7 @@ func TestLocksOfAStandbyFollowThePrimary(t *testing.T) {
 	}
 	for _, c := range []struct {
 		locks string
-		kept  bool // by the standby
+		kept  bool // the standby keeps its current value
 	}{{"300", false}, {"200", true}} {
 		for i, m := range ms {
 			waiting, err := m.engine.SetParameters(ctx, map[string]string{"max_locks_per_transaction": c.locks})

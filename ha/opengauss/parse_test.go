@@ -66,7 +66,7 @@ func TestQueryOfADivergedStandby(t *testing.T) {
 	if q.HA.State != opengauss.StateNeedRepair || q.HA.Detail.Rebuild() != opengauss.RebuildWAL || !q.HA.NeedsBuild() {
 		t.Errorf("%+v", q.HA)
 	}
-	// A standby whose primary is away says "Need repair", too.
+	// A standby whose primary is unreachable also reports "Need repair".
 	if q := query(t, "failover.primary-down.gs_ctl-query-n1"); q.HA.State != opengauss.StateNeedRepair || q.HA.NeedsBuild() {
 		t.Errorf("%+v", q.HA)
 	}
@@ -139,8 +139,8 @@ func TestQueryRefuses(t *testing.T) {
 	}
 }
 
-// TestQueryCutAnywhere: an answer that was cut off is never taken for a whole
-// one with other content.
+// TestQueryCutAnywhere verifies that truncated output is never parsed as complete output with
+// different content.
 func TestQueryCutAnywhere(t *testing.T) {
 	for _, name := range []string{"cluster.gs_ctl-query-n1", "cluster.gs_ctl-query-n2", "cluster.gs_ctl-query-n4", "dcf.gs_ctl-query-d1"} {
 		out := read(t, "query/"+name+".out")
@@ -150,7 +150,7 @@ func TestQueryCutAnywhere(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			// What is missing at the end can only be senders that come later.
+			// Only trailing senders may be missing.
 			if q.HA.Role != whole.HA.Role || len(q.Senders) < len(whole.Senders) || (q.Receiver == nil) != (whole.Receiver == nil) || (q.Paxos == nil) != (whole.Paxos == nil) {
 				t.Errorf("%s cut at %d of %d: %+v", name, i, len(out), q)
 			}

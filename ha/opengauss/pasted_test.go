@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// pasted gives an answer of a tool as people hand it on: through a shell, a chat, a
-// word processor, another system.
+// pasted returns variants of a tool's output as it looks after passing through a shell, a chat, a
+// word processor or another operating system.
 func pasted(text string) map[string]string {
 	each := func(f func(string) string) string {
 		lines := strings.Split(text, "\n")
@@ -93,7 +93,8 @@ func TestWhiteSpaceCarriesNoMeaning(t *testing.T) {
 	}
 }
 
-// TestWhiteSpaceChangesNoOutcome: the same for what commands say of their work.
+// TestWhiteSpaceChangesNoOutcome verifies that the same variants do not change the parsed outcome
+// of a command.
 func TestWhiteSpaceChangesNoOutcome(t *testing.T) {
 	for name, exit := range map[string]int{"primary.gs_guc-reload": 0, "stopped.gs_guc-check-port": 0, "stopped.gs_guc-set-unknown": 1} {
 		out := read(t, "guc/"+name+".out")
@@ -193,7 +194,8 @@ node             node_ip         instance        state
 	}
 }
 
-// TestRefusalsFitWhoRanTheTool: each names the command that gives the right answer.
+// TestRefusalsFitWhoRanTheTool verifies that each error names the command that prints the supported
+// format.
 func TestRefusalsFitWhoRanTheTool(t *testing.T) {
 	for name, text := range map[string]string{
 		"gs_om -t status --all":          "cluster_state             : Normal\nredistributing            : No\n\nnode                      : 1\nnode_name                 : node1\ninstance_state            : Primary\n",

@@ -12,8 +12,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestWaitingSettings on rows of pg_settings as a server of release 7.0 gives
-// them.
+// TestWaitingSettings uses pg_settings rows in the form that a 7.0 server returns.
 func TestWaitingSettings(t *testing.T) {
 	row := func(name, setting, unit, vartype, source, boot string) opengauss.Row {
 		return opengauss.Row{{Name: "name", Value: name}, {Name: "setting", Value: setting}, {Name: "unit", Value: unit},
@@ -42,8 +41,8 @@ func TestWaitingSettings(t *testing.T) {
 	}
 }
 
-// TestPendingRestart: a changed line that takes a restart shows until the server
-// has had it, and one that a reload takes does not.
+// TestPendingRestart verifies that a change that requires a restart is reported until the server
+// restarts, and that a reloadable change is not reported.
 func TestPendingRestart(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	ctx := t.Context()

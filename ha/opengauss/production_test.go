@@ -40,7 +40,7 @@ func noError(t *testing.T, errs ...error) {
 	}
 }
 
-// execute runs each statement by itself.
+// execute runs each statement separately.
 func (m *member) execute(ctx context.Context, statements ...string) error {
 	conn, err := m.connect(ctx)
 	if err != nil {
@@ -72,7 +72,7 @@ func hasWarning(code ha.AlarmCode) func(ha.Observation) bool {
 }
 
 // TestTablespacesWithDifferentNodeNames runs every kind of rejoin between members as earlier
-// releases created them.
+// releases created them, with different node names.
 func TestTablespacesWithDifferentNodeNames(t *testing.T) {
 	ctx, c := t.Context(), realMembers(t, 3, nil)
 	for i, m := range c {
@@ -108,7 +108,7 @@ func TestTablespacesWithDifferentNodeNames(t *testing.T) {
 	hasRow(c[0], "first")
 	hasRow(c[0], "second")
 
-	// Only the file that is removed counts as missing, until the member is copied again.
+	// Only the file removed here must be reported as missing, until the member is copied again.
 	var file string
 	conn, err := c[0].connect(ctx)
 	noError(t, err)
@@ -127,8 +127,8 @@ func TestTablespacesWithDifferentNodeNames(t *testing.T) {
 	hasRow(c[0], "first")
 }
 
-// TestFailoverInEachRedoMode detaches a standby from a live primary, from a dead one, and after a
-// start without one, and promotes it.
+// TestFailoverInEachRedoMode detaches and promotes a standby in three situations: its primary is
+// running, its primary is down, and it was started without a primary.
 func TestFailoverInEachRedoMode(t *testing.T) {
 	for name, parameters := range map[string]map[string]string{
 		"parallel": {"recovery_max_workers": "4"},
@@ -168,7 +168,7 @@ func TestFailoverInEachRedoMode(t *testing.T) {
 	}
 }
 
-// TestObserveWithBusyThreadPool occupies every thread of the pool with a client's statement.
+// TestObserveWithBusyThreadPool occupies every thread of the pool with a client statement.
 func TestObserveWithBusyThreadPool(t *testing.T) {
 	const threads = 2
 	m := realMembers(t, 2, map[string]string{"enable_thread_pool": "on", "thread_pool_attr": "2, 1, (nobind)"})[0]
@@ -226,7 +226,8 @@ func TestChangedChannelsKeepTheStream(t *testing.T) {
 	}
 }
 
-// TestWALRetention retains WAL for a member that is down, and none for a cascade standby.
+// TestWALRetention verifies that WAL is retained for a member that is down, but not for a cascade
+// standby.
 func TestWALRetention(t *testing.T) {
 	ctx := t.Context()
 	m := realMembers(t, 2, map[string]string{"wal_keep_segments": "2", "checkpoint_segments": "1"})[0]

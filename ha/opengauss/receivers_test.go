@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
-// logs gives what the server has written so far, wherever it does.
+// logs returns the server's log output so far, from all of its log files.
 func (m *member) logs() string {
 	m.t.Helper()
 	var all strings.Builder
@@ -52,9 +52,9 @@ func (m *member) streams(t testing.TB) {
 	})
 }
 
-// TestDetachMeetsNoStartingReceiver: a lock that ends a receiver while it starts keeps
-// the standby from all others for seconds. It is asked for when none starts, beside an
-// upstream that lives and behind one that is dead.
+// TestDetachMeetsNoStartingReceiver verifies that the connection lock is requested only while no
+// receiver is starting, whether the upstream is running or down. A lock that terminates a starting
+// receiver prevents the standby from connecting to any upstream for seconds.
 func TestDetachMeetsNoStartingReceiver(t *testing.T) {
 	const rounds = 10
 	c := newMembers(t, 2)
@@ -82,19 +82,19 @@ func TestDetachMeetsNoStartingReceiver(t *testing.T) {
 		}
 		detach()
 	}
-	// It is a race with the server, which a busy machine can lose now and then.
+	// This is a race with the server, so a busy machine can cause an occasional collision.
 	if met := strings.Count(c[1].logs(), "Refuse WAL streaming when starting"); met > rounds/5 {
 		t.Errorf("%d of %d locks have met a receiver that was starting", met, 2*rounds)
 	}
 }
 
-// TestVerdictsAreAboutTheirUpstream: that a server needs a build to follow one upstream
-// says nothing about the next.
+// TestVerdictsAreAboutTheirUpstream verifies that a "needs a build" verdict for one upstream does
+// not carry over to the next upstream.
 func TestVerdictsAreAboutTheirUpstream(t *testing.T) {
 	c := newMembers(t, 3)
 	c.pair(t)
 	ctx := t.Context()
-	other := c[2].engine // of the same database, with a history of its own
+	other := c[2].engine // same database, diverged history
 	if err := other.Start(ctx, ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
 		t.Fatal(err)
 	}
@@ -116,8 +116,8 @@ func TestVerdictsAreAboutTheirUpstream(t *testing.T) {
 	c[1].streams(t)
 }
 
-// TestHigherTermIsRewound: a member that was promoted and given up again has a higher
-// term than its primary, and comes back all the same.
+// TestHigherTermIsRewound verifies that a member whose promotion was abandoned can rejoin, although
+// its term is higher than the primary's.
 func TestHigherTermIsRewound(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -141,8 +141,8 @@ func TestHigherTermIsRewound(t *testing.T) {
 	}
 }
 
-// TestFailedPromotionIsForgotten: a server that was asked to be promoted, and was not in
-// time, follows a primary with a lower term again.
+// TestFailedPromotionIsForgotten verifies that a server whose promotion timed out can follow a
+// primary with a lower term again.
 func TestFailedPromotionIsForgotten(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -164,8 +164,8 @@ func TestFailedPromotionIsForgotten(t *testing.T) {
 	c[1].streams(t)
 }
 
-// TestEndOfTheStreamIsTold to who listens, and then the standby knows that the upstream lived
-// until a moment ago.
+// TestEndOfTheStreamIsTold verifies that a listener is notified when the stream ends, and that the
+// standby then reports that the upstream was alive until just before.
 func TestEndOfTheStreamIsTold(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -185,7 +185,7 @@ func TestEndOfTheStreamIsTold(t *testing.T) {
 	poke := standby.Notify(listening)
 	await(t, "a watched stream", func() bool { o := observe(); return o.Streaming && o.Watched && o.Alarm != 0 })
 	select {
-	case <-poke: // of a receiver before
+	case <-poke: // discard a notification about an earlier receiver
 	default:
 	}
 	began := time.Now()
@@ -204,8 +204,8 @@ func TestEndOfTheStreamIsTold(t *testing.T) {
 	}
 }
 
-// TestRejoinOfADyingServerEnds: a standby that waits for its upstream dies, or hangs.
-// Nobody would start it again while Rejoin waited for its answer.
+// TestRejoinOfADyingServerEnds verifies that Rejoin returns if the standby dies or hangs while it
+// waits for its upstream. The server cannot be restarted while Rejoin is blocked.
 func TestRejoinOfADyingServerEnds(t *testing.T) {
 	for name, harm := range map[string]func(*member) error{"killed": (*member).Kill, "hung": (*member).Freeze} {
 		t.Run(name, func(t *testing.T) {
@@ -216,7 +216,7 @@ func TestRejoinOfADyingServerEnds(t *testing.T) {
 			c.pair(t)
 			port := freePort(t)
 			door(t, port, c[0].cfg.Port, 0)
-			cut := door(t, port+1, c[0].cfg.Port+1, 1<<30) // whom standbys receive from
+			cut := door(t, port+1, c[0].cfg.Port+1, 1<<30) // the replication port
 			done := make(chan error, 1)
 			go func() {
 				up := ha.Upstream{Member: "m-1", Address: "127.0.0.1:" + strconv.Itoa(port)}

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// readKept reads each row of slots and recovery to the last field and writes it back.
+// readKept parses every field of each slot and recovery row, and formats the row again.
 func readKept(t *testing.T, name, text string) {
 	for _, row := range readCSV(t, text) {
 		var back, extra opengauss.Row
@@ -35,7 +35,7 @@ func readKept(t *testing.T, name, text string) {
 			r, err = opengauss.ReadRecovery(row)
 			back, extra = r.Row(), r.Extra
 		}
-		// pg_replication_slots has columns that its kin lack.
+		// pg_replication_slots has columns that the related views lack.
 		back = slices.DeleteFunc(back, func(b opengauss.Field) bool {
 			return b.Value == "" && !slices.Contains(row, b)
 		})
@@ -65,7 +65,7 @@ func TestRedoOfAStandby(t *testing.T) {
 	}
 }
 
-// TestReadFollower reads a row as gs_paxos_stat_replication of walsender.cpp makes it.
+// TestReadFollower parses a row in the format of gs_paxos_stat_replication in walsender.cpp.
 func TestReadFollower(t *testing.T) {
 	row := readCSV(t, "local_role,peer_role,local_dcf_role,peer_dcf_role,peer_state,sender_write_location,sender_commit_location,"+
 		"sender_flush_location,sender_replay_location,receiver_write_location,receiver_commit_location,receiver_flush_location,"+
@@ -87,7 +87,7 @@ func TestReadFollower(t *testing.T) {
 	}
 }
 
-// TestKeepAndRedo asks servers, and drops the slot of a standby that has gone.
+// TestKeepAndRedo queries running servers, and drops the slot of a standby that no longer exists.
 func TestKeepAndRedo(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -143,7 +143,7 @@ func TestKeepAndRedo(t *testing.T) {
 	}
 }
 
-// FuzzReadRow reads rows with any values: what is taken is read back the same.
+// FuzzReadRow verifies that every row that parses successfully survives a round trip.
 func FuzzReadRow(f *testing.F) {
 	templates := []opengauss.Row{opengauss.Slot{}.Row(), opengauss.Redo{}.Row(), opengauss.Recovery{}.Row(), opengauss.Follower{}.Row()}
 	for i, row := range templates {

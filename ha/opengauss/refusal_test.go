@@ -12,11 +12,13 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// TestRefusalIsAnAnswer: a server that has no room for its manager lives, and is what it was.
+// TestRefusalIsAnAnswer verifies that a server that rejects its manager's session is reported as
+// responding, with its previous role.
 func TestRefusalIsAnAnswer(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
-	// What was seen before is no news: no position of a standby, and no sign of one.
+	// Earlier data must not count as current: neither a standby's position nor a primary's last
+	// contact with its standbys.
 	if o := turnAway(t, c[1], ha.RoleStandby); !o.Recovering {
 		t.Errorf("a standby's old position counts: %+v", o)
 	}
@@ -25,7 +27,8 @@ func TestRefusalIsAnAnswer(t *testing.T) {
 	}
 }
 
-// turnAway lets a server refuse its manager, and returns the first observation that tells of it.
+// turnAway makes a server reject its manager, and returns the first observation that reports the
+// rejection.
 func turnAway(t *testing.T, m *member, role ha.Role) (o ha.Observation) {
 	t.Helper()
 	ctx := t.Context()
@@ -38,7 +41,7 @@ func turnAway(t *testing.T, m *member, role ha.Role) (o ha.Observation) {
 		t.Fatal(err)
 	}
 	defer conn.Close(ctx)
-	// The manager's own rule turns it away, and its sessions are ended.
+	// Add a rule that rejects the manager's user, and terminate the manager's sessions.
 	var user string
 	if err := conn.QueryRow(ctx, "SELECT current_user").Scan(&user); err != nil {
 		t.Fatal(err)

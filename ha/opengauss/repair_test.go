@@ -69,8 +69,8 @@ func TestSurplusPermissionsAreRemoved(t *testing.T) {
 	}
 }
 
-// TestSlotOfARemovedMemberIsDropped, also by a later manager. The slot of a standby that
-// has never been a member stays.
+// TestSlotOfARemovedMemberIsDropped verifies that the slot is dropped, also by a later manager. The
+// slot of a standby that was never a member is kept.
 func TestSlotOfARemovedMemberIsDropped(t *testing.T) {
 	c, ctx := streamingMembers(t, 3), t.Context()
 	_, client := c[0].native()
@@ -97,6 +97,6 @@ func TestSlotOfARemovedMemberIsDropped(t *testing.T) {
 		}
 	}
 	keeps(ha.SlotSpec{Primary: true, Members: []ha.MemberID{"m-1", "m-2"}, Keep: []ha.MemberID{"m-2"}}, "m-2", "m-3")
-	keeps(ha.SlotSpec{Members: []ha.MemberID{"m-1"}}, "m-2", "m-3") // made before the server was promoted
+	keeps(ha.SlotSpec{Members: []ha.MemberID{"m-1"}}, "m-2", "m-3") // created before the server was promoted
 	keeps(ha.SlotSpec{Primary: true, Members: []ha.MemberID{"m-1"}}, "m-3")
 }

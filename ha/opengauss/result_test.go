@@ -17,8 +17,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata/outcomes.golden")
 
-// TestOutcomesOfSamples compares what is read from every run of a real tool
-// with the list in testdata/outcomes.golden.
+// TestOutcomesOfSamples compares the parsed outcome of every recorded run of a real tool with
+// testdata/outcomes.golden.
 func TestOutcomesOfSamples(t *testing.T) {
 	var b strings.Builder
 	for _, s := range samples(t, "") {
@@ -26,7 +26,7 @@ func TestOutcomesOfSamples(t *testing.T) {
 		case "gs_ctl":
 			exit := s.exit
 			if exit == 124 {
-				exit = -1 // ended by a signal when its time ran out
+				exit = -1 // killed by a signal after a timeout
 			}
 			r := opengauss.ReadResult(opengauss.Command(s.args[1]), exit, s.out)
 			fmt.Fprintf(&b, "%s exit %d: %s%s | %s\n", s.file, s.exit, r.Outcome, uncertain(r.IsUncertain()), r.Line)
@@ -141,7 +141,7 @@ func unwrapped(o opengauss.Outcome) error {
 		opengauss.Failed: opengauss.ErrFailed}[o]
 }
 
-// TestParseLogOfAMessageWithoutLineEnd: two messages on one line.
+// TestParseLogOfAMessageWithoutLineEnd parses two messages on one line.
 func TestParseLogOfAMessageWithoutLineEnd(t *testing.T) {
 	log := opengauss.ParseLog(read(t, "result/modes.gs_ctl-notify-standby.out"))
 	want := []string{"gs_ctl notify ,datadir is /opt/omm/data/n3 ", "waiting for server to response... ", "done", "notify server completed, mode change to Standby"}

@@ -24,8 +24,8 @@ type sample struct {
 	out  string
 }
 
-// samples reads testdata/index.tsv; dir is the first part of the file's path,
-// empty for all.
+// samples reads testdata/index.tsv. It returns the samples whose path starts with dir, or all
+// samples if dir is empty.
 func samples(t testing.TB, dir string) []sample {
 	t.Helper()
 	var list []sample
@@ -75,7 +75,7 @@ func list(t testing.TB, pattern string) []string {
 	return files
 }
 
-// folded is text with blanks folded, as the publishers of articles did.
+// folded collapses runs of spaces, as the published articles do.
 func folded(s string) string {
 	lines := strings.Split(s, "\n")
 	for i, l := range lines {
@@ -90,7 +90,7 @@ func folded(s string) string {
 	return strings.Trim(strings.Join(lines, "\n"), "\n")
 }
 
-// checkQuery parses an answer to the last field and writes it back.
+// checkQuery parses every field of a query result and formats the result again.
 func checkQuery(t *testing.T, out string, exact bool) opengauss.Query {
 	t.Helper()
 	q, err := opengauss.ParseQuery(out)
@@ -158,7 +158,7 @@ func TestQueryArticles(t *testing.T) {
 				out += "\n"
 			}
 			if !strings.HasSuffix(out, "\n\n") {
-				out += "\n" // the end was cut when it was printed
+				out += "\n" // the end was trimmed when the sample was printed
 			}
 			q := checkQuery(t, out, false)
 			if !q.IsLive() {
@@ -168,8 +168,7 @@ func TestQueryArticles(t *testing.T) {
 	}
 }
 
-// TestPolls reads the answers that members gave while roles changed, were
-// copied, or died.
+// TestPolls parses the output that members returned during role changes, copies and crashes.
 func TestPolls(t *testing.T) {
 	kinds := map[string]int{}
 	for i, part := range strings.Split(read(t, "polls.txt"), "@@ ")[1:] {

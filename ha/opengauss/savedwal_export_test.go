@@ -9,7 +9,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// CheckReplayable is the check of the WAL before a promotion.
+// CheckReplayable exposes the WAL check that runs before a promotion.
 func CheckReplayable(ctx context.Context, dir string, applied, elected ha.LSN) error {
 	return checkReplayable(ctx, dir, applied, elected)
 }

@@ -31,7 +31,7 @@ func (r *reviewer) Review(_ context.Context, s ha.SavedWAL) error {
 	return r.refuse
 }
 
-// TestBuildSavesWAL: the simulated server has a WAL format of its own, so the count is unknown.
+// TestBuildSavesWAL expects an unknown count on the simulated server, which has its own WAL format.
 func TestBuildSavesWAL(t *testing.T) {
 	longtest.Skip(t, "starts servers several times")
 	ctx, c := t.Context(), newMembers(t, 2)
@@ -63,7 +63,7 @@ func TestBuildSavesWAL(t *testing.T) {
 	must(old.engine.Rejoin(ctx, spec))
 	old.streams(t)
 	spec.Copy = true
-	must(old.engine.Rejoin(ctx, spec)) // a standby has nothing of its own
+	must(old.engine.Rejoin(ctx, spec)) // a standby has no diverged WAL
 
 	sets, err := old.engine.SavedWAL(ctx)
 	if must(err); len(sets) != 1 || len(r.saved) != 2 || sets[0].Commits != ha.CommitsUnknown {

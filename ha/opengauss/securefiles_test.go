@@ -18,10 +18,10 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// TestCopySecureFiles copies the keys of one cluster's member to another's, whose
-// old ones go; a wrong password and a member without files leave all as it was. From
-// its own machine, and from the addresses in its channels, the server asks for no
-// password; from elsewhere it wants a rule for replication.
+// TestCopySecureFiles copies the keys from a member of one cluster to a member of another,
+// replacing the old keys. A wrong password, or a source without files, must change nothing. The
+// server requires no password from its own machine or from the addresses in its channels. Other
+// addresses need a replication rule.
 func TestCopySecureFiles(t *testing.T) {
 	c := newMembers(t, 2)
 	from, to := c[0], c[1]
@@ -87,8 +87,8 @@ func TestCopySecureFiles(t *testing.T) {
 	}
 }
 
-// FuzzSentFiles reads what another server may send: whatever it is, each file has
-// a name below the directory.
+// FuzzSentFiles verifies that every file name stays inside the target directory, regardless of what
+// the other server sends.
 func FuzzSentFiles(f *testing.F) {
 	head := make([]byte, 2560)
 	copy(head, "gs_secure_files/key")

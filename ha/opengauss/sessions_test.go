@@ -9,8 +9,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSettingsOfOthersDoNotMatter: settings that are meant for users, with which the engine's
-// statements would fail, or mean something else.
+// TestSettingsOfOthersDoNotMatter covers settings intended for users that would make the engine's
+// statements fail or change their meaning.
 func TestSettingsOfOthersDoNotMatter(t *testing.T) {
 	ctx := t.Context()
 	ms := newMembers(t, 2)

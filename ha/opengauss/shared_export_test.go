@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )
 
-// ReadSimulated makes the engine read a simulated volume, which is none of DSS.
+// ReadSimulated makes the engine read a simulated volume, which is not in DSS format.
 func (e *SharedEngine) ReadSimulated(name string) {
 	e.stored = func() (storedControl, error) {
 		v, err := disk.Read(name)
@@ -23,15 +23,15 @@ func (e *SharedEngine) ReadSimulated(name string) {
 	}
 }
 
-// OfStandbyClusterWithoutLog lets the storage say that its database is one of a standby cluster,
-// while the end of its log cannot be read.
+// OfStandbyClusterWithoutLog makes the storage report that its database belongs to a standby
+// cluster and that the end of its WAL cannot be read.
 func (e *SharedEngine) OfStandbyClusterWithoutLog() {
 	e.stored = func() (storedControl, error) {
 		return storedControl{systemID: 7, follows: true, together: 2}, errors.New("the end of the log is not known")
 	}
 }
 
-// SetRunMode makes both servers start as those of a primary cluster, or of a standby cluster.
+// SetRunMode configures both servers to start as part of a primary cluster or a standby cluster.
 func (e *SharedEngine) SetRunMode(following bool) (string, error) {
 	mode, err := e.setRunMode(following)
 	return string(mode), err

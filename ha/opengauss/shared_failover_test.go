@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestSharedHostDies: two members share a storage, and the primary's host loses its
-// power. The other one takes over without a person, the lost one comes back, and the
-// primary moves by a switchover.
+// TestSharedHostDies powers off the primary's host in a two-member shared-storage cluster. The
+// other member takes over automatically, the failed member returns, and a switchover moves the
+// primary role.
 func TestSharedHostDies(t *testing.T) {
 	c := share(t, 2)
 	lead := c.status("a primary and a standby", whole).Primary

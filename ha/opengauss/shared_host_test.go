@@ -31,22 +31,22 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// sharers are hosts whose members share one storage: each with a node, an agent, a
-// dssserver and a gaussdb. The programs are simulated ones, or those of $GAUSSHOME when
-// dssserver and dsscmd are among them (shared_pool_test.go).
+// sharers is a set of hosts that share one storage. Each runs a node, an agent, a dssserver and a
+// gaussdb. The programs come from $GAUSSHOME if it includes dssserver and dsscmd
+// (shared_pool_test.go), and are simulated otherwise.
 type sharers struct {
 	t      *testing.T
 	base   string
-	volume string // simulated
+	volume string // path of the simulated volume
 	ttl    time.Duration
-	wait   time.Duration // for a state
+	wait   time.Duration // timeout for reaching a state
 	store  *memory.Store
 	admin  *ha.Admin
 	hosts  map[ha.MemberID]*host
-	source *ha.Source // of a standby cluster
+	source *ha.Source // set in a standby cluster
 }
 
-// host is one of them. When it has no power, nothing can be started there.
+// host is one host of the cluster. Nothing can start on it while it is powered off.
 type host struct {
 	*opengauss.SharedEngine
 	c    *sharers
@@ -54,7 +54,7 @@ type host struct {
 	cfg  opengauss.SharedConfig
 	link *testkit.Severed
 	off  atomic.Bool
-	end  func() // ends node, engine and agent
+	end  func() // stops the node, the engine and the agent
 }
 
 var errNoPower = errors.New("the host has no power")
@@ -73,8 +73,8 @@ func (h *host) StartFollowing(ctx context.Context) error {
 	return h.SharedEngine.StartFollowing(ctx)
 }
 
-// Level and Fence make the hosts a device that sees whether one has power: volumes in
-// plain files know no hosts.
+// Level and Fence implement a fencing device that checks whether a host is powered off, because
+// volumes in plain files cannot fence a host.
 func (c *sharers) Level() ha.FenceLevel { return ha.FenceDevice }
 
 func (c *sharers) Fence(_ context.Context, info ha.FenceInfo) error {
@@ -103,7 +103,8 @@ func share(t *testing.T, members int) *sharers {
 	return c
 }
 
-// sharedDir is where clusters are made. Real ones are kept in $GAUSSKIT_TEST_POOL.
+// sharedDir returns the directory in which clusters are created. Real clusters are kept in
+// $GAUSSKIT_TEST_POOL.
 func sharedDir(t *testing.T) string {
 	t.Helper()
 	if dir := os.Getenv("GAUSSKIT_TEST_POOL"); dir != "" && realPrograms() {
@@ -136,7 +137,7 @@ func (c *sharers) boots() {
 	}
 }
 
-// simulate sets up hosts with simulated programs, whose volume is still to be made.
+// simulate sets up hosts with simulated programs. It does not create the volume.
 func (c *sharers) simulate(members int) {
 	c.t.Helper()
 	shared.prepare(c.t)
@@ -149,7 +150,7 @@ func (c *sharers) simulate(members int) {
 	}
 }
 
-// makeVolume makes the volume, with the database of a cluster's first member.
+// makeVolume creates the volume, with the database of the first member of the given cluster.
 func (c *sharers) makeVolume(from *sharers) {
 	c.t.Helper()
 	if err := gaussdbsim.MakeVolume(c.volume, from.hosts[memberName(0)].cfg.Config.DataDir); err != nil {
@@ -182,8 +183,8 @@ func (c *sharers) mkdir(dir string) string {
 	return dir
 }
 
-// install gives a host a GAUSSHOME of its own, in which the agent's socket is; the rest
-// of it are links.
+// install creates a separate GAUSSHOME for a host to hold the agent's socket. All other entries are
+// links.
 func (c *sharers) install(n int, from string) string {
 	c.t.Helper()
 	c.mkdir(c.dir(n, ""))
@@ -236,7 +237,7 @@ func (c *sharers) makeHost(n int) {
 	c.hosts[memberName(n)].configure(fmt.Sprintf("\nsynchronous_standby_names = '*'\nss_enable_dss = on\nss_enable_dms = on\nss_instance_id = %d\n", n))
 }
 
-// configure adds lines to postgresql.conf, which keeps its owner.
+// configure appends lines to postgresql.conf and preserves the file's owner.
 func (h *host) configure(lines string) {
 	h.c.t.Helper()
 	f, err := os.OpenFile(filepath.Join(h.cfg.Config.DataDir, "postgresql.conf"), os.O_APPEND|os.O_WRONLY, 0)
@@ -261,7 +262,7 @@ func (c *sharers) add(n int, cfg opengauss.SharedConfig) {
 	})
 }
 
-// logs shows what the servers of a host have said last.
+// logs logs the most recent output of a host's servers.
 func (c *sharers) logs(n int) {
 	files, err := filepath.Glob(c.dir(n, "run/*.log"))
 	if err != nil {
@@ -277,7 +278,7 @@ func (c *sharers) logs(n int) {
 	}
 }
 
-// boot starts agent and node.
+// boot starts the agent and the node.
 func (h *host) boot() {
 	t, c := h.c.t, h.c
 	t.Helper()
@@ -292,7 +293,7 @@ func (h *host) boot() {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(h.cfg.Config.DataDir); err != nil { // the servers run as another user when this is root
+	if info, err := os.Stat(h.cfg.Config.DataDir); err != nil { // under root, the servers run as another user
 		t.Fatal(err)
 	} else if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		if err := os.Chown(socket, int(st.Uid), int(st.Gid)); err != nil {
@@ -339,8 +340,7 @@ func (h *host) boot() {
 	t.Cleanup(h.end)
 }
 
-// kill takes the power from a host: nothing of it reaches the store any more, and its
-// servers are gone.
+// kill powers off a host: its connection to the store is cut and its servers are killed.
 func (h *host) kill() {
 	h.c.t.Helper()
 	h.off.Store(true)
@@ -362,7 +362,7 @@ func (h *host) kill() {
 	}
 }
 
-// insert writes a row through a member's server. The first one makes the table.
+// insert writes a row through a member's server. The first call creates the table.
 func (h *host) insert(ctx context.Context, key string) error {
 	conn, err := gausspgx.Connect(ctx, h.ConnString("postgres")+" password=Gauss_123")
 	if err != nil {
@@ -389,7 +389,7 @@ func (h *host) asks(statement string) error {
 	return errors.Join(err, conn.Close(ctx))
 }
 
-// writes tries to write until a row is committed, and gives the time that it took.
+// writes retries a write until it commits, and returns the elapsed time.
 func (h *host) writes(key string) time.Duration {
 	h.c.t.Helper()
 	began, last := time.Now(), error(nil)
@@ -407,7 +407,7 @@ func (h *host) writes(key string) time.Duration {
 	return 0
 }
 
-// rows are the keys that a member's server finds.
+// rows returns the keys that a member's server can read.
 func (h *host) rows(ctx context.Context) ([]string, error) {
 	conn, err := gausspgx.Connect(ctx, h.ConnString("postgres")+" password=Gauss_123")
 	if err != nil {

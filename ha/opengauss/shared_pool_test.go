@@ -26,7 +26,7 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// asServer runs programs as the servers' user.
+// asServer runs programs as the server user.
 type asServer struct{ user *command.User }
 
 func (a asServer) Run(ctx context.Context, _ string, c plan.Command) (plan.Result, error) {
@@ -39,7 +39,7 @@ func (a asServer) Run(ctx context.Context, _ string, c plan.Command) (plan.Resul
 	return result, err
 }
 
-// serverUser is whom the engine runs servers as.
+// serverUser returns the user that the engine runs servers as.
 func serverUser(t *testing.T) (*user.User, *command.User) {
 	t.Helper()
 	u, err := user.Current()
@@ -63,7 +63,7 @@ func serverUser(t *testing.T) (*user.User, *command.User) {
 	return u, &command.User{UID: uint32(uid), GID: uint32(gid)}
 }
 
-// describe says what the pool is to be.
+// describe returns the specification of the pool.
 func (c *sharers) describe(members int, user string) respool.Cluster {
 	t := c.t
 	t.Helper()
@@ -91,7 +91,7 @@ func (c *sharers) describe(members int, user string) respool.Cluster {
 	return pool
 }
 
-// carryOut runs a plan; sure answers its questions.
+// carryOut runs a plan, and calls sure when a step needs confirmation.
 func carryOut(t *testing.T, p plan.Plan, as *command.User, sure func()) {
 	t.Helper()
 	runner := plan.Runner{
@@ -112,9 +112,9 @@ func carryOut(t *testing.T, p plan.Plan, as *command.User, sure func()) {
 	}
 }
 
-// makePool makes a resource-pooling cluster with the real programs, as its plan says,
-// on plain files of this machine. That takes minutes, so $GAUSSKIT_TEST_POOL can name a
-// directory in which it is kept for the next run.
+// makePool creates a resource-pooling cluster on local plain files by running its plan with the
+// real programs. This takes minutes, so $GAUSSKIT_TEST_POOL can name a directory that keeps the
+// cluster for the next run.
 func (c *sharers) makePool(members int) {
 	t := c.t
 	t.Helper()
@@ -142,7 +142,7 @@ func (c *sharers) makePool(members int) {
 	c.use(pool)
 }
 
-// use takes the instances of a cluster that is made and stopped.
+// use adopts the instances of an existing, stopped cluster.
 func (c *sharers) use(pool respool.Cluster) {
 	for n, m := range pool.Members {
 		cfg := config(memberName(n), m.DataDir, int(m.Port), nil)

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// TestSharedSiteIsLost: all hosts of the first cluster lose their power, the second one is
-// promoted, the first one gets a copy of it, and the two change places.
+// TestSharedSiteIsLost powers off all hosts of the first cluster and promotes the second. The first
+// cluster is then copied from the second, and the two switch roles.
 func TestSharedSiteIsLost(t *testing.T) {
 	if !realPrograms() {
 		t.Skip("there is nothing to copy on simulated storages")

@@ -24,14 +24,14 @@ import (
 	"github.com/gausskit/gausskit/respool"
 )
 
-// sites are two clusters, each on a storage of its own.
+// sites holds two clusters, each with its own storage.
 type sites struct {
 	north, south *sharers
 	rows         *written
-	plan         respool.Dual // of real ones
+	plan         respool.Dual // set for real clusters only
 }
 
-// addresses are those of a cluster's members.
+// addresses returns the addresses of the cluster's members.
 func (c *sharers) addresses() []string {
 	var all []string
 	for n := range len(c.hosts) {
@@ -40,8 +40,8 @@ func (c *sharers) addresses() []string {
 	return all
 }
 
-// makeSites makes both as the plan for two clusters says, or takes those that
-// $GAUSSKIT_TEST_POOL has kept. Where there are no real programs, they are simulated.
+// makeSites creates both clusters from the dual-cluster plan, or reuses those in
+// $GAUSSKIT_TEST_POOL. It uses simulated programs if the real ones are unavailable.
 func makeSites(t *testing.T, members int) sites {
 	t.Helper()
 	if realPrograms() && os.Getenv("GAUSSKIT_TEST_POOL") == "" {
@@ -66,7 +66,7 @@ func makeSites(t *testing.T, members int) sites {
 		}
 		s.north.use(s.plan.Primary)
 		s.south.use(s.plan.Standby)
-		if s.north.wasStandby() { // the last test ended so
+		if s.north.wasStandby() { // left in this state by the previous test
 			s.north, s.south = s.south, s.north
 			s.plan.Primary, s.plan.Standby = s.plan.Standby, s.plan.Primary
 		}
@@ -99,7 +99,7 @@ func makeSites(t *testing.T, members int) sites {
 	return s
 }
 
-// wasStandby reports whether the storage says that its database is one of a standby cluster.
+// wasStandby reports whether the storage marks its database as part of a standby cluster.
 func (c *sharers) wasStandby() bool {
 	c.t.Helper()
 	e, err := opengauss.NewShared(c.hosts[memberName(0)].cfg)
@@ -113,7 +113,7 @@ func (c *sharers) wasStandby() bool {
 	return o.Storage.Follows
 }
 
-// simulate makes both with simulated programs; the volume of south is a copy of north's.
+// simulate creates both clusters with simulated programs. The volume of south is a copy of north's.
 func (s sites) simulate(members int) {
 	s.north.t.Helper()
 	for _, c := range []*sharers{s.north, s.south} {
@@ -122,7 +122,7 @@ func (s sites) simulate(members int) {
 	}
 	for c, other := range map[*sharers]*sharers{s.north: s.south, s.south: s.north} {
 		for _, h := range c.hosts {
-			h.configure("ss_disaster_mode = stream\nsynchronous_standby_names = ''\n") // as the plan for two clusters
+			h.configure("ss_disaster_mode = stream\nsynchronous_standby_names = ''\n") // as in the dual-cluster plan
 			for n := range members {
 				channel := replconn.Channel{Local: endpoint(h), Remote: endpoint(other.hosts[memberName(n)])}
 				h.configure(fmt.Sprintf("cross_cluster_replconninfo%d = '%s'\n", n+1, channel))
@@ -135,9 +135,9 @@ func endpoint(h *host) replconn.Endpoint {
 	return replconn.Endpoint{Host: replconn.HostFrom(netip.MustParseAddr("127.0.0.1")), Port: uint16(h.cfg.Config.Port)}
 }
 
-// TestSharedSites: a cluster on shared storage follows another, and they change places and
-// back. What was committed on one side is there on the other. When the host of the main
-// standby dies, another member takes its place.
+// TestSharedSites makes one shared-storage cluster follow another, and switches their roles twice.
+// Rows committed on one side must appear on the other. When the host of the main standby fails,
+// another member must replace it.
 func TestSharedSites(t *testing.T) {
 	s := makeSites(t, 2)
 	lead := s.north.status("a primary of north", whole).Primary
@@ -155,11 +155,11 @@ func TestSharedSites(t *testing.T) {
 			return m.Name != lost && m.Alive && m.Status.State == ha.StateMainStandby
 		})
 	})
-	s.changePlaces(s.south, s.north, "third") // a kept pool begins with north as the primary cluster
+	s.changePlaces(s.south, s.north, "third") // a reused pool must start with north as the primary cluster
 }
 
-// TestSharedCommitsWait: the simulated servers do as real ones with the default of
-// synchronous_standby_names. Where the log is streamed to another cluster, commits wait for it.
+// TestSharedCommitsWait verifies that the simulated servers behave like real ones under the default
+// synchronous_standby_names: if WAL is streamed to another cluster, commits wait for that cluster.
 func TestSharedCommitsWait(t *testing.T) {
 	if realPrograms() {
 		t.Skip("it is about the simulated servers")
@@ -187,8 +187,8 @@ func (c *sharers) asSource(name string) *ha.Source {
 	return &ha.Source{Cluster: name, Addresses: c.addresses()}
 }
 
-// follows waits until one member is the main standby, which it gives, and all others are
-// standbys.
+// follows waits until one member is the main standby and all others are standbys. It returns the
+// main standby.
 func (c *sharers) follows() (main ha.MemberID) {
 	c.t.Helper()
 	c.status("a main standby", func(s ha.ClusterStatus) bool {
@@ -207,8 +207,8 @@ func (c *sharers) follows() (main ha.MemberID) {
 	return main
 }
 
-// written are the rows that servers have said are committed. A kept cluster has those of
-// earlier runs, too.
+// written tracks the rows whose commits were acknowledged. A reused cluster also contains rows from
+// earlier runs.
 type written struct {
 	run   string
 	tries int
@@ -223,7 +223,7 @@ func (w *written) add(h *host, what string) {
 	w.keys = append(w.keys, key)
 }
 
-// during writes rows through a member for as long as do takes.
+// during writes rows through a member until do returns.
 func (w *written) during(h *host, do func()) {
 	ctx, stop := context.WithCancel(h.c.t.Context())
 	done := make(chan []string)
@@ -249,7 +249,7 @@ func (w *written) during(h *host, do func()) {
 	do()
 }
 
-// areOn looks for all of them in a member's database.
+// areOn checks that a member's database contains all written rows.
 func (w *written) areOn(h *host) {
 	t := h.c.t
 	t.Helper()
@@ -265,8 +265,8 @@ func (w *written) areOn(h *host) {
 	t.Logf("%s has %d rows that were committed", h.name, len(w.keys))
 }
 
-// changePlaces lets one cluster follow the other, in order and while clients write, and
-// writes there. All rows are there, too.
+// changePlaces performs a planned switchover between the clusters while clients write. It then
+// writes to the new primary cluster and checks that no row is missing there.
 func (s sites) changePlaces(from, to *sharers, key string) {
 	t := from.t
 	t.Helper()

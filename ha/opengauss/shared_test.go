@@ -20,7 +20,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/disk"
 )
 
-// status waits until the cluster's status is as wanted.
+// status waits until the cluster status satisfies a condition.
 func (c *sharers) status(what string, is func(ha.ClusterStatus) bool) ha.ClusterStatus {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), c.wait)
@@ -38,7 +38,7 @@ func (c *sharers) status(what string, is func(ha.ClusterStatus) bool) ha.Cluster
 	return last
 }
 
-// whole reports whether one leads and all others are standbys.
+// whole reports whether one member is primary and all others are standbys.
 func whole(s ha.ClusterStatus) bool {
 	leading, standing := 0, 0
 	for _, m := range s.Members {
@@ -52,11 +52,11 @@ func whole(s ha.ClusterStatus) bool {
 	return s.Writable && leading == 1 && leading+standing == len(s.Members) && len(s.Members) > 1
 }
 
-// TestSharedStorage runs two servers of each of three members as processes that
-// know nothing but their agent and one volume. The primary moves by a switchover,
-// comes back when its dssserver is killed, and is replaced when its host is cut
-// off from the store; no two of them ever write in turns. Real ones are on plain files,
-// which cannot fence a host that has power: there the primary goes on.
+// TestSharedStorage runs three members, each with two server processes that share only their agent
+// and one volume. The primary role moves in a switchover. The primary recovers after its dssserver
+// is killed, and is replaced when its host loses the store. Writes of two members must never
+// interleave. Real servers use plain files, which cannot fence a running host, so in that case the
+// primary keeps running.
 func TestSharedStorage(t *testing.T) {
 	members := 3
 	if realPrograms() {
@@ -99,12 +99,12 @@ func TestSharedStorage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(v.Rows) != 4 { // more would be two that write at the same time
+	if len(v.Rows) != 4 { // more rows would mean two concurrent writers
 		t.Errorf("primaries have written in %d turns, want 4: %v", len(v.Rows), v.Rows)
 	}
 }
 
-// goesOn cuts the primary's host off from the store, and wants it to write all the same.
+// goesOn disconnects the primary's host from the store and checks that it still accepts writes.
 func (c *sharers) goesOn(lead ha.MemberID) {
 	c.t.Helper()
 	c.hosts[lead].writes("first")

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// controlVolume is the volume of a group that has a pg_control.
+// controlVolume returns the volume of a group that contains a pg_control file.
 func controlVolume(t *testing.T) string {
 	t.Helper()
 	packed, err := os.Open("testdata/control.img.gz")
@@ -44,7 +44,7 @@ func controlVolume(t *testing.T) string {
 	return name
 }
 
-// TestSystemIDOnVolume reads it from a volume without a server.
+// TestSystemIDOnVolume reads the system identifier from a volume without a running server.
 func TestSystemIDOnVolume(t *testing.T) {
 	name := controlVolume(t)
 	if id, err := opengauss.SystemIDOnVolume(name); err != nil || id != 0x0807060504030201 {
@@ -55,7 +55,7 @@ func TestSystemIDOnVolume(t *testing.T) {
 	}
 }
 
-// TestSharedConfig: all that is wrong is told at once.
+// TestSharedConfig verifies that all configuration errors are reported at once.
 func TestSharedConfig(t *testing.T) {
 	_, err := opengauss.NewShared(opengauss.SharedConfig{
 		Config: opengauss.Config{DCF: true}, DSS: dss.Cmd{Path: "dsscmd"}, Instance: 64,
@@ -67,8 +67,8 @@ func TestSharedConfig(t *testing.T) {
 	}
 }
 
-// TestSharedInstance: an engine with the number of another host would have that
-// one fenced, or be taken for it.
+// TestSharedInstance verifies that a mismatched instance number is rejected. An engine with another
+// host's number could fence that host or be mistaken for it.
 func TestSharedInstance(t *testing.T) {
 	home, data := t.TempDir(), t.TempDir()
 	write := func(name, text string) {
@@ -103,8 +103,8 @@ func TestSharedInstance(t *testing.T) {
 	}
 }
 
-// TestSharedObserveReadsTheDatabase: the engine finds the database in the volume
-// group that postgresql.conf names, wherever that is in the list.
+// TestSharedObserveReadsTheDatabase verifies that the engine finds the database in the volume group
+// that postgresql.conf names, regardless of the group's position in the list.
 func TestSharedObserveReadsTheDatabase(t *testing.T) {
 	shared.prepare(t)
 	home := t.TempDir()
@@ -135,8 +135,8 @@ func TestSharedObserveReadsTheDatabase(t *testing.T) {
 	}
 }
 
-// dualInstance is an instance of which openGauss's own tools have told dssserver that its log is
-// another cluster's.
+// dualInstance returns an instance whose dssserver was configured for a standby cluster by the
+// openGauss tools.
 func dualInstance(t *testing.T, mode string) (*opengauss.SharedEngine, string) {
 	t.Helper()
 	shared.prepare(t)
@@ -165,8 +165,9 @@ func dualInstance(t *testing.T, mode string) (*opengauss.SharedEngine, string) {
 	return e, inst
 }
 
-// TestSharedFollowsWithoutLog: that a storage follows another cluster is seen also where the end
-// of its log cannot be read. Else it would be taken for one of a primary cluster.
+// TestSharedFollowsWithoutLog verifies that storage that follows another cluster is recognized even
+// if the end of its WAL cannot be read. Otherwise it would be mistaken for the storage of a primary
+// cluster.
 func TestSharedFollowsWithoutLog(t *testing.T) {
 	e, _ := dualInstance(t, "ss_disaster_mode = stream\n")
 	e.OfStandbyClusterWithoutLog()
@@ -176,9 +177,9 @@ func TestSharedFollowsWithoutLog(t *testing.T) {
 	}
 }
 
-// TestSharedStandbySiteIsNotStarted: openGauss's own tools have made this storage follow another
-// cluster. A server of a primary cluster would make it accept writes. When managers have taken
-// it over, and it follows nobody any more, they start one.
+// TestSharedStandbySiteIsNotStarted covers storage that the openGauss tools configured to follow
+// another cluster. Starting a server in primary-cluster mode would make it writable. That is
+// allowed only after managers have adopted the storage and it no longer follows a cluster.
 func TestSharedStandbySiteIsNotStarted(t *testing.T) {
 	for _, mode := range []string{"", "ss_disaster_mode = dorado\n", "SS_Disaster_Mode = 'Dorado'\r\n"} {
 		e, inst := dualInstance(t, mode)

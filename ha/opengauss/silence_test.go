@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestPatienceIsTheReceivers: the server asks a silent upstream for a sign of life after half
-// of wal_receiver_timeout, and gives it up after all of it.
+// TestPatienceIsTheReceivers verifies that Patience maps to wal_receiver_timeout. The server pings
+// a silent upstream after half of that timeout and disconnects when it expires.
 func TestPatienceIsTheReceivers(t *testing.T) {
 	for patience, want := range map[time.Duration]string{0: "6000ms", time.Second: "1000ms", 10 * time.Second: "10000ms", time.Millisecond: "100ms"} {
 		if got := opengauss.Silence(ha.Upstream{Patience: patience}); got != want {
@@ -21,8 +21,8 @@ func TestPatienceIsTheReceivers(t *testing.T) {
 	}
 }
 
-// TestImpatientStandbyStreams: with the least patience an idle upstream that lives
-// is not given up.
+// TestImpatientStandbyStreams verifies that a standby with the minimum timeout stays connected to
+// an idle, healthy upstream.
 func TestImpatientStandbyStreams(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)

@@ -23,8 +23,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// site is one of two clusters of servers with nodes. Their members have the same
-// names, as those of two sites that were set up alike.
+// site is one of two clusters of servers with nodes. Both clusters use the same member names, like
+// two sites that were set up identically.
 type site struct {
 	*testing.T
 	name    string
@@ -36,8 +36,8 @@ type site struct {
 	nodes   map[ha.MemberID]*ha.Node
 }
 
-// newSites makes two clusters that know each other. The first has a database, the
-// second is to become its standby cluster.
+// newSites creates two clusters that list each other. The first has a database, and the second will
+// become its standby cluster.
 func newSites(t *testing.T, names [2]string, sizes [2]int) (a, b *site) {
 	t.Helper()
 	from := shared.prepare(t)
@@ -105,7 +105,7 @@ func (s *site) start(names ...ha.MemberID) {
 	}
 }
 
-// abandon ends a member's node without ceremony.
+// abandon stops a member's node abruptly.
 func (s *site) abandon(name ha.MemberID) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -115,12 +115,12 @@ func (s *site) abandon(name ha.MemberID) {
 	delete(s.nodes, name)
 }
 
-// kill loses a machine: the node ends at once, and the server by kill -9.
+// kill simulates the loss of a machine: the node stops immediately and the server receives SIGKILL.
 func (s *site) kill(name ha.MemberID) {
 	s.Helper()
 	s.abandon(name)
 	if err := s.members[name].Kill(); err != nil {
-		s.Log(err) // a primary's is stopped already
+		s.Log(err) // a primary's server has already stopped
 	}
 }
 
@@ -132,7 +132,7 @@ func (s *site) asSource() ha.Source {
 	return src
 }
 
-// until waits for a status of the cluster.
+// until waits until the cluster status satisfies a condition.
 func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.ctx, 2*limit)
@@ -149,8 +149,8 @@ func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	s.Fatalf("%s: waited in vain for %s: %+v", s.name, what, last.Source)
 }
 
-// follows waits until the site is a whole standby cluster, with another main standby
-// than one that is named, and returns who that is.
+// follows waits until the site is a complete standby cluster whose main standby differs from not,
+// and returns the main standby.
 func (s *site) follows(not ha.MemberID) (now ha.MemberID) {
 	s.Helper()
 	s.until("a whole standby cluster", func(st ha.ClusterStatus) bool {
@@ -177,7 +177,8 @@ func (s *site) primary() ha.MemberID {
 	return st.Primary
 }
 
-// reaches writes a row here and waits for it on all living members there.
+// reaches writes a row on this site and waits until it appears on every running member of the other
+// site.
 func (s *site) reaches(there *site) {
 	s.Helper()
 	key := rand.Text()
@@ -192,7 +193,7 @@ func (s *site) reaches(there *site) {
 	}
 }
 
-// senders lists whom a server feeds, and whether that counts.
+// senders lists the standbys that stream from a server, and whether each counts as synchronous.
 func (m *member) senders(ctx context.Context, t testing.TB) (names []string) {
 	t.Helper()
 	conn, err := m.connect(ctx)
@@ -217,8 +218,8 @@ func (m *member) senders(ctx context.Context, t testing.TB) (names []string) {
 	return names
 }
 
-// TestNameForAnotherCluster: a server makes a slot in the name that it has there, and no
-// member can have that name.
+// TestNameForAnotherCluster verifies that the name used with another cluster is a valid slot name
+// and cannot collide with a member name.
 func TestNameForAnotherCluster(t *testing.T) {
 	slot := regexp.MustCompile(`^[a-z0-9_?.-]{1,61}$`) // slot.cpp: ReplicationSlotValidateName
 	seen := map[string]bool{}
@@ -234,9 +235,9 @@ func TestNameForAnotherCluster(t *testing.T) {
 	}
 }
 
-// TestStandbyCluster: two clusters of servers, one the standby cluster of the
-// other, through the loss of the main standby, a switchover of the source's
-// primary, and a planned switchover of the clusters there and back.
+// TestStandbyCluster runs a primary cluster and its standby cluster through the loss of the main
+// standby, a switchover within the source, and a planned switchover between the clusters in both
+// directions.
 func TestStandbyCluster(t *testing.T) {
 	a, b := newSites(t, [2]string{"north", "south"}, [2]int{2, 3})
 	a.start("m-1")
@@ -274,7 +275,7 @@ func TestStandbyCluster(t *testing.T) {
 	}
 }
 
-// move is a planned switchover of two clusters while somebody writes.
+// move performs a planned switchover between two clusters while a client writes.
 func move(t *testing.T, from, to *site) {
 	t.Helper()
 	old, stop, done := from.members[from.primary()], make(chan struct{}), make(chan struct{})
@@ -329,9 +330,9 @@ func move(t *testing.T, from, to *site) {
 	to.reaches(from)
 }
 
-// TestFormerSourceFollows: a standby cluster was promoted by force while its source
-// went on. The source then follows it: what it has written meanwhile is thrown away,
-// by builds from the other cluster, and its rules for clients stay.
+// TestFormerSourceFollows force-promotes a standby cluster while its source keeps running, and then
+// makes the source follow it. Builds from the other cluster must discard the source's diverged
+// writes and preserve its client authentication rules.
 func TestFormerSourceFollows(t *testing.T) {
 	a, b := newSites(t, [2]string{"east", "west"}, [2]int{2, 2})
 	a.start("m-1")
@@ -369,9 +370,9 @@ func TestFormerSourceFollows(t *testing.T) {
 	}
 }
 
-// TestLogOfALostSource: the source's primary is lost, and a standby there alone has the
-// last rows that were acknowledged. The main standby fetches them before it is
-// promoted, for which its server has to be a cascade standby.
+// TestLogOfALostSource covers the loss of the source's primary when only a standby of the source
+// has the last acknowledged rows. The main standby must fetch them before it is promoted, which
+// requires it to run as a cascade standby.
 func TestLogOfALostSource(t *testing.T) {
 	a, b := newSites(t, [2]string{"up", "down"}, [2]int{2, 2})
 	a.start("m-1")
@@ -383,13 +384,13 @@ func TestLogOfALostSource(t *testing.T) {
 	b.kill("m-1")
 	b.kill("m-2")
 	lead, other := a.primary(), ha.MemberID("m-2")
-	if lead == other { // a busy machine is enough for a failover
+	if lead == other { // high load can trigger a failover
 		other = "m-1"
 	}
 	if err := a.members[lead].Write(a.ctx, "the last row"); err != nil {
 		t.Fatal(err)
 	}
-	a.kill(other) // first, or it would be promoted
+	a.kill(other) // kill it first, or it would be promoted
 	a.kill(lead)
 	if err := a.members[other].engine.Start(a.ctx, ha.StartSpec{Mode: ha.StartStandby}); err != nil {
 		t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
-// TestSlowStartOfKilledStandby: what a killed standby has left in its control file says
-// nothing about the server that is started on it, as a primary here.
+// TestSlowStartOfKilledStandby verifies that the control file state left by a killed standby is not
+// attributed to the next server on that data, which starts as a primary here.
 func TestSlowStartOfKilledStandby(t *testing.T) {
 	c := newMembers(t, 2)
 	c.pair(t)
@@ -24,7 +24,7 @@ func TestSlowStartOfKilledStandby(t *testing.T) {
 	if err := c[1].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if shared.simulated { // a real one is slow by itself
+	if shared.simulated { // a real server is slow enough already
 		if err := os.WriteFile(filepath.Join(c[1].cfg.DataDir, server.SlowStart), []byte("2s"), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func TestSlowStartOfKilledStandby(t *testing.T) {
 	}
 }
 
-// TestMemberWithoutPeers: a single server is a primary for its manager.
+// TestMemberWithoutPeers verifies that a standalone server is reported to its manager as a primary.
 func TestMemberWithoutPeers(t *testing.T) {
 	c := newMembers(t, 1)
 	e, ctx := c[0].engine, t.Context()
@@ -71,7 +71,7 @@ func TestMemberWithoutPeers(t *testing.T) {
 	}
 }
 
-// TestStopSoonAfterStart: an orderly stop does not wait for the sleep of a thread.
+// TestStopSoonAfterStart verifies that a clean shutdown does not wait for a sleeping server thread.
 func TestStopSoonAfterStart(t *testing.T) {
 	const most = 19 * time.Second // the sleep is 20 s unless it was shortened
 	c := newMembers(t, 2)
@@ -97,7 +97,8 @@ func TestStopSoonAfterStart(t *testing.T) {
 	}
 }
 
-// TestStreamReplicationOff: no commit waits then, and no set is reported.
+// TestStreamReplicationOff verifies that commits do not wait, and no synchronous set is reported,
+// when streaming replication is off.
 func TestStreamReplicationOff(t *testing.T) {
 	c := newMembers(t, 2)
 	e, ctx := c[0].engine, t.Context()

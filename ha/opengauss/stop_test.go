@@ -15,8 +15,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/server"
 )
 
-// deafen makes a server wait for its sessions at its next stop, as a real one does for a
-// session that was just being made.
+// deafen makes a server wait for its sessions at the next shutdown, as a real server does for a
+// session that is still being established.
 func (m *member) deafen(t *testing.T) {
 	t.Helper()
 	if !shared.simulated {
@@ -27,8 +27,8 @@ func (m *member) deafen(t *testing.T) {
 	}
 }
 
-// TestOwnSessionsDoNotKeepTheServer: an orderly stop ends although the server waits for
-// the sessions that the engine keeps open.
+// TestOwnSessionsDoNotKeepTheServer verifies that a clean shutdown completes even if the server
+// waits for the sessions that the engine keeps open.
 func TestOwnSessionsDoNotKeepTheServer(t *testing.T) {
 	m := newMembers(t, 2)[0]
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -44,8 +44,8 @@ func TestOwnSessionsDoNotKeepTheServer(t *testing.T) {
 	}
 }
 
-// TestSessionDoesNotKeepAStandbyFromARestart: nor does one of an application, where a
-// standby has to be started again.
+// TestSessionDoesNotKeepAStandbyFromARestart verifies that an application's session does not block
+// a required restart of a standby.
 func TestSessionDoesNotKeepAStandbyFromARestart(t *testing.T) {
 	c := newMembers(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)

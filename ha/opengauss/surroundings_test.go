@@ -12,8 +12,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestDirectoryThatIsAFileSystem: gs_initdb calls no directory empty that has a lost+found. One
-// without anything in it goes; what a repair of the file system has put there stays.
+// TestDirectoryThatIsAFileSystem covers a data directory with a lost+found, which gs_initdb does
+// not consider empty. An empty lost+found is removed, but files recovered by a file system repair
+// are kept.
 func TestDirectoryThatIsAFileSystem(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	rescued := m.path("lost+found/#12")
@@ -31,7 +32,8 @@ func TestDirectoryThatIsAFileSystem(t *testing.T) {
 	}
 }
 
-// TestEnvironmentIsNotForUs: what is set for gsql or psql does not make the engine deaf.
+// TestEnvironmentIsNotForUs verifies that environment variables intended for gsql or psql do not
+// break the engine's connections.
 func TestEnvironmentIsNotForUs(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	if err := errors.Join(m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}), m.engine.Close()); err != nil {

@@ -22,19 +22,20 @@ import (
 	"github.com/gausskit/gausskit/replconn"
 )
 
-// script replays runs of real programs, one answer per run.
+// script replays recorded runs of real programs, one answer per run.
 type script struct {
 	t       *testing.T
 	answers []answer
 	runs    []string
 }
 
-// answer is a run: what the command line must hold, and the sample it prints.
+// answer describes one run: the text that its command line must contain, and the sample that it
+// prints.
 type answer struct {
 	holds string
-	file  string // of testdata
+	file  string // path within testdata
 	exit  int
-	text  string // instead of a file
+	text  string // literal output, used instead of file
 	err   error
 }
 
@@ -56,7 +57,7 @@ func (s *script) run(_ context.Context, p opengauss.Program) (opengauss.Output, 
 	return opengauss.Output{Exit: a.exit, Stdout: a.text}, a.err
 }
 
-// scripted makes a tool that replays answers, all of which must be used.
+// scripted returns a tool that replays the answers. The test fails unless all of them are used.
 func scripted(t *testing.T, dir string, answers ...answer) *opengauss.Tool {
 	t.Helper()
 	s := &script{t: t, answers: answers}
@@ -74,8 +75,8 @@ func scripted(t *testing.T, dir string, answers ...answer) *opengauss.Tool {
 
 const opt = "/opt/omm/data/n1"
 
-// TestTheRoleDecides: what a command prints and exits with is weighed against
-// what the server is afterwards.
+// TestTheRoleDecides verifies that a command's output and exit code are checked against the
+// server's role afterwards.
 func TestTheRoleDecides(t *testing.T) {
 	const (
 		primary = "query/failover.after.gs_ctl-query-n1.out"
@@ -221,7 +222,8 @@ func TestOptionsFollowTheRelease(t *testing.T) {
 	}
 }
 
-// TestBuildSparesPrimaries: gs_ctl destroys the data of a stopped primary.
+// TestBuildSparesPrimaries verifies that a primary is never rebuilt. gs_ctl would destroy the data
+// of a stopped primary.
 func TestBuildSparesPrimaries(t *testing.T) {
 	database := func(t *testing.T) string {
 		dir := t.TempDir()
@@ -302,8 +304,7 @@ func TestBuildOptions(t *testing.T) {
 	}
 }
 
-// TestBuildProgress: what gs_ctl writes into the state file is reported, each
-// step once.
+// TestBuildProgress verifies that each step that gs_ctl writes to the state file is reported once.
 func TestBuildProgress(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -321,7 +322,7 @@ func TestBuildProgress(t *testing.T) {
 		run := func(ctx context.Context, p opengauss.Program) (opengauss.Output, error) {
 			for _, percent := range []int32{10, 10, 60} {
 				write(percent)
-				time.Sleep(time.Second) // virtual
+				time.Sleep(time.Second) // virtual time
 			}
 			return opengauss.Output{Stdout: read(t, "result/build.gs_ctl-build-full-n2.out")}, nil
 		}
@@ -353,8 +354,8 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// TestCollisionsAreTriedAgain: two runs of gs_ctl by one user collide over the
-// log directory, whatever their data directories.
+// TestCollisionsAreTriedAgain covers concurrent gs_ctl runs by one user, which collide on the log
+// directory even if their data directories differ.
 func TestCollisionsAreTriedAgain(t *testing.T) {
 	collision := answer{"query", "", 1, "another gs_ctl command is running, init_log failed!\n", nil}
 	synctest.Test(t, func(t *testing.T) {
@@ -377,7 +378,7 @@ func TestEndedContexts(t *testing.T) {
 		t.Errorf("cut off: %v", err)
 	}
 	cancel()
-	if _, err := tool.Reload(ctx); !ha.Uncertain(err) { // any ended context is
+	if _, err := tool.Reload(ctx); !ha.Uncertain(err) { // a canceled or expired context always yields an uncertain outcome
 		t.Errorf("ended before: %v", err)
 	}
 }
@@ -437,7 +438,8 @@ func TestDCFByTool(t *testing.T) {
 	}
 }
 
-// TestRoleRequestFollowsTheRelease: the first release reads two letters.
+// TestRoleRequestFollowsTheRelease covers the request format of each release. The earliest release
+// reads two letters.
 func TestRoleRequestFollowsTheRelease(t *testing.T) {
 	for _, c := range []struct {
 		in   release.Release
@@ -491,8 +493,8 @@ func TestInitByTool(t *testing.T) {
 	}
 }
 
-// TestInitNamesTheFault: of what gs_initdb prints, the error shows the line that says
-// what is wrong, not the advice behind it.
+// TestInitNamesTheFault verifies that the error quotes the line of gs_initdb output that states the
+// problem, not the advice that follows it.
 func TestInitNamesTheFault(t *testing.T) {
 	for text, want := range map[string]string{
 		"gs_initdb: openGauss node name:m-1 is invalid.\nThe node name must consist of lowercase letters (a-z).\nThe max length of nodename is 64.\n": "node name:m-1",

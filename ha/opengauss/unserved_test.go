@@ -13,10 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// TestMarkerOfNewDataIsNotBelievedAlone: a marker that came back, as after a
-// machine's crash before its removal was durable, or that stayed because
-// somebody has started the server by hand, does not make data worthless that
-// has been served.
+// TestMarkerOfNewDataIsNotBelievedAlone verifies that a stale marker does not cause data that has
+// been served to be treated as disposable. The marker can reappear if the machine crashes before
+// its removal is durable, or remain if the server is started manually.
 func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 	for name, how := range map[string]ha.StopMode{"stopped in order": ha.StopFast, "killed": ha.StopKill} {
 		t.Run(name, func(t *testing.T) {
@@ -52,8 +51,8 @@ func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 			must(errors.Join(err, conn.Close(ctx)))
 			must(m.engine.Stop(ctx, how))
 			served("stopped")
-			// Recovered as a standby, data that was killed before its first
-			// checkpoint would look like new; the marker goes before.
+			// After recovery as a standby, data that was killed before its first checkpoint would
+			// look new, so the marker must be removed before the start.
 			must(m.engine.Start(ctx, ha.StartSpec{Mode: ha.StartStandby}))
 			served("recovered")
 			if err := m.engine.Rejoin(ctx, ha.RejoinSpec{Upstream: c[0].Upstream(), Copy: true}); !errors.Is(err, opengauss.ErrForeignData) {
@@ -68,8 +67,8 @@ func TestMarkerOfNewDataIsNotBelievedAlone(t *testing.T) {
 	}
 }
 
-// TestInterruptedInit: what a manager has left that was killed while it made a
-// database is not worth more than nothing, to Init and to Rejoin.
+// TestInterruptedInit verifies that Init and Rejoin treat a partially created database, left by a
+// killed manager, like an empty directory.
 func TestInterruptedInit(t *testing.T) {
 	ctx := t.Context()
 	c := newMembers(t, 2)
@@ -104,13 +103,14 @@ func TestInterruptedInit(t *testing.T) {
 	}
 }
 
-// replaceByFile puts an empty file where a directory may be.
+// replaceByFile replaces a directory, if it exists, with an empty file.
 func replaceByFile(dir string) error {
 	return errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600))
 }
 
-// TestCopyOverDataThatDoesNotStart: whose data it is the servers cannot say
-// then; it is replaced where they have said so before.
+// TestCopyOverDataThatDoesNotStart covers data on which no server starts, so the servers cannot
+// compare system identifiers. The data is replaced only if it was previously found to match the
+// upstream's.
 func TestCopyOverDataThatDoesNotStart(t *testing.T) {
 	ctx := t.Context()
 	c := newMembers(t, 2)
@@ -119,14 +119,14 @@ func TestCopyOverDataThatDoesNotStart(t *testing.T) {
 	if err := os.Remove(system); err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
-	later := c[1].newEngine() // which was not there when the two met
+	later := c[1].newEngine() // did not observe the first connection to the upstream
 	await(t, "the database to be known as the upstream's", func() bool {
 		_, err := later.Observe(ctx)
 		_, serr := os.Stat(system)
 		return err == nil && serr == nil
 	})
-	// No server starts then, whatever its role. A segment that is missing or empty would not
-	// do: a standby fetches it from its upstream.
+	// This damage prevents a start in any role. A missing or empty segment would not, because a
+	// standby fetches it from its upstream.
 	damage := func() {
 		t.Helper()
 		err := errors.Join(c[1].engine.Stop(ctx, ha.StopFast), replaceByFile(filepath.Join(c[1].cfg.DataDir, "pg_xlog", "archive_status")))

@@ -15,7 +15,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestVolumeThatIsNotMounted: after a restart of the machine the data directory is empty.
+// TestVolumeThatIsNotMounted covers a data directory that is empty after a reboot because its
+// volume is not mounted.
 func TestVolumeThatIsNotMounted(t *testing.T) {
 	c := newMembers(t, 1)
 	m, ctx := c[0], t.Context()

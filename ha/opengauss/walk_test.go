@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss"
 )
 
-// readers of samples, by folder. What is read is compared with the sample, to the
-// last byte where the form is the program's own.
+// readers maps each sample directory to its parser. The parsed result is compared with the sample,
+// byte for byte if the sample is unmodified program output.
 var readers = map[string]func(t *testing.T, name, text string){
 	"query":    func(t *testing.T, _, text string) { checkQuery(t, text, true) },
 	"result":   readRun,
@@ -32,11 +32,11 @@ var readers = map[string]func(t *testing.T, name, text string){
 	"redo":     readKept,
 }
 
-// notSamples are the files that other tests are about.
+// notSamples lists the files that other tests cover.
 var notSamples = []string{"README.md", "index.tsv", "outcomes.golden", "polls.txt", "control.img.gz"}
 
-// TestEverySampleHasItsReader walks the folder: a sample that nothing reads is an
-// error, and so is one that says something its reader does not keep.
+// TestEverySampleHasItsReader walks the sample directory. It fails if a sample has no reader, or
+// contains information that its reader drops.
 func TestEverySampleHasItsReader(t *testing.T) {
 	seen := map[string]int{}
 	err := fs.WalkDir(os.DirFS("testdata"), ".", func(name string, d fs.DirEntry, err error) error {
@@ -67,7 +67,7 @@ func TestEverySampleHasItsReader(t *testing.T) {
 	t.Log(seen)
 }
 
-// readRun finds how the run ended: TestOutcomesOfSamples has what is read.
+// readRun looks up how the run ended. TestOutcomesOfSamples checks the parsed result.
 func readRun(t *testing.T, name, _ string) {
 	if !strings.Contains(read(t, "index.tsv"), name+"\t") {
 		t.Errorf("%s does not stand in index.tsv", name)

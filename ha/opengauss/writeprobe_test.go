@@ -30,7 +30,7 @@ func wantVerdict(t testing.TB, p ha.Probe, within time.Duration, want ha.ProbeVe
 
 func (m *member) path(name string) string { return filepath.Join(m.cfg.DataDir, name) }
 
-// TestWriteProbe on what a server is in its life.
+// TestWriteProbe runs the probe in each state of a server's lifecycle.
 func TestWriteProbe(t *testing.T) {
 	c := newMembers(t, 2)
 	m, s := c[0], c[1]
@@ -52,7 +52,7 @@ func TestWriteProbe(t *testing.T) {
 		t.Errorf("the log grew from %v to %v, %v", before.LSN, after.LSN, err)
 	}
 
-	// No standby is there to confirm: clients wait, the probe does not.
+	// Without a standby to confirm commits, clients block, but the probe does not.
 	if err := m.engine.SetSync(ctx, ha.SyncSet{K: 1, Members: []ha.MemberID{"m-2"}}); err != nil {
 		t.Fatal(err)
 	}
@@ -82,8 +82,8 @@ func TestWriteProbe(t *testing.T) {
 	wantVerdict(t, p, limit, ha.ProbeHealthy, "log")
 }
 
-// TestWriteProbeOfAFrozenServer: dead in time, with one connection however often
-// it looks, and well as soon as the server is.
+// TestWriteProbeOfAFrozenServer verifies that the probe fails within its timeout, uses only one
+// connection however often it runs, and succeeds as soon as the server resumes.
 func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {
@@ -106,7 +106,7 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	if n := m.sessions(t, "gausskit:probe"); n != 1 {
 		t.Errorf("%d sessions of the probe", n)
 	}
-	// Frozen again, and nobody thaws it before the engine is closed.
+	// Freeze the server again, and close the engine while it is still frozen.
 	if err := m.Freeze(); err != nil {
 		t.Fatal(err)
 	}
@@ -120,8 +120,8 @@ func TestWriteProbeOfAFrozenServer(t *testing.T) {
 	}
 }
 
-// TestWriteProbeOfAFullDisk: a directory in which nothing can be made stands for
-// a file system that takes no more. The server answers questions all along.
+// TestWriteProbeOfAFullDisk simulates a full file system with a directory in which no file can be
+// created. The server answers read-only queries throughout.
 func TestWriteProbeOfAFullDisk(t *testing.T) {
 	m := newMembers(t, 1)[0]
 	if err := m.engine.Start(t.Context(), ha.StartSpec{Mode: ha.StartPrimary}); err != nil {

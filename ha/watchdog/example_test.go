@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha/watchdog"
 )
 
-// A node that may be primary only with the machine's second watchdog armed.
+// This example configures a node that may be primary only while the machine's second watchdog
+// device is armed.
 func ExampleNew() {
 	cfg := ha.Config{Cluster: "orders", Name: "m1", WatchdogMode: ha.WatchdogRequired}
 	dog, err := watchdog.New(watchdog.Config{Path: "/dev/watchdog1"})

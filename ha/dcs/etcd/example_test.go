@@ -14,8 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 )
 
-// All problems of a configuration are told at once, before anything is asked of
-// etcd.
+// Validate reports all problems of a configuration at once, without contacting etcd.
 func ExampleConfig_Validate() {
 	cfg := etcd.Config{
 		Endpoints: []string{"https://etcd1.example:2379", "https://etcd2.example"},
@@ -28,7 +27,7 @@ func ExampleConfig_Validate() {
 	// User and Password: set both or neither
 }
 
-// A store with a connection of its own.
+// This example opens a store that owns its etcd connection.
 func ExampleOpen() {
 	ctx := context.Background()
 	store, err := etcd.Open(ctx, etcd.Config{
@@ -41,7 +40,7 @@ func ExampleOpen() {
 	}
 	defer store.Close()
 
-	sent := time.Now() // from here the lease counts for its holder
+	sent := time.Now() // the holder measures the lease from this time
 	lease, err := store.Grant(ctx, 5*time.Second)
 	if err != nil {
 		log.Print(err)
@@ -50,7 +49,7 @@ func ExampleOpen() {
 	fmt.Println("lease", lease, "is ours until", sent.Add(5*time.Second))
 }
 
-// Two clusters over one client of the program.
+// This example shares the program's existing etcd client between two clusters.
 func ExampleNew() {
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:         []string{"http://127.0.0.1:2379"},

@@ -13,7 +13,7 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/memory"
 )
 
-// Two members want the grant; the second is told that it is taken.
+// Two members compete for the grant (the leader lock). The second one gets a conflict.
 func Example() {
 	ctx := context.Background()
 	store := memory.New()
@@ -26,7 +26,7 @@ func Example() {
 			return
 		}
 		_, err = store.Commit(ctx, dcs.Txn{
-			If:   []dcs.Cond{{Key: "c1/grant"}}, // only if nobody has it
+			If:   []dcs.Cond{{Key: "c1/grant"}}, // only if the key does not exist
 			Then: []dcs.Op{{Key: "c1/grant", Value: []byte(member), Lease: lease}},
 		})
 		fmt.Println(member, "conflict:", errors.Is(err, dcs.ErrConflict))
@@ -46,7 +46,7 @@ func Example() {
 	// c1/grant = m1
 }
 
-// A watch begins with what is there and then follows the changes.
+// A watch delivers the current contents first, and then each change.
 func ExampleStore_Watch() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()

@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/release"
 )
 
-// long is a file of 800 lines as gs_initdb writes them: comments, parameters
-// commented out, and the active lines of a real server.
+// long returns an 800-line file like those that gs_initdb writes, with comments, commented-out
+// parameters, and the active lines of a real server.
 func long(tb testing.TB) string {
 	lines := strings.Split(strings.TrimSpace(read(tb, "primary.conf")), "\n")
 	var b strings.Builder
@@ -55,8 +55,8 @@ func BenchmarkSet(b *testing.B) {
 	}
 }
 
-// BenchmarkEdit changes one parameter of an 800-line file on disk: lock,
-// read, change, check, write, sync, rename, sync of the directory.
+// BenchmarkEdit changes one parameter of an 800-line file on disk. It includes locking, reading,
+// validating, writing, renaming, and syncing the file and the directory.
 func BenchmarkEdit(b *testing.B) {
 	path := filepath.Join(b.TempDir(), "postgresql.conf")
 	if err := os.WriteFile(path, []byte(long(b)), 0o600); err != nil {

@@ -81,7 +81,7 @@ func TestEditFollowsALink(t *testing.T) {
 	}
 }
 
-// TestNothingIsWritten: every refusal leaves the file as it was.
+// TestNothingIsWritten verifies that a rejected edit leaves the file unchanged.
 func TestNothingIsWritten(t *testing.T) {
 	mine := errors.New("mine")
 	for _, c := range []struct {
@@ -134,7 +134,7 @@ func TestEditWaitsForTheLock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := filelock.TryRecord(f); err != nil { // as gs_guc holds it; TestChangesBesideGsGuc asks gs_guc itself
+	if err := filelock.TryRecord(f); err != nil { // same lock as gs_guc; TestChangesBesideGsGuc runs gs_guc itself
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -155,7 +155,7 @@ func TestEditWaitsForTheLock(t *testing.T) {
 	}
 }
 
-// TestConcurrentEdits: none is lost.
+// TestConcurrentEdits verifies that no concurrent edit is lost.
 func TestConcurrentEdits(t *testing.T) {
 	path := put(t, t.TempDir(), "postgresql.conf", "")
 	var wg sync.WaitGroup
@@ -214,8 +214,8 @@ func TestEditHBA(t *testing.T) {
 	}
 }
 
-// TestLockBelongsToTheServer: a server that may not open the lock file ignores
-// every reload.
+// TestLockBelongsToTheServer verifies that the lock file is owned by the server user. A server that
+// cannot open the lock file ignores every reload.
 func TestLockBelongsToTheServer(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("takes root")
@@ -237,7 +237,7 @@ func TestLockBelongsToTheServer(t *testing.T) {
 			t.Errorf("%s belongs to %d:%d", p, st.Uid, st.Gid)
 		}
 	}
-	// Whose lock file it is that is there already is not changed.
+	// The owner of an existing lock file is not changed.
 	if err := errors.Join(os.Remove(path+".lock"), os.Symlink(filepath.Join(t.TempDir(), "elsewhere"), path+".lock")); err != nil {
 		t.Fatal(err)
 	}

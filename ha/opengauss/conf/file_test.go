@@ -47,7 +47,7 @@ func TestSamplesRoundTrip(t *testing.T) {
 		n := 0
 		for s := range f.Settings() {
 			n++
-			// Writing what stands there changes nothing.
+			// Setting the current value does not change the file.
 			if last, _ := f.Get(s.Name); last == s {
 				if err := f.Set(s.Name, s.Value); err != nil {
 					t.Error(err)
@@ -67,7 +67,7 @@ func TestSamplesRoundTrip(t *testing.T) {
 	}
 }
 
-// TestScan reads lines as guc-file.l does.
+// TestScan verifies that lines are scanned as in guc-file.l.
 func TestScan(t *testing.T) {
 	for line, want := range map[string]string{
 		"a = 1":                    "1",
@@ -122,8 +122,8 @@ func TestScan(t *testing.T) {
 	}
 }
 
-// TestSpell: lines get the form that configuration sync finds, and nothing else
-// changes.
+// TestSpell verifies that lines are rewritten to the form that configuration sync recognizes, and
+// that nothing else changes.
 func TestSpell(t *testing.T) {
 	const before = "# Port = 1\n  PORT 5432 # mine\nport= '6000'\nother = 1\nPort 5433\n"
 	f := conf.Parse("x", before)
@@ -259,7 +259,7 @@ func TestQuote(t *testing.T) {
 	}
 }
 
-// TestValueEndsAtAZeroByte: the server's text does.
+// TestValueEndsAtAZeroByte verifies that a value ends at a NUL byte, as it does in the server.
 func TestValueEndsAtAZeroByte(t *testing.T) {
 	for line, want := range map[string]string{`a = 'x\0y'`: "x", `a = 'x\400y'`: "x", `a = '\0'`: "", `a = 'x\060y'`: "x0y"} {
 		if s, ok := conf.Parse("f", line).Get("a"); !ok || s.Value != want {

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/conf"
 )
 
-// FuzzFile: a file that is read is written as it was, and setting a parameter
-// changes that parameter alone.
+// FuzzFile verifies that a parsed file is written back unchanged, and that setting a parameter
+// changes only that parameter.
 func FuzzFile(f *testing.F) {
 	for _, path := range confFiles(f) {
 		f.Add(read(f, filepath.Base(path)), "port", "1")

@@ -29,7 +29,7 @@ func TestSetBefore(t *testing.T) {
 		"there, other way":  {"host replication dr 10.0.0.1/32 trust # b\nhost replication a 10.0.0.0/8 trust\n", "host replication dr 10.0.0.1/32 sha256 # b\nhost replication a 10.0.0.0/8 trust\n"},
 	} {
 		h := conf.ParseHBA("h", tt.text)
-		for range 2 { // done again, it changes nothing
+		for range 2 { // the second run must change nothing
 			if err := h.SetBefore(ours, replication); err != nil || h.String() != tt.want {
 				t.Errorf("%s: %v\n%q, want\n%q", name, err, h, tt.want)
 			}

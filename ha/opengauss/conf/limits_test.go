@@ -47,7 +47,8 @@ func TestUnchecked(t *testing.T) {
 	}
 }
 
-// TestLimitsAreWellFormed: each parameter accepts its own minimum, or its first word.
+// TestLimitsAreWellFormed verifies that each parameter accepts its own minimum, or its first
+// allowed keyword.
 func TestLimitsAreWellFormed(t *testing.T) {
 	for name, p := range limitsByName() {
 		value := strconv.FormatFloat(p.Min, 'f', -1, 64)

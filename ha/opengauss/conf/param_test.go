@@ -28,7 +28,7 @@ func TestParamsMatchARealServer(t *testing.T) {
 	for _, row := range rows[1:] {
 		name, unit, context, vartype, boot := row[0], row[2], row[3], row[4], row[6]
 		if context == "internal" || name == "transaction_read_only" || name == "uppercase_attribute_name" {
-			continue // not for the file, or no matter of availability
+			continue // cannot be set in the file, or is irrelevant to availability
 		}
 		if strings.HasPrefix(name, "ss_fi_") || name == "ss_enable_verify_page" {
 			if conf.Known(name) != 0 {
@@ -181,8 +181,8 @@ func TestKnown(t *testing.T) {
 	}
 }
 
-// TestKnownNamesMatchAServer compares the names with those that a server of
-// 7.0.0-RC2 shows, which was built without HTAP.
+// TestKnownNamesMatchAServer compares the known names with those of a 7.0.0-RC2 server that was
+// built without HTAP.
 func TestKnownNamesMatchAServer(t *testing.T) {
 	text, err := os.ReadFile("testdata/pg_settings.names")
 	if err != nil {
@@ -197,7 +197,7 @@ func TestKnownNamesMatchAServer(t *testing.T) {
 			t.Errorf("%s is not known", name)
 		}
 	}
-	for _, name := range []string{"enable_imcsscan", "htap_wait_xlog_lsn_timeout"} { // of the published builds
+	for _, name := range []string{"enable_imcsscan", "htap_wait_xlog_lsn_timeout"} { // present in the published builds
 		if !conf.Known(name).Has(release.V700RC2) || conf.Known(name).Has(release.V602) {
 			t.Errorf("%s: %s", name, conf.Known(name))
 		}
@@ -249,8 +249,8 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// TestLintOfSamples: what ran has nothing fatal; what articles showed for
-// development builds of shared storage no longer starts.
+// TestLintOfSamples verifies that configurations from working servers have no fatal problems, and
+// that those from articles about shared-storage development builds are reported as unable to start.
 func TestLintOfSamples(t *testing.T) {
 	fatal := func(name string, r release.Release) (found []string) {
 		for _, p := range conf.Lint(load(t, read(t, name)), r) {
@@ -304,8 +304,8 @@ func TestDiff(t *testing.T) {
 	}
 }
 
-// TestInvisibleCharactersAreNamed: Windows puts a mark in front of a file, and web pages and
-// word processors have blanks and quotes of their own. No server starts with them.
+// TestInvisibleCharactersAreNamed covers the byte order mark that Windows adds, and the special
+// spaces and quotes of web pages and word processors. The server does not start with any of them.
 func TestInvisibleCharactersAreNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"port =\u00a05432\n":                        "no-break blank (U+00A0)",
@@ -331,7 +331,8 @@ func TestInvisibleCharactersAreNamed(t *testing.T) {
 	}
 }
 
-// TestInvisibleCharactersInOtherFiles: in rules for clients, and in a file that PowerShell has written.
+// TestInvisibleCharactersInOtherFiles covers client authentication rules and a file written by
+// PowerShell.
 func TestInvisibleCharactersInOtherFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"host all\u00a0all 10.0.0.0/8 sha256\n":    "character 9 is a no-break blank (U+00A0)",

@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// TestVerdictReaderPassesAllElse: what is no refused password reaches pgx byte for
-// byte, however it arrives, and so does the error behind it.
+// TestVerdictReaderPassesAllElse verifies that everything except a password rejection reaches pgx
+// byte for byte, however it is split into reads, and that a subsequent read error does too.
 func TestVerdictReaderPassesAllElse(t *testing.T) {
 	encode := func(messages ...pgproto3.BackendMessage) []byte {
 		var out []byte

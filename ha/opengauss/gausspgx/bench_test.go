@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// BenchmarkConnect logs in and out over the loopback. hash-% is the share of
-// the password's hash in the time of a login: the server of the test verifies
-// with two hashes of a few bytes, so the rest is protocol and pgx.
+// BenchmarkConnect connects and disconnects over loopback. The hash-% metric is the share of
+// password hashing in the login time. The test server verifies with only two short hashes, so the
+// remainder is the protocol and pgx.
 func BenchmarkConnect(b *testing.B) {
 	for _, bench := range []struct {
 		name      string
@@ -49,7 +49,7 @@ func BenchmarkConnect(b *testing.B) {
 				if err := conn.Close(b.Context()); err != nil {
 					b.Fatal(err)
 				}
-				if bench.opts.NoKeyCache { // beside each login, for the same load on the machine
+				if bench.opts.NoKeyCache { // measured next to each login, under the same machine load
 					b.StopTimer()
 					hash += hashTime(b, gausspgx.Method(bench.behaviour.method))
 					b.StartTimer()
@@ -60,7 +60,7 @@ func BenchmarkConnect(b *testing.B) {
 	}
 }
 
-// hashTime is the time of one derivation with 10000 iterations.
+// hashTime returns the duration of one key derivation with 10000 iterations.
 func hashTime(b *testing.B, m gausspgx.Method) time.Duration {
 	start := time.Now()
 	if _, err := gausspgx.DeriveKeys(m, testPassword, [32]byte{}, 10000); err != nil {
@@ -69,8 +69,8 @@ func hashTime(b *testing.B, m gausspgx.Method) time.Duration {
 	return time.Since(start)
 }
 
-// BenchmarkHash is the hash at the server's smallest, default and the package's
-// largest number of iterations.
+// BenchmarkHash measures the hash at the server's minimum and default iteration counts, and at this
+// package's maximum.
 func BenchmarkHash(b *testing.B) {
 	for _, bench := range []struct {
 		name       string
@@ -86,8 +86,8 @@ func BenchmarkHash(b *testing.B) {
 	}
 }
 
-// BenchmarkSelect compares a query through this package with plain pgx: after
-// the login nothing stands between pgx and the connection but two calls.
+// BenchmarkSelect compares a query through this package with one through plain pgx. After the
+// login, the package adds only two calls between pgx and the connection.
 func BenchmarkSelect(b *testing.B) {
 	s := newServer(b, behaviour{method: "trust"})
 	for _, plain := range []bool{true, false} {

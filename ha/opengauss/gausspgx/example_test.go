@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// A configuration names all members and what is wanted of one. Connecting is
-// pgx's, with pgx.ConnectConfig or gausspgx.Connect.
+// A connection string lists all members and the role that the client needs. To connect, pass the
+// configuration to pgx.ConnectConfig, or use gausspgx.Connect.
 func Example() {
 	cfg, err := gausspgx.ParseConfig("postgres://app:secret@db1:5433,db2:5433,db3:5433/orders?sslmode=verify-full&target_session_attrs=primary")
 	if err != nil {
@@ -36,8 +36,8 @@ func Example() {
 	// db3 5433
 }
 
-// A program that has its own configuration adds one call. This one still has
-// users with MD5 passwords, and says so.
+// A program that already builds a pgx configuration needs only one more call. This program still
+// has users with MD5 passwords, so it allows MD5 explicitly.
 func ExampleConfigure() {
 	cfg, err := pgx.ParseConfig("host=db1 user=app password=secret dbname=orders")
 	if err != nil {
@@ -57,7 +57,7 @@ func ExampleConfigure() {
 	// gausspgx: Configure has already been called for this configuration
 }
 
-// All problems of the options are reported at once.
+// Configure reports all invalid options in one error.
 func ExampleOptions() {
 	cfg, err := pgconn.ParseConfig("host=db1 user=app")
 	if err != nil {
@@ -74,7 +74,7 @@ func ExampleOptions() {
 	// gausspgx: Options.MinIterations is 50000, above MaxIterations (20000)
 }
 
-// A server that asks for an MD5 password gets no answer.
+// By default, the client does not respond to a request for an MD5 password.
 func ExampleDowngradeError() {
 	cfg, err := gausspgx.ParseConfig("host=127.0.0.1 user=app password=secret sslmode=disable")
 	if err != nil {
@@ -83,7 +83,7 @@ func ExampleDowngradeError() {
 	}
 	cfg.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 		client, server := net.Pipe()
-		go func() { // a server that is set to MD5
+		go func() { // a server configured for MD5
 			defer server.Close()
 			buf := make([]byte, 1024)
 			if _, err := server.Read(buf); err != nil {

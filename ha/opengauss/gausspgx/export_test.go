@@ -7,29 +7,29 @@ import (
 	"io"
 )
 
-// What the tests look into.
+// This file exposes internals to the external tests.
 
-// SM3 is sm3Sum.
+// SM3 exposes sm3Sum.
 func SM3(data []byte) [32]byte { return sm3Sum(data) }
 
-// MD5Response is md5Response.
+// MD5Response exposes md5Response.
 func MD5Response(user, password string, salt [4]byte) string {
 	return md5Response(user, password, salt)
 }
 
-// Keys are the keys of a password.
+// Keys are the keys derived from a password.
 type Keys struct {
 	Client, Stored, Server [32]byte
 	keys                   keys
 }
 
-// DeriveKeys is deriveKeys.
+// DeriveKeys exposes deriveKeys.
 func DeriveKeys(m Method, password string, salt [32]byte, iterations int) (Keys, error) {
 	k, err := deriveKeys(m, password, salt, iterations)
 	return Keys{k.client, k.stored, k.server, k}, err
 }
 
-// Response is the client's proof.
+// Response returns the client's proof.
 func (k Keys) Response(token [4]byte) string { return k.keys.response(token) }
 
 // ProvedBy checks the server's proof.
@@ -37,7 +37,7 @@ func (k Keys) ProvedBy(signature [32]byte, token [4]byte) bool {
 	return k.keys.provedBy(signature, token)
 }
 
-// Challenge is challenge with names that tests can see.
+// Challenge mirrors challenge with exported fields.
 type Challenge struct {
 	Method     Method
 	MD5Salt    [4]byte
@@ -49,28 +49,28 @@ type Challenge struct {
 	Mechanisms []string
 }
 
-// ParseChallenge is parseChallenge.
+// ParseChallenge exposes parseChallenge.
 func ParseChallenge(body []byte, minor int) (Challenge, error) {
 	c, err := parseChallenge(body, minor)
 	return Challenge{c.method, c.md5Salt, c.salt, c.token, c.iterations, c.signed, c.signature, c.mechanisms}, err
 }
 
-// CachedKeys is the limit of a cache.
+// CachedKeys is the capacity of a cache.
 const CachedKeys = cachedKeys
 
-// Cache is a keyCache.
+// Cache wraps a keyCache.
 type Cache struct{ c keyCache }
 
-// Derive is derive.
+// Derive exposes derive.
 func (c *Cache) Derive(m Method, password string, salt [32]byte, iterations int) (Keys, error) {
 	k, err := c.c.derive(m, password, salt, iterations)
 	return Keys{k.client, k.stored, k.server, k}, err
 }
 
-// Len is the number of entries.
+// Len returns the number of entries.
 func (c *Cache) Len() int { return len(c.c.mu.entries) }
 
-// NewStartupFilter is the writer that drops pgx's startup message.
+// NewStartupFilter returns the writer that drops pgx's startup message.
 func NewStartupFilter(w io.Writer) io.Writer { return &startupFilter{w: w} }
 
 // NewVerdictReader lets tests read a SCRAM exchange as pgx does.

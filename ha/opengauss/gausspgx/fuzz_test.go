@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// format writes a request as a server would. It is the oracle of the parser.
+// format encodes an authentication request as a server would. It is the test oracle for the parser.
 func format(c gausspgx.Challenge, minor int) []byte {
 	code := func(n uint32) []byte { return binary.BigEndian.AppendUint32(nil, n) }
 	salted := func(n, stored uint32) []byte {
@@ -72,9 +72,9 @@ func FuzzParseChallenge(f *testing.F) {
 		}
 		written := format(c, minor)
 		if written == nil {
-			return // refused whatever it says
+			return // always rejected, regardless of its content
 		}
-		// The server writes lower-case digits; the parser takes both.
+		// The server writes lowercase hex digits. The parser accepts both cases.
 		same := bytes.Equal(written, body)
 		if c.Method == gausspgx.MethodSHA256 || c.Method == gausspgx.MethodSM3 {
 			same = bytes.EqualFold(written, body)
@@ -89,7 +89,7 @@ func FuzzParseChallenge(f *testing.F) {
 	})
 }
 
-// tape is a connection to a server that says what is on a tape.
+// tape is a connection that plays back fixed server output.
 type tape struct {
 	in  *bytes.Reader
 	out bytes.Buffer
@@ -104,9 +104,9 @@ func (c *tape) SetDeadline(time.Time) error      { return nil }
 func (c *tape) SetReadDeadline(time.Time) error  { return nil }
 func (c *tape) SetWriteDeadline(time.Time) error { return nil }
 
-// FuzzHandshake plays a hostile server. Whatever it says, the client writes one
-// startup message and at most one answer, of an allowed method, and neither
-// that nor an error has the password.
+// FuzzHandshake simulates a hostile server. For any server output, the client must write one
+// startup message and at most one response, using an allowed method. The password must appear
+// neither in the response nor in an error.
 func FuzzHandshake(f *testing.F) {
 	for _, name := range []string{"sha256.protocol-3.51", "sha256.protocol-3.0", "md5.protocol-3.51",
 		"sha256.wrong-password.protocol-3.51", "connect-to-pending-node"} {

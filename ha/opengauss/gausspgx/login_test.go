@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// connect logs in with options, closes the connection and returns the error.
+// connect logs in with the given options, closes the connection and returns any error.
 func connect(ctx context.Context, tb testing.TB, dsn string, opts gausspgx.Options) error {
 	tb.Helper()
 	cfg, err := pgx.ParseConfig(dsn)
@@ -36,7 +36,7 @@ func connect(ctx context.Context, tb testing.TB, dsn string, opts gausspgx.Optio
 
 func allow(m ...gausspgx.Method) gausspgx.Options { return gausspgx.Options{Methods: m} }
 
-// TestLogin logs in by every method, plain and with TLS.
+// TestLogin logs in with every method, with and without TLS.
 func TestLogin(t *testing.T) {
 	tests := []struct {
 		name      string
@@ -75,8 +75,8 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// TestFourErrors is the promise of the package's documentation: what went wrong
-// is told apart, by sentinel and by type, and nothing of it has a secret.
+// TestFourErrors verifies the guarantee in the package documentation: each kind of failure can be
+// distinguished by sentinel and by type, and no error contains a secret.
 func TestFourErrors(t *testing.T) {
 	proof := gausspgx.Options{ServerProof: true}
 	sentinels := []error{gausspgx.ErrWrongPassword, gausspgx.ErrServerProof, gausspgx.ErrDowngrade, gausspgx.ErrCut,
@@ -93,7 +93,7 @@ func TestFourErrors(t *testing.T) {
 		dsn       string
 		want      error
 		text      string
-		silent    bool // no answer may be sent
+		silent    bool // the client must not respond
 	}{
 		{name: "wrong password", behaviour: behaviour{method: "sha256", password: "other"}, want: gausspgx.ErrWrongPassword, text: "wrong password or no such user (sha256)"},
 		{name: "wrong password, sm3", behaviour: behaviour{method: "sm3", password: "other"}, want: gausspgx.ErrWrongPassword, text: "(sm3)"},
@@ -158,7 +158,7 @@ func TestFourErrors(t *testing.T) {
 	}
 }
 
-// checkNoSecret looks for the password, in every form that was sent.
+// checkNoSecret checks that err does not contain the password in any form that was sent.
 func checkNoSecret(t *testing.T, err error, answers ...string) {
 	t.Helper()
 	for _, text := range []string{fmt.Sprint(err), fmt.Sprintf("%+v", err)} {
@@ -193,8 +193,8 @@ func TestErrorDetails(t *testing.T) {
 	}
 }
 
-// TestServerErrors: what the server says that is not about the password comes
-// as pgx always brings it.
+// TestServerErrors verifies that server errors unrelated to the password are returned as ordinary
+// pgx errors.
 func TestServerErrors(t *testing.T) {
 	for _, refuse := range [][2]string{
 		{"57P03", "can not accept connection in pending mode."},
@@ -212,7 +212,7 @@ func TestServerErrors(t *testing.T) {
 	}
 }
 
-// TestNotADatabase connects to things that are something else.
+// TestNotADatabase connects to servers that speak other protocols.
 func TestNotADatabase(t *testing.T) {
 	for _, text := range []string{"HTTP/1.1 400 Bad Request\r\n\r\n", "Ecould not fork new process\n\x00", "R\x00\x00\x00\x01", "Z\x00\x00\x00\x05I", "S\x00\x00\x00\x06a\x00"} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -280,7 +280,7 @@ func TestContext(t *testing.T) {
 	})
 }
 
-// readWatcher tells when the n-th Read begins. By then the handshake waits.
+// readWatcher signals the start of the nth Read, at which point the handshake is blocked.
 type readWatcher struct {
 	net.Conn
 	reads   int
@@ -304,8 +304,8 @@ func config(tb testing.TB, dsn string) *pgx.ConnConfig {
 	return cfg
 }
 
-// TestVerifiedTLS checks that the certificate is verified as pgx does it, and
-// that TLS falls back as sslmode says.
+// TestVerifiedTLS verifies that the certificate is checked as in pgx, and that the fallback from
+// TLS follows sslmode.
 func TestVerifiedTLS(t *testing.T) {
 	s := newServer(t, behaviour{method: "sha256", tls: true})
 	cfg := config(t, s.dsn())
@@ -328,9 +328,8 @@ func TestVerifiedTLS(t *testing.T) {
 	}
 }
 
-// TestRejectionsHaveAdvice: what openGauss alone says comes with what to do, as the
-// server's error all the same; and a server that refuses leads on to the next
-// host.
+// TestRejectionsHaveAdvice verifies that rejections specific to openGauss include advice and are
+// still server errors, and that the next host is tried after a rejection.
 func TestRejectionsHaveAdvice(t *testing.T) {
 	for _, c := range []struct{ state, text, advice string }{
 		{"0A000", "the local listen ip and port is not for the gsql client", "one below"},

@@ -17,7 +17,7 @@ func TestOptionsAreChecked(t *testing.T) {
 	tests := []struct {
 		dsn  string
 		opts gausspgx.Options
-		want []string // in the error; none: no error
+		want []string // substrings of the error; empty if no error is expected
 	}{
 		{opts: gausspgx.Options{}},
 		{opts: gausspgx.Options{MinIterations: 20000, ServerProof: true}},
@@ -78,8 +78,8 @@ func TestConfigureOnce(t *testing.T) {
 	}
 }
 
-// TestParseErrors: an error names the problem, and never what stood where a
-// password may stand.
+// TestParseErrors verifies that an error names the problem and never quotes text that could be a
+// password.
 func TestParseErrors(t *testing.T) {
 	for dsn, want := range map[string]string{
 		"host=h password=geheim more":                      "failed to parse as keyword/value",

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// TestPool fills a pool at once: the slow hash is computed once, and nobody
-// gets another's answer.
+// TestPool opens all connections of a pool concurrently. The slow hash must be computed once, and
+// each connection must send its own response.
 func TestPool(t *testing.T) {
 	s := newServer(t, behaviour{method: "sha256"})
 	pool, err := gausspgx.NewPool(t.Context(), s.dsn("pool_max_conns=8"))

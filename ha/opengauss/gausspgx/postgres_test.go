@@ -34,7 +34,7 @@ import (
 
 const superuser = "super"
 
-// hba has a user for each method.
+// hba has one user for each authentication method.
 const hba = `
 host all super 127.0.0.1/32 trust
 host all scram 127.0.0.1/32 scram-sha-256
@@ -42,8 +42,8 @@ host all md5er 127.0.0.1/32 md5
 host all plain 127.0.0.1/32 password
 `
 
-// startPostgres runs a real PostgreSQL with TLS for the length of the test and
-// returns its port.
+// startPostgres runs a real PostgreSQL server with TLS for the duration of the test and returns its
+// port.
 func startPostgres(t *testing.T) int {
 	t.Helper()
 	bin, err := postgres.FindBinaries(t.Context())
@@ -130,8 +130,8 @@ func run(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
-// serverUser returns who the server runs as, and gives them base. PostgreSQL
-// refuses to be root. nil means the user of the test.
+// serverUser returns the user that the server runs as, and makes that user the owner of base.
+// PostgreSQL refuses to run as root. A nil result means the current user.
 func serverUser(t *testing.T, base string) *syscall.Credential {
 	t.Helper()
 	if os.Getuid() != 0 {
@@ -158,9 +158,9 @@ func freePort(t *testing.T) int {
 	return ports[0]
 }
 
-// TestPostgreSQL: a configuration for openGauss also serves PostgreSQL, whose
-// code 10 means SASL, with nothing lost: channel binding, target_session_attrs,
-// cancel requests.
+// TestPostgreSQL verifies that a configuration for openGauss also works with PostgreSQL, where
+// authentication code 10 means SASL. Channel binding, target_session_attrs and cancel requests must
+// all keep working.
 func TestPostgreSQL(t *testing.T) {
 	port := startPostgres(t)
 	dsn := func(user string, more ...string) string {
@@ -247,8 +247,8 @@ func TestPostgreSQL(t *testing.T) {
 	})
 }
 
-// countRefused pings with a wrong password, and counts the connections: pgx must not
-// make one more to cancel what never began.
+// countRefused pings with a wrong password and counts the connections. pgx must not open an extra
+// one to cancel a query that never started.
 func countRefused(t *testing.T, wrong string) {
 	cfg, err := pgxpool.ParseConfig(wrong)
 	if err != nil {
@@ -297,7 +297,7 @@ func usePostgres(t *testing.T, conn, observer *pgx.Conn) {
 		t.Errorf("xid %d, %v", xid, err)
 	}
 	result := conn.PgConn().Exec(ctx, "select pg_sleep(3600)")
-	for sleeping := false; !sleeping; { // a cancel request that comes too early is lost
+	for sleeping := false; !sleeping; { // a cancel request has no effect before the query starts
 		err := observer.QueryRow(ctx, "select exists (select from pg_stat_activity where pid = $1 and wait_event = 'PgSleep')", conn.PgConn().PID()).Scan(&sleeping)
 		if err != nil {
 			t.Fatal(err)

@@ -31,8 +31,8 @@ type packet struct {
 	bytes      []byte
 }
 
-// readCapture reads a file of "C|S <tab> what <tab> hex" lines, and the login
-// from its first line: "# role user password db minor: name password db 51".
+// readCapture reads a file of "C|S <tab> what <tab> hex" lines. The first line holds the login: "#
+// role user password db minor: name password db 51".
 func readCapture(tb testing.TB, name string) (login []string, packets []packet) {
 	tb.Helper()
 	text, err := os.ReadFile("testdata/auth/" + name)
@@ -53,9 +53,8 @@ func readCapture(tb testing.TB, name string) (login []string, packets []packet) 
 	return login, packets
 }
 
-// replay plays the server of a capture: it sends what the real server sent and
-// demands from the client, byte for byte, what the real client sent. Only the
-// order of the startup parameters is free.
+// replay acts as the server of a capture. It sends what the real server sent and expects, byte for
+// byte, what the real client sent. Only the order of the startup parameters may differ.
 func replay(conn net.Conn, packets []packet) error {
 	for i, p := range packets {
 		if !p.fromClient {
@@ -88,12 +87,12 @@ func startupParams(packet []byte) map[string]string {
 	return m
 }
 
-// TestReplay logs in to what a real openGauss 7.0 sent.
+// TestReplay logs in against captures of a real openGauss 7.0 server.
 func TestReplay(t *testing.T) {
 	tests := []struct {
 		file   string
 		opts   gausspgx.Options
-		failed func(error) bool // nil: connects, and "select 1" gives 1
+		failed func(error) bool // nil if the login succeeds and "select 1" returns 1
 	}{
 		{file: "sha256.protocol-3.51.hex.tsv"},
 		{file: "both.sha256-method.protocol-3.51.hex.tsv"},
@@ -146,9 +145,9 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// useConnection does what the client of the captures did.
+// useConnection repeats the actions of the captured client.
 func useConnection(ctx context.Context, cfg *pgconn.Config) error {
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second) // only a broken handshake waits
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second) // reached only if the handshake is broken
 	defer cancel()
 	conn, err := pgconn.ConnectConfig(ctx, cfg)
 	if err != nil {
@@ -176,9 +175,9 @@ func hasState(state string) func(error) bool {
 	}
 }
 
-// TestCapturedChallenges reads every authentication request of the captures,
-// also of protocol 3.50, which this package does not speak, and answers it
-// where the password is known to be right.
+// TestCapturedChallenges parses every authentication request in the captures, including those of
+// protocol 3.50, which this package does not use. It computes the response where the correct
+// password is known.
 func TestCapturedChallenges(t *testing.T) {
 	files, err := os.ReadDir("testdata/auth")
 	if err != nil {

@@ -30,9 +30,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// server is an openGauss as a client sees it while it logs in, and a little
-// database behind it (session_test.go). It derives and checks keys with code of
-// its own, so that a mistake in the package is not made twice.
+// server simulates the openGauss login protocol, with a minimal database behind it
+// (session_test.go). It derives and verifies keys with its own code, so that it does not share a
+// bug with the package.
 type server struct {
 	behaviour
 	tb       testing.TB
@@ -43,33 +43,33 @@ type server struct {
 	done     sync.WaitGroup
 	salt     [32]byte
 	once     sync.Once
-	k        []byte // the password, salted
+	k        []byte // the salted password
 
 	mu struct {
 		sync.Mutex
 		conns    map[net.Conn]bool
 		startups []startup
 		answers  []string // password messages
-		tls      int      // sessions with TLS
+		tls      int      // number of TLS sessions
 		sessions map[uint32]*session
-		rows     [][]byte // COPY
+		rows     [][]byte // rows received through COPY
 		closed   bool
 	}
 }
 
-// behaviour says what a server asks for and what it does wrong.
+// behaviour configures a server's authentication method and its faults.
 type behaviour struct {
 	method     string // sha256, sm3, md5, md5sha256, password, trust, or raw
-	password   string // stored; testPassword by default
+	password   string // the stored password; testPassword by default
 	iterations int    // 10000 by default
 	tls        bool
-	raw        []byte    // the message 'R' of method raw
-	wrongProof bool      // protocol 3.0: the signature of a server that does not know the password
-	acceptAll  bool      // any answer will do
-	twice      bool      // ask again after a right answer
-	cut        string    // where the connection ends: startup, challenge, verdict or ready
-	hang       string    // where nothing more happens: startup or verdict
-	refuse     [2]string // SQLSTATE and message instead of a challenge
+	raw        []byte    // the 'R' message to send for method "raw"
+	wrongProof bool      // protocol 3.0: sign as a server that does not know the password
+	acceptAll  bool      // accept any response
+	twice      bool      // repeat the challenge after a correct response
+	cut        string    // stage at which to disconnect: startup, challenge, verdict or ready
+	hang       string    // stage at which to hang: startup or verdict
+	refuse     [2]string // SQLSTATE and message to send instead of a challenge
 	role       string    // Primary by default
 	recovery   bool
 	readOnly   bool
@@ -162,7 +162,7 @@ func (s *server) hostPort() (host, port string) {
 	return host, port
 }
 
-// dsn returns a connection string for the test user with more settings.
+// dsn returns a connection string for the test user, with additional settings.
 func (s *server) dsn(more ...string) string {
 	host, port := s.hostPort()
 	mode := "disable"
@@ -180,7 +180,7 @@ func (s *server) seen() (startups []startup, answers []string) {
 	return append(startups, s.mu.startups...), append(answers, s.mu.answers...)
 }
 
-// makeCertificate makes a certificate for localhost that signs itself.
+// makeCertificate creates a self-signed certificate for localhost.
 func (s *server) makeCertificate() {
 	s.tb.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -204,7 +204,7 @@ func (s *server) makeCertificate() {
 	s.pool.AddCert(leaf)
 }
 
-// serve is one connection, from its first packet.
+// serve handles one connection, starting with its first packet.
 func (s *server) serve(conn net.Conn) error {
 	packet, err := readPacket(conn)
 	if err != nil {
@@ -245,7 +245,7 @@ func (s *server) serve(conn net.Conn) error {
 	if s.hang == "startup" {
 		return drain(conn)
 	}
-	switch start.version { // protoVersionList of postmaster.cpp
+	switch start.version { // see protoVersionList in postmaster.cpp
 	case 0x20000, 0x30000, 0x30032, 0x30033:
 	default:
 		return sendError(conn, "0A000", fmt.Sprintf("unsupported frontend protocol %d.%d", start.version>>16, start.version&0xffff))
@@ -270,7 +270,7 @@ func drain(conn net.Conn) error {
 	return err
 }
 
-// authenticate is sendAuthRequest and crypt_verify of the server.
+// authenticate corresponds to the server's sendAuthRequest and crypt_verify.
 func (s *server) authenticate(conn net.Conn, start startup) (bool, error) {
 	minor := int(start.version & 0xffff)
 	body, check := s.challenge(minor, start.params["user"])
@@ -309,8 +309,8 @@ func (s *server) authenticate(conn net.Conn, start startup) (bool, error) {
 	return true, sendMessage(conn, 'R', []byte{0, 0, 0, 0})
 }
 
-// challenge returns the body of the request and the check of the answer. A nil
-// body asks for nothing.
+// challenge returns the body of the authentication request and a function that verifies the
+// response. A nil body means that no authentication is required.
 func (s *server) challenge(minor int, user string) ([]byte, func(answer string) bool) {
 	switch s.method {
 	case "trust":
@@ -360,7 +360,7 @@ func (s *server) challenge(minor int, user string) ([]byte, func(answer string) 
 	}
 }
 
-// saltedPassword computes K once: a server stores what follows from it.
+// saltedPassword computes K only once, because a real server stores the keys derived from it.
 func (s *server) saltedPassword() []byte {
 	s.once.Do(func() {
 		var err error
@@ -388,7 +388,7 @@ func random(n int) []byte {
 	return b
 }
 
-// readPacket reads a packet without a type: the first of a connection.
+// readPacket reads the first packet of a connection, which has no type byte.
 func readPacket(r io.Reader) ([]byte, error) {
 	var length [4]byte
 	if _, err := io.ReadFull(r, length[:]); err != nil {
@@ -419,7 +419,7 @@ func sendMessage(w io.Writer, kind byte, body []byte) error {
 	return err
 }
 
-// sendError sends an error with the fields and their order of openGauss.
+// sendError sends an error with the same fields, in the same order, as openGauss.
 func sendError(w io.Writer, state, message string) error {
 	return sendMessage(w, 'E', []byte("SFATAL\x00c0\x00M"+message+"\x00C"+state+"\x00dBACKEND\x00Fauth.cpp\x00L352\x00Rauth_failed\x00\x00"))
 }

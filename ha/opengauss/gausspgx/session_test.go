@@ -13,20 +13,20 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// session is a connection after the login: as much of a database as pgx needs
-// to show that everything behind the login is pgx's own.
+// session is an authenticated connection. It implements just enough of a database to show that pgx
+// works unchanged after the login.
 type session struct {
 	*server
 	backend  *pgproto3.Backend
 	key      uint32
 	canceled chan struct{}
 
-	prepared map[string]string // statement to its text
+	prepared map[string]string // query text by statement name
 	bound    string
 	args     [][]byte
 }
 
-// parameters is what release 7.0 reports, shortened.
+// parameters is a subset of the parameters that release 7.0 reports.
 var parameters = [][2]string{
 	{"behavior_compat_options", ""}, {"client_encoding", "UTF8"}, {"DateStyle", "ISO, MDY"},
 	{"integer_datetimes", "on"}, {"is_sysadmin", "off"}, {"server_encoding", "UTF8"},
@@ -34,7 +34,7 @@ var parameters = [][2]string{
 }
 
 func (s *server) session(conn net.Conn, start startup) error {
-	if db := start.params["database"]; db == "nodb" { // after the login, as the real one does
+	if db := start.params["database"]; db == "nodb" { // checked after the login, as in the real server
 		return sendError(conn, "3D000", `database "nodb" does not exist`)
 	}
 	for _, p := range parameters {
@@ -62,7 +62,7 @@ func (s *server) session(conn net.Conn, start startup) error {
 	return ses.loop()
 }
 
-// cancel is a connection with a cancel request: session and key.
+// cancel handles a cancel request, whose body holds the session ID and the key.
 func (s *server) cancel(body []byte) error {
 	s.mu.Lock()
 	ses := s.mu.sessions[binary.BigEndian.Uint32(body)]
@@ -121,7 +121,7 @@ func (s *session) loop() error {
 	}
 }
 
-// columns of a statement; none for one without a result.
+// columns returns the result columns of a statement, if it has any.
 func (s *session) columns(query string) []pgproto3.FieldDescription {
 	column := func(name string, oid uint32, size int16) pgproto3.FieldDescription {
 		return pgproto3.FieldDescription{Name: []byte(name), DataTypeOID: oid, DataTypeSize: size, TypeModifier: -1}
@@ -147,7 +147,7 @@ func (s *session) describe(query string) {
 	}
 }
 
-// run executes a statement. The simple protocol describes rows by itself.
+// run executes a statement. In the simple protocol it also sends the row description.
 func (s *session) run(query string, args [][]byte, simple bool) error {
 	if simple && s.columns(query) != nil {
 		s.describe(query)
@@ -200,7 +200,7 @@ func (s *session) run(query string, args [][]byte, simple bool) error {
 	return nil
 }
 
-// copyIn takes rows of one text column in the binary format.
+// copyIn receives rows with one text column in binary format.
 func (s *session) copyIn() error {
 	s.backend.Send(&pgproto3.CopyInResponse{OverallFormat: 1, ColumnFormatCodes: []uint16{1}})
 	if err := s.backend.Flush(); err != nil {

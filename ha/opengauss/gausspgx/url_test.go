@@ -11,8 +11,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// TestConnectionStringsAreUnderstoodOrRefused: no part of a login may go to a
-// server that was not meant, or into an error.
+// TestConnectionStringsAreUnderstoodOrRefused verifies that credentials are never sent to an
+// unintended server or included in an error.
 func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 	const secret = "Qx7"
 	for _, c := range []struct {
@@ -40,19 +40,19 @@ func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 		{text: "app:Qx7@10.0.0.1/orders?sslmode=disable", refused: "keyword"},
 		{text: "app/Qx7@//10.0.0.1:5432/orders", refused: ""},
 		{text: "app:Qx7://x@10.0.0.1/orders", refused: "want postgres"},
-		// Two odd characters in one password.
+		// Two special characters in one password.
 		{text: "postgres://app:Word@Qx7/x9@10.0.0.1:5432/orders", refused: "%2F"},
 		{text: "postgres://app:Word@Qx7?a=b@10.0.0.1/orders", refused: "%3F"},
 		{text: "postgres://app:12/Qx7?a=b@10.0.0.1/orders", refused: "%2F"},
 		{text: "postgres://app:Word Qx7@10.0.0.1/orders", refused: "%20"},
 		{text: "postgres://app:Word?a=Qx7@10.0.0.1/orders", password: "Word?a=Qx7"},
-		// The password in the query.
+		// The password in the query string.
 		{text: "postgres://10.0.0.1:5432?user=app&password=Word@Qx7", password: "Word@Qx7"},
 		{text: "postgres://?host=10.0.0.1&password=Word@Qx7/x", password: "Word@Qx7/x"},
 		{text: "postgres://[::1]/orders?password=Word@Qx7", password: "Word@Qx7", host: "::1"},
 		{text: "postgres:///orders?host=/run/a@b&password=Qx7", password: "Qx7", host: "/run/a@b"},
 		{text: "postgres://10.0.0.1/orders?password=Word&Qx7", refused: "%26"},
-		// The lists of other drivers, and slips in lists.
+		// Keyword lists of other drivers, and typos in keyword lists.
 		{text: "Host=10.0.0.1;Port=5432;Username=app;Password=Qx7", refused: "another driver"},
 		{text: "Server=10.0.0.1; Password=Qx7", refused: "another driver"},
 		{text: "HOST=10.0.0.1 PASSWORD=Qx7", refused: "lower case"},
@@ -91,8 +91,8 @@ func TestConnectionStringsAreUnderstoodOrRefused(t *testing.T) {
 	}
 }
 
-// TestPasswordCannotChangeTheHost: whichever three odd characters a password has, its URL
-// leads to the host that it names, or is refused.
+// TestPasswordCannotChangeTheHost verifies that a URL whose password contains any three special
+// characters either resolves to the host that it names or is rejected.
 func TestPasswordCannotChangeTheHost(t *testing.T) {
 	odd := []string{"", "@", "/", "?", "#", ":", "=", "&", ","}
 	for i := range len(odd) * len(odd) * len(odd) {

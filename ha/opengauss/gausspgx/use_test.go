@@ -22,7 +22,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// TestUse uses pgx's features behind a login, plain and with TLS.
+// TestUse exercises pgx's features after a login, with and without TLS.
 func TestUse(t *testing.T) {
 	for _, tls := range []bool{false, true} {
 		s := newServer(t, behaviour{method: "sha256", tls: tls})
@@ -42,7 +42,7 @@ func useFeatures(t *testing.T, conn *pgx.Conn, s *server) {
 	t.Helper()
 	ctx := t.Context()
 	var text string
-	for range 2 { // the second time from the statement cache
+	for range 2 { // the second run uses the statement cache
 		if err := conn.QueryRow(ctx, "select $1::text", "grüße").Scan(&text); err != nil || text != "grüße" {
 			t.Errorf("prepared: %q, %v", text, err)
 		}
@@ -67,7 +67,7 @@ func useFeatures(t *testing.T, conn *pgx.Conn, s *server) {
 		t.Error(err)
 	}
 
-	// COPY of more than all buffers on the way.
+	// COPY more data than the buffers along the path can hold.
 	const rows = 20_000
 	n, err := conn.CopyFrom(ctx, pgx.Identifier{"rows"}, []string{"id"}, pgx.CopyFromSlice(rows, func(i int) ([]any, error) {
 		return []any{strings.Repeat("x", i%100)}, nil
@@ -80,7 +80,7 @@ func useFeatures(t *testing.T, conn *pgx.Conn, s *server) {
 		t.Errorf("COPY out: %q, %v, %v", out.String(), tag, err)
 	}
 
-	// A cancel request is a connection of its own, without a login.
+	// A cancel request uses a separate connection, without a login.
 	before, _ := s.seen()
 	result := conn.PgConn().Exec(ctx, "select pg_sleep(3600)")
 	if err := conn.PgConn().CancelRequest(ctx); err != nil {
@@ -97,7 +97,7 @@ func useFeatures(t *testing.T, conn *pgx.Conn, s *server) {
 	}
 }
 
-// TestHijack takes a connection out of pgx and puts it back.
+// TestHijack hijacks a connection from pgx and hands it back.
 func TestHijack(t *testing.T) {
 	s := newServer(t, behaviour{method: "sha256"})
 	conn, err := pgconn.ConnectConfig(t.Context(), &config(t, s.dsn()).Config)
@@ -119,8 +119,8 @@ func TestHijack(t *testing.T) {
 	}
 }
 
-// TestTargetSessionAttrs finds the member that is wanted among a pending one,
-// standbys of both kinds and a primary.
+// TestTargetSessionAttrs selects the requested member from a pending server, both kinds of standby,
+// and a primary.
 func TestTargetSessionAttrs(t *testing.T) {
 	members := []struct {
 		name string
@@ -139,7 +139,7 @@ func TestTargetSessionAttrs(t *testing.T) {
 	tests := []struct {
 		attrs string
 		hosts []string
-		want  string // "" for none
+		want  string // "" if no member matches
 	}{
 		{"any", []string{"pending", "cascade", "primary"}, "cascade"},
 		{"primary", []string{"pending", "promoting", "shared standby", "cascade", "primary"}, "primary"},
@@ -186,8 +186,9 @@ func TestTargetSessionAttrs(t *testing.T) {
 	}
 }
 
-// TestWrongPasswordTriesNoOtherHost: each attempt counts towards the locking of
-// the account, on every member. A cut connection is another matter.
+// TestWrongPasswordTriesNoOtherHost verifies that a rejected password is not tried on other hosts,
+// because every attempt counts toward the account lockout on that member. A dropped connection does
+// move on to the next host.
 func TestWrongPasswordTriesNoOtherHost(t *testing.T) {
 	for _, test := range []struct {
 		first behaviour
@@ -206,14 +207,14 @@ func TestWrongPasswordTriesNoOtherHost(t *testing.T) {
 	}
 }
 
-// odd is a connection of a type that cannot be the key of a map.
+// odd is a connection whose type cannot be used as a map key.
 type odd struct {
 	net.Conn
 	_ func()
 }
 
-// TestHooksAreKept sets hooks of the user's, copies the configuration, and
-// changes the password of the copy, as a pool with BeforeConnect does.
+// TestHooksAreKept sets user hooks, copies the configuration, and changes the password of the copy,
+// as a pool with BeforeConnect does.
 func TestHooksAreKept(t *testing.T) {
 	s := newServer(t, behaviour{method: "sha256"})
 	cfg, err := pgx.ParseConfig(s.dsn("password=stale", "gauss_auth=sha256", "gauss_server_proof=off"))
@@ -264,8 +265,8 @@ func TestHooksAreKept(t *testing.T) {
 	}
 }
 
-// TestNothingIsLost: what a server sends together with its last message of the
-// startup, and what it sends later, reaches pgx in order.
+// TestNothingIsLost verifies that data sent along with the server's last startup message, and data
+// sent later, reach pgx in order.
 func TestNothingIsLost(t *testing.T) {
 	cfg := config(t, "host=h user=u password=p")
 	notice := func(text string) string {
@@ -296,7 +297,7 @@ func TestNothingIsLost(t *testing.T) {
 	}
 }
 
-// TestStartupFilter gives pgx's startup message in pieces of every size.
+// TestStartupFilter writes pgx's startup message in chunks of every size.
 func TestStartupFilter(t *testing.T) {
 	startup, err := (&pgproto3.StartupMessage{ProtocolVersion: 0x30002, Parameters: map[string]string{"user": "u"}}).Encode(nil)
 	if err != nil {

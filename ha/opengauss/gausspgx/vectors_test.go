@@ -13,7 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// Vectors of two independent implementations; the one for SM3 of one only.
+// These vectors come from two independent implementations, except the SM3 vector, which comes from
+// only one.
 var vectors = []struct {
 	name                            string
 	method                          gausspgx.Method
@@ -102,8 +103,8 @@ func TestMD5Vector(t *testing.T) {
 	}
 }
 
-// TestSM3Standard checks the examples of GB/T 32905-2016, appendix A, and
-// lengths around the end of a block against each other's padding.
+// TestSM3Standard checks the examples in GB/T 32905-2016, appendix A, and the padding of inputs
+// whose length is close to a block boundary.
 func TestSM3Standard(t *testing.T) {
 	for text, want := range map[string]string{
 		"abc":                      "66c7f0f462eeedd9d1f2d46bdc10e4e24167c4875cf2f7a2297da02b8f4ba8e0",
@@ -124,7 +125,7 @@ func TestSM3Standard(t *testing.T) {
 	}
 }
 
-// TestStoredPasswords derives what a real server of release 7.0 has stored.
+// TestStoredPasswords verifies that the derived keys match those stored by a real 7.0 server.
 func TestStoredPasswords(t *testing.T) {
 	f, err := os.Open("testdata/auth/pg_authid.csv")
 	if err != nil {

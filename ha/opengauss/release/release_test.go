@@ -58,8 +58,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestNewerThanTheTables: a release whose source the tables do not know has its
-// own name, and what the one before it can do.
+// TestNewerThanTheTables verifies that a release that is newer than the tables keeps its own name
+// and has the capabilities of the preceding release.
 func TestNewerThanTheTables(t *testing.T) {
 	for text, want := range map[string]release.Release{
 		"(openGauss 7.0.0 build 2397a86f) compiled at 2026-09-23 00:09:53 commit 1003 last mr 9774": release.V700RC2,
@@ -106,8 +106,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// TestCapabilities checks the table against the rows as they were found in the
-// sources, one letter per release.
+// TestCapabilities compares the table with the capabilities found in the server sources. Each
+// letter represents one release.
 func TestCapabilities(t *testing.T) {
 	for c, want := range map[release.Capability]string{
 		release.StateFileChannel:   "-YYYYYYYYYYYYYYYYYYY",
