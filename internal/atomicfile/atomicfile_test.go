@@ -30,7 +30,7 @@ func TestWriteReplaces(t *testing.T) {
 	alone(t, dir)
 }
 
-// alone checks that nothing but the file is in dir.
+// alone checks that dir contains only the written file.
 func alone(t *testing.T, dir string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -39,8 +39,8 @@ func alone(t *testing.T, dir string) {
 	}
 }
 
-// TestWriteDoesNotFollowLinks: in a directory of somebody else, root would
-// write anywhere.
+// TestWriteDoesNotFollowLinks verifies that symbolic links are not followed. Otherwise, the owner
+// of the directory could redirect a write by root to any path.
 func TestWriteDoesNotFollowLinks(t *testing.T) {
 	dir, other := t.TempDir(), filepath.Join(t.TempDir(), "other")
 	if err := os.WriteFile(other, []byte("keep"), 0o600); err != nil {

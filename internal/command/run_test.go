@@ -22,7 +22,7 @@ import (
 
 const sh = "/bin/sh"
 
-// TestMain doubles as the program that dies in TestProgramsDieWithTheirParent.
+// TestMain also acts as the parent process that dies in TestProgramsDieWithTheirParent.
 func TestMain(m *testing.M) {
 	if file := os.Getenv("COMMAND_TEST_CHILD"); file != "" {
 		_, err := command.Cmd{Path: sh, Args: []string{"-c", "echo $$ > " + file + "; exec sleep 600"}}.Run(context.Background())
@@ -56,7 +56,7 @@ func TestRunReportsTheStatus(t *testing.T) {
 	}
 }
 
-// TestCancelKillsTheProcessGroup: what the program has started dies with it.
+// TestCancelKillsTheProcessGroup verifies that cancellation also kills the program's children.
 func TestCancelKillsTheProcessGroup(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "pid")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -100,8 +100,8 @@ func TestProgramsDieWithTheirParent(t *testing.T) {
 	awaitGone(t, pid)
 }
 
-// TestProgramsOutliveThreads: a program ends with this process, not with one of its
-// threads, and those end when a goroutine does that has locked its own.
+// TestProgramsOutliveThreads verifies that a child program is tied to this process, not to the
+// thread that started it. A thread exits when a goroutine that is locked to it returns.
 func TestProgramsOutliveThreads(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var churn, all sync.WaitGroup
@@ -110,7 +110,7 @@ func TestProgramsOutliveThreads(t *testing.T) {
 			for ctx.Err() == nil {
 				ended := make(chan struct{})
 				go func() {
-					runtime.LockOSThread() // and never unlocked
+					runtime.LockOSThread() // deliberately never unlocked
 					close(ended)
 				}()
 				<-ended
@@ -129,8 +129,8 @@ func TestProgramsOutliveThreads(t *testing.T) {
 	churn.Wait()
 }
 
-// TestProgramThatLeavesAServerBehind has succeeded when its status says so, although
-// the server holds its output open.
+// TestProgramThatLeavesAServerBehind verifies that the exit status decides success, even if a
+// server started by the program still holds its output open.
 func TestProgramThatLeavesAServerBehind(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "pid")
 	for script, want := range map[string]bool{"echo started": true, "echo started; exit 3": false} {
@@ -198,7 +198,7 @@ func awaitPid(t *testing.T, file string) (pid int) {
 	return pid
 }
 
-// awaitGone waits until a process is gone, or a zombie that nobody collects.
+// awaitGone waits until a process no longer exists or is a zombie.
 func awaitGone(t *testing.T, pid int) {
 	t.Helper()
 	poll(t, func() bool {

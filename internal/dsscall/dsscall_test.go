@@ -23,16 +23,16 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/testkit"
 )
 
-// fake is a library in Go, so that what carries calls is tested without C. It
-// has one file, content, which reads must be aligned for; OpMkdir waits until
-// gate lets it go, or for ever; OpReadDir gives as many bytes as A says.
+// fake implements the library in Go, so that the call transport can be tested without C. It has one
+// file, content, which requires aligned reads. OpMkdir blocks until gate opens, possibly forever.
+// OpReadDir returns A bytes.
 type fake struct {
 	mu      sync.Mutex
 	tids    map[int]bool
 	handles int
-	begun   int // slow openings
+	begun   int // number of slow opens started
 	gate    chan struct{}
-	once    sync.Once // opens it
+	once    sync.Once // closes gate
 	freed   sync.WaitGroup
 }
 
@@ -85,11 +85,11 @@ func (t *fakeThread) Do(c dsscall.Call) dsscall.Result {
 		t.f.mu.Lock()
 		defer t.f.mu.Unlock()
 		t.f.handles--
-	case dsscall.OpAllocated: // how many handles are open
+	case dsscall.OpAllocated: // returns the number of open handles
 		t.f.mu.Lock()
 		defer t.f.mu.Unlock()
 		return dsscall.Result{N: int64(t.f.handles)}
-	case dsscall.OpUnit: // how many slow openings have begun
+	case dsscall.OpUnit: // returns the number of slow opens started
 		t.f.mu.Lock()
 		defer t.f.mu.Unlock()
 		return dsscall.Result{N: int64(t.f.begun)}
@@ -125,15 +125,15 @@ func TestMain(m *testing.M) {
 			os.Exit(1)
 		}
 		fmt.Println(h.PID)
-		_, err = h.Call(context.Background(), dsscall.Call{Op: dsscall.OpMkdir}) // never ends
+		_, err = h.Call(context.Background(), dsscall.Call{Op: dsscall.OpMkdir}) // never returns
 		fmt.Println(err)
 		os.Exit(1)
 	}
 	os.Exit(m.Run())
 }
 
-// envProgram is set for a process that has a helper, with a thread that hangs,
-// and is killed.
+// envProgram is set for a child process that starts a helper, blocks one of its threads, and is
+// then killed.
 const envProgram = "GAUSSKIT_TEST_PROGRAM"
 
 func TestHelperExitsWithItsProgram(t *testing.T) {
@@ -150,7 +150,7 @@ func TestHelperExitsWithItsProgram(t *testing.T) {
 	if _, err := fmt.Fscan(out, &pid); err != nil {
 		t.Fatal(err)
 	}
-	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil { // which a helper does not mind
+	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil { // the helper ignores SIGTERM
 		t.Fatal(err)
 	}
 	if !isAlive(pid) {
@@ -167,7 +167,7 @@ func TestHelperExitsWithItsProgram(t *testing.T) {
 	}
 }
 
-// isAlive reports whether a process is there and no zombie.
+// isAlive reports whether a process exists and is not a zombie.
 func isAlive(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -191,7 +191,7 @@ func startHelper(t *testing.T, threads int, timeout time.Duration) *dsscall.Help
 	return h
 }
 
-// callers gives one caller of each kind.
+// callers returns one caller of each kind.
 func callers(t *testing.T, threads int, timeout time.Duration) map[string]dsscall.Caller {
 	t.Helper()
 	f := newFake()
@@ -200,7 +200,7 @@ func callers(t *testing.T, threads int, timeout time.Duration) map[string]dsscal
 	return map[string]dsscall.Caller{"pool": pool, "helper": startHelper(t, threads, timeout)}
 }
 
-// TestReadsAreAligned compares reads of all alignments with the content.
+// TestReadsAreAligned verifies that reads of any alignment return the correct content.
 func TestReadsAreAligned(t *testing.T) {
 	for name, caller := range callers(t, 2, time.Minute) {
 		read := func(caller dsscall.Caller) {
@@ -288,7 +288,7 @@ func TestCallsTimeOut(t *testing.T) {
 		if !errors.As(err, &lost) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%s: after its context's time: %v", name, err)
 		}
-		// Both threads are busy: the next call does not begin.
+		// Both threads are busy, so the next call does not start.
 		_, err = caller.Call(t.Context(), dsscall.Call{Op: dsscall.OpMkdir})
 		if err == nil || errors.As(err, &lost) {
 			t.Errorf("%s: without a thread: %v", name, err)
@@ -296,8 +296,7 @@ func TestCallsTimeOut(t *testing.T) {
 	}
 }
 
-// TestLateHandlesAreClosed leaves a call that opens a file, and then lets it
-// finish.
+// TestLateHandlesAreClosed abandons a call that opens a file, and then lets the call finish.
 func TestLateHandlesAreClosed(t *testing.T) {
 	h := startHelper(t, 2, 10*time.Second)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -320,7 +319,7 @@ func TestLateHandlesAreClosed(t *testing.T) {
 	if _, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpRmdir}); err != nil {
 		t.Fatal(err)
 	}
-	// Both threads are free again only when the late one was drained.
+	// Both threads become free only after the abandoned call has been drained.
 	err := h.Pin(t.Context(), func(a dsscall.Caller) error {
 		return h.Pin(t.Context(), func(b dsscall.Caller) error {
 			r, err := b.Call(t.Context(), dsscall.Call{Op: dsscall.OpAllocated})
@@ -340,14 +339,14 @@ func TestStuckHelperIsKilled(t *testing.T) {
 	if _, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpMkdir}); err == nil {
 		t.Fatal("no error")
 	}
-	<-h.Lost() // after its patience, a second
+	<-h.Lost() // after the helper's timeout of one second
 	if _, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpStatus}); !errors.Is(err, dsscall.ErrGone) {
 		t.Errorf("%v", err)
 	}
 }
 
-// TestNotBegun: what a helper never took before its end has not begun, and can be
-// repeated whatever it changes.
+// TestNotBegun verifies that a call that the helper did not accept before it exited is reported as
+// not begun. Such a call can be retried even if it modifies data.
 func TestNotBegun(t *testing.T) {
 	h := startHelper(t, 1, time.Minute)
 	if _, err := h.Call(t.Context(), dsscall.Call{Op: dsscall.OpStatus}); err != nil {

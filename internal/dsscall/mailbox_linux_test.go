@@ -15,8 +15,7 @@ import (
 	"time"
 )
 
-// mailboxes makes both ends of a channel, in one process, so that the race detector
-// sees them.
+// mailboxes creates both ends of a channel in one process, so that the race detector sees both.
 func mailboxes(t *testing.T, most int32) (*mailbox, *os.File) {
 	t.Helper()
 	bell, end, err := socketPair(syscall.SOCK_STREAM)
@@ -46,8 +45,8 @@ func mailboxes(t *testing.T, most int32) (*mailbox, *os.File) {
 	return &a, bell
 }
 
-// sharedMemory is as it is between two processes: the race detector treats atomic
-// operations there in another way than in Go's own memory.
+// sharedMemory allocates memory like that shared between two processes. The race detector handles
+// atomic operations on such memory differently from those on Go memory.
 func sharedMemory(t *testing.T) []byte {
 	t.Helper()
 	f, memory, err := newMemory(2 * boxBytes)
@@ -63,9 +62,9 @@ func sharedMemory(t *testing.T) []byte {
 	return memory
 }
 
-// TestMessageWakesASleepingReader: answers come within the few microseconds in which
-// their reader falls asleep. With a plain store there, one in 50,000 is never heard
-// of with the race detector.
+// TestMessageWakesASleepingReader sends replies during the few microseconds in which the reader
+// goes to sleep. With a plain store in that code, one wakeup in 50,000 is lost under the race
+// detector.
 func TestMessageWakesASleepingReader(t *testing.T) {
 	bell, end, err := socketPair(syscall.SOCK_STREAM)
 	if err != nil {
@@ -91,7 +90,7 @@ func TestMessageWakesASleepingReader(t *testing.T) {
 				runtime.Gosched()
 			}
 			theirs.take()
-			for range i * 7 % 400 { // up to 8 us later
+			for range i * 7 % 400 { // delay of up to 8 us
 				_ = theirs.hasMessage()
 			}
 			if err := theirs.send(append(theirs.room(), 'a')); err != nil {
@@ -111,8 +110,8 @@ func TestMessageWakesASleepingReader(t *testing.T) {
 	}
 }
 
-// TestMailbox: every message arrives once, whether its reader is awake, asleep, or
-// about to fall asleep, and also when sleep is cut off and taken up again.
+// TestMailbox verifies that every message arrives exactly once, whether the reader is awake, asleep
+// or about to sleep, and also when its sleep is interrupted and resumed.
 func TestMailbox(t *testing.T) {
 	for _, limit := range []int32{0, 1} {
 		ours, bell := mailboxes(t, limit)
@@ -123,7 +122,7 @@ func TestMailbox(t *testing.T) {
 				t.Fatal(err)
 			}
 			there := ours.watch()
-			if !there && i%3 == 0 { // its time is up at once
+			if !there && i%3 == 0 { // the deadline expires immediately
 				there = sleepUntil(t, ours, bell, time.Unix(1, 0))
 				cuts++
 			}
@@ -143,7 +142,7 @@ func TestMailbox(t *testing.T) {
 	}
 }
 
-// sleepUntil reports whether a message has come.
+// sleepUntil reports whether a message has arrived.
 func sleepUntil(t *testing.T, m *mailbox, bell *os.File, limit time.Time) bool {
 	t.Helper()
 	err := bell.SetReadDeadline(limit)
@@ -156,7 +155,7 @@ func sleepUntil(t *testing.T, m *mailbox, bell *os.File, limit time.Time) bool {
 	return err == nil
 }
 
-// TestSpinningLeavesProcessorsForWork: not all processors wait.
+// TestSpinningLeavesProcessorsForWork verifies that the number of spinning waiters is limited.
 func TestSpinningLeavesProcessorsForWork(t *testing.T) {
 	v := &spinners{limit: 2}
 	for i, want := range []bool{true, true, false, false} {

@@ -52,8 +52,8 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-// FuzzHostileMessages has bytes that nobody made on purpose: no panic, and what
-// is taken can be written again.
+// FuzzHostileMessages decodes arbitrary bytes. Decoding must not panic, and every accepted message
+// must be encodable again.
 func FuzzHostileMessages(f *testing.F) {
 	f.Add(appendRequest(nil, Call{Op: OpOpen, A: "+data/a"}))
 	f.Add(appendAnswer(nil, Result{Failed: true, Code: 304, Text: "uds connection is closed"}))

@@ -16,7 +16,7 @@ import (
 
 func TestAdmission(t *testing.T) {
 	code := func(c string) error { return &pgconn.PgError{Code: c} }
-	hangs := context.DeadlineExceeded // stands for a login that never ends
+	hangs := context.DeadlineExceeded // represents a login that never returns
 	for name, x := range map[string]struct {
 		first, second error
 		closed        bool

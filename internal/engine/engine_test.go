@@ -23,7 +23,7 @@ func TestSyncGrammar(t *testing.T) {
 		grammar engine.SyncGrammar
 		value   string
 		k       int
-		names   string // between blanks; "" for a value that is refused
+		names   string // separated by spaces; "" if the value is rejected
 	}{
 		{opengauss, `ANY 2 ("m-1", m2 ,M3)`, 2, "m-1 m2 M3"},
 		{opengauss, `any 2 (m1,m2)`, 0, ""},
@@ -76,7 +76,8 @@ func TestEntries(t *testing.T) {
 	want(file, true, ha.DataForeign, 0)
 }
 
-// TestMarkersOfEarlierReleases reads what both engines have always written.
+// TestMarkersOfEarlierReleases verifies that the marker files of released versions of both engines
+// can be read.
 func TestMarkersOfEarlierReleases(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "unserved")
 	for text, want := range map[string]engine.Birth{

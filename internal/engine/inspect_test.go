@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/engine"
 )
 
-// TestInspectorWarnings: an archive that is merely behind and a slot that is being read
-// raise nothing, and no result survives a restart of the server.
+// TestInspectorWarnings verifies that a lagging archive and an active slot raise no warning, and
+// that results are discarded when the server restarts.
 func TestInspectorWarnings(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

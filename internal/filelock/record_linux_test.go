@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/filelock"
 )
 
-// other is the variable that makes the test program another process, which tries
-// F_SETLK as openGauss's programs do.
+// other is the environment variable that makes the test binary act as a second process, which tries
+// F_SETLK as the openGauss programs do.
 const other = "GAUSSKIT_TEST_SETLK"
 
 func TestMain(m *testing.M) {
@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// setlk takes the lock of a process, says so and keeps it until its input ends.
+// setlk takes a process-associated lock, reports it, and holds it until standard input is closed.
 func setlk(path string) int {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -50,8 +50,8 @@ func program(path string) *exec.Cmd {
 	return cmd
 }
 
-// TestRecordLockIsExclusive: a lock of ours and one of a program that takes F_SETLK
-// keep each other out, also when we have closed another descriptor of the file.
+// TestRecordLockIsExclusive verifies that this package's lock and another program's F_SETLK lock
+// exclude each other, even after this process has closed another descriptor of the file.
 func TestRecordLockIsExclusive(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	first, second := open(t, path), open(t, path)

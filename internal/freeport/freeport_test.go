@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// variable makes this program take so many ports, print them, and hold them until its
-// input ends.
+// variable tells the test binary how many ports to reserve. It prints them and holds them until
+// standard input is closed.
 const variable = "GAUSSKIT_TEST_PORTS"
 
 func TestMain(m *testing.M) {
@@ -32,12 +32,13 @@ func TestMain(m *testing.M) {
 	}
 	ports, err := freeport.Take(n)
 	fmt.Println(strings.Trim(fmt.Sprint(ports), "[]"), err)
-	_, _ = os.Stdin.Read(make([]byte, 1)) // it ends
+	_, _ = os.Stdin.Read(make([]byte, 1)) // wait for EOF
 }
 
-// TestEachPortIsReturnedOnce: within a process, to two processes, and with those beside it.
+// TestEachPortIsReturnedOnce verifies that no port is returned twice, within one process or across
+// two. This includes the adjacent ports that are reserved with it.
 func TestEachPortIsReturnedOnce(t *testing.T) {
-	const n = 1500 // by chance, hundreds of them would be the same
+	const n = 1500 // random selection would produce hundreds of duplicates
 	seen := map[int]string{}
 	take := func(who string, port int) {
 		if other := seen[port]; other != "" {
@@ -59,7 +60,7 @@ func TestEachPortIsReturnedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = hold.Close() // that ends it
+		_ = hold.Close() // makes the child exit
 		if err := cmd.Wait(); err != nil {
 			t.Error(err)
 		}
@@ -84,7 +85,8 @@ func TestEachPortIsReturnedOnce(t *testing.T) {
 	}
 }
 
-// TestPortsAreFree: a server can listen there, and where one does is no free port.
+// TestPortsAreFree verifies that a server can listen on a returned port, and that a port out of
+// range is never returned.
 func TestPortsAreFree(t *testing.T) {
 	ports, err := freeport.Take(1)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/gausskit/gausskit/internal/growth"
 )
 
-// TestWatchCancelsOnlyHungWork lets a program write for an hour, a file each four
-// minutes, and then hang.
+// TestWatchCancelsOnlyHungWork simulates a program that writes a file every four minutes for an
+// hour, and then hangs.
 func TestWatchCancelsOnlyHungWork(t *testing.T) {
 	const quiet = 10 * time.Minute
 	dir := t.TempDir()
@@ -35,7 +35,7 @@ func TestWatchCancelsOnlyHungWork(t *testing.T) {
 			case <-time.After(4 * time.Minute):
 			}
 		}
-		if seen.Files != 16 || seen.Bytes < 15000 { // the directory counts
+		if seen.Files != 16 || seen.Bytes < 15000 { // includes the directory itself
 			t.Errorf("reported %+v", seen)
 		}
 		hangs := time.Now()
@@ -49,7 +49,7 @@ func TestWatchCancelsOnlyHungWork(t *testing.T) {
 	})
 }
 
-// TestStopEndsTheWatch: nobody is told anything after it.
+// TestStopEndsTheWatch verifies that the callback is not invoked after stop.
 func TestStopEndsTheWatch(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -64,6 +64,6 @@ func TestStopEndsTheWatch(t *testing.T) {
 		if !errors.Is(context.Cause(ctx), context.Canceled) {
 			t.Errorf("ended by %v", context.Cause(ctx))
 		}
-		<-time.After(time.Hour) // of the test's own clock
+		<-time.After(time.Hour) // virtual time
 	})
 }

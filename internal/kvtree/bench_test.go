@@ -12,7 +12,7 @@ import (
 	"github.com/gausskit/gausskit/internal/kvtree"
 )
 
-// fill puts 15 keys of each cluster into a tree.
+// fill creates a tree with 15 keys per cluster.
 func fill(b *testing.B, clusters int) *kvtree.Tree {
 	tree := kvtree.New(kvtree.Options{Sweep: 500 * time.Millisecond})
 	for c := range clusters {
@@ -35,7 +35,8 @@ func BenchmarkLoadUnchanged(b *testing.B) {
 	}
 }
 
-// BenchmarkPutAndLoad is one change in a cluster of 15 keys and the look at it.
+// BenchmarkPutAndLoad measures one write to a cluster of 15 keys, followed by a load of that
+// cluster.
 func BenchmarkPutAndLoad(b *testing.B) {
 	for _, clusters := range []int{1, 1000} {
 		b.Run(fmt.Sprintf("clusters=%d", clusters), func(b *testing.B) {

@@ -11,13 +11,13 @@ import (
 	"github.com/gausskit/gausskit/internal/kvtree"
 )
 
-// A grant that is not renewed, in virtual time.
+// This example lets a grant expire in virtual time by not renewing it.
 func Example() {
 	tree := kvtree.New(kvtree.Options{Sweep: 500 * time.Millisecond})
 	now := 100 * time.Millisecond
 	lease, _ := tree.Grant(5*time.Second, now)
 	rev, err := tree.Commit(dcs.Txn{
-		If:   []dcs.Cond{{Key: "grant"}}, // nobody has it
+		If:   []dcs.Cond{{Key: "grant"}}, // the key does not exist
 		Then: []dcs.Op{{Key: "grant", Value: []byte("m1"), Lease: lease}},
 	}, now)
 	fmt.Println("taken at revision", rev, err)

@@ -64,11 +64,11 @@ func TestLeaseExpiresExactlyAtItsDeadline(t *testing.T) {
 	}
 }
 
-// TestSweepDelaysEntriesNotTheAnswer shows the harder of the two worlds that
-// etcd can be in: the holder is told at once, the others see the entry on.
+// TestSweepDelaysEntriesNotTheAnswer covers the more difficult of etcd's two behaviors on expiry:
+// the lease holder gets an error immediately, while other clients still see the entry.
 func TestSweepDelaysEntriesNotTheAnswer(t *testing.T) {
 	tree := kvtree.New(kvtree.Options{Sweep: 500 * time.Millisecond})
-	id, err := tree.Grant(1200*time.Millisecond, 100*time.Millisecond) // ends at 1300, swept at 1500
+	id, err := tree.Grant(1200*time.Millisecond, 100*time.Millisecond) // expires at 1300, swept at 1500
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,8 +170,8 @@ func TestOnChangeNamesEveryKey(t *testing.T) {
 	}
 }
 
-// model is the specification in its plainest form: everything is searched,
-// nothing is kept.
+// model is the simplest possible reference implementation: it uses linear searches and caches
+// nothing.
 type model struct {
 	revision dcs.Revision
 	entries  map[string]dcs.Entry
@@ -182,7 +182,7 @@ type model struct {
 
 type modelLease struct{ ttl, end time.Duration }
 
-// gone says when the entries of l are removed.
+// gone returns the time at which the entries of l are removed.
 func (m *model) gone(l *modelLease) time.Duration {
 	if m.sweep == 0 {
 		return l.end
@@ -268,7 +268,7 @@ func (m *model) load(prefix string) []dcs.Entry {
 	return found
 }
 
-// randomTxn makes a transaction whose conditions mostly hold.
+// randomTxn returns a transaction whose conditions are usually true.
 func randomTxn(r *rand.Rand, m *model) dcs.Txn {
 	var txn dcs.Txn
 	name := func() string { return fmt.Sprintf("%c/%d", 'a'+r.IntN(3), r.IntN(4)) }
@@ -295,8 +295,7 @@ func randomTxn(r *rand.Rand, m *model) dcs.Txn {
 	return txn
 }
 
-// TestAgainstModel runs random calls on a tree and on the model and compares
-// every answer.
+// TestAgainstModel runs random calls on a tree and on the model, and compares all results.
 func TestAgainstModel(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -319,7 +318,7 @@ func TestAgainstModel(t *testing.T) {
 	}
 }
 
-// compareStep does one random thing to both and says what.
+// compareStep applies one random operation to the tree and the model, and returns its description.
 func compareStep(t *testing.T, r *rand.Rand, tree *kvtree.Tree, m *model, now time.Duration) string {
 	id := dcs.LeaseID(r.IntN(int(m.granted) + 2))
 	switch n := r.IntN(20); {

@@ -13,9 +13,9 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestLastKnowsAServerByItsProcess: a server in a directory that has gone
-// elsewhere is found, also by who has only read the record of it; one that has
-// ended is not, whoever has its number.
+// TestLastKnowsAServerByItsProcess verifies that a server is found after its directory was moved,
+// even by a manager that has only the saved record. A server that has exited is not found, even if
+// its PID was reused.
 func TestLastKnowsAServerByItsProcess(t *testing.T) {
 	if !postmaster.CanScan {
 		t.Skip("processes cannot be seen here")
@@ -32,7 +32,7 @@ func TestLastKnowsAServerByItsProcess(t *testing.T) {
 	}
 	pid := cmd.Process.Pid
 	for !postmaster.WorksIn(pid, info, "sleep") && t.Context().Err() == nil {
-		continue // until the program is loaded
+		continue // wait for exec
 	}
 	var first, next postmaster.Last
 	first.Saw(pid, info)

@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// line is a session that notes what becomes of it.
+// line is a fake session that records how it is used.
 type line struct {
 	up     atomic.Bool
 	broken bool
 }
 
-// phone makes lines, and asks over them.
+// phone creates fake sessions and runs queries on them.
 type phone struct {
 	lines []*line
 	wrong error
@@ -81,8 +81,8 @@ func TestPeerSession(t *testing.T) {
 	})
 }
 
-// TestPeerSessionClosesDuringAQuery: a timer that fires while the session is in use,
-// or is just about to be, is no second user of it.
+// TestPeerSessionClosesDuringAQuery verifies that a timer does not access the session concurrently
+// when it fires during or just before a query.
 func TestPeerSessionClosesDuringAQuery(t *testing.T) {
 	var p phone
 	s := NewPeerSession(func(l *line) { l.up.Store(false) })

@@ -97,7 +97,7 @@ func TestProcesses(t *testing.T) {
 		t.Fatal(err)
 	}
 	pid := cmd.Process.Pid
-	// The name changes when the program is loaded, a moment after the fork.
+	// The process name changes at exec, shortly after the fork.
 	for !postmaster.WorksIn(pid, info, "sleep") && t.Context().Err() == nil {
 		continue
 	}

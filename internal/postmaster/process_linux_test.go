@@ -15,14 +15,14 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestThreadExit is waited for while its process goes on.
+// TestThreadExit waits for a thread to exit while its process keeps running.
 func TestThreadExit(t *testing.T) {
 	tids, leave := make(chan int), make(chan struct{})
 	var live func()
 	live = func() {
-		runtime.LockOSThread() // and the thread ends with the goroutine
+		runtime.LockOSThread() // the thread exits with the goroutine
 		if syscall.Gettid() == os.Getpid() {
-			go live() // on another one: the first thread does not end
+			go live() // retry on another thread, because the main thread never exits
 			<-leave
 			return
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/postmaster"
 )
 
-// TestSpeaks: a server that answers, one that hangs up and a port without one are no
-// silence; a server that takes the connection and says nothing is.
+// TestSpeaks verifies that only a server that accepts the connection and sends nothing counts as
+// silent. A reply, a closed connection and a port without a listener do not.
 func TestSpeaks(t *testing.T) {
 	serve := func(answer func(net.Conn)) string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -68,8 +68,8 @@ func closedPort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// TestExitOfASilentReceiver: how long its upstream had been silent is asked when it
-// has ended.
+// TestExitOfASilentReceiver verifies that the duration of the upstream's silence is queried when
+// the receiver exits.
 func TestExitOfASilentReceiver(t *testing.T) {
 	var workers sync.WaitGroup
 	defer workers.Wait()

@@ -10,7 +10,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestEachRowFindsItself: an alarm as the page shows it leads to its own row first.
+// TestEachRowFindsItself verifies that the first match for each documented alarm text is its own
+// row.
 func TestEachRowFindsItself(t *testing.T) {
 	if len(rows()) < 60 {
 		t.Fatalf("%d rows on the page", len(rows()))
@@ -23,7 +24,7 @@ func TestEachRowFindsItself(t *testing.T) {
 	}
 }
 
-// TestAlarmsHaveRemedies: alarms of a cluster with other names than the page's.
+// TestAlarmsHaveRemedies uses alarms whose names differ from those in the documentation.
 func TestAlarmsHaveRemedies(t *testing.T) {
 	member := func(name ha.MemberID, change func(*ha.MemberReport)) ha.MemberReport {
 		m := ha.MemberReport{Name: name, Alive: true, Status: ha.MemberStatus{Running: true, Streaming: true}}
@@ -39,7 +40,7 @@ func TestAlarmsHaveRemedies(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		status ha.ClusterStatus
-		want   []string // the beginning of what to do
+		want   []string // prefixes of the expected remedies
 	}{
 		{"gone", status(func(s *ha.ClusterStatus) { s.Cluster, s.Term = "shop", 0 }), []string{"Check the cluster name"}},
 		{"no manager", status(func(s *ha.ClusterStatus) {

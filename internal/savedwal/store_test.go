@@ -21,7 +21,8 @@ import (
 	"github.com/gausskit/gausskit/internal/walfile/waltest"
 )
 
-// tail has the given number of commits after the fork, each in a segment of its own.
+// tail returns WAL with the given number of commits after the fork point, each in a separate
+// segment.
 func tail(t *testing.T, commits int) savedwal.Tail {
 	t.Helper()
 	b, path := waltest.New(walfile.OpenGauss), t.TempDir()

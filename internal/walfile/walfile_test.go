@@ -25,7 +25,7 @@ func open(t testing.TB, dir string, format walfile.Format) *walfile.Log {
 	return d.Log(1, nil)
 }
 
-// written is a record of a random WAL.
+// written describes a record in a randomly generated WAL.
 type written struct {
 	end    wal.LSN
 	commit bool
@@ -74,13 +74,13 @@ func TestScanAndReachAgreeWithWhatWasWritten(t *testing.T) {
 			t.Fatalf("seed %d: scan from the end: %+v, %v", seed, got, err)
 		}
 
-		// The WAL may be cut off at any byte: that leaves one incomplete record at most.
+		// Truncating the WAL at any byte leaves at most one incomplete record.
 		to := from + wal.LSN(r.Uint64N(uint64(last.end-from)))
 		if end, intact, err := log.Reach(t.Context(), from, to); err != nil || !intact || end < from {
 			t.Fatalf("seed %d: reach from %v to %v: %v, %v, %v", seed, from, to, end, intact, err)
 		}
 
-		// One changed bit in the large commit before the last one is found.
+		// A single flipped bit in the large, second-to-last commit record is detected.
 		b.Flip(records[len(records)-2].end - 16 - waltest.PageSize/2)
 		b.Commit(2 * waltest.PageSize)
 		b.Commit(0)
@@ -101,7 +101,7 @@ func TestMissingAndRecycledSegments(t *testing.T) {
 	b.Switch()
 	end := b.Commit(0)
 	names := b.Write(t, dir)
-	// A server recycles a segment by giving it the name of a future one.
+	// A server recycles a segment by renaming it to a future segment.
 	if err := os.Rename(filepath.Join(dir, names[0]), filepath.Join(dir, "0000000100000000000000F0")); err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,8 @@ func TestRecordTruncatedByACrashIsNotDamage(t *testing.T) {
 	}
 }
 
-// FuzzScan: no content of a segment makes the reader panic or loop, or report WAL outside the file.
+// FuzzScan verifies that no segment content makes the reader panic, loop forever, or report WAL
+// outside the file.
 func FuzzScan(f *testing.F) {
 	dir, name := f.TempDir(), ""
 	for _, format := range []walfile.Format{walfile.PostgreSQL, walfile.OpenGauss} {

@@ -18,7 +18,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/dcfstub"
 )
 
-// library gives the stand-in, or the real one that GAUSSKIT_LIBDCF names.
+// library returns the stub library, or the real one if GAUSSKIT_LIBDCF is set.
 func library(t *testing.T) []byte {
 	t.Helper()
 	if !clib.Enabled {
@@ -51,8 +51,8 @@ func open(t *testing.T, text []byte, name string) (*libdcf.Library, string) {
 	return l, path
 }
 
-// TestErrorsBelongToTheirCall makes a call that leaves an error in the thread, and then
-// those that fail without one and leave the old one there.
+// TestErrorsBelongToTheirCall makes a call that sets the thread-local error, followed by calls that
+// fail without setting or clearing it. The later calls must not report the stale error.
 func TestErrorsBelongToTheirCall(t *testing.T) {
 	l, _ := open(t, library(t), "libdcf.so")
 	defer l.Release()
@@ -63,7 +63,7 @@ func TestErrorsBelongToTheirCall(t *testing.T) {
 		if r.Ret != -1 || r.Code != 201 || !strings.Contains(r.Text, "NOSUCH") {
 			t.Fatalf("%+v", r)
 		}
-		if op == libdcf.OpSetApplied || op == libdcf.OpResume { // these work before the start
+		if op == libdcf.OpSetApplied || op == libdcf.OpResume { // these succeed before the library is started
 			continue
 		}
 		buf := append([]byte(`[{"stream_id":1,"node_id":1,"priority":1}]`), make([]byte, 100)...)
@@ -78,7 +78,7 @@ func TestErrorsBelongToTheirCall(t *testing.T) {
 	}
 }
 
-// TestSlots opens as many copies as there are slots, each once.
+// TestSlots loads one copy of the library into each slot.
 func TestSlots(t *testing.T) {
 	text := library(t)
 	var all []*libdcf.Library

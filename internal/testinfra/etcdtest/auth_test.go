@@ -17,7 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// withUsers turns authentication on: root may do all, m1 what is below "c1/".
+// withUsers enables authentication. User root has full access, and user m1 has access to the prefix
+// "c1/".
 func withUsers(t *testing.T, s *etcdtest.Server) {
 	t.Helper()
 	c := client(t, s)
@@ -42,7 +43,7 @@ func asM1(s *etcdtest.Server) etcd.Config {
 	return etcd.Config{Endpoints: s.Endpoints(), Prefix: "c1", User: "m1", Password: "m1's password"}
 }
 
-// asRoot is for what the tests do behind the adapter's back.
+// asRoot returns a root client for operations that bypass the adapter.
 func asRoot(t *testing.T, s *etcdtest.Server) *clientv3.Client {
 	t.Helper()
 	c, err := clientv3.New(clientv3.Config{Endpoints: s.Endpoints(), Username: "root", Password: "root's password", Logger: zap.NewNop()})
@@ -81,9 +82,9 @@ func TestWrongUsersAreDenied(t *testing.T) {
 	}
 }
 
-// TestExpiredTokenIsRenewed lets the tokens of etcd (one second here, five
-// minutes by default) expire under idle stores, one for each method, since one
-// renewed token is good for all.
+// TestExpiredTokenIsRenewed lets etcd's tokens expire while the stores are idle. Tokens last one
+// second here and five minutes by default. Each method gets its own store, because a renewed token
+// is valid for all methods.
 func TestExpiredTokenIsRenewed(t *testing.T) {
 	t.Parallel()
 	s := server(t, etcdtest.WithTokenTTL(1))
@@ -126,12 +127,12 @@ func TestExpiredTokenIsRenewed(t *testing.T) {
 			t.Errorf("%s with an expired token: %v", name, err)
 		}
 	}
-	put(t, first, "a", "2") // the first watch has lived through it all
+	put(t, first, "a", "2") // the first watch still works
 	untilValue(t, updates, "a", "2")
 }
 
-// idle lets time pass in the server, which has a clock of its own: tokens
-// expire when nothing happens, and that cannot be waited for in another way.
+// idle waits in real time, because the server uses its own clock. Tokens expire only during
+// inactivity, so the test cannot poll for the expiry.
 func idle(t *testing.T, d time.Duration) {
 	select {
 	case <-time.After(d):
@@ -139,8 +140,7 @@ func idle(t *testing.T, d time.Duration) {
 	}
 }
 
-// TestRevokedPermission takes a permission away under an open watch and gives it
-// back.
+// TestRevokedPermission revokes a permission while a watch is open, and then grants it again.
 func TestRevokedPermission(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -164,8 +164,8 @@ func TestRevokedPermission(t *testing.T) {
 	untilValue(t, updates, "a", "1")
 }
 
-// TestUserChangesDoNotAffectClients changes users while a store works: etcd then
-// refuses requests made with the older revision of its user table.
+// TestUserChangesDoNotAffectClients changes users while a store is in use. After such a change,
+// etcd rejects requests that carry an older auth revision.
 func TestUserChangesDoNotAffectClients(t *testing.T) {
 	t.Parallel()
 	s := server(t)

@@ -17,8 +17,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// TestClientLibraryIsQuiet: its warnings come once while etcd is away, and not at all
-// when a program ends its requests and its store in order.
+// TestClientLibraryIsQuiet verifies that the client library's warnings are logged once while etcd
+// is unreachable, and never when a program cancels its requests and closes its store cleanly.
 func TestClientLibraryIsQuiet(t *testing.T) {
 	p, err := etcdtest.NewProxy(server(t).Addr())
 	if err != nil {
@@ -42,7 +42,7 @@ func TestClientLibraryIsQuiet(t *testing.T) {
 	updates := store.Watch(ctx, "x")
 	<-updates
 	p.Cut()
-	for logs.Len() == 0 && ctx.Err() == nil { // until the library knows
+	for logs.Len() == 0 && ctx.Err() == nil { // until the library notices the outage
 		busy(ctx)
 	}
 	busy(ctx)

@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// TestCommandOnRealEtcd runs the program gausskit, as an operator does, on a cluster whose
-// records are in a real etcd that asks for a password.
+// TestCommandOnRealEtcd runs the gausskit command as an operator would, against a cluster whose
+// records are in a real etcd that requires a password.
 func TestCommandOnRealEtcd(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it builds the program")

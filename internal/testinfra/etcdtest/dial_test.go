@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/ha/dcs/etcd"
 )
 
-// TestDialConnectsWhenItCan: a manager that is started while etcd is away has its
-// store all the same, with and without a user.
+// TestDialConnectsWhenItCan verifies that a manager that starts while etcd is unreachable still
+// gets a usable store, with and without authentication.
 func TestDialConnectsWhenItCan(t *testing.T) {
 	for name, user := range map[string]string{"without a user": "", "with a user": "m1"} {
 		t.Run(name, func(t *testing.T) {

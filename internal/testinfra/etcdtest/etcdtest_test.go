@@ -21,8 +21,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestMain runs more tests at the same time than there are processors: nearly
-// all their time is spent waiting for leases, tokens and servers that stop.
+// TestMain runs more tests in parallel than there are processors, because the tests mostly wait for
+// leases, tokens and server shutdowns.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	chosen := false
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// patience bounds every wait; it is reached only when something is wrong.
+// patience is the timeout for every wait. It expires only on failure.
 const patience = 30 * time.Second
 
 func bounded(t testing.TB, d time.Duration) context.Context {
@@ -57,7 +57,7 @@ func server(t testing.TB, options ...etcdtest.Option) *etcdtest.Server {
 	return s
 }
 
-// proxied returns a proxy of the server and a store that goes through it.
+// proxied returns a proxy for the server and a store that connects through the proxy.
 func proxied(t testing.TB, s *etcdtest.Server) (*etcdtest.Proxy, *etcd.Store) {
 	t.Helper()
 	p, err := etcdtest.NewProxy(s.Addr())
@@ -88,7 +88,7 @@ func direct(t testing.TB, s *etcdtest.Server) *etcd.Store {
 	return open(t, etcd.Config{Endpoints: s.Endpoints()})
 }
 
-// client makes a plain client for one test.
+// client creates a plain etcd client for one test.
 func client(t testing.TB, s *etcdtest.Server) *clientv3.Client {
 	t.Helper()
 	c, err := s.Client(nil)

@@ -3,7 +3,7 @@
 
 package etcdtest
 
-// What tests of the model of lossy connections look at.
+// Exported for the tests of the packet loss model.
 var (
 	Lateness  = lateness
 	Handshake = handshake

@@ -63,7 +63,7 @@ func TestLostLeaderIsReplaced(t *testing.T) {
 	}
 	leader.Stop()
 	ctx := bounded(t, patience)
-	for { // as package ha does: decide again after each failure
+	for { // like package ha, decide again after each failure
 		if err = store.KeepAlive(ctx, id); err == nil || ctx.Err() != nil {
 			break
 		}
@@ -78,7 +78,7 @@ func TestLostLeaderIsReplaced(t *testing.T) {
 	untilValue(t, updates, "a", "2")
 }
 
-// TestPartitionedMemberIsNoticed leaves one member of three, which answers but
+// TestPartitionedMemberIsNoticed leaves one of three etcd members running. That member responds but
 // has no leader.
 func TestPartitionedMemberIsNoticed(t *testing.T) {
 	t.Parallel()
@@ -99,8 +99,8 @@ func TestPartitionedMemberIsNoticed(t *testing.T) {
 	if err := untilError(t, updates); !errors.Is(err, dcs.ErrUnavailable) {
 		t.Errorf("watch: %v, want ErrUnavailable", err)
 	}
-	// The watch has noticed, so the member knows that it has no leader: it must
-	// refuse, not hang, and a refusal is certain.
+	// The watch has failed, so the member knows that it has no leader. It must reject the request
+	// instead of hanging, and the outcome of a rejected request is certain.
 	ctx := bounded(t, patience)
 	_, commit := store.Commit(ctx, dcs.Txn{Then: []dcs.Op{{Key: "a", Value: []byte("2")}}})
 	_, loaded := store.Load(ctx, "")
@@ -130,8 +130,8 @@ func TestSlowStoreWorks(t *testing.T) {
 	untilValue(t, updates, "a", "1")
 }
 
-// TestCallsStopWhenCanceled freezes the network under every method: none may
-// wait longer than its context, and each must be right about what it knows.
+// TestCallsStopWhenCanceled calls every method while the network is frozen. Each call must return
+// when its context expires, and must report correctly whether its outcome is uncertain.
 func TestCallsStopWhenCanceled(t *testing.T) {
 	t.Parallel()
 	p, store := proxied(t, server(t))
@@ -154,7 +154,8 @@ func TestCallsStopWhenCanceled(t *testing.T) {
 	}
 }
 
-// TestUnsentRequestHasACertainOutcome cuts the network: what finds no connection was never sent.
+// TestUnsentRequestHasACertainOutcome cuts the network. A request that finds no connection is known
+// not to have been sent.
 func TestUnsentRequestHasACertainOutcome(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -163,7 +164,7 @@ func TestUnsentRequestHasACertainOutcome(t *testing.T) {
 	updates := store.Watch(t.Context(), "")
 	until(t, updates, "the first snapshot", func(u dcs.Update) bool { return u.Err == nil })
 	p.Cut()
-	untilError(t, updates) // now the client knows, too
+	untilError(t, updates) // the client has now noticed the outage
 	for name, call := range calls(store, id) {
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		err := call(ctx)
@@ -171,7 +172,7 @@ func TestUnsentRequestHasACertainOutcome(t *testing.T) {
 		if !errors.Is(err, dcs.ErrUnavailable) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%s: %v, want ErrUnavailable and context.DeadlineExceeded", name, err)
 		}
-		// A stream that was idle says only that it broke.
+		// An idle stream reports only that it is broken.
 		if dcs.Uncertain(err) && name != "keepalive" {
 			t.Errorf("%s: %v is uncertain, but was never sent", name, err)
 		}
@@ -185,7 +186,7 @@ func TestUnsentRequestHasACertainOutcome(t *testing.T) {
 	}
 }
 
-// calls lists the methods that ask once, in the shape of a test table.
+// calls returns a test table of the methods that send a single request.
 func calls(store dcs.Store, id dcs.LeaseID) map[string]func(context.Context) error {
 	return map[string]func(context.Context) error{
 		"load": func(ctx context.Context) error {
@@ -224,8 +225,8 @@ func TestUnreachableStoreIsAClearError(t *testing.T) {
 	}
 }
 
-// TestAnswerLost lets a commit succeed and loses the answer. The error must say
-// that the outcome is unknown, and a load finds out.
+// TestAnswerLost lets a commit succeed and drops the response. The error must say that the outcome
+// is unknown, and a later load must show the commit.
 func TestAnswerLost(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -236,7 +237,7 @@ func TestAnswerLost(t *testing.T) {
 	untilValue(t, updates, "warm", "up")
 
 	for round, end := range []func(context.CancelFunc){
-		func(cancel context.CancelFunc) { cancel() }, // the caller loses patience
+		func(cancel context.CancelFunc) { cancel() }, // the caller gives up
 		func(context.CancelFunc) { p.Cut() },         // the connection breaks
 	} {
 		p.HoldAnswers()
@@ -247,7 +248,7 @@ func TestAnswerLost(t *testing.T) {
 			_, err := store.Commit(ctx, dcs.Txn{If: []dcs.Cond{{Key: key}}, Then: []dcs.Op{{Key: key, Value: []byte("mine")}}})
 			failed <- err
 		}()
-		untilValue(t, updates, key, "mine") // it has happened
+		untilValue(t, updates, key, "mine") // the commit has been applied
 		end(cancel)
 		err := <-failed
 		cancel()
@@ -288,15 +289,15 @@ func TestWatchSurvivesCompactionWhileCut(t *testing.T) {
 	untilValue(t, updates, "a", "after")
 }
 
-// TestHealedConnectionComesBackSoon is about the pauses between attempts to
-// connect: gRPC alone would wait up to two minutes after a long outage.
+// TestHealedConnectionComesBackSoon checks the reconnect backoff. With its defaults, gRPC would
+// wait up to two minutes after a long outage.
 func TestHealedConnectionComesBackSoon(t *testing.T) {
 	t.Parallel()
 	p, store := proxied(t, server(t))
 	updates := store.Watch(t.Context(), "")
 	until(t, updates, "the first snapshot", func(u dcs.Update) bool { return u.Err == nil })
 	p.Cut()
-	for range 4 { // long enough for the pauses to have grown
+	for range 4 { // long enough for the backoff to grow
 		untilError(t, updates)
 	}
 	p.Heal()
@@ -307,8 +308,8 @@ func TestHealedConnectionComesBackSoon(t *testing.T) {
 	}
 }
 
-// TestClientLeavesAFrozenMember freezes one member of three: it keeps its connections
-// and says nothing. Requests and watches must go on with the others.
+// TestClientLeavesAFrozenMember freezes one of three etcd members, which keeps its connections open
+// but does not respond. Requests and watches must continue on the other members.
 func TestClientLeavesAFrozenMember(t *testing.T) {
 	t.Parallel()
 	cluster, err := etcdtest.StartCluster(bounded(t, patience), t.TempDir(), 3)
@@ -329,7 +330,7 @@ func TestClientLeavesAFrozenMember(t *testing.T) {
 	}
 	store := open(t, etcd.Config{Endpoints: endpoints})
 	var watches []<-chan dcs.Update
-	for range 6 { // at least one with each member
+	for range 6 { // at least one request per member
 		w := store.Watch(t.Context(), "")
 		until(t, w, "the first snapshot", func(u dcs.Update) bool { return u.Err == nil })
 		watches = append(watches, w)
@@ -360,8 +361,8 @@ func TestClientLeavesAFrozenMember(t *testing.T) {
 	t.Logf("all watches had the change after %v", time.Since(began).Round(100*time.Millisecond))
 }
 
-// TestTransactionThatIsTooLarge: each layer between a caller and the store has a limit and
-// words of its own, and none means that etcd is away.
+// TestTransactionThatIsTooLarge covers each layer between the caller and the store. Every layer has
+// its own size limit and error text, and none of these errors may be reported as an etcd outage.
 func TestTransactionThatIsTooLarge(t *testing.T) {
 	s := server(t)
 	store := direct(t, s)

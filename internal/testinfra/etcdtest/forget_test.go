@@ -17,11 +17,11 @@ import (
 	"github.com/gausskit/gausskit/ha/hatest"
 )
 
-// unlisted hides that a store can list names.
+// unlisted wraps a store to hide its ability to list names.
 type unlisted struct{ dcs.Store }
 
-// TestNamesListsExistingClusters: the requests for each name find what reading
-// everything finds.
+// TestNamesListsExistingClusters verifies that listing names with one request per name gives the
+// same result as reading all keys.
 func TestNamesListsExistingClusters(t *testing.T) {
 	s := server(t)
 	for _, prefix := range []string{"", "/gk"} {
@@ -41,8 +41,8 @@ func TestNamesListsExistingClusters(t *testing.T) {
 	}
 }
 
-// TestForgetAClusterInEtcd: a cluster whose history is longer than one of etcd's
-// transactions, beside others in the same etcd.
+// TestForgetAClusterInEtcd forgets a cluster whose history does not fit into one etcd transaction,
+// while other clusters share the same etcd.
 func TestForgetAClusterInEtcd(t *testing.T) {
 	s, ctx := server(t), bounded(t, patience)
 	all := open(t, etcd.Config{Endpoints: s.Endpoints()})

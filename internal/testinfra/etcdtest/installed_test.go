@@ -18,8 +18,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestInstalledServerConformance: the other tests have the newest server in this
-// program, users have that of their distribution. Debian 12 has 3.4.
+// TestInstalledServerConformance runs against the installed etcd. The other tests embed the latest
+// server, but users run the version from their distribution, such as 3.4 in Debian 12.
 func TestInstalledServerConformance(t *testing.T) {
 	longtest.Skip(t, "each law once more, on an installed etcd")
 	clients := installed(t)

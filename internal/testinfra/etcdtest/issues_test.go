@@ -23,11 +23,11 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// These tests play the published failures of etcd's helpers twice: with the
-// helper, and with leases and transactions as package ha uses them. The helper's
-// part only reports, because etcd may mend it; ours must hold.
+// These tests reproduce published bugs in etcd's concurrency helpers. Each scenario runs twice:
+// with the helper, and with leases and transactions as package ha uses them. The helper's result is
+// only logged, because etcd may fix the bug. The second run must pass.
 
-// published reports whether the helper still does what the issue says.
+// published logs whether the helper still has the bug that the issue describes.
 func published(t *testing.T, wrong bool, what string) {
 	t.Helper()
 	if wrong {
@@ -37,8 +37,8 @@ func published(t *testing.T, wrong bool, what string) {
 	}
 }
 
-// campaign is what a candidate of package ha does, reduced to the store: wait
-// until nobody has the grant, then take it, bound to the own lease.
+// campaign performs the store operations of a candidate in package ha: it waits until the grant is
+// free, and then acquires it under the candidate's lease.
 func campaign(ctx context.Context, store dcs.Store, lease dcs.LeaseID, name string) (dcs.Revision, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -57,7 +57,7 @@ func campaign(ctx context.Context, store dcs.Store, lease dcs.LeaseID, name stri
 	return 0, ctx.Err()
 }
 
-// release gives the grant back if it is still the one that was taken at rev.
+// release releases the grant if it is still the one acquired at rev.
 func release(ctx context.Context, store dcs.Store, rev dcs.Revision) error {
 	_, err := store.Commit(ctx, dcs.Txn{
 		If:   []dcs.Cond{{Key: "grant", Modified: rev}},
@@ -76,9 +76,9 @@ func session(t *testing.T, c *clientv3.Client, options ...concurrency.SessionOpt
 	return s
 }
 
-// TestIssue19597 is about a candidate whose session ends while it waits. The
-// helper waits on, and when the holder goes it reports success although it has
-// no key in the store.
+// TestIssue19597CandidateThatLostItsLeaseNeverWins covers a candidate whose session expires while
+// it waits. The helper keeps waiting, and reports success when the holder resigns, although the
+// candidate has no key in the store.
 func TestIssue19597CandidateThatLostItsLeaseNeverWins(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -131,7 +131,7 @@ func TestIssue19597CandidateThatLostItsLeaseNeverWins(t *testing.T) {
 	if _, err := c.Revoke(t.Context(), clientv3.LeaseID(waiting)); err != nil {
 		t.Fatal(err)
 	}
-	// It need not wait to find out: the next renewal says so.
+	// The candidate can detect the loss early, because its next renewal fails.
 	if err := store.KeepAlive(t.Context(), waiting); !errors.Is(err, dcs.ErrLeaseNotFound) {
 		t.Errorf("keep-alive: %v, want ErrLeaseNotFound", err)
 	}
@@ -153,8 +153,8 @@ func errText(err error) string {
 	return err.Error()
 }
 
-// TestIssue22123 is about giving up leadership with a request that fails. The
-// helper forgets its key, and the next Resign says that all is well.
+// TestIssue22123FailedReleaseIsNotForgotten covers a failed request to resign. The helper forgets
+// its key, so the next Resign reports success.
 func TestIssue22123FailedReleaseIsNotForgotten(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -194,9 +194,9 @@ func TestIssue22123FailedReleaseIsNotForgotten(t *testing.T) {
 	}
 }
 
-// TestIssue22082 is about giving a lock back when the answer is lost. The
-// helper's Unlock deletes whatever has the key, so its repetition deletes the
-// lock that was taken since.
+// TestIssue22082RepeatedReleaseHurtsNoLaterHolder covers an unlock request whose response is lost.
+// The helper's Unlock deletes the key unconditionally, so a retry deletes a lock that was acquired
+// in the meantime.
 func TestIssue22082RepeatedReleaseHurtsNoLaterHolder(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -204,8 +204,7 @@ func TestIssue22082RepeatedReleaseHurtsNoLaterHolder(t *testing.T) {
 	p, ours := proxied(t, s)
 	updates := etcd.New(direct, "").Watch(t.Context(), "")
 
-	// lose runs f while answers are held, until the key is gone, and returns
-	// f's error.
+	// lose runs f and withholds responses until the key is deleted. It returns the error from f.
 	lose := func(key string, f func(context.Context) error) error {
 		p.HoldAnswers()
 		defer p.Heal()
@@ -267,9 +266,9 @@ func TestIssue22082RepeatedReleaseHurtsNoLaterHolder(t *testing.T) {
 	}
 }
 
-// TestIssue17623 is about a candidate that waits longer than its auth token
-// lives. The helper runs in the server and uses the token of the request to the
-// end, so the candidate fails with "invalid auth token" when its turn comes.
+// TestIssue17623CandidateOutlivesItsToken covers a candidate that waits until after its auth token
+// has expired. The helper runs in the server and keeps using the token of the original request, so
+// the candidate fails with "invalid auth token" when its turn comes.
 func TestIssue17623CandidateOutlivesItsToken(t *testing.T) {
 	t.Parallel()
 	s := server(t, etcdtest.WithTokenTTL(1))
@@ -283,7 +282,7 @@ func TestIssue17623CandidateOutlivesItsToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Without etcd's client, which would begin again with a new token.
+	// Bypass etcd's client, which would retry with a new token.
 	conn, err := grpc.NewClient(s.Addr(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		t.Fatal(err)
@@ -333,11 +332,10 @@ func TestIssue17623CandidateOutlivesItsToken(t *testing.T) {
 	}
 }
 
-// TestSessionDoneIsNoFence is about the holder's idea of its own lease. The
-// helper counts from the arrival of the answer, so an answer that was long on
-// its way makes it believe in a lease that the store has ended. Counted from
-// before the call, as doc.go says, the lease cannot end earlier than its holder
-// thinks.
+// TestSessionDoneIsNoFence checks how the holder computes the expiry of its lease. The helper
+// counts from the arrival of the response, so after a delayed response it relies on a lease that
+// has already expired in the store. If the holder counts from before the call, as doc.go specifies,
+// the lease cannot expire earlier than the holder expects.
 func TestSessionDoneIsNoFence(t *testing.T) {
 	t.Parallel()
 	const ttl = 5 * time.Second
@@ -364,9 +362,9 @@ func TestSessionDoneIsNoFence(t *testing.T) {
 
 	observer := client(t, s)
 	untilRenewed(t, observer, helper.Lease())
-	const full = int64(ttl/time.Second) - 1 // what is told of a lease that was renewed a moment ago
+	const full = int64(ttl/time.Second) - 1 // the TTL reported for a lease that was just renewed
 	untilTTL(t, observer, clientv3.LeaseID(id), func(left int64) bool { return left < full })
-	p.HoldAnswers() // renewals arrive, answers do not
+	p.HoldAnswers() // renewals arrive, responses do not
 	asked := time.Now()
 	renewed := make(chan error, 1)
 	go func() { renewed <- ours.KeepAlive(t.Context(), id) }()
@@ -374,11 +372,11 @@ func TestSessionDoneIsNoFence(t *testing.T) {
 	untilRenewed(t, observer, helper.Lease())
 	p.Freeze() // no later renewal arrives
 	idle(t, time.Second)
-	p.HoldAsks() // now the answers come
+	p.HoldAsks() // deliver the responses
 	if err := <-renewed; err != nil {
 		t.Fatal(err)
 	}
-	deadline := asked.Add(ttl) // what package ha makes of it, before its margin
+	deadline := asked.Add(ttl) // the deadline that package ha computes, before its safety margin
 
 	gone := map[string]time.Time{}
 	done := helper.Done()
@@ -404,13 +402,13 @@ func TestSessionDoneIsNoFence(t *testing.T) {
 	}
 }
 
-// untilRenewed waits until a lease is renewed: its time to live, in whole seconds, goes up, or
-// stays the same for longer than a second, as it does when renewals follow each other closely.
+// untilRenewed waits until a lease is renewed. It detects a renewal when the TTL in whole seconds
+// increases, or stays constant for more than a second, as it does with frequent renewals.
 func untilRenewed(t *testing.T, c *clientv3.Client, id clientv3.LeaseID) {
 	t.Helper()
 	last, since, now := int64(1<<32), time.Now(), time.Now()
 	untilTTL(t, c, id, func(left int64) bool {
-		asked := now // or later
+		asked := now // the earliest time at which the request was sent
 		now = time.Now()
 		if left < last {
 			last, since = left, now
@@ -420,7 +418,7 @@ func untilRenewed(t *testing.T, c *clientv3.Client, id clientv3.LeaseID) {
 	})
 }
 
-// untilTTL waits until a lease has a time to live, in whole seconds, that is as wanted.
+// untilTTL waits until the TTL of a lease, in whole seconds, satisfies the given predicate.
 func untilTTL(t *testing.T, c *clientv3.Client, id clientv3.LeaseID, is func(int64) bool) {
 	t.Helper()
 	ctx := bounded(t, patience)

@@ -57,7 +57,7 @@ func TestKeyDeletedExternally(t *testing.T) {
 		t.Fatal(err)
 	}
 	untilValue(t, updates, "grant", "absent")
-	if err := store.KeepAlive(t.Context(), id); err != nil { // the lease is still ours, and worthless
+	if err := store.KeepAlive(t.Context(), id); err != nil { // the lease still exists, but is now useless
 		t.Errorf("keep-alive: %v", err)
 	}
 	_, err = store.Commit(t.Context(), dcs.Txn{If: []dcs.Cond{{Key: "grant", Modified: rev}}, Then: []dcs.Op{{Key: "config"}}})
@@ -74,7 +74,7 @@ func TestManyClustersOverOneClient(t *testing.T) {
 	var stores []*etcd.Store
 	var watches []<-chan dcs.Update
 	for i := range clusters {
-		// "c1" is a prefix of "c10": the stores must be apart all the same.
+		// "c1" is a prefix of "c10", but the stores must still be isolated.
 		store := etcd.New(shared, "c"+string(rune('0'+i/10))+strings.Repeat("0", i%10))
 		stores = append(stores, store)
 		watches = append(watches, store.Watch(t.Context(), ""))
@@ -100,7 +100,7 @@ func TestManyClustersOverOneClient(t *testing.T) {
 	put(t, stores[1], "name", "alive")
 	untilValue(t, watches[1], "name", "alive")
 
-	shared.Close() // by its owner
+	shared.Close() // the owner closes the shared client
 	if err := untilError(t, watches[2]); !errors.Is(err, dcs.ErrClosed) {
 		t.Errorf("watch after the client was closed: %v, want ErrClosed", err)
 	}
@@ -109,8 +109,8 @@ func TestManyClustersOverOneClient(t *testing.T) {
 	}
 }
 
-// TestCloseEndsCallsInFlight closes the store under a commit that was sent: it
-// is both closed and uncertain.
+// TestCloseEndsCallsInFlight closes the store after a commit was sent. The error must report both a
+// closed store and an uncertain outcome.
 func TestCloseEndsCallsInFlight(t *testing.T) {
 	t.Parallel()
 	s := server(t)
@@ -137,7 +137,7 @@ func TestNoGoroutineIsLeftBehind(t *testing.T) {
 	p, store := proxied(t, s)
 	ctx, cancel := context.WithCancel(t.Context())
 	for range 5 {
-		store.Watch(ctx, "") // nobody receives
+		store.Watch(ctx, "") // the channel is never read
 	}
 	updates := store.Watch(ctx, "")
 	id := grant(t, store, time.Minute)
@@ -169,8 +169,7 @@ func TestNoGoroutineIsLeftBehind(t *testing.T) {
 	}
 }
 
-// stacks counts the goroutines that have anything of the client side in them;
-// the server in this process has a life of its own.
+// stacks counts the goroutines that run client code. It ignores those of the in-process server.
 func stacks() int {
 	buf := make([]byte, 4<<20)
 	n := 0

@@ -23,7 +23,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// slowLogins counts the logins that a server gets, and delays them as a loaded machine does.
+// slowLogins counts the logins that a server receives, and delays them to simulate a loaded
+// machine.
 type slowLogins struct {
 	delay          atomic.Int64
 	total, running atomic.Int32
@@ -40,7 +41,7 @@ func (l *slowLogins) option(t *testing.T) etcdtest.Option {
 						l.overlapped.Store(true)
 					}
 					defer l.running.Add(-1)
-					idle(t, time.Duration(l.delay.Load())) // etcd finishes the hash even if the client has gone
+					idle(t, time.Duration(l.delay.Load())) // etcd finishes hashing even if the client has disconnected
 				}
 				return next(ctx, req)
 			})}
@@ -92,7 +93,7 @@ func TestOneSlowLoginServesAllRequests(t *testing.T) {
 	store := dial(t, asM1(s))
 	id := grant(t, store, time.Minute)
 	updates := store.Watch(t.Context(), "")
-	s.Stop() // its tokens are lost
+	s.Stop() // invalidates the server's tokens
 	logins.total.Store(0)
 	logins.delay.Store(int64(time.Second))
 	if err := s.Restart(bounded(t, patience)); err != nil {
@@ -112,7 +113,7 @@ func TestOneSlowLoginServesAllRequests(t *testing.T) {
 	requests.Wait()
 	put(t, store, "a", "1")
 	untilValue(t, updates, "a", "1")
-	// A restart can also look like a blocked token, which costs one more.
+	// A restart can also look like a blocked token, which causes one extra login.
 	if n := logins.total.Load(); n > 2 || logins.overlapped.Load() {
 		t.Errorf("%d logins, overlapping: %v", n, logins.overlapped.Load())
 	}
@@ -143,7 +144,8 @@ func TestRejectedLoginsBackOff(t *testing.T) {
 	}
 }
 
-// An etcd that has lost its data waits for the raft index in a token from before.
+// TestTokenFromBeforeARestoreIsReplaced covers an etcd that has lost its data. Given an old token,
+// such a server blocks until it reaches the raft index in that token.
 func TestTokenFromBeforeARestoreIsReplaced(t *testing.T) {
 	longtest.Skip(t, "requests time out for several seconds")
 	t.Parallel()

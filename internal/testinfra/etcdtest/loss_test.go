@@ -14,8 +14,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// TestLateness: delays of one segment are those of the model, on average and at
-// their edges.
+// TestLateness verifies that the delays of a single segment match the model, both on average and at
+// the extremes.
 func TestLateness(t *testing.T) {
 	const draws, p = 200_000, 0.2
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -28,7 +28,7 @@ func TestLateness(t *testing.T) {
 			none++
 		}
 	}
-	// The sum over k of p^k (1-p) (2^k - 1), which is a third.
+	// This is the sum over k of p^k (1-p) (2^k - 1), which equals one third.
 	const factor = (1-p)*2*p/(1-2*p) - p
 	if mean := float64(sum) / draws / float64(etcdtest.FirstRTO); mean < 0.9*factor || mean > 1.1*factor {
 		t.Errorf("mean %.3f time-outs, want %.3f", mean, factor)
@@ -51,7 +51,7 @@ func TestLateness(t *testing.T) {
 	}
 }
 
-// TestPacketLossLosesNoData: what is sent arrives whole and in order, and later.
+// TestPacketLossLosesNoData verifies that data arrives complete and in order, but delayed.
 func TestPacketLossLosesNoData(t *testing.T) {
 	echo, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

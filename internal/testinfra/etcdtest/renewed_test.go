@@ -120,7 +120,7 @@ func TestReloadGivesTheServerItsRenewedCertificate(t *testing.T) {
 		t.Errorf("the reload reports %+v", done)
 	}
 
-	// The next manager finds the database, so its setup does nothing.
+	// The next manager finds an existing database, so its setup section has no effect.
 	const warning = "setup.roles: has no effect"
 	warned := func(context.Context) error {
 		log, err := os.ReadFile(cfg.Log.File)

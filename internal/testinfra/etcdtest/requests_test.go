@@ -23,8 +23,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// counter counts what a client sends: gRPC streams opened and messages sent, by
-// method. It sees what the client library does by itself, too.
+// counter counts the gRPC streams that a client opens and the messages that it sends, by method.
+// This includes requests that the client library makes on its own.
 type counter struct {
 	mu    sync.Mutex
 	calls map[string]int
@@ -54,7 +54,7 @@ func (c *counter) HandleRPC(ctx context.Context, s stats.RPCStats) {
 func (c *counter) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
 func (c *counter) HandleConn(context.Context, stats.ConnStats)                       {}
 
-// reset forgets everything and returns what was counted: calls and messages.
+// reset returns the counts of calls and messages, and clears them.
 func (c *counter) reset() (calls, sent map[string]int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -86,10 +86,9 @@ func countedClient(t testing.TB, s *etcdtest.Server, user, password string) (*cl
 	return c, count
 }
 
-// TestIdleMemberMakesLessThanOneRequestPerSecond counts what a member sends that
-// watches its cluster and renews its lease every third of the time to live,
-// with user and password. The same renewals by the client library's
-// KeepAliveOnce are counted beside it.
+// TestIdleMemberMakesLessThanOneRequestPerSecond counts the requests of an authenticated member
+// that watches its cluster and renews its lease every third of the TTL. For comparison, it also
+// counts the same renewals made with the client library's KeepAliveOnce.
 func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
 	longtest.Skip(t, "it counts what is sent in many seconds")
 	s := server(t)
@@ -120,7 +119,7 @@ func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
 	}
 	const silence = 7 * time.Second
 	var asked map[string]int
-	for range 3 { // on a busy machine the watch may have found its server too slow
+	for range 3 { // retry, because the watch may time out on a busy machine
 		count.reset()
 		idle(t, silence)
 		if calls, asked = count.reset(); total(calls) == 0 {
@@ -138,7 +137,7 @@ func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
 		t.Errorf("%.2f requests/s, want below 1", rate)
 	}
 
-	// The lease has ended meanwhile; a longer one for the comparison.
+	// The first lease has expired by now. Use a longer one for the comparison.
 	id = grant(t, store, time.Minute)
 	count.reset()
 	for range renewals {
@@ -153,8 +152,8 @@ func TestIdleMemberMakesLessThanOneRequestPerSecond(t *testing.T) {
 	}
 }
 
-// TestIdleStoreIsNotConsideredDead: a watch on an etcd that nobody writes to gets
-// answers to its questions, and does not load everything again.
+// TestIdleStoreIsNotConsideredDead verifies that a watch on an etcd without writes gets responses
+// to its progress requests, and does not reload all keys.
 func TestIdleStoreIsNotConsideredDead(t *testing.T) {
 	s := server(t)
 	c, count := countedClient(t, s, "", "")
@@ -163,7 +162,7 @@ func TestIdleStoreIsNotConsideredDead(t *testing.T) {
 	if _, err := store.Commit(t.Context(), dcs.Txn{Then: []dcs.Op{{Key: "a", Value: []byte("1")}}}); err != nil {
 		t.Fatal(err)
 	}
-	for try := 1; ; try++ { // each on a watch of its own: a busy machine can be too slow
+	for try := 1; ; try++ { // retry with a new watch, because a busy machine can be too slow
 		ctx, cancel := context.WithCancel(t.Context())
 		untilValue(t, store.Watch(ctx, ""), "a", "1")
 		count.reset()

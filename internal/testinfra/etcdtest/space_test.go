@@ -58,7 +58,7 @@ func fillAndRecover(t *testing.T, endpoint string) {
 	kill := func(n *ha.Node) {
 		ended, cancel := context.WithCancel(ctx)
 		cancel()
-		_ = n.Close(ended) // it reports that it had no time to hand over
+		_ = n.Close(ended) // reports that there was no time for a handover
 	}
 	core, logs := observer.New(zap.InfoLevel)
 	servers, nodes := hatest.NewServers(), map[ha.MemberID]*ha.Node{}

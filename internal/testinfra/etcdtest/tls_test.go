@@ -43,8 +43,7 @@ func newAuthority(t *testing.T) *authority {
 // file returns the path of a PEM file.
 func (a *authority) file(name string) string { return filepath.Join(a.dir, name+".pem") }
 
-// sign makes the files name.pem and name-key.pem. Without a host it makes the
-// authority itself.
+// sign creates the files name.pem and name-key.pem. Without a host, it creates the CA certificate.
 func (a *authority) sign(name string, host net.IP) (*x509.Certificate, *ecdsa.PrivateKey) {
 	a.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -127,12 +126,12 @@ func TestTLS(t *testing.T) {
 		"the system's authorities": {nil, dcs.ErrDenied},
 		"another server's name":    {&tls.Config{RootCAs: a.pool, Certificates: a.pair("m1"), ServerName: "elsewhere"}, dcs.ErrDenied},
 		"another authority":        {&tls.Config{RootCAs: stranger.pool, Certificates: a.pair("m1")}, dcs.ErrDenied},
-		// The server closes the connection; whether its reason gets through
-		// depends on what was on its way at that moment.
+		// The server closes the connection. Whether the client receives the reason depends on the
+		// data in flight at that moment.
 		"no certificate":            {&tls.Config{RootCAs: a.pool}, dcs.ErrUnavailable},
 		"certificate of a stranger": {&tls.Config{RootCAs: a.pool, Certificates: stranger.pair("m1")}, dcs.ErrUnavailable},
 	} {
-		patience := patience // what is denied is denied at once
+		patience := patience // a denied connection fails immediately
 		if c.want == dcs.ErrUnavailable {
 			patience = time.Second
 		}
@@ -141,8 +140,7 @@ func TestTLS(t *testing.T) {
 			t.Errorf("%s: %v, want a certain %v", name, err, c.want)
 		}
 	}
-	// Talking without TLS to a server that wants it cannot be told from a
-	// server that is broken.
+	// A plaintext client cannot distinguish a server that requires TLS from a broken server.
 	_, err := etcd.Open(t.Context(), etcd.Config{Endpoints: []string{"http://" + s.Addr()}, DialTimeout: 500 * time.Millisecond})
 	if !errors.Is(err, dcs.ErrUnavailable) {
 		t.Errorf("without TLS: %v, want ErrUnavailable", err)

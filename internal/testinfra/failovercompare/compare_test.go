@@ -22,12 +22,12 @@ import (
 
 var orchestrator = flag.String("orchestrator", "", "path of Orchestrator's binary; without it, only gausskit is measured")
 
-// contestant is a manager with the replica settings that it runs with.
+// contestant is a failover manager and the replica settings that it requires.
 type contestant struct {
 	name string
-	// start returns when the manager is ready to recover.
+	// start returns when the manager is ready to perform a recovery.
 	start    func(*testing.B, *mysqltest.Cluster) (stop func())
-	replicas []string // statements
+	replicas []string // SQL statements to run on the replicas
 }
 
 func contestants() []contestant {

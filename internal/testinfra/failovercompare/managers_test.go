@@ -57,10 +57,12 @@ func startMonitor(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 	}
 }
 
-// orchestratorWarmUp exceeds the 15 s after its start in which Orchestrator recovers nothing.
+// orchestratorWarmUp exceeds the first 15 s after startup, during which Orchestrator performs no
+// recovery.
 const orchestratorWarmUp = 16 * time.Second
 
-// startOrchestrator sets only what is needed to run on loopback with recovery enabled, and then tuning.
+// startOrchestrator configures only what Orchestrator needs to run on loopback with recovery
+// enabled, and then applies tuning.
 func startOrchestrator(tuning map[string]any) func(*testing.B, *mysqltest.Cluster) func() {
 	return func(b *testing.B, c *mysqltest.Cluster) (stop func()) {
 		ports, err := freeport.Take(1)

@@ -17,9 +17,9 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// BenchmarkConnect is a login with SHA256, over TCP, to a server in a process of
-// its own, and how much of its time goes into the hash of the password: once at
-// the client. The server has what it needs of it on disk.
+// BenchmarkConnect measures a SHA256 login over TCP to a server in a separate process, and the
+// share of that time spent hashing the password. Only the client computes the hash; the server has
+// the derived keys on disk.
 func BenchmarkConnect(b *testing.B) {
 	n := newNodes(b, 1)[0]
 	n.start("normal")
@@ -43,7 +43,7 @@ func BenchmarkConnect(b *testing.B) {
 				if err := conn.Close(b.Context()); err != nil {
 					b.Fatal(err)
 				}
-				if opts.NoKeyCache { // beside each login, for the same load on the machine
+				if opts.NoKeyCache { // measure after each login, so that the machine load is the same
 					b.StopTimer()
 					hash += hashTime(b)
 					b.StartTimer()
@@ -56,7 +56,7 @@ func BenchmarkConnect(b *testing.B) {
 	}
 }
 
-// hashTime is how long the client takes for the hash of a password.
+// hashTime measures how long the client takes to hash a password.
 func hashTime(b *testing.B) time.Duration {
 	const iterations = 10000 // auth_iteration_count
 	start := time.Now()
@@ -66,8 +66,8 @@ func hashTime(b *testing.B) time.Duration {
 	return time.Since(start)
 }
 
-// BenchmarkCommit is one row per transaction, confirmed when a standby has it
-// on disk.
+// BenchmarkCommit measures single-row transactions that are acknowledged once a standby has flushed
+// them.
 func BenchmarkCommit(b *testing.B) {
 	for name, more := range map[string]string{"alone": "synchronous_commit = local", "standby": "synchronous_standby_names = 'ANY 1 (*)'"} {
 		b.Run(name, func(b *testing.B) {

@@ -29,20 +29,20 @@ func TestCaptureOfAnIncrementalBuild(t *testing.T) {
 	each(t, nodes, capture{"build.incremental.out", 0, 0, "gs_ctl build|-D|DIR|-b|incremental|-M|standby"})
 }
 
-// capture is a program that was run on a real server, and how to run it here.
+// capture describes the recorded output of a program on a real server, and how to run the same
+// program here.
 type capture struct {
-	file string // below ha/opengauss/testdata, or testdata
+	file string // relative to ha/opengauss/testdata or testdata
 	exit int
-	node int // index
+	node int // node index
 	line string
 }
 
-// chatter is what a real server and the alarm module print while gs_ctl starts
-// it: it is left out, see README.md.
+// chatter matches the output of a real server and its alarm module while gs_ctl starts the server.
+// The comparison ignores this output; see README.md.
 var chatter = regexp.MustCompile(`^\.*(0 (LOG|WARNING):|\d{4}-\d\d-\d\d .*\[unknown\]|.*0 \[BACKEND\]|\t(/opt|/lib|HOME|Use addr2line)|\t?$|.*BACKTRACELOG)`)
 
-// masks hide what differs from run to run: times, process numbers, ports,
-// positions, and how often a tool polled.
+// masks hide values that vary between runs: times, PIDs, ports, WAL positions and poll counts.
 var masks = []struct{ from, to string }{
 	{`\[\d{4}-\d\d-\d\d [\d:.]+\]\[\d+\]`, "[TIME][PID]"},
 	{`\b[0-9A-F]{1,8}/[0-9A-F]{1,8}\b`, "LSN"},
@@ -81,7 +81,7 @@ func mask(text string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// maskReal masks what a real server printed.
+// maskReal applies the masks to the output of a real server.
 func maskReal(text string) string {
 	text = regexp.MustCompile(`\b2[67]\d{3}\b`).ReplaceAllString(text, "PORT")
 	text = strings.NewReplacer("node1:", "HOST:", "[node1]", "[HOST]", "/opt/omm/app", "HOME").Replace(text)
@@ -89,7 +89,7 @@ func maskReal(text string) string {
 	return mask(text)
 }
 
-// maskSim masks what the simulated programs printed.
+// maskSim applies the masks to the output of the simulated programs.
 func maskSim(nodes []*node, text string) string {
 	if host, err := os.Hostname(); err == nil {
 		text = strings.NewReplacer(host+":", "HOST:", "["+host+"]", "[HOST]").Replace(text)
@@ -181,14 +181,14 @@ func TestCapturesOfAStoppedServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// All but the identifier and the times.
+	// Compare everything except the identifier and the timestamps.
 	vary := regexp.MustCompile(`(?m)^(Database system identifier|pg_control last modified|Time of latest checkpoint): .*$`)
 	if got, want := vary.ReplaceAllString(out.text, "$1"), vary.ReplaceAllString(string(real), "$1"); got != want {
 		t.Errorf("pg_controldata\n--- the simulated one\n%s--- the real one\n%s", got, want)
 	}
 }
 
-// TestCapturesOfInitdb leaves out what the server prints that gs_initdb runs.
+// TestCapturesOfInitdb ignores the output of the server that gs_initdb runs.
 func TestCapturesOfInitdb(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "n1")
@@ -312,7 +312,7 @@ func TestCapturesOfACluster(t *testing.T) {
 		n.mustCtl("stop", "-m", "immediate")
 	}
 	nodes[3].mustCtl("stop", "-m", "immediate")
-	// The real ones had three channels each; the order of trying is the same.
+	// The real servers had three channels each, but tried them in the same order.
 	each(t, nodes,
 		capture{"result/errors.gs_ctl-build-full-no-primary-reachable.out", 1, 3, "gs_ctl build|-D|DIR|-b|full|-M|standby|-r|5"},
 	)

@@ -43,7 +43,7 @@ func withInstallation(m *testing.M) int {
 		return 1
 	}
 	home = dir
-	// The tests mostly wait for gs_ctl, which looks once a second.
+	// The tests mostly wait for gs_ctl, which polls once per second.
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -51,8 +51,8 @@ func withInstallation(m *testing.M) int {
 	return m.Run()
 }
 
-// owner is the first user of the databases. gs_ctl comes in by its name, which is
-// that of the system's user.
+// owner is the initial database user. It has the name of the operating system user, which gs_ctl
+// uses to log in.
 var owner = func() string {
 	u, err := osuser.Current()
 	if err != nil {
@@ -72,10 +72,10 @@ type node struct {
 	name string
 	dir  string
 	port int
-	dcf  int // port of DCF
+	dcf  int // DCF port
 }
 
-// output is what a program printed.
+// output is the result of running a program.
 type output struct {
 	text, err string
 	exit      int
@@ -104,7 +104,7 @@ func runEnv(t testing.TB, env []string, name string, args ...string) output {
 	return output{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
-// must runs a program that has to exit with 0.
+// must runs a program that must exit with status 0.
 func must(t testing.TB, name string, args ...string) output {
 	t.Helper()
 	out := run(t, name, args...)
@@ -114,8 +114,8 @@ func must(t testing.TB, name string, args ...string) output {
 	return out
 }
 
-// freePorts finds the ports of a server: that of the database, beside which it takes
-// some more, and that of DCF.
+// freePorts reserves a server's ports: the database port, the adjacent ports that the server also
+// uses, and the DCF port.
 func freePorts(t testing.TB) (port, other int) {
 	t.Helper()
 	const dcf = 9
@@ -126,8 +126,8 @@ func freePorts(t testing.TB) (port, other int) {
 	return ports[0], ports[0] + dcf
 }
 
-// newNodes makes data directories whose members know each other. The first has
-// a database, the others only files: they have to be built.
+// newNodes creates data directories for members that are configured as each other's peers. Only the
+// first contains a database; the others must be built.
 func newNodes(t testing.TB, n int, more ...string) []*node {
 	t.Helper()
 	longtest.Skip(t, "gs_ctl looks once a second", "TestReplication", "TestFailover", "TestLogin", "TestStatements", "TestTransactions")
@@ -143,7 +143,7 @@ func newNodes(t testing.TB, n int, more ...string) []*node {
 	for _, nd := range nodes {
 		var b strings.Builder
 		fmt.Fprintf(&b, "port = %d\nlisten_addresses = '127.0.0.1'\nunix_socket_directory = '%s'\n", nd.port, nd.dir)
-		// Otherwise a standby's socket would be where the primary's is.
+		// Otherwise, a standby would inherit the primary's socket directory.
 		b.WriteString("sync_config_strategy = none_node\n")
 		slot := 0
 		for _, peer := range nodes {
@@ -177,10 +177,10 @@ func (n *node) append(text string) {
 
 func (n *node) path(name string) string { return filepath.Join(n.dir, name) }
 
-// cleanup ends the server and fails the test when it found a data race.
+// cleanup stops the server, and fails the test if the server reported a data race.
 func (n *node) cleanup() {
 	if pid := n.pid(); pid > 0 {
-		_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended
+		_ = syscall.Kill(pid, syscall.SIGKILL) // it may already have exited
 	}
 	b, err := os.ReadFile(n.path("pg_log/gaussdb.log"))
 	if err != nil {
@@ -197,7 +197,7 @@ func (n *node) cleanup() {
 	}
 }
 
-// pid returns the process of the server, 0 for none.
+// pid returns the server's PID, or 0 if it is not running.
 func (n *node) pid() int {
 	b, err := os.ReadFile(n.path("postmaster.pid"))
 	if err != nil {
@@ -213,7 +213,7 @@ func (n *node) pid() int {
 	return pid
 }
 
-// kill ends the server as a crash does.
+// kill kills the server to simulate a crash.
 func (n *node) kill() {
 	n.t.Helper()
 	pid := n.pid()
@@ -231,7 +231,7 @@ func (n *node) ctl(verb string, args ...string) output {
 	return run(n.t, "gs_ctl", append([]string{verb, "-D", n.dir}, args...)...)
 }
 
-// mustCtl runs a command that has to exit with 0.
+// mustCtl runs a gs_ctl command that must exit with status 0.
 func (n *node) mustCtl(verb string, args ...string) output {
 	n.t.Helper()
 	out := n.ctl(verb, args...)
@@ -256,10 +256,10 @@ func (n *node) query() opengauss.Query {
 	return q
 }
 
-// eventually waits for a condition that a process of its own brings about.
+// eventually waits for a condition that depends on another process.
 func (n *node) eventually(what string, cond func() bool) {
 	n.t.Helper()
-	deadline := time.Now().Add(90 * time.Second) // reached only when something is wrong
+	deadline := time.Now().Add(90 * time.Second) // expires only on failure
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for !cond() {
@@ -280,7 +280,7 @@ func (n *node) follows() {
 	})
 }
 
-// dsn is how the test user connects.
+// dsn returns the connection string for the test user.
 func (n *node) dsn() string {
 	return fmt.Sprintf("host=127.0.0.1 port=%d user=%s password=%s dbname=postgres sslmode=disable connect_timeout=5", n.port, user, password)
 }
@@ -319,7 +319,7 @@ func (n *node) exec(statements ...string) {
 	conn.Close(context.Background())
 }
 
-// number runs a query that gives one number, as the initial user.
+// number runs a query as the initial user and returns its single numeric result.
 func (n *node) number(query string) int {
 	n.t.Helper()
 	conn := n.admin()
@@ -331,7 +331,7 @@ func (n *node) number(query string) int {
 	return v
 }
 
-// rows counts the rows of t, -1 while it cannot.
+// rows returns the number of rows in table t, or -1 if the query fails.
 func (n *node) rows() int {
 	conn, err := gausspgx.Connect(n.t.Context(), fmt.Sprintf("host='%s' port=%d user=%s dbname=postgres sslmode=disable", n.dir, n.port, owner))
 	if err != nil {

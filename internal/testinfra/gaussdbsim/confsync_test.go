@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// conf returns the lines of postgresql.conf that set something.
+// conf returns the lines of postgresql.conf that set a parameter.
 func (n *node) conf() string {
 	n.t.Helper()
 	text, err := os.ReadFile(n.path("postgresql.conf"))
@@ -44,8 +44,9 @@ func (n *node) reload() {
 	}
 }
 
-// TestConfigurationSync: standbys take over what the primary is told, but for
-// their own lines; by what each was started with.
+// TestConfigurationSync verifies that standbys copy the primary's configuration, except for
+// member-specific parameters. The behavior depends on the strategy that each server was started
+// with.
 func TestConfigurationSync(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -53,8 +54,8 @@ func TestConfigurationSync(t *testing.T) {
 		asks, gets       bool
 	}{
 		{"all_node", "all_node", true, true},
-		{"all_node", "none_node", false, true}, // what comes is taken
-		{"none_node", "all_node", true, false}, // who asks is answered
+		{"all_node", "none_node", false, true}, // the standby applies a pushed configuration
+		{"none_node", "all_node", true, false}, // the primary answers the standby's request
 		{"none_node", "none_node", false, false},
 		{"only_sync_node", "none_node", false, true},
 	} {
@@ -95,7 +96,7 @@ func TestConfigurationSync(t *testing.T) {
 			if got := b.show("synchronous_standby_names"); got != "nobody" {
 				t.Errorf("synchronous_standby_names is %q", got)
 			}
-			// A server that nobody has told where its own socket is.
+			// The standby has no socket directory of its own, so it inherits the primary's.
 			if got := strings.Contains(b.conf(), "unix_socket_directory = '"+a.dir); got != (c.asks || c.gets) {
 				t.Errorf("the primary's unix_socket_directory: %v", got)
 			}

@@ -16,8 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/datadir"
 )
 
-// group starts a DCF group of n servers. They are copies of one database, as
-// the library wants it.
+// group starts a DCF group of n servers. They are copies of one database, as the library requires.
 func group(t *testing.T, n int) []*node {
 	t.Helper()
 	nodes := newNodes(t, n)
@@ -105,7 +104,7 @@ func TestDCFMajority(t *testing.T) {
 	first.start("standby")
 	first.eventually("rejoined", func() bool { return first.rows() == 2 })
 
-	// A switchover ends the process of the old leader.
+	// A switchover terminates the old leader's process.
 	third := without(nodes, second)[0]
 	third.mustCtl("switchover")
 	if got := leader(without(nodes, second)); got != third {
@@ -119,7 +118,8 @@ func TestDCFMajority(t *testing.T) {
 	}
 }
 
-// TestDCFCheckpoint: a checkpoint of an idle group gives the others something to confirm.
+// TestDCFCheckpoint verifies that a checkpoint in an idle group produces an entry for the followers
+// to acknowledge.
 func TestDCFCheckpoint(t *testing.T) {
 	t.Parallel()
 	first := leader(group(t, 3))
@@ -166,8 +166,8 @@ func TestDCFMinority(t *testing.T) {
 	}
 }
 
-// TestDCFSingle: a node that is a group by itself leads it from the start on, and its
-// server stays a standby.
+// TestDCFSingle verifies that the node of a single-node group is the leader from the start, and
+// that its server remains a standby.
 func TestDCFSingle(t *testing.T) {
 	t.Parallel()
 	nd := group(t, 1)[0]
@@ -181,15 +181,15 @@ func TestDCFSingle(t *testing.T) {
 	}
 }
 
-// TestDCFNewNodeLeaves: a node that leaves at once takes those along that have no
-// connection to it yet.
+// TestDCFNewNodeLeaves verifies that removing a node immediately after adding it crashes the nodes
+// that have not yet connected to it.
 func TestDCFNewNodeLeaves(t *testing.T) {
 	t.Parallel()
 	nodes := group(t, 3)
 	first := leader(nodes)
 	id := 3
 	first.eventually("a crash", func() bool {
-		id++ // the last one may have stayed long enough
+		id++ // retry, because the previous node may have stayed long enough to connect
 		last := strconv.Itoa(id)
 		first.ctl("member", "-O", "add", "-u", last, "-i", "127.0.0.1", "-e", "9")
 		first.ctl("member", "-O", "remove", "-u", last)

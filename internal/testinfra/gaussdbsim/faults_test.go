@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// TestIncompleteBuild: a server does not start on half a copy.
+// TestIncompleteBuild verifies that a server does not start from a partial copy.
 func TestIncompleteBuild(t *testing.T) {
 	t.Parallel()
 	n := newNodes(t, 2)[0]
@@ -48,7 +48,7 @@ func TestBadConfiguration(t *testing.T) {
 	}
 }
 
-// TestLogLock: with GAUSSLOG all gs_ctl of a user share a lock.
+// TestLogLock verifies that all gs_ctl processes of a user share one lock if GAUSSLOG is set.
 func TestLogLock(t *testing.T) {
 	t.Parallel()
 	n := newNodes(t, 1)[0]

@@ -13,8 +13,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/regions"
 )
 
-// related makes a relation of two clusters of two, by the commands that were tried on real
-// servers.
+// related sets up disaster recovery between two clusters of two members, using commands that were
+// verified on real servers.
 func related(t *testing.T) (p, s *regions.Cluster) {
 	p, s = regions.New(t, home, "one", "127.0.0.11", "127.0.0.12"), regions.New(t, home, "two", "127.0.0.13", "127.0.0.14")
 	p.Start()
@@ -53,7 +53,7 @@ func related(t *testing.T) (p, s *regions.Cluster) {
 	return p, s
 }
 
-// hba puts a line in front of pg_hba.conf.
+// hba prepends a line to pg_hba.conf.
 func hba(t *testing.T, m regions.Member, line string) {
 	path := filepath.Join(m.Dir, "pg_hba.conf")
 	b, err := os.ReadFile(path)
@@ -77,7 +77,7 @@ func copyKeys(t *testing.T, from, to regions.Member) {
 	}
 }
 
-// TestSwitchoverOfClusters goes the way that was gone with real servers.
+// TestSwitchoverOfClusters follows the procedure that was used on real servers.
 func TestSwitchoverOfClusters(t *testing.T) {
 	t.Parallel()
 	p, s := related(t)
@@ -143,8 +143,8 @@ func TestSwitchoverOfClusters(t *testing.T) {
 	p.Eventually("rows", func() bool { return strings.TrimSpace(p.Ask(a[1], "select count(*) from t").Text) == "2" })
 }
 
-// TestMainStandbyAuthentication: the method of the first line for replication counts for all of
-// them, and its address and user do not.
+// TestMainStandbyAuthentication verifies that the method of the first replication line applies to
+// all replication connections, regardless of that line's address and user.
 func TestMainStandbyAuthentication(t *testing.T) {
 	t.Parallel()
 	p, s := related(t)

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/ha/opengauss/gausspgx"
 )
 
-// writer inserts rows until the server fails, and says which ones it confirmed.
+// writer inserts rows until the server fails, and returns the acknowledged rows.
 func writer(n *node, first int, confirmed *atomic.Int64) (acked []int) {
 	conn, err := gausspgx.Connect(n.t.Context(), fmt.Sprintf("host='%s' port=%d user=%s dbname=postgres sslmode=disable", n.dir, n.port, owner))
 	if err != nil {
@@ -32,8 +32,7 @@ func writer(n *node, first int, confirmed *atomic.Int64) (acked []int) {
 	}
 }
 
-// crash kills the primary while four clients write, and gives what they were
-// told is safe.
+// crash kills the primary while four clients write, and returns the acknowledged rows.
 func crash(primary *node, round int) []int {
 	var confirmed atomic.Int64
 	results := make(chan []int)
@@ -49,7 +48,7 @@ func crash(primary *node, round int) []int {
 	return all
 }
 
-// missing returns the confirmed rows that a server does not have.
+// missing returns the acknowledged rows that a server lacks.
 func missing(n *node, confirmed []int) []int {
 	n.t.Helper()
 	conn := n.admin()
@@ -75,14 +74,14 @@ func missing(n *node, confirmed []int) []int {
 	return lost
 }
 
-// position gives how far a standby's log goes, once it has replayed all of it.
+// position returns the end of a standby's WAL after the standby has replayed all of it.
 func position(n *node) (end ha.LSN) {
 	n.t.Helper()
 	conn := n.admin()
 	defer conn.Close(context.Background())
 	n.eventually("at the end of its log", func() bool {
 		var replayed string
-		var received *string // nil: nothing since its start
+		var received *string // nil if nothing was received since startup
 		err := conn.QueryRow(n.t.Context(), "select lsn, pg_last_xlog_receive_location() from pg_last_xlog_replay_location()").Scan(&replayed, &received)
 		if err != nil {
 			n.t.Fatal(err)
@@ -95,8 +94,8 @@ func position(n *node) (end ha.LSN) {
 	return end
 }
 
-// TestNothingConfirmedIsLost kills primaries under load. The standby that is
-// further has everything that was confirmed, because one of two must have it.
+// TestNothingConfirmedIsLost kills primaries under load. The more advanced standby must have every
+// acknowledged row, because each commit waits for one of the two standbys.
 func TestNothingConfirmedIsLost(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 3, "synchronous_standby_names = 'ANY 1 (dn1, dn2, dn3)'")
@@ -127,7 +126,8 @@ func TestNothingConfirmedIsLost(t *testing.T) {
 	}
 }
 
-// TestNothingConfirmedIsLostByMajority does so with DCF, which elects by itself.
+// TestNothingConfirmedIsLostByMajority kills primaries under load with DCF, which elects the new
+// primary itself.
 func TestNothingConfirmedIsLostByMajority(t *testing.T) {
 	t.Parallel()
 	nodes := group(t, 3)
@@ -147,7 +147,7 @@ func TestNothingConfirmedIsLostByMajority(t *testing.T) {
 	t.Logf("%d rows confirmed", len(confirmed))
 }
 
-// TestDCFMembers changes a role and the list of members.
+// TestDCFMembers changes a member's role and the member list.
 func TestDCFMembers(t *testing.T) {
 	t.Parallel()
 	nodes := group(t, 4)
@@ -166,7 +166,7 @@ func TestDCFMembers(t *testing.T) {
 	first.mustCtl("member", "-O", "add", "-u", "5", "-i", "127.0.0.1", "-e", fmt.Sprint(nodes[0].port+7))
 	first.eventually("five members", func() bool { return len(first.query().Paxos.Info.Nodes) == 5 })
 	for _, nd := range nodes {
-		nd.eventually("a connection to the fifth", func() bool { // it would crash without
+		nd.eventually("a connection to the fifth", func() bool { // the node would crash without this connection
 			text, err := os.ReadFile(nd.path("pg_log/gaussdb.log"))
 			return err == nil && strings.Contains(string(text), "dcf: connected to node 5")
 		})

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestMainStandby: the standby that crosses regions says so, streams over its own
-// channel, feeds cascade standbys, accepts no writes and cannot be promoted.
+// TestMainStandby verifies that the cross-region standby reports its role, streams over its own
+// channel, serves cascade standbys, rejects writes, and cannot be promoted.
 func TestMainStandby(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 3, "synchronous_commit = local")
@@ -41,7 +41,7 @@ func TestMainStandby(t *testing.T) {
 		t.Errorf("failover: exit %d\n%s", out.exit, out.text)
 	}
 	b.mustCtl("stop")
-	// It becomes the main standby, and gs_ctl waits for "Standby" in vain.
+	// The server becomes the main standby, so gs_ctl times out waiting for "Standby".
 	if out := c.ctl("failover", "-t", "2"); out.exit != 1 {
 		t.Errorf("failover of a cascade standby: exit %d\n%s", out.exit, out.text)
 	}

@@ -51,7 +51,7 @@ func TestReplication(t *testing.T) {
 	b.follows()
 }
 
-// TestCrash kills the primary between commits and finds all that it confirmed.
+// TestCrash kills the primary between commits and verifies that all acknowledged rows survive.
 func TestCrash(t *testing.T) {
 	t.Parallel()
 	a := newNodes(t, 1)[0]
@@ -118,14 +118,14 @@ func TestFailover(t *testing.T) {
 	if err := conn.QueryRow(t.Context(), "select term, lsn from pg_last_xlog_replay_location()").Scan(&term, &lsn); err != nil || term != "102" {
 		t.Errorf("term %s at %s, %v; want 102", term, lsn, err)
 	}
-	// The new primary says where it was promoted; one that was started as one
-	// says nothing.
+	// A promoted primary reports the position of its promotion. A server that was started as
+	// primary reports none.
 	var at, received string
 	if err := b.admin().QueryRow(t.Context(), "select lsn, pg_last_xlog_receive_location() from pg_last_xlog_replay_location()").Scan(&at, &received); err != nil ||
 		at == "0/0" || at != received {
 		t.Errorf("promoted at %s, received up to %s, %v", at, received, err)
 	}
-	// It had no more than the others: it rejoins without a build.
+	// The old primary had no more WAL than the others, so it rejoins without a build.
 	a.start("standby")
 	a.follows()
 }
@@ -188,7 +188,8 @@ func TestSwitchover(t *testing.T) {
 	}
 }
 
-// TestSwitchoverWithoutPrimary shows the trap: it exits 0.
+// TestSwitchoverWithoutPrimary reproduces a pitfall: gs_ctl exits with status 0 although the
+// switchover fails.
 func TestSwitchoverWithoutPrimary(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
@@ -205,7 +206,8 @@ func TestSwitchoverWithoutPrimary(t *testing.T) {
 	}
 }
 
-// TestFrozenPrimary shows the answer from the state file.
+// TestFrozenPrimary verifies that gs_ctl falls back to the state file when it queries a frozen
+// primary.
 func TestFrozenPrimary(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
@@ -223,7 +225,7 @@ func TestFrozenPrimary(t *testing.T) {
 	b.follows()
 }
 
-// TestBuildFromStandby copies from a standby, and over a channel that is given.
+// TestBuildFromStandby builds from a standby, and over an explicitly specified channel.
 func TestBuildFromStandby(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 3)
@@ -269,7 +271,7 @@ func TestNotify(t *testing.T) {
 	}
 }
 
-// commitWithin reports whether a commit came back within a time.
+// commitWithin runs a statement with the timeout d and returns its error.
 func commitWithin(t *testing.T, n *node, d time.Duration, statement string) error {
 	t.Helper()
 	conn := n.admin()
@@ -295,8 +297,8 @@ func TestSynchronousCommit(t *testing.T) {
 	if err := commitWithin(t, a, 500*time.Millisecond, "insert into t values (2, 'none')"); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("without standbys: %v, want it to hang", err)
 	}
-	// A waiting commit is in the log, and not to be seen before it is safe, but
-	// for those that were cancelled.
+	// A waiting commit is in the WAL but stays invisible until it is replicated, unless its wait is
+	// canceled.
 	done := make(chan error, 1)
 	go func() { done <- commitWithin(t, a, 30*time.Second, "insert into t values (3, 'waits')") }()
 	a.eventually("waiting", func() bool {
@@ -311,8 +313,9 @@ func TestSynchronousCommit(t *testing.T) {
 	}
 }
 
-// TestLocks uses disable_conn. A standby with an upstream refuses the lock, and goes on
-// receiving: it has to hang up first, which an upstream that no channel has makes it do.
+// TestLocks exercises disable_conn. A standby that is connected to an upstream rejects the lock and
+// keeps receiving. It must disconnect first, which the test forces by specifying an upstream that
+// matches no channel.
 func TestLocks(t *testing.T) {
 	t.Parallel()
 	nodes := cluster(t, 2)
@@ -329,7 +332,7 @@ func TestLocks(t *testing.T) {
 	}
 	conn.Close(context.Background())
 	b.kill()
-	b.start("standby") // the lock survives
+	b.start("standby") // the lock survives the restart
 	var mode, redo string
 	if err := b.admin().QueryRow(t.Context(), "select disconn_mode, redo_finished from read_disable_conn_file()").Scan(&mode, &redo); err != nil ||
 		mode != "prohibit_connection" || redo != "true" {

@@ -46,9 +46,9 @@ func TestLogin(t *testing.T) {
 	_, err = gausspgx.Connect(t.Context(), strings.Replace(n.dsn(), "dbname=postgres", "dbname=absent", 1))
 	wantCode(t, err, "3D000")
 	_, err = gausspgx.Connect(t.Context(), fmt.Sprintf("host=127.0.0.1 port=%d user=%s password=%s dbname=postgres sslmode=disable", n.port+1, user, password))
-	wantCode(t, err, "0A000") // not a port for clients
+	wantCode(t, err, "0A000") // this port does not accept clients
 
-	// A user whose password is stored as MD5.
+	// Create a user whose password is stored as an MD5 hash.
 	n.exec("alter system set password_encryption_type to 0", "create user old password '"+password+"'")
 	conn, err := gausspgx.Connect(t.Context(), strings.Replace(n.dsn(), "user="+user, "user=old", 1))
 	if err == nil {
@@ -69,7 +69,7 @@ func TestStatements(t *testing.T) {
 	for _, c := range []struct {
 		query string
 		args  []any
-		want  string // of one value, or an SQLSTATE behind !
+		want  string // a single value, or "!" followed by an SQLSTATE
 	}{
 		{"select 1 + 2 * 3", nil, "7"},
 		{"select 'a' || 'b''c'", nil, "ab'c"},
@@ -180,7 +180,7 @@ func TestTransactions(t *testing.T) {
 	if err := a.SendBatch(ctx, batch).Close(); err == nil || count(a) != 1 {
 		t.Errorf("failed batch: %v, %d rows", err, count(a))
 	}
-	// COPY both ways.
+	// Test COPY in both directions.
 	rows := [][]any{{10, "ten"}, {11, nil}}
 	if n, err := a.CopyFrom(ctx, pgx.Identifier{"t"}, []string{"id", "v"}, pgx.CopyFromRows(rows)); err != nil || n != 2 {
 		t.Errorf("copy in: %d, %v", n, err)
@@ -270,8 +270,8 @@ func TestAlterSystem(t *testing.T) {
 	wantCode(t, err, "22023")
 }
 
-// TestInitialUser: it cannot log in with a password from far away, and
-// over TCP from here is asked for it although pg_hba.conf trusts.
+// TestInitialUser verifies that the initial user cannot log in remotely with a password, and needs
+// a password for local TCP connections even though pg_hba.conf specifies trust.
 func TestInitialUser(t *testing.T) {
 	t.Parallel()
 	n := alone(t)

@@ -29,10 +29,10 @@ import (
 )
 
 const (
-	engineVariable = "GAUSSKIT_TEST_ENGINE" // a member, as JSON: this program serves its engine
+	engineVariable = "GAUSSKIT_TEST_ENGINE" // a member as JSON; the test binary serves its engine
 	password       = "Gauss_123"
 	port           = 5432             // the same on all hosts
-	patience       = 60 * time.Second // for what comes by itself
+	patience       = 60 * time.Second // timeout for asynchronous changes
 )
 
 func TestMain(m *testing.M) {
@@ -46,14 +46,14 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// member is where an engine runs.
+// member describes where an engine runs.
 type member struct {
 	Kind  string // postgres or opengauss
-	Dir   string // for all members
-	Home  string // of openGauss
+	Dir   string // shared by all members
+	Home  string // openGauss installation
 	Name  ha.MemberID
 	Host  string
-	Peers map[ha.MemberID]string // their hosts
+	Peers map[ha.MemberID]string // host of each peer
 }
 
 func (m member) open() (hostlab.Server, func(database string) string, error) {
@@ -85,8 +85,8 @@ func (m member) open() (hostlab.Server, func(database string) string, error) {
 	return e, func(database string) string { return e.ConnString(database) + " password=" + password }, nil
 }
 
-// simulatedRecord reads the log of the simulated server, whose positions are
-// those behind a record.
+// simulatedRecord reads the WAL of the simulated server, in which a position refers to the end of a
+// record.
 func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
 	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
 	if err != nil {
@@ -112,7 +112,7 @@ func serve(text string) error {
 		}
 		var value any
 		err = conn.QueryRow(ctx, sql).Scan(&value)
-		if errors.Is(err, pgx.ErrNoRows) { // a statement without an answer
+		if errors.Is(err, pgx.ErrNoRows) { // the statement returns no rows
 			err = nil
 		}
 		return fmt.Sprint(value), errors.Join(err, conn.Close(ctx))
@@ -120,7 +120,7 @@ func serve(text string) error {
 	return errors.Join(hostlab.Serve(context.Background(), e, query, os.Stdin, os.Stdout), e.Close())
 }
 
-// home finds openGauss, or builds the simulated one below dir.
+// home finds openGauss, or builds the simulated version under dir.
 func home(t *testing.T, dir string) string {
 	if found := os.Getenv("GAUSSHOME"); found != "" {
 		return found
@@ -142,7 +142,7 @@ type lab struct {
 func newLab(t *testing.T, kind string, lan *hostlab.LAN) *lab {
 	dir, err := os.MkdirTemp("", "gk")
 	if err == nil {
-		err = os.Chmod(dir, 0o755) // for the servers' user
+		err = os.Chmod(dir, 0o755) // accessible to the servers' user
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -185,7 +185,7 @@ func newLab(t *testing.T, kind string, lan *hostlab.LAN) *lab {
 	return l
 }
 
-// must ends the test when a step has failed.
+// must fails the test if a step returned an error.
 func (l *lab) must(step string, err error) {
 	l.t.Helper()
 	if err != nil {
@@ -228,8 +228,9 @@ func (l *lab) shows(i int, rows ...string) {
 	l.t.Logf("m%d has %v", i+1, rows)
 }
 
-// TestMembersOnSeparateHosts makes a cluster with an address for each member: a
-// password at the first start, copies, a rewind without a copy, a cascade standby.
+// TestMembersOnSeparateHosts creates a cluster with a separate address for each member. It covers
+// setting a password at the first start, full copies, a rewind without a copy, and a cascade
+// standby.
 func TestMembersOnSeparateHosts(t *testing.T) {
 	longtest.Skip(t, "real servers take their time")
 	for _, kind := range []string{"postgres", "opengauss"} {
@@ -259,7 +260,7 @@ func TestMembersOnSeparateHosts(t *testing.T) {
 			l.must("wait for nobody", first.SetSync(ha.SyncSet{}))
 			l.must("detach m2", second.Detach())
 			l.must("detach m3", third.Detach())
-			l.write(0, "b") // nobody else has it
+			l.write(0, "b") // this row is not replicated
 			l.must("stop m1", first.Stop(ha.StopImmediate))
 			l.must("promote m2", second.Promote(ha.PromoteSpec{Term: 2, Timeline: 2}))
 			l.write(1, "c")
@@ -273,21 +274,21 @@ func TestMembersOnSeparateHosts(t *testing.T) {
 	}
 }
 
-// TestHostsCanBeUnplugged shows what the lab does by itself.
+// TestHostsCanBeUnplugged tests the lab itself, without database servers.
 func TestHostsCanBeUnplugged(t *testing.T) {
 	lan := hostlab.New(t, 2)
 	if lan == nil {
 		return
 	}
 	reach := func(within int) error {
-		// Without a server there the answer is a refusal; without a way, none.
+		// A host without a server refuses the connection. An unplugged host does not respond.
 		out, err := lan.Hosts[0].Command(t.Context(), "bash", "-c", fmt.Sprintf("timeout %d bash -c '</dev/tcp/%s/9' 2>&1", within, lan.Hosts[1].Addr)).CombinedOutput()
 		if strings.Contains(string(out), "refused") {
 			return nil
 		}
 		return fmt.Errorf("%v: %s", err, out)
 	}
-	const soon, patience = 1, 30 // seconds: a way that is there is waited for
+	const soon, patience = 1, 30 // seconds; use the long timeout if the host should be reachable
 	if err := reach(patience); err != nil {
 		t.Errorf("plugged in: %v", err)
 	}

@@ -15,7 +15,7 @@ import (
 
 const head = "// Copyright 2026 The gausskit Authors\n// SPDX-License-Identifier: Apache-2.0\n\n"
 
-// parse parses sources given as path, text, path, text ...
+// parse parses sources given as alternating paths and contents.
 func parse(t *testing.T, pairs ...string) []*layout.File {
 	t.Helper()
 	fset := token.NewFileSet()
@@ -30,7 +30,7 @@ func parse(t *testing.T, pairs ...string) []*layout.File {
 	return files
 }
 
-// expect compares what was found with what must be found, in any order.
+// expect compares the findings with the expected ones, ignoring order.
 func expect(t *testing.T, found []layout.Finding, want ...string) {
 	t.Helper()
 	var got []string

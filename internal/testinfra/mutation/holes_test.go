@@ -14,8 +14,9 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/mutation"
 )
 
-// TestHolesAreAccountedFor: each hole of another manager is planted here or
-// kept out for a reason, and what is named is there. With -v it prints them.
+// TestHolesAreAccountedFor verifies that each known flaw of another HA manager is either planted as
+// a bug here or excluded with a reason, and that the referenced bugs and tests exist. With -v it
+// prints the list.
 func TestHolesAreAccountedFor(t *testing.T) {
 	bugs, tests, names := map[string]bool{}, testFunctions(t), map[string]bool{}
 	for _, b := range mutation.Bugs() {
@@ -53,7 +54,7 @@ func TestHolesAreAccountedFor(t *testing.T) {
 	t.Logf("%d holes: %d planted, %d kept out", len(names), planted, kept)
 }
 
-// testFunctions are the names of all test functions of the repository.
+// testFunctions returns the names of all test functions in the repository.
 func testFunctions(t *testing.T) map[string]bool {
 	found, function := map[string]bool{}, regexp.MustCompile(`(?m)^func (Test\w+)\(t \*testing\.T\)`)
 	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {

@@ -21,14 +21,14 @@ import (
 
 const root = "../../.."
 
-// seeds is how many seeds each bug has to hide in. Most are caught within some dozens;
-// but each change of the core gives the seeds other stories, and the last bug is to be
-// caught after that, too.
+// seeds is the maximum number of seeds tried per bug. Most bugs are caught within a few dozen
+// seeds. The margin is large because every change to the core changes the scenario that each seed
+// produces.
 const seeds = 10000
 
-// TestPlantedBugsAreCaught builds the simulation with the bugs and demands of each
-// that one of the rules that the bug must break is seen to break. A program without
-// an awake bug has to break none: "make sim" and the tests of ha/hatest show that.
+// TestPlantedBugsAreCaught builds the simulation with the planted bugs, and verifies that each bug
+// causes a violation of one of its expected rules. "make sim" and the tests of ha/hatest show that
+// no rule is violated when no bug is active.
 func TestPlantedBugsAreCaught(t *testing.T) {
 	longtest.Skip(t, "the simulation is played with each planted bug")
 	const pkg = "./internal/testinfra/cmd/hasim"
@@ -74,7 +74,7 @@ func TestPlantedBugsAreCaught(t *testing.T) {
 	}
 }
 
-// TestBugsApply keeps the bugs in step with the sources, quickly.
+// TestBugsApply is a quick check that the planted bugs still match the sources.
 func TestBugsApply(t *testing.T) {
 	rules := hatest.Rules()
 	for _, bug := range mutation.Bugs() {

@@ -44,8 +44,8 @@ func main() {
 }
 `
 
-// TestBuildTogether: each bug of one program does what it does in a program of
-// its own, two in one function and one in two functions among them.
+// TestBuildTogether verifies that each bug in a combined program behaves as it does when built
+// alone. It includes two bugs in one function, and one bug that spans two functions.
 func TestBuildTogether(t *testing.T) {
 	here := t.TempDir()
 	for name, text := range map[string]string{"go.mod": "module example.com/healthy\n\ngo 1.24\n", "main.go": healthy} {
@@ -97,8 +97,8 @@ func TestBuildTogether(t *testing.T) {
 	}
 }
 
-// TestBuildTogetherReportsErrors: a bug whose text is not there, and one that
-// does not parse, are named.
+// TestBuildTogetherReportsErrors verifies that errors name a bug whose text is not found, and a bug
+// that does not parse.
 func TestBuildTogetherReportsErrors(t *testing.T) {
 	here := t.TempDir()
 	if err := os.WriteFile(filepath.Join(here, "main.go"), []byte(healthy), 0o600); err != nil {

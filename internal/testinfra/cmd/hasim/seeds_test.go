@@ -12,9 +12,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestSeeds runs the simulation as people run it, which is without the race
-// detector: it would find nothing in the one goroutine of a seed, and take ten times
-// as long.
+// TestSeeds runs the simulation as users do, without the race detector. Each seed runs in one
+// goroutine, so the detector would find nothing and would make the run ten times slower.
 func TestSeeds(t *testing.T) {
 	longtest.Skip(t, "some thousand schedules of faults")
 	program := filepath.Join(t.TempDir(), "hasim")

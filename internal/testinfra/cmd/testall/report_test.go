@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// writeTree writes files below a new folder and returns it.
+// writeTree writes files into a new directory and returns its path.
 func writeTree(t *testing.T, files map[string]string) string {
 	t.Helper()
 	root := t.TempDir()
@@ -70,7 +70,7 @@ func TestPassingModulesExitZeroAndListSkips(t *testing.T) {
 	}
 }
 
-// TestSummary is about many skipped tests of one reason, and slow ones.
+// TestSummary checks how slow tests, and many tests skipped for the same reason, are summarized.
 func TestSummary(t *testing.T) {
 	var events, out bytes.Buffer
 	say := func(action, test, output string, elapsed float64) {

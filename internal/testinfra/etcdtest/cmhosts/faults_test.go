@@ -25,7 +25,7 @@ func TestSevenFunctions(t *testing.T) {
 
 	one.expect("6 0", "owner", lock)
 	one.expect("0", "lock", lock)
-	one.expect("1", "lock", lock) // held, by itself
+	one.expect("1", "lock", lock) // already held by this instance
 	two.expect("1", "lock", lock)
 	two.expect("0 6001", "owner", lock)
 	two.expect("1", "unlock", lock)
@@ -62,13 +62,13 @@ func TestContention(t *testing.T) {
 	}
 }
 
-// unsure are the answers of a library that has none: its users keep what they
-// know. "No owner" (6) and "not yours to do" (1) are not among them: both would
-// let them take the lock.
+// unsure returns the replies that mean "unknown", after which callers keep their previous state.
+// "No owner" (6) and "not permitted" (1) are excluded, because both would let callers take the
+// lock.
 func unsure() []string { return []string{"5 0", "4 0"} }
 
-// TestAgentIsKilled: the agent of the owner dies and comes back. The question that
-// is asked meanwhile goes out before the library has said again who it is.
+// TestAgentIsKilled kills and restarts the lock owner's agent. A request made in between is sent
+// before the library has registered again.
 func TestAgentIsKilled(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -80,7 +80,7 @@ func TestAgentIsKilled(t *testing.T) {
 	host.agent.kill()
 	two.expect("0 6001", "owner", lock)
 	two.expect("1", "lock", lock)
-	for range 2 { // each is given up after 5 s
+	for range 2 { // each request times out after 5 s
 		if got := one.ask("owner", lock); got != "5 0" && got != "4 0" {
 			t.Fatalf("owner without an agent: %s", got)
 		}
@@ -99,9 +99,9 @@ func TestAgentIsKilled(t *testing.T) {
 	one.expect("0 6002", "owner", lock)
 }
 
-// TestStaleRequests: what was asked without an agent, and given up, still goes
-// out when there is one. Its answer would be taken for that to the next question:
-// "somebody is the owner" for "the lock is yours".
+// TestStaleRequests covers requests that timed out while the agent was down. The library still
+// sends them when the agent returns, and could mistake their replies for the reply to the next
+// request: "the lock has an owner" for "lock acquired".
 func TestStaleRequests(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -110,7 +110,7 @@ func TestStaleRequests(t *testing.T) {
 	two.expect("0", "lock", lock)
 
 	host.agent.kill()
-	for range 2 { // the first may still find the old link
+	for range 2 { // the first request may still use the old connection
 		if got := one.ask("owner", lock); got != "5 0" && got != "4 0" {
 			t.Fatalf("owner without an agent: %s", got)
 		}
@@ -124,8 +124,8 @@ func TestStaleRequests(t *testing.T) {
 	one.expect("1", "lock", lock)
 }
 
-// TestEtcdIsUnreachable: the side without etcd learns nothing, and never that a lock
-// is free; the other goes on.
+// TestEtcdIsUnreachable verifies that the host without etcd gets no new information and is never
+// told that a lock is free, while the other host keeps working.
 func TestEtcdIsUnreachable(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -137,7 +137,7 @@ func TestEtcdIsUnreachable(t *testing.T) {
 
 	host.network.Freeze()
 	one.expect("5 0", "owner", lock)
-	one.expect("5", "unlock", "another") // may have happened
+	one.expect("5", "unlock", "another") // the outcome is unknown
 	two.expect("0 6001", "owner", lock)
 	two.expect("1", "lock", lock)
 	if err := s.dms.Report(t.Context(), 6002, cmagent.StatusUnknown); err != nil {
@@ -154,8 +154,8 @@ func TestEtcdIsUnreachable(t *testing.T) {
 	one.until("newer list", func(l list) bool { return l.Version > version })
 }
 
-// TestFrozenAgent: an agent that stands still for longer than the library waits,
-// and for a little less, gives no answer to another question than was asked.
+// TestFrozenAgent freezes an agent for longer than the library's timeout, and for slightly less. In
+// both cases, no reply may be matched to the wrong request.
 func TestFrozenAgent(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -183,8 +183,8 @@ func TestFrozenAgent(t *testing.T) {
 	}
 }
 
-// TestFrozenProgram: a program that stood still finds its lock as it was, and what
-// has changed.
+// TestFrozenProgram verifies that a program that resumes after a freeze still holds its lock and
+// sees the changes that it missed.
 func TestFrozenProgram(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -204,7 +204,8 @@ func TestFrozenProgram(t *testing.T) {
 	two.expect("1", "lock", lock)
 }
 
-// TestLeavingWithALock: who leaves loses its lock when it is fenced, not before.
+// TestLeavingWithALock verifies that an expelled instance loses its lock only after it has been
+// fenced.
 func TestLeavingWithALock(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -213,7 +214,7 @@ func TestLeavingWithALock(t *testing.T) {
 	one.freeze(t)
 	err := s.dms.Expel(t.Context(), 6001, func(context.Context) error {
 		two.until("offline member", func(l list) bool { return l.Count == 2 && l.Instances[0].Status == uint32(cmagent.StatusOffline) })
-		two.expect("5 0", "owner", lock) // nobody is told while it is being fenced
+		two.expect("5 0", "owner", lock) // the owner is not reported during fencing
 		two.expect("1", "lock", lock)
 		return nil
 	})

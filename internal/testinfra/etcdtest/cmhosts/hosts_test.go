@@ -26,13 +26,13 @@ import (
 
 const (
 	cluster  = "shop"
-	patience = 60 * time.Second // reached only when something is wrong
+	patience = 60 * time.Second // expires only on failure
 )
 
-// site is a cluster of its own in the shared etcd.
+// site is a separate cluster in the shared etcd.
 type site struct {
 	etcd     *etcdtest.Server
-	prefix   string // of its keys
+	prefix   string // key prefix
 	dss, dms *cmagent.Group
 }
 
@@ -56,20 +56,20 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-// host is a machine: a GAUSSHOME, an agent, and a network to etcd.
+// host simulates a machine with a GAUSSHOME, an agent and a network path to etcd.
 type host struct {
 	t       *testing.T
 	site    *site
-	id      uint32 // of its instances; those of DMS are 6001 more
+	id      uint32 // instance ID; add 6001 for the DMS instance
 	dir     string
 	network *etcdtest.Proxy
 	agent   *process
 }
 
-// host makes a machine whose instances are members.
+// host creates a machine whose instances are cluster members.
 func (s *site) host(t *testing.T, id uint32) *host {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "cm") // the paths of sockets are short
+	dir, err := os.MkdirTemp("", "cm") // short, for Unix socket paths
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func (h *host) run(role string, args ...string) *process {
 	return p
 }
 
-// gaussdb starts a program that is an instance of DMS, and waits until it has a
+// gaussdb starts a program that acts as a DMS instance, and waits until it has received an instance
 // list.
 func (h *host) gaussdb() *member {
 	h.t.Helper()
@@ -119,7 +119,7 @@ func (h *host) gaussdb() *member {
 	return m
 }
 
-// process is this program in another role.
+// process is the test binary running in another role.
 type process struct {
 	cmd    *exec.Cmd
 	in     io.WriteCloser
@@ -127,7 +127,7 @@ type process struct {
 	stderr bytes.Buffer
 }
 
-// start returns when the process has said that it is ready.
+// start starts a process and waits until it reports that it is ready.
 func start(home, role string, args ...string) (*process, error) {
 	p := &process{cmd: exec.Command("/proc/self/exe", args...)}
 	p.cmd.Env = append(os.Environ(), envRole+"="+role, "GAUSSHOME="+home, "GAUSSLOG="+filepath.Join(home, "log"))
@@ -151,8 +151,8 @@ func start(home, role string, args ...string) (*process, error) {
 }
 
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // gone already is as good
-	_ = p.cmd.Wait()         // says that it was killed
+	_ = p.cmd.Process.Kill() // it may already have exited
+	_ = p.cmd.Wait()         // killed
 }
 
 func (p *process) freeze(t *testing.T) { p.signal(t, syscall.SIGSTOP) }
@@ -165,13 +165,13 @@ func (p *process) signal(t *testing.T, s syscall.Signal) {
 	}
 }
 
-// member is a program with CM's library.
+// member is a program that uses the CM library.
 type member struct {
 	*process
 	t *testing.T
 }
 
-// ask has a command carried out (see obey).
+// ask runs a command (see obey) and returns the reply.
 func (m *member) ask(words ...string) string {
 	m.t.Helper()
 	answer, err := m.tell(words...)()
@@ -181,7 +181,7 @@ func (m *member) ask(words ...string) string {
 	return answer
 }
 
-// tell gives the command, and a function that waits for the answer.
+// tell sends a command and returns a function that waits for the reply.
 func (m *member) tell(words ...string) func() (string, error) {
 	_, err := fmt.Fprintln(m.in, strings.Join(words, "\t"))
 	return func() (string, error) {
@@ -196,7 +196,7 @@ func (m *member) tell(words ...string) func() (string, error) {
 	}
 }
 
-// expect asks and demands an answer.
+// expect runs a command and checks the reply.
 func (m *member) expect(want string, words ...string) {
 	m.t.Helper()
 	if got := m.ask(words...); got != want {
@@ -204,8 +204,7 @@ func (m *member) expect(want string, words ...string) {
 	}
 }
 
-// eventually asks until the answer is as wanted; all before must be among those
-// that are allowed.
+// eventually repeats a command until the reply equals want. Every earlier reply must be in allowed.
 func (m *member) eventually(want string, allowed []string, words ...string) {
 	m.t.Helper()
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
@@ -225,7 +224,7 @@ func (m *member) eventually(want string, allowed []string, words ...string) {
 	}
 }
 
-// list is what CmGetResStats says.
+// list is the result of CmGetResStats.
 type list struct {
 	Version   uint64 `json:"version"`
 	Resource  string `json:"res_name"`
@@ -250,7 +249,7 @@ func (m *member) list() list {
 	return l
 }
 
-// until waits until the library's list is as wanted.
+// until waits until the library's instance list satisfies want.
 func (m *member) until(what string, want func(list) bool) list {
 	m.t.Helper()
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)

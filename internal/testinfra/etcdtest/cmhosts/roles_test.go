@@ -29,7 +29,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// This program is started again as an agent or as a program with CM's library.
+// The test binary re-executes itself as an agent or as a program that uses the CM library.
 const (
 	envRole    = "GAUSSKIT_CMHOSTS_ROLE"
 	envLibrary = "GAUSSKIT_LIBCMCLIENT"
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	role := map[string]func([]string) error{"agent": agentMain, "member": memberMain}[os.Getenv(envRole)]
 	if role == nil {
 		flag.Parse()
-		if err := flag.Set("test.parallel", "8"); err != nil { // they wait nearly all the time
+		if err := flag.Set("test.parallel", "8"); err != nil { // the tests spend most of their time waiting
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(2)
 		}
@@ -51,17 +51,17 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// shared is what all tests use: an etcd, and the library.
+// shared holds the etcd server and the library that all tests use.
 var shared struct {
 	skip, library, dir string
 
 	once sync.Once
 	etcd *etcdtest.Server
-	err  error // of its start
+	err  error // startup error
 }
 
-// server is the shared etcd. The first test starts it: testing.M.Run changes
-// os.Stderr, which an etcd that starts reads.
+// server returns the shared etcd. The first test starts it, because testing.M.Run changes
+// os.Stderr, which etcd reads during startup.
 func server(t *testing.T) *etcdtest.Server {
 	t.Helper()
 	shared.once.Do(func() {
@@ -103,8 +103,8 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// agentMain serves instance args[2] of both resources of $GAUSSHOME, from the etcd
-// at args[0], key prefix args[1], until its input ends.
+// agentMain serves instance args[2] of both resources in $GAUSSHOME until standard input is closed.
+// It uses the etcd at args[0] with the key prefix args[1].
 func agentMain(args []string) error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -131,16 +131,16 @@ func agentMain(args []string) error {
 	}
 	fmt.Println("serves")
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin) // whatever ends it
+		_, _ = io.Copy(io.Discard, os.Stdin) // wait for EOF or an error
 		stop()
 	}()
 	return agent.Serve(ctx)
 }
 
-// memberMain is a program with CM's library: it is instance args[2] of resource
-// args[1] and carries out a command a line.
+// memberMain uses the CM library as instance args[2] of resource args[1], and runs one command per
+// input line.
 func memberMain(args []string) error {
-	signal.Ignore(syscall.SIGPIPE) // as both servers do: the library writes to agents that are gone
+	signal.Ignore(syscall.SIGPIPE) // like both servers, because the library may write to a dead agent
 	lib, err := libcm.Open(args[0])
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func memberMain(args []string) error {
 	return in.Err()
 }
 
-// obey carries out a command of member.ask for an instance.
+// obey runs a command from member.ask on behalf of an instance.
 func obey(lib *libcm.Library, me uint32, words []string) string {
 	switch words[0] {
 	case "stats":
@@ -173,7 +173,7 @@ func obey(lib *libcm.Library, me uint32, words []string) string {
 		id, code := lib.Owner(words[1])
 		return fmt.Sprint(code, id)
 	case "transfer":
-		id, _ := strconv.Atoi(words[2]) // of this program's other half
+		id, _ := strconv.Atoi(words[2]) // the parent test sends valid numbers
 		return strconv.Itoa(lib.Transfer(words[1], uint32(id)))
 	case "contend":
 		times, _ := strconv.Atoi(words[3])
@@ -185,9 +185,8 @@ func obey(lib *libcm.Library, me uint32, words []string) string {
 	return "what?"
 }
 
-// contend takes and frees a lock many times. Whoever has it locks the file, too:
-// that must never have to wait. A call without an answer, as a busy machine makes them,
-// may have done what it was to do.
+// contend acquires and releases a lock repeatedly. The holder also locks a file, which must never
+// block. A call that times out, as happens on a busy machine, may still have taken effect.
 func contend(lib *libcm.Library, me uint32, lock, path string, times int) error {
 	for times > 0 {
 		if lib.Lock(lock) != int(cmagent.CodeDone) {

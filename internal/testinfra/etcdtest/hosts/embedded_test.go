@@ -22,7 +22,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// TestEmbeddedClusterNeedsNoOperator uses only the command and the page's file.
+// TestEmbeddedClusterNeedsNoOperator uses only the command and the configuration file from the
+// documentation.
 func TestEmbeddedClusterNeedsNoOperator(t *testing.T) {
 	l := newLab(t)
 	if l == nil {
@@ -63,7 +64,8 @@ func TestEmbeddedClusterNeedsNoOperator(t *testing.T) {
 	l.healthy(l.hosts...)
 }
 
-// makePrimary aims the next fault at the primary, and checks that the store's leader leaves its host.
+// makePrimary makes h the primary, so that the next fault hits a primary, and waits until the
+// store's leader is on another host.
 func (l *lab) makePrimary(h *host) {
 	l.Helper()
 	for until := time.Now().Add(patience); ; testbed.Wait(l.Context(), time.Second) {
@@ -153,7 +155,8 @@ func TestEmbeddedMove(t *testing.T) {
 				l.expect(primary, 0, "", "resume", "--yes")
 				l.replicating(l.hosts...)
 				l.verify("moved to " + to)
-				// In lease mode the primary waits for its standbys, which see the new store only with it.
+				// In lease mode the primary waits for its standbys, which can reach the new store
+				// only after the primary has moved.
 				mayRestart := mode == "lease" && to == l.storeLine()
 				if after := postmaster(); after != before && !mayRestart {
 					t.Errorf("the primary's server was process %s, and is %s after the move to %s", before, after, to)
@@ -211,7 +214,7 @@ func TestEmbeddedRecover(t *testing.T) {
 	l.await(lost[0], 0, "2 of 2 voters", "store", "status", "--check")
 }
 
-// TestEmbeddedGrows starts with a file that has no store at all.
+// TestEmbeddedGrows starts from a configuration file without any store settings.
 func TestEmbeddedGrows(t *testing.T) {
 	l := newLab(t)
 	if l == nil {

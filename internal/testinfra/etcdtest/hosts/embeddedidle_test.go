@@ -22,8 +22,8 @@ import (
 
 var idle = flag.Duration("idle", 0, "how long TestIdleCost measures; 0 skips it") // read-only
 
-// TestIdleCost prints what an idle host spends on its manager and store, with the embedded
-// store and with the installed etcd. It is a measurement and has no limits.
+// TestIdleCost prints the resources that the manager and the store use on an idle host, with the
+// embedded store and with the installed etcd. It only measures and enforces no limits.
 func TestIdleCost(t *testing.T) {
 	if *idle == 0 {
 		t.Skip("a measurement: give -idle")
@@ -46,7 +46,7 @@ func TestIdleCost(t *testing.T) {
 			}
 			l.boot(l.hosts...)
 			l.replicating(l.hosts...)
-			testbed.Wait(t.Context(), 20*time.Second) // the store's leader moves
+			testbed.Wait(t.Context(), 20*time.Second) // let the store's leadership move
 			before := map[int]time.Duration{}
 			for _, h := range l.hosts {
 				if store == "embedded" {
@@ -82,7 +82,7 @@ func (l *lab) startEtcd(h *host) (pid int) {
 func cpuTime(t *testing.T, pid int) (total time.Duration) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	must(t, err)
-	const utime, tick = 11, 10 * time.Millisecond // counted from the field after the name
+	const utime, tick = 11, 10 * time.Millisecond // the index counts from the field after the process name
 	for _, field := range strings.Fields(string(text[strings.LastIndex(string(text), ")")+1:]))[utime : utime+2] {
 		ticks, err := strconv.Atoi(field)
 		must(t, err)

@@ -32,8 +32,8 @@ const storePage = "embedded-store.md"
 
 var prebuilt = flag.String("program", "", "the gausskit command for the tests of the embedded store; empty builds it") // read-only
 
-// lab is three hosts that have nothing but PostgreSQL, the command, and the files of
-// docs/embedded-store.md. host.dir is a host's disk.
+// lab consists of three hosts that have only PostgreSQL, the command, and the files from
+// docs/embedded-store.md. host.dir represents a host's disk.
 type lab struct {
 	*site
 	gausskit
@@ -54,7 +54,7 @@ func newLab(t *testing.T) *lab {
 	}
 	dir, err := os.MkdirTemp("", "gke") // short, for Unix sockets
 	must(t, err)
-	must(t, os.Chmod(dir, 0o755)) // the servers have a user of their own
+	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
 	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
 	l := &lab{site: &site{T: t, dir: dir}, gausskit: gausskit{program: filepath.Join(dir, "gausskit")}}
@@ -85,14 +85,14 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-// block returns the page's block that begins with a line.
+// block returns the code block in the documentation that starts with begin.
 func (l *lab) block(begin string) string {
 	text, err := manual(storePage, begin)
 	must(l, err)
 	return strings.ReplaceAll(text, "10.77.0.1", "10.77.0.") // .11 to .13 become .1 to .3
 }
 
-// write saves a host's member file, after the given replacements.
+// write applies the given replacements and saves a host's member file.
 func (l *lab) write(h *host, text string, oldNew ...string) {
 	l.Helper()
 	for i := 0; i < len(oldNew); i += 2 {
@@ -108,7 +108,7 @@ func (l *lab) write(h *host, text string, oldNew ...string) {
 
 func (l *lab) memberFile() string { return l.block("cluster: orders\n") }
 
-// storeLine is the line of the member file that describes the store.
+// storeLine returns the line of the member file that configures the store.
 func (l *lab) storeLine() string {
 	_, rest, _ := strings.Cut(l.memberFile(), "\nstore:")
 	line, _, _ := strings.Cut(rest, "\n")
@@ -137,7 +137,7 @@ func (l *lab) replaceDisk(h *host) {
 	must(l, os.Mkdir(h.dir, 0o755))
 }
 
-// restartManager is systemctl restart.
+// restartManager emulates systemctl restart.
 func (l *lab) restartManager(h *host) {
 	must(l, h.end(syscall.SIGUSR1))
 	must(l, l.start(h))
@@ -146,11 +146,11 @@ func (l *lab) restartManager(h *host) {
 // run runs the command on a host, and returns its output and exit code.
 func (l *lab) run(h *host, args ...string) (string, int) {
 	cmd := h.Command(l.Context(), l.program, append(args, "-c", h.file)...)
-	out, _ := cmd.CombinedOutput() // the exit code says it
+	out, _ := cmd.CombinedOutput() // the exit code reports any failure
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-// expect runs the command once.
+// expect runs the command once and checks its exit code and output.
 func (l *lab) expect(h *host, code int, text string, args ...string) {
 	l.Helper()
 	out, got := l.run(h, args...)
@@ -160,7 +160,7 @@ func (l *lab) expect(h *host, code int, text string, args ...string) {
 	l.note("gausskit %s\n%s", strings.Join(args, " "), out)
 }
 
-// await repeats the command until it has the exit code and prints the text.
+// await repeats the command until it exits with code and prints text.
 func (l *lab) await(h *host, code int, text string, args ...string) {
 	l.Helper()
 	for until := time.Now().Add(patience); ; testbed.Wait(l.Context(), 500*time.Millisecond) {
@@ -181,7 +181,7 @@ func (l *lab) store(h *host) (r control.Report) {
 	return r
 }
 
-// healthy waits until the store has three voters, and the given members have no alarm.
+// healthy waits until the store has three voters and the given members have no alarms.
 func (l *lab) healthy(members ...*host) {
 	l.Helper()
 	l.await(members[0], 0, "3 of 3 voters", "store", "status", "--check")
@@ -195,7 +195,8 @@ func (l *lab) replicating(members ...*host) {
 	l.await(members[0], 0, "", "status", "--check")
 }
 
-// startWriter starts an application that knows the members and finds the primary itself.
+// startWriter starts an application that is configured with all members and finds the primary
+// itself.
 func (l *lab) startWriter(members ...*host) {
 	var addrs []string
 	for _, h := range members {
@@ -242,7 +243,7 @@ func (l *lab) verify(after string) {
 	l.note("%s: all %d acknowledged rows exist", after, len(acks))
 }
 
-// create starts the page's cluster of three members and the application.
+// create starts the documented three-member cluster and the application.
 func (l *lab) create(oldNew ...string) {
 	for _, h := range l.hosts {
 		l.write(h, l.memberFile(), oldNew...)
@@ -252,7 +253,7 @@ func (l *lab) create(oldNew ...string) {
 	l.startWriter(l.hosts...)
 }
 
-// runs reports whether a process exists and is no zombie.
+// runs reports whether a process exists and is not a zombie.
 func runs(pid int) bool {
 	_, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
 	return err == nil

@@ -24,15 +24,15 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// table is where the application writes.
+// table is the table that the application writes to.
 const table = "rows"
 
-// event is something that happens to the hosts.
+// event is a fault or an operation that is applied to the hosts.
 type event struct {
 	name string
 	text string
 	do   func(s *site, app *testbed.Writer, primary *host) error
-	none bool // gausskit's application notices nothing
+	none bool // with gausskit, the application must see no interruption
 }
 
 func events() []event {
@@ -67,8 +67,8 @@ func rebootAll(s *site, _ *testbed.Writer, _ *host) error {
 	return nil
 }
 
-// etcdAway stops etcd's processes, so that connections hang, as they do when etcd's disk
-// is full or its machine is overloaded.
+// etcdAway suspends the etcd processes, so that connections hang as they do when etcd's disk is
+// full or its machine is overloaded.
 func etcdAway(s *site, _ *testbed.Writer, _ *host) error {
 	var errs []error
 	for _, how := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
@@ -97,7 +97,7 @@ func killServer(_ *site, _ *testbed.Writer, p *host) error {
 	return syscall.Kill(pid, syscall.SIGKILL)
 }
 
-// losePower lets the host boot again when another one has taken over.
+// losePower cuts a host's power, and boots the host again after another host has taken over.
 func losePower(s *site, app *testbed.Writer, p *host) error {
 	p.CutPower(s.T)
 	_ = errors.Join(p.etcd.Wait(), p.wait()) // killed
@@ -120,7 +120,7 @@ func cutOff(s *site, app *testbed.Writer, p *host) error {
 func (s *site) taken(app *testbed.Writer) error {
 	limited, cancel := context.WithTimeout(s.Context(), patience)
 	defer cancel()
-	testbed.Wait(limited, time.Second) // for what was under way
+	testbed.Wait(limited, time.Second) // let in-flight writes finish
 	if err := app.AwaitWrite(limited); err != nil {
 		return err
 	}
@@ -128,9 +128,9 @@ func (s *site) taken(app *testbed.Writer) error {
 	return nil
 }
 
-// TestApplication: one application writes through HAProxy, and all kinds of things happen
-// to the hosts. No row that was acknowledged is lost, and the cluster becomes whole by
-// itself. -v prints how long the writes stood still.
+// TestApplication applies various faults to the hosts while an application writes through HAProxy.
+// No acknowledged row may be lost, and the cluster must recover without intervention. With -v it
+// prints how long writes were blocked.
 func TestApplication(t *testing.T) {
 	var with system = &gausskit{}
 	if *which == "patroni" {
@@ -203,16 +203,16 @@ func TestApplication(t *testing.T) {
 	t.Log(out.String())
 }
 
-// settled waits until the cluster is whole, and stays so.
+// settled waits until the cluster is healthy and stays healthy.
 func (s *site) settled() *host {
 	s.Helper()
-	testbed.Wait(s.Context(), time.Second) // the health checks may be from before
+	testbed.Wait(s.Context(), time.Second) // the health check results may be stale
 	s.whole()
 	testbed.Wait(s.Context(), s.system.calm())
 	return s.whole()
 }
 
-// ask does something in a session through HAProxy, as soon as that has found the primary.
+// ask calls do with a session through HAProxy, as soon as HAProxy has found the primary.
 func (s *site) ask(cfg *pgx.ConnConfig, do func(*pgx.Conn) error) {
 	s.Helper()
 	for until := time.Now().Add(patience); ; <-time.After(lookPause) {

@@ -15,17 +15,18 @@ import (
 	"time"
 )
 
-// gausskit is set up as docs/member.md and docs/http.md say.
+// gausskit is configured as described in docs/member.md and docs/http.md.
 type gausskit struct{ program string }
 
 const (
 	appPassword = "of the app"
-	// debian is what Debian's package of HAProxy puts before a site's own lines.
+	// debian holds the defaults that Debian's HAProxy package places before a site's own
+	// configuration.
 	debian = "defaults\n\tmode http\n\toption httplog\n\toption dontlognull\n\ttimeout connect 5000\n\ttimeout client 50000\n\ttimeout server 50000\n\n"
 )
 
-// manual gives the first block of a page that begins with a line, with this site's
-// addresses.
+// manual returns the first code block of a documentation page that starts with begin, with this
+// site's addresses substituted.
 func manual(page, begin string) (string, error) {
 	text, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", page))
 	if err != nil {
@@ -69,7 +70,7 @@ func (g *gausskit) command(s *site, h *host) *exec.Cmd {
 	return cmd
 }
 
-// replace is "systemctl restart" with the unit of the manual.
+// replace emulates "systemctl restart" with the documented unit file.
 func (g *gausskit) replace(s *site, h *host) error {
 	if err := h.end(syscall.SIGUSR1); err != nil {
 		return err

@@ -32,8 +32,8 @@ import (
 )
 
 const (
-	etcdVariable = "GAUSSKIT_TEST_ETCD" // a store, as JSON: this program is that etcd server
-	patience     = 4 * time.Minute      // reached only when something is wrong
+	etcdVariable = "GAUSSKIT_TEST_ETCD" // a store as JSON; the test binary runs as that etcd server
+	patience     = 4 * time.Minute      // expires only on failure
 	lookPause    = 50 * time.Millisecond
 )
 
@@ -48,11 +48,11 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// store is an etcd server of a host, with etcd's own times.
+// store describes the etcd server of a host. It uses etcd's default timeouts.
 type store struct {
 	Host  int
 	Dir   string
-	Addrs []string // of all hosts
+	Addrs []string // addresses of all hosts
 }
 
 func serveStore(text string) error {
@@ -84,14 +84,14 @@ func serveStore(text string) error {
 type host struct {
 	*hostlab.Host
 	name    string
-	dir     string // of the manager's files
+	dir     string // directory for the manager's files
 	file    string // the manager's configuration
 	etcd    *exec.Cmd
-	manager *exec.Cmd // nil while there is none
-	log     string    // what it says, and servers that outlive it
+	manager *exec.Cmd // nil while no manager is running
+	log     string    // output of the manager and of servers that outlive it
 }
 
-// site is three hosts, and what runs on them.
+// site consists of three hosts and the software that runs on them.
 type site struct {
 	*testing.T
 	system system
@@ -100,21 +100,21 @@ type site struct {
 	began  time.Time
 }
 
-// system is what manages the database servers.
+// system is the HA software that manages the database servers.
 type system interface {
 	// configure writes a host's configuration.
 	configure(s *site, h *host) error
-	// command is its manager, in the foreground.
+	// command returns the command that runs a host's manager in the foreground.
 	command(s *site, h *host) *exec.Cmd
-	// replace ends a manager and starts another one, and the database runs on.
+	// replace restarts a manager while the database keeps running.
 	replace(s *site, h *host) error
 	// switchOver makes another host the primary.
 	switchOver(s *site, from *host) error
-	// balancer is the configuration of HAProxy in its manual.
+	// balancer returns the HAProxy configuration from the system's documentation.
 	balancer(s *site) (text, address string)
-	// calm is how long after a change its members go by what was before.
+	// calm returns how long members may act on the old state after a change.
 	calm() time.Duration
-	// user is who may make the application's table, and its password.
+	// user returns the credentials of a user that may create the application's table.
 	user() (name, password, database string)
 }
 
@@ -134,7 +134,7 @@ func newSite(t *testing.T, with system) *site {
 	}
 	dir, err := os.MkdirTemp("", "gkh") // short, for Unix sockets
 	must(t, err)
-	must(t, os.Chmod(dir, 0o755)) // the servers have a user of their own
+	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
 	t.Setenv("PATH", os.Getenv("PATH")+":"+bin.Dir)
 	s := &site{T: t, system: with, dir: dir, began: time.Now()}
@@ -174,7 +174,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// tail is the end of a log.
+// tail returns the end of a log.
 func tail(text string) string {
 	const most = 8000
 	return text[max(0, len(text)-most):]
@@ -192,7 +192,7 @@ func (s *site) start(h *host) error {
 	return h.manager.Start()
 }
 
-// wait returns when a host's manager has ended.
+// wait waits for a host's manager to exit.
 func (h *host) wait() error {
 	if h.manager == nil {
 		return nil
@@ -202,12 +202,12 @@ func (h *host) wait() error {
 	return err
 }
 
-// end ends a host's manager by a signal.
+// end stops a host's manager with a signal.
 func (h *host) end(how syscall.Signal) error {
 	return errors.Join(h.manager.Process.Signal(how), h.wait())
 }
 
-// says asks the health check of a host's manager.
+// says reports whether a health check of a host's manager succeeds.
 func (s *site) says(h *host, path string) bool {
 	ctx, cancel := context.WithTimeout(s.Context(), time.Second)
 	defer cancel()
@@ -218,11 +218,11 @@ func (s *site) says(h *host, path string) bool {
 	if err != nil {
 		return false
 	}
-	_ = answer.Body.Close() // only the status counts
+	_ = answer.Body.Close() // only the status code matters
 	return answer.StatusCode == http.StatusOK
 }
 
-// primary is the host that takes writes, or nil.
+// primary returns the host that accepts writes, or nil.
 func (s *site) primary() *host {
 	for _, h := range s.hosts {
 		if s.says(h, "/primary") {
@@ -232,7 +232,7 @@ func (s *site) primary() *host {
 	return nil
 }
 
-// whole waits until one host takes writes and the others are its standbys, one of them
+// whole waits until one host accepts writes and the others are its standbys, one of them
 // synchronous.
 func (s *site) whole() *host {
 	s.Helper()
@@ -255,7 +255,7 @@ func (s *site) whole() *host {
 	}
 }
 
-// balance starts HAProxy beside the application, and returns its address for writes.
+// balance starts HAProxy on the application's host and returns its address for writes.
 func (s *site) balance() string {
 	s.Helper()
 	text, address := s.system.balancer(s)
@@ -281,7 +281,7 @@ func (s *site) balance() string {
 	return address
 }
 
-// note logs what explains a gap, with the time since the site began.
+// note logs an event that may explain a gap in writes, with the time since the site started.
 func (s *site) note(format string, args ...any) {
 	s.Logf("%7.2f s: "+format, append([]any{time.Since(s.began).Seconds()}, args...)...)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/gausskit/gausskit/ha/postgres"
 )
 
-// patroni is set up with the times and the balancer of Patroni's own example files
-// (postgres0.yml and haproxy.cfg), and a synchronous standby as gausskit's cluster has.
+// patroni is configured with the timeouts and the load balancer from Patroni's example files
+// (postgres0.yml and haproxy.cfg). Like the gausskit cluster, it has a synchronous standby.
 type patroni struct{}
 
 const patroniConfig = `scope: orders
@@ -80,7 +80,7 @@ func (patroni) configure(s *site, h *host) error {
 	if out, err := exec.Command("chown", "postgres:", h.dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
-	return os.WriteFile(h.file, fmt.Appendf(nil, patroniConfig, h.name, h.Addr, h.dir, bin.Dir), 0o644) // the passwords are in this file as well
+	return os.WriteFile(h.file, fmt.Appendf(nil, patroniConfig, h.name, h.Addr, h.dir, bin.Dir), 0o644) // the passwords are test values from this source file
 }
 
 func (patroni) command(s *site, h *host) *exec.Cmd {
@@ -90,8 +90,7 @@ func (patroni) command(s *site, h *host) *exec.Cmd {
 	return cmd
 }
 
-// replace pauses the cluster, as Patroni wants it: otherwise the end of the manager is
-// that of its database.
+// replace pauses the cluster first. Otherwise, Patroni stops the database when the manager exits.
 func (p patroni) replace(s *site, h *host) error {
 	if err := p.pause(s, true); err != nil {
 		return err
@@ -106,7 +105,7 @@ func (p patroni) replace(s *site, h *host) error {
 	return p.pause(s, false)
 }
 
-// pause returns when all members know it.
+// pause pauses or resumes the cluster, and waits until all members have seen the change.
 func (p patroni) pause(s *site, on bool) error {
 	if _, err := p.request(s.hosts[0], http.MethodPatch, "/config", fmt.Sprintf(`{"pause": %t}`, on)); err != nil {
 		return err
@@ -158,8 +157,8 @@ func (patroni) balancer(s *site) (text, address string) {
 	return text, "10.77.0.254:5000"
 }
 
-// calm is two rounds of its loop: a primary that is lost before it has named a synchronous
-// standby has no successor.
+// calm returns two cycles of Patroni's loop. A primary that fails before it has chosen a
+// synchronous standby cannot be replaced.
 func (patroni) calm() time.Duration { return 20 * time.Second }
 
 func (patroni) user() (name, password, database string) { return "postgres", "patroni", "postgres" }

@@ -16,9 +16,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestFirstProcessOfAContainer: there the manager is process 1. Whatever loses its parent
-// becomes its child, and stays as a zombie when it has ended: a server that was killed
-// must be known to be dead all the same.
+// TestFirstProcessOfAContainer runs the manager as process 1. Orphaned processes become its
+// children and remain as zombies after they exit. The manager must still detect that a killed
+// server is dead.
 func TestFirstProcessOfAContainer(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root makes a namespace for processes")
@@ -43,7 +43,7 @@ func TestFirstProcessOfAContainer(t *testing.T) {
 	}
 	s.end(contained, syscall.SIGTERM)
 
-	// The same member in a container of its own.
+	// Run the same member in its own container.
 	p := s.members[contained]
 	p.cmd = exec.Command("unshare", "--pid", "--fork", "--mount-proc", s.program, "member", "-c", p.file)
 	p.cmd.Env = append(os.Environ(), "APP_PASSWORD=of the app")
@@ -59,10 +59,10 @@ func TestFirstProcessOfAContainer(t *testing.T) {
 	must(t, err)
 	manager, err := strconv.Atoi(strings.TrimSpace(string(inner)))
 	must(t, err)
-	out, err := exec.Command("pgrep", "-o", "-f", "postgres.*"+p.data).Output() // its process, as it is known outside
+	out, err := exec.Command("pgrep", "-o", "-f", "postgres.*"+p.data).Output() // the server's PID outside the container
 	must(t, err)
 	server, err := strconv.Atoi(strings.TrimSpace(string(out)))
-	if err != nil || server <= 1 { // 0 would be this test's own processes
+	if err != nil || server <= 1 { // PID 0 would signal this test's process group
 		t.Fatalf("no server of %s: %q", contained, out)
 	}
 	must(t, syscall.Kill(server, syscall.SIGKILL))

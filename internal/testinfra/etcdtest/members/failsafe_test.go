@@ -14,9 +14,9 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// TestStartWithAnUnreachableStore: in fail-safe mode writes go on for longer than a lease lives while etcd is
-// away. When one more member does not answer they end before its last word does, and they
-// come back with etcd.
+// TestStartWithAnUnreachableStore verifies that in fail-safe mode writes continue beyond the lease
+// TTL while etcd is unreachable. If a member also stops responding, writes stop before its last
+// pledge expires. They resume when etcd returns.
 func TestStartWithAnUnreachableStore(t *testing.T) {
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")

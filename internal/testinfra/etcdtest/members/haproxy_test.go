@@ -23,8 +23,7 @@ import (
 	"github.com/gausskit/gausskit/internal/freeport"
 )
 
-// balance starts HAProxy with the configuration that docs/http.md gives, and returns the
-// port for writes.
+// balance starts HAProxy with the configuration from docs/http.md and returns the port for writes.
 func (s *site) balance() int {
 	s.Helper()
 	program, err := exec.LookPath("haproxy")
@@ -56,7 +55,7 @@ func (s *site) balance() int {
 	cmd.Stdout, cmd.Stderr = &said, &said
 	must(s, cmd.Start())
 	s.Cleanup(func() {
-		_ = cmd.Process.Kill() // it may have ended by itself, and says so
+		_ = cmd.Process.Kill() // it may already have exited, which is reported separately
 		_ = cmd.Wait()
 		if s.Failed() {
 			s.Logf("%s\nhaproxy:\n%s", text, said.String())
@@ -65,13 +64,13 @@ func (s *site) balance() int {
 	return ports[0]
 }
 
-// application writes row after row through one address, and knows which were acknowledged.
+// application inserts rows through a single address and records which ones were acknowledged.
 type application struct {
 	address string
 	mu      sync.Mutex
 	acked   []int
-	last    time.Time     // of the last acknowledgement
-	gap     time.Duration // the longest without one, since it was asked for
+	last    time.Time     // time of the last acknowledgement
+	gap     time.Duration // longest time without an acknowledgement since the last reset
 }
 
 func (a *application) run(ctx context.Context) {
@@ -86,7 +85,7 @@ func (a *application) run(ctx context.Context) {
 			_, err = conn.Exec(once, "INSERT INTO t VALUES ($1)", row)
 		}
 		if err != nil && conn != nil {
-			_ = conn.Close(once) // it is of no use any more
+			_ = conn.Close(once) // the connection is no longer usable
 			conn = nil
 		}
 		cancel()
@@ -99,7 +98,7 @@ func (a *application) run(ctx context.Context) {
 		}
 	}
 	if conn != nil {
-		_ = conn.Close(context.WithoutCancel(ctx)) // everything is counted by now
+		_ = conn.Close(context.WithoutCancel(ctx)) // all rows have been counted
 	}
 }
 
@@ -113,7 +112,7 @@ func (a *application) ack(row int, now time.Time) {
 	a.last = now
 }
 
-// stoodStill returns the longest time without an acknowledgement, and begins anew.
+// stoodStill returns the longest time without an acknowledgement, and resets the measurement.
 func (a *application) stoodStill() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -128,8 +127,8 @@ func (a *application) count() int {
 	return len(a.acked)
 }
 
-// TestBehindHAProxy: an application knows one address only, HAProxy's with the manual's
-// configuration. -v prints how long its writes stood still.
+// TestBehindHAProxy runs an application that connects only to HAProxy, which uses the documented
+// configuration. With -v it prints how long writes were blocked.
 func TestBehindHAProxy(t *testing.T) {
 	s := newSite(t, "durability: {k: 1, quorum: true}")
 	s.primary("", 2)

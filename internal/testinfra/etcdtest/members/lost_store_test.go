@@ -29,7 +29,7 @@ func (s *site) wipeStore() {
 	must(s, s.store.Restart(s.ctx))
 }
 
-// powerOff ends the managers and the servers of members without an orderly shutdown.
+// powerOff kills the managers and servers of the given members without a clean shutdown.
 func (s *site) powerOff(names ...ha.MemberID) {
 	s.Helper()
 	for _, name := range names {
@@ -84,7 +84,7 @@ func (s *site) status() (status ha.ClusterStatus) {
 	return status
 }
 
-// waitsFor waits for an alarm with the text, and fails when a member is promoted instead.
+// waitsFor waits for an alarm that contains text, and fails if a member is promoted instead.
 func (s *site) waitsFor(text string) {
 	s.Helper()
 	s.eventually("the alarm "+text, func() bool {
@@ -100,7 +100,7 @@ func (s *site) recordsFile(name ha.MemberID) string {
 	return filepath.Join(s.members[name].data+".run", "records.json")
 }
 
-// command runs gausskit with a member's file.
+// command runs gausskit with a member's configuration file.
 func (s *site) command(name ha.MemberID, args ...string) {
 	s.Helper()
 	cmd := exec.Command(s.program, append(args, "-c", s.members[name].file)...)
@@ -129,8 +129,8 @@ func TestStoreIsWipedUnderRunningManagers(t *testing.T) {
 	}
 }
 
-// TestMoveToAnotherStore moves the standbys first, so that two stores are in use at once. Without
-// saved records it is a move right after an upgrade.
+// TestMoveToAnotherStore moves the standbys first, so that two stores are in use at once. The case
+// without saved records represents a move immediately after an upgrade.
 func TestMoveToAnotherStore(t *testing.T) {
 	for _, saved := range []bool{true, false} {
 		t.Run(fmt.Sprint("saved=", saved), func(t *testing.T) {
@@ -189,8 +189,8 @@ func TestMoveToAnotherStore(t *testing.T) {
 	}
 }
 
-// staleStandbyBootsFirst leaves a standby behind at row 3 of 5, cuts the power, wipes the store,
-// and starts that standby.
+// staleStandbyBootsFirst stops a standby after row 3 of 5, cuts the power, wipes the store, and
+// starts that standby.
 func staleStandbyBootsFirst(t *testing.T, settings string) (s *site, stale ha.MemberID, others []ha.MemberID) {
 	s, primary, standbys := withRows(t, settings)
 	stale, others = standbys[0], []ha.MemberID{standbys[1], primary}
@@ -265,8 +265,8 @@ func TestEmptyDiskArrivesFirst(t *testing.T) {
 	s.hasRows(4)
 }
 
-// TestForgetVoidsSavedRecords checks that neither old data nor empty directories bring a forgotten
-// cluster back.
+// TestForgetVoidsSavedRecords verifies that neither old data nor empty directories recreate a
+// forgotten cluster.
 func TestForgetVoidsSavedRecords(t *testing.T) {
 	s, primary, standbys := withRows(t, quorumMode)
 	forget := func() {
@@ -316,8 +316,9 @@ func (s *site) awaitReplication(standby, primary ha.MemberID) {
 	})
 }
 
-// TestBothSidesAcknowledgedAfterASnapshot restores a snapshot that a stale standby cannot recognize,
-// and starts that standby first. Both sides then have rows of their own on the same timeline number.
+// TestBothSidesAcknowledgedAfterASnapshot restores a snapshot that a stale standby cannot recognize
+// as old, and starts that standby first. The two sides then have different rows under the same
+// timeline number.
 func TestBothSidesAcknowledgedAfterASnapshot(t *testing.T) {
 	for _, keep := range []string{"real", "stale"} {
 		t.Run(keep, func(t *testing.T) {

@@ -26,10 +26,10 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// limit is for whatever a busy machine needs long for.
+// limit is a timeout that is long enough for a busy machine.
 const limit = 4 * time.Minute
 
-// site is a cluster of three members on this machine, each of them a program of its own.
+// site is a cluster of three members on this machine, each running as a separate process.
 type site struct {
 	*testing.T
 	ctx     context.Context
@@ -41,10 +41,10 @@ type site struct {
 }
 
 type process struct {
-	file    string // its configuration
+	file    string // configuration file
 	address string
 	data    string
-	env     []string // more than usual
+	env     []string // additional environment variables
 	cmd     *exec.Cmd
 	said    bytes.Buffer
 }
@@ -81,7 +81,7 @@ func newSite(t *testing.T, settings string) *site {
 			t.Error(err)
 		}
 	})
-	must(t, os.Chmod(dir, 0o755)) // the servers have a user of their own
+	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
 	s := &site{T: t, ctx: t.Context(), dir: dir, program: filepath.Join(dir, "gausskit"), members: map[ha.MemberID]*process{}}
 	build := exec.Command("go", "build", "-o", s.program, "./cmd/gausskit")
 	build.Dir = filepath.Join("..", "..", "..", "..")
@@ -139,7 +139,7 @@ func (s *site) start(name ha.MemberID) {
 	must(s, p.cmd.Start())
 }
 
-// end ends a member's program by a signal, and returns when it has ended well.
+// end sends a signal to a member's process and waits for it to exit successfully.
 func (s *site) end(name ha.MemberID, how syscall.Signal) {
 	s.Helper()
 	p := s.members[name]
@@ -162,8 +162,7 @@ func (s *site) eventually(what string, done func() bool) {
 	}
 }
 
-// primary waits until another member than the given one is primary, with standbys that
-// stream.
+// primary waits until a member other than the given one is primary and has streaming standbys.
 func (s *site) primary(not ha.MemberID, standbys int) (name ha.MemberID) {
 	s.Helper()
 	s.eventually("a primary other than "+string(not), func() bool {
@@ -183,7 +182,7 @@ func (s *site) primary(not ha.MemberID, standbys int) (name ha.MemberID) {
 	return name
 }
 
-// connect gives a session of the application with the primary.
+// connect opens an application session on the primary.
 func (s *site) connect() (*pgx.Conn, error) {
 	var hosts, ports []string
 	for _, p := range s.members {
@@ -217,8 +216,8 @@ func (s *site) serverPID(name ha.MemberID) int {
 	return pid
 }
 
-// TestProgram does what the people of a site do: they start three members, lose a server,
-// switch over, change a parameter, replace the manager, and take a machine out.
+// TestProgram follows a typical operator workflow: start three members, lose a server, switch over,
+// change a parameter, replace the manager, and remove a machine.
 func TestProgram(t *testing.T) {
 	s := newSite(t, "durability: {k: 1, quorum: true}")
 	first := s.primary("", 2)
@@ -239,7 +238,7 @@ func TestProgram(t *testing.T) {
 	before := s.primary("", 2)
 	s.eventually("a switchover", func() bool {
 		_, err := s.admin.Switchover(s.ctx, "")
-		return err == nil // refused until a standby has all data
+		return err == nil // rejected until a standby has caught up
 	})
 	second := s.primary(before, 2)
 	s.write(3)
@@ -268,15 +267,15 @@ func TestProgram(t *testing.T) {
 	}
 }
 
-// TestUpgradeUnderALease: where a lease decides, the guard that the program is as well
-// watches over the server until the next manager comes.
+// TestUpgradeUnderALease verifies that in lease mode the guard, which is the same executable,
+// supervises the server until the next manager starts.
 func TestUpgradeUnderALease(t *testing.T) {
 	s := newSite(t, "ttl: 5m, heartbeat: 2s, storeLimit: 1s")
 	s.upgrade(t, s.primary("", 2))
 }
 
-// manager names the run of a member's manager that has told of its primary; "" when none
-// has.
+// manager identifies the run of a member's manager that has reported its server as primary. It
+// returns "" if there is none.
 func (s *site) manager(name ha.MemberID) string {
 	status, err := s.admin.Status(s.ctx)
 	if err != nil {
@@ -290,7 +289,7 @@ func (s *site) manager(name ha.MemberID) string {
 	return ""
 }
 
-// reload changes a parameter while a session goes on.
+// reload changes a parameter while a session stays open.
 func (s *site) reload(t *testing.T, name ha.MemberID) {
 	conn, err := s.connect()
 	must(t, err)
@@ -310,7 +309,7 @@ func (s *site) reload(t *testing.T, name ha.MemberID) {
 	})
 }
 
-// upgrade replaces the primary's manager while a session goes on.
+// upgrade replaces the primary's manager while a session stays open.
 func (s *site) upgrade(t *testing.T, name ha.MemberID) {
 	conn, err := s.connect()
 	must(t, err)

@@ -27,8 +27,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/gaussdbsim/xlog"
 )
 
-// memberVariable has a configuration: then this program is that member, as a vendor's own
-// program can be, and knows the WAL of the simulated server.
+// memberVariable holds a configuration. If it is set, the test binary runs as that member, like a
+// vendor's own program, and can read the WAL of the simulated server.
 const memberVariable = "GAUSSKIT_TEST_MEMBER"
 
 func TestMain(m *testing.M) {
@@ -78,9 +78,9 @@ settings: {durability: {k: 1, quorum: true}}
 http: {listen: off}
 `
 
-// TestOpenGauss: three members of openGauss, the real one of GAUSSHOME or a simulated one,
-// with a role and a database from the file. An application writes before and after the
-// primary's server is killed.
+// TestOpenGauss runs three openGauss members, with a role and a database from the configuration
+// file. The servers are real if GAUSSHOME is set, and simulated otherwise. An application writes
+// before and after the primary's server is killed.
 func TestOpenGauss(t *testing.T) {
 	if testing.Short() {
 		t.Skip("servers take their time")
@@ -88,7 +88,7 @@ func TestOpenGauss(t *testing.T) {
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	must(t, os.Chmod(dir, 0o755)) // the servers have a user of their own
+	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
 	home := os.Getenv("GAUSSHOME")
 	if home == "" {
 		home = filepath.Join(dir, "app")
@@ -97,7 +97,7 @@ func TestOpenGauss(t *testing.T) {
 	store, err := etcdtest.Start(t.Context(), dir)
 	must(t, err)
 	t.Cleanup(store.Stop)
-	ports, err := freeport.Take(3, 1) // the next one is for replication
+	ports, err := freeport.Take(3, 1) // the following port is used for replication
 	must(t, err)
 	s := &site{T: t, ctx: t.Context(), dir: dir, program: os.Args[0], members: map[ha.MemberID]*process{}}
 	var hosts, numbers []string

@@ -23,8 +23,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest"
 )
 
-// TestPartner: members of two clusters, each with an etcd of its own, tell how both stand,
-// what a failover would lose, and that a target is missed.
+// TestPartner runs two clusters, each with its own etcd. Their members must report the state of
+// both clusters, the data that a failover would lose, and a missed target.
 func TestPartner(t *testing.T) {
 	if testing.Short() {
 		t.Skip("real servers take their time")
@@ -35,7 +35,7 @@ func TestPartner(t *testing.T) {
 	dir, err := os.MkdirTemp("", "gkm") // short, for Unix sockets
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
-	must(t, os.Chmod(dir, 0o755)) // the servers have a user of their own
+	must(t, os.Chmod(dir, 0o755)) // the servers run as a separate user
 	ports, err := freeport.Take(4)
 	must(t, err)
 	names := [2]string{"north", "south"}
@@ -54,7 +54,7 @@ func TestPartner(t *testing.T) {
 			Replication: member.Replication{Password: member.ClearSecret("between members")},
 			Server:      member.Server{Parameters: map[string]string{"shared_buffers": "16MB", "fsync": "off"}},
 			HTTP:        member.HTTP{Listen: listen[i], OpenRead: true},
-			Partner:     &member.Partner{Cluster: names[1-i], Store: &stores[1-i], RPO: ha.Duration(time.Millisecond)}, // less than anybody can know
+			Partner:     &member.Partner{Cluster: names[1-i], Store: &stores[1-i], RPO: ha.Duration(time.Millisecond)}, // below the measurement resolution
 			Log:         member.Log{File: filepath.Join(dir, name+".log")},
 		}
 		if i == 1 {
@@ -80,9 +80,9 @@ func TestPartner(t *testing.T) {
 				t.Fatalf("%s tells %+v and\n%s", names[i], sites, metrics)
 			}
 			sites = httpapi.Sites{}
-			_ = json.Unmarshal([]byte(get(ctx, listen[i], "/api/v1/sites")), &sites) // it may not know yet
+			_ = json.Unmarshal([]byte(get(ctx, listen[i], "/api/v1/sites")), &sites) // the data may not be available yet
 			metrics = get(ctx, listen[i], "/metrics")
-			<-time.After(100 * time.Millisecond) // more than 50 requests a second are refused
+			<-time.After(100 * time.Millisecond) // more than 50 requests per second are rejected
 		}
 		if sites.Primary != "north" || sites.Standby != "south" || len(sites.Remedies) != len(sites.Alarms) || sites.Remedies[0] == "" {
 			t.Errorf("%s: %+v", names[i], sites)
@@ -90,7 +90,7 @@ func TestPartner(t *testing.T) {
 	}
 }
 
-// get gives what a member answers, or nothing.
+// get returns the body of a member's response, or "" on failure.
 func get(ctx context.Context, at, path string) string {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+at+path, nil)
 	if err != nil {
@@ -101,6 +101,6 @@ func get(ctx context.Context, at, path string) string {
 		return ""
 	}
 	defer answer.Body.Close()
-	text, _ := io.ReadAll(answer.Body) // what there is of it
+	text, _ := io.ReadAll(answer.Body) // a partial body is acceptable
 	return string(text)
 }

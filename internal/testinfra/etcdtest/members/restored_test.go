@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/ha"
 )
 
-// backUp copies etcd's data, and returns what puts the copy in their place.
+// backUp copies etcd's data and returns a function that restores the copy.
 func (s *site) backUp() (restore func()) {
 	s.Helper()
 	data := filepath.Join(s.dir, "e0")
@@ -34,8 +34,9 @@ func (s *site) backUp() (restore func()) {
 	}
 }
 
-// TestStoreIsRestoredFromABackup: the records say that the first member is primary in term 1,
-// and another one has been since. The managers notice it by themselves, and nothing is lost.
+// TestStoreIsRestoredFromABackup restores records that name the first member as primary in term 1,
+// although another member has become primary since. The managers must detect this automatically,
+// and no data may be lost.
 func TestStoreIsRestoredFromABackup(t *testing.T) {
 	for mode, settings := range map[string]string{
 		"quorum": "durability: {k: 1, quorum: true}",
@@ -51,7 +52,8 @@ func TestStoreIsRestoredFromABackup(t *testing.T) {
 			must(t, syscall.Kill(s.serverPID(s.primary("", 2)), syscall.SIGKILL))
 			s.write(4)
 
-			// All programs end, the store goes back, and whom its records name is there first.
+			// Stop all members, restore the store, and start the primary named in the old records
+			// first.
 			for name := range s.members {
 				s.end(name, syscall.SIGTERM)
 			}
@@ -73,8 +75,9 @@ func TestStoreIsRestoredFromABackup(t *testing.T) {
 	}
 }
 
-// TestStoreIsRestoredUnderAHigherRevision: etcd's manual says to raise the revision in a restore,
-// and where others write to the store it rises by itself. Only the records show that they are old.
+// TestStoreIsRestoredUnderAHigherRevision covers a restore that can be detected only from the
+// records. etcd's manual recommends raising the revision during a restore, and writes by other
+// clients also raise it.
 func TestStoreIsRestoredUnderAHigherRevision(t *testing.T) {
 	s := newSite(t, "durability: {k: 1, quorum: true}")
 	s.primary("", 2)
@@ -105,7 +108,7 @@ func TestStoreIsRestoredUnderAHigherRevision(t *testing.T) {
 	s.hasRows(3)
 }
 
-// backUpAndMoveOn writes a row, backs the store up, makes another member primary and writes a
+// backUpAndMoveOn writes a row, backs up the store, makes another member primary, and writes a
 // second row.
 func (s *site) backUpAndMoveOn() (restore func()) {
 	s.Helper()
@@ -142,7 +145,7 @@ func (s *site) hasRows(want int) {
 	}
 }
 
-// healed waits until the records tell of a primary in a later term, without alarms.
+// healed waits until the records show a primary in a later term and there are no alarms.
 func (s *site) healed(after ha.Term) {
 	s.Helper()
 	s.eventually("records that are right again", func() bool {

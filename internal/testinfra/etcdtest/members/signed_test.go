@@ -35,8 +35,9 @@ func buildUnsigned(t *testing.T) string {
 	return program
 }
 
-// TestFailSafeDuringAnUpgrade: an older primary gets its pledges from current standbys. A
-// current primary does not count those of an older standby, and raises an alarm in advance.
+// TestFailSafeDuringAnUpgrade verifies that an older primary receives pledges from current
+// standbys. A current primary does not count pledges from an older standby, and raises an alarm in
+// advance.
 func TestFailSafeDuringAnUpgrade(t *testing.T) {
 	const ttl = 10 * time.Second
 	s := newSite(t, "ttl: 10s, heartbeat: 2s, storeLimit: 2s, failSafe: true")
@@ -52,7 +53,7 @@ func TestFailSafeDuringAnUpgrade(t *testing.T) {
 		s.end(name, syscall.SIGUSR1)
 		s.program = program
 		s.start(name)
-		<-time.After(ttl) // the session of the previous manager has ended by then
+		<-time.After(ttl) // wait for the previous manager's session to expire
 	}
 	outlivesLease := func() bool {
 		conn, err := s.connect()

@@ -12,8 +12,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// TestFailoverAndBlockedWrites: the page never has two primaries while the lease of a lost
-// one lasts, and turns red when the last standby is lost, too.
+// TestFailoverAndBlockedWrites verifies that the page never shows two primaries while the failed
+// primary's lease is still valid, and that it turns red when the last standby also fails.
 func TestFailoverAndBlockedWrites(t *testing.T) {
 	longtest.Skip(t, "a browser and a cluster of its own")
 	c := newClusterWith(t, ha.Settings{TTL: time.Minute, Heartbeat: 2 * time.Second, StoreLimit: 3 * time.Second, SuspectAfter: 3 * time.Second})

@@ -36,7 +36,7 @@ import (
 const (
 	cluster = "orders"
 	token   = "token-of-the-test"
-	limit   = 2 * time.Minute // reached only when something is wrong
+	limit   = 2 * time.Minute // expires only on failure
 )
 
 func TestMain(m *testing.M) {
@@ -46,14 +46,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// newCluster starts three members, with real servers where they are installed, and returns
-// when all follow a primary.
+// newCluster starts three members, with real servers if they are installed, and waits until all
+// standbys follow a primary.
 func newCluster(t *testing.T) *testbed.Cluster {
 	t.Helper()
 	return newClusterWith(t, ha.Settings{})
 }
 
-// newClusterWith is newCluster with other timeouts.
+// newClusterWith is like newCluster, but uses the given settings.
 func newClusterWith(t *testing.T, settings ha.Settings) *testbed.Cluster {
 	t.Helper()
 	settings.Durability = ha.Durability{K: 1, Quorum: true}
@@ -88,7 +88,7 @@ func newClusterWith(t *testing.T, settings ha.Settings) *testbed.Cluster {
 	return c
 }
 
-// serve serves the page of a cluster, and the API beside it.
+// serve serves the status page and the API of a cluster.
 func serve(t *testing.T, c *testbed.Cluster) (url string) {
 	t.Helper()
 	api, err := httpapi.New(httpapi.Config{
@@ -137,7 +137,7 @@ func (b *browser) do(actions ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// value is what an expression of the page's language gives.
+// value evaluates a JavaScript expression in the page.
 func value[T any](b *browser, expression string) T {
 	b.Helper()
 	v, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
@@ -148,20 +148,20 @@ func value[T any](b *browser, expression string) T {
 	return v
 }
 
-// await waits until an expression holds. Polling from outside would need a policy that
-// lets the page make code from text.
+// await waits until an expression is true. Polling from outside the page would require a content
+// security policy that allows eval.
 func (b *browser) await(expression string) {
 	b.Helper()
 	value[bool](b, `new Promise((done) => { const look = () => (`+expression+`) ? done(true) : setTimeout(look, 20); look(); })`)
 }
 
-// shows waits until a part of the page has a text.
+// shows waits until the selected element contains text.
 func (b *browser) shows(selector, text string) {
 	b.Helper()
 	b.await(fmt.Sprintf(`[...document.querySelectorAll(%q)].some((e) => e.innerText.includes(%q))`, selector, text))
 }
 
-// press clicks the button that has a text.
+// press clicks the button with the given text.
 func (b *browser) press(text string) {
 	b.Helper()
 	b.do(chromedp.Click(`//button[normalize-space()="` + text + `" and not(@disabled)]`))
@@ -179,7 +179,8 @@ func (b *browser) picture(name string) {
 	}
 }
 
-// TestSwitchoverByAClick: what an operator clicks moves the primary of real servers.
+// TestSwitchoverByAClick verifies that a switchover started from the page moves the primary of real
+// servers.
 func TestSwitchoverByAClick(t *testing.T) {
 	c := newCluster(t)
 	b := open(t, serve(t, c))
@@ -198,7 +199,7 @@ func TestSwitchoverByAClick(t *testing.T) {
 	b.await(`document.querySelectorAll("dialog li").length > 1`) // the steps of the plan
 	b.picture("plan")
 	b.press("Switch over")
-	b.shows("dialog", "Enter the token") // nobody has logged in
+	b.shows("dialog", "Enter the token") // no user is logged in
 	b.do(chromedp.SendKeys(chromedp.CSS("#token"), token+"\r"))
 	b.await(`document.querySelectorAll("dialog li").length > 1`)
 	b.press("Switch over")
@@ -213,7 +214,8 @@ func TestSwitchoverByAClick(t *testing.T) {
 	}
 }
 
-// TestProblemsAreShown: a member that is gone, and a pause with a text that looks like HTML.
+// TestProblemsAreShown checks the display of a missing member, and of a pause whose reason looks
+// like HTML.
 func TestProblemsAreShown(t *testing.T) {
 	longtest.Skip(t, "a browser and a cluster of its own")
 	c := newCluster(t)
@@ -227,7 +229,7 @@ func TestProblemsAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.shows(".alarms", string(gone)+": its manager is not running")
-	b.shows(".alarms", "Start the manager of "+string(gone)) // what to do about it
+	b.shows(".alarms", "Start the manager of "+string(gone)) // the remedy
 	if err := c.Admin.Pause(t.Context(), `<img src=x onerror="document.title='taken'">`); err != nil {
 		t.Fatal(err)
 	}
@@ -248,8 +250,8 @@ func TestProblemsAreShown(t *testing.T) {
 	}
 }
 
-// TestTwoSites: a member that looks at both sites shows them, with what a failover would lose
-// and the targets, also on a phone and in the dark.
+// TestTwoSites verifies that a member that monitors both sites shows them, with the potential data
+// loss of a failover and the targets. It also covers a phone screen and dark mode.
 func TestTwoSites(t *testing.T) {
 	longtest.Skip(t, "a browser and two clusters of its own")
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -266,7 +268,7 @@ func TestTwoSites(t *testing.T) {
 			}
 			t.Cleanup(func() {
 				ended, cancel := context.WithCancel(context.Background())
-				cancel() // at once: nobody needs an heir
+				cancel() // stop immediately, without a switchover
 				_ = n.Close(ended)
 			})
 			if first == nil {
@@ -325,11 +327,12 @@ func TestTwoSites(t *testing.T) {
 
 	gone.Store(true)
 	b.shows(".alarms", "south is unreachable")
-	b.shows(".alarms", "If the site is lost") // what to do about it
+	b.shows(".alarms", "If the site is lost") // the remedy
 	b.picture("sites-trouble")
 }
 
-// TestOtherSite: what the page says of disaster recovery, on both sites and without it.
+// TestOtherSite checks what the page shows about disaster recovery on each site, and on a cluster
+// without disaster recovery.
 func TestOtherSite(t *testing.T) {
 	api, err := httpapi.New(httpapi.Config{Store: memory.New(), OpenRead: true, Page: page.Handler()})
 	if err != nil {

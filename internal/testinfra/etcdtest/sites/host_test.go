@@ -32,9 +32,9 @@ import (
 )
 
 const (
-	nodeVariable = "GAUSSKIT_TEST_NODE" // a member, as JSON: this program is its node
+	nodeVariable = "GAUSSKIT_TEST_NODE" // a member as JSON; the test binary runs as its node
 	password     = "Gauss_123"
-	port         = 5432 // of servers that the test has made itself
+	port         = 5432 // port of the servers that the test creates itself
 	queryLimit   = 10 * time.Second
 )
 
@@ -49,16 +49,16 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// member is what the program on a host has to know.
+// member is the configuration of the program on a host.
 type member struct {
 	Cluster string
 	Name    ha.MemberID
 	Host    string
 	Port    int                    // the same on all hosts of a site
-	Peers   map[ha.MemberID]string // their hosts
+	Peers   map[ha.MemberID]string // host of each peer
 	Others  []string               // addresses of the other cluster's servers
-	Source  *ha.Source             // whom a new cluster follows
-	Etcd    []string               // of this site
+	Source  *ha.Source             // upstream of a new standby cluster
+	Etcd    []string               // this site's etcd endpoints
 	DataDir string
 	Home    string
 }
@@ -81,8 +81,8 @@ func (m member) engine(log *zap.Logger) (*opengauss.Engine, error) {
 	return opengauss.New(c)
 }
 
-// simulatedRecord reads the log of the simulated server, whose positions are
-// those behind a record.
+// simulatedRecord reads the WAL of the simulated server, in which a position refers to the end of a
+// record.
 func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
 	l, err := xlog.Open(filepath.Join(dataDir, "pg_xlog"))
 	if err != nil {
@@ -92,7 +92,7 @@ func simulatedRecord(dataDir string, at ha.LSN) (opengauss.LogRecord, error) {
 	return opengauss.LogRecord{End: at, Term: ha.Term(m.Term)}, l.Close()
 }
 
-// serve runs a node until the test has gone, and then ends its server with it.
+// serve runs a node until the test exits, and then stops the node and its server.
 func serve(text string) error {
 	var m member
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
@@ -126,7 +126,7 @@ func serve(text string) error {
 	return errors.Join(err, e.Stop(ctx, ha.StopKill), store.Close(), e.Close())
 }
 
-// ask runs a statement on the host's own server and gives the first value.
+// ask runs a statement on the local server and returns the first value.
 func ask(ctx context.Context, e *opengauss.Engine, sql string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryLimit)
 	defer cancel()
@@ -136,13 +136,13 @@ func ask(ctx context.Context, e *opengauss.Engine, sql string) (string, error) {
 	}
 	var value any
 	err = conn.QueryRow(ctx, sql).Scan(&value)
-	if errors.Is(err, pgx.ErrNoRows) { // a statement without an answer
+	if errors.Is(err, pgx.ErrNoRows) { // the statement returns no rows
 		err = nil
 	}
 	return fmt.Sprint(value), errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
 }
 
-// killServer ends a server as the loss of its machine does.
+// killServer kills a server to simulate the loss of its machine.
 func killServer(dataDir string) error {
 	text, err := os.ReadFile(filepath.Join(dataDir, "postmaster.pid"))
 	if errors.Is(err, os.ErrNotExist) {

@@ -30,8 +30,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// patience is reached only when something is wrong: a real gs_initdb takes minutes on
-// a busy machine.
+// patience is a timeout that expires only on failure. A real gs_initdb takes minutes on a busy
+// machine.
 const patience = 5 * time.Minute
 
 // machine is a host with a member on it.
@@ -52,7 +52,7 @@ type site struct {
 	machines map[ha.MemberID]*machine
 }
 
-// home finds openGauss, or builds the simulated one below dir.
+// home finds openGauss, or builds the simulated version under dir.
 func home(t *testing.T, dir string) string {
 	if found := os.Getenv("GAUSSHOME"); found != "" {
 		return found
@@ -64,7 +64,7 @@ func home(t *testing.T, dir string) string {
 	return built
 }
 
-// testDir is a directory that the servers' user can enter.
+// testDir returns a directory that the servers' user can access.
 func testDir(t *testing.T) string {
 	dir, err := os.MkdirTemp("", "gk")
 	if err == nil {
@@ -81,8 +81,8 @@ func testDir(t *testing.T) string {
 	return dir
 }
 
-// newSites spreads the hosts over two sites, whose members have the same names.
-// The second is to follow the first.
+// newSites divides the hosts between two sites that use the same member names. The second site is
+// configured to follow the first.
 func newSites(t *testing.T, lan *hostlab.LAN, names [2]string) (a, b *site) {
 	dir := testDir(t)
 	installed, half := home(t, dir), len(lan.Hosts)/2
@@ -119,7 +119,7 @@ func newSites(t *testing.T, lan *hostlab.LAN, names [2]string) (a, b *site) {
 
 func memberName(i int) ha.MemberID { return ha.MemberID(fmt.Sprintf("m-%d", i+1)) }
 
-// openStore starts the site's etcd where its hosts can reach it.
+// openStore starts the site's etcd at an address that its hosts can reach.
 func (s *site) openStore(dir, at string) {
 	var err error
 	s.etcd, err = etcdtest.Start(s.Context(), dir, func(c *embed.Config) {
@@ -139,7 +139,7 @@ func (s *site) openStore(dir, at string) {
 	s.admin = ha.NewAdmin(store, s.name, "test")
 }
 
-// start lets machines boot.
+// start boots the given machines.
 func (s *site) start(names ...ha.MemberID) {
 	s.Helper()
 	for _, name := range names {
@@ -165,7 +165,7 @@ func (s *site) start(names ...ha.MemberID) {
 	}
 }
 
-// cut takes the power from a machine.
+// cut cuts a machine's power.
 func (s *site) cut(name ha.MemberID) {
 	s.Helper()
 	m := s.machines[name]
@@ -173,7 +173,7 @@ func (s *site) cut(name ha.MemberID) {
 	if err := m.cmd.Process.Kill(); err != nil {
 		s.Fatal(err)
 	}
-	_ = m.node.Close() // it says that the process was killed
+	_ = m.node.Close() // reports that the process was killed
 	m.node = nil
 	if err := killServer(m.DataDir); err != nil {
 		s.Fatal(err)
@@ -181,7 +181,7 @@ func (s *site) cut(name ha.MemberID) {
 	s.Logf("%s/%s is lost", s.name, name)
 }
 
-// until waits for a status of the cluster.
+// until waits until the cluster status satisfies a condition.
 func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), patience)
@@ -200,15 +200,15 @@ func (s *site) until(what string, is func(ha.ClusterStatus) bool) {
 	s.Fatalf("%s: waited in vain for %s: %+v", s.name, what, last.Source)
 }
 
-// whole reports whether all members that live stream from one, as those of a standby
-// cluster or of one with a primary.
+// whole reports whether all running members stream from the member first, in either a standby
+// cluster or a cluster with a primary.
 func whole(s ha.ClusterStatus, first ha.MemberID) bool {
 	return !slices.ContainsFunc(s.Members, func(m ha.MemberReport) bool {
 		return m.Alive && m.Name != first && (!m.Status.Streaming || m.Status.Upstream != first)
 	})
 }
 
-// leads waits until the site accepts writes and gives its primary.
+// leads waits until the site accepts writes and returns its primary.
 func (s *site) leads(members int) (now ha.MemberID) {
 	s.Helper()
 	s.until("a primary with its standbys", func(st ha.ClusterStatus) bool {
@@ -218,7 +218,7 @@ func (s *site) leads(members int) (now ha.MemberID) {
 	return now
 }
 
-// follows waits until the site is a standby cluster, all of whose members have log.
+// follows waits until the site is a standby cluster and all its members have received WAL.
 func (s *site) follows() (main ha.MemberID) {
 	s.Helper()
 	s.until("a main standby with its standbys", func(st ha.ClusterStatus) bool {
@@ -248,7 +248,7 @@ func (s *site) asSource() ha.Source {
 	return src
 }
 
-// write inserts a row at the primary.
+// write inserts a row on the primary.
 func (s *site) write(primary ha.MemberID, row string) {
 	s.Helper()
 	if _, err := s.machines[primary].node.Query("INSERT INTO rows VALUES ('" + row + "') RETURNING key"); err != nil {
@@ -279,9 +279,9 @@ func (s *site) has(rows ...string) {
 	s.Logf("%s has %q", s.name, rows)
 }
 
-// TestSecondSite: a site is followed by another, loses its primary's machine, and then
-// all it has. The second site takes the writes, and the first, when it is back, follows
-// it, until they change places again.
+// TestSecondSite sets up a site and a standby site. The first site loses its primary's machine, and
+// then all machines. The second site takes over writes. The first site returns and follows the
+// second, until a switchover restores the original roles.
 func TestSecondSite(t *testing.T) {
 	longtest.Skip(t, "two clusters of servers that are processes")
 	lan := hostlab.New(t, 4)
@@ -301,14 +301,14 @@ func TestSecondSite(t *testing.T) {
 	north.write(first, "a")
 	south.has("a")
 
-	// Another member goes on there, and the second site finds it.
+	// Another member of the first site becomes primary, and the second site finds it.
 	north.cut(first)
 	second := north.leads(1)
 	south.follows()
 	north.write(second, "b")
 	south.has("a", "b")
 
-	// The whole site is gone.
+	// The whole first site fails.
 	north.cut(second)
 	north.etcd.Stop()
 	if _, err := south.admin.PromoteCluster(t.Context(), ha.PromoteClusterSpec{SourceStopped: true, Reason: "the site burns"}); err != nil {
@@ -317,7 +317,7 @@ func TestSecondSite(t *testing.T) {
 	south.write(south.leads(2), "c")
 	south.has("a", "b", "c")
 
-	// It comes back, and knows nothing of that.
+	// The first site returns, unaware of the failover.
 	if err := north.etcd.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -332,7 +332,7 @@ func TestSecondSite(t *testing.T) {
 	north.follows()
 	north.has("a", "b", "c")
 
-	// As planned, nothing is lost.
+	// A planned switchover loses no data.
 	answer, err := south.admin.FollowCluster(t.Context(), ha.FollowSpec{Source: north.asSource()})
 	if err != nil {
 		t.Fatal(err)

@@ -39,8 +39,8 @@ func (e there) Run(ctx context.Context, host string, c plan.Command) (plan.Resul
 	return plan.Local{AnyHost: true}.Run(ctx, host, c)
 }
 
-// relate makes a relation of two clusters as gs_sdr leaves one: no manager, a main standby and
-// a cascade standby that are started as such.
+// relate sets up disaster recovery between two clusters as gs_sdr does: without managers, and with
+// servers started in main standby and cascade standby mode.
 func relate(t *testing.T, p, s *regions.Cluster) {
 	t.Helper()
 	p.Start()
@@ -64,7 +64,7 @@ func relate(t *testing.T, p, s *regions.Cluster) {
 	perform(t)(sdr.Start(both[0], both[1]))
 	s.Becomes(s.Members[0], "Main Standby|Normal")
 	s.Becomes(s.Members[1], "Cascade Standby|Normal")
-	// The managers ask each other's servers, as gausskit.
+	// The managers query each other's servers as user gausskit.
 	for _, c := range []*regions.Cluster{p, s} {
 		for _, m := range c.Members {
 			err := conf.EditHBA(t.Context(), filepath.Join(m.Dir, "pg_hba.conf"), func(h *conf.HBA) error {
@@ -78,7 +78,7 @@ func relate(t *testing.T, p, s *regions.Cluster) {
 	}
 }
 
-// adopt makes managers for the members of a cluster that runs.
+// adopt creates managers for the members of a running cluster.
 func (s *site) adopt(c *regions.Cluster, other *regions.Cluster, source *ha.Source) {
 	s.machines = map[ha.MemberID]*machine{}
 	for i, m := range c.Members {
@@ -98,10 +98,10 @@ func (s *site) adopt(c *regions.Cluster, other *regions.Cluster, source *ha.Sour
 	}
 }
 
-// TestTakeOverOfDisasterRecovery: a relation that gs_sdr could have made comes under managers
-// while somebody writes. The standby site's members take each other's place as main standby,
-// nobody copies, and no server there accepts writes, also while only one of them has a manager
-// and after that was killed on its way. Then the sites change places, there and back.
+// TestTakeOverOfDisasterRecovery puts a gs_sdr-style setup under the control of managers while a
+// client writes. The members of the standby site replace each other as main standby, and no server
+// is rebuilt. No server on that site may accept writes, even while only one member has a manager,
+// or after that manager is killed midway. The test then switches sites over and back.
 func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	longtest.Skip(t, "two clusters of servers that are processes")
 	lan := hostlab.New(t, 4)
@@ -116,7 +116,7 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	}
 	p, s := regions.On(t, installed, "north", hosts[:2]...), regions.On(t, installed, "south", hosts[2:]...)
 	relate(t, p, s)
-	var marks []string // a copy would take them away
+	var marks []string // a rebuild would delete these files
 	for _, m := range s.Members {
 		marks = append(marks, filepath.Join(m.Dir, "not-copied"))
 		if err := os.WriteFile(marks[len(marks)-1], nil, 0o644); err != nil {
@@ -142,7 +142,7 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	a.start("m-2")
 	a.leads(2)
 	a.write("m-1", "a")
-	hasRows(t, s, "1") // under gs_sdr's rule still
+	hasRows(t, s, "1") // still running as gs_sdr set it up
 
 	b.start("m-2") // the cascade standby; the main standby has no manager
 	b.until("a main standby", func(st ha.ClusterStatus) bool {
@@ -150,7 +150,7 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	})
 	a.write("m-1", "b")
 	hasRows(t, s, "2")
-	s.Becomes(s.Members[0], "Main Standby|Normal") // nobody has touched it
+	s.Becomes(s.Members[0], "Main Standby|Normal") // the main standby is unchanged
 	b.start("m-1")
 	b.follows()
 	a.write("m-1", "c")
@@ -163,7 +163,7 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	never()
 
 	north, south := hasite.New(a.store, "north", "test"), hasite.New(b.store, "south", "test")
-	perform(t)(sdr.Start(north, south)) // it finds the relation, and makes them partners
+	perform(t)(sdr.Start(north, south)) // detects the existing setup and registers the sites as partners
 	for _, m := range marks {
 		if _, err := os.Stat(m); errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: the data were copied by a start of what works", m)
@@ -179,7 +179,7 @@ func TestTakeOverOfDisasterRecovery(t *testing.T) {
 	b.has("a", "b", "c", "d", "e")
 }
 
-// visit asks a server as the managers do, whoever has started it.
+// visit queries a server as the managers do, regardless of how the server was started.
 func visit(ctx context.Context, c *regions.Cluster, m regions.Member, sql string) (value string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, queryLimit)
 	defer cancel()
@@ -192,7 +192,7 @@ func visit(ctx context.Context, c *regions.Cluster, m regions.Member, sql string
 	return fmt.Sprint(got), errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
 }
 
-// hasRows waits until all servers of a cluster have so many rows.
+// hasRows waits until all servers of a cluster have the given number of rows.
 func hasRows(t *testing.T, c *regions.Cluster, want string) {
 	t.Helper()
 	for _, m := range c.Members {
@@ -203,8 +203,8 @@ func hasRows(t *testing.T, c *regions.Cluster, want string) {
 	}
 }
 
-// neverWritable asks the servers of a cluster all the time whether they accept writes, until
-// the function that it returns is called.
+// neverWritable continuously checks that no server of a cluster accepts writes, until the returned
+// function is called.
 func neverWritable(t *testing.T, c *regions.Cluster) func() {
 	ctx, cancel := context.WithCancel(t.Context())
 	done, asked := make(chan struct{}), 0
@@ -213,7 +213,7 @@ func neverWritable(t *testing.T, c *regions.Cluster) func() {
 		for ctx.Err() == nil {
 			for _, m := range c.Members {
 				switch got, err := visit(ctx, c, m, "SELECT pg_is_in_recovery()"); {
-				case err != nil: // it is being started again
+				case err != nil: // the server is restarting
 				case got != "true":
 					t.Errorf("%s %s accepts writes: %s", c.Name, m.Name, got)
 				default:

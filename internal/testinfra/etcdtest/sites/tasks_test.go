@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/sdr/hasite"
 )
 
-// perform does a task as an operator who says yes.
+// perform runs a task and confirms every prompt.
 func perform(t *testing.T) func(sdr.Task, error) {
 	return func(task sdr.Task, err error) {
 		t.Helper()
@@ -39,8 +39,8 @@ func perform(t *testing.T) func(sdr.Task, error) {
 	}
 }
 
-// writeAnywhere inserts rows at whichever server takes them until stop is called, which
-// gives those that were acknowledged.
+// writeAnywhere inserts rows on any server that accepts them until stop is called. stop returns the
+// acknowledged rows.
 func writeAnywhere(ctx context.Context, sites ...*site) (stop func() []string) {
 	ctx, cancel := context.WithCancel(ctx)
 	var ended sync.WaitGroup
@@ -64,8 +64,8 @@ func writeAnywhere(ctx context.Context, sites ...*site) (stop func() []string) {
 	}
 }
 
-// TestTasks is the life of a relation between two clusters of three servers each: start,
-// switchover there and back, the loss of a site, its return, and the end.
+// TestTasks covers the life cycle of disaster recovery between two clusters of three servers:
+// start, switchover and back, loss of a site, its return, and stop.
 func TestTasks(t *testing.T) {
 	longtest.Skip(t, "two clusters of servers that are processes")
 	lan := hostlab.New(t, 6)

@@ -34,12 +34,12 @@ type scene struct {
 	ledger  *testbed.Ledger
 	writer  *testbed.Writer
 	watcher *testbed.Watcher
-	still   func() // ends the writer
+	still   func() // stops the writer
 	end     func()
-	absent  testbed.Latest[map[ha.MemberID]int] // how often a manager went away, less how often it came back
+	absent  testbed.Latest[map[ha.MemberID]int] // number of manager outages minus number of recoveries
 }
 
-// newScene starts a cluster and returns when it is whole and written to.
+// newScene starts a cluster and waits until it is healthy and receiving writes.
 func newScene(t *testing.T, bin postgres.Binaries, change ...func(*ha.Settings)) *scene {
 	t.Helper()
 	longtest.Skip(t, "members are replaced when their leases have ended", "TestMembersCrashAndComeBack")
@@ -51,7 +51,7 @@ func newScene(t *testing.T, bin postgres.Binaries, change ...func(*ha.Settings))
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // reached only when something is wrong
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // expires only on failure
 	began := time.Now()
 	now := func() time.Duration { return time.Since(began) }
 	s := &scene{t: t, ctx: ctx, dir: dir, ledger: testbed.NewLedger(), watcher: &testbed.Watcher{Now: now}}
@@ -127,7 +127,7 @@ func (s *scene) isAway(m ha.MemberID) (away bool) {
 	return away
 }
 
-// primary is the member that serves.
+// primary returns the member that accepts writes.
 func (s *scene) primary() testbed.Member {
 	s.t.Helper()
 	st, err := s.Admin.AwaitPrimary(s.ctx)
@@ -135,7 +135,7 @@ func (s *scene) primary() testbed.Member {
 	return s.Member(st.Primary)
 }
 
-// taken waits until another member than old has acknowledged a row.
+// taken waits until a member other than old has acknowledged a row.
 func (s *scene) taken(old testbed.Member) {
 	s.t.Helper()
 	_, err := s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool {
@@ -148,14 +148,14 @@ func (s *scene) taken(old testbed.Member) {
 	}
 }
 
-// last is the newest row that was acknowledged.
+// last returns the most recently acknowledged row.
 func (s *scene) last() testbed.Ack {
 	acks := s.ledger.Snapshot()
 	return acks[len(acks)-1]
 }
 
-// judge ends the writer, looks for lost rows and for two primaries, compares the
-// members, and ends them in order.
+// judge stops the writer, checks for lost rows and dual primaries, compares the members' data, and
+// shuts the members down cleanly.
 func (s *scene) judge() {
 	s.t.Helper()
 	s.must(s.Settle(s.ctx))
@@ -186,8 +186,8 @@ func (s *scene) judge() {
 	s.end()
 }
 
-// TestMembersCrashAndComeBack with whatever servers there are: both kinds of
-// members keep the contract.
+// TestMembersCrashAndComeBack runs with whichever servers are available. Real and simulated members
+// must satisfy the same contract.
 func TestMembersCrashAndComeBack(t *testing.T) {
 	longtest.Skip(t, "real servers crash, and leases run out")
 	play := func(t *testing.T, bin postgres.Binaries) {
@@ -217,8 +217,8 @@ func needPostgres(t *testing.T) postgres.Binaries {
 	return bin
 }
 
-// TestFrozenMemberIsReplaced: a member that is frozen is told to be away, is
-// replaced, and rejoins when it goes on.
+// TestFrozenMemberIsReplaced verifies that a frozen member is reported as unreachable, is replaced,
+// and rejoins when it resumes.
 func TestFrozenMemberIsReplaced(t *testing.T) {
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)
@@ -239,7 +239,7 @@ func TestFrozenMemberIsReplaced(t *testing.T) {
 	t.Run("postgres", func(t *testing.T) { play(t, needPostgres(t)) })
 }
 
-// TestFrozenManagerDecidesNothing: in quorum mode the primary goes on without
+// TestFrozenManagerDecidesNothing verifies that in quorum mode the primary keeps running without
 // its manager.
 func TestFrozenManagerDecidesNothing(t *testing.T) {
 	play := func(t *testing.T, bin postgres.Binaries) {
@@ -248,7 +248,7 @@ func TestFrozenManagerDecidesNothing(t *testing.T) {
 		before := s.last()
 		thaw, err := p.FreezeManager()
 		s.must(err)
-		// Its session ends with its lease.
+		// The manager's session ends when its lease expires.
 		_, err = s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool {
 			i := slices.IndexFunc(st.Members, func(m ha.MemberReport) bool { return m.Name == p.Name() })
 			return i >= 0 && !st.Members[i].Alive
@@ -267,8 +267,8 @@ func TestFrozenManagerDecidesNothing(t *testing.T) {
 	t.Run("postgres", func(t *testing.T) { play(t, needPostgres(t)) })
 }
 
-// TestManagersReportStoreOutages: each says since when etcd is away, and in quorum
-// mode nobody does anything about it.
+// TestManagersReportStoreOutages verifies that each manager reports when etcd became unreachable,
+// and that no manager takes action in quorum mode.
 func TestManagersReportStoreOutages(t *testing.T) {
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin, func(set *ha.Settings) { set.Durability.Quorum = true })
@@ -299,7 +299,7 @@ func TestManagersReportStoreOutages(t *testing.T) {
 	t.Run("postgres", func(t *testing.T) { play(t, needPostgres(t)) })
 }
 
-// TestLoyalClientStays: it writes to its member only.
+// TestLoyalClientStays verifies that the client writes only to its own member.
 func TestLoyalClientStays(t *testing.T) {
 	play := func(t *testing.T, bin postgres.Binaries) {
 		s := newScene(t, bin)

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// Three simulated members; the primary crashes while an application writes.
+// This example runs three simulated members and crashes the primary while an application writes.
 func Example() {
 	if err := crash(); err != nil {
 		fmt.Println(err)

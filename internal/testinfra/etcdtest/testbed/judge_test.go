@@ -47,7 +47,7 @@ func TestBehindBacks(t *testing.T) {
 func TestLedgerReportsEachLossOnce(t *testing.T) {
 	l := testbed.NewLedger()
 	for _, c := range []struct {
-		acked int64 // one more row
+		acked int64 // the next acknowledged row
 		rows  []int64
 		lost  []int64
 	}{
@@ -56,7 +56,7 @@ func TestLedgerReportsEachLossOnce(t *testing.T) {
 		{3, []int64{1, 2, 3}, nil},
 		{4, []int64{1, 3}, []int64{2, 4}},
 		{5, []int64{1, 3, 5}, nil},
-		{6, []int64{0, 3, 5, 6, 7}, []int64{1}}, // not acknowledged: neither lost nor wrong
+		{6, []int64{0, 3, 5, 6, 7}, []int64{1}}, // a row that was not acknowledged is not an error
 		{7, nil, []int64{3, 5, 6, 7}},
 	} {
 		if n := l.Number(); n != c.acked {
@@ -83,7 +83,7 @@ func TestLedgerFindsRowsThatReappear(t *testing.T) {
 	}
 }
 
-// answer is what a member said to a question.
+// answer is a member's reply to a probe.
 type answer struct {
 	member          ha.MemberID
 	writable        bool
@@ -103,10 +103,10 @@ func TestWatcherCountsCertainOverlapsOnly(t *testing.T) {
 		{"three at once", []answer{
 			{"m1", true, "a", 0, 1}, {"m2", true, "b", 0, 1}, {"m3", true, "c", 0, 1},
 			{"m1", true, "a", 8, 9}, {"m2", true, "b", 8, 9}, {"m3", true, "c", 8, 9}}, []testbed.Interval{{From: 1, To: 8}, {From: 1, To: 8}, {From: 1, To: 8}}},
-		// The old primary may have stopped between question and answer.
+		// The old primary may have stopped between the request and the reply.
 		{"slow answer", []answer{{"m1", true, "a", 0, 1}, {"m1", true, "a", 2, 90}, {"m2", true, "b", 50, 51}, {"m2", true, "b", 60, 61}}, nil},
 		{"single answers prove nothing", []answer{{"m1", true, "a", 0, 5}, {"m2", true, "b", 0, 5}}, nil},
-		// Between two runs of a server it was down.
+		// The server was down between its two runs.
 		{"restarted", []answer{{"m1", true, "a", 0, 1}, {"m2", true, "b", 4, 5}, {"m2", true, "b", 6, 7}, {"m1", true, "a2", 9, 10}, {"m1", true, "a2", 11, 12}}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// echo answers every byte with the same byte.
+// echo starts an echo server.
 func echo(t *testing.T) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -32,7 +32,7 @@ func echo(t *testing.T) (addr string) {
 			}
 			group.Go(func() {
 				defer c.Close()
-				_, _ = io.Copy(c, c) // until the other side goes
+				_, _ = io.Copy(c, c) // until the peer disconnects
 			})
 		}
 	})
@@ -43,8 +43,8 @@ func echo(t *testing.T) (addr string) {
 	return l.Addr().String()
 }
 
-// says tells what becomes of a byte that is sent: it comes back, nothing comes,
-// or the connection ends. What is wanted says how long to wait for it.
+// says sends a byte and reports the result: an echo, no reply, or a closed connection. The timeout
+// depends on the expected result.
 func says(t *testing.T, c net.Conn, want string) string {
 	t.Helper()
 	patience := 20 * time.Second

@@ -14,7 +14,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// goesOn checks that rows are acknowledged for a while, by the same run of the same server.
+// goesOn checks that the same server process keeps acknowledging rows for the duration d.
 func (s *scene) goesOn(as testbed.Ack, d time.Duration, when string) {
 	s.t.Helper()
 	for began := time.Now(); time.Since(began) < d; {
@@ -25,8 +25,8 @@ func (s *scene) goesOn(as testbed.Ack, d time.Duration, when string) {
 	}
 }
 
-// TestManagerRestartsWithoutStore: in quorum mode a supervisor starts the primary's killed
-// manager again while etcd is away. Its server and the writes notice nothing.
+// TestManagerRestartsWithoutStore kills and restarts the primary's manager in quorum mode while
+// etcd is unreachable. The server and the writes must be unaffected.
 func TestManagerRestartsWithoutStore(t *testing.T) {
 	s := newScene(t, needPostgres(t), func(set *ha.Settings) { set.Durability.Quorum = true })
 	p := s.primary()
@@ -43,8 +43,8 @@ func TestManagerRestartsWithoutStore(t *testing.T) {
 	s.judge()
 }
 
-// TestManagersRestartInPause: as in an upgrade of the managers, each is told to end and is
-// started again. Nobody moves, and all servers are back when the last manager is.
+// TestManagersRestartInPause stops and restarts each manager, as in an upgrade. No role may change,
+// and all servers must be running once the last manager has restarted.
 func TestManagersRestartInPause(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestManagersRestartInPause(t *testing.T) {
 				s.must(m.Stop(s.ctx))
 				s.must(m.Start(s.ctx))
 			}
-			_, err := s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool { // still in the pause
+			_, err := s.Status.Await(s.ctx, func(st *ha.ClusterStatus) bool { // the cluster is still paused
 				back := 0
 				for i := range st.Members {
 					if m := &st.Members[i]; m.Alive && (m.Name == p.Name() && m.Status.Writable || m.Status.Streaming) {
@@ -75,8 +75,8 @@ func TestManagersRestartInPause(t *testing.T) {
 	}
 }
 
-// TestMembersEndWithoutStore: a supervisor stops all managers while etcd is away. Each ends
-// as soon as its lease must have run out.
+// TestMembersEndWithoutStore stops all managers while etcd is unreachable. Each manager must exit
+// as soon as its lease is certain to have expired.
 func TestMembersEndWithoutStore(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		t.Run(fmt.Sprintf("quorum %v", quorum), func(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/etcdtest/testbed"
 )
 
-// wrote and read are answered operations; sent is a write without an answer.
+// wrote and read return completed operations; sent returns a write that got no response.
 func wrote(value int64, from, to time.Duration) access {
 	return access{isWrite: true, value: value, when: testbed.Interval{From: from, To: to}, known: true}
 }
@@ -77,7 +77,8 @@ func TestRegisterHistories(t *testing.T) {
 	}
 }
 
-// TestManyUnknownWritesAreCheckedQuickly: left to the checker, each would double its work.
+// TestManyUnknownWritesAreCheckedQuickly covers writes with an unknown outcome. If passed to the
+// checker unchanged, each one would double its work.
 func TestManyUnknownWritesAreCheckedQuickly(t *testing.T) {
 	var history []access
 	for i := range int64(400) {
@@ -89,16 +90,16 @@ func TestManyUnknownWritesAreCheckedQuickly(t *testing.T) {
 	}
 }
 
-// copies are a register store in memory: a primary, and a former one that some
-// clients still talk to.
+// copies is an in-memory register store with a primary, and a former primary that some clients
+// still use.
 type copies struct {
 	mu     sync.Mutex
 	now    map[int64]int64
-	former map[int64]int64 // what the former primary had when it was replaced
+	former map[int64]int64 // the former primary's data at the time of the failover
 }
 
-// copyClient is a client of copies. It loses some answers, and asks the former
-// primary now and then when stale.
+// copyClient is a client of copies. It loses some responses and, if stale is set, occasionally
+// queries the former primary.
 type copyClient struct {
 	*copies
 	rng   *rand.Rand
@@ -112,7 +113,7 @@ func (c *copyClient) write(_ context.Context, register, value int64) error {
 	defer c.mu.Unlock()
 	lost := c.rng.IntN(20)
 	if lost == 0 {
-		return errNoAnswer // and not done
+		return errNoAnswer // the write was not applied
 	}
 	c.former[register], c.now[register] = c.now[register], value
 	if lost == 1 {
@@ -139,7 +140,7 @@ func (c *copyClient) read(_ context.Context, register int64) (int64, error) {
 
 func (c *copyClient) close() {}
 
-// play lets four clients use registers.
+// play runs four clients against the registers.
 func play(t *testing.T, stale bool) []access {
 	store := &copies{now: map[int64]int64{}, former: map[int64]int64{}}
 	began := time.Now()
@@ -166,8 +167,8 @@ func TestOneCopyIsLinearizable(t *testing.T) {
 	}
 }
 
-// TestStaleReadsAreFound: a former primary that tells what it has fails the run,
-// the table says so, and the page that shows it lies with the logs.
+// TestStaleReadsAreFound verifies that stale reads from a former primary fail the run, that the
+// summary table reports them, and that the visualization is saved with the logs.
 func TestStaleReadsAreFound(t *testing.T) {
 	s := newStage(t.Context(), options{settings: settingsOf(true)}, &bytes.Buffer{})
 	s.registers.history = play(t, true)

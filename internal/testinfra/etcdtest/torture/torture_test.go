@@ -33,7 +33,7 @@ func TestTortureOnEmbeddedStore(t *testing.T) {
 	runFor(t, options{seed: seedOf(t), duration: 20 * time.Second, kinds: kinds, settings: settingsOf(true), embedded: embedded.Helper()})
 }
 
-// runFor tortures and fails the test with the story when it was not good.
+// runFor performs a torture run. If the run fails, it fails the test and prints the event log.
 func runFor(t *testing.T, opts options) *result {
 	t.Helper()
 	longtest.Skip(t, "real servers under faults take their time")
@@ -41,7 +41,7 @@ func runFor(t *testing.T, opts options) *result {
 		t.Skipf("no real servers: %v", err)
 	}
 	opts.logs = t.ArtifactDir()
-	// An interrupted "go test" leaves nothing behind either.
+	// Clean up even if "go test" is interrupted.
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	r, err := torture(ctx, opts, t.Output())
@@ -55,8 +55,8 @@ func runFor(t *testing.T, opts options) *result {
 	return r
 }
 
-// seedOf is the seed of the short form: always the same, unless
-// GAUSSKIT_TORTURE_SEED is another one.
+// seedOf returns the seed for the short runs. It is fixed unless GAUSSKIT_TORTURE_SEED overrides
+// it.
 func seedOf(t *testing.T) uint64 {
 	t.Helper()
 	text := os.Getenv("GAUSSKIT_TORTURE_SEED")
@@ -70,8 +70,8 @@ func seedOf(t *testing.T) uint64 {
 	return seed
 }
 
-// TestTorture is the short form of "make torture", in both modes on PostgreSQL,
-// and in quorum mode on openGauss, simulated unless GAUSSHOME names one.
+// TestTorture is a short version of "make torture". It covers both modes on PostgreSQL, and quorum
+// mode on openGauss, which is simulated unless GAUSSHOME is set.
 func TestTorture(t *testing.T) {
 	for name, c := range map[string]struct {
 		on   engine
@@ -97,9 +97,9 @@ func TestTorture(t *testing.T) {
 	}
 }
 
-// TestReplicationOfGaussdbCanBeCut: the way between two servers of openGauss goes
-// through the network, too. When it is silent from the primary to both standbys,
-// and nothing else is wrong, they elect another primary.
+// TestReplicationOfGaussdbCanBeCut verifies that replication between openGauss servers also passes
+// through the test network. If only the traffic from the primary to both standbys is dropped, the
+// standbys elect a new primary.
 func TestReplicationOfGaussdbCanBeCut(t *testing.T) {
 	t.Parallel()
 	runFor(t, options{seed: 1, engine: onGauss, settings: settingsOf(true), script: func(s *stage) error {
@@ -125,8 +125,8 @@ func TestReplicationOfGaussdbCanBeCut(t *testing.T) {
 	}})
 }
 
-// TestCalm is the short form of "make calm", in both modes: every part but
-// the second standby pauses once, packets are lost for a while, and nobody is elected.
+// TestCalm is a short version of "make calm" in both modes. Every component except the second
+// standby pauses once, and packets are dropped for a while. No election may take place.
 func TestCalm(t *testing.T) {
 	for _, mode := range []string{"lease", "quorum"} {
 		t.Run(mode, func(t *testing.T) {
@@ -140,8 +140,8 @@ func TestCalm(t *testing.T) {
 	}
 }
 
-// TestCalmFailsWithShortTimeouts: the same pauses move the primary of a cluster that
-// is set to notice them, so TestCalm can fail.
+// TestCalmFailsWithShortTimeouts shows that TestCalm can fail: with short timeouts, the same pauses
+// cause a failover.
 func TestCalmFailsWithShortTimeouts(t *testing.T) {
 	t.Parallel()
 	set := calmSettings(true)
@@ -170,9 +170,9 @@ func TestCalmFailsWithShortTimeouts(t *testing.T) {
 	}
 }
 
-// TestSecondView: the receivers of both standbys hang for longer than
-// SuspectAfter, and nothing else does. A standby that asks the primary's server
-// before it doubts leaves it alone; without that both doubt it.
+// TestSecondView freezes only the WAL receivers of both standbys, for longer than SuspectAfter.
+// Standbys that query the primary's server first do not suspect the primary. Without that query,
+// both standbys suspect it.
 func TestSecondView(t *testing.T) {
 	for name, ask := range map[string]bool{"with": true, "without": false} {
 		t.Run(name, func(t *testing.T) {
@@ -206,7 +206,7 @@ func TestSecondView(t *testing.T) {
 	}
 }
 
-// freezeReceivers stops the receivers of both standbys.
+// freezeReceivers suspends the WAL receivers of both standbys.
 func (s *stage) freezeReceivers() (thaw func() error, err error) {
 	var thaws []func() error
 	for _, m := range []*testbed.Real{s.nth(1), s.nth(2)} {
@@ -219,8 +219,8 @@ func (s *stage) freezeReceivers() (thaw func() error, err error) {
 	return func() error { return errors.Join(thaws[0](), thaws[1]()) }, nil
 }
 
-// TestGuardClosesTheHole: with guards, managers that are frozen alone cost no
-// acknowledged row, and give no two writable servers; see TestHoleOfLeaseMode.
+// TestGuardClosesTheHole verifies that, with guards, freezing only the managers neither loses
+// acknowledged rows nor results in two writable servers. See TestHoleOfLeaseMode.
 func TestGuardClosesTheHole(t *testing.T) {
 	t.Parallel()
 	r := runFor(t, options{seed: 1, settings: settingsOf(false), script: func(s *stage) error {
@@ -232,14 +232,14 @@ func TestGuardClosesTheHole(t *testing.T) {
 	}
 }
 
-// TestHoleOfLeaseMode shows what lease mode without guards does not promise, so that
-// nobody believes it does: the manager of the primary is frozen alone, and its server
-// goes on after the lease has ended. Two servers are writable for as long as
-// that lasts, and nobody can prevent it. With K of 1 the former primary can
-// acknowledge writes only while a standby still receives from it. To keep one
-// doing so, the manager of the standby that is not promoted is frozen, too, as
-// soon as it has had its say in the election. What was acknowledged after the
-// other was promoted is lost; all that was acknowledged before is not.
+// TestHoleOfLeaseMode demonstrates a known limitation of lease mode without guards. Only the
+// primary's manager is frozen, so its server keeps running after the lease expires. Two servers are
+// then writable for as long as the freeze lasts, and this cannot be prevented.
+//
+// With K = 1, the former primary can acknowledge writes only while a standby still streams from it.
+// To keep one streaming, the test also freezes the manager of the standby that is not promoted, as
+// soon as it has voted. Writes that the former primary acknowledges after the promotion are lost.
+// Earlier writes are not.
 func TestHoleOfLeaseMode(t *testing.T) {
 	t.Parallel()
 	served := false
@@ -258,9 +258,8 @@ func TestHoleOfLeaseMode(t *testing.T) {
 	}
 }
 
-// freezeManagers freezes the manager of the primary, waits for another one,
-// and lets it go on. It reports whether the former primary acknowledged writes
-// after the new one was writable.
+// freezeManagers freezes the primary's manager, waits for a new primary, and resumes the manager.
+// It reports whether the former primary acknowledged writes after the new one became writable.
 func (s *stage) freezeManagers() (served bool, err error) {
 	ctx, cancel := context.WithTimeout(s.ctx, settleLimit)
 	defer cancel()

@@ -19,7 +19,7 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// acks are the rows that members have acknowledged to clients of their own.
+// acks records the rows that each member has acknowledged to its dedicated client.
 type acks struct {
 	mu  sync.Mutex
 	all []ack
@@ -36,7 +36,7 @@ func (a *acks) add(by ha.MemberID, sent time.Duration) {
 	a.all = append(a.all, ack{by, sent})
 }
 
-// between are those of rows that were sent in a time, in that order.
+// between returns the acknowledgements of the rows sent in an interval, in the order sent.
 func (a *acks) between(from, to time.Duration) (found []ack) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -49,7 +49,7 @@ func (a *acks) between(from, to time.Duration) (found []ack) {
 	return found
 }
 
-// witnesses write to each server for itself, whatever it is.
+// witnesses starts one writer per server, regardless of the server's role.
 func (s *site) witnesses() *acks {
 	a := &acks{}
 	ctx, stop := context.WithCancel(s.ctx)
@@ -71,9 +71,10 @@ func (s *site) witnesses() *acks {
 	return a
 }
 
-// TestFailSafeWithReleasedManagers: a manager of the released version cannot be asked. So fail-safe
-// mode is not switched on while there is one; and when one comes back later, a primary does not
-// outlive its lease, and no two members acknowledge writes beside each other.
+// TestFailSafeWithReleasedManagers covers managers of the released version, which cannot answer
+// pledge requests. Fail-safe mode cannot be enabled while one is running. If one returns later, the
+// primary must stop when its lease expires, and two members must never acknowledge writes at the
+// same time.
 func TestFailSafeWithReleasedManagers(t *testing.T) {
 	longtest.Skip(t, "the first release is built, and etcd is away for two leases")
 	bin, err := postgres.FindBinaries(t.Context())
@@ -89,7 +90,7 @@ func TestFailSafeWithReleasedManagers(t *testing.T) {
 		m3.RunBy(program)
 		s.must("replace the manager of m3", m3.Start(s.ctx))
 	}
-	// until asks again while etcd or the cluster is not ready.
+	// until retries while etcd or the cluster is not ready.
 	until := func(what string, done func() (bool, error)) {
 		t.Helper()
 		is, err := done()
@@ -143,6 +144,6 @@ func TestFailSafeWithReleasedManagers(t *testing.T) {
 	if term := s.cluster.Status.Get().Reign.Term; changes >= int(term) {
 		t.Errorf("%d times another member acknowledged than before, in %d terms", changes, term)
 	}
-	s.app.Gaps.Mark() // an outage of etcd may take as long as it likes
+	s.app.Gaps.Mark() // the write gap during an etcd outage has no limit
 	s.judge("all that")
 }

@@ -19,7 +19,8 @@ import (
 	"github.com/gausskit/gausskit/internal/testinfra/longtest"
 )
 
-// The released commits. Every later version works with their programs, records and data directories.
+// These are the released commits. Every later version must work with their programs, records and
+// data directories.
 const (
 	firstRelease  = "e896375"
 	secondRelease = "c33d067b"
@@ -53,9 +54,9 @@ func buildReleased(t *testing.T, released string) string {
 	return filepath.Join(dir, "released")
 }
 
-// TestRollingUpgrade replaces the managers of a cluster one by one by today's, and
-// back. No write is lost, and the primary moves as in a planned switchover: by no failover,
-// and without a wait for any lease.
+// TestRollingUpgrade upgrades the managers of a cluster to the current version one at a time, and
+// then downgrades them. No write may be lost. The primary must move as in a planned switchover,
+// without a failover and without waiting for a lease to expire.
 func TestRollingUpgrade(t *testing.T) {
 	longtest.Skip(t, "builds each release, and upgrades and downgrades a cluster")
 	bin, err := postgres.FindBinaries(t.Context())
@@ -139,7 +140,7 @@ func (s *site) must(what string, err error) {
 	}
 }
 
-// begin waits for a calm cluster and starts the application.
+// begin waits until the cluster is stable and starts the application.
 func (s *site) begin() {
 	_, err := s.cluster.Admin.AwaitPrimary(s.ctx)
 	s.must("wait for a primary", err)
@@ -157,7 +158,7 @@ func (s *site) begin() {
 	s.must("write", s.app.AwaitWrite(s.ctx))
 }
 
-// inTurn gives the members in the order of an upgrade: the primary last.
+// inTurn returns the members in upgrade order, with the primary last.
 func (s *site) inTurn() []testbed.Member {
 	primary := s.cluster.Status.Get().Primary
 	var all []testbed.Member
@@ -169,7 +170,7 @@ func (s *site) inTurn() []testbed.Member {
 	return append(all, s.cluster.Member(primary))
 }
 
-// judge checks what the last step has cost.
+// judge checks the impact of the last step on the application.
 func (s *site) judge(what string) {
 	s.t.Helper()
 	gap, n := s.app.Gaps.Measured(s.now())

@@ -42,8 +42,8 @@ func TestMergeConf(t *testing.T) {
 	}
 }
 
-// TestMemberOwn: what package conf says of the parameters is what the server
-// does.
+// TestMemberOwn verifies that the server and package conf agree on which parameters are
+// member-specific.
 func TestMemberOwn(t *testing.T) {
 	own := map[string]bool{}
 	for _, name := range memberOwn {

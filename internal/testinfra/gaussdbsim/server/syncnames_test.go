@@ -64,7 +64,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestStoredPasswords uses the forms of pg_authid (user.cpp: encode_iteration).
+// TestStoredPasswords uses the password formats of pg_authid (user.cpp: encode_iteration).
 func TestStoredPasswords(t *testing.T) {
 	for n, want := range map[int]string{10000: "ecdfecefade", 2048: "mgdhdcefade"} {
 		if got := encodeIterations(n); got != want {

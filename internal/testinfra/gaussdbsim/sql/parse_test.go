@@ -34,7 +34,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// FuzzParse looks for a query that brings the server down.
+// FuzzParse looks for queries that crash the server.
 func FuzzParse(f *testing.F) {
 	for _, s := range []string{"select * from f(1) where a = $1 and b in (1, 'x')", "insert into t values (1) on duplicate key update nothing",
 		"update t set a = b || 'x' where not a is null returning *", "set a.b to 'c', d", "alter user u password 'x'", "$$a$$", "select (((", "a.b.c("} {

@@ -61,7 +61,7 @@ func TestReopen(t *testing.T) {
 	}
 }
 
-// TestTornTail cuts the file at every byte of the last record.
+// TestTornTail truncates the file at every byte of the last record.
 func TestTornTail(t *testing.T) {
 	l, dir := fresh(t)
 	fill(t, l, 1, "one")
@@ -124,7 +124,7 @@ func TestReadLimit(t *testing.T) {
 	}
 }
 
-// TestSharedLog: one writes, and the other sees that after it has looked again.
+// TestSharedLog verifies that a reader sees the writer's records after it rereads the log.
 func TestSharedLog(t *testing.T) {
 	l, dir := fresh(t)
 	fill(t, l, 1, "one")
