@@ -46,6 +46,7 @@
 //   - [github.com/gausskit/gausskit/ha/topology/render] draws a cluster as text, Mermaid or SVG.
 //   - [github.com/gausskit/gausskit/ha/topology/recovery] plans and executes failovers and repairs.
 //   - [github.com/gausskit/gausskit/ha/topology/monitor] polls and recovers many clusters.
+//   - [github.com/gausskit/gausskit/ha/topology/monitorapi] serves its page, API and metrics.
 //   - [github.com/gausskit/gausskit/ha/topology/service] runs a monitor from a configuration file.
 //
 // Disaster recovery:

@@ -86,7 +86,9 @@ func arrows() []layout.Arrow {
 		{Package: "ha/topology/mysql", May: []string{"ha/topology", "plan", internal, "github.com/go-sql-driver/mysql"}},
 		{Package: "ha/topology/recovery", May: []string{"ha/topology", "plan", internal}},
 		{Package: "ha/topology/monitor", May: []string{"ha", "ha/dcs", "ha/topology", "ha/topology/recovery", zap}},
-		{Package: "ha/topology/service", May: []string{"ha", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/member", "ha/topology/...", "plan", internal, zap}},
+		{Package: "ha/topology/monitorapi", May: []string{"ha/dcs", "ha/httpapi", "ha/httpapi/page", "ha/topology", "ha/topology/monitor", "ha/topology/recovery", internal, zap,
+			"github.com/prometheus/client_golang/..."}},
+		{Package: "ha/topology/service", May: []string{"ha", "ha/httpapi", "ha/dcs/etcd", "ha/dcs/embedded/control", "ha/member", "ha/topology/...", "plan", internal, zap}},
 		{Package: "ha/hatest", May: []string{"ha", "ha/dcs", "ha/dcs/memory", internal, zap}},
 	}
 }

@@ -83,10 +83,19 @@ func (p *program) runMonitor(ctx context.Context, cfg *service.Config) error {
 	if err != nil {
 		return err
 	}
+	serve, err := cfg.Listen(ctx, s.Monitor, s.Log.Logger)
+	if err != nil {
+		return errors.Join(err, s.Close())
+	}
 	s.Log.Info("started the monitor", zap.String("name", cfg.InstanceName()), zap.String("version", version()), zap.Int("clusters", len(cfg.Clusters)))
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // systemd reports a missing notification itself
 	var parts sync.WaitGroup
 	parts.Go(func() { s.Monitor.Run(ctx) })
+	parts.Go(func() {
+		if err := serve(ctx); err != nil {
+			s.Log.Error("the HTTP server has stopped; monitoring continues", zap.Error(err))
+		}
+	})
 	for ctx.Err() == nil {
 		select {
 		case <-hangups:

@@ -142,7 +142,7 @@ func (h *HTTP) address() string { return cmp.Or(h.Listen, DefaultHTTP) }
 
 // handler builds the HTTP handler and its TLS configuration.
 func (c *Config) handler(node *ha.Node, partner *sites, log *zap.Logger) (*httpapi.Handler, *tls.Config, error) {
-	secure, err := c.HTTP.tls()
+	secure, err := c.HTTP.TLSConfig()
 	if err != nil {
 		return nil, nil, c.origin.problem("http", "%v", err)
 	}
@@ -237,9 +237,9 @@ func (h *HTTP) tags() map[string]string {
 	return all
 }
 
-// tls returns a configuration that rereads the certificate for each connection, so that a renewal
-// takes effect.
-func (h *HTTP) tls() (*tls.Config, error) {
+// TLSConfig returns the server's TLS configuration, or nil without a certificate. It rereads the
+// certificate for each connection, so that a renewal takes effect.
+func (h *HTTP) TLSConfig() (*tls.Config, error) {
 	if h.Cert == "" {
 		return nil, nil
 	}

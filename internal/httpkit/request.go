@@ -26,7 +26,7 @@ const (
 	MaxDepth = 32       // nesting depth of JSON
 )
 
-const bodyAdvice = "compare the body with /api/v1/openapi.json"
+const bodyAdvice = "compare the body with the documentation of this path"
 
 // CheckQuery rejects a query that has anything but the allowed parameters, once each. A
 // request that changes something must not run with part of it ignored.

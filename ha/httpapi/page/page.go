@@ -21,6 +21,13 @@ func Handler() http.Handler {
 	return serve(read("page.html"), read("page.css"), read("dom.js", "api.js", "dialog.js", "judge.js", "view.js", "orders.js", "main.js"))
 }
 
+// Monitor serves the page of the monitor, which needs the API of package monitorapi at the relative
+// path api/v1/.
+func Monitor() http.Handler {
+	return serve(read("monitor/page.html"), read("page.css", "monitor/page.css"),
+		read("dom.js", "api.js", "dialog.js", "monitor/view.js", "monitor/tree.js", "monitor/actions.js", "monitor/main.js"))
+}
+
 func serve(html, style, script []byte) http.Handler {
 	document, policy := assemble(html, style, script)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

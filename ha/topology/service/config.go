@@ -61,12 +61,13 @@ type Config struct {
 	// Store has the keys of a member's store section. Default: an embedded store of this instance
 	// alone, on 127.0.0.1:7389.
 	Store member.Store `json:"store,omitzero"`
-	// HTTP has the keys of a member's http section.
+	// HTTP has the keys of a member's http section. The default of listen is :8010.
 	HTTP member.HTTP `json:"http,omitzero"`
 	// Log has the keys of a member's log section.
 	Log member.Log `json:"log,omitzero"`
 
 	document *configfile.Document
+	notes    []*configfile.Problem // about an Orchestrator file
 }
 
 // Cluster describes one cluster.
@@ -124,8 +125,8 @@ type SSH struct {
 	Local bool `json:"local,omitempty"`
 }
 
-// Load reads and validates a YAML or JSON file. A validation error has one [*member.Problem] per
-// mistake, and matches [member.ErrConfig].
+// Load reads and validates a YAML or JSON file, or the file of Orchestrator or Ham4DB. A validation
+// error has one [*member.Problem] per mistake, and matches [member.ErrConfig].
 func Load(path string) (Config, error) {
 	text, err := configfile.ReadFile(path, configfile.MaxSize)
 	if errors.Is(err, configfile.ErrTooLarge) {
@@ -138,6 +139,13 @@ func Load(path string) (Config, error) {
 
 // Parse is like [Load], for text in memory. name appears in errors.
 func Parse(name string, text []byte) (Config, error) {
+	if plain, ok := asOrchestrator(text); ok {
+		return parseOrchestrator(name, plain)
+	}
+	return parseOwn(name, text)
+}
+
+func parseOwn(name string, text []byte) (Config, error) {
 	format := configfile.Format{
 		MaxNodes:    400_000, // thousands of clusters
 		JSON:        []reflect.Type{reflect.TypeFor[member.Secret]()},
@@ -237,7 +245,7 @@ func (c *Config) secrets() map[string]member.Secret {
 // Warnings returns what is valid but probably not intended, including files that are missing on
 // this host.
 func (c *Config) Warnings() []error {
-	var list []*configfile.Problem
+	list := slices.Clone(c.notes)
 	add := func(wrong bool, key, format string, args ...any) {
 		if wrong {
 			list = append(list, c.document.Problem(key, format, args...))

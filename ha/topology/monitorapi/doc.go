@@ -1,0 +1,17 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+// Package monitorapi serves a [monitor.Monitor] over HTTP: the page at /, the JSON API under
+// /api/v1/, Prometheus metrics at /metrics, and under /api/ the paths that scripts for Orchestrator
+// and Ham4DB use.
+//
+//	api, err := monitorapi.New(monitorapi.Config{Monitor: m, Clients: clients})
+//	if err != nil {
+//		return err
+//	}
+//	return api.Serve(ctx, listener, nil)
+//
+// Authentication, limits and the error format are those of package httpapi. Every instance of a
+// monitor answers reads from its own polls, and passes changes to the active instance.
+// docs/monitor-http.md lists the paths and the metrics.
+package monitorapi

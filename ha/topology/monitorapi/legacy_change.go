@@ -1,0 +1,285 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package monitorapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/monitor"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/httpkit"
+)
+
+func legacyDiscover(r *request) (any, error) {
+	address, err := r.address("host", "port")
+	if err != nil {
+		return nil, err
+	}
+	name, err := r.client.Discover(r.Context(), address, r.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	c, err := r.client.Show(r.Context(), name)
+	if err != nil {
+		return nil, err
+	}
+	m := cmp.Or(c.Snapshot.Member(address), &topology.Member{Address: address, Failure: topology.Unavailable}) // before the first poll
+	return succeeded(instanceOf(&c, m), "Instance discovered: %s", address), nil
+}
+
+func (h *Handler) legacyForget(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	if s.member == nil {
+		return succeeded(nil, "Cluster forgotten: %s", s.Name), r.client.Forget(r.Context(), s.Name, "")
+	}
+	return succeeded(keyOf(s.member.Address), "Instance forgotten: %s", s.member.Address), r.client.Forget(r.Context(), s.Name, s.member.Address)
+}
+
+// parseSimpleDuration reads a number with one of the units s, m, h, d and w.
+func parseSimpleDuration(text string) (time.Duration, error) {
+	const day = 24 * time.Hour
+	number := strings.TrimRight(text, "smhdw")
+	unit := map[string]time.Duration{"s": time.Second, "m": time.Minute, "h": time.Hour, "d": day, "w": 7 * day}[text[len(number):]]
+	n, err := strconv.ParseUint(number, 10, 32)
+	if err != nil || n == 0 || unit == 0 || time.Duration(n) > 3650*day/unit {
+		return 0, httpkit.Errorf(httpkit.CodeInvalid, "use a number and one of s, m, h, d and w, up to 10 years", "invalid duration %.60q", text)
+	}
+	return time.Duration(n) * unit, nil
+}
+
+func (h *Handler) legacyBeginDowntime(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	d, err := parseSimpleDuration(cmp.Or(r.PathValue("duration"), "10m"))
+	if err != nil {
+		return nil, err
+	}
+	// orchestrator-client ends each text with a newline.
+	reason := fmt.Sprintf("%s (%s)", strings.TrimSpace(r.PathValue("reason")), strings.TrimSpace(r.PathValue("owner")))
+	err = r.client.BeginDowntime(r.Context(), s.Name, s.member.Address, reason, time.Now().Add(d))
+	return succeeded(keyOf(s.member.Address), "Downtime begun: %s", s.member.Address), err
+}
+
+func (h *Handler) legacyEndDowntime(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	err = r.client.EndDowntime(r.Context(), s.Name, s.member.Address)
+	if errors.Is(err, monitor.ErrRefused) && downtimeOf(s.Cluster, s.member.Address) == nil {
+		err = nil // scripts end a downtime that has already expired
+	}
+	return succeeded(keyOf(s.member.Address), "Downtime ended: %s", s.member.Address), err
+}
+
+func (h *Handler) legacyCandidate(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	for rule, name := range promotionRules() {
+		if name != r.PathValue("rule") {
+			continue
+		}
+		// Cron jobs repeat this request every few minutes, which would flush the audit log.
+		if s.Traits[s.member.Address].Promotion != rule {
+			err = r.client.Edit(r.Context(), s.Name, monitor.Edit{Member: s.member.Address, Promotion: &rule})
+		}
+		return succeeded(keyOf(s.member.Address), "Registered candidate: %s", s.member.Address), err
+	}
+	return nil, httpkit.Errorf(httpkit.CodeInvalid, "use prefer, neutral, prefer_not or must_not", "invalid promotion rule %.60q", r.PathValue("rule"))
+}
+
+// legacyTag returns a function that sets or removes a tag. An empty value would remove it, so a tag
+// without a value gets "true".
+func (h *Handler) legacyTag(set bool) func(*request) (any, error) {
+	return func(r *request) (any, error) {
+		s, err := h.subject(r)
+		if err != nil {
+			return nil, err
+		}
+		name, value, _ := strings.Cut(strings.TrimSpace(r.URL.Query().Get("tag")), "=")
+		if name == "" {
+			return nil, httpkit.Errorf(httpkit.CodeInvalid, "send tag=NAME or tag=NAME=VALUE", "the tag has no name")
+		}
+		address := s.member.Address
+		edit := func(value string) error {
+			return r.client.Edit(r.Context(), s.Name, monitor.Edit{Member: address, Tags: map[string]string{name: value}})
+		}
+		if set {
+			return succeeded(keyOf(address), "%s tagged with %s", address, name), edit(cmp.Or(value, "true"))
+		}
+		if old, ok := s.Traits[address].Tags[name]; !ok || cmp.Or(value, old) != old {
+			return succeeded([]instanceKey{}, "%s has no such tag", address), nil
+		}
+		return succeeded([]instanceKey{keyOf(address)}, "%s removed from %s", name, address), edit("")
+	}
+}
+
+func (h *Handler) legacyAcknowledge(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	err = r.client.Acknowledge(r.Context(), s.Name, strings.TrimSpace(r.URL.Query().Get("comment")))
+	return succeeded(clusterName(s.Cluster), "Acknowledged the recoveries of %s", s.Name), err
+}
+
+// run starts an operation and waits for it. Only a rebuild may still be running without an error.
+func (r *request) run(cluster string, request recovery.Request) (recovery.Record, error) {
+	id, err := r.client.Start(r.Context(), cluster, request, "")
+	if err != nil {
+		return recovery.Record{}, err
+	}
+	record, err := r.await(id, maxWait)
+	if record.Outcome == recovery.Done {
+		// Planning polls the cluster, so the script's next request sees the new tree.
+		_, _ = r.client.Plan(r.Context(), cluster, request) // otherwise the next poll does
+	}
+	see := "see /api/audit-recovery-steps/" + id
+	switch {
+	case err != nil:
+		err = httpkit.Errorf(httpkit.CodeFailed, see, "the %s has started, but its result is unknown: %v", request.Operation, err)
+	case record.Outcome == recovery.Running && request.Operation != recovery.Rebuild:
+		err = httpkit.Errorf(httpkit.CodeFailed, see, "the %s is still running", request.Operation)
+	case record.Outcome != recovery.Running && record.Outcome != recovery.Done:
+		err = httpkit.Errorf(httpkit.CodeFailed, see, "%s %s: %s", request.Operation, record.Outcome, record.Error)
+	}
+	return record, err
+}
+
+// move returns the moved replica with its new parent, which the last poll may not have seen.
+func (r *request) move(s subject, replica topology.Member) (instance, error) {
+	record, err := r.run(s.Name, recovery.Request{Operation: recovery.Move, Member: replica.Address, To: s.to})
+	replica.Parent = record.Plan.Target
+	return instanceOf(s.Cluster, &replica), err
+}
+
+func (h *Handler) legacyRelocate(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	moved, err := r.move(s, *s.member)
+	return succeeded(moved, "Instance %s relocated below %s", s.member.Address, s.to), err
+}
+
+func (h *Handler) legacyRelocateReplicas(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	all := []instance{}
+	for _, replica := range s.Snapshot.Children(s.member.Address) {
+		if replica == s.Snapshot.Member(s.to) {
+			continue
+		}
+		moved, err := r.move(s, *replica)
+		if err != nil {
+			return nil, httpkit.Errorf(httpkit.CodeFailed, "repeat the request to move the others", "cannot move %s after moving %d replicas: %v", replica.Address, len(all), err)
+		}
+		all = append(all, moved)
+	}
+	return succeeded(all, "Relocated %d replicas of %s below %s", len(all), s.member.Address, s.to), nil
+}
+
+// legacyRecover replaces a dead primary, or reattaches the replicas of a dead intermediate.
+func (h *Handler) legacyRecover(r *request) (any, error) {
+	s, err := h.subject(r)
+	if err != nil {
+		return nil, err
+	}
+	failed := s.member.Address
+	executed := func(record recovery.Record) reply {
+		return succeeded(keyOf(record.Plan.Target), "Recovery executed on %s", failed)
+	}
+	// orchestrator-client sends this request twice.
+	last, err := r.client.History(r.Context(), s.Name, 0)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(last, func(record recovery.Record) bool { return isRecovery(&record) }); i >= 0 && justRecovered(&last[i], s) {
+		return executed(last[i]), nil
+	}
+	request := recovery.Request{Operation: recovery.Failover, To: s.to}
+	if failed != s.Primary {
+		request.Operation = recovery.Repair
+		if s.to != "" || len(s.Snapshot.Children(failed)) == 0 {
+			return nil, httpkit.Errorf(httpkit.CodeRefused, "name a primary, or an intermediate replica without a candidate", "%s is not the primary", failed)
+		}
+	}
+	record, err := r.run(s.Name, request)
+	return executed(record), err
+}
+
+// justRecovered reports whether an operation of the last minute has done what the request asks for.
+func justRecovered(last *recovery.Record, s subject) bool {
+	recent := last.Outcome == recovery.Done && time.Since(last.Ended) < time.Minute && last.Plan.Request.Operation != recovery.Switchover
+	return recent && failedMember(last) == s.member.Address && cmp.Or(s.to, last.Plan.Target) == last.Plan.Target
+}
+
+func (h *Handler) legacyTakeover(template recovery.Request) func(*request) (any, error) {
+	return func(r *request) (any, error) {
+		s, err := h.subject(r)
+		if err != nil {
+			return nil, err
+		}
+		request := template
+		request.To = s.to
+		record, err := r.run(s.Name, request)
+		return succeeded(recoveryOf(s.Cluster, &record), "%s is the primary", record.Plan.Target), err
+	}
+}
+
+// nodeAction returns a function for one of Ham4DB's actions on an openGauss node.
+func (h *Handler) nodeAction(operation recovery.Operation) func(*request) (any, error) {
+	return func(r *request) (any, error) {
+		s, err := h.subject(r)
+		if err != nil {
+			return nil, err
+		}
+		request, err := nodeRequest(s, operation, r.PathValue("role"))
+		if err != nil {
+			return nil, err
+		}
+		record, err := r.run(s.Name, request)
+		return succeeded(record, "%s of %s: %s", request.Operation, s.member.Address, record.Outcome), err
+	}
+}
+
+// nodeRequest translates an action. A role must be the one that the member will have.
+func nodeRequest(s subject, operation recovery.Operation, role string) (recovery.Request, error) {
+	m := s.member
+	if operation.ChangesPrimary() {
+		return recovery.Request{Operation: operation, To: m.Address}, nil
+	}
+	request, result := recovery.Request{Operation: operation, Member: m.Address}, roleOf(s.Snapshot, m)
+	if result == "primary" && m.Address != s.Primary {
+		result = "standby"
+		if operation == recovery.Start {
+			request.Operation = recovery.Rejoin
+		}
+	}
+	if operation == recovery.Rebuild && result == "cascade" {
+		if result = "standby"; role == "cascade" {
+			request.To, result = m.Parent, role
+		}
+	}
+	if role != "" && role != result {
+		return request, httpkit.Errorf(httpkit.CodeRefused, "change roles with switchover, failover or relocate", "%s would have the role %s, not %.40q", m.Address, result, role)
+	}
+	return request, nil
+}

@@ -1,0 +1,119 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package monitorapi
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gausskit/gausskit/ha/httpapi"
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/monitor"
+	"github.com/gausskit/gausskit/ha/topology/mysql"
+	"github.com/gausskit/gausskit/ha/topology/postgres"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
+	"github.com/gausskit/gausskit/internal/testinfra/longtest"
+	"github.com/gausskit/gausskit/internal/testinfra/mysqltest"
+	"github.com/gausskit/gausskit/internal/testinfra/pgtest"
+)
+
+func watch(t *testing.T, driver topology.Driver, seeds ...string) *bed {
+	t.Helper()
+	t.Cleanup(func() { _ = driver.Close() }) // only closes connections
+	b := newBed(t, monitor.Config{Drivers: []topology.Driver{driver}, Settings: monitor.Settings{Clusters: []monitor.ClusterSettings{{Name: "shop", Seeds: seeds}}}})
+	b.awaitTree(seeds[0], len(seeds)-1)
+	return b
+}
+
+// awaitTree waits until a primary has that many direct replicas that are replicating.
+func (b *bed) awaitTree(primary string, replicas int) {
+	b.Helper()
+	b.await("shop", fmt.Sprint(replicas, " replicas of ", primary), func(c monitor.Cluster) bool {
+		n := 0
+		for _, m := range c.Snapshot.Children(primary) {
+			if m.Replicating() {
+				n++
+			}
+		}
+		return c.Primary == primary && c.Running == nil && n == replicas
+	})
+}
+
+func slashed(address string) string { return strings.Replace(address, ":", "/", 1) }
+
+func portOf(address string) string { return fmt.Sprint(keyOf(address).Port) }
+
+func TestOperationsOnPostgreSQL(t *testing.T) {
+	longtest.Skip(t, "starts three servers")
+	c := pgtest.New(t)
+	p, a, z := c.Primary.Address, c.Standby("a", c.Primary).Address, c.Standby("z", c.Primary).Address
+	b := watch(t, postgres.New(postgres.Config{Credentials: c.Credentials(), Hosts: c.Hosts()}), p, a, z)
+
+	move := fmt.Sprintf(`{"operation": "move", "member": %q, "to": %q`, z, a)
+	plan := call[recovery.Plan](b, http.StatusOK, "POST "+shop+"/operations?dryRun=true", move+"}")
+	if plan.Refusal != "" || len(plan.Steps) == 0 || len(call[[]recovery.Record](b, http.StatusOK, "GET /api/v1/history", "")) != 0 {
+		t.Fatalf("dry run: %+v", plan)
+	}
+	if e := call[httpapi.Error](b, http.StatusConflict, "POST "+shop+"/operations", move+`, "state": "outdated"}`); e.Code != httpapi.CodeStale {
+		t.Errorf("%+v", e)
+	}
+	started := call[recovery.Record](b, http.StatusAccepted, "POST "+shop+"/operations?wait=0s", move+fmt.Sprintf(`, "state": %q}`, plan.State))
+	if r := call[recovery.Record](b, http.StatusOK, "GET /api/v1/operations/"+url.PathEscape(started.ID)+"?wait=1m", ""); r.Outcome != recovery.Done || r.Actor != "ops" {
+		t.Fatalf("%+v", r)
+	}
+	b.awaitTree(p, 1)
+
+	call[httpapi.Error](b, http.StatusConflict, "POST "+shop+"/operations", `{"operation": "failover"}`)
+	b.legacy("GET /api/recover/"+slashed(p), "Code", "ERROR")
+
+	b.legacy("PUT /api/opengauss/stop/1/"+slashed(z), "Code", "OK")
+	b.legacy("PUT /api/opengauss/start/1/"+slashed(z)+"/cascade", "Code", "OK")
+	b.legacy("PUT /api/opengauss/build/1/"+slashed(z)+"/standby", "Code", "OK")
+	b.awaitTree(p, 2)
+	b.legacy("PUT /api/opengauss/switchover/1/"+slashed(a), "Detail.plan.target", a)
+	b.awaitTree(a, 2)
+	c.Server(a).Kill()
+	b.await("shop", "a dead primary", func(c monitor.Cluster) bool { return c.Worst == topology.DeadPrimary })
+	b.legacy("GET /api/force-master-takeover/shop/"+slashed(z), "Details.SuccessorKey.Port", portOf(z))
+	c.Server(z).Await("SELECT pg_is_in_recovery()::text", "false")
+}
+
+func TestLegacyOperationsOnMySQL(t *testing.T) {
+	longtest.Skip(t, "starts three servers")
+	mysqltest.Each(t, func(t *testing.T, f mysqltest.Flavor) {
+		c := mysqltest.NewCluster(t, f, mysqltest.Options{Parents: []int{0, 0}})
+		p, a, z := c.Servers[0].Address, c.Servers[1].Address, c.Servers[2].Address
+		login := func(user string) topology.Credentials {
+			return topology.Credentials{User: user, Password: mysqltest.Password}
+		}
+		options := filepath.Join(t.TempDir(), "my.cnf")
+		if err := os.WriteFile(options, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		b := watch(t, mysql.New(mysql.Config{Credentials: login(mysqltest.Operator), Replication: login(mysqltest.Replication), OptionFiles: []string{options}}), p, a, z)
+
+		b.legacy("GET /api/instance/"+slashed(a), "ServerID", "2", "Binlog_format", "ROW", "Slave_IO_Running", "true", "UsingOracleGTID", fmt.Sprint(f == mysqltest.MySQL))
+		b.legacy("GET /api/relocate/"+slashed(z)+"/"+slashed(a), "Details.MasterKey.Port", portOf(a))
+		b.legacy("GET /api/relocate-replicas/"+slashed(a)+"/"+slashed(p), "Details.*.Key.Port", portOf(z))
+		b.awaitTree(p, 2)
+		b.legacy("GET /api/graceful-master-takeover-auto/shop/"+slashed(a), "Details.SuccessorKey.Port", portOf(a))
+		b.legacy("GET /api/master/shop", "Key.Port", portOf(a))
+		b.awaitTree(a, 2)
+
+		c.Servers[1].Kill()
+		b.await("shop", "a dead primary", func(c monitor.Cluster) bool { return c.Worst == topology.DeadPrimary })
+		for range 2 {
+			b.legacy("GET /api/recover/"+slashed(a)+"/"+slashed(z), "Details.Port", portOf(z))
+		}
+		c.Servers[2].Exec("INSERT INTO app.ledger VALUES (1)")
+		b.legacy("GET /api/audit-recovery/alias/shop", "*.IsSuccessful", "true true", "*.AnalysisEntry.AnalyzedInstanceKey.Port", portOf(a)+" "+portOf(p))
+		b.legacy("GET /api/ack-recovery/cluster/shop?comment=seen", "Code", "OK")
+		b.legacy("GET /api/audit-recovery?unacknowledged=true", "", "[]")
+	})
+}

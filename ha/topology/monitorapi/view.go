@@ -1,0 +1,142 @@
+// Copyright 2026 The gausskit Authors
+// SPDX-License-Identifier: Apache-2.0
+
+package monitorapi
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gausskit/gausskit/ha/topology"
+	"github.com/gausskit/gausskit/ha/topology/monitor"
+	"github.com/gausskit/gausskit/ha/topology/recovery"
+)
+
+// Status is the response of /api/v1/monitor.
+type Status struct {
+	monitor.Status
+	// Problem says why no operation can run now. It is empty if they can.
+	Problem string `json:"problem,omitempty"`
+}
+
+// List is the response of /api/v1/clusters.
+type List struct {
+	Monitor  Status    `json:"monitor"`
+	Clusters []Summary `json:"clusters"` // worst first
+}
+
+// Summary is one cluster of a [List].
+type Summary struct {
+	monitor.Summary
+	Addresses []string           `json:"addresses"`
+	Problems  []topology.Code    `json:"problems"`       // worst first, each once
+	Tags      []string           `json:"tags,omitempty"` // of all members, as name=value
+	Running   recovery.Operation `json:"running,omitempty"`
+	Downtime  bool               `json:"downtime,omitempty"` // of the whole cluster
+}
+
+// Cluster is the response of /api/v1/clusters/{cluster}.
+type Cluster struct {
+	monitor.Cluster
+	Monitor     Status                 `json:"monitor"`
+	Replication map[string]Replication `json:"replication"` // by address, for the members that are up
+}
+
+// Replication is what the whole tree says about one member.
+type Replication struct {
+	Replicating bool `json:"replicating"` // it receives and applies
+	Synchronous bool `json:"synchronous"` // its acknowledgements count for commits
+	// Lag is how much of the primary's log the member has not applied. It is nil if that is unknown.
+	Lag *topology.Distance `json:"lag,omitempty"`
+	// LagText, Received and Applied are for display.
+	LagText  string `json:"lag_text,omitempty"`
+	Received string `json:"received"`
+	Applied  string `json:"applied"`
+}
+
+func (h *Handler) status() Status {
+	s := Status{Status: h.monitor.Status()}
+	if s.StoreError != "" {
+		s.Problem = "the store is unavailable, so no recovery or operation can start: " + s.StoreError
+	} else if !s.Active && s.Leader.Name == "" {
+		s.Problem = "no monitor is active, so no recovery or operation can start"
+	}
+	return s
+}
+
+func summarize(c *monitor.Cluster) Summary {
+	s := Summary{Summary: c.Summary, Addresses: []string{}, Problems: []topology.Code{}, Downtime: downtimeOf(c, "") != nil}
+	tags := map[string]bool{}
+	for i := range c.Snapshot.Members {
+		address := c.Snapshot.Members[i].Address
+		s.Addresses = append(s.Addresses, address)
+		for name, value := range c.Traits[address].Tags {
+			tags[name+"="+value] = true
+		}
+	}
+	s.Tags = slices.Sorted(maps.Keys(tags))
+	for _, p := range c.Problems {
+		if !slices.Contains(s.Problems, p.Code) {
+			s.Problems = append(s.Problems, p.Code)
+		}
+	}
+	if c.Running != nil {
+		s.Running = c.Running.Plan.Request.Operation
+	}
+	return s
+}
+
+func (h *Handler) detail(c monitor.Cluster) Cluster {
+	out := Cluster{Cluster: c, Monitor: h.status(), Replication: map[string]Replication{}}
+	for i := range c.Snapshot.Members {
+		m := &c.Snapshot.Members[i]
+		if !m.Up() {
+			continue
+		}
+		r := Replication{Replicating: m.Replicating(), Synchronous: synchronous(c.Snapshot, m), Received: m.Received.String(), Applied: m.Applied.String()}
+		if lag, known := lagOf(c.Snapshot, m); known {
+			r.Lag, r.LagText = &lag, lag.String()
+			if m.Applied.GTIDs != nil && lag.Transactions == 0 {
+				r.LagText = "0 transactions"
+			}
+		}
+		out.Replication[m.Address] = r
+	}
+	return out
+}
+
+// synchronous reports whether the member's parent is up and counts its acknowledgements.
+func synchronous(s topology.Snapshot, m *topology.Member) bool {
+	parent := s.Member(m.Parent)
+	if parent == nil || !parent.Up() || !m.Receiving() {
+		return false
+	}
+	return slices.ContainsFunc(parent.Downstreams, func(d topology.Downstream) bool { return d.Member == m.Address && d.Synchronous })
+}
+
+// lagOf returns a replica's lag. A comparison with a primary that is down would understate it.
+func lagOf(s topology.Snapshot, m *topology.Member) (lag topology.Distance, known bool) {
+	chain := s.Ancestors(m.Address)
+	if !m.Up() || len(chain) == 0 {
+		return lag, false
+	}
+	top := chain[len(chain)-1]
+	return s.Lag(m.Address), top.Up() && !top.Received.IsZero() && !m.Applied.IsZero()
+}
+
+// lagTime returns the age of the oldest change that a replica has not applied, if it is replicating.
+func lagTime(m *topology.Member) (lag time.Duration, known bool) {
+	if !m.Replicating() {
+		return 0, false
+	}
+	return m.Upstream.Lag, true
+}
+
+// downtimeOf returns the downtime of a member, or of the cluster if member is empty, or nil.
+func downtimeOf(c *monitor.Cluster, member string) *monitor.Downtime {
+	if i := slices.IndexFunc(c.Downtimes, func(d monitor.Downtime) bool { return d.Member == member }); i >= 0 {
+		return &c.Downtimes[i]
+	}
+	return nil
+}
